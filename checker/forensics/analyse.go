@@ -28,10 +28,11 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 		return a.finish(), nil
 	}
 	a.comparedOfEnsemble = a.report.compared()
-	a.timelines = timelinesOf(facts, a.lastTimes)
+	var unnamed []*kafkalogs.Fact
+	a.timelines, unnamed = timelinesOf(facts, files)
 	a.listBlindSpots(facts)
 	a.laggingBrokers()
-	a.truncations(facts)
+	a.truncations(facts, unnamed)
 	a.warnOfUnregistered()
 	a.tellOfLostContact()
 	for _, t := range a.timelines {
@@ -75,7 +76,7 @@ func (a *analysis) nothingToJudge(files []kafkalogs.Reading) error {
 // clone returns an analysis that goes on independently. No cluster may have been judged yet.
 func (a *analysis) clone() *analysis {
 	c := *a
-	c.news = slices.Clone(a.news)
+	c.report.Reservations = slices.Clone(a.report.Reservations)
 	c.findings = slices.Clone(a.findings)
 	c.report.Doubts = slices.Clone(a.report.Doubts)
 	c.report.NotChecked = slices.Clone(a.report.NotChecked)
@@ -91,7 +92,7 @@ func evidence(f kafkalogs.Fact) bool {
 	switch f.Kind {
 	case kafkalogs.Joined, kafkalogs.Following, kafkalogs.Resigned, kafkalogs.Opened, kafkalogs.Accepted,
 		kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.FetcherRemoved, kafkalogs.Disconnected, kafkalogs.Registered,
-		logfact.Started, logfact.Stopped, logfact.ReplicasStopped:
+		logfact.Started, logfact.Stopped, logfact.ReplicasStopped, logfact.NotTruncated:
 		return false
 	}
 	return true
@@ -99,13 +100,17 @@ func evidence(f kafkalogs.Fact) bool {
 
 // newAnalysis begins a report with what is known of the files.
 func newAnalysis(files []kafkalogs.Reading) *analysis {
-	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}, lastTimes: map[string]string{}}
+	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}}
+	unsupported := map[string][]string{} // places, by what to bring instead
 	notes, told := map[string][]string{}, map[string]bool{}
 	for _, f := range files {
 		a.report.Files = append(a.report.Files, File{f.File, f.Lines, f.Facts, f.Others, f.Cut})
-		a.lastTimes[f.File] = f.LastTime
 		if f.Cut {
 			a.warn("%s is compressed and ends too early: what it held after line %d is missing", f.File, f.Lines)
+		}
+		if f.Advice != "" {
+			unsupported[f.Advice] = append(unsupported[f.Advice], fmt.Sprintf("%s:%d", f.File, f.Unread))
+			continue
 		}
 		if f.Unread > 0 {
 			a.unread = append(a.unread, fmt.Sprintf("%s:%d", f.File, f.Unread))
@@ -130,8 +135,13 @@ func newAnalysis(files []kafkalogs.Reading) *analysis {
 			a.left = append(a.left, note+": "+some(notes[note]))
 		}
 	}
+	for _, advice := range slices.Sorted(maps.Keys(unsupported)) {
+		text := "at " + some(unsupported[advice]) + ", " + advice
+		a.left = append(a.left, text)
+		a.doubt("%s", text)
+	}
 	if a.unread != nil {
-		a.left = append(a.left, "damaged or in an unknown layout: "+some(a.unread))
+		a.left = append(a.left, "damaged or in an unknown layout: "+some(a.unread)+"; bring whole lines, with their times")
 	}
 	return a
 }
@@ -157,6 +167,7 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 	a.versions = map[version]*kafkalogs.Fact{}
 	a.reassigned = reassignmentsIn(facts)
 	a.staleLeaders(facts)
+	unclean := loggedUncleanElections(facts) // before partitions are renamed
 	a.byTopicID(facts)
 	a.recreated(facts)
 	a.firstLives(facts)
@@ -164,6 +175,7 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 		a.look(&facts[i])
 	}
 	a.elections(facts)
+	a.uncleanElections(facts, unclean)
 	a.logs(facts)
 	a.forks()
 	a.replays(facts)
@@ -177,9 +189,8 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 // analysis is the state of a judgement.
 type analysis struct {
 	report Report
-	// timelines has what each broker logged about itself, and lastTimes when each file ends.
+	// timelines has what each broker logged about itself.
 	timelines map[int32]*brokerTimeline
-	lastTimes map[string]string
 	// servers names the server of each answer of ZooKeeper.
 	servers map[*kafkalogs.Server]string
 	// seen holds every leader epoch that is known of each partition, with one fact that
@@ -193,7 +204,7 @@ type analysis struct {
 	// do not show what is newer.
 	anew map[string]bool
 	// reassigned is the result of reassignmentsIn.
-	reassigned map[replica][]int32
+	reassigned map[replicaEpoch]bool
 	// plainNames has the former name of each partition that byTopicID renamed.
 	plainNames map[string]string
 	// ends holds the facts that show this.
@@ -202,8 +213,7 @@ type analysis struct {
 	comparedOfEnsemble int
 	// unmatched says what is known if nothing could be compared, and wanted what to add then.
 	unmatched, wanted string
-	// news are the clauses with which the report begins, the worst first.
-	news     []string
+
 	findings []Finding
 	unread   []string // places of lines that were not understood
 	left     []string // why files may have had no facts
@@ -239,6 +249,7 @@ type change struct {
 // They would look like a node that repeats its past. It also drops the facts about ZooKeeper's servers.
 func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 	type line struct {
+		kind                  kafkalogs.Kind
 		node, leader, epoch   int32
 		time, text, partition string
 	}
@@ -253,7 +264,7 @@ func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 		if f.Node == kafkalogs.Unknown || f.Time == "" {
 			return false // other nodes may write the same
 		}
-		l := line{f.Node, f.State.Leader, f.State.LeaderEpoch, f.Time, f.Text, f.Partition}
+		l := line{f.Kind, f.Node, f.State.Leader, f.State.LeaderEpoch, f.Time, f.Text, f.Partition}
 		again := had[l]
 		had[l] = true
 		return again
@@ -439,12 +450,13 @@ func (a *analysis) step(o *observer, f *kafkalogs.Fact) {
 
 // elections compares who was elected in each epoch.
 func (a *analysis) elections(facts []kafkalogs.Fact) {
-	elected := map[int32]*kafkalogs.Fact{}
+	byQuorum := map[bool]map[int32]*kafkalogs.Fact{false: {}, true: {}}
 	for i := range facts {
 		f := &facts[i]
 		if f.Kind != kafkalogs.Elected {
 			continue
 		}
+		elected := byQuorum[f.OfQuorum]
 		other := elected[f.ControllerEpoch]
 		if other == nil {
 			elected[f.ControllerEpoch] = f
@@ -495,6 +507,8 @@ func (a *analysis) lost(facts []kafkalogs.Fact) {
 		if f := &facts[i]; f.Kind == kafkalogs.Cached {
 			got[key{f.Node, f.Partition, f.State.LeaderEpoch, f.ControllerEpoch}] = true
 			heard[f.Node] = true
+		} else if f.Kind == kafkalogs.Dropped {
+			got[key{f.Node, f.Partition, kafkalogs.Unknown, f.ControllerEpoch}] = true
 		}
 	}
 	type stream struct {
@@ -515,6 +529,7 @@ func (a *analysis) lost(facts []kafkalogs.Fact) {
 			switch {
 			case got[key{to, f.Partition, f.State.LeaderEpoch, f.ControllerEpoch}]:
 				later[s] = true
+			case f.State.Leader == kafkalogs.LeaderDuringDelete && got[key{to, f.Partition, kafkalogs.Unknown, f.ControllerEpoch}]:
 			case later[s]:
 				found = append(found, newFinding(Lost, f.Partition, fmt.Sprintf("controller %s sent leader epoch %d of %s (%s) to broker %d, which never cached it, though it did what was sent later",
 					id(f.Controller), f.State.LeaderEpoch, f.Partition, leader(&f), to), &f))
@@ -530,11 +545,22 @@ func (a *analysis) find(k Kind, partition, text string, facts ...*kafkalogs.Fact
 }
 
 func newFinding(k Kind, partition, text string, facts ...*kafkalogs.Fact) Finding {
-	f := Finding{Kind: k, Partition: partition, Text: text}
+	f := Finding{Kind: k, Partition: partition, Summary: text, Text: text}
 	for _, fact := range facts {
 		f.Lines = append(f.Lines, quote(fact))
 	}
 	return f
+}
+
+// withDetails returns a finding whose text goes on after its summary.
+func (f Finding) withDetails(format string, args ...any) Finding {
+	f.Text += fmt.Sprintf(format, args...)
+	return f
+}
+
+// reserve adds something that the reader must know beside the answer.
+func (a *analysis) reserve(format string, args ...any) {
+	a.report.Reservations = append(a.report.Reservations, fmt.Sprintf(format, args...))
 }
 
 // compared counts the comparisons that a check made.
@@ -579,6 +605,7 @@ func (a *analysis) summarize() {
 func (a *analysis) finish() *Report {
 	r := &a.report
 	r.Verdict = OneOrder
+	slices.SortStableFunc(a.findings, stillLeadingFirst)
 	for _, k := range kinds {
 		for _, f := range a.findings {
 			if f.Kind != k {
@@ -604,7 +631,7 @@ func (a *analysis) finish() *Report {
 	case r.Counts[Deposed]+r.Counts[Lost]+r.Counts[Behind] > 0:
 		r.Verdict = OrderedLag
 	}
-	r.Reason = a.reason()
+	r.explain()
 	r.Incident = incidentOf(r.Findings)
 	return r
 }

@@ -45,8 +45,9 @@ func (a *analysis) reportDifferingAnswers(about string, answers []*kafkalogs.Fac
 		case first == nil:
 			first = f
 		case part(f) != part(first):
-			a.find(Differ, about, fmt.Sprintf("%s: %s in %s, %s in %s; without leader epochs nothing tells which is newer",
-				about, part(first), sourceOfAnswer(first, "one"), part(f), sourceOfAnswer(f, "another")), first, f)
+			found := newFinding(Differ, about, "the answers differ on "+about, first, f)
+			a.findings = append(a.findings, found.withDetails(": %s in %s, %s in %s; without leader epochs nothing tells which is newer",
+				part(first), sourceOfAnswer(first, "one"), part(f), sourceOfAnswer(f, "another")))
 			return true
 		}
 	}

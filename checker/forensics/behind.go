@@ -41,23 +41,34 @@ func (a *analysis) behind() {
 		a.notChecked(`whether a broker missed a change, or a reassignment took %s; server.log then has "is scheduled for deletion"`, some(moved))
 	}
 	for _, broker := range slices.Sorted(maps.Keys(silent)) {
-		a.news = append(a.news, "the lines of "+nodeName(broker)+" end before it learns of a change")
+		a.reserve("the lines of %s end before it learns of a change", nodeName(broker))
 		a.notChecked("%s after %s: it may have stopped, or have been cut off and gone on leading; later lines of its server.log tell which",
 			nodeName(broker), a.timelines[broker].lastTime)
 	}
 }
 
 func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact) {
+	who := o.name
+	if has.Kind == kafkalogs.Role {
+		who = nodeName(has.Node)
+	}
 	f := newFinding(Behind, has.Partition, fmt.Sprintf("%s ends with leader epoch %d of %s (%s), and %d is known (%s)",
-		o.name, has.State.LeaderEpoch, has.Partition, leader(has), newest.State.LeaderEpoch, leader(newest)), has, newest)
+		who, has.State.LeaderEpoch, has.Partition, leader(has), newest.State.LeaderEpoch, leader(newest)), has, newest)
 	if has.Node != kafkalogs.Unknown {
 		f.node = nodeName(has.Node)
 	}
-	a.findings = append(a.findings, f)
-	stillLeads := has.Kind == kafkalogs.Role && has.State.Leader == has.Node && newest.State.Leader >= 0 && newest.State.Leader != has.Node
-	if text := "by its last lines, " + f.node + " still leads partitions that have another leader"; stillLeads && !slices.Contains(a.news, text) {
-		a.news = append(a.news, text)
+	if has.State.Leader == has.Node && newest.State.Leader >= 0 && newest.State.Leader != has.Node && a.stillLeads(has) {
+		f.successor = nodeName(newest.State.Leader)
+		f.Summary = fmt.Sprintf("by its last lines, %s still leads %s, although %s has taken over", f.node, has.Partition, f.successor)
 	}
+	a.findings = append(a.findings, f)
+}
+
+// stillLeads reports whether a line that names its own broker as the leader is that broker's last word on its role.
+// Before Kafka 0.11, only the cache has such lines.
+func (a *analysis) stillLeads(has *kafkalogs.Fact) bool {
+	t := a.timelines[has.Node]
+	return has.Kind == kafkalogs.Role || (t != nil && len(t.life.follows) > 0 && !t.followsAfter(has))
 }
 
 // fellSilent reports whether a broker's lines end before a role of it was replaced, or so soon after that it may have been

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
@@ -36,9 +37,9 @@ func (t *brokerTimeline) timelyRoles() map[epochOf]*kafkalogs.Fact {
 		case f.Kind == logfact.Started:
 			delete(last, f.Partition)
 			restarted = true
-		case f.Kind == kafkalogs.Truncated && role != nil && f.LogOffset < role.LogOffset:
+		case f.Kind == kafkalogs.Truncated && role != nil && f.LogOffset != f.HighWatermark && mayDrop(role, f):
 			late[second(role)] = true
-		case namesRole(f):
+		case namesRole(f) && f.State.LeaderEpoch >= 0:
 			if (startsReplica(f) || (restarted && role == nil)) && f.State.LeaderEpoch > 0 {
 				late[second(f)] = true
 			}
@@ -51,6 +52,32 @@ func (t *brokerTimeline) timelyRoles() map[epochOf]*kafkalogs.Fact {
 	return t.firstRoles
 }
 
+// sharedChange is a change that two brokers logged in time.
+type sharedChange struct {
+	// index is its place in the timeline of the first broker, and ahead how much later the time of that line is.
+	index int
+	ahead time.Duration
+}
+
+func (t *brokerTimeline) sharedChanges(other *brokerTimeline) []sharedChange {
+	all, known := t.shared[other.broker]
+	if known {
+		return all
+	}
+	for i, f := range t.facts {
+		k := epochOf{f.Partition, f.State.LeaderEpoch}
+		if theirs := other.timelyRoles()[k]; theirs != nil && t.timelyRoles()[k] == f {
+			c := sharedChange{index: i}
+			if ahead, timed := timeBetween(theirs, f); timed {
+				c.ahead = ahead
+			}
+			all = append(all, c)
+		}
+	}
+	t.shared[other.broker] = all
+	return all
+}
+
 // mostChangesCompared limits the work of clockAhead.
 const mostChangesCompared = 100
 
@@ -58,21 +85,14 @@ const mostChangesCompared = 100
 // to an index of its timeline. If they logged one at the same time, or share none, the clocks are taken to agree.
 // Otherwise the difference that most changes show counts, since either broker may have heard of some late.
 func (t *brokerTimeline) clockAhead(other *brokerTimeline, upTo int) (ahead time.Duration) {
+	shared := t.sharedChanges(other)
+	n := sort.Search(len(shared), func(i int) bool { return shared[i].index > upTo })
 	var differences []time.Duration
-	for _, f := range slices.Backward(t.facts[:upTo+1]) {
-		k := epochOf{f.Partition, f.State.LeaderEpoch}
-		theirs := other.timelyRoles()[k]
-		if theirs == nil || t.timelyRoles()[k] != f {
-			continue
-		}
-		d, timed := timeBetween(theirs, f)
-		if !timed || d.Abs() < leaders.ShortestOverlap {
+	for _, c := range shared[max(0, n-mostChangesCompared):n] {
+		if c.ahead.Abs() < leaders.ShortestOverlap {
 			return 0
 		}
-		differences = append(differences, d)
-		if len(differences) == mostChangesCompared {
-			break
-		}
+		differences = append(differences, c.ahead)
 	}
 	slices.Sort(differences)
 	most := 0

@@ -11,15 +11,15 @@ import (
 )
 
 // clusterIDLines are the lines in which brokers name their cluster, in the order of their times. Each is
-// listed for its file, for its folder, and for all files.
+// listed for its source, for its file, for its folder, and for all files.
 type clusterIDLines map[scope][]*kafkalogs.Fact
 
-type scope struct{ file, folder string }
+type scope struct{ file, source, folder string }
 
 // scopesOf returns where to look for the cluster of a line, the nearest first. The id is logged
 // in server.log, and a broker's other logs are usually beside it.
 func scopesOf(f *kafkalogs.Fact) []scope {
-	return []scope{{file: f.File}, {folder: filepath.Dir(f.File)}, {}}
+	return slices.Compact([]scope{nearestScope(f), {file: f.File}, {folder: filepath.Dir(f.File)}, {}})
 }
 
 // lineFor returns the line that names the cluster of a fact: the last one before it, or else the

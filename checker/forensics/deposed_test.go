@@ -219,3 +219,26 @@ func TestABrokerIsBehindOnlyWhileItRuns(t *testing.T) {
 		{"a thread stopped", after("9m|[ReplicaFetcherThread-0-1]: Shutting down", "11m|other"), "ordered-lag behind:1", ""},
 	})
 }
+
+// BenchmarkEpochs has a deposed leader in each epoch of one partition. The time for one epoch must not grow with their number.
+func BenchmarkEpochs(b *testing.B) {
+	for _, epochs := range []int{2_000, 20_000} {
+		var lines [2][]string
+		for epoch := range epochs {
+			at := time.Duration(epoch) * time.Minute
+			leader := epoch % 2
+			old := 1 - leader
+			lines[leader] = append(lines[leader], fmt.Sprint(at, "|", leaderFrom(leader, epoch, 100*epoch)))
+			for _, message := range []string{expired, followerFrom(old, leader, epoch, 100*epoch+7), truncates(old, 100*epoch)} {
+				lines[old] = append(lines[old], fmt.Sprint(at+5*time.Second, "|", message))
+			}
+		}
+		logs := []*log{timeline("b0", lines[0]...), timeline("b1", lines[1]...)}
+		b.Run(fmt.Sprint(epochs), func(b *testing.B) {
+			for b.Loop() {
+				judge(b, logs...)
+			}
+			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*epochs), "µs/epoch")
+		})
+	}
+}

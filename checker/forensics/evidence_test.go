@@ -250,7 +250,7 @@ func TestWhyThereIsNothing(t *testing.T) {
 	}{
 		{kafkalogs.Reading{File: "f", Lines: 1}, nil},
 		{kafkalogs.Reading{File: "f", Skipped: "it is odd"}, []string{"skipped, as it is odd: f"}},
-		{kafkalogs.Reading{File: "f", Unread: 3}, []string{"damaged or in an unknown layout: f:3"}},
+		{kafkalogs.Reading{File: "f", Unread: 3}, []string{"damaged or in an unknown layout: f:3; bring whole lines, with their times"}},
 		{kafkalogs.Reading{File: "f", ZooKeeper: true}, []string{"skipped, as it is the log of a ZooKeeper server: f", insteadOfZooKeeper}},
 	} {
 		_, err := Judge(joined, []kafkalogs.Reading{c.file})

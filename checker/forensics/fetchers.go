@@ -45,8 +45,12 @@ func (t *brokerTimeline) refusedFetches() (all []*refusals) {
 				delete(open, f.Partition)
 			}
 		case kafkalogs.Joined, logfact.Started, logfact.Stopped:
-			for partition, r := range open {
-				if f.Partition != "" && f.Partition != partition {
+			ended := open
+			if f.Partition != "" {
+				ended = map[string]*refusals{f.Partition: r}
+			}
+			for partition, r := range ended {
+				if r == nil {
 					continue
 				}
 				r.end = f
@@ -131,7 +135,7 @@ func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, 
 		lasted, _ = timeBetween(first, r.end)
 	default:
 		lines = []*kafkalogs.Fact{first}
-		lasted, _ = timeBetween(first, &kafkalogs.Fact{Time: a.lastTimes[first.File]})
+		lasted, _ = timeBetween(first, &kafkalogs.Fact{Time: t.lastTime})
 		howLong = ", until its log ends"
 	}
 	if lasted < briefRefusal {
@@ -141,13 +145,11 @@ func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, 
 	leader, follower := nodeName(first.State.Leader), nodeName(t.broker)
 	if first.Kind == kafkalogs.LeaderBehind {
 		why := a.timelines[first.State.Leader].stillUnregistered()
-		text := fmt.Sprintf("%s did not know the leader epoch of %s that its follower %s had, for %s: it refused fetches with UNKNOWN_LEADER_EPOCH%s",
-			leader, first.Partition, follower, howLong, why)
-		return newFinding(Behind, first.Partition, text, append(lines, why...)...), lasted
+		text := fmt.Sprintf("%s did not know the leader epoch of %s that its follower %s had, for %s", leader, first.Partition, follower, howLong)
+		return newFinding(Behind, first.Partition, text, append(lines, why...)...).withDetails(": it refused fetches with UNKNOWN_LEADER_EPOCH%s", why), lasted
 	}
 	from, _ := timeOf(lines[0])
 	why := t.causeOf(from, from.Add(lasted))
-	text := fmt.Sprintf("%s had an old leader epoch of %s, and could not copy it for %s: %s refused its fetches with FENCED_LEADER_EPOCH%s",
-		follower, first.Partition, howLong, leader, why)
-	return newFinding(Behind, first.Partition, text, append(lines, why...)...), lasted
+	text := fmt.Sprintf("%s had an old leader epoch of %s, and could not copy it for %s", follower, first.Partition, howLong)
+	return newFinding(Behind, first.Partition, text, append(lines, why...)...).withDetails(": %s refused its fetches with FENCED_LEADER_EPOCH%s", leader, why), lasted
 }

@@ -21,8 +21,12 @@ import (
 func (a *analysis) forks() {
 	g := a.graph()
 	a.comparable()
-	for _, component := range g.components() {
-		a.findings = append(a.findings, g.finding(g.shortest(component)))
+	for i, component := range g.components() {
+		f := Finding{Kind: Fork}
+		if i < MaxFindings { // the others are only counted
+			f = g.finding(g.shortest(component))
+		}
+		a.findings = append(a.findings, f)
 	}
 }
 
@@ -109,7 +113,7 @@ func (a *analysis) graph() *orders {
 	lacks := func(f *kafkalogs.Fact) (int32, bool) {
 		list := epochs[f.Partition]
 		i, _ := slices.BinarySearch(list, f.State.LeaderEpoch+1)
-		if i == len(list) {
+		if i == len(list) || f.LeadersOnly { // which is in another file than the requests, so its moment is uncertain
 			return 0, false
 		}
 		return change[key{f.Partition, list[i]}], true
@@ -200,6 +204,7 @@ func (g *orders) finding(cycle []int32) Finding {
 		}
 	}
 	f.Partition = strings.Join(slices.Sorted(maps.Keys(partitions)), ", ")
+	f.Summary = "nodes saw the changes of " + f.Partition + " in opposite orders"
 	f.Text = "no single order of changes: " + strings.Join(said, "; ")
 	return f
 }

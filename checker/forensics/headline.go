@@ -7,25 +7,39 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// reason returns the sentence with which the report begins. Roles and dropped records come first.
-func (a *analysis) reason() string {
-	r := &a.report
-	news := clauses(a.news...)
-	switch {
-	case r.Verdict == Undecided && slices.Contains(a.news, r.Because):
-		return news
-	case r.Verdict == Undecided:
-		return clauses(news, r.Because)
-	case r.Divergences() > r.Counts[LostRecords]:
-		return clauses(news, "no single order of changes explains what these nodes wrote")
-	case r.Verdict == OrderedLag && r.Counts[Deposed] == 0:
-		return clauses("one order of changes explains what these nodes wrote, and some were behind", news)
-	case r.Verdict != OneOrder:
-		return news
-	case news != "":
-		return "it explains what these nodes wrote, but " + news
+// explain sets the summary and the reason from the verdict and the findings.
+func (r *Report) explain() {
+	var found []string
+	for i, f := range r.Findings {
+		isSafeguard := f.Kind == Fenced || f.Kind == Refused
+		if !isSafeguard && (i == 0 || f.Kind != r.Findings[i-1].Kind || f.Kind == Roles) {
+			found = append(found, f.Summary)
+		}
 	}
-	return "it explains what these nodes wrote; they may still have been behind in ways that these files do not show"
+	switch {
+	case found != nil:
+		r.Summary = found[0]
+	case r.Verdict == Undecided:
+		r.Summary = "these files do not show whether the nodes agreed"
+	default:
+		r.Summary = "one order of changes explains what these nodes wrote"
+		found = []string{r.Summary}
+	}
+	if !slices.Contains(found, r.Because) {
+		found = append(found, r.Because)
+	}
+	r.Reason = clauses(append(found, r.Reservations...)...)
+}
+
+// stillLeadingFirst sorts the brokers that still lead a partition before the other nodes that are behind.
+func stillLeadingFirst(x, y Finding) int {
+	rank := func(f *Finding) int {
+		if f.Kind == Behind && f.successor != "" {
+			return 0
+		}
+		return 1
+	}
+	return rank(&x) - rank(&y)
 }
 
 // clauses joins the texts that are not empty.

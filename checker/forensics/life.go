@@ -18,6 +18,10 @@ type life struct {
 	replicaEnds map[string][]string
 	// connections has when a controller began to talk to it. In state-change.log, a crash may leave no other trace.
 	connections []string
+	// follows has when it began to follow another leader of each partition.
+	follows map[string][]string
+	// firstDetail is a copy of its first line that is about more than roles and fetchers, or nil.
+	firstDetail *kafkalogs.Fact
 }
 
 func ofLife(k kafkalogs.Kind) bool {
@@ -65,15 +69,29 @@ func replaysAgain(f, role *kafkalogs.Fact) bool {
 	return since > shortlyBefore && (f.State.LeaderEpoch < role.State.LeaderEpoch || f.State.PartitionEpoch == 0)
 }
 
+// isDetail reports whether a line would be gone if somebody had kept only those about roles and fetchers.
+func isDetail(f *kafkalogs.Fact) bool {
+	switch f.Kind {
+	case kafkalogs.Opened, kafkalogs.Stale, kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.Registered:
+		return true
+	}
+	return ofLife(f.Kind) || (f.Kind == kafkalogs.Accepted && f.State.LeaderEpoch == kafkalogs.Unknown)
+}
+
 func lifeOf(timeline []*kafkalogs.Fact) life {
-	l := life{replicaEnds: map[string][]string{}}
+	l := life{replicaEnds: map[string][]string{}, follows: map[string][]string{}}
 	roles := map[string]*kafkalogs.Fact{}
 	for _, f := range timeline {
 		if f.Kind == kafkalogs.Role {
 			roles[f.Partition] = f
 		}
+		if l.firstDetail == nil && isDetail(f) {
+			l.firstDetail = new(*f)
+		}
 		switch {
 		case f.Time == "":
+		case f.Kind == kafkalogs.Fetching && f.State.Leader != f.Node:
+			l.follows[f.Partition] = append(l.follows[f.Partition], f.Time)
 		case ofLife(f.Kind) && f.Partition == "":
 			l.stops = append(l.stops, f.Time)
 		case startsReplica(f), replaysAgain(f, roles[f.Partition]), f.Kind == logfact.Stopped, f.Kind == logfact.ReplicasStopped:
@@ -97,14 +115,24 @@ func firstAfter(times []string, f *kafkalogs.Fact) string {
 	return times[i]
 }
 
+// followsAfter reports whether the broker began to follow another leader of the partition at or after a line of its own.
+func (t *brokerTimeline) followsAfter(f *kafkalogs.Fact) bool {
+	times := t.life.follows[f.Partition]
+	return len(times) > 0 && f.Time != "" && times[len(times)-1] >= f.Time
+}
+
+type replicaEpoch struct {
+	replica
+	epoch int32
+}
+
 // reassignmentsIn returns the leader epochs in which each replica was about to be removed.
-func reassignmentsIn(facts []kafkalogs.Fact) map[replica][]int32 {
-	epochs := map[replica][]int32{}
+func reassignmentsIn(facts []kafkalogs.Fact) map[replicaEpoch]bool {
+	epochs := map[replicaEpoch]bool{}
 	for i := range facts {
 		if f := &facts[i]; f.Kind == kafkalogs.Role || f.Kind == kafkalogs.Accepted {
 			for _, broker := range f.To {
-				r := replica{broker, f.Partition}
-				epochs[r] = append(epochs[r], f.State.LeaderEpoch)
+				epochs[replicaEpoch{replica{broker, f.Partition}, f.State.LeaderEpoch}] = true
 			}
 		}
 	}
@@ -122,8 +150,14 @@ func (a *analysis) heldUntil(f *kafkalogs.Fact) string {
 		return until
 	}
 	partition := cmp.Or(a.plainNames[f.Partition], f.Partition)
-	if epochs := a.reassigned[replica{f.Node, partition}]; slices.Contains(epochs, f.State.LeaderEpoch) || slices.Contains(epochs, f.State.LeaderEpoch-1) {
+	if r := (replica{f.Node, partition}); a.reassigned[replicaEpoch{r, f.State.LeaderEpoch}] || a.reassigned[replicaEpoch{r, f.State.LeaderEpoch - 1}] {
 		return f.Time + endOfTime // at any moment after this line; a change of leader may come first
+	}
+	if f.LeadersOnly && len(t.life.follows) == 0 && t.life.firstDetail == nil {
+		return f.Time + endOfTime // the lines that would show the end have been left out
+	}
+	if f.LeadersOnly {
+		until = min(until, firstAfter(t.life.follows[partition], f))
 	}
 	return min(until, firstAfter(t.life.replicaEnds[partition], f), firstAfter(t.life.replicaEnds[""], f))
 }

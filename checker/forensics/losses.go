@@ -15,11 +15,13 @@ import (
 func loss(broker int32, committed, end *kafkalogs.Fact, how string) recordsGone {
 	n := committed.HighWatermark - end.LogOffset
 	brief := fmt.Sprintf("%s lost %s", end.Partition, words.Plural(int(n), "committed record"))
-	text := brief + ": " + how + ". An unclean election can do that, and so can a leader that lost data on its disk"
-	f := newFinding(LostRecords, end.Partition, text, slices.Compact([]*kafkalogs.Fact{committed, end})...)
+	f := newFinding(LostRecords, end.Partition, brief, slices.Compact([]*kafkalogs.Fact{committed, end})...)
+	f = f.withDetails(": %s. An unclean election can do that, and so can a leader that lost data on its disk", how)
 	f.Records = n
-	f.node = nodeName(broker)
-	return recordsGone{f, brief, end.LogOffset}
+	if broker != kafkalogs.Unknown {
+		f.node = nodeName(broker)
+	}
+	return recordsGone{f, end.LogOffset}
 }
 
 // lossesWithoutTruncation returns the losses that other lines than truncations show, apart from those that are told.
@@ -33,16 +35,21 @@ func lossesWithoutTruncation(facts []kafkalogs.Fact, leaders leaderLines, told [
 	for _, partition := range slices.Sorted(maps.Keys(leaders)) {
 		found = append(found, leadersBelowWatermark(leaders[partition])...)
 	}
-	seen := map[recordPlace]bool{}
-	for _, g := range told {
-		seen[recordPlace{g.Partition, g.from}] = true
-	}
+	seen := placesOf(told)
 	return slices.DeleteFunc(found, func(g recordsGone) bool {
 		place := recordPlace{g.Partition, g.from}
 		again := seen[place]
 		seen[place] = true
 		return again
 	})
+}
+
+func placesOf(all []recordsGone) map[recordPlace]bool {
+	places := map[recordPlace]bool{}
+	for _, g := range all {
+		places[recordPlace{g.Partition, g.from}] = true
+	}
+	return places
 }
 
 // recordPlace is an offset in a partition.
@@ -53,8 +60,8 @@ type recordPlace struct {
 
 func refusedTruncation(f *kafkalogs.Fact) recordsGone {
 	g := loss(f.Node, f, f, "")
-	g.brief = fmt.Sprintf("leader %s of %s lacks %s that %s has", id(f.State.Leader), f.Partition, records(g.Records), nodeName(f.Node))
-	g.Text = fmt.Sprintf("%s, from offset %d. That broker exited rather than truncate them, so save its log before you allow that", g.brief, f.LogOffset)
+	g.Summary = fmt.Sprintf("leader %s of %s lacks %s that %s has", id(f.State.Leader), f.Partition, records(g.Records), nodeName(f.Node))
+	g.Text = fmt.Sprintf("%s, from offset %d. That broker exited rather than truncate them, so save its log before you allow that", g.Summary, f.LogOffset)
 	return g
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // jitter is how far the times of a log may fall because threads race for the file.
@@ -25,6 +26,12 @@ func timeBetween(first, last *kafkalogs.Fact) (time.Duration, bool) {
 	from, timed := timeOf(first)
 	to, timedToo := timeOf(last)
 	return to.Sub(from), timed && timedToo
+}
+
+// isWithin reports whether a line comes less than some time after another. Lines without times do.
+func isWithin(limit time.Duration, first, last *kafkalogs.Fact) bool {
+	since, timed := timeBetween(first, last)
+	return !timed || since < limit
 }
 
 // replica is a partition on one broker.
@@ -243,7 +250,7 @@ func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
 	}
 	for i := range facts {
 		switch f := &facts[i]; {
-		case !several[f.Partition], f.Kind == kafkalogs.Shown, f.Kind == kafkalogs.Stale, !evidence(*f):
+		case !several[f.Partition], f.Kind == kafkalogs.Shown, f.Kind == kafkalogs.Stale, f.Kind == logfact.UncleanElection, !evidence(*f):
 		case f.TopicID == "":
 			a.anew[f.Partition] = true
 		default:
@@ -262,6 +269,12 @@ func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
 func (a *analysis) firstLives(facts []kafkalogs.Fact) {
 	if len(a.ends) == 0 {
 		return
+	}
+	for partition, ends := range a.ends { // only the first of each node matters
+		slices.SortStableFunc(ends, func(x, y *kafkalogs.Fact) int {
+			return cmp.Or(cmp.Compare(x.Node, y.Node), cmp.Compare(x.Time, y.Time))
+		})
+		a.ends[partition] = slices.CompactFunc(ends, func(x, y *kafkalogs.Fact) bool { return x.Node == y.Node })
 	}
 	early := slices.DeleteFunc(slices.Clone(facts), func(f kafkalogs.Fact) bool {
 		ends := a.ends[f.Partition]

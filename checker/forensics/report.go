@@ -31,6 +31,10 @@ type Report struct {
 	Because string `json:"because,omitempty"`
 	// Reason explains any verdict in one sentence.
 	Reason string `json:"reason,omitempty"`
+	// Summary is one sentence about the gravest finding, or about the lack of any.
+	Summary string `json:"summary,omitempty"`
+	// Reservations are what else the reader must know. Unlike doubts, they do not prevent a pass.
+	Reservations []string `json:"reservations,omitempty"`
 	// Doubts are the reasons not to pass, even if a policy allows every divergence.
 	Doubts []string `json:"doubts,omitempty"`
 	// Final is the answer that counts, as in the verdict on a history. The command sets it.
@@ -77,10 +81,12 @@ const (
 	StaleLeader Kind = "stale-leader"
 	// Roles: in any other way, ZooKeeper's servers are not one ensemble with one leader.
 	Roles Kind = "roles"
+	// UncleanElection: a broker outside the ISR became leader, so committed records may be lost.
+	UncleanElection Kind = "unclean-election"
 	// DroppedRecords: a broker truncated records that are not known to have been committed, and it is not known to
 	// have been a deposed leader.
 	DroppedRecords Kind = "dropped-records"
-	// Deposed: a broker went on leading a partition after its successor began, and then truncated records.
+	// Deposed: a broker went on leading a partition after its successor began, and had records that the successor lacked.
 	// Runs report the same incident as checker.EpisodeDeposedLeader.
 	Deposed Kind = "deposed-leader"
 	// Differ: two nodes answered differently, in no known order.
@@ -97,7 +103,7 @@ const (
 )
 
 // kinds lists them in the order used in a report.
-var kinds = []Kind{Conflict, Zombie, Regress, Fork, LostRecords, StaleLeader, Roles, Deposed, DroppedRecords, Differ, Lost, Behind, Fenced, Refused}
+var kinds = []Kind{Conflict, Zombie, Regress, Fork, LostRecords, StaleLeader, Roles, Deposed, UncleanElection, DroppedRecords, Differ, Lost, Behind, Fenced, Refused}
 
 // Divergence reports whether findings of this kind are a divergence.
 func (k Kind) Divergence() bool {
@@ -136,6 +142,8 @@ type Finding struct {
 	Partition string  `json:"partition,omitempty"`
 	Text      string  `json:"text"`
 	Lines     []Quote `json:"lines"`
+	// Summary is the gist of Text, in one sentence.
+	Summary string `json:"summary,omitempty"`
 	// DeposedLeader is set if the kind is Deposed.
 	DeposedLeader *DeposedLeader `json:"deposed_leader,omitempty"`
 	// Records is how many were lost or dropped, if the kind is one of these two and the logs show it.
@@ -183,6 +191,6 @@ func (r *Report) withDoubt(text string) {
 	if r.Verdict != Divergent && r.Verdict != Undecided {
 		r.Verdict = Undecided
 		r.Because = text
-		r.Reason = text
+		r.explain()
 	}
 }

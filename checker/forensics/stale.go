@@ -57,7 +57,8 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		}
 		kind := Fenced
 		lines := []*kafkalogs.Fact{l.first}
-		text := fmt.Sprintf("%s acted as leader of %s on a state that had been replaced, and could not change the ISR: %s", nodeName(broker), l.first.Partition, l.first.Why)
+		summary := fmt.Sprintf("%s acted as leader of %s on a state that had been replaced", nodeName(broker), l.first.Partition)
+		text := ", and could not change the ISR: " + l.first.Why
 		if l.times > 1 {
 			text += fmt.Sprintf("; it tried %d times", l.times) + durationClause(l.first, l.last)
 			lines = append(lines, l.last)
@@ -66,6 +67,8 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		case l.end != nil:
 			text += "; then it got a newer state"
 			lines = append(lines, l.end)
+		case own && a.timelines[broker].followsAfter(l.last):
+			text += "; then it became a follower"
 		case own || l.times > 1: // a controller also refuses a single request that was merely slow
 			kind = Behind
 			text += "; no line shows that it got a newer state"
@@ -77,7 +80,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 			to, _ := timeOf(l.last)
 			why = a.timelines[broker].causeOf(from, to)
 		}
-		a.find(kind, l.first.Partition, text+why.String(), append(lines, why...)...)
+		a.findings = append(a.findings, newFinding(kind, l.first.Partition, summary, append(lines, why...)...).withDetails("%s%s", text, why))
 		a.unmatched = "a leader acted on a state that had been replaced, and these lines do not show who led meanwhile"
 	}
 }

@@ -2,9 +2,7 @@ package forensics
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -20,86 +18,54 @@ type brokerTimeline struct {
 	life   life
 	// lastTime is that of its last line.
 	lastTime string
-	// contact has copies of those that are about its registration or its starts, and have a time.
-	contact []timedFact
-	// firstRoles is the result of timelyRoles, once it was called.
+	contact  []contactLine
+	// firstRoles is the result of timelyRoles, and shared that of sharedChanges for each other broker, once they were called.
 	firstRoles map[epochOf]*kafkalogs.Fact
+	shared     map[int32][]sharedChange
 }
 
-type timedFact struct {
-	*kafkalogs.Fact
-	at time.Time
-}
-
-// writers has the nodes that are named as the speakers in each file and each folder.
-type writers map[scope][]int32
-
-func writersOf(facts []kafkalogs.Fact) writers {
-	all := writers{}
-	for i := range facts {
-		f := &facts[i]
-		if f.Node == kafkalogs.Unknown || slices.Contains(all[scope{file: f.File}], f.Node) {
-			continue
-		}
-		for _, s := range scopesOf(f) {
-			if !slices.Contains(all[s], f.Node) {
-				all[s] = append(all[s], f.Node)
-			}
-		}
-	}
-	return all
-}
-
-// of returns the brokers that may have written a line. If it names none, they are those that wrote the rest of its
-// file. For a start or a stop in a file without names, it is the only one in its folder.
-func (w writers) of(f *kafkalogs.Fact) []int32 {
-	if f.Node != kafkalogs.Unknown {
-		return []int32{f.Node}
-	}
-	ofFile := w[scope{file: f.File}]
-	if ofFile != nil || !ofLife(f.Kind) {
-		return ofFile
-	}
-	if ofFolder := w[scope{folder: filepath.Dir(f.File)}]; len(ofFolder) == 1 {
-		return ofFolder
-	}
-	return nil
-}
-
-// timelinesOf returns the timeline of each broker. Of the lines that several may have written, only a start is
-// kept, and for all of them, since that can only withdraw an accusation. lastTimes says when each file ends.
-func timelinesOf(facts []kafkalogs.Fact, lastTimes map[string]string) map[int32]*brokerTimeline {
-	writers := writersOf(facts)
-	all := map[int32]*brokerTimeline{}
+// timelinesOf returns the timeline of each broker, and the truncations that are in none. Of the other lines that several
+// brokers may have written, those that can only withdraw an accusation are kept for all of them.
+func timelinesOf(facts []kafkalogs.Fact, files []kafkalogs.Reading) (all map[int32]*brokerTimeline, unnamed []*kafkalogs.Fact) {
+	ends := lastLines(files)
+	writers := writersOf(facts, ends)
+	all = map[int32]*brokerTimeline{}
 	for i := range facts {
 		f := &facts[i]
 		brokers := writers.of(f)
-		if len(brokers) > 1 && f.Kind != kafkalogs.Joined {
+		if len(brokers) != 1 && f.Kind == kafkalogs.Truncated {
+			unnamed = append(unnamed, f)
+		}
+		if len(brokers) > 1 && f.Kind != kafkalogs.Joined && f.Kind != logfact.NotTruncated {
 			continue
 		}
 		for _, broker := range brokers {
 			t := all[broker]
 			if t == nil {
-				t = &brokerTimeline{broker: broker}
+				t = &brokerTimeline{broker: broker, shared: map[int32][]sharedChange{}}
 				all[broker] = t
 			}
-			t.lastTime = max(t.lastTime, f.Time)
-			if ofOwnState(f.Kind) || beginsConnection(f) || f.Kind == kafkalogs.Replayed {
+			if len(brokers) == 1 {
+				t.lastTime = max(t.lastTime, f.Time)
+			}
+			if ofOwnState(f.Kind) || beginsConnection(f) || f.Kind == kafkalogs.Replayed || f.Kind == kafkalogs.Received {
 				t.facts = append(t.facts, f)
 			}
 		}
 	}
-	for file, last := range lastTimes {
-		if brokers := writers[scope{file: file}]; len(brokers) == 1 {
-			all[brokers[0]].lastTime = max(all[brokers[0]].lastTime, last)
+	for i := range ends {
+		if brokers := writers.of(&ends[i]); len(brokers) == 1 && all[brokers[0]] != nil {
+			all[brokers[0]].lastTime = max(all[brokers[0]].lastTime, ends[i].Time)
 		}
 	}
 	for _, t := range all {
 		t.sortByClock()
+		t.takeRolesFromRequests()
 		t.dropLoadsOfNewLogs()
 		t.life = lifeOf(t.facts)
+		t.contact = contactOf(t.facts)
 	}
-	return all
+	return all, unnamed
 }
 
 // ofOwnState reports whether facts of a kind are in a timeline.
@@ -112,22 +78,24 @@ func ofReplication(k kafkalogs.Kind) bool {
 	switch k {
 	case kafkalogs.Fetching, kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.Truncated, kafkalogs.LeaderBehind, kafkalogs.FollowerBehind, kafkalogs.FetcherRemoved,
 		kafkalogs.Disconnected, kafkalogs.Unregistered, kafkalogs.Registered,
-		logfact.Started, logfact.Stopped, logfact.ReplicasStopped, logfact.TruncationRefused:
+		logfact.Started, logfact.Stopped, logfact.ReplicasStopped, logfact.TruncationRefused, logfact.NotTruncated:
 		return true
 	}
 	return false
 }
 
-// stepOfChange orders the lines of one millisecond, which may be in different files. A broker loads a log, takes a
+// stepOfChange orders the lines of one millisecond, which may be in different files. A broker loads a log, gets a request, takes a
 // role, and then truncates.
 func stepOfChange(f *kafkalogs.Fact) int {
 	switch f.Kind {
 	case kafkalogs.Joined, kafkalogs.Opened, kafkalogs.LogCreated, logfact.Started:
 		return 0
-	case kafkalogs.Truncated:
-		return 2
+	case kafkalogs.Truncated, logfact.NotTruncated:
+		return 3
+	case kafkalogs.Received:
+		return 1
 	}
-	return 1
+	return 2
 }
 
 func (t *brokerTimeline) sortByClock() {
@@ -136,113 +104,41 @@ func (t *brokerTimeline) sortByClock() {
 			return cmp.Or(strings.Compare(a.Time, b.Time), stepOfChange(a)-stepOfChange(b))
 		})
 	}
-	for _, f := range t.facts {
-		switch f.Kind {
-		case kafkalogs.Disconnected, kafkalogs.Unregistered, kafkalogs.Registered, kafkalogs.Joined:
-			if at, timed := timeOf(f); timed {
-				t.contact = append(t.contact, timedFact{new(*f), at})
-			}
+}
+
+// takeRolesFromRequests fills in the roles of a broker up to Kafka 2.5, which does not log that it becomes a follower.
+// It takes the role of each request that has a newer epoch. Such a request is replaced by a fact of the kind Fetching,
+// whose leader may be the broker itself, and all others are dropped.
+func (t *brokerTimeline) takeRolesFromRequests() {
+	logsRoles := slices.ContainsFunc(t.facts, func(f *kafkalogs.Fact) bool { return f.Kind == kafkalogs.Role && !f.LeadersOnly })
+	last := map[string]*kafkalogs.Fact{}
+	for i, f := range t.facts {
+		switch role := last[f.Partition]; {
+		case logsRoles:
+		case startsBroker(f):
+			clear(last)
+		case f.Kind == kafkalogs.Received && (role == nil || f.State.LeaderEpoch > role.State.LeaderEpoch):
+			t.facts[i] = new(*f)
+			t.facts[i].Kind = kafkalogs.Fetching
+			last[f.Partition] = t.facts[i]
+		case role == nil:
+		case f.Kind == kafkalogs.Fetching && f.State.LeaderEpoch == kafkalogs.Unknown && f.State.Leader == role.State.Leader:
+			f.State.LeaderEpoch = role.State.LeaderEpoch
+		case (f.Kind == logfact.Started || f.Kind == kafkalogs.LogCreated) && isWithin(shortlyBefore, role, f):
+			role.Time = f.Time // the role begins when the log is ready
+		case ofLife(f.Kind):
+			delete(last, f.Partition)
 		}
+	}
+	t.facts = slices.DeleteFunc(t.facts, func(f *kafkalogs.Fact) bool { return f.Kind == kafkalogs.Received })
+	if !logsRoles {
+		t.sortByClock()
 	}
 }
 
 // sortedTimelines returns the timelines by the ids of their brokers.
 func (a *analysis) sortedTimelines() []*brokerTimeline {
 	return slices.SortedFunc(maps.Values(a.timelines), func(x, y *brokerTimeline) int { return int(x.broker) - int(y.broker) })
-}
-
-// cause is why a broker did not hear of a change.
-type cause []*kafkalogs.Fact
-
-// String returns a clause to append to a finding, or "" if no cause is known.
-func (c cause) String() string {
-	if c == nil {
-		return ""
-	}
-	var reasons []string
-	for _, f := range c {
-		reasons = append(reasons, f.Why)
-	}
-	return "; the likely cause is that " + strings.Join(reasons, ", and ")
-}
-
-// shortlyBefore is how long before a period a broker may have lost contact, if that is to explain the period.
-const shortlyBefore = 5 * time.Second
-
-// causeOf returns why the broker was out of touch in a period of its own clock, or nil. A failed registration
-// lasts until one succeeds. Other lines count only for their own moment. t may be nil.
-func (t *brokerTimeline) causeOf(from, to time.Time) (found cause) {
-	if t == nil {
-		return nil
-	}
-	from = from.Add(-shortlyBefore)
-	var lost *kafkalogs.Fact // since it last registered
-	var unregistered cause
-	for _, c := range t.contact {
-		if c.at.After(to) {
-			break
-		}
-		switch f := c.Fact; {
-		case f.Kind == kafkalogs.Disconnected:
-			lost = f
-			if !c.at.Before(from) {
-				found = cause{f}
-			}
-		case f.Kind == kafkalogs.Unregistered && lost != nil:
-			unregistered = cause{lost, f}
-		case f.Kind == kafkalogs.Unregistered:
-			unregistered = cause{f}
-		case c.at.Before(from) || f.Kind == kafkalogs.Joined:
-			lost = nil
-			unregistered = nil
-			found = nil
-		}
-	}
-	if unregistered != nil {
-		return unregistered
-	}
-	return found
-}
-
-// stillUnregistered returns why a broker is not registered at the end of its log, or nil. t may be nil.
-func (t *brokerTimeline) stillUnregistered() cause {
-	never := time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
-	return t.causeOf(never, never)
-}
-
-// warnOfUnregistered names the brokers whose last attempt to register failed.
-func (a *analysis) warnOfUnregistered() {
-	for _, t := range a.sortedTimelines() {
-		if c := t.stillUnregistered(); c != nil {
-			f := c[len(c)-1]
-			a.warn("%s is not registered at the end of its log, so no controller tells it of changes: %s (%s:%d)", nodeName(t.broker), f.Why, f.File, f.Line)
-		}
-	}
-}
-
-// stillTrying is how long a broker without contact waits at most before it says so again.
-const stillTrying = 30 * time.Second
-
-// tellOfLostContact names the brokers whose lines end while they are out of touch. What that leads to is not logged yet.
-func (a *analysis) tellOfLostContact() {
-	for _, t := range a.sortedTimelines() {
-		var lost *kafkalogs.Fact
-		for _, f := range t.facts {
-			switch {
-			case f.Kind == kafkalogs.Disconnected:
-				lost = f
-			case namesRole(f), ofLife(f.Kind), f.Kind == kafkalogs.Accepted, f.Kind == kafkalogs.Registered:
-				lost = nil
-			}
-		}
-		if lost == nil {
-			continue
-		}
-		if since, _ := timeBetween(lost, &kafkalogs.Fact{Time: t.lastTime}); since < stillTrying {
-			a.news = append(a.news, fmt.Sprintf("when the lines of %s end, %s", nodeName(t.broker), lost.Why))
-			a.notChecked("whether %s went on leading after %s:%d; its later lines tell", nodeName(t.broker), lost.File, lost.Line)
-		}
-	}
 }
 
 // roundedDuration rounds a duration that was measured by lines of logs.

@@ -19,6 +19,11 @@ type truncation struct {
 	lowest *kafkalogs.Fact
 	// restarted is set if the role is the first since the broker started, and hadRole if the lines have an earlier one.
 	restarted, hadRole bool
+	steps              []*kafkalogs.Fact
+	// takenBack is set if the line after its only step says that nothing was dropped.
+	takenBack bool
+	// resetFrom is the end of the log before, if a step has it.
+	resetFrom int64
 }
 
 const afterRestart = "It had restarted, and the new leader had not copied them"
@@ -41,11 +46,16 @@ func (t *brokerTimeline) truncations() (all []*truncation) {
 		case startsBroker(f):
 			clear(current)
 			restarted = true
-		case f.Kind == kafkalogs.Fetching && c.role != nil && c.role.State.LeaderEpoch == f.State.LeaderEpoch:
+		case f.Kind == kafkalogs.Fetching && c.role != nil && isSameRole(c.role, f) && (c.lowest == nil || f.HighWatermark < 0):
+			if f.HighWatermark >= 0 {
+				c.watermark = f
+			}
 		case f.Kind == logfact.Started:
 			c.watermark = f
-		case f.Kind == kafkalogs.Fetching && c.role == nil && c.lowest == nil:
+		case f.Kind == kafkalogs.Fetching && c.role == nil && c.lowest == nil && f.HighWatermark < 0:
 			c.role = f
+		case f.Kind == logfact.NotTruncated && len(c.steps) == 1 && c.lowest.LogOffset == f.LogOffset && isAnnouncement(c.lowest):
+			c.takenBack = c.takenBack || isWithin(jitter, c.lowest, f)
 		case namesRole(f):
 			c = &truncation{broker: t.broker, role: f, watermark: f, restarted: c.restarted && c.role == nil, hadRole: c.role != nil}
 		case f.Kind == kafkalogs.Truncated:
@@ -65,16 +75,44 @@ func (t *brokerTimeline) truncations() (all []*truncation) {
 // explains reports whether a step follows from the role. Otherwise the line of a later role is missing.
 func (c *truncation) explains(step *kafkalogs.Fact) bool {
 	if c.lowest != nil {
-		return step.LogOffset <= c.lowest.LogOffset
+		return step.LogOffset <= c.lowest.LogOffset && (!c.takenBack || c.logEnd() >= 0)
 	}
-	return c.role == nil || (c.role.State.Leader != c.broker && step.LogOffset <= c.role.LogOffset)
+	return c.role == nil || (c.role.State.Leader != c.broker && (step.LogOffset == c.role.LogOffset || mayDrop(c.role, step)))
+}
+
+// isAnnouncement reports whether a step is a fetcher's line. Only the log's own line after it says whether there was anything to drop.
+func isAnnouncement(step *kafkalogs.Fact) bool { return step.State.Leader != kafkalogs.Unknown }
+
+// logEnd returns where the log ended before, or -1.
+func (c *truncation) logEnd() int64 {
+	switch {
+	case c.resetFrom > 0:
+		return c.resetFrom
+	case c.role != nil:
+		return c.role.LogOffset
+	}
+	return -1
+}
+
+// trustsRole reports whether the high watermark in the line of the role counts, rather than that of a step. Up to Kafka 3.4.0,
+// a new follower may raise its watermark over uncommitted records just before it drops them.
+func (c *truncation) trustsRole(step *kafkalogs.Fact) bool {
+	role := c.watermark
+	if role == nil || !namesRole(role) || role.HighWatermark < 0 {
+		return false
+	}
+	return step.HighWatermark <= max(role.LogOffset, step.LogOffset) && isWithin(truncatesWithin, role, step)
 }
 
 func (c *truncation) add(step *kafkalogs.Fact) {
+	c.steps = append(c.steps, step)
+	if step.Records > 0 {
+		c.resetFrom = max(c.resetFrom, step.LogOffset+step.Records)
+	}
 	if c.lowest == nil || step.LogOffset < c.lowest.LogOffset {
 		c.lowest = step
 	}
-	if step.HighWatermark >= 0 {
+	if step.HighWatermark >= 0 && !c.trustsRole(step) {
 		c.watermark = step
 	}
 }
@@ -85,37 +123,57 @@ func (c *truncation) isBelowWatermark() bool {
 
 // isRoutine reports whether the log ended there anyway, or went back only to its own high watermark, as every empty one does.
 func (c *truncation) isRoutine() bool {
-	if c.role != nil {
-		return c.role.LogOffset == c.lowest.LogOffset
+	if c.logEnd() >= 0 {
+		return c.logEnd() == c.lowest.LogOffset
 	}
-	return c.lowest.HighWatermark == c.lowest.LogOffset
+	return !c.isBelowWatermark() && (c.takenBack || c.lowest.HighWatermark == c.lowest.LogOffset)
 }
 
-// ofUnnamedBrokers returns the truncations that are in no timeline, unless a line in one tells of the same.
-func ofUnnamedBrokers(facts []kafkalogs.Fact, timelines map[int32]*brokerTimeline) (all []*truncation) {
-	told := map[recordPlace]bool{}
-	for _, t := range timelines {
-		for _, f := range t.facts {
-			if f.Kind == kafkalogs.Truncated {
-				told[recordPlace{f.Partition, f.LogOffset}] = true
+// ofUnnamedBrokers returns a truncation for the lines about each place that are in no timeline, unless they add
+// nothing to a named one.
+func ofUnnamedBrokers(unnamed []*kafkalogs.Fact, named []*truncation) (all []*truncation) {
+	told := map[recordPlace]*truncation{}
+	for _, c := range named {
+		for _, step := range c.steps {
+			if !c.takenBack || !c.isRoutine() {
+				told[placeOf(step)] = c
 			}
 		}
 	}
-	for i := range facts {
-		if f := &facts[i]; f.Kind == kafkalogs.Truncated && !told[recordPlace{f.Partition, f.LogOffset}] {
-			all = append(all, &truncation{broker: kafkalogs.Unknown, lowest: f, watermark: f})
+	at := map[recordPlace]*truncation{}
+	for _, f := range unnamed {
+		if c := told[placeOf(f)]; c != nil && (f.HighWatermark <= f.LogOffset || c.isBelowWatermark() || c.trustsRole(f)) {
+			continue
 		}
+		if at[placeOf(f)] == nil {
+			at[placeOf(f)] = &truncation{broker: kafkalogs.Unknown}
+			all = append(all, at[placeOf(f)])
+		}
+		at[placeOf(f)].add(f)
 	}
 	return all
 }
 
-// truncations reports all records that were dropped: as lost, with their deposed leader, or else by themselves.
-func (a *analysis) truncations(facts []kafkalogs.Fact) {
-	leaders := leadersOf(facts)
-	all := ofUnnamedBrokers(facts, a.timelines)
+func placeOf(f *kafkalogs.Fact) recordPlace { return recordPlace{f.Partition, f.LogOffset} }
+
+// allTruncations returns those of all brokers. unnamed are the lines that are in no timeline.
+func (a *analysis) allTruncations(unnamed []*kafkalogs.Fact, leaders leaderLines) (all []*truncation) {
+	slices.SortStableFunc(unnamed, func(x, y *kafkalogs.Fact) int { return cmp.Compare(x.Time, y.Time) })
+	byPlace := map[recordPlace][]*kafkalogs.Fact{}
+	for _, f := range unnamed {
+		byPlace[placeOf(f)] = append(byPlace[placeOf(f)], f)
+	}
 	for _, t := range a.sortedTimelines() {
+		t.claimTruncations(byPlace, leaders)
 		all = append(all, t.truncations()...)
 	}
+	return append(all, ofUnnamedBrokers(unnamed, all)...)
+}
+
+// truncations reports all records that were dropped: as lost, with their deposed leader, or else by themselves.
+func (a *analysis) truncations(facts []kafkalogs.Fact, unnamed []*kafkalogs.Fact) {
+	leaders := leadersOf(a.sortedTimelines())
+	all := a.allTruncations(unnamed, leaders)
 	all = slices.DeleteFunc(all, (*truncation).isRoutine)
 	var lost, dropped []recordsGone
 	for _, c := range all {
@@ -124,12 +182,13 @@ func (a *analysis) truncations(facts []kafkalogs.Fact) {
 		}
 	}
 	a.reportGone(append(lost, lossesWithoutTruncation(facts, leaders, lost)...))
-	if len(all) == 0 {
-		return
-	}
 	explanations := a.deposedLeaders(leaders)
+	isLost := placesOf(lost)
 	var unknown []string
 	for _, c := range all {
+		if c.logEnd() < 0 && isLost[placeOf(c.lowest)] {
+			continue
+		}
 		if explanation, afterTerm := explanations[c.lowest]; !c.isBelowWatermark() && (!afterTerm || explanation != "") {
 			dropped = append(dropped, c.dropped(explanation))
 		}
@@ -143,27 +202,18 @@ func (a *analysis) truncations(facts []kafkalogs.Fact) {
 	}
 }
 
-// recordsGone is a finding about records, with its clause for the headline and the offset of the first.
+// recordsGone is a finding about records, with the offset of the first.
 type recordsGone struct {
 	Finding
-	brief string
-	from  int64
+	from int64
 }
 
 // reportGone adds findings of one kind, the largest first.
 func (a *analysis) reportGone(all []recordsGone) {
-	if len(all) == 0 {
-		return
-	}
 	slices.SortStableFunc(all, func(x, y recordsGone) int { return cmp.Compare(y.Records, x.Records) })
 	for _, g := range all {
 		a.findings = append(a.findings, g.Finding)
 	}
-	brief := all[0].brief
-	if len(all) > 1 {
-		brief += fmt.Sprintf(" (one of %d such cases)", len(all))
-	}
-	a.news = append(a.news, brief)
 }
 
 func (c *truncation) lost() recordsGone {
@@ -175,21 +225,25 @@ func (c *truncation) lost() recordsGone {
 func (c *truncation) dropped(explanation string) recordsGone {
 	step := c.lowest
 	g := recordsGone{Finding: newFinding(DroppedRecords, step.Partition, "", step), from: step.LogOffset}
-	if c.role == nil {
-		g.brief = fmt.Sprintf("%s truncated %s to offset %d", nodeName(c.broker), step.Partition, step.LogOffset)
-		g.Text = g.brief + `. Its line "starts at leader epoch" before that shows how many records it dropped, if any`
+	if c.logEnd() < 0 {
+		g.Summary = fmt.Sprintf("%s truncated %s to offset %d", nodeName(c.broker), step.Partition, step.LogOffset)
+		g.Text = g.Summary + `. From Kafka 2.6, its line "starts at leader epoch" before that shows how many records it dropped, if any`
 		return g
 	}
-	g.Records = c.role.LogOffset - step.LogOffset
-	g.Lines = []Quote{quote(c.role), quote(step)}
-	g.brief = fmt.Sprintf("%s dropped %s of %s", nodeName(c.broker), records(g.Records), step.Partition)
+	g.Records = c.logEnd() - step.LogOffset
+	if c.role != nil {
+		g.Lines = []Quote{quote(c.role), quote(step)}
+	}
+	g.Summary = fmt.Sprintf("%s dropped %s of %s", nodeName(c.broker), records(g.Records), step.Partition)
 	switch {
+	case c.resetFrom > 0:
+		explanation = "The log of its leader ended there, as after an unclean election"
 	case c.restarted:
 		explanation = afterRestart
 	case !c.hadRole:
 		explanation = cmp.Or(explanation, `Its line "starts at leader epoch" of the epoch before would show whether it was a deposed leader`)
 	}
 	g.Text = fmt.Sprintf("%s, from offset %d. %s. Producers with acks=1 may take them for written",
-		g.brief, step.LogOffset, cmp.Or(explanation, "The new leader did not have them"))
+		g.Summary, step.LogOffset, cmp.Or(explanation, "The new leader did not have them"))
 	return g
 }

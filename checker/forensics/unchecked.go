@@ -31,7 +31,7 @@ func (a *analysis) coverageOf(sort func(kafkalogs.Kind) bool) coverage {
 	c := coverage{map[int32]bool{}, map[string]bool{}}
 	for broker, t := range a.timelines {
 		for _, f := range t.facts {
-			if sort(f.Kind) {
+			if sort(f.Kind) && (f.Kind != kafkalogs.Fetching || f.Correlation == kafkalogs.Unknown) { // not a request, from state-change.log
 				c.brokers[broker] = true
 				c.files[f.File] = true
 			}
@@ -65,7 +65,7 @@ func brokersIn(facts []kafkalogs.Fact) []int32 {
 	named := map[int32]bool{}
 	for i := range facts {
 		f := &facts[i]
-		if f.Node == kafkalogs.Unknown || f.Kind == kafkalogs.Shown {
+		if f.Node == kafkalogs.Unknown || f.Kind == kafkalogs.Shown || f.Kind == kafkalogs.FetcherRemoved {
 			continue
 		}
 		named[f.State.Leader] = true

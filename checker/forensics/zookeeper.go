@@ -12,12 +12,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// factsOfServers returns the facts about ZooKeeper's servers in the order of files and lines. A file that was read
+// factsOfServers returns copies of the facts about ZooKeeper's servers in the order of files and lines. A file that was read
 // twice counts once.
 func factsOfServers(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
+	copies := map[*kafkalogs.Server]*kafkalogs.Server{}
 	for i := range facts {
-		if facts[i].Server != nil {
-			found = append(found, &facts[i])
+		if s := facts[i].Server; s != nil {
+			copies[s] = cmp.Or(copies[s], new(*s))
+			f := facts[i]
+			f.Server = copies[s]
+			found = append(found, &f)
 		}
 	}
 	byPlace := func(x, y *kafkalogs.Fact) int {
@@ -33,13 +37,23 @@ func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) 
 		return slices.DeleteFunc(slices.Clone(facts), func(f *kafkalogs.Fact) bool { return f.Kind != k })
 	}
 	answers := of(logfact.Asked)
+	if len(answers) == 0 { // a program has kept only the kinds that kafkalogs exports
+		answers = of(kafkalogs.Counted)
+	}
 	answers = append(answers, emptyAnswers(answers, files)...)
-	a.servers = nameServers(slices.Concat(answers, of(kafkalogs.Counted)))
+	servers := a.answersByServer(answers)
+	rounds, late := a.roundsOf(servers)
+	a.markObservers(rounds)
 	a.unmatched = "no two servers of an ensemble could be compared; add the output of srvr from each other server"
 	if len(of(kafkalogs.Counted)) < len(answers) {
 		a.unmatched = `the servers' data could not be compared; that takes the lines "Zxid" and "Node count" of srvr from each`
 	}
-	a.roles(answers)
+	troubles := a.certainTroubles(rounds, late)
+	a.roles(answers, troubles)
+	a.serversThatGoBack(servers)
+	if a.report.Doubts == nil { // otherwise different zxids may be worse than lag
+		a.laggingServers(rounds)
+	}
 	a.digestMismatches(of(kafkalogs.Mismatched))
 	a.znodeCounts(of(kafkalogs.Counted))
 	a.refusedClients(of(kafkalogs.ClientAhead), answers)
@@ -98,7 +112,7 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 	if len(a.lastOfEachServer(withoutZxid)) > len(a.lastOfEachServer(withZxid)) {
 		a.sameZxid(fourletter.Unknown, withoutZxid)
 	} else {
-		a.leaveUncompared("their answers have no zxid", withoutZxid, facts)
+		a.leaveUncompared("their answers have no zxid", withoutZxid, withZxid)
 	}
 	zxids := slices.Sorted(maps.Keys(byZxid))
 	// A new leader reports the beginning of its epoch, such as 0x500000000. Until the first write, its followers
@@ -118,20 +132,37 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 		return
 	}
 	a.leaveUncompared("no other server was at the same zxid", alone, nil)
-	oldest, newest := byZxid[zxids[0]][0], byZxid[zxids[len(zxids)-1]][0]
-	a.compared(Behind)
-	a.find(Behind, "", fmt.Sprintf("%s was at zxid %#x, and %s at %#x; that is lag, or they were asked at different times",
-		a.servers[oldest.Server], oldest.Server.Zxid, a.servers[newest.Server], newest.Server.Zxid), oldest, newest)
 	a.unmatched = "the servers were at different zxids, which is lag at most; only at equal zxids can their data be compared, which `stalemate watch zookeeper` does"
 }
 
-// leaveUncompared lists the servers of some facts as not checked, unless they gave another answer among all.
-func (a *analysis) leaveUncompared(why string, facts, all []*kafkalogs.Fact) {
+// laggingServers reports the last round in which the servers were at different writes.
+func (a *analysis) laggingServers(rounds []round) {
+	byZxid := func(x, y *kafkalogs.Fact) int { return cmp.Compare(x.Server.Zxid, y.Server.Zxid) }
+	for _, r := range slices.Backward(rounds) {
+		r = slices.DeleteFunc(slices.Clone(r), func(f *kafkalogs.Fact) bool {
+			return f.Server.Zxid == fourletter.Unknown || (f.Server.Mode == fourletter.Leader && uint32(f.Server.Zxid) == 0)
+		})
+		slices.SortStableFunc(r, byZxid)
+		if len(r) < 2 || byZxid(r[0], r[len(r)-1]) == 0 || uint32(r[len(r)-1].Server.Zxid) == 0 {
+			continue
+		}
+		oldest, newest := r[0], r[len(r)-1]
+		summary := fmt.Sprintf("%s was at zxid %#x, and %s at %#x", a.servers[oldest.Server], oldest.Server.Zxid, a.servers[newest.Server], newest.Server.Zxid)
+		a.compared(Behind)
+		a.findings = append(a.findings, newFinding(Behind, "", summary, oldest, newest).withDetails("; that is lag, or they were asked at different times"))
+		return
+	}
+}
+
+// leaveUncompared lists the servers of some facts as not checked, unless they gave one of the better answers.
+func (a *analysis) leaveUncompared(why string, facts, better []*kafkalogs.Fact) {
+	compared := map[string]bool{}
+	for _, f := range better {
+		compared[a.servers[f.Server]] = true
+	}
 	var names []string
 	for _, f := range facts {
-		if !slices.ContainsFunc(all, func(g *kafkalogs.Fact) bool {
-			return a.servers[g.Server] == a.servers[f.Server] && g.Server.Zxid != f.Server.Zxid
-		}) {
+		if !compared[a.servers[f.Server]] {
 			names = append(names, a.servers[f.Server])
 		}
 	}
@@ -151,7 +182,7 @@ func (a *analysis) sameZxid(zxid int64, facts []*kafkalogs.Fact) {
 		counts[a.servers[f.Server]] = fmt.Sprint(f.Server.Znodes)
 	}
 	kind := Differ
-	var text string
+	var text, advice string
 	switch contrast := fourletter.Contrast(counts); {
 	case zxid == fourletter.Unknown && contrast == "":
 		a.compared(Differ)
@@ -160,16 +191,18 @@ func (a *analysis) sameZxid(zxid int64, facts []*kafkalogs.Fact) {
 		a.compared(Conflict)
 		return
 	case zxid == fourletter.Unknown:
-		text = "the number of znodes is " + contrast + "; mntr has no zxid, so that may be lag: add the output of srvr"
+		text = "the number of znodes is " + contrast
+		advice = "; mntr has no zxid, so that may be lag: add the output of srvr"
 	case a.provesDivergence(zxid, facts):
 		kind = Conflict
 		text = fmt.Sprintf("the servers hold different data: at zxid %#x, the number of znodes is %s", zxid, contrast)
 	default:
-		text = fmt.Sprintf("at zxid %#x, the number of znodes is %s; an election, a write in progress or a different version may explain that, "+
-			"so ask each server again in a few seconds, or after the next write, and append its answer to its own file", zxid, contrast)
+		text = fmt.Sprintf("at zxid %#x, the number of znodes is %s", zxid, contrast)
+		advice = "; an election, a write in progress or a different version may explain that, " +
+			"so ask each server again in a few seconds, or after the next write, and append its answer to its own file"
 	}
 	a.compared(kind)
-	a.find(kind, "", text, last...)
+	a.findings = append(a.findings, newFinding(kind, "", text, last...).withDetails("%s", advice))
 	if kind == Differ {
 		a.doubt("%s", text)
 	}
@@ -215,7 +248,8 @@ func (a *analysis) refusedClients(facts, statuses []*kafkalogs.Fact) {
 		worst := slices.MaxFunc(own, func(x, y *kafkalogs.Fact) int {
 			return cmp.Compare(x.Server.ClientZxid-x.Server.Zxid, y.Server.ClientZxid-y.Server.Zxid)
 		})
-		text := fmt.Sprintf("the server of %s was at zxid %#x, and refused a client that had seen %#x", serverName(worst), worst.Server.Zxid, worst.Server.ClientZxid)
+		text := ""
+		summary := fmt.Sprintf("the server of %s was at zxid %#x, and refused a client that had seen %#x", serverName(worst), worst.Server.Zxid, worst.Server.ClientZxid)
 		if len(own) > 1 {
 			text += fmt.Sprintf("; it refused %d times", len(own)) + durationClause(own[0], own[len(own)-1])
 		}
@@ -229,6 +263,6 @@ func (a *analysis) refusedClients(facts, statuses []*kafkalogs.Fact) {
 				"add the output of srvr from each server", worst.Server.ClientZxid)
 		}
 		a.compared(Behind)
-		a.find(Behind, "", text, worst)
+		a.findings = append(a.findings, newFinding(Behind, "", summary, worst).withDetails("%s", text))
 	}
 }

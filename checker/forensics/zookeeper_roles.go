@@ -2,7 +2,6 @@ package forensics
 
 import (
 	"cmp"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -32,69 +31,95 @@ func withoutDigits(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return '0' <= r && r <= '9' }), "")
 }
 
-// nameServers names the server of each answer. Answers without a name are of one server if they share a file and
-// a mode, and other files have answers too. Otherwise they come from a loop over the servers, and each is named by its line.
-// So are answers that all have the same name, such as localhost:9181.
-func nameServers(answers []*kafkalogs.Fact) map[*kafkalogs.Server]string {
-	names := map[*kafkalogs.Server]string{}
-	groups := byServer(answers)
-	for _, own := range groups {
-		mode := ""
-		for _, f := range own {
-			mode = cmp.Or(mode, f.Server.Mode)
-		}
-		oneMode := !slices.ContainsFunc(own, func(f *kafkalogs.Fact) bool { return f.Server.Mode != "" && f.Server.Mode != mode })
-		oneAnswer := !slices.ContainsFunc(own, func(f *kafkalogs.Fact) bool { return f.Server != own[0].Server })
-		oneServer := oneAnswer || (len(groups) > 1 && (oneMode || own[0].Server.Name != ""))
-		for _, f := range own {
-			names[f.Server] = serverName(own[0])
-			if !oneServer {
-				names[f.Server] = fmt.Sprintf("%s:%d", f.File, f.Line)
-			}
-		}
-	}
-	return names
-}
-
 // caveats has what else may explain trouble in saved answers, or what to add.
 var caveats = map[fourletter.TroubleKind]string{
 	fourletter.StaleLeader:       "saved answers have no times, so make sure that they are of one moment and one ensemble",
 	fourletter.TwoLeaders:        `in ZooKeeper, the line "Zxid" of srvr shows which is the stale leader`,
 	fourletter.LeadersOfOneEpoch: "unless one server was asked twice, they have formed two ensembles",
+	fourletter.OldEpoch:          "it follows another leader, perhaps of another ensemble",
 	fourletter.NoLeader:          "if the ensemble has more servers, add their output of srvr",
 }
 
-// roles reports the servers that are not one ensemble with one leader.
-func (a *analysis) roles(answers []*kafkalogs.Fact) {
-	var roles, untold []fourletter.Role
-	lines := map[fourletter.Role]*kafkalogs.Fact{}
+func statusOf(f *kafkalogs.Fact) fourletter.Status {
+	return fourletter.Status{Version: f.Server.Version, Mode: f.Server.Mode, Zxid: f.Server.Zxid, Znodes: f.Server.Znodes}
+}
+
+// markObservers corrects the mode of Keeper's observers.
+func (a *analysis) markObservers(rounds []round) {
+	var observers []*kafkalogs.Fact
+	var leaders round // of the last round that has any
+	for _, r := range rounds {
+		if own := r.leaders(); len(own) > 0 {
+			leaders = own
+		}
+		for _, f := range r {
+			if slices.ContainsFunc(leaders, func(leader *kafkalogs.Fact) bool { return statusOf(f).Observes(statusOf(leader)) }) {
+				f.Server.Mode = fourletter.Observer
+				observers = append(observers, f)
+			}
+		}
+	}
+	if observers != nil {
+		a.notChecked("whether %s is configured as an observer; Keeper also calls a leader standalone if its followers are silent", some(fourletter.Servers(a.rolesOf(observers))))
+	}
+}
+
+func (a *analysis) rolesOf(answers []*kafkalogs.Fact) (roles []fourletter.Role) {
 	for _, f := range answers {
-		r := fourletter.RoleOf(a.servers[f.Server], fourletter.Status{Version: f.Server.Version, Mode: f.Server.Mode, Zxid: f.Server.Zxid})
-		if lines[r] == nil {
-			lines[r] = f
-			roles = append(roles, r)
-		}
-		if r.Mode == "" {
-			untold = append(untold, r)
+		roles = append(roles, fourletter.RoleOf(a.servers[f.Server], statusOf(f)))
+	}
+	return roles
+}
+
+// troublesOf returns what is wrong in any round, each once and the worst first.
+func (a *analysis) troublesOf(rounds []round) (all []fourletter.Trouble) {
+	hasLeader := slices.ContainsFunc(rounds, func(r round) bool { return len(r.leaders()) > 0 })
+	told := map[string]bool{}
+	for _, r := range rounds {
+		mayLackLeader := hasLeader && len(r) < max(len(rounds[0]), len(rounds[len(rounds)-1]))
+		for _, t := range fourletter.Troubles(a.rolesOf(r)) {
+			if !told[t.Text] && (t.Kind != fourletter.NoLeader || !mayLackLeader) {
+				told[t.Text] = true
+				all = append(all, t)
+			}
 		}
 	}
-	var texts []string
-	for _, t := range fourletter.Troubles(roles) {
-		if isOneLeaderAskedAgain(t, roles) {
-			a.note("taken for one leader that was asked more than once: %s", some(fourletter.Servers(t.Roles)))
-			continue
-		}
-		texts = append(texts, t.Text)
+	slices.SortStableFunc(all, func(x, y fourletter.Trouble) int { return cmp.Compare(x.Kind, y.Kind) })
+	if slices.ContainsFunc(all, isStaleLeader) { // then mntr, which has no epochs, adds nothing
+		return slices.DeleteFunc(all, func(t fourletter.Trouble) bool { return t.Kind == fourletter.TwoLeaders })
+	}
+	return all
+}
+
+func isStaleLeader(t fourletter.Trouble) bool { return t.Kind == fourletter.StaleLeader }
+
+// certainTroubles returns the troubles of some rounds. A server that is down leaves nothing in its file, so its answers may
+// belong to later rounds, as in late. A stale leader must be one either way.
+func (a *analysis) certainTroubles(early, late []round) []fourletter.Trouble {
+	troubles := a.troublesOf(early)
+	otherwise := a.troublesOf(late)
+	if slices.ContainsFunc(troubles, isStaleLeader) != slices.ContainsFunc(otherwise, isStaleLeader) || (troubles == nil && otherwise != nil) {
+		a.doubt("the roles changed, and not every server answered in each round, so nothing shows which answers are of one moment; ask all servers again")
+		return slices.DeleteFunc(troubles, isStaleLeader)
+	}
+	return troubles
+}
+
+// roles reports the servers that are not one ensemble with one leader.
+func (a *analysis) roles(answers []*kafkalogs.Fact, troubles []fourletter.Trouble) {
+	roles := a.rolesOf(answers)
+	lines := map[fourletter.Role]*kafkalogs.Fact{}
+	for i, r := range slices.Backward(roles) {
+		lines[r] = answers[i]
+	}
+	for _, t := range troubles {
 		a.findings = append(a.findings, findingOfRoles(t, lines))
+		a.doubt("%s", t.Text)
 	}
-	if texts != nil {
-		a.news = append(a.news, clauses(texts...))
-		a.doubt("%s", clauses(texts...))
+	if len(troubles) == 0 && len(fourletter.Servers(roles)) == 2 {
+		a.reserve("only two servers answered, and most ensembles have three or more")
 	}
-	if texts == nil && len(fourletter.Servers(roles)) == 2 {
-		a.news = append(a.news, "only two servers answered, and most ensembles have three or more")
-	}
-	a.doubtUntoldRoles(untold, roles)
+	a.doubtUntoldRoles(roles)
 	if roles != nil {
 		a.notChecked("any server but %s; one that was left out may lead too", some(fourletter.Servers(roles)))
 	}
@@ -102,9 +127,12 @@ func (a *analysis) roles(answers []*kafkalogs.Fact) {
 
 // doubtUntoldRoles names the servers with no mode in any answer. That is a doubt if most others have one.
 // Otherwise the line was filtered from all answers to a command, or all servers refuse that command.
-func (a *analysis) doubtUntoldRoles(untold, all []fourletter.Role) {
+func (a *analysis) doubtUntoldRoles(all []fourletter.Role) {
 	told := fourletter.Servers(slices.DeleteFunc(slices.Clone(all), func(r fourletter.Role) bool { return r.Mode == "" }))
-	names := slices.DeleteFunc(fourletter.Servers(untold), func(name string) bool { return slices.Contains(told, name) })
+	names := slices.DeleteFunc(fourletter.Servers(all), func(name string) bool {
+		_, isTold := slices.BinarySearch(told, name)
+		return isTold
+	})
 	if len(names) == 0 {
 		return
 	}
@@ -115,7 +143,7 @@ func (a *analysis) doubtUntoldRoles(untold, all []fourletter.Role) {
 }
 
 func findingOfRoles(t fourletter.Trouble, lines map[fourletter.Role]*kafkalogs.Fact) Finding {
-	f := Finding{Kind: Roles, Text: clauses(t.Text, caveats[t.Kind])}
+	f := Finding{Kind: Roles, Summary: t.Text, Text: clauses(t.Text, caveats[t.Kind])}
 	for _, r := range t.Roles[:min(len(t.Roles), MaxFindings)] {
 		f.Lines = append(f.Lines, quote(lines[r]))
 	}
@@ -127,18 +155,4 @@ func findingOfRoles(t fourletter.Trouble, lines map[fourletter.Role]*kafkalogs.F
 		}
 	}
 	return f
-}
-
-// isOneLeaderAskedAgain reports whether several leaders are explained by several rounds of questions, which were saved
-// under different names. Each round of srvr has a leader of the same epoch, and as many followers, at least two. One round
-// of mntr, which has no epochs, may come on top.
-func isOneLeaderAskedAgain(t fourletter.Trouble, all []fourletter.Role) bool {
-	if t.Kind != fourletter.TwoLeaders && t.Kind != fourletter.LeadersOfOneEpoch {
-		return false
-	}
-	withZxid := func(roles []fourletter.Role, mode string) int {
-		return len(fourletter.Servers(slices.DeleteFunc(slices.Clone(roles), func(r fourletter.Role) bool { return r.Mode != mode || r.Zxid == fourletter.Unknown })))
-	}
-	rounds, followers := withZxid(t.Roles, fourletter.Leader), withZxid(all, fourletter.Follower)
-	return rounds > 0 && len(t.Roles) <= rounds+1 && followers >= 2*rounds && followers%(2*rounds) == 0
 }

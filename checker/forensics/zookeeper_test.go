@@ -52,7 +52,7 @@ func TestZooKeepersServers(t *testing.T) {
 	play(t, []scene{
 		{"equal", texts(leading(srvr(zxid, 41)), srvr(zxid, 41)), OneOrder, "which znodes each server has&!watch kafka"},
 		{"different", twice(leading(srvr(zxid, 41)), srvr(zxid, 40), srvr(zxid, 41)), divergent, "at zxid 0x300000021, the number of znodes is 40 on t1, but 41 on t0 and t2"},
-		{"in one file", texts(leading(srvr(zxid, 41)) + srvr(zxid, 40)), unsure, "40 on t0:10, but 41 on t0:5"},
+		{"in one file", texts(leading(srvr(zxid, 41)) + srvr(zxid, 40)), unsure, "40 on t0:9, but 41 on t0:4"},
 		{"from pdsh", twice(interleaved(leading(srvr(zxid, 41)), srvr(zxid, 40))), divergent, "40 on zk2, but 41 on zk1"},
 		{"Keeper", twice(leading(keeper(7)), keeper(8)), divergent, "at zxid 0x21"},
 		{"lag", texts(leading(srvr(zxid, 41)), srvr("0x300000020", 40)), "undecided behind:1", "lag at most"},
@@ -76,7 +76,7 @@ func TestZooKeepersServers(t *testing.T) {
 		{"beside Kafka's logs", append(one(leaderFrom(1, 3, 0), leaderFrom(1, 4, 0)), texts(refuses)...), "undecided behind:1", "lost data"},
 		{"mismatches as floats", texts(leading(mntr(41, 0)), "zk_znode_count\t1.6308337E7\nzk_digest_mismatches_count\t25.0"), "divergent conflict:1 differ:1", "16308337"},
 		{"no leader", texts(srvr(zxid, 41), srvr(zxid, 41)), "undecided roles:1", "no leader"},
-		{"a follower of a newer leader", texts(leading(srvr(zxid, 41)), srvr("0x400000001", 41)), "undecided stale-leader:1 behind:1", "t0 is a stale leader"},
+		{"a follower of a newer leader", texts(leading(srvr(zxid, 41)), srvr("0x400000001", 41)), "undecided stale-leader:1", "t0 is a stale leader"},
 		{"two rounds in one file", texts(strings.Repeat(leading(srvr(zxid, 41))+srvr(zxid, 41)+srvr(zxid, 41), 2)), OneOrder, "asked more than once"},
 		{"grep for the mode", texts("a.txt:Mode: leader\nb.txt:Mode: follower\nc.txt:Mode: leader"), "undecided roles:1", "a.txt and c.txt each say"},
 		{"a heading without an answer", texts("== zk1 ==\n" + leading(srvr(zxid, 41)) + "== zk2 ==\n== zk3 ==\n" + srvr(zxid, 41)), "undecided roles:1", "zk2 did not answer"},

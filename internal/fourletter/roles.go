@@ -32,14 +32,30 @@ type Role struct {
 // Epoch returns the number of the leader's term, or 0 if the answer does not show it.
 func (r Role) Epoch() int64 { return max(r.Zxid, 0) >> 32 }
 
-// RoleOf returns the role in a status. Keeper's zxids contain no epoch, so they are left out. Its versions
-// begin with "v".
+// RoleOf returns the role in a status. Keeper's zxids contain no epoch, so they are left out.
 func RoleOf(server string, s Status) Role {
-	if strings.HasPrefix(s.Version, "v") {
+	if s.isKeeper() {
 		s.Zxid = Unknown
 	}
 	return Role{server, s.Mode, s.Zxid}
 }
+
+func (s Status) isKeeper() bool { return strings.HasPrefix(s.Version, "v") }
+
+// Observes reports whether a server that calls itself standalone is an observer of a leader. Keeper uses that word for
+// each server that neither follows nor has followers. One that is really alone has another zxid, or other data.
+func (s Status) Observes(leader Status) bool {
+	if !s.isKeeper() || s.Mode != Standalone || leader.Mode != Leader {
+		return false
+	}
+	if s.Zxid != Unknown && leader.Zxid != Unknown {
+		return Near(s.Zxid, leader.Zxid)
+	}
+	return Near(s.Znodes, leader.Znodes)
+}
+
+// Near reports whether two counts are equal or within a tenth, as those of one ensemble usually are within seconds.
+func Near(a, b int64) bool { return max(a, b)-min(a, b) <= max(a, b)/10 }
 
 // TroubleKind is a way in which servers are not one ensemble with one leader.
 type TroubleKind int
@@ -51,6 +67,8 @@ const (
 	// TwoLeaders are leaders whose epochs are unknown. LeadersOfOneEpoch may be one server under two names.
 	TwoLeaders
 	LeadersOfOneEpoch
+	// OldEpoch is a follower or an observer that has none of the writes of its leader's epoch.
+	OldEpoch
 	// Apart is a standalone server beside others.
 	Apart
 	NoLeader
@@ -66,8 +84,7 @@ type Trouble struct {
 	Roles []Role
 }
 
-// Troubles returns what is wrong with the roles of an ensemble, the worst first. A server may have several, if it
-// was asked more than once.
+// Troubles returns what is wrong with the roles of an ensemble, the worst first. Each server has one role.
 func Troubles(roles []Role) []Trouble {
 	in := map[string][]Role{}
 	for _, r := range roles {
@@ -102,15 +119,15 @@ func troublesOfLeaders(leaders, members []Role) (all []Trouble) {
 	byEpoch := func(a, b Role) int { return cmp.Compare(a.Epoch(), b.Epoch()) }
 	newest := slices.MaxFunc(members, byEpoch)
 	var current []Role
-	for _, name := range Servers(leaders) {
-		last := slices.MaxFunc(slices.DeleteFunc(slices.Clone(members), func(r Role) bool { return r.Server != name }), byEpoch)
-		switch {
-		case last.Mode != Leader: // it has stepped down
-		case last.Epoch() == 0 || last.Epoch() == newest.Epoch():
-			current = append(current, last)
-		default:
-			all = append(all, staleLeader(last, newest))
+	for _, r := range leaders {
+		if r.Epoch() == 0 || r.Epoch() == newest.Epoch() {
+			current = append(current, r)
+		} else {
+			all = append(all, staleLeader(r, newest))
 		}
+	}
+	if len(current) == 1 && all == nil {
+		return membersOfOldEpochs(current[0], members)
 	}
 	if len(current) < 2 {
 		return all
@@ -120,6 +137,23 @@ func troublesOfLeaders(leaders, members []Role) (all []Trouble) {
 		return append(all, Trouble{LeadersOfOneEpoch, fmt.Sprintf("%s epoch %d", text, epoch), current})
 	}
 	return append(all, Trouble{TwoLeaders, text, current})
+}
+
+// firstWrites is how many writes a new leader may have made since a follower was asked.
+const firstWrites = 10
+
+// membersOfOldEpochs finds the servers that cannot be following a leader. A follower gets all writes before it serves.
+// But it keeps the zxid of the last write through any number of elections, so the leader must have written since.
+func membersOfOldEpochs(leader Role, members []Role) (all []Trouble) {
+	writes := uint32(leader.Zxid)
+	for _, r := range members {
+		behind := leader.Epoch() - r.Epoch()
+		if r.Epoch() > 0 && ((behind > 1 && writes > 0) || (behind == 1 && writes > firstWrites)) {
+			text := fmt.Sprintf("%s is still in epoch %d, although the leader %s has written in epoch %d", r.Server, r.Epoch(), leader.Server, leader.Epoch())
+			all = append(all, Trouble{OldEpoch, text, []Role{r, leader}})
+		}
+	}
+	return all
 }
 
 func staleLeader(old, newest Role) Trouble {

@@ -12,16 +12,31 @@ import (
 )
 
 // roles asks each server what it takes itself for. The mode is empty if its answer does not say.
-func (e Ensemble) roles(ctx context.Context) []fourletter.Role {
-	answers := askEach(e.Servers, func(server string) (fourletter.Role, bool) {
+func (e Ensemble) roles(ctx context.Context) (roles []fourletter.Role) {
+	answers := askEach(e.Servers, func(server string) (fourletter.Status, bool) {
 		answer, err := e.Send(ctx, server, "srvr")
 		status, _ := fourletter.Parse(answer) // compareMismatches doubts an answer that cannot be parsed
 		if err != nil {
 			status.Mode = fourletter.Silent
 		}
-		return fourletter.RoleOf(server, status), true
+		return status, true
 	})
-	return slices.SortedFunc(maps.Values(answers), func(a, b fourletter.Role) int { return strings.Compare(a.Server, b.Server) })
+	markObservers(answers)
+	for _, server := range slices.Sorted(maps.Keys(answers)) {
+		roles = append(roles, fourletter.RoleOf(server, answers[server]))
+	}
+	return roles
+}
+
+// markObservers corrects the mode of Keeper's observers.
+func markObservers(statuses map[string]fourletter.Status) {
+	all := slices.Collect(maps.Values(statuses))
+	for server, s := range statuses {
+		if slices.ContainsFunc(all, s.Observes) {
+			s.Mode = fourletter.Observer
+			statuses[server] = s
+		}
+	}
 }
 
 // roleFindings is what one round shows of the roles.

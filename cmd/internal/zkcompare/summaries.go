@@ -34,14 +34,17 @@ func askEach[T any](servers []string, ask func(server string) (T, bool)) map[str
 // steadyStatuses returns the status of each server that gives the same one twice. A server counts its znodes a
 // moment after it reads its zxid, so a single answer may mix two states.
 func (e Ensemble) steadyStatuses(ctx context.Context) map[string]fourletter.Status {
-	return askEach(e.Servers, func(server string) (fourletter.Status, bool) {
+	steady := askEach(e.Servers, func(server string) (fourletter.Status, bool) {
 		first, err := e.status(ctx, server)
 		if err != nil {
 			return first, false
 		}
 		second, err := e.status(ctx, server)
-		return first, err == nil && first.Zxid == second.Zxid && first.Znodes == second.Znodes && first.Mode != fourletter.Standalone
+		return first, err == nil && first.Zxid == second.Zxid && first.Znodes == second.Znodes
 	})
+	markObservers(steady)
+	maps.DeleteFunc(steady, func(_ string, s fourletter.Status) bool { return s.Mode == fourletter.Standalone })
+	return steady
 }
 
 // digests returns the digests of each server by zxid. ZooKeeper keeps one for every 128th zxid from version

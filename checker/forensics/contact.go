@@ -1,0 +1,133 @@
+package forensics
+
+import (
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+)
+
+// contactLine is a copy of a line about a broker's registration or start.
+type contactLine struct {
+	*kafkalogs.Fact
+	at time.Time
+	// lost is the last line up to this one in which it lost contact, and unregistered has its last failure to register.
+	// Both are nil if it has registered or started since.
+	lost         *kafkalogs.Fact
+	unregistered cause
+}
+
+func contactOf(timeline []*kafkalogs.Fact) (all []contactLine) {
+	var c contactLine
+	for _, f := range timeline {
+		switch f.Kind {
+		case kafkalogs.Disconnected, kafkalogs.Unregistered, kafkalogs.Registered, kafkalogs.Joined:
+			if at, timed := timeOf(f); timed {
+				c = c.after(new(*f))
+				c.at = at
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+func (c contactLine) after(f *kafkalogs.Fact) contactLine {
+	c.Fact = f
+	switch {
+	case f.Kind == kafkalogs.Disconnected:
+		c.lost = f
+	case f.Kind != kafkalogs.Unregistered:
+		return contactLine{Fact: f}
+	case c.lost != nil:
+		c.unregistered = cause{c.lost, f}
+	default:
+		c.unregistered = cause{f}
+	}
+	return c
+}
+
+// cause is why a broker did not hear of a change.
+type cause []*kafkalogs.Fact
+
+// String returns a clause to append to a finding, or "" if no cause is known.
+func (c cause) String() string {
+	if c == nil {
+		return ""
+	}
+	var reasons []string
+	for _, f := range c {
+		reasons = append(reasons, f.Why)
+	}
+	return "; the likely cause is that " + strings.Join(reasons, ", and ")
+}
+
+// shortlyBefore is how long before a period a broker may have lost contact, if that is to explain the period.
+const shortlyBefore = 5 * time.Second
+
+// causeOf returns why the broker was out of touch in a period of its own clock, or nil. A failed registration
+// lasts until one succeeds. Other lines count only for their own moment. t may be nil.
+func (t *brokerTimeline) causeOf(from, to time.Time) (found cause) {
+	if t == nil {
+		return nil
+	}
+	from = from.Add(-shortlyBefore)
+	upTo := sort.Search(len(t.contact), func(i int) bool { return t.contact[i].at.After(to) })
+	for _, c := range slices.Backward(t.contact[max(0, upTo-mostContactLines):upTo]) {
+		switch {
+		case c.unregistered != nil:
+			return c.unregistered
+		case c.at.Before(from), c.Kind == kafkalogs.Joined:
+			return found
+		case c.Kind == kafkalogs.Disconnected && found == nil:
+			found = cause{c.Fact}
+		}
+	}
+	return found
+}
+
+// mostContactLines limits the work of causeOf, which is asked about each partition.
+const mostContactLines = 100
+
+// stillUnregistered returns why a broker is not registered at the end of its log, or nil. t may be nil.
+func (t *brokerTimeline) stillUnregistered() cause {
+	never := time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
+	return t.causeOf(never, never)
+}
+
+// warnOfUnregistered names the brokers whose last attempt to register failed.
+func (a *analysis) warnOfUnregistered() {
+	for _, t := range a.sortedTimelines() {
+		if c := t.stillUnregistered(); c != nil {
+			f := c[len(c)-1]
+			a.warn("%s is not registered at the end of its log, so no controller tells it of changes: %s (%s:%d)", nodeName(t.broker), f.Why, f.File, f.Line)
+		}
+	}
+}
+
+// stillTrying is how long a broker without contact waits at most before it says so again.
+const stillTrying = 30 * time.Second
+
+// tellOfLostContact names the brokers whose lines end while they are out of touch. What that leads to is not logged yet.
+func (a *analysis) tellOfLostContact() {
+	for _, t := range a.sortedTimelines() {
+		var lost *kafkalogs.Fact
+		for _, f := range t.facts {
+			switch {
+			case f.Kind == kafkalogs.Disconnected:
+				lost = f
+			case namesRole(f), ofLife(f.Kind), f.Kind == kafkalogs.Accepted, f.Kind == kafkalogs.Registered:
+				lost = nil
+			}
+		}
+		if lost == nil {
+			continue
+		}
+		if since, _ := timeBetween(lost, &kafkalogs.Fact{Time: t.lastTime}); since < stillTrying {
+			a.reserve("when the lines of %s end, %s", nodeName(t.broker), lost.Why)
+			a.notChecked("whether %s went on leading after %s:%d; its later lines tell", nodeName(t.broker), lost.File, lost.Line)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package forensics
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+)
+
+// writers has the nodes that are named as the speakers in each scope.
+type writers struct {
+	nodes map[scope][]int32
+	// sources counts those with a named speaker in each file.
+	sources map[string]int
+}
+
+// lastLines returns a fact for the last line of each writer. It says only who wrote it, and when.
+func lastLines(files []kafkalogs.Reading) (all []kafkalogs.Fact) {
+	for _, file := range files {
+		if file.LastTimes == nil {
+			file.LastTimes = map[kafkalogs.Writer]string{{Node: kafkalogs.Unknown}: file.LastTime}
+		}
+		for w, last := range file.LastTimes {
+			all = append(all, kafkalogs.Fact{File: file.File, Source: w.Source, Node: w.Node, Time: last})
+		}
+	}
+	return all
+}
+
+func writersOf(lists ...[]kafkalogs.Fact) writers {
+	w := writers{map[scope][]int32{}, map[string]int{}}
+	for _, facts := range lists {
+		for i := range facts {
+			w.add(&facts[i])
+		}
+	}
+	return w
+}
+
+func (w writers) add(f *kafkalogs.Fact) {
+	if f.Node == kafkalogs.Unknown || slices.Contains(w.nodes[nearestScope(f)], f.Node) {
+		return
+	}
+	w.sources[f.File]++
+	for _, s := range append(scopesOf(f), rotationOf(f), folderOf(f)) {
+		if !slices.Contains(w.nodes[s], f.Node) {
+			w.nodes[s] = append(w.nodes[s], f.Node)
+		}
+	}
+}
+
+func nearestScope(f *kafkalogs.Fact) scope { return scope{file: f.File, source: f.Source} }
+
+// originOf returns the file in which Kafka wrote a line, or whatever else its source names.
+func originOf(f *kafkalogs.Fact) string { return cmp.Or(f.Source, f.File) }
+
+// rotationOf is the same for the lines of server.log and server.log.2026-02-03-09, and for those of one container.
+func rotationOf(f *kafkalogs.Fact) scope {
+	folder, name := filepath.Split(originOf(f))
+	name, _, _ = strings.Cut(name, ".log")
+	return scope{folder: folder, source: name}
+}
+
+func folderOf(f *kafkalogs.Fact) scope { return scope{folder: filepath.Dir(originOf(f))} }
+
+// of returns the brokers that may have written a line. If it names none, they are those that wrote the nearest lines
+// that do. A folder may have a file for each broker, so it counts only for server.log, and for starts and stops.
+func (w writers) of(f *kafkalogs.Fact) []int32 {
+	if f.Node != kafkalogs.Unknown {
+		return []int32{f.Node}
+	}
+	if brokers := w.nodes[nearestScope(f)]; brokers != nil {
+		return brokers
+	}
+	if brokers := w.nodes[rotationOf(f)]; brokers != nil {
+		return brokers
+	}
+	if brokers := w.nodes[folderOf(f)]; len(brokers) == 1 && (ofLife(f.Kind) || rotationOf(f).source == "server") {
+		return brokers
+	}
+	if brokers := w.nodes[scope{file: f.File}]; w.sources[f.File] > len(brokers) { // its prefixes do not stand for brokers
+		return brokers
+	}
+	return nil
+}
+
+// claimTruncations adds the truncations that name no broker, if this one must have made them: it had just become a
+// follower, and its log reached past the offset at which a leader had begun meanwhile. The lines of each
+// place are in the order of their times.
+func (t *brokerTimeline) claimTruncations(unnamed map[recordPlace][]*kafkalogs.Fact, all leaderLines) {
+	if len(unnamed) == 0 {
+		return
+	}
+	type epochs struct{ before, now int32 }
+	roles := map[string]epochs{}
+	for _, f := range t.facts {
+		if !namesRole(f) || f.State.LeaderEpoch < 0 {
+			continue
+		}
+		e, known := roles[f.Partition]
+		if !known {
+			e = epochs{f.State.LeaderEpoch, f.State.LeaderEpoch}
+		} else if f.State.LeaderEpoch != e.now {
+			e = epochs{e.now, f.State.LeaderEpoch}
+		}
+		roles[f.Partition] = e
+		for _, began := range all.inEpochsUpTo(e.before, f) {
+			place := recordPlace{f.Partition, began.LogOffset}
+			if began.Node != began.State.Leader || began.LogOffset >= max(f.LogOffset, f.HighWatermark) {
+				continue
+			}
+			lines := unnamed[place]
+			i := sort.Search(len(lines), func(i int) bool { return lines[i].Time >= f.Time })
+			if i < len(lines) && isWithin(briefRefusal, f, lines[i]) {
+				t.facts = append(t.facts, lines[i])
+			}
+		}
+	}
+	t.sortByClock()
+}
