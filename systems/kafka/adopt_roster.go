@@ -60,10 +60,10 @@ func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.Ros
 }
 
 // config returns the settings of the broker, which has an id.
-func (b *broker) config(ctx context.Context, id int32) (map[string]string, error) {
+func (b *broker) config(ctx context.Context, id int32, only ...string) (map[string]string, error) {
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.Version = 2 // Kafka 4 has dropped version 0
-	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id))}}
+	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: only}}
 	r, err := q.RequestWith(ctx, b)
 	if err != nil {
 		return nil, err

@@ -101,5 +101,16 @@ func (b *broker) controllerRole(ctx context.Context) ([]systems.OwnRole, error) 
 	}
 	code := r.Topics[0].ErrorCode
 	leads := code == kerr.InvalidRequest.Code
+	if leads && b.forwardsToController(ctx) {
+		return nil, errors.ErrUnsupported
+	}
 	return []systems.OwnRole{{Known: leads || code == kerr.NotController.Code, Leads: leads}}, nil
+}
+
+// forwardsToController reports whether a broker may have passed on the controller's answer as its own. All do so
+// once the migration to KRaft is enabled. If the user may not read the setting, its default counts.
+func (b *broker) forwardsToController(ctx context.Context) bool {
+	const setting = "zookeeper.metadata.migration.enable"
+	config, _ := b.config(ctx, b.to.Number(), setting)
+	return config[setting] == "true"
 }

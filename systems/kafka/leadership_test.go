@@ -48,6 +48,9 @@ func TestOnlyAnElectionGivesALeaderANewEpoch(t *testing.T) {
 func TestAControllerInAContainerTellsItsRole(t *testing.T) {
 	for code, want := range map[*kerr.Error]systems.OwnRole{kerr.InvalidRequest: ownLeader, kerr.NotController: ownFollower, kerr.RequestTimedOut: {}} {
 		at := brokersThat(t, func(q kmsg.Request) kmsg.Response {
+			if q.Key() == kmsg.DescribeConfigs.Int16() {
+				return q.ResponseKind()
+			}
 			if !q.(*kmsg.CreateTopicsRequest).ValidateOnly {
 				t.Error("the question could create a topic")
 			}

@@ -22,10 +22,16 @@ func (c *cluster) Leadership() systems.Leadership {
 
 func (d *directory) askRole(ctx context.Context, node string) ([]systems.OwnRole, error) {
 	fields, err := d.fields(ctx, d.address(node), "replication")
-	return []systems.OwnRole{{
-		Known: fields["role"] != "", Leads: fields["role"] == "master",
-		Unelected: fields["second_repl_offset"] == "-1", // a promotion sets it
-	}}, err
+	role := systems.OwnRole{Known: fields["role"] != "", Leads: fields["role"] == "master"}
+	role.Unelected = fields["second_repl_offset"] == "-1" || (role.Leads && d.startedAsMaster(ctx, node)) // a promotion sets that offset
+	return []systems.OwnRole{role}, err
+}
+
+// startedAsMaster reports whether a server has neither replicated nor been told its role since it started. From Redis 7, a
+// master that restarts from its snapshot otherwise looks like a promoted replica.
+func (d *directory) startedAsMaster(ctx context.Context, node string) bool {
+	fields, _ := d.fields(ctx, d.address(node), "all") // without an answer, the offset decides
+	return fields["total_net_repl_input_bytes"] == "0" && fields["cmdstat_replicaof"] == "" && fields["cmdstat_slaveof"] == ""
 }
 
 // LeaderOnly implements systems.Restricted. A replica answers reads too, but not on the path master: its
