@@ -18,6 +18,10 @@ type Tested struct {
 	LeaderChanges []LeaderChange `json:"leader_changes,omitzero"`
 	// LedKeys counts the keys that have leaders of their own, such as the partitions of Kafka.
 	LedKeys int `json:"led_keys,omitempty"`
+	// Topic is the one that the run created in somebody's Kafka. Its partitions are the keys.
+	Topic string `json:"topic,omitempty"`
+	// SessionTimeoutMS is the silence after which the cluster gives up a node, if that is known.
+	SessionTimeoutMS float64 `json:"session_timeout_ms,omitempty"`
 	// Stalled is set if the last writes all failed or have an unknown outcome.
 	Stalled *Stall `json:"stalled,omitempty"`
 	// Activity counts elections, and the events that the servers log, such as snapshots.

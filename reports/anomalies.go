@@ -230,7 +230,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
 		ops = ops[n:]
 	}
-	t := witnessTable(ops)
+	t := witnessTable(ops, o.topic)
 	t.dropEmptyColumns()
 	t.Indent = indent
 	text := t.String()
@@ -247,7 +247,7 @@ const maxProof = 20
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
 // returned.
-func witnessTable(ops []checker.Witness) *Table {
+func witnessTable(ops []checker.Witness, topic string) *Table {
 	t := NewTable("event", "called s", "returned s", "client", "node", "operation", "version")
 	for i := range ops {
 		op := &ops[i]
@@ -256,7 +256,7 @@ func witnessTable(ops []checker.Witness) *Table {
 			version = strconv.FormatInt(*op.Version, 10)
 		}
 		t.Row(strconv.Itoa(op.Index), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
-			strconv.Itoa(op.Process), op.Node, cut(Deed(op, " -> ", histories.Value.String, nil)), version)
+			strconv.Itoa(op.Process), op.Node, cut(withoutTopic(Deed(op, " -> ", histories.Value.String, nil), topic)), version)
 	}
 	return t
 }

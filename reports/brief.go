@@ -68,7 +68,7 @@ func (j *Judged) warningsAfterOpening() []checker.Note {
 	v := j.Verdict
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {
-		isReason := reason != nil && n == *reason && j.result() != Crashed
+		isReason := reason != nil && n == *reason && !j.isUndecidedAfterCrash()
 		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
 	return slices.DeleteFunc(warningNotes(v), inOpening)
@@ -82,7 +82,7 @@ func operations(t *checker.Tested) string {
 // printTested writes a line each on operations, faults, leaders and overlaps.
 func (p *printer) printTested(j *Judged) {
 	t := j.Verdict.Tested
-	p.labelled("tested", operations(t))
+	p.labelled("tested", operations(t)+prefixed(", in the topic ", t.Topic))
 	p.labelled("", harmlessFailuresText(t.Writes))
 	p.printFaults(t)
 	if overlap := j.leadingOverlap(); overlap != "" {

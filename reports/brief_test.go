@@ -99,17 +99,19 @@ func TestABriefTextHasTheWarningsOfPaths(t *testing.T) {
 
 func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 	for name, test := range map[string]struct {
-		hit              string
-		takeoverMS, toMS float64
-		isOutage         bool
+		hit                         string
+		takeoverMS, toMS, sessionMS float64
+		isOutage                    bool
 	}{
-		"ordinary":          {"a", 11_000, 13_000, false},
-		"slow takeover":     {"a", 40_000, 41_000, true},
-		"slow recovery":     {"a", 3_000, 13_000, true},
-		"a follower is hit": {"c", 11_000, 13_000, true},
+		"ordinary":          {"a", 11_000, 13_000, 0, false},
+		"a long session":    {"a", 23_000, 24_000, 18_000, false},
+		"slow takeover":     {"a", 40_000, 41_000, 18_000, true},
+		"slow recovery":     {"a", 3_000, 13_000, 0, true},
+		"a follower is hit": {"c", 11_000, 13_000, 0, true},
 	} {
 		v := judgedSteps(t, staleAtOldLeader)
 		v.Tested.LeaderChanges[0].AtMS = &test.takeoverMS
+		v.Tested.SessionTimeoutMS = test.sessionMS
 		fault := checker.OutageFault{Fault: checker.Fault{Name: "isolate", Targets: []string{test.hit}}, Majority: checker.MajorityYes}
 		v.Outages = []checker.Outage{{
 			Of: checker.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []checker.OutageFault{fault}, Text: "its story",

@@ -25,6 +25,8 @@ func ResultOf(a checker.Answer, v *checker.Verdict) string {
 	return Result(a)
 }
 
+func (j *Judged) isUndecidedAfterCrash() bool { return ResultOf(j.answer(), j.Verdict) == Crashed }
+
 // crashText returns a sentence for each crash, which ends with its fatal line.
 func crashText(v *checker.Verdict) string {
 	var all []string

@@ -16,7 +16,7 @@ import (
 func (h *headline) forElection() {
 	v := h.Verdict
 	h.said = statement{lead: h.electionClause()}
-	h.addSentence(crashClause(v))
+	h.reserveCrashes()
 	if !h.decidedBy(checker.AboutOutages) {
 		h.addSentence(h.outageSentence())
 	}

@@ -5,20 +5,21 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// Forensics writes what Kafka's logs show as text: the verdict in one sentence, each
+// Forensics writes what Kafka's logs show as text: the result in one sentence, each
 // finding with the lines that show it, the nodes that appear in the files, how the
 // files were understood, and what they cannot show. A brief text has only the lines of the
 // first finding, and does not list the kinds of lines that were skipped.
 func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p := newPrinter(o)
-	p.forensicsHead(r)
+	final := finalOfLogs(r)
+	summary, reservations := logsHeadline(r, final)
+	p.headline(final.Answer, r.Verdict == forensics.Divergent, statement{lead: summary}, reservations)
 	p.input(r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {
@@ -49,14 +50,12 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 		p.WriteString("\n" + t.String())
 	}
 	p.WriteByte('\n')
+	p.wrap("verdict: ", 2, logsVerdict(r))
 	p.files(r.Files)
-	for _, text := range r.Doubts {
-		if text != r.Because && !slices.Contains(r.Warnings, text) {
-			p.wrap("doubt: ", 7, text)
-		}
-	}
 	for _, text := range r.Warnings {
-		p.wrap("warning: ", 9, text)
+		if !slices.Contains(r.Doubts, text) { // the headline has those
+			p.wrap("warning: ", 9, text)
+		}
 	}
 	for _, text := range r.NotChecked {
 		p.wrap(notChecked, 2, text)
@@ -82,26 +81,6 @@ func (p *printer) each(k forensics.Kind) int {
 		return forensics.MaxFindings
 	}
 	return mostFindings(k)
-}
-
-// forensicsHead writes the verdict with the first clause of its reason, and the other clauses as a list.
-func (p *printer) forensicsHead(r *forensics.Report) {
-	word, why := logsVerdict(r)
-	color := wordColor(word)
-	if r.Verdict == forensics.OneOrder {
-		color = green
-	}
-	// Colours are added after the lines were broken, since they take no space.
-	line := newPrinter(p.TextOptions)
-	headline, rest, _ := strings.Cut(why, "; ")
-	line.wrap("", 0, word+": "+headline)
-	for clause := range strings.SplitSeq(rest, "; ") {
-		if clause != "" {
-			line.wrap("  - ", 4, clause)
-		}
-	}
-	p.paint(color, word)
-	p.WriteString(line.String()[len(word):])
 }
 
 func (p *printer) finding(r *forensics.Report, f forensics.Finding) {

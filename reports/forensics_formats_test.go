@@ -46,7 +46,7 @@ func TestJUnitOfHostileLogs(t *testing.T) {
 	}
 	// Conflict, zombie and regress fail, answers that differ are an error; the fork
 	// is allowed and the other five kinds are no faults.
-	if s := all.Suites[0]; len(s.Cases) != 14 || all.Tests != 14 || all.Failures != 4 || all.Errors != 1 || s.Skipped != 9 {
+	if s := all.Suites[0]; len(s.Cases) != 15 || all.Tests != 15 || all.Failures != 4 || all.Errors != 1 || s.Skipped != 10 {
 		t.Errorf("%d cases, %d failures, %d errors, %d skipped:\n%s", len(s.Cases), all.Failures, all.Errors, s.Skipped, out.String())
 	}
 	for _, c := range all.Suites[0].Cases {
@@ -65,7 +65,7 @@ func TestMarkdownOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := out.String()
-	if !strings.HasPrefix(text, "## FAIL: ") || !strings.Contains(text, "264 more findings") {
+	if !strings.HasPrefix(text, "## FAIL: ") || !strings.Contains(text, "284 more findings") {
 		t.Errorf("the answer or what is left out is not told:\n%s", text)
 	}
 	outside := fence.ReplaceAllString(text, "")
@@ -94,7 +94,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := log.Runs[0]
-	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 15 {
+	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 17 {
 		t.Errorf("expected to be told of each kind of which there are more, and of what was not checked, found %+v", i)
 	}
 	seen := map[string]bool{}
@@ -116,7 +116,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 			seen[id] = true
 		}
 	}
-	if got := fmt.Sprint(levels); got != "map[behind:note conflict:error deposed-leader:note differ:none dropped-records:note fenced:note fork:note lost-records:error never-received:note refused:note regress:error roles:note stale-leader:note zombie:error]" {
+	if got := fmt.Sprint(levels); got != "map[behind:note conflict:error deposed-leader:note differ:none dropped-records:note fenced:note fork:note lost-records:error never-received:note refused:note regress:error roles:note stale-leader:note unclean-election:note zombie:error]" {
 		t.Errorf("levels %s", got)
 	}
 }
@@ -140,8 +140,8 @@ func TestWhatIsReadFromStandardInputHasNoPlace(t *testing.T) {
 // TestTheColoursOfLogs looks at what a terminal gets.
 func TestTheColoursOfLogs(t *testing.T) {
 	for verdict, want := range map[string]string{
-		forensics.Divergent: "\x1b[31mdivergent\x1b[0m: no", forensics.OrderedLag: "\x1b[33mordered lag\x1b[0m: one",
-		forensics.OneOrder: "\x1b[32mone order\x1b[0m: it", forensics.Undecided: "\x1b[33mundecided\x1b[0m: why",
+		forensics.Divergent: "\x1b[31mFAIL\x1b[0m: ", forensics.OrderedLag: "\x1b[32mPASS\x1b[0m: ",
+		forensics.OneOrder: "\x1b[32mPASS\x1b[0m: ", forensics.Undecided: "\x1b[33mUNDECIDED\x1b[0m: why",
 	} {
 		var out strings.Builder
 		if err := Forensics(&out, &forensics.Report{Verdict: verdict, Because: "why"}, TextOptions{Color: true}); err != nil {

@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,20 +30,21 @@ const logsTitle = "Kafka's logs"
 // logKindWords describes what happened for each kind of finding in Kafka's logs; see
 // docs/production.md for more.
 var logKindWords = map[forensics.Kind]string{
-	forensics.Conflict:       "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid.",
-	forensics.Zombie:         "A node obeyed a controller with an older epoch after one with a newer epoch.",
-	forensics.Regress:        "A node went back to an older leader epoch.",
-	forensics.Fork:           "Nodes saw changes of several partitions in opposite orders.",
-	forensics.LostRecords:    "A leader lacks records that had been committed.",
-	forensics.StaleLeader:    "A server of ZooKeeper says that it leads, and another is in a newer epoch.",
-	forensics.Roles:          "ZooKeeper's servers are not one ensemble with one leader.",
-	forensics.DroppedRecords: "A broker truncated records that are not known to have been committed.",
-	forensics.Deposed:        "A broker went on leading a partition after its successor began, and then truncated records.",
-	forensics.Differ:         "Nodes gave different answers, and it is unknown which one is newer.",
-	forensics.Lost:           "A broker never received a state that was sent to it, but received later ones.",
-	forensics.Behind:         "A node had an older state than another for more than a moment, or when its log ends.",
-	forensics.Fenced:         "A node refused a request from a replaced controller, or from a leader with a replaced state.",
-	forensics.Refused:        "A node refused a state that is older than its own.",
+	forensics.Conflict:        "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid.",
+	forensics.Zombie:          "A node obeyed a controller with an older epoch after one with a newer epoch.",
+	forensics.Regress:         "A node went back to an older leader epoch.",
+	forensics.Fork:            "Nodes saw changes of several partitions in opposite orders.",
+	forensics.LostRecords:     "A leader lacks records that had been committed.",
+	forensics.StaleLeader:     "A server of ZooKeeper says that it leads, and another is in a newer epoch.",
+	forensics.Roles:           "ZooKeeper's servers are not one ensemble with one leader.",
+	forensics.UncleanElection: "A broker outside the ISR became leader, so committed records may be lost.",
+	forensics.DroppedRecords:  "A broker truncated records that are not known to have been committed.",
+	forensics.Deposed:         "A broker went on leading a partition after its successor began, and had records that the successor lacked.",
+	forensics.Differ:          "Nodes gave different answers, and it is unknown which one is newer.",
+	forensics.Lost:            "A broker never received a state that was sent to it, but received later ones.",
+	forensics.Behind:          "A node had an older state than another for more than a moment, or when its log ends.",
+	forensics.Fenced:          "A node refused a request from a replaced controller, or from a leader with a replaced state.",
+	forensics.Refused:         "A node refused a state that is older than its own.",
 }
 
 // judged returns the ruling's finding on a kind; nil if the kind was not requested,
@@ -130,16 +130,3 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 
 // sentence capitalizes the first letter of a text.
 func sentence(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
-// logsVerdict returns the verdict in words, and what it means. Reports of earlier releases have no Reason.
-func logsVerdict(r *forensics.Report) (word, why string) {
-	switch r.Verdict {
-	case forensics.Divergent:
-		return string(checker.ClassDivergent), cmp.Or(r.Reason, "no single order of changes explains what these nodes wrote")
-	case forensics.OrderedLag:
-		return ClassWord(checker.ClassOrderedLag), cmp.Or(r.Reason, "one order of changes explains what these nodes wrote, and some were behind")
-	case forensics.OneOrder:
-		return "one order", cmp.Or(r.Reason, "it explains what these nodes wrote")
-	}
-	return "undecided", cmp.Or(r.Reason, r.Because)
-}

@@ -16,7 +16,11 @@ import (
 // are an error. Skipped are: what is allowed, what is no fault, and checks that had
 // nothing to compare, so that these do not count as passed.
 func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
-	s := junit.Suite{Name: logsTitle, Properties: j.properties(), Out: clean(strings.Join(slices.Concat(j.Report.Input, j.Ruling.Notes, j.Report.Warnings, j.blindSpots()), "; "))}
+	lines := slices.Concat(j.lead(), j.Report.Input, j.Ruling.Notes, j.Report.Warnings, j.blindSpots())
+	for i := range lines {
+		lines[i] = clean(lines[i])
+	}
+	s := junit.Suite{Name: logsTitle, Properties: j.properties(), Out: strings.Join(lines, "\n")}
 	for _, k := range forensics.Kinds() {
 		s.Add(j.junitCase(k))
 	}

@@ -14,9 +14,10 @@ import (
 // with their lines collapsed.
 func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
-	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(logsTitle)))
-	word, why := logsVerdict(j.Report)
-	m.part(inline(word+": "+why+".") + "\n\n")
+	summary, reservations := j.headline()
+	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(summary)))
+	m.reservations(reservations)
+	m.part("Verdict: " + inline(logsVerdict(j.Report)) + ".\n\n")
 	m.input(j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")
 	for _, k := range forensics.Kinds() {
@@ -53,7 +54,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 // comparisons returns how much a check could compare; empty for kinds that the lines
 // of a single node show.
 func comparisons(r *forensics.Report, k forensics.Kind) string {
-	if k == forensics.Fenced || k == forensics.Refused || k == forensics.Deposed || k == forensics.LostRecords || k == forensics.DroppedRecords || ofRoles(k) {
+	if k == forensics.Fenced || k == forensics.Refused || k == forensics.Deposed || k == forensics.UncleanElection || k == forensics.LostRecords || k == forensics.DroppedRecords || ofRoles(k) {
 		return ""
 	}
 	return fmt.Sprint(r.Compared[k])

@@ -14,10 +14,12 @@ import (
 
 // Opening is what every report for people begins with, in this order.
 type Opening struct {
-	// Result is PASS, FAIL, CRASHED or UNDECIDED.
+	// Result is PASS, FAIL, CRASHED or UNDECIDED. Reports write UNDECIDED for CRASHED, as the exit code has it.
 	Result string
 	// Sentence says why the result is what it is, with "It" as its subject. More explains it.
 	Sentence, More string
+	// Reservations are sentences about what else the reader must know, each for a line of its own.
+	Reservations []string
 	// Incident may be nil. Why says why it happened, if that is known.
 	Incident *checker.Incident
 	Why      string
@@ -26,7 +28,7 @@ type Opening struct {
 	Besides string
 	// Allowed says why a finding is no failure, and how to make it one.
 	Allowed string
-	// Untested says that stale-leader reads were not tested, unless Sentence does.
+	// Untested says that stale-leader reads were not tested, unless a reservation does.
 	Untested string
 	// Assumed names the assumptions about leaders that the result rests on, and what would replace them.
 	Assumed string
@@ -43,27 +45,28 @@ func (j *Judged) Opening() Opening {
 	return h.opening()
 }
 
-// A headline is one sentence that says why the result is what it is. A pass also says there what it
-// is not worth. The sentences that explain it follow in a paragraph of their own.
+// A headline is one sentence that says why the result is what it is. Reservations follow on lines
+// of their own, and then the sentences that explain it.
 type headline struct {
 	*Judged
 	final checker.Final
 	// said follows the name of what was judged, and has no full stop.
-	said              statement
-	more              []string
-	allowed, untested string
+	said               statement
+	reservations, more []string
+	allowed, untested  string
 	// brief leaves out the reason if the incident tells it.
 	brief bool
 }
 
 func (h *headline) opening() Opening {
 	o := Opening{
-		Result: h.result(), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "),
+		Result: ResultOf(h.answer(), h.Verdict), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "), Reservations: h.reservations,
 		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested, Assumed: assumedText(h.final),
 	}
 	if o.Incident == nil {
 		return o
 	}
+	o.Incident = new(*o.Incident)
 	o.Why = o.Incident.Why
 	if proof := o.Incident.Proof; proof != nil && proof.Cause != "" && o.Why == "" {
 		o.Why = "Cause: " + sentenceEnd(proof.Cause)
@@ -77,6 +80,8 @@ func (h *headline) opening() Opening {
 		o.Besides = episodes[contradiction].Text
 	}
 	o.Besides = strings.Join(withoutEmpty(withoutCommonBeginning(o.Besides, o.Incident.Text), deposedLeadersSentence(h.Verdict)), " ")
+	o.Besides = withoutTopic(o.Besides, topicOf(h.Verdict))
+	o.Incident.Text = withoutTopic(o.Incident.Text, topicOf(h.Verdict))
 	return o
 }
 
@@ -95,8 +100,7 @@ func withoutEmpty(texts ...string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 }
 
-// opening writes the result and all that explains it. Colours are added after the lines were broken,
-// since they take no space.
+// opening writes the result and all that explains it.
 func (p *printer) opening(j *Judged) {
 	h := newHeadline(j, p.Brief)
 	o := h.opening()
@@ -107,22 +111,29 @@ func (p *printer) opening(j *Judged) {
 		o.Incident = nil
 	}
 	said := h.said
-	said.lead = o.Result + ": " + clean(j.Name) + " " + said.lead
-	if o.Result == Crashed {
-		said = statement{lead: o.Result + ": in " + clean(j.Name) + ", " + crashClause(j.Verdict)}
-	}
-	// A line break takes the place of one space, so the parts keep their lengths.
-	text := Wrap(sentenceEnd(said.String()), p.TextOptions)
-	from := len(Wrap(said.lead, p.TextOptions))
-	to := from + len(said.class)
-	p.result(j)
-	p.WriteString(text[len(o.Result):from])
-	p.paint(wordColor(said.class), text[from:to])
-	p.WriteString(text[to:])
+	said.lead = clean(j.Name) + " " + said.lead
+	p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations)
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
 	p.input(j.Verdict.Input)
 	p.printParagraphs(o.paragraphs())
+}
+
+// headline writes the first lines about a history, a run or logs. Colours are added after the lines were broken,
+// since they take no space.
+func (p *printer) headline(answer checker.Answer, isDivergent bool, said statement, reservations []string) {
+	said.lead = Result(answer) + ": " + said.lead
+	// A line break takes the place of one space, so the parts keep their lengths.
+	text := Wrap(sentenceEnd(said.String()), p.TextOptions)
+	from := len(Wrap(said.lead, p.TextOptions))
+	to := from + len(said.class)
+	p.result(answer, isDivergent)
+	p.WriteString(text[len(Result(answer)):from])
+	p.paint(wordColor(said.class), text[from:to])
+	p.WriteString(text[to:])
+	for _, text := range reservations {
+		p.wrap("  - ", 4, text)
+	}
 }
 
 func (p *printer) printParagraphs(texts []string) {
@@ -136,11 +147,10 @@ func newHeadline(j *Judged, brief bool) *headline {
 	h := &headline{Judged: j, final: j.Final(), brief: brief}
 	v := j.Verdict
 	switch {
-	case j.result() == Crashed:
+	case j.isUndecidedAfterCrash():
 		h.said = statement{lead: "had a crash: " + crashClause(v)}
 		h.addSentence("No broken promise was found")
-		h.addSentence(asSentence(outageClause(v)))
-		h.addSentence(j.limits())
+		h.reserve(outageClause(v), j.limits())
 	case v.Election != nil:
 		h.forElection()
 	case j.decidingAdded() != nil:
@@ -155,7 +165,9 @@ func newHeadline(j *Judged, brief bool) *headline {
 			h.addSentence(asSentence(n.Text))
 		}
 	}
-	h.more = append(assumptionSentences(v), h.more...)
+	h.reservations = append(assumptionSentences(v), h.reservations...)
+	h.said.lead = withoutTopic(h.said.lead, topicOf(v))
+	h.said.rest = withoutTopic(h.said.rest, topicOf(v))
 	return h
 }
 
@@ -189,13 +201,13 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 	case !rest.NothingPromised():
 		h.addSentence("No promise was broken")
 	}
-	h.addSentence(crashClause(v))
+	h.reserveCrashes()
 	if f.Outage == nil {
 		h.addSentence(h.outageSentence())
 	}
-	h.addSentence(conditionText(v))
+	h.reserve(misleadingConditions(v)...)
 	if v.Unfinished != nil {
-		h.addSentence(asSentence(v.Unfinished.String()))
+		h.reserve(v.Unfinished.String())
 	}
 	if f.About != checker.AboutUntested {
 		h.untested = Untested(v)
@@ -206,6 +218,19 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 func (h *headline) addSentence(sentence string) {
 	if sentence != "" {
 		h.more = append(h.more, sentenceEnd(sentence))
+	}
+}
+
+// reserve adds a reservation for each clause that is not empty.
+func (h *headline) reserve(clauses ...string) {
+	for _, clause := range withoutEmpty(clauses...) {
+		h.reservations = append(h.reservations, asSentence(clause))
+	}
+}
+
+func (h *headline) reserveCrashes() {
+	for _, c := range Crashes(h.Verdict) {
+		h.reservations = append(h.reservations, sentenceEnd(c.String())) // it begins with a name
 	}
 }
 
@@ -231,13 +256,14 @@ func (h *headline) failOrDoubt() {
 	if limit := h.Ruling.OutageLimit(); !h.brief || (limit != nil && limit.Kept != checker.Holds) { // a brief text has a line on outages
 		h.addSentence(h.outageSentence())
 	}
-	also := append([]string{crashClause(v), brokenInvariant(v)}, misleadingConditions(v)...)
+	h.reserveCrashes()
+	h.reserve(brokenInvariant(v))
+	h.reserve(misleadingConditions(v)...)
 	if h.endedEarlyIsReason() {
 		h.addSentence(nothingUntilThen)
 	} else if v.Unfinished != nil {
-		also = append(also, v.Unfinished.String())
+		h.reserve(v.Unfinished.String())
 	}
-	h.said.rest += prefixed("; also, ", strings.Join(withoutEmpty(also...), ", and "))
 	h.untested = Untested(v)
 }
 
@@ -247,7 +273,7 @@ func (h *headline) forIncident() {
 	if h.hasPaths() {
 		h.said = h.finalStatement(": " + h.incidentClause() + ", although " + what)
 	} else {
-		h.said = h.finalStatement(fmt.Sprintf(" and breaks its promise (%s): %s", h.Paths()[0].Required, h.incidentClause()))
+		h.said = h.brokenPromiseStatement(h.incidentClause())
 	}
 	if !h.brief {
 		h.addSentence(reasonSentence(how, h.Verdict))
@@ -259,7 +285,7 @@ func (h *headline) forProof() {
 	v := h.Verdict
 	required := h.Paths()[0].Required
 	found := cmp.Or(v.LostText(), h.proofClause(required))
-	h.said = h.finalStatement(fmt.Sprintf(" and breaks its promise (%s)%s", required, prefixed(": ", found)))
+	h.said = h.brokenPromiseStatement(found)
 	switch {
 	case h.brief && found != "": // the proof tells the rest
 	case v.LostText() != "":
@@ -348,13 +374,22 @@ func (j *Judged) statement() statement {
 	case final.Answer == checker.Violated && len(j.Paths()) > 1:
 		return j.finalStatement(" and breaks a promise: " + final.Reason)
 	case final.Answer == checker.Violated:
-		return j.finalStatement(fmt.Sprintf(" and breaks its promise (%s): %s", only.Required, final.Reason))
+		return j.brokenPromiseStatement(final.Reason)
 	case final.Class == checker.ClassUndecided:
 		return j.finalStatement(": " + final.Reason)
 	case j.hasPaths():
 		return j.finalStatement(", while a promise is undecided: " + final.Reason)
 	}
 	return j.finalStatement(fmt.Sprintf(", while its promise (%s) is undecided: %s", only.Required, final.Reason))
+}
+
+// brokenPromiseStatement is about a history with one path. why may be empty.
+func (j *Judged) brokenPromiseStatement(why string) statement {
+	required := j.Paths()[0].Required
+	if j.ClassWord() == notLinearizable && required == checker.Linearizable {
+		return j.finalStatement(", which breaks its promise" + prefixed(": ", why))
+	}
+	return j.finalStatement(fmt.Sprintf(" and breaks its promise (%s)%s", required, prefixed(": ", why)))
 }
 
 // keptClause returns what follows the class of a history that passes.

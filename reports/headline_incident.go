@@ -30,7 +30,8 @@ func (j *Judged) incidentIsReason() bool {
 	case slices.ContainsFunc(j.pathsWith(checker.Violated), func(p PathAnswer) bool { return !p.breaksLevel() }):
 		return false // a limit on staleness is broken too
 	}
-	return incident.Proof.Kind.Breaks(f.Level) && contradicts == (j.Final().Class == checker.ClassDivergent)
+	isUnwritten := incident.Proof.Kind == checker.KindPhantom && f.Level.Implies(checker.Causal) // such a read has no past
+	return (incident.Proof.Kind.Breaks(f.Level) || isUnwritten) && contradicts == (j.Final().Class == checker.ClassDivergent)
 }
 
 // incidentClause says what happened in the incident.
@@ -57,7 +58,9 @@ func deposedLeadersSentence(v *checker.Verdict) string {
 	}
 	seen := map[failover]bool{}
 	for _, e := range v.Episodes {
-		if e.DeposedLeader {
+		if faults := e.Faults(); e.DeposedLeader && e.Key != "" && len(faults) > 0 && faults[0].FromMS != nil {
+			seen[failover{old: e.Node, atMS: *faults[0].FromMS}] = true // one fault takes all its partitions from a node
+		} else if e.DeposedLeader {
 			term := cmp.Or(e.Successor, &checker.Term{})
 			seen[failover{e.Node, e.Key, term.Node, *cmp.Or(term.Epoch, new(int64)), *cmp.Or(term.FromMS, new(float64))}] = true
 		}

@@ -11,56 +11,81 @@ import (
 // forPass makes the headline of a history that keeps what is required.
 func (h *headline) forPass() {
 	v := h.Verdict
-	buts := reservationsOfPass(v)
+	h.reserveCrashes()
+	h.reserve(reservationsOfPass(v)...)
 	if found := h.findingClause(); found != "" {
-		h.said = h.finalStatement(found)
+		h.said = h.finalStatement(h.unrequiredClause() + ": " + found)
 		h.allowed = h.allowanceSentence()
 		h.untested = Untested(v)
-		h.said.rest += prefixed("; also, ", strings.Join(withoutEmpty(buts...), ", and "))
 		return
 	}
-	buts = withoutEmpty(append(buts, untestedClause(v))...)
-	if len(buts) == 0 && (v.Tested == nil || h.final.Class == checker.ClassLinearizable) {
+	h.reserve(cmp.Or(untestedClause(v), singleFailoverClause(v)))
+	if v.Tested == nil || h.final.Class == checker.ClassLinearizable {
 		h.said = h.statement()
 		return
 	}
-	h.said = h.finalStatement(h.keptClause() + prefixed(", but ", strings.Join(buts, ", and ")))
+	h.said = h.finalStatement(h.keptClause())
 	h.addSentence(reasonSentence(h.final.Reason, v))
 }
 
-// findingClause returns what follows the class of a history that passes although something went wrong. It is
-// empty if nothing did.
+// unrequiredClause follows the word "divergent" in a pass, and says why that is no failure. For other classes it is empty.
+func (h *headline) unrequiredClause() string {
+	path := h.divergentPath()
+	switch {
+	case h.final.Class != checker.ClassDivergent:
+		return ""
+	case h.Excused():
+		return ", which the policy allows"
+	case path != nil && path.Required == checker.None:
+		return " on path " + path.Name + ", of which nothing was required"
+	case h.NothingPromised():
+		return ", but nothing was required"
+	}
+	return ", but nothing was required that forbids it"
+}
+
+// singleFailoverClause warns of a run that had only one chance to show a stale leader.
+func singleFailoverClause(v *checker.Verdict) string {
+	if v.Tested == nil || len(v.Tested.LeaderChanges) != 1 || len(v.Tested.Faults) == 0 {
+		return ""
+	}
+	return "only one failover was tested, and a stale leader does not show in each; a longer run tests more"
+}
+
+// findingClause says what went wrong in a history that passes. It is empty if nothing did.
 func (h *headline) findingClause() string {
 	v := h.Verdict
 	incident := h.Incident()
 	divergent := h.final.Class == checker.ClassDivergent
 	switch {
 	case v.LostText() != "":
-		return ": " + v.LostText()
+		return v.LostText()
 	case v.ProvenLosses() > 0:
-		return ", and lost at least " + counted(v.ProvenLosses(), "acknowledged write")
+		return "it lost at least " + counted(v.ProvenLosses(), "acknowledged write")
 	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():
-		return " on path " + incident.Path + ": " + incident.Summary()
+		return incident.Summary()
 	case divergent && incident != nil && incident.DeposedLeader && h.divergentPath() != nil:
-		return " on path " + h.divergentPath().Name + ", and " + incident.Summary()
+		return incident.Summary() + prefixed(" on path ", incident.Path)
 	case divergent && breaksStrongerLevel(v) && h.proofClause(checker.Linearizable) != "":
-		return ": " + h.proofClause(checker.Linearizable)
+		return h.proofClause(checker.Linearizable)
 	case divergent && (incident == nil || incident.ContradictoryReads == 0 || breaksStrongerLevel(v)):
-		return ": " + h.final.Reason
+		return h.final.Reason
 	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):
-		return ": " + h.incidentClause()
+		return h.incidentClause()
 	}
 	return ""
 }
 
-// divergentPath returns the first named path that is divergent, or nil.
-func (j *Judged) divergentPath() *PathAnswer {
+// divergentPath returns the incident's path if that is divergent, or else the first named path that is, or nil.
+func (j *Judged) divergentPath() (found *PathAnswer) {
+	incident := j.Incident()
 	for _, p := range j.Paths() {
-		if p.Name != "" && p.Verdict.Verdict == checker.ClassDivergent {
-			return &p
+		isPreferred := found == nil || (incident != nil && incident.Path == p.Name)
+		if isPreferred && p.Name != "" && p.Verdict.Verdict == checker.ClassDivergent {
+			found = &p
 		}
 	}
-	return nil
+	return found
 }
 
 // allowanceSentence says why a finding is no failure, and which flag would make it one.
@@ -101,7 +126,7 @@ func (h *headline) failingFlag() string {
 
 // reservationsOfPass returns what the user must know about a pass, the gravest first.
 func reservationsOfPass(v *checker.Verdict) (clauses []string) {
-	clauses = append(clauses, crashClause(v), outageClause(v))
+	clauses = append(clauses, outageClause(v))
 	clauses = append(clauses, misleadingConditions(v)...)
 	if v.Warns(checker.CodePowerLossMild) {
 		clauses = append(clauses, "the loss of unsynced data was not fully tested")

@@ -125,24 +125,25 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 			v.Outages = []checker.Outage{{Of: checker.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []checker.OutageFault{fault}}}
 		}
 	}
-	const withOutage = "PASS: run is linearizable and keeps its promise, but no write succeeded for 20.0 s, beginning at 5.0 s."
+	const passes = "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."
+	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
 		change func(*checker.Verdict)
 		want   string
 	}{
 		{fresh, nil, "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
-		{"leads a; " + fresh, nil, "PASS: run is linearizable and keeps its promise, but stale-leader reads were not tested: the leader never changed."},
+		{"leads a; " + fresh, nil, passes + "\n  - Stale-leader reads were not tested: the leader never changed."},
 		{fresh, func(v *checker.Verdict) { v.Warn(checker.CodePowerLossMild, "spared") },
-			"PASS: run is linearizable and keeps its promise, but the loss of unsynced data was not fully tested."},
+			passes + "\n  - The loss of unsynced data was not fully tested."},
 		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
 		{fresh, outage(checker.MajorityNo, 7000), withOutage},
 		{fresh, outage(checker.MajorityNo, 24000), "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
-		{regress, unpromised, "PASS: run is divergent: a gave answers that no single order explains."},
-		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run is divergent: a gave answers that no single order explains."},
+		{regress, unpromised, "PASS: run is divergent, but nothing was required: a gave answers that no single order explains."},
+		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run is divergent, which the policy allows: a gave answers that no single order explains."},
 		{regress, nil, "FAIL: run is divergent and breaks its promise (linearizable): a node or client went back to an older value."},
-		{regress, crash, "FAIL: run is divergent and breaks its promise (linearizable): a node or client went back to an older value; also, a ended by itself."},
-		{fresh, crash, "CRASHED: in run, a ended by itself."},
+		{regress, crash, "FAIL: run is divergent and breaks its promise (linearizable): a node or client went back to an older value.\n  - a ended by itself."},
+		{fresh, crash, "UNDECIDED: run had a crash: a ended by itself."},
 		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: run is undecided: no fault took effect."},
 		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
 			"FAIL: run breaks the limit of 1ms on outages: no write, or no read, succeeded for 100 ms."},
@@ -158,5 +159,20 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 		if got, _, _ := strings.Cut(b.String(), "\n\n"); got != test.want {
 			t.Errorf("got  %s\nwant %s", got, test.want)
 		}
+	}
+}
+
+func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
+	v := judgedSteps(t, staleAtOldLeader)
+	v.Tested.Topic = "stalemate-dnygnv0"
+	for i := range v.Episodes {
+		e := &v.Episodes[i]
+		e.Key = "stalemate-dnygnv0-11"
+		e.Text = "b took over " + e.Key + "."
+		e.Proof.Witness[0].Key = e.Key
+	}
+	text := strings.Join(strings.Fields(briefText(t, v)), " ")
+	if strings.Count(text, v.Tested.Topic) != 1 || strings.Count(text, "partition 11") != 3 {
+		t.Error(text)
 	}
 }

@@ -139,7 +139,7 @@ func TestSARIFOfAHostileHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := log.Runs[0]
-	if i := run.Invocations[0]; i.Successful || len(i.Notifications) != 1 {
+	if i := run.Invocations[0]; i.Successful || len(i.Notifications) != 2 {
 		t.Errorf("the history that could not be judged is not told of: %+v", i)
 	}
 	levels := map[string][]string{}

@@ -48,7 +48,7 @@ func (j *Judged) result() string {
 	if j.Err != nil {
 		return "ERROR"
 	}
-	return ResultOf(j.Ruling.Answer, j.Verdict)
+	return Result(j.Ruling.Answer)
 }
 
 // anomaliesOf returns the anomalies that prove a finding: a few of each kind that it

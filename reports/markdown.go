@@ -79,7 +79,7 @@ func (m *markdown) overview(all []Judged) {
 		alike[subject(&all[i])]++
 	}
 	var said []string
-	for _, word := range []string{"PASS", "FAIL", Crashed, "UNDECIDED", "ERROR"} {
+	for _, word := range []string{"PASS", "FAIL", "UNDECIDED", "ERROR"} {
 		if counts[word] > 0 {
 			said = append(said, fmt.Sprintf("%d %s", counts[word], word))
 		}
@@ -143,6 +143,7 @@ func (m *markdown) judged(j *Judged) {
 	o := j.Opening()
 	paragraphs := o.paragraphs()
 	m.part(inline(o.Sentence) + "\n\n")
+	m.reservations(o.Reservations)
 	if o.Incident != nil {
 		m.part("**" + inline(o.Incident.Text) + "**\n\n")
 		paragraphs = paragraphs[1:]
@@ -173,6 +174,12 @@ func (m *markdown) judged(j *Judged) {
 	}
 	if j.Again != "" {
 		m.part("To check it again: " + code(j.Again) + "\n\n")
+	}
+}
+
+func (m *markdown) reservations(sentences []string) {
+	for _, text := range sentences {
+		m.part("- " + inline(text) + "\n\n")
 	}
 }
 

@@ -74,7 +74,7 @@ func onlyAskedClause(o *checker.Outage) string {
 const longOutageMS = 10_000
 
 const (
-	// slowestTakeoverMS leaves room for the longest default timeout of the built-in systems, Kafka's 18 s.
+	// slowestTakeoverMS is how long an ordinary takeover may take, unless the cluster's timeout needs more.
 	slowestTakeoverMS = 20_000
 	// takeoverSlackMS is how far from the takeover the service may resume.
 	takeoverSlackMS = 5_000
@@ -86,9 +86,13 @@ func isElection(v *checker.Verdict, o *checker.Outage) bool {
 	if o.FromMS == nil || o.ToMS == nil || o.Unexplained() != nil || o.Majority == checker.MajorityNo || o.LostWrites > 0 {
 		return false
 	}
+	limitMS := float64(slowestTakeoverMS)
+	if v.Tested != nil {
+		limitMS = max(limitMS, 1.5*v.Tested.SessionTimeoutMS)
+	}
 	endsIt := func(old string, takeoverMS *float64) bool {
 		wasHit := slices.ContainsFunc(o.Faults, func(f checker.OutageFault) bool { return slices.Contains(f.Targets, old) })
-		return wasHit && takeoverMS != nil && *takeoverMS > *o.FromMS && *takeoverMS-*o.FromMS <= slowestTakeoverMS &&
+		return wasHit && takeoverMS != nil && *takeoverMS > *o.FromMS && *takeoverMS-*o.FromMS <= limitMS &&
 			math.Abs(*o.ToMS-*takeoverMS) <= takeoverSlackMS
 	}
 	if v.Tested != nil {

@@ -10,6 +10,8 @@ import (
 
 // TextOptions controls how a verdict looks on a terminal.
 type TextOptions struct {
+	topic string // that is left out of the keys in proofs
+
 	// Color turns colours on; leave it off if the output is not a terminal or NO_COLOR is
 	// set.
 	Color bool

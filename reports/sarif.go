@@ -174,6 +174,7 @@ func (s *sarifMaker) add(j *Judged) {
 		return
 	}
 	v := j.Verdict
+	s.notify("note", j.result()+": "+j.Name+" "+sentenceEnd(newHeadline(j, false).said.String()))
 	s.incident(j)
 	if text := crashText(v); text != "" {
 		s.notify("error", Crashed+": "+j.Name+": "+text)

@@ -17,6 +17,9 @@ import (
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of
 // each read path, then the anomalies with the operations that prove them, then everything else.
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
+	if o.Brief {
+		o.topic = topicOf(j.Verdict)
+	}
 	p := newPrinter(o)
 	p.opening(j)
 	switch {
@@ -70,7 +73,7 @@ func Wrap(text string, o TextOptions) string {
 // Line writes the result in one line, for a list of several.
 func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	p := newPrinter(o)
-	p.result(j)
+	p.result(j.answer(), j.PassesDivergent())
 	p.WriteString("  " + clean(j.Name) + ": ")
 	p.word(j.listedWord())
 	p.WriteString(": " + clean(j.listedReason()) + "\n")
@@ -151,11 +154,11 @@ func breaksStrongerLevel(v *checker.Verdict) bool {
 }
 
 // result writes the result in its colour. A pass with a divergence is not green.
-func (p *printer) result(j *Judged) {
-	if j.PassesDivergent() {
-		p.paint(yellow, j.result())
+func (p *printer) result(answer checker.Answer, isDivergent bool) {
+	if answer == checker.Holds && isDivergent {
+		p.paint(yellow, Result(answer))
 	} else {
-		p.word(j.result())
+		p.word(Result(answer))
 	}
 }
 
@@ -186,7 +189,7 @@ func (j *Judged) Ending(o TextOptions) string {
 	line := newPrinter(o)
 	result := j.result()
 	line.wrap(result+strings.Repeat(" ", max(2, labelWidth-len(result))), labelWidth, reason)
-	p.result(j)
+	p.result(j.answer(), j.PassesDivergent())
 	p.WriteString(line.String()[len(result):])
 	return strings.TrimSuffix(p.String(), "\n")
 }

@@ -72,6 +72,10 @@ type Info struct {
 	GuardsOff []string `json:"guards_off,omitempty"`
 	// Harmless counts the writes that the history has as failed, although nothing was wrong.
 	Harmless Harmless `json:"harmless,omitzero"`
+	// Topic is the one that the run created in somebody's Kafka.
+	Topic string `json:"topic,omitempty"`
+	// SessionTimeout is the silence after which the cluster gives up a node, if that is known.
+	SessionTimeout time.Duration `json:"session_timeout_ns,omitempty"`
 }
 
 // Harmless counts writes by why they are recorded as failed.

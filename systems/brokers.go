@@ -10,6 +10,8 @@ import (
 
 // Topic is the topic of a cluster, and the nodes to ask about it.
 type Topic struct {
+	// IsForRun is set if it was created for this run, under a random name.
+	IsForRun             bool
 	Brokers, Controllers []protocol.ID
 	Partitions           []protocol.Partition
 	Paths                []protocol.ReadPath

@@ -109,7 +109,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
 	flags.DurationVar(&f.maxOutage, "max-outage", 0, maxOutageUsage)
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
-	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history (default: 5m for the check, none for reading)")
+	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history or logs (default: 5m for the check of a history, else none)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
 	inGroup(flags, groupInput, "model", "initial", "log", "strict-input")
 	inGroup(flags, groupCheck, "require", "max-staleness", "max-outage", "engine", "timeout", "memory")

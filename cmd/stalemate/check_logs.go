@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -93,7 +94,9 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 	}
 	var err error
 	f.eachAsked(func(flag *pflag.Flag) {
-		err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
+		if flag.Name != "timeout" {
+			err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
+		}
 	})
 	return err
 }
@@ -121,7 +124,23 @@ func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
 	for _, name := range empty {
 		files = append(files, kafkalogs.Reading{File: name})
 	}
-	report, err := forensics.Judge(facts, files)
+	return judgeFacts(in.context(), facts, files)
+}
+
+// judgeFacts waits for the judgement no longer than ctx. That only computes, and ends with the program.
+func judgeFacts(ctx context.Context, facts []kafkalogs.Fact, files []kafkalogs.Reading) (*forensics.Report, error) {
+	var report *forensics.Report
+	var err error
+	judged := make(chan struct{})
+	go func() {
+		report, err = forensics.Judge(facts, files)
+		close(judged)
+	}()
+	select {
+	case <-judged:
+	case <-ctx.Done():
+		return nil, interruption(ctx)
+	}
 	if err != nil {
 		return nil, &exitError{exitFailed, err}
 	}

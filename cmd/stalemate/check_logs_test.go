@@ -31,7 +31,7 @@ func TestReportsOfOthersLogs(t *testing.T) {
 			}
 			t.Chdir(t.TempDir())
 			out, code := stalemate(t, "", append([]string{"check", "--report", "junit=logs.xml", "--report", "sarif=logs.sarif", "--report", "markdown=logs.md", "--report", "json=logs.json"}, files...)...)
-			if code != exitHolds || !strings.HasPrefix(out, "one order: ") {
+			if code != exitHolds || !strings.HasPrefix(out, "PASS: one order ") {
 				t.Errorf("exit code %d:\n%s", code, out)
 			}
 			text, err := os.ReadFile("logs.xml")
@@ -68,7 +68,7 @@ func TestReportsOfOthersLogs(t *testing.T) {
 				}
 			}
 			summary, err := os.ReadFile("logs.md")
-			if err != nil || !strings.HasPrefix(string(summary), "## PASS: Kafka&#39;s logs\n") {
+			if err != nil || !strings.HasPrefix(string(summary), "## PASS: one order ") {
 				t.Errorf("the summary begins %.60q: %v", summary, err)
 			}
 		})

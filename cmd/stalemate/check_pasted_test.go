@@ -26,7 +26,7 @@ func TestWhatOperatorsPaste(t *testing.T) {
 		{"crashed-leader-grep", exitHolds, "broker 1 dropped 240 records", ""},
 		{"crashed-leader-whole", exitHolds, "broker 1 dropped 240 records", ""},
 		{"crashed-leader-whole --fail-on lost-writes", exitUndecided, "which writes were acknowledged", ""},
-		{"former-controller --fail-on divergence", exitHolds, "it explains", ""},
+		{"former-controller --fail-on divergence", exitHolds, "one order of changes explains", ""},
 		{"truncation-not-allowed.log", exitViolated, "leader 1 of orders-0 lacks 90 records that broker 3 has", checker.EpisodeRolledBack},
 		{"truncation-only.log", exitUndecided, `"starts at leader epoch" of broker 1, broker 2, from state-change.log`, ""},
 		{"epoch-refused-first-last.log", exitUndecided, "40s apart", ""},

@@ -65,7 +65,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		{writeSkew, nil, exitViolated, []string{"ordered lag and breaks its promise (linearizable): write skew.", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
 		{writeSkew, []string{"--require", "snapshot-isolation"}, exitHolds, []string{"keeps its promise"}},
 		{writeSkew, []string{"--require", "serializable", "--model", "list-append"}, exitViolated, []string{"breaks its promise (serializable)"}},
-		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"The promise (read-committed) allows this. To fail on it, use --fail-on divergence.", "is divergent: transactions saw writes in opposite orders.", "weakest broken: repeatable-read, prefix-consistent"}},
+		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"The promise (read-committed) allows this. To fail on it, use --fail-on divergence.", "is divergent, but nothing was required that forbids it: transactions saw writes in opposite orders.", "weakest broken: repeatable-read, prefix-consistent"}},
 		{longFork, []string{"--require", "snapshot-isolation"}, exitViolated, []string{"long-fork", "T1 appended 1 to key x, which T3 read"}},
 		{longFork, []string{"--require", "monotonic-reads"}, exitUsage, []string{"monotonic-reads is about single objects"}},
 		{longFork, []string{"--initial", "0"}, exitUsage, []string{"every key begins empty"}},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/cmd/internal/diff"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
@@ -109,6 +111,11 @@ func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 	text, err := readSmall(c, name)
 	if err != nil {
 		return nil, err
+	}
+	var ofLogs forensics.Report
+	if json.Unmarshal(text, &ofLogs) == nil && ofLogs.Verdict != "" && ofLogs.Files != nil {
+		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
+			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
 	}
 	v, err := checker.ParseVerdict(text, name)
 	if err != nil {

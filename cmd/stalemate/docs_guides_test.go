@@ -45,7 +45,7 @@ var guideScenes = map[string]map[string]guideScene{
 		"stalemate check store/my-test/latest/history.edn --require snapshot-isolation":     {guideFiles("elle"), "", passes},
 		"stalemate check store/g-counter":                                                   {guideFiles("maelstrom"), "", passes},
 		"stalemate check client-*.jsonl --merge --clock-error 5ms":                          {guideFiles("clients"), "", passes},
-		"stalemate check broker-*/*.log controller.log":                                     {guideFiles("kafka"), "", `(?m)^divergent: `},
+		"stalemate check broker-*/*.log controller.log":                                     {guideFiles("kafka"), "", `(?m)^FAIL: .* two leaders`},
 	},
 	"servers": {
 		"stalemate doctor --get etcd": {says: `Ready to use: etcd`},

@@ -48,10 +48,11 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		write(t, ".", name+".yaml", "version: 1\nmax-outage: "+limit+"\n")
 	}
 	const (
-		outage = "no write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
-		passes = "PASS: timed.jsonl is linearizable and keeps its promise, but " + outage
-		fails  = "FAIL: timed.jsonl breaks the limit of 5s on outages: " + outage + " Apart from that, it is linearizable and keeps its promise"
-		open   = "UNDECIDED: untimed.jsonl is not shown to keep the limit of 1m0s on outages"
+		outage      = "no write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
+		reservation = "No write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
+		passes      = "PASS: timed.jsonl is linearizable and keeps its promise: every read saw the newest acknowledged write. - " + reservation
+		fails       = "FAIL: timed.jsonl breaks the limit of 5s on outages: " + outage + " Apart from that, it is linearizable and keeps its promise"
+		open        = "UNDECIDED: untimed.jsonl is not shown to keep the limit of 1m0s on outages"
 	)
 	for _, test := range []struct {
 		args string
@@ -74,7 +75,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		{"check timed.jsonl --policy zero.yaml", exitUsage, "zero.yaml:2:13: expected a duration above zero"},
 		{"check timed.jsonl --policy writes.yaml", exitUsage, "one limit applies to both"},
 		{"policy check others.yaml", exitHolds, "An outage may last 1s (system etcd)."},
-		{"report timed.jsonl -o - --format markdown", exitHolds, "## PASS, with an outage: timed.jsonl It is linearizable and keeps its promise, but " + outage},
+		{"report timed.jsonl -o - --format markdown", exitHolds, "## PASS, with an outage: timed.jsonl It is linearizable and keeps its promise: every read saw the newest acknowledged write. - " + reservation},
 		{"report timed.jsonl -o - --format markdown --policy strict.yaml", exitHolds, "| outage at most 5s | strict.yaml:2 | **BROKEN** |"},
 		{"report timed.jsonl -o - --format junit --policy strict.yaml", exitHolds, `<failure type="outage" message="no write succeeded for 10.0 s`},
 		{"report untimed.jsonl -o - --format junit --policy lax.yaml", exitHolds, `<error type="undecided" message="outages were not measured`},

@@ -124,7 +124,7 @@ func TestComposeProjectWithItsDataOnTmpfs(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := runLeavingAll(t, dir, args+" --yes", exitUndecided, "emptied the tmpfs /data of e1")
-	if v := latestVerdict(t, dir); strings.Contains(said, "CRASHED") || v.Doubts[0].Code != checker.CodeTmpfsEmptied {
+	if v := latestVerdict(t, dir); strings.Contains(said, "had a crash") || v.Doubts[0].Code != checker.CodeTmpfsEmptied {
 		t.Error(said)
 	}
 }

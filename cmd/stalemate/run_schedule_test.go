@@ -58,7 +58,7 @@ exec %q lab store --port $1
 		out, said, code := outcome(t, in(t, dir, args...))
 		const want = "db did not restart after kill-all: it ended by itself (exit status 7). The end of its log:"
 		if code != exitUndecided || !strings.Contains(strings.Join(strings.Fields(out), " "), want) || !strings.Contains(out, "  the journal is torn\n") ||
-			!strings.HasPrefix(out, "CRASHED: ") || !strings.Contains(out, "\n  db: the journal is torn\n") {
+			!strings.HasPrefix(out, "UNDECIDED: ") || !strings.Contains(out, "\n  db: the journal is torn\n") {
 			t.Errorf("%v: exit code %d\n%s%s", args, code, out, said)
 		}
 	}
@@ -95,11 +95,11 @@ echo '{"level":"fatal","msg":"entry 7 is missing"}'; echo bye; exit 5
 		code int
 		want string
 	}{
-		{"run x.yaml --time 3s --faults none", exitFailed, "CRASHED: in store/"},
-		{"check store/latest", exitUndecided, "CRASHED: in store/"},
+		{"run x.yaml --time 3s --faults none", exitFailed, "UNDECIDED: store/"},
+		{"check store/latest", exitUndecided, "UNDECIDED: store/"},
 		{"report store/latest -o - --format json", exitHolds, `"crashes"`},
-		{"report store/latest -o - --format markdown", exitHolds, "## CRASHED: "},
-		{"report store/latest -o - --format html", exitHolds, "<title>CRASHED: "},
+		{"report store/latest -o - --format markdown", exitHolds, "## UNDECIDED: "},
+		{"report store/latest -o - --format html", exitHolds, "<title>UNDECIDED: "},
 		{"report store/latest -o - --format junit", exitHolds, `type="crashed"`},
 		{"report store/latest -o - --format sarif", exitHolds, "CRASHED: "},
 	} {

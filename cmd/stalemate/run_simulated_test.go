@@ -57,10 +57,10 @@ func TestTheSimulatorKeepsTheGivenTimesOfFaults(t *testing.T) {
 
 func TestAFaultThatIsNotSimulatedIsInTheHeadline(t *testing.T) {
 	for _, test := range []struct{ flags, untested, trouble string }{
-		{"--faults kill-node,wipe-disk", "the fault wipe-disk was not tested: the simulator cannot play it", "none"},
+		{"--faults kill-node,wipe-disk", "- The fault wipe-disk was not tested: the simulator cannot play it", "none"},
 		{"--faults wipe-disk", "the trouble storm was played instead", "storm"},
-		{"--faults lose-store --trouble cut-off-leader", "the fault lose-store was not tested: the nodes depend on no other servers", "cut-off-leader"},
-		{"--faults kill-node --fault-for 1h", "the fault kill-node was not tested: a run of 4s is too short", "storm"},
+		{"--faults lose-store --trouble cut-off-leader", "- The fault lose-store was not tested: the nodes depend on no other servers", "cut-off-leader"},
+		{"--faults kill-node --fault-for 1h", "- The fault kill-node was not tested: a run of 4s is too short", "storm"},
 		{"--faults kill-node,pause-node", "was not tested: it had no turn in 4s", "none"},
 	} {
 		flags := "kraft --time 4s " + test.flags

@@ -25,7 +25,7 @@ var sources = sync.OnceValues(func() (map[string]*ast.File, error) {
 	return files, fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
-		case d.IsDir() && path != "." && (d.Name()[0] == '.' || d.Name() == "testdata" || strings.HasSuffix(path, "test") || path == "cmd/internal/dev" || path == "examples"):
+		case d.IsDir() && path != "." && (d.Name()[0] == '.' || d.Name() == "testdata" || strings.HasSuffix(path, "test") || path == "cmd/internal/dev" || path == "examples" || path == "bin"):
 			return fs.SkipDir
 		case strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go"):
 			files[path], err = parser.ParseFile(sourcePositions, filepath.Join("../..", path), nil, parser.SkipObjectResolution)

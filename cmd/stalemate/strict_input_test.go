@@ -15,8 +15,8 @@ import (
 
 // statesAssumption reports whether the paragraph below the headline says what a pass assumes, with a flag.
 func statesAssumption(out string) bool {
-	paragraphs := strings.Split(out, "\n\n")
-	below := strings.Join(strings.Fields(paragraphs[min(1, len(paragraphs)-1)]), " ")
+	headline, _, _ := strings.Cut(out, "\n\n")
+	below := strings.Join(strings.Fields(headline), " ")
 	return strings.Contains(below, "answer assumes") && strings.Contains(below, "(--")
 }
 

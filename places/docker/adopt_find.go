@@ -63,14 +63,14 @@ func (a *Adopted) candidates() []string {
 // startHelpers starts a helper beside each container. A run that neither shapes links nor reads files
 // can do without, if this program cannot run in containers and their ports are published.
 func (a *Adopted) startHelpers(ctx context.Context) (err error) {
-	a.image, err = a.engine.OwnImage(ctx)
+	a.image, err = a.engine.ownImage(ctx, func(ref string) {
+		a.say("the helpers' image %s will stay in the engine; stalemate clean removes it", ref)
+	})
 	if err != nil && (a.choice.Breaks || a.choice.ReadsFiles) {
 		return err
 	}
 	if err != nil {
 		a.say("clients reach only published ports: %v", err)
-	} else {
-		a.say("the helpers' image %s will stay in the engine; stalemate clean removes it", a.image)
 	}
 	return systems.Each(a.all, func(c *adoptee) error {
 		if a.choice.Serves == nil && !slices.Contains(a.candidates(), c.name) {

@@ -61,6 +61,11 @@ func (e *Engine) FirstImage(ctx context.Context, local, other string) (string, e
 // another platform, the first call builds it with the go command, which may take minutes, and says
 // so on standard error.
 func (e *Engine) OwnImage(ctx context.Context) (string, error) {
+	return e.ownImage(ctx, func(string) {})
+}
+
+// ownImage is like OwnImage. It calls imported if the engine did not have the image before.
+func (e *Engine) ownImage(ctx context.Context, imported func(ref string)) (string, error) {
 	files, err := e.ownFiles(ctx)
 	if err != nil {
 		return "", err
@@ -89,5 +94,6 @@ func (e *Engine) OwnImage(ctx context.Context) (string, error) {
 	if has, err := e.HasImage(ctx, ref); err != nil || !has {
 		return "", fmt.Errorf("the engine imported this program as an image, but does not have it: %w", err)
 	}
+	imported(ref)
 	return ref, nil
 }

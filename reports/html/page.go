@@ -188,6 +188,7 @@ func (p *pageView) sentence(in Input) {
 	v := in.Verdict
 	j := in.judged()
 	p.Opening = j.Opening()
+	p.Result = reports.Result(j.Final().Answer)
 	p.PromiseKept = string(j.Final().Answer)
 	if reports.ListsRequirements(j.Ruling) {
 		p.RequirementRows = reports.RequirementTable(j.Ruling).Rows()

@@ -20,5 +20,5 @@ func resultOf(v *checker.Verdict) result {
 	if final == nil { // earlier releases stored none
 		final = new(reports.ByPromises("", v).Final())
 	}
-	return result{final.Requirement, strings.TrimSuffix(final.Reason, "."), reports.ResultOf(final.Answer, v), newFate(true, final.Answer)}
+	return result{final.Requirement, strings.TrimSuffix(final.Reason, "."), reports.Result(final.Answer), newFate(true, final.Answer)}
 }

@@ -409,7 +409,7 @@ func (e *existing) Logs(ctx context.Context, run string, partitions int) (system
 
 // Topic creates a topic, too.
 func (e *existing) Topic(ctx context.Context, run string, partitions int, moved bool) (systems.Topic, error) {
-	topic := systems.Topic{Paths: Paths(), ReadTimeout: e.access.pace.readTimeout()}
+	topic := systems.Topic{IsForRun: true, Paths: Paths(), ReadTimeout: e.access.pace.readTimeout()}
 	if !e.roles {
 		topic.Paths = []protocol.ReadPath{protocol.ReadBroker}
 	}

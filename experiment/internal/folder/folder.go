@@ -41,3 +41,10 @@ func KeepHarmless(run *runs.Run, c workloads.Counts) error {
 	info.Harmless = runs.Harmless{Accepted: int(c.Accepted), Declined: int(c.Declined), Conflicts: int(c.Conflicts)}
 	return run.SetInfo(info)
 }
+
+// KeepTopic adds to run.json the name of the topic that the run has created.
+func KeepTopic(run *runs.Run, name string) error {
+	info := run.Info
+	info.Topic = name
+	return run.SetInfo(info)
+}

@@ -75,6 +75,9 @@ func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
 	if err != nil {
 		err = errors.Join(err, e.remove(nil, false))
 	}
+	if err == nil && t.IsForRun {
+		err = folder.KeepTopic(e.Run, t.Partitions[0].Topic)
+	}
 	if e.Promises != nil && moving {
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return e.Promises[string(path)] == "" })
 	}

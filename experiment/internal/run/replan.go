@@ -49,6 +49,7 @@ func (r *recording) fitToCluster(ctx context.Context) error {
 	info := r.run.Info
 	info.Settings = now.Settings
 	info.Promises = now.Promises
+	info.SessionTimeout = r.Usual(r.Site.System).Session
 	info.Tmpfs = r.cluster.Tmpfs
 	maps.Copy(info.Versions, r.cluster.Versions())
 	return r.run.SetInfo(info)

@@ -29,6 +29,8 @@ func addServers(t *checker.Tested, info *runs.Info) (why []checker.Note) {
 	if len(info.Activity) > 0 {
 		t.Activity = info.Activity
 	}
+	t.Topic = info.Topic
+	t.SessionTimeoutMS = float64(info.SessionTimeout.Milliseconds())
 	t.BrokenInvariant = info.BrokenInvariant
 	for _, c := range info.Crashes {
 		t.Crashes = append(t.Crashes, checker.Crash(c))

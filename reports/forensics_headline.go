@@ -1,0 +1,84 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// finalOfLogs returns the answer in a report. If no command has set one, the verdict decides.
+func finalOfLogs(r *forensics.Report) checker.Final {
+	if r.Final != nil {
+		return *r.Final
+	}
+	answers := map[string]checker.Answer{forensics.Divergent: checker.Violated, forensics.Undecided: checker.Undecided}
+	return checker.Final{Answer: cmp.Or(answers[r.Verdict], checker.Holds)}
+}
+
+// logsHeadline returns the sentence that follows the result, and the reservations. Reports of earlier releases have no Summary.
+func logsHeadline(r *forensics.Report, final checker.Final) (summary string, reservations []string) {
+	summary = cmp.Or(r.Summary, r.Reason, r.Because, "the verdict is "+logsVerdict(r))
+	if final.Answer == checker.Holds && r.Verdict == forensics.Divergent {
+		summary += ", but nothing was required that forbids it"
+	}
+	if final.Answer == checker.Undecided && r.Verdict == forensics.OneOrder {
+		summary += ", but that does not show what was required"
+	}
+	isTold := map[string]bool{r.Summary: true}
+	var others []string
+	for i, f := range r.Findings {
+		isGrave := f.Kind.Divergence() || f.Kind == forensics.Deposed || f.Kind == forensics.UncleanElection
+		if !isTold[f.Summary] && (slices.Contains(r.Doubts, f.Summary) || (isGrave && (i == 0 || f.Kind != r.Findings[i-1].Kind))) {
+			others = append(others, "also, "+f.Summary)
+			isTold[f.Summary] = true
+		}
+	}
+	clauses := conditionsOnLogs(r, final)
+	for _, text := range r.Doubts {
+		if !isTold[text] {
+			clauses = append(clauses, "a divergence is not ruled out: "+text)
+		}
+	}
+	for _, clause := range slices.Concat(clauses, others, r.Reservations) {
+		reservations = append(reservations, asSentence(clause))
+	}
+	return sentenceEnd(summary), reservations
+}
+
+// conditionsOnLogs says which conditions of flags and policies decide the answer, or which would make it a failure.
+func conditionsOnLogs(r *forensics.Report, final checker.Final) (clauses []string) {
+	for _, required := range final.Requirements {
+		name := fmt.Sprintf("the requirement %q (%s)", required.Name(), required.From)
+		switch {
+		case required.From == policy.Promise, required.Answer != final.Answer:
+		case final.Answer == checker.Violated:
+			clauses = append(clauses, name+" is broken")
+		case final.Answer == checker.Undecided && required.About != checker.AboutDivergence: // the doubts explain that one
+			clauses = append(clauses, name+" is undecided: "+required.Why)
+		}
+	}
+	if final.Answer != checker.Violated && r.Counts[forensics.Deposed]+r.Counts[forensics.StaleLeader] > 0 {
+		clauses = append(clauses, "a stale leader is no divergence, and nothing was required that forbids it. To fail on it, use --fail-on stale-leader")
+	} else if final.Answer == checker.Holds && r.Divergences() == 0 && (r.Verdict == forensics.OrderedLag || r.Counts[forensics.UncleanElection]+r.Counts[forensics.DroppedRecords] > 0) {
+		clauses = append(clauses, "that proves no divergence: one order of changes explains what these nodes wrote")
+	}
+	return clauses
+}
+
+// headline is like logsHeadline, by the ruling.
+func (j *JudgedLogs) headline() (summary string, reservations []string) {
+	return logsHeadline(j.Report, checker.Final{Answer: j.Ruling.Answer, Requirements: j.Ruling.Requirements()})
+}
+
+// lead returns the lines with which a report for machines begins.
+func (j *JudgedLogs) lead() []string {
+	summary, reservations := j.headline()
+	return append([]string{Result(j.Ruling.Answer) + ": " + summary}, reservations...)
+}
+
+// logsVerdict returns the verdict in words.
+func logsVerdict(r *forensics.Report) string { return ClassWord(checker.Class(r.Verdict)) }
