@@ -63,7 +63,7 @@ test: export STALEMATE_SCALE ?= $(if $(SLOW),10,2)
 test-in-process test-tools: export STALEMATE_SCALE ?= 10
 test: servers $(GOTESTSUM)
 	@$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
-	  $(GO) test -json -vet=off -skip ^TestBrowser -p 6 -parallel 8 -timeout 20m $(TESTED); \
+	  $(GO) test -json -vet=off -p 6 -parallel 8 -timeout 20m $(TESTED); \
 	status=$$?; \
 	$(GOTESTSUM) --format none --hide-summary failed,errors --raw-command -- cat $(TEST_EVENTS) >$(SKIPPED); \
 	echo "$(SKIPPED) says why each test was skipped.$(if $(SLOW),, make test SLOW=1 adds the slow tests and the other stores.) make test-long runs the rest."; \
@@ -76,12 +76,12 @@ $(GOTESTSUM):
 .PHONY: test-long
 test-long: export STALEMATE_SCALE ?= 100
 test-long: servers
-	$(GO) test -vet=all -timeout 90m ./...
+	$(GO) test -vet=all -tags browser -timeout 90m ./...
 	$(MAKE) --no-print-directory examples platforms
 
 # Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a
 # fifth of the time.
-test test-long test-browser test-tools examples platforms: export CGO_ENABLED = 0
+test test-long test-browser test-tools examples platforms unit lint: export CGO_ENABLED = 0
 test test-long test-in-process test-tools examples platforms: export GOGC = 400
 
 .PHONY: servers
@@ -117,7 +117,7 @@ platforms:
 # Tests the report in a real browser. make test-long does so too if there is one.
 test-browser:
 	scripts/ensure-chromium
-	$(GO) test -vet=off -run Browser ./reports/html ./reports/serve
+	$(GO) test -vet=off -tags browser -run Browser ./reports/html ./reports/serve
 
 # Images of ZooKeeper, PostgreSQL, etcd, Redis and NATS for a Docker engine without a registry, made
 # from the packages of this machine.
@@ -187,6 +187,12 @@ test-answers: export CGO_ENABLED = 0
 test-answers:
 	$(GO) run ./cmd/internal/dev/answers d1c24cfc f523b8e7
 	$(GO) run ./cmd/internal/dev/answers -files 0 6310ccad 986379e9
+
+# The light examples of virtual time as each release has them, against this source. It needs their commits.
+.PHONY: test-released-examples
+test-released-examples: export CGO_ENABLED = 0
+test-released-examples:
+	GO=$(GO) scripts/test-released-examples f523b8e7 d1c24cfc
 
 # Compares the reader of Kafka's logs with the log statements in the source of each minor release.
 .PHONY: kafka-wordings
@@ -303,7 +309,7 @@ test-examples: build
 
 # All tests that need no server.
 unit:
-	STALEMATE_SCALE=10 $(GO) test -short -timeout 5m ./...
+	$(GO) test -vet=off -short -timeout 10m ./...
 
 # Runs every scenario with processes and compares it with the simulator: about eight minutes.
 .PHONY: scenarios
@@ -349,8 +355,8 @@ bench:
 lint:
 	@unformatted=$$(gofmt -l *.go cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
-	$(GO) vet ./...
-	$(GO) run $(STATICCHECK) ./...
+	$(GO) vet -tags browser ./...
+	$(GO) run $(STATICCHECK) -tags browser ./...
 	$(GO) run ./cmd/internal/dev/compat style
 	$(GO) run ./cmd/internal/dev/compat layers
 	$(GO) run $(ACTIONLINT)
@@ -368,6 +374,7 @@ compat:
 	$(GO) run ./cmd/internal/dev/compat style
 	$(GO) run ./cmd/internal/dev/compat layers
 	$(GO) run ./cmd/internal/dev/compat lint $(GO) run $(STATICCHECK)
+	$(GO) run $(STATICCHECK) -tags browser ./reports/...
 
 fuzz: export RAPID_SEED = 0
 fuzz:
@@ -426,4 +433,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-versions, track-record, detection, elections, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-released-examples, kafka-wordings, test-versions, track-record, detection, elections, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/median"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
@@ -165,14 +166,9 @@ func flat(t *testing.T, mib []float64) {
 	if third < 3 {
 		t.Fatalf("%d looks at the heap: too few to tell anything; let it last for longer", len(mib))
 	}
-	middle, last := median(mib[third:2*third]), median(mib[2*third:])
+	middle, last := median.Of(mib[third:2*third]), median.Of(mib[2*third:])
 	t.Logf("heap: %.1f MiB in the middle third, %.1f MiB in the last, %.1f MiB at most", middle, last, slices.Max(mib))
 	if last > 1.2*middle+1 {
 		t.Errorf("the heap grows: %.1f", mib)
 	}
-}
-
-func median(xs []float64) float64 {
-	xs = slices.Sorted(slices.Values(xs))
-	return xs[len(xs)/2]
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/median"
 )
 
 // Comparison is the result of many runs of several systems.
@@ -86,7 +87,7 @@ func (r *CompareRow) Add(seed uint64, v *checker.Verdict) {
 	if v.StaleReads > 0 {
 		r.p99 = append(r.p99, v.StalenessMS.P99)
 		r.behind = append(r.behind, v.VersionsBehind.P99)
-		r.LagP99MS, r.BehindP99 = median(r.p99), median(r.behind)
+		r.LagP99MS, r.BehindP99 = median.Lower(r.p99), median.Lower(r.behind)
 	}
 	r.LagWorstMS = max(r.LagWorstMS, v.StalenessMS.Max)
 	r.BehindMax = max(r.BehindMax, v.VersionsBehind.Max)
@@ -117,13 +118,6 @@ func (r *CompareRow) AddOffsets(behind map[string]int64) {
 		r.OffsetsBehind = new(int64)
 	}
 	*r.OffsetsBehind = max(*r.OffsetsBehind, n)
-}
-func median(xs []float64) float64 {
-	if len(xs) == 0 {
-		return 0
-	}
-	xs = slices.Sorted(slices.Values(xs))
-	return xs[(len(xs)-1)/2]
 }
 
 // promise returns the promise in a readable form.

@@ -165,6 +165,7 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
 	v.Tested.Topic = "stalemate-dnygnv0"
+	v.Incident = nil // so that it is made of the episodes
 	for i := range v.Episodes {
 		e := &v.Episodes[i]
 		e.Key = "stalemate-dnygnv0-11"

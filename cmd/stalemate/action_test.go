@@ -53,6 +53,7 @@ func readAction(t *testing.T) *action {
 }
 
 func TestTheAction(t *testing.T) {
+	t.Parallel()
 	a := readAction(t)
 	if a.Runs.Using != "composite" {
 		t.Errorf("runs using %q", a.Runs.Using)
@@ -169,6 +170,7 @@ func TestTheScriptOfPipelines(t *testing.T) {
 // TestTheExamplesOfThePipelineGuide takes every example out of docs/ci.md: YAML
 // must be such, the policy a policy, and commands must be known.
 func TestTheExamplesOfThePipelineGuide(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(filepath.Join(root, "docs/ci.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -142,6 +142,7 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 }
 
 func TestAPolicyHoldsPathsTogether(t *testing.T) {
+	t.Parallel()
 	// Alone, a and b are linearizable; c lags.
 	history := deeds("0", "ok", "", "write|1;write|2") + deeds("0", "info", "", "write|3") + deeds("1", "ok", `:path "a"`, "read|nil|3") +
 		deeds("2", "ok", `:path "b"`, "read|nil|2") + deeds("3", "ok", `:path "c"`, "read|nil|1") + deeds("4", "ok", `:path "d"`, "read|nil|3")

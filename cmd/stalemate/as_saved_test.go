@@ -31,6 +31,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 }
 
 func TestUsersTextStaysText(t *testing.T) {
+	t.Parallel()
 	name := strings.Repeat("::error::x ", 9) + "\x1b[31m\u009b\u202e ##[error] [a](b)\n::error::y"
 	quoted, _ := json.Marshal(name)
 	dir := t.TempDir()

@@ -44,6 +44,7 @@ func explanations(v *checker.Verdict) (texts []string) {
 }
 
 func TestARestartIsNotALoss(t *testing.T) {
+	t.Parallel()
 	out, code := stalemate(t, "", "check", filepath.Join(copyOfSample(t, "own-clusters/first-try"), "restart-is-not-loss.jsonl"))
 	out = strings.Join(strings.Fields(out), " ")
 	if code != exitViolated || strings.Contains(out, "to be lost") || !strings.Contains(out, "replays its log. n1 still had the newer writes.") {
@@ -92,6 +93,7 @@ func TestALaterPowerLossIsNotBlamedForAnUncleanElection(t *testing.T) {
 }
 
 func TestOnlyMessagesToABrokerSetItBack(t *testing.T) {
+	t.Parallel()
 	receivers := regexp.MustCompile(`delay-message c\d (b\d)`)
 	for _, flags := range [][]string{{"--seed", "1", "--time", "12s"}, {"--seed", "7"}} {
 		store := runtest.Store(t)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestFolders(t *testing.T) {
+	t.Parallel()
 	log := func(options string) string {
 		return "INFO jepsen.core: Command line:\nlein run test --bin node " + options + "\n"
 	}

@@ -16,6 +16,7 @@ import (
 var allHeld = map[string]string{"get": "ordered-lag", "sync": "linearizable"}
 
 func TestARunIsJudgedWithTheLogInItsFolder(t *testing.T) {
+	t.Parallel()
 	const end = `{"end":true,"writes":2,"complete":true}` + "\n"
 	for name, c := range map[string]struct {
 		log  string
@@ -51,6 +52,7 @@ func TestARunIsJudgedWithTheLogInItsFolder(t *testing.T) {
 // An interrupt during the check leaves the history and no verdict, and the run can be
 // checked again.
 func TestAnInterruptDuringTheCheck(t *testing.T) {
+	t.Parallel()
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	run := recorded(t, allHeld)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestFilesOfClientsPassOnlyTogether(t *testing.T) {
+	t.Parallel()
 	const named, anonymous = "client,op,key,value,start_ms,end_ms\n", "op,key,value,start_ms,end_ms\n"
 	const (
 		alice     = named + "alice,put,k,1,10,20\nalice,get,k,1,70,80\n"
@@ -40,6 +41,7 @@ func TestFilesOfClientsPassOnlyTogether(t *testing.T) {
 }
 
 func TestARecordedIsolationLevelIsNotAskedOfARegister(t *testing.T) {
+	t.Parallel()
 	dir := folderWith(t, map[string]string{
 		"history.edn": deeds("0", "ok", "", "write|1;write|2;read|nil|1"),
 		"jepsen.log":  "INFO jepsen.core: Running test:\n{:db\n #object[a.db]\n :expected-consistency-model :read-committed}\n",
@@ -50,6 +52,7 @@ func TestARecordedIsolationLevelIsNotAskedOfARegister(t *testing.T) {
 }
 
 func TestTheReportOnARunHasTheDoubtsOfItsFolder(t *testing.T) {
+	t.Parallel()
 	dir := folderWith(t, map[string]string{"b.edn.gz": truncatedGzip})
 	run := filepath.Join(dir, "run")
 	if err := os.CopyFS(run, os.DirFS("testdata/stored/b33a7ff/zookeeper")); err != nil {

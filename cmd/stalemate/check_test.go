@@ -77,6 +77,7 @@ func told(out string, code int) string { return fmt.Sprintf("%sexit code %d\n", 
 // TestNoLineIsWiderThanATerminal holds for the texts of the golden files, tables
 // included.
 func TestNoLineIsWiderThanATerminal(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob("testdata/check/verdict-*")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
@@ -123,6 +124,7 @@ func recorded(t *testing.T, promises map[string]string) *runs.Run {
 }
 
 func TestARunIsHeldToItsOwnPromises(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		promises map[string]string
 		args     []string
@@ -146,6 +148,7 @@ func TestARunIsHeldToItsOwnPromises(t *testing.T) {
 }
 
 func TestALimitOnStalenessThatIsKeptIsListed(t *testing.T) {
+	t.Parallel()
 	run := recorded(t, map[string]string{"get": "ordered-lag", "sync": "linearizable"})
 	if out, _ := stalemate(t, "", "check", run.Dir, "--max-staleness", "5ms"); !strings.Contains(out, "--max-staleness  held") {
 		t.Error(out)
@@ -153,6 +156,7 @@ func TestALimitOnStalenessThatIsKeptIsListed(t *testing.T) {
 }
 
 func TestARunCheckedAgainGivesTheSameBytes(t *testing.T) {
+	t.Parallel()
 	run := recorded(t, map[string]string{"get": "ordered-lag", "sync": "linearizable"})
 	var first []byte
 	for n := range 3 {
@@ -176,6 +180,7 @@ func TestARunCheckedAgainGivesTheSameBytes(t *testing.T) {
 }
 
 func TestOptionsThatAreNotTheRunsOwnLeaveItsVerdictAlone(t *testing.T) {
+	t.Parallel()
 	run := recorded(t, map[string]string{"get": "ordered-lag"})
 	if out, code := stalemate(t, "", "check", run.Dir, "--require", "none"); code != exitHolds {
 		t.Fatalf("exit code %d:\n%s", code, out)
@@ -187,6 +192,7 @@ func TestOptionsThatAreNotTheRunsOwnLeaveItsVerdictAlone(t *testing.T) {
 
 // The verdict is printed anyway, and a violation stays one.
 func TestAVerdictThatCannotBeWrittenIsNoPass(t *testing.T) {
+	t.Parallel()
 	for promise, want := range map[string]int{"ordered-lag": exitFailed, "linearizable": exitViolated} {
 		run := recorded(t, map[string]string{"get": promise})
 		// A folder in the way of the file fails for root too.
@@ -205,6 +211,7 @@ func TestAVerdictThatCannotBeWrittenIsNoPass(t *testing.T) {
 // Histories that would be judged otherwise if a value did not count, or counted for
 // what it is not.
 func TestWhatCountsInAHistory(t *testing.T) {
+	t.Parallel()
 	const wrote = `{:process 0 :type :invoke :f :write :value 1}{:process 0 :type :ok :f :write :value 1}
 {:process 0 :type :invoke :f :write :value 2}{:process 0 :type :ok :f :write :value 2}
 `
@@ -240,6 +247,7 @@ func TestWhatCountsInAHistory(t *testing.T) {
 // In runs of version 1 the answer to a request for another leader says who leads; the
 // invocation holds what was asked for.
 func TestARunOfVersion1IsReadAsItWasMeant(t *testing.T) {
+	t.Parallel()
 	run, err := runs.Create(t.TempDir(), runs.Info{Version: 1, Name: "kraft-local", System: "kraft", Model: "leadership"})
 	if err != nil {
 		t.Fatal(err)

@@ -97,6 +97,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 }
 
 func TestCheckTellsOfTransactionsAsJSON(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "history.jsonl")
 	if err := os.WriteFile(file, []byte(strings.TrimSpace(writeSkew)), 0o600); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestAComparisonNamesTheFaultsThatARunDidNotGet(t *testing.T) {
+	t.Parallel()
 	l := realComparison{faults: comparedCuts}
 	got := l.gaps(&checker.Tested{Faults: []checker.TestedFault{
 		{Fault: checker.Fault{Name: "pause-leader"}, TookEffect: true}, {Fault: checker.Fault{Name: "isolate-leader"}, Why: "no traffic"},

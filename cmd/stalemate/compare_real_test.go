@@ -13,6 +13,7 @@ import (
 )
 
 func TestComparisonsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule string
 		args []string
@@ -39,6 +40,7 @@ func TestComparisonsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 }
 
 func TestTheTableOfALocalComparison(t *testing.T) {
+	t.Parallel()
 	l := realComparison{on: "local", faults: "pause-leader,slow-link", store: "store", first: 7}
 	verdict := func(class checker.Class, promise checker.Level, holds checker.Answer, stale int, worst float64) *checker.Verdict {
 		return &checker.Verdict{
@@ -75,6 +77,7 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 }
 
 func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
+	t.Parallel()
 	for _, system := range experiment.Systems() {
 		d := system.Describe()
 		paths := d.Workloads[0].Paths
@@ -90,6 +93,7 @@ func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
 }
 
 func TestTheSystemsOwnLogDecidesWhatClientsLeaveOpenAndNothingElse(t *testing.T) {
+	t.Parallel()
 	verdict := func(seen, logged checker.Class) *checker.Verdict {
 		return &checker.Verdict{
 			Paths:   map[string]*checker.Verdict{"get": {Verdict: seen}},

@@ -11,6 +11,7 @@ import (
 )
 
 func TestAComparisonIsReported(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := func(name string) string { return filepath.Join(dir, name) }
 	out, code := stalemate(t, "", "compare", "--seeds", "1", "--trouble", "reordered-push", "--load", "2s", "--settle", "2s",

@@ -209,6 +209,7 @@ func TestExitCodesOfRecordedCases(t *testing.T) {
 }
 
 func TestWhatFinalReadsShow(t *testing.T) {
+	t.Parallel()
 	ok := func(process, operations string) string { return deeds(process, "ok", "", operations) }
 	halves := deeds("0", "info", "", "txn|[[:append 0 1] [:append 1 1]]")
 	first, second := ok("1", "txn|[[:r 0 nil]]|[[:r 0 [1]]]"), ok("2", "txn|[[:r 1 nil]]")
@@ -230,6 +231,7 @@ func TestWhatFinalReadsShow(t *testing.T) {
 }
 
 func TestTheHeadlineFollowsTheLog(t *testing.T) {
+	t.Parallel()
 	log := filepath.Join(t.TempDir(), "log.jsonl")
 	if err := os.WriteFile(log, []byte(`{"order":1,"key":"k","value":1}`+"\n"+`{"end":true,"writes":1,"complete":true}`+"\n"), 0o666); err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestConvertingThereAndBackLosesNothing(t *testing.T) {
+	t.Parallel()
 	for _, through := range []string{"jsonl", "edn"} {
 		t.Run(through, func(t *testing.T) {
 			there, code := stalemate(t, lagging, "convert", "-", "--to", through)
@@ -33,6 +34,7 @@ func TestConvertingThereAndBackLosesNothing(t *testing.T) {
 }
 
 func TestAConvertedHistoryGetsTheSameVerdict(t *testing.T) {
+	t.Parallel()
 	want, code := stalemate(t, lagging, "check", "-", "--json")
 	if code != exitViolated {
 		t.Fatalf("exit code %d:\n%s", code, want)
@@ -49,6 +51,7 @@ func TestAConvertedHistoryGetsTheSameVerdict(t *testing.T) {
 }
 
 func TestAHistoryMayBeConvertedInPlace(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "history")
 	if err := os.WriteFile(file, []byte(lagging), 0o666); err != nil {
@@ -65,6 +68,7 @@ func TestAHistoryMayBeConvertedInPlace(t *testing.T) {
 }
 
 func TestAConversionThatFailsLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	bad := `{"index":0,"process":0,"type":"invoke","f":"write","value":1}
 {"index":1,"process":0,"type":"done","f":"write","value":1}
@@ -77,6 +81,7 @@ func TestAConversionThatFailsLeavesNothingBehind(t *testing.T) {
 }
 
 func TestFormatsThatCannotBeWrittenAreRefused(t *testing.T) {
+	t.Parallel()
 	for _, to := range []string{"text", "auto", "xml"} {
 		if out, code := stalemate(t, lagging, "convert", "-", "--to", to); code != exitUsage {
 			t.Errorf("--to %s: exit code %d, expected %d:\n%s", to, code, exitUsage, out)

@@ -71,6 +71,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 }
 
 func TestAnUndecidedRunShowsNothingAboutDivergence(t *testing.T) {
+	t.Parallel()
 	for _, c := range mishaps()[0].cells() {
 		if c.shows(&checker.Verdict{Verdict: checker.ClassUndecided}) {
 			t.Errorf("%s accepts it", c.Name)

@@ -13,6 +13,7 @@ import (
 )
 
 func TestTheSceneOfKafkaSaysOnlyWhatItSaw(t *testing.T) {
+	t.Parallel()
 	schedule := filepath.Join(t.TempDir(), "schedule.txt")
 	if err := os.WriteFile(schedule, []byte(lateLog), 0o600); err != nil {
 		t.Fatal(err)

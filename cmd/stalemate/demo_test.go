@@ -28,6 +28,7 @@ func seen(stale map[string]int) *checker.Verdict {
 }
 
 func TestWhatEachSceneIsThereToShow(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule  string
 		scene int
@@ -53,6 +54,7 @@ func TestWhatEachSceneIsThereToShow(t *testing.T) {
 }
 
 func TestASceneThatReadNothingIsNotFresh(t *testing.T) {
+	t.Parallel()
 	v := seen(map[string]int{"get": 1, "sync": 1})
 	v.Paths["check"].Reads = 0
 	delete(v.Paths, "write")
@@ -62,6 +64,7 @@ func TestASceneThatReadNothingIsNotFresh(t *testing.T) {
 }
 
 func TestWhatASceneTells(t *testing.T) {
+	t.Parallel()
 	s := scenes()[2]
 	want := "  Stale: get, sync; never stale: write, check, watch. Through zk3, 4 of 5 gets\n  were stale.\n" + indented(s.why)
 	if got := s.told(seen(map[string]int{"get": 4, "sync": 2})); got != want {
@@ -73,6 +76,7 @@ func TestWhatASceneTells(t *testing.T) {
 }
 
 func TestTheTableOfAScene(t *testing.T) {
+	t.Parallel()
 	want := `  path   promise       verdict       held  stale/reads  worst lag
   get    ordered lag   ordered lag   yes          4/10  1504 ms, 99 versions
   sync   linearizable  ordered lag   NO           2/10  1504 ms, 99 versions
@@ -86,6 +90,7 @@ func TestTheTableOfAScene(t *testing.T) {
 }
 
 func TestTheSceneOfPostgresNeedsAContradiction(t *testing.T) {
+	t.Parallel()
 	s := scenes()[1]
 	v := &checker.Verdict{Paths: map[string]*checker.Verdict{
 		"primary": {Reads: 10}, "together": {Reads: 20, Verdict: checker.ClassOrderedLag},
@@ -112,6 +117,7 @@ func TestTheSceneOfPostgresNeedsAContradiction(t *testing.T) {
 
 // A load as long as the period of faults has room for one.
 func TestEverySceneOfZooKeeperHasOneFault(t *testing.T) {
+	t.Parallel()
 	for _, s := range scenes() {
 		if s.fault == "" {
 			continue

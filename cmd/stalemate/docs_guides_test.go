@@ -90,6 +90,7 @@ var (
 )
 
 func TestEachCommandOfTheGuidesHasAScene(t *testing.T) {
+	t.Parallel()
 	var shown, staged []string
 	for _, guide := range guides {
 		text, err := os.ReadFile("../../docs/" + guide + ".md")

@@ -50,6 +50,7 @@ var pagePath = regexp.MustCompile(`\b((?:docs|toys)/[\w/-]+\.md)(#[\w-]+)?`)
 // Help, messages and templates name pages by their paths. The links in SARIF are put together
 // from parts, and are found here in the expected reports in testdata.
 func TestPagesThatFilesNameExist(t *testing.T) {
+	t.Parallel()
 	anchors := anchorsOf(documents(t))
 	named := 0
 	for _, path := range sourceFiles(t) {

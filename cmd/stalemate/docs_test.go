@@ -140,6 +140,7 @@ func understood(words []string, whole bool) error {
 }
 
 func TestDocumentsNameCommandsThatThereAre(t *testing.T) {
+	t.Parallel()
 	found := map[string]int{}
 	for _, d := range documents(t) {
 		for _, line := range d.lines {
@@ -167,6 +168,7 @@ func TestDocumentsNameCommandsThatThereAre(t *testing.T) {
 }
 
 func TestDocumentsNameFlagsThatThereAre(t *testing.T) {
+	t.Parallel()
 	known := map[string]bool{}
 	know := func(c *cobra.Command) {
 		c.InitDefaultHelpFlag()
@@ -194,6 +196,7 @@ func TestDocumentsNameFlagsThatThereAre(t *testing.T) {
 }
 
 func TestExamplesOfHelpPagesAreUnderstood(t *testing.T) {
+	t.Parallel()
 	examples := 0
 	walk(newRoot(), func(c *cobra.Command) {
 		for line := range strings.Lines(c.Example) {
@@ -236,6 +239,7 @@ func slug(heading string) string {
 }
 
 func TestLinksInDocumentsLeadSomewhere(t *testing.T) {
+	t.Parallel()
 	all := documents(t)
 	anchors := anchorsOf(all)
 	links := 0
@@ -280,6 +284,7 @@ func fieldsOf(x reflect.Type, seen map[reflect.Type]bool, found map[string]bool)
 }
 
 func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
+	t.Parallel()
 	told := map[string]string{}
 	for _, d := range documents(t) {
 		told[d.path] = d.text
@@ -325,6 +330,7 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 }
 
 func TestDocumentsNameTargetsOfMakeThatThereAre(t *testing.T) {
+	t.Parallel()
 	makefile, err := os.ReadFile("../../Makefile")
 	if err != nil {
 		t.Fatal(err)
@@ -346,6 +352,7 @@ func TestDocumentsNameTargetsOfMakeThatThereAre(t *testing.T) {
 
 // go test passes if -run matches nothing, so a renamed test would silently leave its target.
 func TestTargetsOfMakeSelectTestsThatExist(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../Makefile")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 )
 
 func TestWhatTheEndOfAHistoryLeavesOpen(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		args        string
 		code        int

@@ -11,6 +11,7 @@ import (
 )
 
 func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
+	t.Parallel()
 	const (
 		file    = "../../examples/stale-leader.jsonl"
 		episode = "n1 was cut off at 2.0 s. n2 took over at 4.0 s. From 5.0 s to 6.0 s n1 still answered as leader: 2 stale reads on path leader, up to 1.5 s old."
@@ -32,6 +33,7 @@ func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
 }
 
 func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", store)
 	if code != exitHolds || !strings.Contains(out, "but the history is DIVERGENT") {
@@ -46,6 +48,7 @@ func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
 }
 
 func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
+	t.Parallel()
 	all := acts(systems.Processes)
 	from, to := 9900.0, 11900.0
 	for _, a := range all {

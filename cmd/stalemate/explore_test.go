@@ -65,6 +65,7 @@ func TestExploreReplayMerge(t *testing.T) {
 }
 
 func TestExploreUsage(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string

@@ -110,6 +110,7 @@ func answerOfCounts(failures, open int) checker.Answer {
 }
 
 func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
+	t.Parallel()
 	codes := map[int]int{}
 	for seed := range uint64(scale.Count(t, 1000)) {
 		args := randomCheck(t, rand.New(rand.NewPCG(seed, 0)))
@@ -154,6 +155,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 }
 
 func TestSamplesTellTheirTrueStories(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ args, want, unwanted string }{
 		{"story-old-claim.jsonl", "It may have been a deposed leader: n2 had taken over", "n1 (epoch 1) from"},
 		{"story-key-type.jsonl", "n1 still answered for 7", "behind"},
@@ -170,6 +172,7 @@ func TestSamplesTellTheirTrueStories(t *testing.T) {
 }
 
 func TestARunThatTestedNoStaleLeaderNamesTheCommandThatDoes(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	out, _ := stalemate(t, "", "run", "kraft", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "5s", "--store", store)
 	_, next, _ := strings.Cut(out, "\nnext    stalemate ")
@@ -183,6 +186,7 @@ func TestARunThatTestedNoStaleLeaderNamesTheCommandThatDoes(t *testing.T) {
 }
 
 func TestTheFolderOfARunHasTheAnswerOfItsPolicy(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "run", "kraft", "--seed", "7", "--partitions", "3", "--time", "5s", "--store", store, "--policy", policyFile(t, requiring(checker.Linearizable)))
 	text, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))

@@ -11,6 +11,7 @@ import (
 // What would be done without the flag, or not at all, is bad usage: a pipeline takes
 // 0 for a check that held.
 func TestCommandLinesThatWouldDoSomethingElseAreRefused(t *testing.T) {
+	t.Parallel()
 	run := recorded(t, allHeld).Dir
 	for line, want := range map[string]string{
 		"":                            `expected a command after "stalemate"`,
@@ -54,6 +55,7 @@ func TestCommandLinesThatWouldDoSomethingElseAreRefused(t *testing.T) {
 
 // Whatever a flag goes with has to be there to be asked for.
 func TestFlagsGoWithFlagsThatThereAre(t *testing.T) {
+	t.Parallel()
 	found := 0
 	walk(newRoot(), func(c *cobra.Command) {
 		c.Flags().VisitAll(func(f *pflag.Flag) {

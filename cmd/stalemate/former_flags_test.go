@@ -33,6 +33,7 @@ func parsed(t *testing.T, line string) (*cobra.Command, error) {
 }
 
 func TestFormerNamesSetTheSameFlag(t *testing.T) {
+	t.Parallel()
 	for _, x := range []struct{ command, old, current, other string }{
 		{"run zookeeper", "--servers 5", "--size 5", "--size 3"},
 		{"run etcd", "--members 5", "--size 5", "--size 3"},
@@ -77,6 +78,7 @@ func TestFormerNamesSetTheSameFlag(t *testing.T) {
 }
 
 func TestFormerNamesAreRefusedLikeTheCurrentOnes(t *testing.T) {
+	t.Parallel()
 	for line, want := range map[string]string{
 		"run etcd --etcd-image a":                                    "--etcd-image works only with --on docker",
 		"run etcd --on docker --etcd-image a --server-version 3.5.8": "--etcd-image and --server-version cannot",
@@ -91,6 +93,7 @@ func TestFormerNamesAreRefusedLikeTheCurrentOnes(t *testing.T) {
 }
 
 func TestStoredRunsKeepTheFormerNames(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "kraft", "--size", "4", "--time", "2s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)
@@ -106,6 +109,7 @@ func TestStoredRunsKeepTheFormerNames(t *testing.T) {
 }
 
 func TestCompletionOffersOnlyCurrentNames(t *testing.T) {
+	t.Parallel()
 	out, _ := stalemate(t, "", "__complete", "hunt", "etcd", "--")
 	if !strings.Contains(out, "--size\t") || strings.Contains(out, "--members\t") || strings.Contains(out, "--for\t") {
 		t.Error(out)

@@ -74,3 +74,29 @@ var guardMeanings = map[string]string{
 	"data-flush":               "A partition's records count as replicated only once they are on disk.",
 	"tie-break":                "Of two controllers that time out together, only one stands for election.",
 }
+
+// modelMeanings says what each model is.
+var modelMeanings = map[string]string{
+	"register":           "A value that is read and written.",
+	"cas-register":       "A register with compare-and-set.",
+	"versioned-register": "A register whose version grows by one with each change.",
+	"leadership":         "The leader of each partition, with its epoch.",
+	"mutex":              "A lock.",
+	"counter":            "A sum to which clients add.",
+	"set":                "Elements that are added, and read all at once.",
+	"queue":              "A queue that returns its oldest element.",
+	"unordered-queue":    "A queue that returns any element.",
+	"priority-queue":     "A queue that returns its smallest element.",
+	"stack":              "A queue that returns its newest element.",
+	"key-value":          "A register with appends and deletes.",
+	"registers":          "Transactions on registers whose values may repeat.",
+	"fenced-lock":        "A lock whose tokens only grow.",
+	"ack-queue":          "A queue that delivers a message until it is acknowledged.",
+	"bank":               "Accounts, and transfers between them.",
+	"list-append":        "Transactions that append to lists.",
+	"rw-register":        "Transactions that write each value once.",
+	"log":                "Messages with offsets, as in Kafka.",
+	"message-queue":      "Messages without offsets, whose deliveries are counted.",
+	"unique-ids":         "A generator that never returns an id twice.",
+	"coordination":       "Znodes, sessions, watches and an election, as in ZooKeeper.",
+}

@@ -64,10 +64,10 @@ docs/verdict.md defines them. The model of a history decides which levels apply.
 func listModels() string {
 	var lines []string
 	for _, m := range checker.Models() {
-		lines = append(lines, listed(m.String(), string(m.Subject()), nameColumn))
+		lines = append(lines, listed(m.String(), modelMeanings[m.String()], nameColumn))
 	}
 	return `--model takes a model. Without it, the model is detected from the operations.
-docs/histories.md lists the operations of each.` + section("Models, and what they are about", lines)
+docs/histories.md lists the operations of each.` + section("Models", lines)
 }
 
 func listAnomalies() string {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestHelpPagesFitATerminal(t *testing.T) {
+	t.Parallel()
 	walk(newRoot(), func(c *cobra.Command) {
 		for line := range strings.Lines(filled(c.Long, helpWidth) + flagSections(c) + groupedFlags(c, listedFlags(c))) {
 			if n := len([]rune(strings.TrimSuffix(line, "\n"))); n > helpWidth {
@@ -37,6 +38,7 @@ func walkAll(visit func(*cobra.Command)) {
 }
 
 func TestEveryFlagOnALongPageHasAGroup(t *testing.T) {
+	t.Parallel()
 	long := 0
 	walkAll(func(c *cobra.Command) {
 		flags := listedFlags(c)
@@ -56,6 +58,7 @@ func TestEveryFlagOnALongPageHasAGroup(t *testing.T) {
 }
 
 func TestHelpListsGroupsAndUsualFlagsFirst(t *testing.T) {
+	t.Parallel()
 	for command, order := range map[string][]string{
 		"run etcd": {
 			"Cluster:", "  --on ", "  --size ", "  --image ", "  --election-timeout ", "Load:", "  --time ", "  --rate ", "  --settle ",
@@ -82,6 +85,7 @@ func TestHelpListsGroupsAndUsualFlagsFirst(t *testing.T) {
 }
 
 func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
+	t.Parallel()
 	defined := map[string]bool{}
 	walkAll(func(c *cobra.Command) {
 		page := flagSections(c) + " "
@@ -105,6 +109,7 @@ func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
 }
 
 func TestHelpListsEveryFault(t *testing.T) {
+	t.Parallel()
 	page, code := stalemate(t, "", "help", "faults")
 	if code != exitHolds || !strings.Contains(page, "\n  stalemate help faults etcd ") {
 		t.Fatalf("exit code %d: %s", code, page)
@@ -137,6 +142,7 @@ func TestHelpListsEveryFault(t *testing.T) {
 }
 
 func TestHelpListsTheFaultsOfOneSystem(t *testing.T) {
+	t.Parallel()
 	for _, x := range []struct{ system, has, lacks string }{
 		{"postgres", "failover-kill    kills the primary", "broker-kill"},
 		{"kafka-kraft", "broker-kill      kills the broker", "failover-kill"},
@@ -153,12 +159,14 @@ func TestHelpListsTheFaultsOfOneSystem(t *testing.T) {
 }
 
 func TestAFaultWithoutADescriptionIsListed(t *testing.T) {
+	t.Parallel()
 	if page := listFaults([]nemesis.Fault{nemesis.New("new-fault", nil, nil)}, nil); !strings.HasSuffix(page, "\n  new-fault") {
 		t.Error(page)
 	}
 }
 
 func TestTheProgramsHelpGroupsItsCommands(t *testing.T) {
+	t.Parallel()
 	out, _ := stalemate(t, "", "--help")
 	at := -1
 	for _, want := range []string{groups[0].title, "  run ", groups[1].title, "  lab ", "  doctor "} {
@@ -182,6 +190,7 @@ func TestTheProgramsHelpGroupsItsCommands(t *testing.T) {
 }
 
 func TestFilled(t *testing.T) {
+	t.Parallel()
 	for _, x := range []struct{ rule, text, want string }{
 		{"a paragraph that fits is left alone", "one\ntwo", "one\ntwo"},
 		{"one with a line that is too long is broken anew", "one two three\nfour", "one two\nthree four"},
@@ -201,6 +210,7 @@ func newRoot() *cobra.Command {
 }
 
 func TestHelpAndCompletionKnowTheSystems(t *testing.T) {
+	t.Parallel()
 	for _, line := range []string{"help run", "run --help", "help watch", "__complete run et", "__complete watch et"} {
 		if out, code := stalemate(t, "", strings.Fields(line)...); code != exitHolds || !strings.Contains(out, "etcd") {
 			t.Errorf("%s: exit code %d: %s", line, code, out)

@@ -27,6 +27,7 @@ func TestHuntRefusesBadUsageBeforeItWritesAnything(t *testing.T) {
 }
 
 func TestATrialGetsEachPropertyByItself(t *testing.T) {
+	t.Parallel()
 	got := flagsOfTrials(systems.Setting{Name: "property", To: &systems.Repeated{"security.protocol=SSL", "ssl.ca.location=my ca"}})
 	if len(got) != 2 || got[0].Value != "security.protocol=SSL" || got[1].Value != "ssl.ca.location=my ca" {
 		t.Errorf("got %q", got)

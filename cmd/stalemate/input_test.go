@@ -205,6 +205,7 @@ func TestAHistoryGetsOneVerdictHoweverItComes(t *testing.T) {
 
 // What is no history goes through the same door.
 func TestOtherInputsMayComeThroughPipesToo(t *testing.T) {
+	t.Parallel()
 	text := asJSONL(t, registerHistory(600, 2))
 	verdict, _, _ := outcome(t, ways["a file"](t, text, "check", "--json"))
 	logs := []byte("[2019-06-01 10:00:00,101] TRACE [Controller id=1 epoch=7] Changed partition a-0 from A to B with state LeaderAndIsr(leader=2, leaderEpoch=5, isr=List(2, 3), zkVersion=9) (state.change.logger)\n")
@@ -231,6 +232,7 @@ func TestOtherInputsMayComeThroughPipesToo(t *testing.T) {
 
 // A pipe that stays silent is waited for until the command is told to end.
 func TestWaitingForAPipeEndsOnASignal(t *testing.T) {
+	t.Parallel()
 	for _, signal := range []os.Signal{syscall.SIGTERM, os.Interrupt} {
 		for _, args := range []string{"check", "convert", "report", "diff x"} {
 			name := filepath.Join(t.TempDir(), "pipe")
@@ -265,6 +267,7 @@ func TestWaitingForAPipeEndsOnASignal(t *testing.T) {
 }
 
 func TestWaitingForAWriterEndsToo(t *testing.T) {
+	t.Parallel()
 	name := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(name, 0o600); err != nil {
 		t.Fatal(err)
@@ -308,6 +311,7 @@ func limited(t *testing.T, kilobytes int, c *exec.Cmd) *exec.Cmd {
 }
 
 func TestAnEventThatIsTooLargeIsRefusedAndTakesLittleMemory(t *testing.T) {
+	t.Parallel()
 	file := saved(t, append(packed(t, []byte(`{"index":0,"process":7,"type":"invoke","f":"read"}`+"\n"), "zstd"), largeEvents(t, 1, 80)...))
 	// Linux counts the peak memory of this process for its child too, so that is reset.
 	debug.FreeOSMemory()
@@ -324,6 +328,7 @@ func TestAnEventThatIsTooLargeIsRefusedAndTakesLittleMemory(t *testing.T) {
 
 // Go's runtime ends a crash with 2, which says undecided here.
 func TestACrashIsNoAnswer(t *testing.T) {
+	t.Parallel()
 	file := saved(t, largeEvents(t, 40, 1))
 	c := limited(t, 1<<20, program(t, "check", file))
 	_, said, code := outcome(t, c)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestNoHelpPageNeedsACheckout(t *testing.T) {
+	t.Parallel()
 	target := regexp.MustCompile(`make\s+(images|kafka|build|demo|test)|scripts/`)
 	for pages := []*cobra.Command{newRoot()}; len(pages) > 0; pages = append(pages[1:], pages[0].Commands()...) {
 		c := pages[0]

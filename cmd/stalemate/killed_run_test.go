@@ -146,6 +146,7 @@ func awaitEndInContainers(t *testing.T) {
 }
 
 func TestFoldersOfRunsThatCannotBeCompleted(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule  string
 		files map[string]string
@@ -182,6 +183,7 @@ func TestFoldersOfRunsThatCannotBeCompleted(t *testing.T) {
 }
 
 func TestCausesThatCannotBeToldAnyMoreAreSaidToBeUnknown(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule string
 		on   systems.Place

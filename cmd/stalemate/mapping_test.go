@@ -9,6 +9,7 @@ import (
 )
 
 func TestEveryHintWorksWhenFollowed(t *testing.T) {
+	t.Parallel()
 	const header = "client,op,value,output,call,return,"
 	events := func(kind, done, second string) (text string) {
 		for i, op := range [][2]string{{`"write","value":1`, ""}, {`"write","value":2`, second}, {`"read","value":1`, ""}} {
@@ -73,6 +74,7 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 }
 
 func TestAMappingInAFile(t *testing.T) {
+	t.Parallel()
 	const history = `{"who":0,"req":[1,"a",5],"t":[1,2],"res":{"code":200},"size":"big"}
 {"who":0,"req":[1,"a",6],"t":[3,4],"res":{"code":409}}
 {"who":1,"req":[0,"a"],"t":[5,6],"res":{"code":200,"body":5}}`

@@ -19,6 +19,7 @@ import (
 // testdata/store and testdata/stored, which older versions left there. They are never made
 // again: a new form of run.json or verdict.json gets runs of its own beside them.
 func TestOldRunsAreRead(t *testing.T) {
+	t.Parallel()
 	store := t.TempDir()
 	if err := os.CopyFS(store, os.DirFS("testdata/store")); err != nil {
 		t.Fatal(err)

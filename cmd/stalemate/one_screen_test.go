@@ -32,6 +32,7 @@ func TestAnAnswerFitsOneScreen(t *testing.T) {
 }
 
 func TestHelpExplainsEveryLevelAndGuard(t *testing.T) {
+	t.Parallel()
 	for _, level := range checker.Levels() {
 		if levelMeanings[level] == "" {
 			t.Errorf("the level %s has no meaning", level)

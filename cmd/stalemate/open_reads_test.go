@@ -20,6 +20,7 @@ func checkLeaders(t *testing.T, input string, flags string, want int, says ...st
 }
 
 func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
+	t.Parallel()
 	const gate, limit = "--fail-on stale-leader", "--max-overlap 1s"
 	for _, test := range []struct {
 		file, flags string
@@ -60,6 +61,7 @@ func editedLeaders(t *testing.T, file string, replacements ...string) string {
 }
 
 func TestTheRemedyDecidesAnOpenRead(t *testing.T) {
+	t.Parallel()
 	const gate = "- --fail-on stale-leader"
 	for _, leader := range []string{`"key":"shard-0"`, `"shard":"shard-0"`} {
 		inShard := editedLeaders(t, "leader-of-shard.jsonl", `"key":"a"`, `"key":"a","shard":"shard-0"`, `"key":"shard-0"`, leader,
@@ -76,6 +78,7 @@ func TestTheRemedyDecidesAnOpenRead(t *testing.T) {
 }
 
 func TestEarliestIsOnTheClockOfItsFile(t *testing.T) {
+	t.Parallel()
 	for flags, at := range map[string]func(second int) string{
 		"--time-unit ms": func(s int) string { return fmt.Sprint(s * 1000) },
 		"":               func(s int) string { return fmt.Sprint(1_800_000_000_000 + int64(s)*1000) },
@@ -99,6 +102,7 @@ func TestEarliestIsOnTheClockOfItsFile(t *testing.T) {
 }
 
 func TestEveryReportSaysThatAReadIsOpen(t *testing.T) {
+	t.Parallel()
 	for _, format := range []string{"html", "markdown", "junit", "sarif", "json"} {
 		out, _ := stalemate(t, "", "report", "testdata/leaders/only-leads.jsonl", "--require", "ordered-lag", "--fail-on", "stale-leader", "--format", format, "-o", "-")
 		if !strings.Contains(out, "may have been a deposed leader") || !strings.Contains(out, "record when nodes resign") {

@@ -90,6 +90,7 @@ func TestNoCommandPrintsWhatATerminalOrARunnerObeys(t *testing.T) {
 }
 
 func TestColoursSurviveTheEscaping(t *testing.T) {
+	t.Parallel()
 	run := hostileRun(t)
 	stalemate(t, "", "check", run.Dir)
 	var plain, coloured strings.Builder
@@ -107,6 +108,7 @@ func TestColoursSurviveTheEscaping(t *testing.T) {
 }
 
 func TestOutputForMachinesStaysIntact(t *testing.T) {
+	t.Parallel()
 	run := hostileRun(t)
 	out, _ := stalemate(t, "", "check", run.Dir, "--json")
 	if v, err := checker.ParseVerdict([]byte(out), "the output"); err != nil || v.Paths[hostileName] == nil {
@@ -129,6 +131,7 @@ func TestOutputForMachinesStaysIntact(t *testing.T) {
 }
 
 func TestNothingWritesAroundTheEscaping(t *testing.T) {
+	t.Parallel()
 	direct := regexp.MustCompile(`^(os\.Std(out|err)|fmt\.Print(f|ln)?)$`)
 	escaped := map[ast.Node]bool{}
 	forbid(t, "write to the command's outputs, or to an inert.Writer", func(n ast.Node) bool {

@@ -13,6 +13,7 @@ import (
 
 // A pipeline begins with a policy that its last run meets, and later runs are held to it.
 func TestAPolicyBeginsWithWhatHeld(t *testing.T) {
+	t.Parallel()
 	run, err := filepath.Abs("testdata/store/zookeeper/20261217T125559.706Z")
 	if err != nil {
 		t.Fatal(err)
@@ -42,6 +43,7 @@ func TestAPolicyBeginsWithWhatHeld(t *testing.T) {
 }
 
 func TestShellsOfferTheValuesOfFlags(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ args, want string }{
 		{"run redis --faults", "kill-leader"},
 		{"run zookeeper --on", "docker"},

@@ -57,6 +57,7 @@ func timedOperation(client, second int, f string, value int) string {
 }
 
 func TestAPolicyKeepsTheDoubtsOfAFolder(t *testing.T) {
+	t.Parallel()
 	const finalReads = `{"time":8000000000,"process":"nemesis","type":"info","f":"final-reads"}` + "\n"
 	op := timedOperation
 	disagreeing := folderWith(t, map[string]string{
@@ -195,6 +196,7 @@ func TestNoPolicyPassesARunInDoubt(t *testing.T) {
 }
 
 func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
+	t.Parallel()
 	p, err := policy.Read(policyFile(t, requiring(checker.None)))
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 // A line that a terminal breaks could not be written over, and would stay each second.
 func TestProgressFitsTheTerminal(t *testing.T) {
+	t.Parallel()
 	var b bytes.Buffer
 	p := &progress{w: &b, terminal: true, width: func() int { return 20 }}
 	p.write("%s", strings.Repeat("é", 50)+"\nshort")
@@ -20,6 +21,7 @@ func TestProgressFitsTheTerminal(t *testing.T) {
 }
 
 func TestProgressCountsStaleReadsOnlyAsALowerBound(t *testing.T) {
+	t.Parallel()
 	for stale, want := range []string{"", "  at least 1 stale or contradictory read", "  at least 2 stale or contradictory reads"} {
 		var b bytes.Buffer
 		counts := workloads.Counts{OK: 50, Paths: map[string]workloads.Reads{"get": {Reads: 40, Stale: int64(stale)}}}

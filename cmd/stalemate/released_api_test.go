@@ -20,6 +20,7 @@ import (
 
 // The example of docs/check-a-history.md, with a store that is up to date and one that is not.
 func TestReleasedGoExampleWorks(t *testing.T) {
+	t.Parallel()
 	for value, want := range map[int64]checker.Answer{1: checker.Holds, 0: checker.Violated} {
 		recorder := histories.NewRecorder(nil)
 		client := recorder.Client()
@@ -54,6 +55,7 @@ func holdsIsKept(t *testing.T, what string, v *checker.Verdict) {
 }
 
 func TestReleasedFieldHoldsFollowsKept(t *testing.T) {
+	t.Parallel()
 	for _, info := range stored(t, "*/run.json") {
 		dir := filepath.Dir(info)
 		decoded, err := checker.ParseVerdict([]byte(fileIn(t, dir, runs.VerdictFile)), dir)
@@ -82,6 +84,7 @@ func TestReleasedFieldHoldsFollowsKept(t *testing.T) {
 }
 
 func TestReleasedNamesOpenRuns(t *testing.T) {
+	t.Parallel()
 	for _, dir := range stored(t, "zookeeper") {
 		run, err := histories.OpenRun(dir)
 		if err != nil {
@@ -100,6 +103,7 @@ func TestReleasedNamesOpenRuns(t *testing.T) {
 }
 
 func TestReleasedNamesWriteRuns(t *testing.T) {
+	t.Parallel()
 	store := t.TempDir()
 	latest := func() runs.Info {
 		t.Helper()
@@ -136,6 +140,7 @@ func TestReleasedNamesWriteRuns(t *testing.T) {
 }
 
 func TestReleasedNamesMakeValues(t *testing.T) {
+	t.Parallel()
 	v := histories.List(histories.BigInt(new(big.Int).Lsh(big.NewInt(1), 64)), histories.Tagged("t", histories.Symbol("s")), histories.Char('c'))
 	if got, want := string(v.AppendEDN([]byte("x"))), `x[18446744073709551616N #t s \c]`; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -36,6 +36,7 @@ func removedFrom(root *cobra.Command, line string) (removed []string) {
 }
 
 func TestReleasedCommandsAndFlagsExist(t *testing.T) {
+	t.Parallel()
 	root := newRoot()
 	root.InitDefaultVersionFlag()
 	x, err := experiment.ReadFile(stored(t, "experiments/etcd.yaml")[0])
@@ -68,6 +69,7 @@ func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 }
 
 func TestReleasedFlagsOfRunsAreIgnoredWithAWarning(t *testing.T) {
+	t.Parallel()
 	run := copyOfRun(t, stored(t, "kraft")[0])
 	want, _ := stalemate(t, "", "check", run, "--json")
 	for _, flag := range []string{"--keyed", "--format=jsonl", "--format=edn"} {
@@ -80,6 +82,7 @@ func TestReleasedFlagsOfRunsAreIgnoredWithAWarning(t *testing.T) {
 }
 
 func TestReleasedFlagsOfTheSimulatorAreIgnoredWithAWarning(t *testing.T) {
+	t.Parallel()
 	for _, system := range []string{"push", "kraft"} {
 		var want string
 		for _, flags := range [][]string{nil, {"--fault-for", "1s"}, {"--fault-every", "1s"}} {
@@ -99,6 +102,7 @@ func TestReleasedFlagsOfTheSimulatorAreIgnoredWithAWarning(t *testing.T) {
 }
 
 func TestReleasedCommandLinesAreAccepted(t *testing.T) {
+	t.Parallel()
 	for _, line := range []string{
 		"run push --on local --trouble storm",
 		"run push --on local --faults none --fault-for 1s",

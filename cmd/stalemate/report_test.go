@@ -10,6 +10,7 @@ import (
 )
 
 func TestReportCommand(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "push", "--time", "2s", "--settle", "2s", "--store", store); code != exitHolds || !strings.Contains(out, "report.html") {
 		t.Fatalf("the run does not tell of its report: exit code %d, %s", code, out)

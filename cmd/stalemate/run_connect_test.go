@@ -75,6 +75,7 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 }
 
 func TestConnectionsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule string
 		args []string

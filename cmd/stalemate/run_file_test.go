@@ -73,6 +73,7 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 }
 
 func TestAFileWithoutItsEndingIsSuggested(t *testing.T) {
+	t.Parallel()
 	c := program(t, "run", "store")
 	write(t, c.Dir, "store.yaml", storeFile)
 	if _, said, code := outcome(t, c); code != exitUsage || !strings.Contains(said, "did you mean the file store.yaml?") {

@@ -108,6 +108,7 @@ func runForReal(t *testing.T, system, on string) {
 }
 
 func TestLocalSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule string
 		args []string

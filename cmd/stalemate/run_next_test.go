@@ -19,6 +19,7 @@ import (
 )
 
 func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
+	t.Parallel()
 	v := &checker.Verdict{Tested: &checker.Tested{Faults: make([]checker.TestedFault, 1)}}
 	v.Tested.Faults[0].Name = "late-push"
 	v.Warn(checker.CodeSystemRemark, "a remark")
@@ -31,6 +32,7 @@ func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
 }
 
 func TestNextRepeatsAFlagThatWasRepeated(t *testing.T) {
+	t.Parallel()
 	for line, want := range map[string]string{
 		"run zookeeper --set a=1 --set b=2,3":      "stalemate run zookeeper --set a=1 --set b=2,3",
 		"run etcd --compose a.yml --compose b.yml": "stalemate run etcd --compose a.yml --compose b.yml",
@@ -90,6 +92,7 @@ func TestTheNextCommandsWorkAsPrinted(t *testing.T) {
 }
 
 func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
+	t.Parallel()
 	args := strings.Fields("run kraft --faults isolate-leader --time 2m")
 	c, flags, err := newRootFor(args).Find(args)
 	if err := errors.Join(err, c.ParseFlags(flags)); err != nil {
@@ -106,6 +109,7 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 }
 
 func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
+	t.Parallel()
 	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
 	for _, s := range experiment.Systems() {
 		for _, place := range s.Describe().Places {
@@ -135,6 +139,7 @@ func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
 }
 
 func TestNextNamesAFaultForTheUsersContainers(t *testing.T) {
+	t.Parallel()
 	x := experiment.New(experiment.Named("etcd"))
 	c := newRunOf(&x)
 	if err := errors.Join(c.ParseFlags(strings.Fields("--containers a,b,c --faults none")), effective(c.Flags())); err != nil {

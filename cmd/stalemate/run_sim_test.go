@@ -96,6 +96,7 @@ func TestASimulatedRunKeepsItsVerdict(t *testing.T) {
 }
 
 func TestSimulatedCommandsRefuse(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -121,6 +122,7 @@ func TestSimulatedCommandsRefuse(t *testing.T) {
 // TestRunDataSaysWhoAnswered runs what consumers see behind a leader that is cut
 // off, and the same where such a leader falls silent.
 func TestRunDataSaysWhoAnswered(t *testing.T) {
+	t.Parallel()
 	run := func(more ...string) string {
 		t.Helper()
 		args := append([]string{"run", "kraft", "--workload", "data", "--trouble", "cut-off-leader", "--verbose", "--store", runtest.Store(t)}, more...)
@@ -139,6 +141,7 @@ func TestRunDataSaysWhoAnswered(t *testing.T) {
 }
 
 func TestARunFitsAScreenUnlessItIsVerbose(t *testing.T) {
+	t.Parallel()
 	args := []string{"run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", runtest.Store(t)}
 	if out, _ := stalemate(t, "", args...); strings.Count(out, "\n") > 40 || !strings.Contains(out, "\ntested  ") || strings.Count(out, "called s") != 1 {
 		t.Errorf("by default:\n%s", out)

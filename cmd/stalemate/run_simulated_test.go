@@ -32,6 +32,7 @@ func faultNames(v *checker.Verdict) (names []string) {
 }
 
 func TestTheSimulatorDeposesTheLeaderThatItIsToIsolate(t *testing.T) {
+	t.Parallel()
 	for _, system := range []string{"push", "kraft --guards-on tie-break"} {
 		out, run := smallSimulation(t, system+" --faults isolate-leader --time 10s")
 		v := readVerdict(t, run)
@@ -47,6 +48,7 @@ func TestTheSimulatorDeposesTheLeaderThatItIsToIsolate(t *testing.T) {
 }
 
 func TestTheSimulatorKeepsTheGivenTimesOfFaults(t *testing.T) {
+	t.Parallel()
 	out, run := smallSimulation(t, "push --faults pause-leader --fault-for 1s --fault-every 2s --fault-rest 500ms --time 4s")
 	want := "at 6.5s for 1s pause-leader\nat 8.5s for 1s pause-leader\n"
 	nodes := strings.NewReplacer(" c1", "", " c2", "", " c3", "")
@@ -56,6 +58,7 @@ func TestTheSimulatorKeepsTheGivenTimesOfFaults(t *testing.T) {
 }
 
 func TestAFaultThatIsNotSimulatedIsInTheHeadline(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ flags, untested, trouble string }{
 		{"--faults kill-node,wipe-disk", "- The fault wipe-disk was not tested: the simulator cannot play it", "none"},
 		{"--faults wipe-disk", "the trouble storm was played instead", "storm"},
@@ -80,6 +83,7 @@ func TestAFaultThatIsNotSimulatedIsInTheHeadline(t *testing.T) {
 }
 
 func TestARunSaysEverywhereThatAGuardWasOff(t *testing.T) {
+	t.Parallel()
 	const said = "he guards broker-epoch and resend-until-answered were switched off"
 	out, run := smallSimulation(t, "push --trouble lost-push --guards-off broker-epoch --time 2s")
 	texts := map[string]string{"run": out}

@@ -293,6 +293,7 @@ func exitCodeOf(err error) int {
 }
 
 func TestSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		rule string
 		args []string

@@ -14,6 +14,7 @@ import (
 )
 
 func TestServe(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "push", "--time", "2s", "--settle", "2s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)
@@ -85,6 +86,7 @@ func serving(t *testing.T, store string) (home string, get func(t *testing.T, ur
 }
 
 func TestServeRefusesAddressesThatOthersReach(t *testing.T) {
+	t.Parallel()
 	store := runtest.Store(t)
 	for _, listen := range []string{"0.0.0.0:0", ":0", "[::]:0", "192.168.0.1:80", "example.org:80"} {
 		if out, code := stalemate(t, "", "serve", "--store", store, "--listen", listen); code != exitUsage || !strings.Contains(out, "--beyond-loopback") {

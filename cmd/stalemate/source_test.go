@@ -63,6 +63,7 @@ func assigns(pattern string) func(ast.Node) bool {
 }
 
 func TestEveryWarningHasACode(t *testing.T) {
+	t.Parallel()
 	forbid(t, "add a warning with Warn, which also records its code", assigns(`\.Warnings$`),
 		"checker/notes.go", "runs/info.go", // which define Warn
 		"histories/", "internal/reading/formats/", // which derive Warnings from Notes
@@ -70,12 +71,14 @@ func TestEveryWarningHasACode(t *testing.T) {
 }
 
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
+	t.Parallel()
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
 		"checker/", "policy/deprecated.go", // Ruling.Applied makes a copy
 		"internal/judging/judge/subject.go") // whose Doubts are not those of a verdict
 }
 
 func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
+	t.Parallel()
 	search := regexp.MustCompile(`^strings\.(Contains|Has|Cut|Index|LastIndex|TrimPrefix|TrimSuffix)`)
 	message := regexp.MustCompile(`(?i)reason|warning|\bwhy\b|\.Error\(\)|\bw\b`)
 	words := regexp.MustCompile(`^".*[a-z] [a-z].*"$`)
@@ -87,6 +90,7 @@ func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
 }
 
 func TestEveryCodeIsDocumented(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../../docs/verdict.md")
 	if err != nil {
 		t.Fatal(err)

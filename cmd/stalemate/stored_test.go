@@ -136,6 +136,7 @@ func nothingIsLost(t *testing.T, before, after string) {
 }
 
 func TestStoredCausesOutliveTheSimulator(t *testing.T) {
+	t.Parallel()
 	for _, old := range stored(t, "push") {
 		run := copyOfRun(t, old)
 		want := causesByProof("", readVerdict(t, old))
@@ -167,6 +168,7 @@ func TestStoredCausesOutliveTheSimulator(t *testing.T) {
 }
 
 func TestStoredRunsStayMarkedAsRecovered(t *testing.T) {
+	t.Parallel()
 	const warning = "the run ended before its history was complete; the rest was recovered from the disks of the nodes"
 	run := copyOfRun(t, stored(t, "kraft")[0])
 	replaceInFile(t, run, runs.VerdictFile, `"warnings": []`, `"warnings": ["`+warning+`"]`)
@@ -179,6 +181,7 @@ func TestStoredRunsStayMarkedAsRecovered(t *testing.T) {
 }
 
 func TestStoredCasesReplayExactly(t *testing.T) {
+	t.Parallel()
 	for _, name := range append(stored(t, "explore/*.txt"), stored(t, "cases/*.txt")...) {
 		if out, code := stalemate(t, "", "replay", name, "--exact"); code != exitHolds {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
@@ -187,6 +190,7 @@ func TestStoredCasesReplayExactly(t *testing.T) {
 }
 
 func TestStoredSearchesAreMerged(t *testing.T) {
+	t.Parallel()
 	for _, dir := range stored(t, "explore") {
 		to := t.TempDir()
 		if out, code := stalemate(t, "", "merge", dir, "--out", to); code != exitViolated {
@@ -205,6 +209,7 @@ func TestStoredSearchesAreMerged(t *testing.T) {
 }
 
 func TestStoredPoliciesAreApplied(t *testing.T) {
+	t.Parallel()
 	for release, broken := range map[string]string{
 		"b33a7ff": `get: p99 staleness at most 1s\s+\S+:5\s+BROKEN`,
 		"148db75": `sync: linearizable\s+\S+:9\s+BROKEN`,
@@ -224,6 +229,7 @@ func TestStoredPoliciesAreApplied(t *testing.T) {
 }
 
 func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
+	t.Parallel()
 	for _, name := range stored(t, "stalemate.yaml") {
 		if out, code := stalemate(t, "", "policy", "check", name); code != exitHolds {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
@@ -238,6 +244,7 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 }
 
 func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
+	t.Parallel()
 	for _, dir := range stored(t, "mapping") {
 		want := readVerdict(t, dir)
 		history, _ := filepath.Glob(filepath.Join(dir, "ops.*"))
@@ -260,6 +267,7 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 }
 
 func TestStoredExperimentsAreRead(t *testing.T) {
+	t.Parallel()
 	for _, name := range append(stored(t, "experiments/*.yaml"), storedInCorpus("experiment/*.yaml")...) {
 		x, err := experiment.ReadFile(name)
 		if err == nil {
@@ -272,6 +280,7 @@ func TestStoredExperimentsAreRead(t *testing.T) {
 }
 
 func TestStoredSchedulesAreRead(t *testing.T) {
+	t.Parallel()
 	for _, name := range slices.Concat(stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt"), storedInCorpus("await.txt")) {
 		text := fileIn(t, "", name)
 		script, err := nemesis.ParseScript([]byte(text), name, nemesis.Settings{})
@@ -282,6 +291,7 @@ func TestStoredSchedulesAreRead(t *testing.T) {
 }
 
 func TestStoredHuntsAreMerged(t *testing.T) {
+	t.Parallel()
 	for _, old := range append(stored(t, "hunt"), storedInCorpus("virtual/hunt")...) {
 		to := t.TempDir()
 		want := exitHolds
@@ -302,6 +312,7 @@ func TestStoredHuntsAreMerged(t *testing.T) {
 }
 
 func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
+	t.Parallel()
 	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, "../../toys", "explore.md"))
 	if out, code := stalemate(t, example, "lab", "replay", "-", "--exact"); code != exitHolds {
 		t.Errorf("exit code %d: %s", code, out)
@@ -309,6 +320,7 @@ func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
 }
 
 func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
+	t.Parallel()
 	for _, name := range stored(t, "*/history.jsonl") {
 		want := readVerdict(t, filepath.Dir(name))
 		out, _ := stalemate(t, "", "check", name, "--json", "--model", want.Model)
@@ -323,6 +335,7 @@ func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
 }
 
 func TestAMergedHuntInVirtualTimeIsPlayedByGoTest(t *testing.T) {
+	t.Parallel()
 	for _, old := range storedInCorpus("virtual/hunt") {
 		to := t.TempDir()
 		out, _ := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to)

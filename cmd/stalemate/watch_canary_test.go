@@ -163,6 +163,7 @@ func TestTheEvidenceOfLostWrites(t *testing.T) {
 }
 
 func TestWatchesOfKeysThatAreRefused(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "own.yaml")
 	const text = "processes: {r1: run, r2: run}\nclient: redis\nreads: {get: ordered-lag}\nfaults: [pause-node]\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

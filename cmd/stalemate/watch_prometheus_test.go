@@ -142,6 +142,7 @@ func prometheusReads(t *testing.T, bootstrap string) {
 }
 
 func TestAlertsForKafka(t *testing.T) {
+	t.Parallel()
 	path, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("promtool is not installed; it is in the package prometheus")

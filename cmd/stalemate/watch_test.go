@@ -40,6 +40,7 @@ func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
 }
 
 func TestWatchesThatAreRefused(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		rule string
 		args []string

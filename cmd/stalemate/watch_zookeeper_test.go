@@ -87,6 +87,7 @@ func TestWatchingAnEnsembleWithDifferentData(t *testing.T) {
 }
 
 func TestWrongFlagsOfAComparison(t *testing.T) {
+	t.Parallel()
 	for flags, want := range map[string]string{
 		"--addr=a:1,b:1 --compare=brokers":            "expected the path of a znode",
 		"--addr=a:1,b:1 --compare=":                   "expected the path of a znode",

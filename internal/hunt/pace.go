@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/median"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -60,8 +61,6 @@ func remember(all []float64, more ...float64) []float64 {
 	return all[max(0, len(all)-remembered):]
 }
 
-func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
-
 // learn takes the measurements of a trial.
 func (p *pace) learn(t Trial, o outcome, took time.Duration) {
 	p.leaderChanges += o.leaderChanges
@@ -89,9 +88,9 @@ func (p *pace) sizeOfTrial(left time.Duration) size {
 	if p.stretches == nil {
 		return size{moves: firstMoves}
 	}
-	length := min(max(worthStarting*median(p.overheads), shortestFaults.Seconds()), longestFaults.Seconds())
-	length = min(length, left.Seconds()-median(p.overheads))
-	return size{mostMoves, max(step, time.Duration(length/median(p.stretches)*float64(time.Second)))}
+	length := min(max(worthStarting*median.Of(p.overheads), shortestFaults.Seconds()), longestFaults.Seconds())
+	length = min(length, left.Seconds()-median.Of(p.overheads))
+	return size{mostMoves, max(step, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
 }
 
 // failover returns how long a system with these defaults is expected to have no leader or no writes
@@ -99,7 +98,7 @@ func (p *pace) sizeOfTrial(left time.Duration) size {
 func (p *pace) failover(usual systems.Usual) time.Duration {
 	share := 0.25
 	if p.failovers != nil {
-		share = median(p.failovers)
+		share = median.Of(p.failovers)
 	}
 	return timeOfShare(share, usual)
 }

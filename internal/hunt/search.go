@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/median"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -134,7 +135,7 @@ func (r *searcher) begin(ctx context.Context) error {
 func (r *searcher) wantsMore() bool {
 	left := r.For - r.state.Spent
 	if !r.traits.Cheap && r.pace.overheads != nil {
-		left -= time.Duration(median(r.pace.overheads) * float64(time.Second))
+		left -= time.Duration(median.Of(r.pace.overheads) * float64(time.Second))
 	}
 	return left > 0 && (r.Given == nil || r.state.Begun < r.Plays)
 }

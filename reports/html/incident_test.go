@@ -10,12 +10,9 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/chromedp/chromedp"
-
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
-	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -108,24 +105,4 @@ func TestAPictureKeepsNamesAsText(t *testing.T) {
 	if _, texts := textsOfSVG(t, testInput(t, "hostile", hostileHistory(t))); !strings.Contains(texts, hostile[1]) {
 		t.Error(texts)
 	}
-}
-
-func TestBrowserOpensOnTheIncident(t *testing.T) {
-	b := open(t, render(t, deposedBroker(t), MaxDrawn), browsertest.Desktop)
-	b.Await(`document.getElementById('then-title').textContent === 'What happened at 15.000 s'`)
-	for name, check := range map[string]string{
-		"the picture is on the first screen": `document.querySelector('#incident svg').getBoundingClientRect().bottom < innerHeight && scrollY === 0`,
-		"its lines are visible":              `/fault begins.*b3.*is seen to lead t-4.*first stale read.*last stale read.*gave up its role now a follower/s.test(document.getElementById('incident-outline').innerText)`,
-		"the key is selected":                `document.getElementById('key').selectedOptions[0].text === 't-4'`,
-		"the view is zoomed":                 `(d => d.from > 8e6 && d.from < 10e6 && d.to > 15e6 && d.to < 17e6)(document.getElementById('canvas').dataset)`,
-		"the leaders are those of the key":   `document.getElementById('canvas').dataset.leaders === 'b2 b3'`,
-		"the first proof is of the incident": `/t-4.*b2/s.test(document.querySelector('#anomaly-1 h3').textContent)`,
-		"probes are folded":                  `(text => text.includes('port 1') && !text.includes('port 2'))(document.getElementById('then-list').textContent)`,
-	} {
-		if !eval[bool](b, check) {
-			t.Errorf("not true: %s", name)
-		}
-	}
-	b.Run(chromedp.Click("#then-probes"))
-	b.Await(`document.getElementById('then-list').textContent.includes('port 2')`)
 }

@@ -7,10 +7,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/chromedp/chromedp"
-
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 // sentMessages is the file of a run's messages.
@@ -35,45 +32,6 @@ func (s *sentMessages) add(at int, m messagelog.Message) {
 func (s *sentMessages) page(t *testing.T, in Input) string {
 	in.Files = fstest.MapFS{messagelog.File: {Data: s.text}}
 	return render(t, in, MaxDrawn)
-}
-
-func TestBrowserShowsTheMessagesOfADeposedLeader(t *testing.T) {
-	var s sentMessages
-	for at := 0; at < 15_000; at += 10 {
-		m := messagelog.Message{From: "b2", To: "b3", Text: fmt.Sprint("append index ", at, " term 1")}
-		if at >= 10_000 {
-			m.HeldBy = messagelog.Partition
-			m.Ended = 15_012 * time.Millisecond
-		}
-		s.add(at, m)
-	}
-	s.add(13_500, messagelog.Message{From: "b3", To: "b1", Text: "vote term 2"})
-	s.add(13_900, messagelog.Message{From: "b3", To: "b1", Text: "vote term 3"})
-	s.add(13_901, messagelog.Message{From: "b3", To: "b2", Size: 17, Fate: messagelog.Dropped, DroppedBy: messagelog.Partition})
-	for _, text := range hostile {
-		s.add(15_500, messagelog.Message{From: "b1", To: hostile[1], Text: "</title>" + text})
-	}
-	page := s.page(t, deposedBroker(t))
-	b := open(t, page, browsertest.Desktop)
-	for name, check := range map[string]string{
-		"the list tells the story": `/append.*fault begins.*held by a partition, delivered at 15.012 s.*×500.*vote term 2.*vote term 3.*17 bytes.*dropped by a partition.*first stale read/s.test(all('ol')[0].innerText)`,
-		"heartbeats are folded":    `all('li').filter(e => e.innerText.includes('append')).length === 2 && all('svg .held').length < 60`,
-		"the vote has a caption":   `all('svg text').some(e => e.textContent === '4. b3→b1 vote term 3')`,
-		"fates differ in shape":    `new Set(['delivered', 'held', 'dropped'].map(fate => all('svg .' + fate + ' path')[1].getAttribute('d'))).size === 3`,
-		"the axis is the same":     `new Set([...document.querySelectorAll('#incident text, #messages text')].filter(e => e.textContent === '12 s').map(e => e.getAttribute('x'))).size === 1`,
-		"labels stay text":         `!window.hacked && all('script, img').length === 0 && all('ol')[0].textContent.includes('<script>window.hacked=1')`,
-	} {
-		if !eval[bool](b, `(all => `+check+`)(selector => [...document.getElementById('messages').querySelectorAll(selector)])`) {
-			t.Errorf("not true: %s", name)
-		}
-	}
-	b.Run(chromedp.Focus(`#messages li.held summary`), chromedp.KeyEvent("\r"))
-	b.Await(`document.querySelector('#messages svg .chosen .held') !== null && /10.010000 s.*left out.*14.990000 s/s.test(document.querySelector('#messages li.held').innerText)`)
-	b.Run(chromedp.MouseClickXY(b.Middle(`#messages [data-series="4"] text`)))
-	b.Await(`document.activeElement.textContent.includes('vote term 3') && document.activeElement.parentNode.open`)
-	if over := open(t, page, browsertest.Phone).Overflow(); over > 0 {
-		t.Errorf("the page is %v pixels wider than a phone", over)
-	}
 }
 
 func TestWithoutAnIncidentAPageHasTheLastMessagesAndSaysWhatItLacks(t *testing.T) {

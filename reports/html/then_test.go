@@ -2,16 +2,11 @@ package html
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
 
-	"github.com/chromedp/chromedp"
-
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -43,67 +38,4 @@ func laggingRun(t *testing.T, requests int, unusual ...string) Input {
 	in := testInput(t, "lagging", h)
 	in.Files = fstest.MapFS{runs.ServersFile: {Data: log}}
 	return in
-}
-
-func (b *tab) text(id string) string {
-	b.t.Helper()
-	return eval[string](b, `document.getElementById('`+id+`').textContent`)
-}
-
-func TestBrowserShowsWhatHappenedThen(t *testing.T) {
-	b := open(t, render(t, laggingRun(t, 1, append([]string{"lost the quorum", "\tat a.Frame"}, hostile...)...), MaxDrawn), browsertest.Desktop)
-	b.Run(chromedp.Click("p.episode > button.when"))
-	b.Await(`document.getElementById('then-title').textContent === 'What happened at 3.000 s'`)
-	outline := b.text("then-outline")
-	if last, line := strings.Index(outline, "3.000 sn1last stale read"), strings.Index(outline, "3.020 sn1rare line lost the quorum"); last < 0 || line < last {
-		t.Errorf("the outline is %q", outline)
-	}
-	for _, want := range append([]string{"read k → old, stale", "n2request 1", "fault ends: isolate-node n1", "1 more line"}, hostile...) {
-		if !strings.Contains(b.text("then-list"), want) {
-			t.Errorf("the list lacks %q", want)
-		}
-	}
-	if eval[bool](b, `window.hacked !== undefined || document.querySelector('#then img, #then script, #then svg') !== null`) {
-		t.Error("a line of a log became markup")
-	}
-
-	choose := func(id, value string) {
-		eval[bool](b, fmt.Sprintf(`(e => { e.value = %q; return e.dispatchEvent(new Event('input')) })(document.getElementById(%q))`, value, id))
-	}
-	choose("then-node", "n2")
-	if list := b.text("then-list"); strings.Contains(list, "quorum") || strings.Contains(list, "read k") || !strings.Contains(list, "n2request") {
-		t.Errorf("the lines of n2 are %.300q", list)
-	}
-	choose("then-node", "")
-	choose("then-text", "A.FRAME")
-	if list := b.text("then-list"); !strings.Contains(list, "quorum") || strings.Contains(list, "request") {
-		t.Errorf("the lines with a text are %.300q", list)
-	}
-
-	b.Run(chromedp.Click("p#faults > button"))
-	b.Await(`document.getElementById('then-title').textContent === 'What happened at 1.000 s' && document.getElementById('then-outline').textContent === ''`)
-	x, y := b.Middle("#canvas")
-	b.Run(chromedp.MouseClickXY(x, y))
-	b.Await(`/at 1\.[5-9]|at 2\./.test(document.getElementById('then-title').textContent)`)
-}
-
-func TestBrowserSaysWhatItLeavesOutOfLargeLogs(t *testing.T) {
-	scale.Long(t)
-	in := laggingRun(t, 230, "lost the quorum") // 100 MB
-	began := time.Now()
-	page := render(t, in, MaxDrawn)
-	t.Logf("a page of %d bytes was written in %v", len(page), time.Since(began))
-	if len(page) > 3<<20 {
-		t.Errorf("the page has %d bytes", len(page))
-	}
-	b := open(t, page, browsertest.Desktop)
-	t.Logf("drawn after %.0f ms", eval[float64](b, `performance.now()`))
-	b.Run(chromedp.Click("p.episode > button.when"))
-	b.Await(`document.getElementById('then-outline').textContent.includes('lost the quorum')`)
-	t.Logf("the moment is shown after %.0f ms", eval[float64](b, `performance.now()`))
-	for _, want := range []string{"The servers logged 920001 lines, of which this page leaves out", "stalemate logs RUN --from"} {
-		if !strings.Contains(b.text("then"), want) {
-			t.Errorf("the page does not say %q", want)
-		}
-	}
 }

@@ -79,36 +79,16 @@ func (x *experiment) day() (time.Time, error) {
 	return day, nil
 }
 
-// settings have the names of the flags of stalemate run, apart from those of the conditions.
+// settings returns those of every place, and those of virtual time.
 func (x *experiment) settings() []systems.Setting {
 	c := &x.conditions
-	return []systems.Setting{
-		{Name: "seed", To: &x.Seed},
+	return append(x.Named(), []systems.Setting{
 		{Name: "date", To: &x.date},
-		{Name: "workload", To: &x.Workload},
-		{Name: "time", To: &x.Load},
-		{Name: "settle", To: &x.Settle},
-		{Name: "read", To: &x.Read},
-		{Name: "rate", To: &x.Rate},
-		{Name: "clients", To: &x.Clients},
-		{Name: "spare-clients", To: &x.SpareClients},
-		{Name: "keys", To: &x.Keys},
-		{Name: "op-timeout", To: &x.Timeout},
-		{Name: "write-once", To: &x.WriteOnce},
 		{Name: "skip-preflight", To: &x.skipPreflight},
 		{Name: "invariant-every", To: &x.invariantEvery},
 
 		{Name: "leads-every", To: &x.leadsEvery},
-		{Name: "faults", To: &x.Faults},
-		{Name: "schedule", To: &x.Schedule},
 		{Name: "moves", To: &x.moves},
-		{Name: "fault-every", To: &x.FaultEvery},
-		{Name: "fault-for", To: &x.FaultFor},
-		{Name: "fault-rest", To: &x.Healthy},
-		{Name: "faults-at-once", To: &x.FaultsAtOnce},
-		{Name: "depose-within", To: &x.DeposeWithin},
-		{Name: "restart-within", To: &x.RestartWithin},
-		{Name: "delay", To: &x.Delay},
 
 		{Name: "latency", To: &c.Latency},
 		{Name: "late", To: &c.Late},
@@ -121,7 +101,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "calm-after", To: &c.CalmAfter},
 		{Name: usualHandshakes.Name, To: &c.QuickHandshakes},
 		{Name: "ports", To: &c.Ports},
-	}
+	}...)
 }
 
 // huntChoices returns what a hunt varies, for a store whose failover takes some time. Small loads are the most

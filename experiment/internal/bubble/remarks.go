@@ -70,11 +70,11 @@ func (l *Lab) CheckPass() error {
 }
 
 // remarkOnRealResources is called without the seeded runtime, while nodes run. No kernel of ours sees their calls then.
-func (w *worker) remarkOnRealResources() {
+func (v *synctestTime) remarkOnRealResources() {
 	if files, _ := fs.Glob(os.DirFS(nodesDir), "*/*"); files != nil { // the pattern is valid
 		sendRemark(kernel.Remark{Text: "without the seeded runtime, the files in Node.Dir got no faults"})
 	}
-	if countRealSockets() > w.earlySockets {
+	if countRealSockets() > v.earlySockets {
 		sendRemark(kernel.Remark{Text: "without the seeded runtime, the sockets of package net got no faults"})
 	}
 }

@@ -61,12 +61,10 @@ func (w *worker) watchForStoppedClock() {
 			ticks = now
 			looks = 0
 		}
-		if looks < diskLooks || bits.OnesCount(uint(looks)) > 1 { // a dump stops the program, so they get rarer
+		if looks < w.leastLooks() || bits.OnesCount(uint(looks)) > 1 { // a dump stops the program, so they get rarer
 			continue
 		}
-		if seeded.Active() && looks < seededLooks {
-			continue
-		}
+
 		if looks == busyLooks && len(w.store.Programs) > 0 { // if one of them is to blame, its stacks come to ProgramEnded
 			seeded.QuitBusyGuest()
 			time.Sleep(seededLooks * lookEvery)
@@ -74,7 +72,7 @@ func (w *worker) watchForStoppedClock() {
 		all := allGoroutines()
 		waits := !slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() && waitOf(g) == noWait })
 		stuck := waits && slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() })
-		onDisk := stuck && !seeded.Active() && w.diskWaits.Load() > 0
+		onDisk := stuck && w.stopsForLocks() && w.diskWaits.Load() > 0
 		if onDisk || (stuck && looks >= stuckLooks) || looks >= busyLooks {
 			exitAsStalled(all, onDisk)
 		}

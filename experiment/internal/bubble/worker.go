@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -16,7 +15,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
@@ -37,22 +35,20 @@ import (
 type worker struct {
 	t     *testing.T
 	store virtual.Store
+	virtualTime
 	// busy is set during a run, and enough once that is to end early.
 	busy, enough atomic.Bool
 	// ticks advances with the virtual clock.
 	ticks, diskWaits atomic.Int64
 
 	kernel *kernel.Kernel
-	// earlySockets counts the real ones from before the first run.
-	earlySockets int
+
 	// messages is nil in a trial of a search.
 	messages *messageRecorder
 
 	mu           sync.Mutex
 	violations   violations
-	outputs      map[virtual.Start]io.Writer
 	running      map[virtual.Start]bool
-	fatalCalls   []string
 	historyBegan time.Time
 }
 
@@ -64,7 +60,7 @@ func serveRequests(t *testing.T, store virtual.Store) {
 	}
 	runfolder.SkipSyncs()
 	store.Seeded = seeded.Active()
-	w := &worker{t: t, store: store}
+	w := &worker{t: t, store: store, virtualTime: newVirtualTime()}
 	requests := make(chan request)
 	if isDebugged {
 		go forwardRequestOfDebugger(requests)
@@ -73,35 +69,7 @@ func serveRequests(t *testing.T, store virtual.Store) {
 		go w.watchForStoppedClock()
 	}
 	sendNote(note{Ready: true})
-	if seeded.Active() {
-		w.serveSeeded(requests)
-	} else {
-		w.serveInSynctest(requests)
-	}
-}
-
-func (w *worker) serveSeeded(requests <-chan request) {
-	_ = os.Setenv("NO_PROXY", "*") // no proxy is on the nodes' network
-	log.SetOutput(os.Stderr)
-	if r, ok := <-requests; ok {
-		w.kernel = kernel.New(sendRemark)
-		seeded.Run(w.kernel, func() { w.serve(r) })
-	}
-}
-
-func (w *worker) serveInSynctest(requests <-chan request) {
-	log.SetOutput(standardLog{w})
-	w.earlySockets = countRealSockets()
-	go holdStack(startingStacks)
-	now := time.Now()
-	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
-	synctest.Test(w.t, func(*testing.T) {
-		time.Sleep(time.Until(now)) // from the year 2000, so that certificates are valid
-		for r := range requests {
-			w.kernel = kernel.New(sendRemark)
-			w.serve(r)
-		}
-	})
+	w.serveAll(w, requests)
 }
 
 func (w *worker) serve(r request) {
@@ -145,10 +113,9 @@ func sendNote(n note) {
 func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	ctx, endRun := context.WithCancel(context.Background())
 	defer endRun()
+	w.beginRun(r)
 	w.mu.Lock()
-	w.outputs = map[virtual.Start]io.Writer{}
 	w.running = map[virtual.Start]bool{}
-	w.fatalCalls = r.FatalCalls
 	w.violations = violations{ignore: r.Ignore}
 	if r.Surveyed { // the trials need all that a survey finds
 		w.violations.endRun = endRun
@@ -167,9 +134,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	if errors.As(err, new(*plan.RefusedError)) || errors.As(err, new(*virtual.PreflightError)) {
 		result.Mistake = result.Failure
 	}
-	if !seeded.Active() && !awaitGoroutines(goroutines) {
-		result.Left = whatDidNotStop(allGoroutines())
-	}
+	result.Left = w.awaitNodes(goroutines)
 	result.TestFailed = w.t.Failed() && !failedBefore
 	return result
 }
@@ -248,9 +213,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 func (w *worker) beginHistory() {
 	seeded.BeginHistory()
 	w.messages.beginHistory()
-	if !seeded.Active() {
-		w.remarkOnRealResources()
-	}
+	w.remarkOnRealResources()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.historyBegan = time.Now()
@@ -267,7 +230,7 @@ func (w *worker) watchOf(r request, x *experiment, progress *lab.Progress) run.W
 		Fault:   func(string) { changed.Store(time.Now().UnixNano()) },
 		Overdue: func() bool { return time.Since(time.Unix(0, changed.Load())) < x.Settle },
 	}
-	if r.Searching || x.moves > 0 || (seeded.Active() && x.Schedule != "") { // a play must end as its trial did
+	if r.Searching || x.moves > 0 || (w.repeatsRuns() && x.Schedule != "") { // a play must end as its trial did
 		watch.Enough = w.enoughAfter(x.moves)
 	}
 	return watch
@@ -279,7 +242,7 @@ func (w *worker) enoughAfter(most int) func() bool {
 	return func() bool {
 		moves++
 		told := w.enough.Load()
-		if told && seeded.Active() {
+		if told && w.repeatsRuns() {
 			sendNote(note{CutAfter: moves})
 		}
 		return told || moves == most

@@ -1,5 +1,5 @@
 // Package scale says how much of their work the random tests do. STALEMATE_SCALE is a percentage:
-// 100 by default, less in make test and .ci/run, and more in make fuzz. Seeds are fixed, so a test
+// 2 by default, 10 in .ci/run, 100 in make test-long, and more in make fuzz. Seeds are fixed, so a test
 // gives the same result each time at one scale.
 package scale
 
@@ -15,6 +15,9 @@ const Variable = "STALEMATE_SCALE"
 // full is the percentage at which tests do all of their work.
 const full = 100
 
+// usual is the percentage of a plain go test.
+const usual = 2
+
 // leastForFloors is the smallest percentage at which every kind of case must still arise.
 const leastForFloors = 10
 
@@ -22,7 +25,7 @@ func percent(t testing.TB) int {
 	t.Helper()
 	text := os.Getenv(Variable)
 	if text == "" {
-		return full
+		return usual
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {

@@ -1,3 +1,5 @@
+//go:build browser
+
 package browsertest
 
 import "github.com/chromedp/chromedp"

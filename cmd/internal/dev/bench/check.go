@@ -146,7 +146,7 @@ func checkTogether(t *table, binary, dir string, rows []fileRow) error {
 			return err
 		}
 		slices.Sort(ratios[n])
-		c, ratio := median(costs[n]), ""
+		c, ratio := medianCost(costs[n]), ""
 		if n > 0 {
 			ratio = fmt.Sprintf("%.2f", ratios[n][rounds/2])
 		}

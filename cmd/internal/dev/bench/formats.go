@@ -9,10 +9,11 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/median"
 )
 
 // spelling is a format in which one history of registers is saved. In line, $ and a letter stand
@@ -184,16 +185,15 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 				return fmt.Errorf("cannot remove %s", otherDir)
 			}
 		}
-		c := median(all)
+		c := medianCost(all)
 		t.row(spellings[0].name, operations, ourSize>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, "", "")
 	}
 	return os.RemoveAll(ourDir)
 }
 
-// median returns the cost with the middle CPU time.
-func median(costs []cost) cost {
-	slices.SortFunc(costs, func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
-	return costs[len(costs)/2]
+// medianCost returns the cost with the middle CPU time.
+func medianCost(costs []cost) cost {
+	return median.By(costs, func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
 }
 
 // inTurns measures two commands in turns, and returns the median cost of each.
@@ -208,7 +208,7 @@ func inTurns(rounds int, first, second func() (cost, error)) (ofFirst, ofSecond 
 			costs[n] = append(costs[n], c)
 		}
 	}
-	return median(costs[0]), median(costs[1]), nil
+	return medianCost(costs[0]), medianCost(costs[1]), nil
 }
 
 func ratio[N ~int64](n, base N) string { return fmt.Sprintf("%.1f", float64(n)/float64(base)) }

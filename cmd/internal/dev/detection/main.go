@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/median"
 )
 
 const pageFile = "docs/results/detection.md"
@@ -195,12 +196,5 @@ func (s subject) row(path string, verdicts []*checker.Verdict) string {
 		failovers = append(failovers, len(v.Tested.LeaderChanges))
 		asked = append(asked, reads)
 	}
-	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(verdicts), fail, pass, median(stale), median(failovers), median(asked))
-}
-
-func median(numbers []int) int {
-	if len(numbers) == 0 {
-		return 0
-	}
-	return slices.Sorted(slices.Values(numbers))[len(numbers)/2]
+	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(verdicts), fail, pass, median.Of(stale), median.Of(failovers), median.Of(asked))
 }

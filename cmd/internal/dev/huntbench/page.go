@@ -3,10 +3,13 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/median"
 )
 
 // tables returns a table for each group that has one of the subjects.
@@ -24,7 +27,7 @@ func tables(subjects []subject, all results) string {
 			if len(tries) > 0 {
 				tried++
 			}
-			if _, ok := median(tries); ok {
+			if _, ok := timeToFind(tries); ok {
 				found++
 			}
 			for _, t := range tries {
@@ -54,18 +57,18 @@ func tables(subjects []subject, all results) string {
 	return text.String() + costs(subjects, all) + samePlays(subjects, all)
 }
 
-// median returns the median time to the finding, if most tries found one. A miss counts as longer
+// timeToFind returns the median time to the finding, if most tries found one. A miss counts as longer
 // than any time, and of two middle times the longer one is taken.
-func median(tries []try) (time.Duration, bool) {
-	var times []time.Duration
-	for _, t := range tries {
+func timeToFind(tries []try) (time.Duration, bool) {
+	const never = time.Duration(math.MaxInt64)
+	times := slices.Repeat([]time.Duration{never}, len(tries))
+	for i, t := range tries {
 		if t.found() {
-			times = append(times, t.After)
+			times[i] = t.After
 		}
 	}
-	if middle := len(tries) / 2; middle < len(times) {
-		slices.Sort(times)
-		return times[middle], true
+	if middle := median.Of(times); len(tries) > 0 && middle != never {
+		return middle, true
 	}
 	return 0, false
 }
@@ -99,7 +102,7 @@ func row(s subject, tries []try) string {
 	}
 	result := fmt.Sprintf("missed: found with %d of %d seeds", found, len(tries))
 	measure := ""
-	switch after, ok := median(tries); {
+	switch after, ok := timeToFind(tries); {
 	case s.group.correct && len(symptoms) > 0:
 		result = fmt.Sprintf("**false alarm** with %d of %d seeds", len(symptoms), len(tries))
 		measure = seconds(searched)
