@@ -21,6 +21,7 @@ archives:
       - LICENSE
       - README.md
       - CHANGELOG.md
+      - UPGRADING.md
       - src: bin/completions/*
         dst: completions
         strip_parent: true

@@ -35,6 +35,10 @@ RAPID_CHECKS ?= 1000
 # another seed each time.
 export RAPID_SEED ?= 1
 
+# A plain go test tries 2 % of the random cases and skips the slow tests. A target tries all, unless it says otherwise.
+TARGET_SCALE = 100
+export STALEMATE_SCALE ?= $(TARGET_SCALE)
+
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
@@ -59,8 +63,8 @@ compare: build
 # Random tests try 2 % of their cases. With SLOW=1, as in .ci/run, they try 10 %, and the slow tests and the packages of
 # FURTHER run too. The longest tests and go vet are left to make test-long. Many tests wait for servers, so more of
 # them run at once than there are processors. Tests of Redis and NATS are skipped on distributions without them.
-test: export STALEMATE_SCALE ?= $(if $(SLOW),10,2)
-test-in-process test-tools: export STALEMATE_SCALE ?= 10
+test unit: TARGET_SCALE = $(if $(SLOW),10,2)
+test-in-process test-tools: TARGET_SCALE = 10
 test: servers $(GOTESTSUM)
 	@$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
 	  $(GO) test -json -vet=off -p 6 -parallel 8 -timeout 20m $(TESTED); \
@@ -74,7 +78,6 @@ $(GOTESTSUM):
 
 # All that make test leaves out for its time.
 .PHONY: test-long
-test-long: export STALEMATE_SCALE ?= 100
 test-long: servers
 	$(GO) test -vet=all -tags browser -timeout 90m ./...
 	$(MAKE) --no-print-directory examples platforms
@@ -259,7 +262,7 @@ test-debugger:
 NEXT_GO ?= go1.27.3
 .PHONY: test-next-go
 test-next-go: export CGO_ENABLED = 0
-test-next-go: export STALEMATE_SCALE ?= 10
+test-next-go: TARGET_SCALE = 10
 test-next-go:
 	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -timeout 40m -skip 'IsShrunk|APlayLeaves|AProgramThat|CCode|InCIs|NoProcess|Graceful|Supervisor|BothKinds|EachStartOf' ./experiment/inprocess
 
@@ -361,7 +364,7 @@ lint:
 	$(GO) run ./cmd/internal/dev/compat layers
 	$(GO) run $(ACTIONLINT)
 	$(GO) run $(ACTIONLINT) examples/hunt/github.yml examples/kubernetes/github.yml
-	sed -n '/^name: consistency/,/^```/p' docs/ci.md | sed '$$d' | $(GO) run $(ACTIONLINT) -
+	sed -n '/^name: consistency/,/^```/p' examples/pipelines/README.md | sed '$$d' | $(GO) run $(ACTIONLINT) -
 
 # Fails on an incompatible change of the Go API, on a removed command or flag, on an import that points up, and on what gofmt,
 # staticcheck and the rules of style find in files added since 148db75. It reuses what make test has compiled.

@@ -16,6 +16,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// "Not linearizable" is true both of a replica that lags by a millisecond and of two leaders that contradict each other.
+// So a check goes on after that answer. It asks whether one order of the writes still explains all reads, and then which
+// node was wrong when. Each read path is checked alone first, since one lagging path would otherwise hide all others.
+
 const (
 	noOp     = model.NoOp
 	nilDatum = model.NilDatum

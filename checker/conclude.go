@@ -11,7 +11,8 @@ import (
 )
 
 // This is the only file that sets the class, the answer, the reason and the doubts of a verdict.
-// All others collect evidence. A verdict is concluded in these steps, of which only the first is
+// All others collect evidence, so no new check can turn a failure into a pass by mistake.
+// A verdict is concluded in these steps, of which only the first is
 // always taken:
 //
 //	conclude         the findings on one path

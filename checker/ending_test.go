@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/storytest"
 )
 
 // endingModels has for each model two changes, and reads of the states after them.
@@ -89,7 +91,7 @@ func TestANodeThatLooksStuckNeedsAFinalRead(t *testing.T) {
 		"3 start-isolate b; 8 stop-isolate b; 15 read b x": Undecided,
 		"3 leads b; 4 leads a; 9 read b x":                 Holds, // only leaders have answered
 	} {
-		v, err := Check(storyOf(t, begun+steps+end), Options{Promise: OrderedLag})
+		v, err := Check(storytest.FromTimedSteps(t, begun+steps+end), Options{Promise: OrderedLag})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,9 +7,13 @@ import (
 )
 
 func TestEveryKindIsDescribed(t *testing.T) {
-	about, err := os.ReadFile("../docs/verdict.md")
-	if err != nil {
-		t.Fatal(err)
+	var about []byte
+	for _, page := range []string{"../docs/verdict.md", "README.md"} {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		about = append(about, text...)
 	}
 	titles := map[string]bool{}
 	for _, k := range Kinds() {
@@ -18,7 +22,7 @@ func TestEveryKindIsDescribed(t *testing.T) {
 		}
 		titles[k.Title()] = true
 		if !strings.Contains(string(about), "`"+string(k)+"`") {
-			t.Errorf("docs/verdict.md says nothing of %s", k)
+			t.Errorf("the manual says nothing of %s", k)
 		}
 	}
 	for _, l := range []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads} {

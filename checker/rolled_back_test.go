@@ -7,33 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/storytest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
-
-// failoverHistory returns the history of steps such as "write a x 1", "read b x 1", "leads b",
-// "start-cut" and "final-reads", which happen one after the other.
-func failoverHistory(t *testing.T, steps []string) *histories.History {
-	t.Helper()
-	var b strings.Builder
-	for i, step := range steps {
-		switch w := strings.Fields(step); len(w) {
-		case 1:
-			fmt.Fprintf(&b, `{"process":"nemesis","type":"info","f":%q}`+"\n", w[0])
-		case 2:
-			fmt.Fprintf(&b, `{"process":"cluster","type":"info","f":%q,"node":%q}`+"\n", w[0], w[1])
-		default:
-			const event = `{"process":%d,"type":%q,"f":%q,"node":%q,"key":%q,"value":%s}` + "\n"
-			fmt.Fprintf(&b, event, i, "invoke", w[0], w[1], w[2], map[string]string{"read": "null", "write": w[3], "add": w[3], "cas": w[3]}[w[0]])
-			fmt.Fprintf(&b, event, i, "ok", w[0], w[1], w[2], w[3])
-		}
-	}
-	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
 
 func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
 	const start = "leads a, write a x 1, read b x 1, start-cut, write a x 2, write a x 3, read a x 3, "
@@ -58,7 +35,7 @@ func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
 		{"the successor gets them later", "leads b, write b y 5, read b y 5, read b x 1, read b x 3", 0},
 		{"the old value was written again", "write a x 1, read b x 9, stop-cut, final-reads, read a x 1, read b x 1", 0},
 	} {
-		v, err := Check(failoverHistory(t, strings.Split(start+test.steps, ", ")), Options{Model: CASRegister})
+		v, err := Check(storytest.FromSteps(t, strings.Split(start+test.steps, ", ")), Options{Model: CASRegister})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -77,7 +54,7 @@ func TestAddsThatWereRolledBackAreCalledLost(t *testing.T) {
 		{Set, "[1]", "[1]", 2}, {Set, "[1,2]", "[1,3]", 0}, {Set, "[1,2,3]", "[1,2,3]", 0},
 		{Counter, "1", "1", 2}, {Counter, "3", "3", 1}, {Counter, "6", "1", 0},
 	} {
-		h := failoverHistory(t, []string{"add a x 1", "add a x 2", "add a x 3", "final-reads", "read a x " + test.a, "read b x " + test.b})
+		h := storytest.FromSteps(t, []string{"add a x 1", "add a x 2", "add a x 3", "final-reads", "read a x " + test.a, "read b x " + test.b})
 		v, err := Check(h, Options{Model: test.model})
 		if err != nil {
 			t.Fatal(err)
@@ -104,7 +81,7 @@ func TestWhatIsNotKnownToBeRolledBack(t *testing.T) {
 
 func TestAValueThatWasReadTooEarlyIsNotLost(t *testing.T) {
 	const steps = "read b x 1, leads a, write a x 1, write a x 2, leads b, write b y 5, read b y 5, read b x 1"
-	v, err := Check(failoverHistory(t, strings.Split(steps, ", ")), Options{})
+	v, err := Check(storytest.FromSteps(t, strings.Split(steps, ", ")), Options{})
 	if err != nil || v.Lost == nil || *v.Lost != (Lost{1, 3}) {
 		t.Errorf("got %+v, %v, want only the write of 2 lost", v, err)
 	}
@@ -124,12 +101,12 @@ func TestWhatUpsetsANodeBetweenTwoReads(t *testing.T) {
 		"1 start-pause a; " + reads + "; 4 stop-pause a":        true,
 		reads + "; 3 start-pause a":                             true,
 	} {
-		if got := steady(storyOf(t, steps)); got != want {
+		if got := steady(storytest.FromTimedSteps(t, steps)); got != want {
 			t.Errorf("%s: steady is %v", steps, got)
 		}
 	}
 	// The leader was noticed after the fault, and may have changed before the second read.
-	h := storyOf(t, reads+"; 4 start-pause a; 5 leads b")
+	h := storytest.FromTimedSteps(t, reads+"; 4 start-pause a; 5 leads b")
 	h.Faults[1].Extra = []histories.Field{{Name: "earliest", Value: histories.Int(2.5e9)}}
 	if steady(h) {
 		t.Error("a node is steady although the leader may have changed")
@@ -170,7 +147,7 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 		}
 		replicate()
 		steps = append(steps, "final-reads", fmt.Sprint("read n0 k0 ", state[0][0]), fmt.Sprint("read n1 k0 ", state[1][0]))
-		h := failoverHistory(t, steps)
+		h := storytest.FromSteps(t, steps)
 		_, s, err := newSpec(h, &Options{Model: Register})
 		if err != nil {
 			t.Fatal(err)
@@ -228,7 +205,7 @@ func TestEarlyReadsOfANewLeaderLoseNothing(t *testing.T) {
 				read(leader)
 			}
 		}
-		v, err := Check(failoverHistory(t, steps), Options{Model: Register})
+		v, err := Check(storytest.FromSteps(t, steps), Options{Model: Register})
 		if err != nil {
 			t.Fatal(err)
 		}

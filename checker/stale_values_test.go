@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/storytest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -91,7 +92,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 }
 
 func TestAValueThatWasWrittenTwiceCanBeStale(t *testing.T) {
-	v, err := Check(storyOf(t, "1 write a x; 2 write a y; 3 write a x; 4 write a z; 5 read a z; 6 read b x"), Options{})
+	v, err := Check(storytest.FromTimedSteps(t, "1 write a x; 2 write a y; 3 write a x; 4 write a z; 5 read a z; 6 read b x"), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

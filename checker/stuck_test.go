@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/checker/internal/storytest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
@@ -77,11 +78,11 @@ func TestFinalReadsOfTransactionsWithoutVersions(t *testing.T) {
 func TestUndecidedVerdictsSayWhy(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	h := storyOf(t, "1 write a x; 2 write a y; 3 read a y")
+	h := storytest.FromTimedSteps(t, "1 write a x; 2 write a y; 3 read a y")
 	for want, check := range map[Code]func() (*Verdict, error){
 		CodeSearchLimit: func() (*Verdict, error) { return CheckContext(ended, h, Options{}) },
 		CodeNotDecided: func() (*Verdict, error) {
-			return Check(storyOf(t, "1 write a x; 2 read a x; 3 write a y"), Options{Promise: Eventual})
+			return Check(storytest.FromTimedSteps(t, "1 write a x; 2 read a x; 3 write a y"), Options{Promise: Eventual})
 		},
 	} {
 		if v, err := check(); err != nil || v.Kept != Undecided || !slices.Equal(v.Doubts, []Note{{Code: want, Text: v.Reason}}) {

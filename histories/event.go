@@ -2,6 +2,10 @@ package histories
 
 import "strconv"
 
+// An operation is recorded as two events, because nobody knows when between its request and its answer it took effect.
+// Both are appended under one lock. So the positions of events are a true order, which clocks cannot give: if a write
+// ended at position 7 and a read began at 8, the read must see the write.
+
 // Type is the moment of an operation that an Event records.
 type Type uint8
 

@@ -2,6 +2,9 @@ package histories
 
 import "time"
 
+// A history is all that a run and a check share, so anybody's recording can be checked like one of ours. It may have
+// millions of operations. They refer to names and values by index, so that the garbage collector need not scan them.
+
 // History is a whole run as its clients saw it: the operations in order of invocation,
 // and the faults injected meanwhile.
 type History struct {

@@ -39,7 +39,7 @@ func (s Schedule) Windows(faults []Fault, rng *rand.Rand) ([]Window, error) {
 	case s.Every < need:
 		return nil, fmt.Errorf("faults of %v every %v leave no time to recover: expected an interval of at least %v", s.For, s.Every, need)
 	case s.Total < need:
-		return nil, fmt.Errorf("a run of %v is too short for a fault of %v: expected at least %v", s.Total, s.For, need)
+		return nil, fmt.Errorf("a run of %v is too short for a fault of %v: expected at least %v; raise --time, or lower --fault-for", s.Total, s.For, need)
 	}
 	var (
 		windows []Window

@@ -50,7 +50,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 		p.WriteString("\n" + t.String())
 	}
 	p.WriteByte('\n')
-	p.wrap("verdict: ", 2, logsVerdict(r))
+	p.wrap("verdict on divergence: ", 2, logsVerdict(r))
 	p.files(r.Files)
 	for _, text := range r.Warnings {
 		if !slices.Contains(r.Doubts, text) { // the headline has those

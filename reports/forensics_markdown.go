@@ -17,7 +17,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	summary, reservations := j.headline()
 	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(summary)))
 	m.reservations(reservations)
-	m.part("Verdict: " + inline(logsVerdict(j.Report)) + ".\n\n")
+	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
 	m.input(j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")
 	for _, k := range forensics.Kinds() {

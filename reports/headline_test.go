@@ -170,10 +170,9 @@ func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
 		e := &v.Episodes[i]
 		e.Key = "stalemate-dnygnv0-11"
 		e.Text = "b took over " + e.Key + "."
-		e.Proof.Witness[0].Key = e.Key
 	}
 	text := strings.Join(strings.Fields(briefText(t, v)), " ")
-	if strings.Count(text, v.Tested.Topic) != 1 || strings.Count(text, "partition 11") != 3 {
+	if strings.Count(text, v.Tested.Topic) != 1 || strings.Count(text, "partition 11") != 2 {
 		t.Error(text)
 	}
 }

@@ -8,6 +8,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A system knows how to start its nodes and how to talk to them, and nothing of faults or checks. So a new system gets
+// all faults of processes and networks without any code for them. Users implement System, so its methods cannot change.
+// What only some systems can do is optional: see abilities.go.
+
 // Place is where the nodes of a system run, in the words of run.json.
 type Place string
 

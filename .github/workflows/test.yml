@@ -12,13 +12,18 @@ jobs:
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [tests, virtual-time, containers, next-go]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x
       - run: make lint
-      - run: .ci/run
+        if: matrix.part == 'tests'
+      - run: .ci/run ${{ matrix.part }}
   race:
     runs-on: ubuntu-latest
     timeout-minutes: 90

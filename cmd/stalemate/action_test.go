@@ -167,16 +167,13 @@ func TestTheScriptOfPipelines(t *testing.T) {
 	}
 }
 
-// TestTheExamplesOfThePipelineGuide takes every example out of docs/ci.md: YAML
+// TestTheExamplesOfThePipelineGuide takes every example out of the pages on CI: YAML
 // must be such, the policy a policy, and commands must be known.
 func TestTheExamplesOfThePipelineGuide(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(filepath.Join(root, "docs/ci.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := fileIn(t, root, "docs/ci.md") + fileIn(t, root, pipelinesPage) + fileIn(t, root, "policy/README.md")
 	policies, commands := 0, 0
-	for _, block := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1) {
+	for _, block := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(text, -1) {
 		if block[1] == "yaml" {
 			var any map[string]any
 			if err := yaml.Unmarshal([]byte(block[2]), &any); err != nil {
@@ -202,7 +199,7 @@ func TestTheExamplesOfThePipelineGuide(t *testing.T) {
 			commands++
 		}
 	}
-	if policies != 1 || commands < 4 {
+	if policies != 2 || commands < 4 {
 		t.Errorf("found %d policies and %d commands", policies, commands)
 	}
 }
@@ -218,14 +215,11 @@ func TestTheSnippetsForPipelinesRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(root, "docs/ci.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := fileIn(t, root, pipelinesPage)
 	for _, pipeline := range []string{"Jenkins", "Buildkite"} {
 		t.Run(pipeline, func(t *testing.T) {
 			t.Parallel()
-			_, section, _ := strings.Cut(string(text), "\n## "+pipeline+"\n")
+			_, section, _ := strings.Cut(text, "\n## "+pipeline+"\n")
 			section, _, _ = strings.Cut(section, "\n## ")
 			command := regexp.MustCompile(`(?m)^ *(?:- |command: |sh ')(stalemate .*?)'?$`).FindStringSubmatch(section)
 			taken := regexp.MustCompile(`(?m)^ *(?:junit:|junit|artifacts:) '?([a-z.]+xml)'?$`).FindStringSubmatch(section)

@@ -58,7 +58,7 @@ and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
 --describe. Pass the files of all nodes together. The result lists deposed
 leaders, dropped records, the epochs on which nodes disagreed, and updates that
 never arrived. Likewise it compares what ZooKeeper's servers answered to srvr.
-See docs/production.md.
+See docs/incidents.md.
 
 For several histories, check prints one line each, then the details of those that
 failed.

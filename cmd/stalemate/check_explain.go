@@ -69,7 +69,7 @@ func (f *checkFlags) explainOne(in *inputs, s source, read formats.Options, foll
 	if err := writeNew(f.saveMapping, text); err != nil {
 		return fmt.Errorf("--save-mapping: %w", err)
 	}
-	return complain(in.c.ErrOrStderr(), "saved the mapping; use it with --mapping "+shell.Word(f.saveMapping))
+	return complain(in.c.ErrOrStderr(), "saved the mapping, and checked nothing; to check, use --mapping "+shell.Word(f.saveMapping))
 }
 
 // writeNew writes a file that does not exist yet.

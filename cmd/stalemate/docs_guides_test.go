@@ -20,7 +20,7 @@ import (
 // The commands in a guide's sh blocks need what a reader has: files, servers or containers. Each has
 // a scene that provides these. Those with servers run in make test-examples.
 
-var guides = []string{"check-a-history", "ci", "hunt", "own-system", "production", "test-a-cluster", "tutorial"}
+var guides = []string{"check-a-history", "ci", "faults", "hunt", "incidents", "kubernetes", "own-system", "production", "running-cluster", "test-a-cluster", "tutorial"}
 
 // guideScene is what a command of a guide needs, and what it then has to say.
 type guideScene struct {
@@ -60,6 +60,10 @@ var guideScenes = map[string]map[string]guideScene{
 		"stalemate watch zookeeper --addr zk1:2181,zk2:2181,zk3:2181 --compare / --once":                           {guideCluster("zookeeper", "zk%d:2181"), "", passes},
 		"stalemate watch experiment.yaml --addr redis1:6379,redis2:6379":                                           {guideCluster("redis", "redis%d:6379"), "--time 3s", passes},
 		"stalemate watch kafka --addr broker1:9092 --notify 'curl -fsS --json @- https://hooks.example.com/kafka'": {brokers, "--time 3s", passes},
+
+		"stalemate run etcd --faults kill-majority,isolate-leader": {says: anyVerdict},
+		"stalemate run etcd --schedule schedule.txt":               {guideSchedule, "", `took effect: .*kill-leader`},
+		"stalemate logs store/latest --from 1s --to 5s":            {after("stalemate run etcd --faults kill-leader --fault-for 1s --time 6s"), "", `elected leader`},
 
 		"stalemate hunt zookeeper --time 10m":                                   {more: shortHunt, says: anyVerdict},
 		"stalemate hunt etcd --server-version 3.5.8 --set unsafe-no-fsync=true": {more: "--stop-on-violation --shrink-for 0 --repeat 0", says: fails},
@@ -166,6 +170,14 @@ func typed(t *testing.T, dir, line string) (said string, code int) {
 	c.Dir, c.Env = dir, append(os.Environ(), "PATH="+filepath.Dir(program(t).Path)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	out, errs, code := outcome(t, c)
 	return out + errs, code
+}
+
+// guideSchedule saves the schedule that the guide on faults shows.
+func guideSchedule(t *testing.T, dir string) []string {
+	_, rest, _ := strings.Cut(fileIn(t, root, "docs/faults.md"), "```text\n")
+	schedule, _, _ := strings.Cut(rest, "```")
+	write(t, dir, "schedule.txt", schedule)
+	return nil
 }
 
 // guideFiles provides the files of a folder in testdata/guides.

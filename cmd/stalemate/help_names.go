@@ -87,7 +87,7 @@ func listRoles() string {
 		return lines
 	}
 	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
-docs/check-a-history.md explains them. --strict-input needs no mapping for the
+fromfile/README.md explains them. --strict-input needs no mapping for the
 names and words below. Case and all but letters and digits do not count.` +
 		section("Roles, and the standard names of their fields", table(formats.StandardNames())) +
 		section("Meanings and functions, and their standard words", table(formats.StandardWords()))
@@ -127,6 +127,6 @@ func listSettings() string {
 	}
 	slices.Sort(flags)
 	return `An experiment file describes a system, and may set the flags of "stalemate run".
-docs/own-system.md explains the keys, and "stalemate init" writes an example.` +
+systems/own/README.md explains the keys. "stalemate init" writes an example.` +
 		section("Keys that describe the system", onePerLine(keys)) + section("Keys that set a flag", onePerLine(flags))
 }

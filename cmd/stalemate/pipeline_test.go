@@ -13,12 +13,14 @@ import (
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
-// manualBlock returns the YAML in docs/ci.md that begins with a line.
-func manualBlock(t *testing.T, first string) string {
+const pipelinesPage = "examples/pipelines/README.md"
+
+// manualBlock returns the YAML of a page that begins with a line.
+func manualBlock(t *testing.T, page, first string) string {
 	t.Helper()
-	_, rest, found := strings.Cut(fileIn(t, root, "docs/ci.md"), "```yaml\n"+first+"\n")
+	_, rest, found := strings.Cut(fileIn(t, root, page), "```yaml\n"+first+"\n")
 	if !found {
-		t.Fatalf("docs/ci.md has no block that begins with %q", first)
+		t.Fatalf("%s has no block that begins with %q", page, first)
 	}
 	block, _, _ := strings.Cut(rest, "```")
 	return first + "\n" + block
@@ -32,10 +34,10 @@ func manualPipelines(t *testing.T) (commands, script []string) {
 		}
 	}
 	var gitlab struct{ Consistency struct{ Script []string } }
-	if err := yaml.Unmarshal([]byte(manualBlock(t, "name: consistency")), &github); err != nil {
+	if err := yaml.Unmarshal([]byte(manualBlock(t, pipelinesPage, "name: consistency")), &github); err != nil {
 		t.Fatal(err)
 	}
-	if err := yaml.Unmarshal([]byte(manualBlock(t, "consistency:")), &gitlab); err != nil {
+	if err := yaml.Unmarshal([]byte(manualBlock(t, pipelinesPage, "consistency:")), &gitlab); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range github.Jobs["zookeeper"].Steps {
@@ -86,7 +88,7 @@ func TestEveryEntryOfTheManualsPolicyHasAnEffect(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	run := filepath.Join(dir, storeAgain(t, dir, "testdata/tutorial/zookeeper/20261226T060101.015Z"))
-	text := strings.ReplaceAll(manualBlock(t, "version: 1"), "2027-", "2999-")
+	text := strings.ReplaceAll(manualBlock(t, "policy/README.md", "version: 1"), "2027-", "2999-")
 	// That run read only get, sync and check.
 	entries := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool { return strings.Contains(line, `"*"`) })
 	file := policyFile(t, strings.Join(entries[1:], ""))

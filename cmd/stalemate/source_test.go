@@ -91,12 +91,9 @@ func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
 
 func TestEveryCodeIsDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/verdict.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	pages := fileIn(t, root, "docs/verdict.md") + fileIn(t, root, "checker/README.md")
 	seen := map[string]bool{}
-	forbid(t, "give this code a name of its own, and add it to docs/verdict.md", func(n ast.Node) bool {
+	forbid(t, "give this code a name of its own, and add it to checker/README.md", func(n ast.Node) bool {
 		s, ok := n.(*ast.ValueSpec)
 		if !ok || s.Type == nil || types.ExprString(s.Type) != "Code" || len(s.Values) != 1 {
 			return false
@@ -104,7 +101,7 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 		code := strings.Trim(types.ExprString(s.Values[0]), `"`)
 		twice := seen[code]
 		seen[code] = true
-		return twice || !strings.Contains(string(page), "`"+code+"`")
+		return twice || !strings.Contains(pages, "`"+code+"`")
 	}, "histories/input_error.go", "toys/", "systems/") // whose codes are in no verdict
 	if !seen["cut-off"] || !seen["unsettled"] {
 		t.Errorf("found only the codes %v", seen)

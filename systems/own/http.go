@@ -63,7 +63,7 @@ func (f *file) requests(n *yaml.Node) error {
 			return f.place(value, to)
 		}
 		if !slices.Contains(operations, key.Value) {
-			return f.fail(key.Line, "no request or place %q; %s", key.Value, suggest.Among(key.Value, append([]string{"value", "version", "headers", "answers"}, operations...)))
+			return f.fail(key.Line, "no request or selector %q; %s", key.Value, suggest.Among(key.Value, append([]string{"value", "version", "headers", "answers"}, operations...)))
 		}
 		if !request.MatchString(value.Value) {
 			return f.fail(value.Line, "expected a request, such as GET /kv/${key}, found %s", found(value))
@@ -88,9 +88,9 @@ func (f *file) requestText(n *yaml.Node, what string, to *string) error {
 
 // place reads a place in an answer.
 func (f *file) place(n *yaml.Node, to *string) error {
-	err := f.requestText(n, "a place in the answer", to)
+	err := f.requestText(n, "a selector", to)
 	if err == nil && !isPlace(*to) {
-		err = f.fail(n.Line, "expected a place in the answer, such as .value or header ETag, found %q", *to)
+		err = f.fail(n.Line, "expected a selector, such as .value or header ETag, found %q", *to)
 	}
 	return err
 }

@@ -148,7 +148,7 @@ func (f *file) ruleKey(u *rule, key, value *yaml.Node) error {
 	}
 	known := []string{"to", "status", "body", "has", "lacks", "means"}
 	return f.fail(key.Line, "a rule has no key %q; %s", key.Value,
-		suggest.Or(key.Value, known, "expected "+strings.Join(known, ", ")+", or a place such as ."+key.Value))
+		suggest.Or(key.Value, known, "expected "+strings.Join(known, ", ")+", or a selector such as ."+key.Value))
 }
 
 // require adds a test that looks for something in a reply.

@@ -1,5 +1,8 @@
 // Package leaders decides who acted as leader when, and so answers the conditions on stale leaders and overlaps.
 //
+// A stale read alone does not show whether its node was a deposed leader or a lagging follower. Episodes, failovers and
+// conditions all need to know, so they ask one account, and cannot disagree.
+//
 // # The question
 //
 // A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and replaces the leader

@@ -1,6 +1,9 @@
 // Package order decides whether one order of the writes to registers explains what every observer
 // saw, and measures how stale the reads were in it.
 //
+// That tells lag from divergence. A node that returns 1, 1, 2 after 3 was written is only behind. One that returns 2
+// and then 1 needs each write to come before the other. Such a contradiction is a cycle, which needs no search, and is its own proof.
+//
 // [Find] builds a graph of the order of writes to each key, the order of reads by each observer,
 // reads-from, read-before-next-write, and real time among writes. The shortest cycle explains a
 // divergence.

@@ -2,6 +2,8 @@
 // nemesis injects faults, heals, waits for the system to settle, and has everything read once more. It
 // knows a place only as a place.Place, and make lint checks that it imports none.
 //
+// A run only records, and the check comes afterwards. So no check slows the clients, and a run that was killed can still be judged.
+//
 // Up to the final reads, leaders.go has package roles record who leads. Package failover watches the
 // history for the new leader's first write. That ends a fault aimed at the old one (succession.go), and
 // tells the spare clients what to send.

@@ -1,5 +1,5 @@
 // Package judge makes the final answer about a history or a run. Every command that passes or
-// fails something gets that answer here, and only prints it.
+// fails something gets that answer here, and only prints it. Otherwise run, check and report could give one run three answers.
 //
 //	Subject ─► Judge, Stored or Rule ─► Result
 //

@@ -15,7 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// The limits of a table; see docs/limits.md.
+// The limits of a table; see fromfile/README.md.
 const (
 	mostTitles  = 20
 	mostColumns = 1000

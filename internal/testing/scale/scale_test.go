@@ -7,7 +7,8 @@ func TestCountsAndFloorsFollowTheSetting(t *testing.T) {
 		setting              string
 		inFull, count, floor int
 	}{
-		{setting: "", inFull: 300, count: 300, floor: 300},
+		{setting: "", inFull: 300, count: 6, floor: 0},
+		{setting: "100", inFull: 300, count: 300, floor: 300},
 		{setting: "10", inFull: 300, count: 30, floor: 30},
 		{setting: "10", inFull: 3, count: 1, floor: 1},
 		{setting: "1", inFull: 300, count: 3, floor: 0},

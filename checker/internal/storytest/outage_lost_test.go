@@ -1,4 +1,4 @@
-package checker
+package storytest
 
 import (
 	"math/rand/v2"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -35,28 +36,28 @@ func TestWritesOfACutOffLeaderHideNoOutage(t *testing.T) {
 	for name, test := range map[string]struct {
 		f    string
 		then func(*scriptedCluster)
-		want Answer
+		want checker.Answer
 	}{
-		"they are rolled back":     {"write", func(s *scriptedCluster) { s.finalReads(23_000, histories.Int(0)) }, Violated},
-		"a set lacks them":         {"add", func(s *scriptedCluster) { s.finalReads(23_000, histories.List(histories.Int(0))) }, Violated},
-		"the others read the last": {"write", func(s *scriptedCluster) { s.finalReads(23_000, histories.Int(s.value)) }, Holds},
-		"the leader goes on":       {"write", func(s *scriptedCluster) { s.write(0, 21_100); s.finalReads(23_000, histories.Int(s.value)) }, Holds},
-		"another overwrites them":  {"write", func(s *scriptedCluster) { s.write(1, 21_100); s.finalReads(23_000, histories.Int(s.value)) }, Undecided},
+		"they are rolled back":     {"write", func(s *scriptedCluster) { s.finalReads(23_000, histories.Int(0)) }, checker.Violated},
+		"a set lacks them":         {"add", func(s *scriptedCluster) { s.finalReads(23_000, histories.List(histories.Int(0))) }, checker.Violated},
+		"the others read the last": {"write", func(s *scriptedCluster) { s.finalReads(23_000, histories.Int(s.value)) }, checker.Holds},
+		"the leader goes on":       {"write", func(s *scriptedCluster) { s.write(0, 21_100); s.finalReads(23_000, histories.Int(s.value)) }, checker.Holds},
+		"another overwrites them":  {"write", func(s *scriptedCluster) { s.write(1, 21_100); s.finalReads(23_000, histories.Int(s.value)) }, checker.Undecided},
 		"the majority took its own": {"write", func(s *scriptedCluster) {
 			for at := int64(2200); at < 22_000; at += 500 {
 				s.write(1, at)
 			}
 			s.finalReads(23_000, histories.Int(s.value))
-		}, Holds},
+		}, checker.Holds},
 	} {
 		s := cutOffLeader(test.f)
 		test.then(s)
-		v, err := Check(s.sorted(t), Options{Promise: None})
+		v, err := checker.Check(s.sorted(t), checker.Options{Promise: checker.None})
 		if err != nil {
 			t.Fatal(name, err)
 		}
 		got := v.LimitOutages(5 * time.Second)
-		if got.Kept != test.want || (got.Kept == Violated && v.Outages[0].LostWrites < 39) {
+		if got.Kept != test.want || (got.Kept == checker.Violated && v.Outages[0].LostWrites < 39) {
 			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
 		}
 	}
@@ -105,12 +106,12 @@ func TestOnlyAClusterThatHardlyAnswersIsStarved(t *testing.T) {
 			s.write(0, 10)
 			s.do("read", 0, 40_000, 40_001, histories.OK, 1)
 			test.play(s)
-			v, err := Check(s.sorted(t), Options{})
+			v, err := checker.Check(s.sorted(t), checker.Options{})
 			if err != nil {
 				t.Fatal(name, err)
 			}
-			starved := slices.ContainsFunc(v.Doubts, func(n Note) bool { return n.Code == CodeStarved })
-			if starved != test.starved || starved != (v.Answer() == Undecided) {
+			starved := slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeStarved })
+			if starved != test.starved || starved != (v.Answer() == checker.Undecided) {
 				t.Errorf("%s, seed %d: %s", name, seed, v.Reason)
 			}
 		}

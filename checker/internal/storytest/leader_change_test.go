@@ -1,4 +1,4 @@
-package checker
+package storytest
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -29,7 +30,7 @@ func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
 		{"elected again", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 leads a; 8 write a z; 9 read a z", "a>b 1/1, b>a 0/0"},
 		{"the write of a later leader", begun + "3 start-isolate a; 4 leads b; 5 leads c; 6 write c y; 6 read a x", "a>b 1/1, b>c 0/0"},
 	} {
-		changes := NewTested(storyOf(t, test.steps)).LeaderChanges
+		changes := checker.NewTested(FromTimedSteps(t, test.steps)).LeaderChanges
 		var got []string
 		for _, c := range changes {
 			got = append(got, fmt.Sprintf("%s>%s %d/%d", c.Old, c.New, c.Answered, c.Reads))
@@ -44,9 +45,9 @@ func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
 }
 
 func TestTheLeaderOfAKeyIsAskedOnlyForThatKey(t *testing.T) {
-	h := failoverHistory(t, []string{"leads a", "start-cut", "leads b", "write b y 1", "read a x null", "write b x 1", "read a y 1", "read a x null"})
+	h := FromSteps(t, []string{"leads a", "start-cut", "leads b", "write b y 1", "read a x null", "write b x 1", "read a y 1", "read a x null"})
 	h.Faults[0].Key, h.Faults[2].Key = histories.String("x"), histories.String("x")
-	if c := NewTested(h).LeaderChanges; len(c) != 1 || c[0].Key != "x" || c[0].Reads != 1 || c[0].FirstWriteMS != nil {
+	if c := checker.NewTested(h).LeaderChanges; len(c) != 1 || c[0].Key != "x" || c[0].Reads != 1 || c[0].FirstWriteMS != nil {
 		t.Errorf("got %+v", c)
 	}
 }
@@ -167,7 +168,7 @@ func newScriptedCluster(t *testing.T, seed uint64) (*scriptedCluster, *histories
 func TestLeaderChangesAgreeWithAScriptedCluster(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
-		changes := NewTested(h).LeaderChanges
+		changes := checker.NewTested(h).LeaderChanges
 		if len(changes) != len(s.want) {
 			t.Fatalf("seed %d: %+v", seed, changes)
 		}
@@ -183,7 +184,7 @@ func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
 	alone := 0
 	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
-		v, err := Check(h, Options{})
+		v, err := checker.Check(h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -191,12 +192,12 @@ func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
 		if len(v.Episodes) != len(want) {
 			t.Fatalf("seed %d: got %+v, want %+v", seed, v.Episodes, want)
 		}
-		slices.SortFunc(v.Episodes, func(a, b Episode) int { return a.FirstEvent - b.FirstEvent })
+		slices.SortFunc(v.Episodes, func(a, b checker.Episode) int { return a.FirstEvent - b.FirstEvent })
 		for i, f := range want {
 			e := v.Episodes[i]
 			// A harmless fault on the leader remains a candidate if nothing shows that it led afterwards.
 			faults := e.Faults()
-			if len(faults) == 0 || slices.ContainsFunc(faults, func(c Fault) bool { return c.Targets[0] != f.old }) {
+			if len(faults) == 0 || slices.ContainsFunc(faults, func(c checker.Fault) bool { return c.Targets[0] != f.old }) {
 				t.Fatalf("seed %d: got %s, want %+v", seed, e.Text, f)
 			}
 			if e.Fault != nil {
@@ -238,7 +239,7 @@ func TestNoCauseIsDatedAfterItsEffect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := Check(h, Options{})
+		v, err := checker.Check(h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

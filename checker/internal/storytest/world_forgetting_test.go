@@ -1,4 +1,4 @@
-package checker
+package storytest
 
 import (
 	"fmt"
@@ -11,8 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// ForgetfulWorld is a world with two histories, and what really happened. It is exported for the tests that need
-// package policy.
+// ForgetfulWorld is a world with two histories, and what really happened.
 type ForgetfulWorld struct {
 	Complete, Partial *histories.History
 	// Events are those of Partial, and About says how they were made.

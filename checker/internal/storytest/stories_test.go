@@ -1,4 +1,4 @@
-package checker
+package storytest
 
 import (
 	"fmt"
@@ -6,46 +6,47 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // untrue returns what is wrong about an episode, or "".
-func (w *world) untrue(e Episode) string {
+func (w *world) untrue(e checker.Episode) string {
 	first := w.roles[worldMoment{e.Node, int64(*e.FromMS)}]
 	last := w.roles[worldMoment{e.Node, int64(*e.ToMS)}]
 	f := first.of
 	switch {
-	case e.Kind == EpisodeDeposedLeader && (first.name != "deposed" || last != (trueRole{"deposed", f, last.rolledBack})):
+	case e.Kind == checker.EpisodeDeposedLeader && (first.name != "deposed" || last != (trueRole{"deposed", f, last.rolledBack})):
 		return "it was no deposed leader for all that time"
-	case e.Kind == EpisodeRolledBack && (!first.rolledBack || !last.rolledBack || last.of != f):
+	case e.Kind == checker.EpisodeRolledBack && (!first.rolledBack || !last.rolledBack || last.of != f):
 		return "it did not show writes that were rolled back for all that time"
 	case e.Open != nil && w.recordsResignations && e.Open.Missing == "role":
 		return "its resignation is recorded"
 	case e.Open != nil:
 		return ""
-	case e.Kind == EpisodeLag:
+	case e.Kind == checker.EpisodeLag:
 		return "no node ever lacks a write that lasts, unless it is deposed"
-	case e.Kind == EpisodeContradiction:
+	case e.Kind == checker.EpisodeContradiction:
 		return "" // a node that drops its writes does go back
 	case e.Successor.Node != f.next || (w.keyed && e.Key != f.key) || (!w.keyed && e.Key != ""):
 		return "it names another successor or key"
 	case *e.Successor.EarliestMS > float64(f.elected) || *e.Successor.FromMS < float64(f.elected):
 		return fmt.Sprint("the election was at ", f.elected)
-	case !slices.ContainsFunc(e.Faults(), func(c Fault) bool { return c.Name == f.fault && *c.FromMS == float64(f.began) }):
+	case !slices.ContainsFunc(e.Faults(), func(c checker.Fault) bool { return c.Name == f.fault && *c.FromMS == float64(f.began) }):
 		return "the cause is not among its faults"
-	case slices.ContainsFunc(e.Faults(), func(c Fault) bool { return c.Targets[0] != f.old }):
+	case slices.ContainsFunc(e.Faults(), func(c checker.Fault) bool { return c.Targets[0] != f.old }):
 		return "it blames a fault on a bystander"
 	}
 	return ""
 }
 
 func TestEveryStoryIsTrue(t *testing.T) {
-	told := map[EpisodeKind]int{}
+	told := map[checker.EpisodeKind]int{}
 	for seed := range uint64(scale.Count(t, 600)) {
 		w, h := newWorld(t, seed)
-		v, err := Check(h, Options{Promise: None})
-		if err != nil || v.Warns(CodeInternalError) {
+		v, err := checker.Check(h, checker.Options{Promise: checker.None})
+		if err != nil || v.Warns(checker.CodeInternalError) {
 			t.Fatalf("seed %d: %v, %q", seed, err, v.Warnings)
 		}
 		for _, e := range v.Episodes {
@@ -57,7 +58,7 @@ func TestEveryStoryIsTrue(t *testing.T) {
 		lost := 0
 		for _, f := range w.failovers {
 			lost += f.lostAcks
-			names := func(e Episode) bool {
+			names := func(e checker.Episode) bool {
 				return (e.DeposedLeader || e.Open != nil) && e.Node == f.old && *e.ToMS == float64(f.lastAnswer)
 			}
 			if f.staleReads > 0 && !slices.ContainsFunc(v.Episodes, names) {
@@ -68,14 +69,14 @@ func TestEveryStoryIsTrue(t *testing.T) {
 		checkLossesAtMost(t, seed, v, lost)
 		checkProof(t, seed, v.Incident)
 	}
-	if least := scale.Floor(t, 300); told[EpisodeDeposedLeader] < least || told[EpisodeRolledBack] < least {
+	if least := scale.Floor(t, 300); told[checker.EpisodeDeposedLeader] < least || told[checker.EpisodeRolledBack] < least {
 		t.Errorf("too few episodes of some kind: %v", told)
 	}
 }
 
-func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []Failover) {
+func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []checker.Failover) {
 	t.Helper()
-	i := slices.IndexFunc(all, func(got Failover) bool {
+	i := slices.IndexFunc(all, func(got checker.Failover) bool {
 		return got.Old == f.old && got.FirstWriteMS != nil && *got.FirstWriteMS == float64(f.firstWrite)
 	})
 	isTrue := func(overlap *float64) bool { return overlap != nil && *overlap == float64(f.lastAnswer-f.firstWrite) }
@@ -85,27 +86,27 @@ func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []F
 }
 
 // checkLossesAtMost checks that no more writes are called lost than are.
-func checkLossesAtMost(t *testing.T, seed uint64, v *Verdict, lost int) {
+func checkLossesAtMost(t *testing.T, seed uint64, v *checker.Verdict, lost int) {
 	t.Helper()
 	said := v.ProvenLosses()
 	for _, n := range v.Notes {
-		if n.Code == CodeMaybeLost {
+		if n.Code == checker.CodeMaybeLost {
 			fmt.Sscan(n.Text, &said)
 		}
 	}
-	blames := slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.Kind == EpisodeRolledBack })
+	blames := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Kind == checker.EpisodeRolledBack })
 	if said > lost || (said == 0 && lost > 0 && blames && len(v.Episodes) == 1) {
 		t.Fatalf("seed %d: %d writes are lost, and it says %d: %q", seed, lost, said, v.Warnings)
 	}
 }
 
 // checkProof checks that the proof of an incident is made of its own reads.
-func checkProof(t *testing.T, seed uint64, incident *Incident) {
+func checkProof(t *testing.T, seed uint64, incident *checker.Incident) {
 	t.Helper()
 	if incident == nil {
 		return
 	}
-	isOwn := func(w Witness) bool {
+	isOwn := func(w checker.Witness) bool {
 		return w.Node == incident.Node && (w.ReturnMS == nil || (*w.ReturnMS >= *incident.FromMS && *w.ReturnMS <= *incident.ToMS))
 	}
 	if incident.Proof == nil || !slices.ContainsFunc(incident.Proof.Witness, isOwn) || (incident.Key != "" && incident.Proof.Key != incident.Key) {
@@ -141,7 +142,7 @@ func TestStoriesOfTheSamples(t *testing.T) {
 			"a was killed at 4.0 s. At 6.0 s b was behind: 1 stale read, 3.0 s old. It had just been elected.",
 		},
 	} {
-		v, err := Check(storyOf(t, test.steps), Options{})
+		v, err := checker.Check(FromTimedSteps(t, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -164,24 +165,24 @@ func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
 	w.operate("write", "y", 1, 5000, histories.OK, 3, trueRole{})
 	w.operate("read", "y", 1, 6000, histories.OK, 3, trueRole{})
 	w.operate("read", "x", 1, 7000, histories.OK, 1, trueRole{})
-	v, err := Check(w.sorted(t), Options{})
+	v, err := checker.Check(w.sorted(t), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if e := v.Incident; v.Verdict != ClassDivergent || e.Node != "n0" || e.Kind != EpisodeRolledBack || e.Proof.Kind != KindFork {
+	if e := v.Incident; v.Verdict != checker.ClassDivergent || e.Node != "n0" || e.Kind != checker.EpisodeRolledBack || e.Proof.Kind != checker.KindFork {
 		t.Errorf("%s, and the incident is %+v", v.Verdict, e)
 	}
 }
 
 func TestADeposedLeaderComesBeforeAContradictionThatIsAllowed(t *testing.T) {
-	v := &Verdict{
-		Episodes: []Episode{{Path: "role", Kind: EpisodeContradiction}, {Path: "fetch", Kind: EpisodeDeposedLeader, DeposedLeader: true}},
-		Paths:    map[string]*Verdict{"role": {Promise: None, Kept: Holds}, "fetch": {Promise: OrderedLag, Kept: Holds}},
+	v := &checker.Verdict{
+		Episodes: []checker.Episode{{Path: "role", Kind: checker.EpisodeContradiction}, {Path: "fetch", Kind: checker.EpisodeDeposedLeader, DeposedLeader: true}},
+		Paths:    map[string]*checker.Verdict{"role": {Promise: checker.None, Kept: checker.Holds}, "fetch": {Promise: checker.OrderedLag, Kept: checker.Holds}},
 	}
 	if first := v.IncidentBy(nil); first.Path != "fetch" {
 		t.Errorf("the incident of a pass is %+v", first)
 	}
-	v.Paths["role"] = &Verdict{Promise: OrderedLag, Kept: Violated}
+	v.Paths["role"] = &checker.Verdict{Promise: checker.OrderedLag, Kept: checker.Violated}
 	if first := v.IncidentBy(nil); first.Path != "role" {
 		t.Errorf("the incident of a failure is %+v", first)
 	}
@@ -195,7 +196,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 	s.add(2000, histories.Leads("n1", histories.Version{}, histories.UnknownTime))
 	s.write(1, 2100)
 	s.do("read", 0, 2102, 5001, histories.OK, 1)
-	v, err := Check(s.sorted(t), Options{})
+	v, err := checker.Check(s.sorted(t), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,8 +207,8 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 
 func TestNodesThatNoOperationNamesGiveAWarning(t *testing.T) {
 	for target, warns := range map[string]bool{"10.0.0.2": true, "b": false} {
-		v, err := Check(storyOf(t, "1 write a x; 2 start-isolate "+target+"; 3 write a y; 4 read b x"), Options{})
-		if err != nil || v.Warns(CodeUnknownNodes) != warns {
+		v, err := checker.Check(FromTimedSteps(t, "1 write a x; 2 start-isolate "+target+"; 3 write a y; 4 read b x"), checker.Options{})
+		if err != nil || v.Warns(checker.CodeUnknownNodes) != warns {
 			t.Errorf("%s: %v, %q", target, err, v.Warnings)
 		}
 	}

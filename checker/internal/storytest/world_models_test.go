@@ -1,11 +1,10 @@
-package checker_test
+package storytest
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -71,7 +70,7 @@ func (d dialect) rewrite(events []histories.Event) []histories.Event {
 func TestEveryModelGetsTheTrueAnswerAboutLeaders(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(scale.Count(t, 1000)) {
-		w := checker.NewForgetfulWorld(t, seed)
+		w := NewForgetfulWorld(t, seed)
 		if !w.OfRegisters {
 			continue
 		}

@@ -1,46 +1,12 @@
-package checker
+package storytest
 
 import (
 	"encoding/json"
-	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/checker"
 )
-
-// storyOf builds a history from steps such as "4.8 start-kill a", "5 write b 2" and "6 leads b".
-// Each begins with its second. Operations take no time, and "refused" is a write that fails.
-func storyOf(t *testing.T, steps string) *histories.History {
-	t.Helper()
-	var events []histories.Event
-	for step := range strings.SplitSeq(steps, "; ") {
-		w := strings.Fields(step)
-		second, _ := strconv.ParseFloat(w[0], 64)
-		e := histories.Event{Time: int64(second * 1e9), F: w[1], Node: w[2], Type: histories.Invoke}
-		if len(w) == 3 {
-			e.Process, e.Type, e.Value = histories.Nemesis, histories.Info, histories.List(histories.String(e.Node))
-			events = append(events, e)
-			continue
-		}
-		end := histories.OK
-		if e.F == "refused" {
-			e.F, end = "write", histories.Fail
-		}
-		e.Process.Client = len(events)
-		answer := e
-		answer.Type, answer.Value = end, histories.String(w[3])
-		if e.F == "write" {
-			e.Value = answer.Value
-		}
-		events = append(events, e, answer)
-	}
-	h, err := histories.FromEvents(events)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
 
 func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 	const begun = "1 leads a; 2 write a x; "
@@ -106,7 +72,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			v, err := Check(storyOf(t, test.steps), Options{})
+			v, err := checker.Check(FromTimedSteps(t, test.steps), checker.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -122,7 +88,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 }
 
 func TestWhatAHistoryTested(t *testing.T) {
-	got, err := json.Marshal(NewTested(storyOf(t, "1 leads a; 2 write a x; 2 read a x; 3 start-kill a; 4 refused b y; 4 read b x; 5 leads b; "+
+	got, err := json.Marshal(checker.NewTested(FromTimedSteps(t, "1 leads a; 2 write a x; 2 read a x; 3 start-kill a; 4 refused b y; 4 read b x; 5 leads b; "+
 		"6 write b z; 7 stop-kill a; 7 read b z; 8 write b u; 9 start-kill c; 10 refused b v; 11 stop-kill c; 15 refused b w; 15 read b u")))
 	want := `{"writes":{"ok":3,"failed":3,"unknown":0},"reads":{"ok":4,"failed":0,"unknown":0},"faults":[` +
 		`{"name":"kill","targets":["a"],"from_ms":3000,"to_ms":7000,"traits":["restarts","kills"],"took_effect":true,"aimed_at_leader":false,"leader_changed":true,"writes_unavailable_ms":4000,"reads_unavailable_ms":3000},` +
@@ -135,7 +101,7 @@ func TestWhatAHistoryTested(t *testing.T) {
 }
 
 func TestFaultsOnAnotherNodeAreMeasuredButNotNamed(t *testing.T) {
-	v, err := Check(storyOf(t, "1 write n x; 2 start-a n; 3 start-b n; 4 stop-b n; 5 stop-a n; 8 write n y; 9 read m x"), Options{})
+	v, err := checker.Check(FromTimedSteps(t, "1 write n x; 2 start-a n; 3 start-b n; 4 stop-b n; 5 stop-a n; 8 write n y; 9 read m x"), checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package checker_test
+package storytest
 
 import (
 	"fmt"
@@ -29,7 +29,7 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 		if worldsBeyondTheRules[seed] != "" {
 			continue
 		}
-		w := checker.NewForgetfulWorld(t, seed)
+		w := NewForgetfulWorld(t, seed)
 		complete := verdictOfWorld(t, seed, w.Complete)
 		partial := verdictOfWorld(t, seed, w.Partial)
 		for r, truth := range truthsOf(w, seed) {
@@ -50,7 +50,7 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 }
 
 // truthsOf returns the true answers to both conditions.
-func truthsOf(w checker.ForgetfulWorld, seed uint64) map[checker.Requirement]checker.Answer {
+func truthsOf(w ForgetfulWorld, seed uint64) map[checker.Requirement]checker.Answer {
 	limit := time.Duration(1+seed%4*250) * time.Millisecond
 	violatedIf := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}
 	return map[checker.Requirement]checker.Answer{

@@ -1,4 +1,4 @@
-package checker_test
+package storytest
 
 import (
 	"cmp"
@@ -62,7 +62,7 @@ func TestFollowingTheAdviceEndsInTheTrueAnswer(t *testing.T) {
 	t.Parallel()
 	needed := make([]int, maxAdvice+1)
 	for seed := range uint64(scale.Count(t, 2000)) {
-		w := checker.NewForgetfulWorld(t, seed)
+		w := NewForgetfulWorld(t, seed)
 		for r, truth := range truthsOf(w, seed) {
 			random := rand.New(rand.NewPCG(seed, 6))
 			u := user{}

@@ -1,4 +1,4 @@
-package checker
+package storytest
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -94,7 +95,7 @@ func newRiddle(t *testing.T, seed uint64) (*riddle, *histories.History) {
 func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 600)) {
 		r, h := newRiddle(t, seed)
-		v, err := Check(h, Options{})
+		v, err := checker.Check(h, checker.Options{})
 		if err != nil || len(v.Episodes) == 0 {
 			t.Fatalf("seed %d: %v, %+v", seed, err, v)
 		}
@@ -102,7 +103,7 @@ func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 		if worst.Fault == nil || *worst.Fault.FromMS != float64(r.from) || !strings.Contains(v.Anomalies[0].Text, " the fault culprit") {
 			t.Fatalf("seed %d, mishap %d at %d: %s\n%s", seed, r.mishap, r.from, worst.Text, v.Anomalies[0].Text)
 		}
-		if said := strings.Contains(worst.Text, "replays its log"); said != (r.mishap == replaysLog) || v.Warns(CodeMaybeLost) {
+		if said := strings.Contains(worst.Text, "replays its log"); said != (r.mishap == replaysLog) || v.Warns(checker.CodeMaybeLost) {
 			t.Fatalf("seed %d, mishap %d: %s\n%v", seed, r.mishap, worst.Text, v.Warnings)
 		}
 		for _, e := range v.Episodes {
@@ -120,7 +121,7 @@ func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 // withFaults returns a story in which each event of the nemesis was changed.
 func withFaults(t *testing.T, steps string, change func(*histories.Event)) *histories.History {
 	t.Helper()
-	h := storyOf(t, steps)
+	h := FromTimedSteps(t, steps)
 	for i := range h.Faults {
 		if h.Faults[i].F != "leads" {
 			change(&h.Faults[i])
@@ -166,7 +167,7 @@ func TestWhatAFaultTouches(t *testing.T) {
 }
 
 func TestEarlyLagIsNotPartOfALaterContradiction(t *testing.T) {
-	v, err := Check(storyOf(t, "1 write a x; 1.9 start-pause b; 2 write a y; 2.1 stop-pause b; 2.2 read b x; 2.4 read b y; 2.5 start-kill b; 2.7 stop-kill b; 2.8 read b x"), Options{})
+	v, err := checker.Check(FromTimedSteps(t, "1 write a x; 1.9 start-pause b; 2 write a y; 2.1 stop-pause b; 2.2 read b x; 2.4 read b y; 2.5 start-kill b; 2.7 stop-kill b; 2.8 read b x"), checker.Options{})
 	if err != nil || len(v.Episodes) != 2 || namesOf(v.Episodes[0].Faults()) != "kill" || namesOf(v.Episodes[1].Faults()) != "pause" {
 		t.Errorf("%v, %+v", err, v.Episodes)
 	}
@@ -196,11 +197,11 @@ func TestAReplayIsNoLoss(t *testing.T) {
 		{"only it had the last write", begun + "3.5 write b u; " + restart + caughtUp, false, true},
 		{"it never catches up", begun + restart + "7 read a y; 8 read b x", false, false},
 	} {
-		v, err := Check(storyOf(t, test.steps), Options{})
+		v, err := checker.Check(FromTimedSteps(t, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text := v.Episodes[0].Text; strings.Contains(text, "replays its log") != test.replay || v.Warns(CodeMaybeLost) != test.lost {
+		if text := v.Episodes[0].Text; strings.Contains(text, "replays its log") != test.replay || v.Warns(checker.CodeMaybeLost) != test.lost {
 			t.Errorf("%s: %s\n%v", test.name, text, v.Warnings)
 		}
 	}
@@ -231,11 +232,11 @@ func TestALostElementNamesTheFaultThatTookIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := Check(h, Options{})
+	v, err := checker.Check(h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	lost := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind == KindLost })
+	lost := slices.IndexFunc(v.Anomalies, func(a checker.Anomaly) bool { return a.Kind == checker.KindLost })
 	if lost < 0 || !strings.Contains(v.Anomalies[lost].Text, "; after the fault power-loss a") {
 		t.Errorf("%+v", v.Anomalies)
 	}

@@ -1,4 +1,4 @@
-package checker_test
+package storytest
 
 import (
 	"cmp"
@@ -50,7 +50,7 @@ func storytellers() []storyteller {
 }
 
 func tellOfFailovers(t *testing.T, random *rand.Rand) fullStory {
-	return fullStory{events: checker.NewForgetfulWorld(t, random.Uint64()).CompleteEvents, hasLeaders: true}
+	return fullStory{events: NewForgetfulWorld(t, random.Uint64()).CompleteEvents, hasLeaders: true}
 }
 
 func tellOfTransactions(_ *testing.T, random *rand.Rand) fullStory {
