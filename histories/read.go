@@ -193,7 +193,11 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 	end.of(src)
 	summary.Whole, summary.Warnings, summary.Notes = end.whole, Texts(end.notes), end.notes
 	if summary.Events == 0 {
-		return summary, &InputError{Message: fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)}
+		message := fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)
+		if summary.Format == Text {
+			message += "; a table with unusual names of columns needs a mapping"
+		}
+		return summary, &InputError{Message: message}
 	}
 	return summary, nil
 }

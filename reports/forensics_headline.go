@@ -61,9 +61,13 @@ func conditionsOnLogs(r *forensics.Report, final checker.Final) (clauses []strin
 			clauses = append(clauses, name+" is undecided: "+required.Why)
 		}
 	}
-	if final.Answer != checker.Violated && r.Counts[forensics.Deposed]+r.Counts[forensics.StaleLeader] > 0 {
-		clauses = append(clauses, "a stale leader is no divergence, and nothing was required that forbids it. To fail on it, use --fail-on stale-leader")
-	} else if final.Answer == checker.Holds && r.Divergences() == 0 && (r.Verdict == forensics.OrderedLag || r.Counts[forensics.UncleanElection]+r.Counts[forensics.DroppedRecords] > 0) {
+	const toFail = ". To fail on it, use --fail-on stale-leader"
+	switch {
+	case final.Answer == checker.Undecided && r.Verdict == forensics.Undecided && r.Counts[forensics.StaleLeader] > 0:
+		clauses = append(clauses, "a stale leader may hold other data, which these files do not show"+toFail)
+	case final.Answer != checker.Violated && r.Counts[forensics.Deposed]+r.Counts[forensics.StaleLeader] > 0:
+		clauses = append(clauses, "a stale leader is no divergence, and nothing was required that forbids it"+toFail)
+	case final.Answer == checker.Holds && r.Divergences() == 0 && (r.Verdict == forensics.OrderedLag || r.Counts[forensics.UncleanElection]+r.Counts[forensics.DroppedRecords] > 0):
 		clauses = append(clauses, "that proves no divergence: one order of changes explains what these nodes wrote")
 	}
 	return clauses

@@ -18,8 +18,6 @@ type Opening struct {
 	Result string
 	// Sentence says why the result is what it is, with "It" as its subject. More explains it.
 	Sentence, More string
-	// Reservations are sentences about what else the reader must know, each for a line of its own.
-	Reservations []string
 	// Incident may be nil. Why says why it happened, if that is known.
 	Incident *checker.Incident
 	Why      string
@@ -32,7 +30,13 @@ type Opening struct {
 	Untested string
 	// Assumed names the assumptions about leaders that the result rests on, and what would replace them.
 	Assumed string
+
+	// reservations has one on each line. A slice would break programs that compare Openings.
+	reservations string
 }
+
+// Reservations returns sentences about what else the reader must know. Each gets a line of its own, after Sentence.
+func (o Opening) Reservations() []string { return withoutEmpty(strings.Split(o.reservations, "\n")...) }
 
 // Opening returns what the reports begin with. There has to be a verdict.
 func (j *Judged) Opening() Opening {
@@ -60,8 +64,11 @@ type headline struct {
 
 func (h *headline) opening() Opening {
 	o := Opening{
-		Result: ResultOf(h.answer(), h.Verdict), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "), Reservations: h.reservations,
+		Result: ResultOf(h.answer(), h.Verdict), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "),
 		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested, Assumed: assumedText(h.final),
+	}
+	for _, sentence := range h.reservations {
+		o.reservations += strings.ReplaceAll(sentence, "\n", " ") + "\n"
 	}
 	if o.Incident == nil {
 		return o
@@ -112,7 +119,7 @@ func (p *printer) opening(j *Judged) {
 	}
 	said := h.said
 	said.lead = clean(j.Name) + " " + said.lead
-	p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations)
+	p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations())
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
 	p.input(j.Verdict.Input)
@@ -199,7 +206,7 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 	case rest.answer() != checker.Holds || rest.Excused() || f.Outage != nil:
 		h.addSentence("Apart from that, it " + rest.statement().String())
 	case !rest.NothingPromised():
-		h.addSentence("No promise was broken")
+		h.addSentence("Apart from that, no promise was broken")
 	}
 	h.reserveCrashes()
 	if f.Outage == nil {

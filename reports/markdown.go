@@ -143,7 +143,7 @@ func (m *markdown) judged(j *Judged) {
 	o := j.Opening()
 	paragraphs := o.paragraphs()
 	m.part(inline(o.Sentence) + "\n\n")
-	m.reservations(o.Reservations)
+	m.reservations(o.Reservations())
 	if o.Incident != nil {
 		m.part("**" + inline(o.Incident.Text) + "**\n\n")
 		paragraphs = paragraphs[1:]

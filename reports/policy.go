@@ -77,7 +77,9 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		case len(required.Why) <= shortReason:
 			found = required.Why
 		case o.Brief && isOnlyBroken(r, i):
+			found = "see above"
 		case required.Status != checker.StatusMet || required.Limit > 0:
+			found = "see below"
 			reasons = append(reasons, required.Name()+": "+required.Why)
 		}
 		t.Row(required.Name(), from(required.From), statusWord(required), found)

@@ -27,7 +27,7 @@ func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o
 // and the sentences that explain it.
 func Headline(v *checker.Verdict) (sentence, more string) {
 	o := ByPromises("", v).Opening()
-	return o.Sentence, strings.Join(withoutEmpty(strings.Join(o.Reservations, " "), o.More, o.Closing()), " ")
+	return o.Sentence, strings.Join(withoutEmpty(strings.Join(o.Reservations(), " "), o.More, o.Closing()), " ")
 }
 
 // Ending is like [Judged.Ending].

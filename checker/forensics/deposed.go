@@ -144,7 +144,7 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	lines = slices.Compact(slices.Concat(lines, why, []*kafkalogs.Fact{m.ended, cmp.Or(m.truncated, m.ended)}))
 	f = newFinding(Deposed, m.ended.Partition, fmt.Sprintf("%s was a deposed leader of %s, and %s", nodeName(d.Broker), m.ended.Partition, m.outcome()), lines...)
 	f.Text = fmt.Sprintf("%s, and %s%s", text, m.outcome(), why)
-	f = f.withDetails(". Producers with acks=1 may take the records of that time for written")
+	f = f.withDetails(". Producers with acks=1 get no error for records that a deposed leader takes and then drops")
 	f.DeposedLeader = d
 	f.node = nodeName(d.Broker)
 	if d.Successor != nil {

@@ -310,8 +310,8 @@ func limited(t *testing.T, kilobytes int, c *exec.Cmd) *exec.Cmd {
 	return shell
 }
 
+// It runs alone, because the memory of other tests would count too.
 func TestAnEventThatIsTooLargeIsRefusedAndTakesLittleMemory(t *testing.T) {
-	t.Parallel()
 	file := saved(t, append(packed(t, []byte(`{"index":0,"process":7,"type":"invoke","f":"read"}`+"\n"), "zstd"), largeEvents(t, 1, 80)...))
 	// Linux counts the peak memory of this process for its child too, so that is reset.
 	debug.FreeOSMemory()

@@ -143,7 +143,8 @@ func TestWordingsAreThoseOfTheSource(t *testing.T) {
 		if _, isListed := prefixes[w.class]; !isListed && kinds == "-" {
 			continue
 		}
-		if words := strings.Fields(w.message); kinds == "-" {
+		if kinds == "-" {
+			words := strings.Fields(w.message)
 			w.message = strings.Join(words[:min(len(words), 4)], " ")
 		}
 		table = fmt.Appendf(table, "%s\t%s-%s\t%.3x\t%s\t%s\n", w.class, w.first, w.last, sha256.Sum256([]byte(key)), kinds, w.message)
