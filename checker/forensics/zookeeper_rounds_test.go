@@ -113,3 +113,14 @@ func TestOddAnswers(t *testing.T) {
 		{"the AdminServer", beside("{\n  \"server_state\" : \"leader\",\n}"), Undecided, "t3:2, the JSON of ZooKeeper's AdminServer is not read; bring"},
 	})
 }
+
+func TestAServerIsNoStaleLeaderBesideItself(t *testing.T) {
+	old := leading(srvr("0x300000009", 250))
+	later := srvr("0x400000050", 260)
+	if r := judge(t, texts(old+later)...); r.Verdict != Undecided || r.Counts[StaleLeader] > 0 {
+		t.Errorf("a leader, then a follower: %s: %s", r.Verdict, r.Reason)
+	}
+	if r := judge(t, texts(later+old)...); r.Counts[StaleLeader] != 1 {
+		t.Errorf("no server goes back to lead an old epoch: %s: %s", r.Verdict, r.Reason)
+	}
+}
