@@ -48,7 +48,7 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 		passes++
 		text := briefText(t, v)
 		headline, rest, _ := strings.Cut(text, "\n\n")
-		_, found, _ := strings.Cut(strings.Join(strings.Fields(headline), " "), " is divergent: ")
+		_, found, _ := strings.Cut(strings.Join(strings.Fields(headline), " "), " is divergent, but nothing was required that forbids it: ")
 		if found == "" || strings.Contains(found, ":") || !strings.Contains(rest, "\n"+asTitle(found)) || !strings.Contains(rest, "levels  weakest broken: ") {
 			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
 		}

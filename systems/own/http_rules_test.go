@@ -93,7 +93,7 @@ func TestMistakesInRules(t *testing.T) {
 		"{status: 200, means: ok}":        "expected done, failed, unknown or absent",
 		"{status: 2x, means: done}":       "expected a status",
 		"{staus: 200, means: done}":       "did you mean status",
-		"{has: error, means: failed}":     "expected a place",
+		"{has: error, means: failed}":     "expected a selector",
 		"{.value: null, means: absent}":   "write lacks: .value",
 		"{to: put, body: x, means: done}": "expected an operation",
 	} {
