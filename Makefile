@@ -184,7 +184,7 @@ atlas: build kafka
 	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
 
 # Compares the answers with those of releases, which it builds from their commits: the last two on the
-# corpus and 10,000 generated files, and the two before on the corpus. About eight minutes.
+# corpus and 10,000 generated files, and the two before on the corpus. About half an hour on two slow cores.
 .PHONY: test-answers
 test-answers: export CGO_ENABLED = 0
 test-answers:

@@ -187,7 +187,7 @@ func telling(s string) (n int) {
 	if strings.Contains(s, "Record for ") {
 		n += strings.Count(s, "eplayed PartitionRecord for ")
 	}
-	if strings.Contains(s, " with topic ID ") {
+	if strings.Contains(s, "ID ") && strings.Contains(s, " with topic ID ") { // a search is faster if its first letter is rare
 		n += strings.Count(s, "Created partition ")
 	}
 	return n

@@ -204,6 +204,12 @@ func (r *reader) line(text string) {
 		r.facts++
 		return
 	}
+	if isSetting(text) {
+		if known, seen := r.settings[text]; seen {
+			r.other(known)
+			return
+		}
+	}
 	if stayed(text, f) {
 		f.Time = cmp.Or(lastTime(text), r.time) // it may be in a stack trace
 		r.tell(*f, text)
@@ -248,9 +254,6 @@ func (r *reader) line(text string) {
 			r.other(kind)
 			return
 		}
-	} else if known, seen := r.settings[text]; seen {
-		r.other(known)
-		return
 	} else {
 		trimmed := strings.TrimSpace(text)
 		known, told := r.log.entry(text, f)
