@@ -97,12 +97,13 @@ func isStaleLeader(t fourletter.Trouble) bool { return t.Kind == fourletter.Stal
 // belong to later rounds, as in late. A stale leader must be one either way.
 func (a *analysis) certainTroubles(early, late []round) []fourletter.Trouble {
 	troubles := a.troublesOf(early)
-	if slices.ContainsFunc(troubles, isStaleLeader) && len(early) == 1 && early[0].mayBeOneServer() {
+	hasStaleLeader := slices.ContainsFunc(troubles, isStaleLeader)
+	if hasStaleLeader && len(early) == 1 && early[0].mayBeOneServer() {
 		a.doubt("%s has either a stale leader and a follower, or one server before and after an election; add the answers of the other servers", early[0][0].File)
 		return slices.DeleteFunc(troubles, isStaleLeader)
 	}
 	otherwise := a.troublesOf(late)
-	if slices.ContainsFunc(troubles, isStaleLeader) != slices.ContainsFunc(otherwise, isStaleLeader) || (troubles == nil && otherwise != nil) {
+	if hasStaleLeader != slices.ContainsFunc(otherwise, isStaleLeader) || (troubles == nil && otherwise != nil) {
 		a.doubt("the roles changed, and not every server answered in each round, so nothing shows which answers are of one moment; ask all servers again")
 		return slices.DeleteFunc(troubles, isStaleLeader)
 	}

@@ -180,11 +180,10 @@ func splitBy[K comparable](all round, key func(int) K) (rounds []round) {
 	return rounds
 }
 
-var wordOfName = regexp.MustCompile(`\d+|\pL+`)
-
 // splitsByFileName returns the ways to split files by one word of their names, such that the other words repeat in each
 // part. The names 1/zk1.txt to 2/zk3.txt can be split so, and zk1.txt to zk6.txt cannot.
 func splitsByFileName(all round) (splits [][]round) {
+	wordOfName := regexp.MustCompile(`\d+|\pL+`)
 	names := make([][]string, len(all))
 	longest := 0
 	for i, f := range all {

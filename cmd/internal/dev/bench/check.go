@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/median"
 )
 
 // fileRow is a history that is checked from its file.
@@ -145,10 +146,9 @@ func checkTogether(t *table, binary, dir string, rows []fileRow) error {
 		if err != nil {
 			return err
 		}
-		slices.Sort(ratios[n])
 		c, ratio := medianCost(costs[n]), ""
 		if n > 0 {
-			ratio = fmt.Sprintf("%.2f", ratios[n][rounds/2])
+			ratio = fmt.Sprintf("%.2f", median.Of(ratios[n]))
 		}
 		t.row(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio)
 	}
