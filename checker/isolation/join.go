@@ -214,7 +214,9 @@ type seen struct {
 	states   []uint32 // of all elements: how many count up to each
 	failed   uint32   // how many elements precede the first one of a failed transaction, or nowhere
 	dirty    []int32  // the elements that follow one of a failed transaction
-	fits     bool     // whether the longest list begins with this one
+	// shared is how many elements it has in common with the beginning of the longest list. A read of [1] may be
+	// kept as a part of [1 4], and still agrees with [1 6].
+	shared uint32
 }
 
 const unwritten = -1
@@ -307,8 +309,16 @@ func (j *joiner) readLists() {
 	}
 	for i := range j.lists {
 		l := &j.lists[i]
-		l.fits = slices.Equal(l.elements, j.lists[j.longest].elements[:len(l.elements)])
+		l.shared = uint32(commonPrefix(l.elements, j.lists[j.longest].elements))
 	}
+}
+
+// commonPrefix returns the number of elements with which both lists begin.
+func commonPrefix[E comparable](a, b []E) (n int) {
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
 }
 
 func (l *seen) read(j *joiner) {
@@ -373,7 +383,7 @@ func (j *joiner) state(key int32, p place, step histories.Step) uint32 {
 	if uint32(n) >= l.failed && l.failed != nowhere {
 		j.found.add(finding{AbortedRead, p.op, key, l.states[n], nobody})
 	}
-	if !l.fits {
+	if l.states[n] > l.shared {
 		return nowhere
 	}
 	return l.states[n]
