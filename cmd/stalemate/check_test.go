@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -41,9 +42,16 @@ func stalemate(t *testing.T, stdin string, args ...string) (out string, code int
 
 // TestWhatTheCommandSays runs the files of testdata/check: "history NAME" writes
 // a history, "stalemate" runs the command lines of its input, "stdin" one command
-// line with the lines after it as the standard input.
+// line with the lines after it as the standard input. In those of
+// testdata/stories, "check FLAGS" checks its input, a story in the notation of
+// package script. Without an input, it checks the story before it again.
 func TestWhatTheCommandSays(t *testing.T) {
-	datadriven.Walk(t, "testdata/check", func(t *testing.T, path string) {
+	runDirectives(t, "testdata/check")
+	t.Run("stories", func(t *testing.T) { runDirectives(t, "testdata/stories") })
+}
+
+func runDirectives(t *testing.T, folder string) {
+	datadriven.Walk(t, folder, func(t *testing.T, path string) {
 		path, err := filepath.Abs(path)
 		if err != nil {
 			t.Fatal(err)
@@ -56,6 +64,8 @@ func TestWhatTheCommandSays(t *testing.T) {
 					t.Fatal(err)
 				}
 				return ""
+			case "check":
+				return checkStory(t, d)
 			case "stdin":
 				line, input, _ := strings.Cut(d.Input, "\n")
 				return told(stalemate(t, input, strings.Fields(line)...))
@@ -70,6 +80,21 @@ func TestWhatTheCommandSays(t *testing.T) {
 			return ""
 		})
 	})
+}
+
+// checkStory leaves the history in story.jsonl, where later directives find it.
+func checkStory(t *testing.T, d *datadriven.TestData) string {
+	const file = "story.jsonl"
+	if d.Input != "" {
+		if err := os.WriteFile(file, []byte(script.JSONL(t, d.Input)), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	args := []string{"check", file}
+	for _, arg := range d.CmdArgs {
+		args = append(args, arg.String())
+	}
+	return told(stalemate(t, "", args...))
 }
 
 func told(out string, code int) string { return fmt.Sprintf("%sexit code %d\n", out, code) }

@@ -164,7 +164,7 @@ func TestSamplesTellTheirTrueStories(t *testing.T) {
 		{"story-majority-not-asked.jsonl", "while all writes went to n1", "although a majority"},
 		{"set-lost-count.edn --require eventual", "3 of 3 acknowledged writes are lost", "2 of 2"},
 	} {
-		out, _ := stalemate(t, "", strings.Fields("check testdata/stories/"+test.args)...)
+		out, _ := stalemate(t, "", strings.Fields("check testdata/samples/"+test.args)...)
 		if out = strings.Join(strings.Fields(out), " "); !strings.Contains(out, test.want) || strings.Contains(out, test.unwanted) {
 			t.Errorf("%s: %s", test.args, out)
 		}

@@ -27,7 +27,7 @@ var layers = []string{
 	"workloads/... nemesis policy internal/reading/formats internal/driving/release internal/reading/serverlog internal/driving/preflight",
 	"places/... internal/driving/keyops internal/driving/roles",
 	"systems checker/... runs",
-	"systems/clock systems/protocol internal/stored/former internal/stored/repeat internal/testing/reference",
+	"systems/clock systems/protocol internal/stored/former internal/stored/repeat internal/testing/reference internal/testing/script",
 	"histories/...",
 	"internal/...",
 }
