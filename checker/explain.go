@@ -245,24 +245,53 @@ func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 	if f.Key != order.NoKey {
 		a.Key = x.key(f.Key)
 	}
+	claim := f.Why
 	switch a.Kind {
 	case KindRegress:
-		a.Text = x.regress(f)
+		a.Node, claim = x.whoWentBack(f)
+		a.Text = x.regress(f, claim)
 	case KindPhantom:
 		a.Text = x.phantom(f)
 	case KindFork:
 		a.Node = ""
+		claim = "no single order of the writes explains what nodes or clients saw"
 		a.Text = x.fork(f)
 	default:
 		a.Text = x.list(f.Why, f.Ops)
 	}
-	a.Text += x.during(last, f.Ops...)
+	cause := x.during(last, f.Ops...)
+	a.Text += cause
+	if f.Steps != nil {
+		a.Claim = claim + cause
+		a.Cycle = x.links(f, a.Witness)
+	}
 	return a
 }
 
-func (x *explainer) regress(f *order.Flaw) string {
+// whoWentBack returns the node that a regress is certain of, if any, and what it claims. If n1 returns 1 and then 2, and
+// n2 returns 2 and then 1, the history may not show which of them is wrong.
+func (x *explainer) whoWentBack(f *order.Flaw) (node, claim string) {
+	var names []string
+	for _, observer := range f.Observers(x.h) {
+		names = append(names, observer.Name(x.h))
+	}
+	slices.Sort(names)
+	names = slices.Compact(names) // a node is one observer on each path
+	if len(names) > 1 {
+		return "", strings.Join(names, " or ") + " went back to an older value, since they saw writes in contradictory orders"
+	}
+	read := &x.h.Operations[f.Ops[len(f.Ops)-1]]
+	for _, step := range f.Steps {
+		if step.Reason == order.ByObserver {
+			read = &x.h.Operations[step.Second]
+		}
+	}
+	return x.h.Nodes[read.Node], order.ObserverOf(x.h, read).Name(x.h) + " went back to an older value"
+}
+
+func (x *explainer) regress(f *order.Flaw, claim string) string {
 	if len(f.Ops) != 2 {
-		return x.list(f.Observer.Name(x.h)+" went back to an older value", f.Ops)
+		return x.list(claim, f.Ops)
 	}
 	return fmt.Sprintf("%s went back: %s; then %s", f.Observer.Name(x.h), x.text(f.Ops[0]), x.text(f.Ops[1]))
 }

@@ -207,11 +207,28 @@ func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
 	case logs.PrecommittedRead:
 		a.Text = first + ", which the same transaction had sent and not yet committed"
 	case logs.ReadCycle:
-		a.Text = "each of these transactions polled a message that the next one sent, and the last polled from the first, so some of them were not committed yet"
+		a.Text = "these transactions polled messages of each other in a circle, so some of them were not committed yet"
+		a.Cycle = x.pollLinks(m)
 	case logs.NonmonotonicSend, logs.IntNonmonotonicSend:
 		a.Text = fmt.Sprintf("%s sent %s and after it %s, which stands before it", x.client(m[0].Op), x.what(m[0]), x.what(m[1]))
 	}
 	return a
+}
+
+// pollLinks returns the steps of a cycle of transactions, given its polls and then the sends of their messages.
+func (x *messenger) pollLinks(messages []logs.Message) (links []Link) {
+	rows := inOrderOfRows(messages)
+	polls, sends := messages[:len(messages)/2], messages[len(messages)/2:]
+	for n, poll := range slices.Backward(polls) {
+		step := x.h.Data.Step(poll.Step)
+		log := x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key])
+		links = append(links, Link{
+			From: slices.Index(rows, sends[n]), To: slices.Index(rows, poll), Key: log, Label: "was polled by",
+			Text: fmt.Sprintf("the transaction of event %d sent %s to log %s, which that of event %d polled",
+				x.h.Operations[sends[n].Op].Invoked, short(x.h.Data.Unpack(step.Value)), short(log), x.h.Operations[poll.Op].Invoked),
+		})
+	}
+	return links
 }
 
 // meanwhile reports who led a log between the times when two of its messages were sent or
@@ -299,13 +316,18 @@ func (x *messenger) sight(m logs.Message) string {
 	return text
 }
 
+// inOrderOfRows returns each message of a proof once, in the order of the history.
+func inOrderOfRows(messages []logs.Message) []logs.Message {
+	messages = slices.Clone(messages)
+	slices.SortFunc(messages, func(a, b logs.Message) int { return cmp.Or(cmp.Compare(a.Op, b.Op), cmp.Compare(a.Step, b.Step)) })
+	return slices.Compact(messages)
+}
+
 // rows returns the messages of a proof, one row for each that an operation sent or
 // polled.
 func (x *messenger) rows(messages []logs.Message) []Witness {
-	messages = slices.Clone(messages)
-	slices.SortFunc(messages, func(a, b logs.Message) int { return cmp.Or(cmp.Compare(a.Op, b.Op), cmp.Compare(a.Step, b.Step)) })
 	var rows []Witness
-	for _, m := range slices.Compact(messages) {
+	for _, m := range inOrderOfRows(messages) {
 		step := x.h.Data.Step(m.Step)
 		w := x.frame(&x.h.Operations[m.Op])
 		w.F, w.Value, w.Text = "send", x.h.Data.Unpack(step.Value), x.sight(m)

@@ -193,9 +193,11 @@ type Anomaly struct {
 	Node    string    `json:"node,omitempty"`
 	Text    string    `json:"text"`
 	Witness []Witness `json:"witness"`
-	// Cycle explains, for transactions, why each has to come before the next, and the
-	// last before the first.
+	// Cycle explains why each operation has to come before the next, and the last before the first. On
+	// one register it is a cycle of values: a step may begin with another operation of the same value.
 	Cycle []Link `json:"cycle,omitempty"`
+	// Claim is Text without the operations, for a place where Cycle follows. It may be empty.
+	Claim string `json:"claim,omitempty"`
 }
 
 // Link explains why one operation of a witness has to come before another.

@@ -211,20 +211,25 @@ func WithoutTitle(a *checker.Anomaly) string {
 	return a.Text
 }
 
-// whatHappened describes an anomaly. For a cycle of transactions, the proof contains the
-// rest.
+// whatHappened describes an anomaly. For a cycle, the proof contains the rest.
 func whatHappened(a *checker.Anomaly) string {
 	if len(a.Cycle) == 0 {
 		return WithoutTitle(a) + "."
 	}
-	return a.Kind.Text() + " No order is possible: each step must come before the next, and the last before the first."
+	return BeforeSteps(a) + "."
 }
 
-// proof returns the operations that prove an anomaly: transactions as a list, all others as
-// a table.
+// BeforeSteps returns the text of an anomaly for a place where the steps of its cycle follow. It has no final full stop.
+func BeforeSteps(a *checker.Anomaly) string {
+	claim := cmp.Or(a.Claim, strings.TrimSuffix(a.Kind.Text(), "."))
+	return claim + ". No order is possible: each step must come before the next, and the last before the first"
+}
+
+// proof returns the steps of an anomaly and the operations that prove it: transactions as a list, all
+// others as a table.
 func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if len(a.Witness) > 0 && a.Witness[0].F == "txn" {
-		return transactions(a, o, indent)
+		return cycleSteps(a, o, indent) + transactions(a, o, indent)
 	}
 	ops := a.Witness
 	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
@@ -233,7 +238,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	t := witnessTable(ops, o.topic)
 	t.dropEmptyColumns()
 	t.Indent = indent
-	text := t.String()
+	text := cycleSteps(a, o, indent) + t.String()
 	if n := len(a.Witness) - len(ops); n > 0 {
 		text += fmt.Sprintf("%sand %d before them; add --verbose to stalemate check to see all\n", indent, n)
 	}

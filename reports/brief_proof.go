@@ -35,7 +35,7 @@ func speaksForItself(a *checker.Anomaly) bool {
 		return op.F == "txn" || cut(deed) != deed
 	}
 	isOld := a.Kind == checker.KindStale || a.Kind == checker.KindStuck || a.Kind == checker.KindRegress
-	return isOld && !slices.ContainsFunc(a.Witness, needsWords)
+	return isOld && len(a.Cycle) == 0 && !slices.ContainsFunc(a.Witness, needsWords)
 }
 
 // proofsOfHeadline returns anomalies, the first of which is the one that the headline is about.

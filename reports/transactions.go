@@ -8,9 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// transactions draws the cycle of an anomaly, if it has one, and lists its transactions with
-// the names that texts use for them.
-func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
+// cycleSteps draws the cycle of an anomaly, if it has one, one step to a line.
+func cycleSteps(a *checker.Anomaly, o TextOptions, indent string) string {
 	p := newPrinter(o)
 	for n, l := range a.Cycle {
 		if n == mostLinks && n < len(a.Cycle)-1 {
@@ -28,6 +27,12 @@ func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
 		}
 		p.wrapAfter(mark, next, l.Text)
 	}
+	return p.String()
+}
+
+// transactions lists the transactions of an anomaly with the names that texts use for them.
+func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
+	p := newPrinter(o)
 	for n := range a.Witness {
 		if n == 2*mostLinks {
 			p.wrap(indent, len(indent), fmt.Sprintf("and %d more transactions", len(a.Witness)-n))

@@ -152,7 +152,7 @@ func contradiction(v *checker.Verdict) string {
 		return ""
 	}
 	for _, a := range v.Anomalies {
-		if !a.Kind.Divergent() || len(a.Cycle) == 0 {
+		if !a.Kind.Divergent() || len(a.Cycle) == 0 || a.Witness[0].F != "txn" {
 			continue
 		}
 		var b strings.Builder

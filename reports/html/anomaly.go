@@ -24,6 +24,7 @@ type anomaly struct {
 	Key     string
 	Node    string
 	Text    string
+	Steps   []string // of a cycle
 	Cause   string
 	FromLog bool // the system's own log contradicts the clients
 	Severe  bool // contradicts one order, or more than its promise allows
@@ -38,7 +39,7 @@ type anomaly struct {
 
 	key        int32 // index into History.Keys, -1 if there is none
 	operations []int32
-	cycle      []arrow // from the verdict, for transactions
+	cycle      []arrow // from the verdict
 	from, to   float64
 	drawing    int
 	page       []byte
@@ -142,7 +143,13 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 		}
 	}
 	for _, l := range from.Cycle {
-		a.cycle = append(a.cycle, arrow{from: l.From, to: l.To, why: l.Label, real: l.Key.IsNil()})
+		// A register need not have a key, but time never leads to an earlier operation.
+		isByTime := l.Key.IsNil() && l.From < l.To
+		a.cycle = append(a.cycle, arrow{from: l.From, to: l.To, why: l.Label, real: isByTime})
+		a.Steps = append(a.Steps, l.Text)
+	}
+	if len(a.Steps) > 0 {
+		a.Text = capital.UnlessName(reports.BeforeSteps(from), in.Verdict)
 	}
 	a.locate(in.History, c)
 	a.Diagram = newDiagram(in.History, line, c, a)

@@ -101,7 +101,8 @@ func (res *Result) acrossKeys() {
 		return
 	}
 	res.Answer = linear.Violated
-	res.Flaws = append(res.Flaws, Flaw{Kind: kindFork, Ops: cycle, Key: NoKey, Observer: noObserver})
+	steps := res.resolver.stepsAcrossKeys(cycle)
+	res.Flaws = append(res.Flaws, Flaw{Kind: kindFork, Ops: cycle, Steps: steps, Key: NoKey, Observer: noObserver})
 }
 
 // allFresh reports whether every key has a known order that breaks no rule, and no stale
@@ -180,6 +181,11 @@ func (res *Result) Proof(f *Flaw) []int32 {
 	for _, i := range f.Ops {
 		if s := r.seen[i]; s != noState {
 			ops = append(ops, r.proofOfVersion(res.Registers[r.v.History.Operations[i].Key], s)...)
+		}
+	}
+	for _, step := range f.Steps {
+		if step.Reason == ByOrderOfKey {
+			ops = append(ops, res.ProofOfOrder(step.First, step.Second)...)
 		}
 	}
 	return ops

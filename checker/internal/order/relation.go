@@ -527,16 +527,21 @@ func (r *resolver) describeCycle(reg *keyOrder, cycle []edge) Flaw {
 		}
 	}
 	for _, e := range cycle {
-		a, b := e.ops[0], e.ops[1]
-		if a != noOp && b != noOp && r.isRead(a) && r.isRead(b) && h.Operations[a].Precedes(&h.Operations[b]) {
-			f.Kind, f.Observer = kindRegress, ObserverOf(h, &h.Operations[b])
-		}
-		note(a)
-		note(b)
+		note(e.ops[0])
+		note(e.ops[1])
 	}
-	if len(f.Ops) == 2 && r.isRead(f.Ops[0]) != r.isRead(f.Ops[1]) {
-		f.Kind = kindPhantom
-		f.Why = readTooEarly
+	f.Steps = r.stepsOnKey(reg.relation, cycle)
+	observers := f.Observers(h)
+	if len(observers) > 0 {
+		f.Kind = kindRegress
+		f.Observer = observers[len(observers)-1]
+	}
+	if len(f.Steps) == 1 { // a value comes before itself
+		if r.isRead(f.Steps[0].First) {
+			f.Kind = kindPhantom
+			f.Why = readTooEarly
+		}
+		f.Steps = nil
 	}
 	slices.SortFunc(f.Ops, func(a, b int32) int { return int(a) - int(b) })
 	return f

@@ -77,9 +77,12 @@ type Flaw struct {
 	Kind Kind
 	Ops  []int32
 	Key  int32
-	// Observer is the one that saw states go backwards, for regress; else noObserver.
+	// Observer is the one that saw states go backwards, for regress; else noObserver. If Observers
+	// returns several, it is only one of them.
 	Observer Observer
 	Why      string
+	// Steps is set if the proof is a cycle.
+	Steps []Step
 	// Leap, if not nil, replaces Why.
 	Leap *Leap
 	// Searched is set if a search found that Ops have no order. They may be many.

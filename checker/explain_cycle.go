@@ -1,0 +1,76 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// links puts the steps of a flaw of registers into words. The witness must have their operations.
+func (x *explainer) links(f *order.Flaw, witness []Witness) (links []Link) {
+	for _, step := range f.Steps {
+		first, second := &x.h.Operations[step.First], &x.h.Operations[step.Second]
+		link := x.link(first, second, step.Reason)
+		link.From, link.To = placeIn(witness, first), placeIn(witness, second)
+		if f.Key != order.NoKey {
+			link.Text = fmt.Sprintf("%s before %s: %s", x.state(first), x.state(second), link.Text)
+		}
+		links = append(links, link)
+	}
+	return links
+}
+
+// placeIn returns the position of an operation in a witness.
+func placeIn(witness []Witness, op *histories.Operation) int {
+	return slices.IndexFunc(witness, func(w Witness) bool { return w.Index == int(op.Invoked) })
+}
+
+// link says why one operation on a register comes before another.
+func (x *explainer) link(first, second *histories.Operation, reason order.Reason) Link {
+	key := x.h.Keys[first.Key]
+	a, b := x.mention(first), x.mention(second)
+	switch reason {
+	case order.ByTime:
+		return Link{Label: "was over before", Text: a + " was over before " + b + " began"}
+	case order.ByObserver:
+		label := "then, at the same node"
+		if first.Node == 0 {
+			label = "then, by the same client"
+		}
+		observer := order.ObserverOf(x.h, first).Name(x.h)
+		return Link{Label: label, Text: observer + " read " + x.stateAndEvent(first) + ", and then " + x.stateAndEvent(second)}
+	case order.ByVersion:
+		return Link{Key: key, Label: "has a lower version than", Text: a + " has a lower version than " + b}
+	case order.ByExpected:
+		return Link{Key: key, Label: "is followed by", Text: a + " left the value that " + b + " expected"}
+	case order.ByInitial:
+		return Link{Key: key, Label: "had not seen", Text: a + " has the initial value, from before " + b}
+	case order.ByReading:
+		return Link{Key: key, Label: "was read by", Text: a + " was seen by " + b}
+	}
+	label := "is followed by"
+	if first.F == histories.Read {
+		label = "had not seen"
+	}
+	return Link{Key: key, Label: label, Text: a + " has an older value than " + b}
+}
+
+// mention names an operation on a register in a few words: "the read of x=1 (event 4)".
+func (x *explainer) mention(op *histories.Operation) string {
+	if op.F == histories.Read {
+		return "the read of " + x.stateAndEvent(op)
+	}
+	return "the write of " + x.stateAndEvent(op)
+}
+
+func (x *explainer) stateAndEvent(op *histories.Operation) string {
+	value := x.h.Data.Unpack(order.WroteOrSaw(op))
+	return fmt.Sprintf("%s (event %d)", assignmentText(x.h.Keys[op.Key], value), op.Invoked)
+}
+
+// state returns the value that an operation on a register wrote or saw.
+func (x *explainer) state(op *histories.Operation) string {
+	return short(x.h.Data.Unpack(order.WroteOrSaw(op)))
+}

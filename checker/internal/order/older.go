@@ -1,0 +1,113 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// ProofOfOrder returns the operations which show that one operation wrote or saw an older state of a key than another.
+// That must be certain. The writes of the two states are often not enough:
+//
+//	write 1  |---------------|
+//	read 1     |--|              only this read puts 1 before 2
+//	write 2          |--|
+//	read 1                 |--|  stale
+func (res *Result) ProofOfOrder(older, newer int32) []int32 {
+	r := res.resolver
+	ops := r.v.History.Operations
+	reg := res.Registers[ops[older].Key].byRules()
+	if reg.values == nil || (reg.relation == nil && reg.Undecided == "") { // versions give the order
+		return append(r.proofOfVersion(reg, r.seen[older]), r.proofOfVersion(reg, r.seen[newer])...)
+	}
+	olderWrites, newerWrites := r.possibleWrites(reg, older), r.possibleWrites(reg, newer)
+	proof := slices.Concat(olderWrites, newerWrites)
+	if len(olderWrites) != 1 || len(newerWrites) != 1 || ops[olderWrites[0]].Precedes(&ops[newerWrites[0]]) {
+		return proof
+	}
+	if read := r.readBetween(reg, olderWrites[0], newerWrites[0]); read != noOp {
+		return append(proof, read)
+	}
+	if reg.relation == nil {
+		return proof
+	}
+	for _, e := range reg.relation.path(reg.stateMadeBy(olderWrites[0]), reg.stateMadeBy(newerWrites[0])) {
+		proof = append(proof, e.ops[:]...)
+		if int(e.to) < len(reg.states) {
+			proof = append(proof, reg.states[e.to].Op)
+		}
+	}
+	return slices.DeleteFunc(proof, func(i int32) bool { return i == noOp })
+}
+
+// mostPossibleWrites is how many writes of a repeated value a proof shows.
+const mostPossibleWrites = 3
+
+// possibleWrites returns the last few writes that a read may have seen. For a write, it returns that one.
+func (r *resolver) possibleWrites(reg *keyOrder, i int32) (writes []int32) {
+	if !r.isRead(i) {
+		return []int32{i}
+	}
+	ops := r.v.History.Operations
+	number := reg.values.number(ops[i].Result)
+	if number == noValue {
+		return nil
+	}
+	for place := max(int(number), 1); place < len(reg.values.writes); place++ {
+		write := reg.values.writes[place]
+		if write > reg.values.last[number] || ops[i].Precedes(&ops[write]) {
+			break
+		}
+		if reg.values.numbers[place] != number {
+			continue
+		}
+		if reg.relation != nil && hasVersion(&ops[i]) && ops[write].Version == ops[i].Version {
+			return []int32{write}
+		}
+		writes = append(writes, write)
+	}
+	return writes[max(0, len(writes)-mostPossibleWrites):]
+}
+
+// readBetween returns a read that can only have seen one write, and was over before another began, or noOp.
+func (r *resolver) readBetween(reg *keyOrder, write, later int32) int32 {
+	ops := r.v.History.Operations
+	for i, op := range r.v.onKey(reg.key) {
+		if i >= later {
+			break
+		}
+		hasValue := op.F == histories.Read && op.Result == Written(&ops[write]) && r.isSeen(op)
+		if hasValue && op.Precedes(&ops[later]) && slices.Equal(r.possibleWrites(reg, i), []int32{write}) {
+			return i
+		}
+	}
+	return noOp
+}
+
+// stateMadeBy returns the state that a write left, or noState.
+func (reg *keyOrder) stateMadeBy(write int32) int32 {
+	return int32(slices.IndexFunc(reg.states, func(s State) bool { return s.Op == write }))
+}
+
+// path returns the edges of a shortest way from one state to another, or nil.
+func (rel *relation) path(from, to int32) (edges []edge) {
+	if from == noState || to == noState {
+		return nil
+	}
+	reachedBy := map[int32]edge{from: {}}
+	for queue := []int32{from}; len(queue) > 0; queue = queue[1:] {
+		if queue[0] == to {
+			for n := to; n != from; n = reachedBy[n].from {
+				edges = append(edges, reachedBy[n])
+			}
+			return edges
+		}
+		for _, e := range rel.edgesFrom(queue[0]) {
+			if _, isReached := reachedBy[e.to]; !isReached {
+				reachedBy[e.to] = e
+				queue = append(queue, e.to)
+			}
+		}
+	}
+	return nil
+}
