@@ -51,3 +51,12 @@ func TestThePartsOfAStoryMakeOneHistory(t *testing.T) {
 		t.Errorf("got %d operations, want 3", len(h.Operations))
 	}
 }
+
+func TestEDNHasNoIndexAndNoTime(t *testing.T) {
+	const want = `{:type :invoke, :process 3, :f :read, :value nil}
+{:type :ok, :process 3, :f :read, :value 1}
+`
+	if got := EDN(t, "5s 3: read 1"); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
