@@ -12,7 +12,7 @@ import (
 
 func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
 	for script, want := range map[string]int{
-		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 type=:info": 1,
+		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 info": 1,
 	} {
 		c := checkOf(t, script, Options{Allowed: []Kind{KindConflict}})
 		if !c.withoutAllowedResults([]order.Flaw{{Kind: order.Kind(KindConflict), Ops: []int32{0, noOp, 1, 2}}}) || c.h.Operations[want].Outcome != histories.Unknown {
@@ -25,12 +25,12 @@ func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
 // policy checks again only if the verdict says that its anomalies may hide others.
 func TestAnAllowedAnomalyCutsNoCheckShort(t *testing.T) {
 	const (
-		lost     = "txn [[:w,1,1]]; txn [[:w,1,2]]; final; txn [[:r,1,1]] process=1"
-		stuck    = `txn [[:w,1,1]] node="a"; txn [[:w,1,2]] node="a"; final; txn [[:r,1,2]] node="a"; txn [[:r,1,1]] node="b" process=1`
-		versions = "add 1 version=2; add 1 version=1; read 1 process=1"
+		lost     = "txn [[:w 1 1]]; txn [[:w 1 2]]; final-reads; 1: txn [[:r 1 1]]"
+		stuck    = "a txn [[:w 1 1]]; a txn [[:w 1 2]]; final-reads; a txn [[:r 1 2]]; 1: b txn [[:r 1 1]]"
+		versions = "add 1 version=2; add 1 version=1; 1: read 1"
 		// Path a is stuck on key 1. On key 2 the paths show the writes in opposite orders.
-		paths = `write 1 key=1; write 1 key=2 lasts=15; write 2 key=2 process=1; read 1 key=2 path="a" process=2; read 2 key=2 path="a" process=2; ` +
-			`read 2 key=2 path="b" process=3; read 1 key=2 path="b" process=3; final; read nil key=1 path="a" process=4`
+		paths = "write 1 key=1; write 1 key=2 lasts=15ms; 1: write 2 key=2; 2: read 1 key=2 path=a; 2: read 2 key=2 path=a; " +
+			"3: read 2 key=2 path=b; 3: read 1 key=2 path=b; final-reads; 4: read nil key=1 path=a"
 	)
 	late := Kind(isolation.ReadSkew + isolation.OfRealtime)
 	allow := func(promise Level, kinds ...Kind) Options { return Options{Promise: promise, Allowed: kinds} }
@@ -49,20 +49,20 @@ func TestAllowedAnomaliesOfCoordinationHideNoOthers(t *testing.T) {
 	const (
 		// The first read shows that the candidate has won, so the next winner cannot have epoch 1. No
 		// rule finds that, and only the replay fails. The first operation shows it.
-		chain = `elect {:name,"l",:session,"s"} >{:zxid,5,:epoch,1} key=:e lasts=25 process=1; elect {:name,"l",:session,"t"} key=:e type=:info; ` +
-			`read {:zxid,1,:children,["l"]} key=:e`
-		created   = `create {:name,"a"} >{:zxid,10}; `
-		ephemeral = `create {:name,"a",:session,"u",:ephemeral,true} >{:zxid,10}; `
+		chain = `1: elect :e {:name "l" :session "s"} -> {:zxid 5 :epoch 1} lasts=25ms; elect :e {:name "l" :session "t"} info; ` +
+			`read :e {:zxid 1 :children ["l"]}`
+		created   = `create {:name "a"} -> {:zxid 10}; `
+		ephemeral = `create {:name "a" :session "u" :ephemeral true} -> {:zxid 10}; `
 	)
 	cases := []scriptCase{{chain, Options{Model: Coordination}, "undecided, says found no outcomes, no may hide"}}
 	for kind, script := range map[coordination.Kind]string{
-		coordination.MissedWatch: `read {:zxid,0,:session,"w"}; ` + created + `read {:zxid,10,:children,["a"],:session,"w",:notified,false}`,
-		coordination.Stale:       created + "read {:zxid,0}",
-		coordination.Phantom:     created + `read {:zxid,10,:children,["a","b"]}`,
-		coordination.Undeleted:   created + `delete {:name,"a"} >{:zxid,11}; read {:zxid,11,:children,["a"]}`,
-		coordination.Lost:        created + "read {:zxid,11}",
-		coordination.Unfenced:    `create {:name,"a",:epoch,2} >{:zxid,10}; create {:name,"b",:epoch,1} >{:zxid,11}; read {:zxid,11,:children,["a","b"]}`,
-		coordination.Orphan:      ephemeral + `create {:name,"b",:session,"u",:ephemeral,true} >{:zxid,11}; read {:zxid,12,:children,["b"]}`,
+		coordination.MissedWatch: `read {:zxid 0 :session "w"}; ` + created + `read {:zxid 10 :children ["a"] :session "w" :notified false}`,
+		coordination.Stale:       created + "read {:zxid 0}",
+		coordination.Phantom:     created + `read {:zxid 10 :children ["a" "b"]}`,
+		coordination.Undeleted:   created + `delete {:name "a"} -> {:zxid 11}; read {:zxid 11 :children ["a"]}`,
+		coordination.Lost:        created + "read {:zxid 11}",
+		coordination.Unfenced:    `create {:name "a" :epoch 2} -> {:zxid 10}; create {:name "b" :epoch 1} -> {:zxid 11}; read {:zxid 11 :children ["a" "b"]}`,
+		coordination.Orphan:      ephemeral + `create {:name "b" :session "u" :ephemeral true} -> {:zxid 11}; read {:zxid 12 :children ["b"]}`,
 	} {
 		allowed := Options{Allowed: []Kind{Kind(kind)}}
 		script = strings.ReplaceAll(script, "; ", " key=:k; ") + " key=:k"
@@ -71,8 +71,8 @@ func TestAllowedAnomaliesOfCoordinationHideNoOthers(t *testing.T) {
 			scriptCase{chain + "; " + script, Options{}, "violated, may hide"}, scriptCase{chain + "; " + script, allowed, "no pass"})
 	}
 	// The node is seen before its creation, and later it is lost.
-	const early = `read {:zxid,9,:children,["a"]}; ` + created + "read {:zxid,11}"
+	const early = `read {:zxid 9 :children ["a"]}; ` + created + "read {:zxid 11}"
 	checkScripts(t, append(cases,
 		scriptCase{early, Options{}, "violated, may hide"}, scriptCase{early, Options{Allowed: []Kind{KindPhantom}}, "no pass"},
-		scriptCase{created + "read {:zxid,0}; final; read nil type=:fail", Options{}, "violated, may hide"}))
+		scriptCase{created + "read {:zxid 0}; final-reads; read nil fail", Options{}, "violated, may hide"}))
 }

@@ -1,66 +1,33 @@
 package checker
 
 import (
-	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestWritesThatAppearToBeLost(t *testing.T) {
-	// A step writes or reads a value at a node, each of which has one client. ! begins a fault.
+	// Client 0 uses the node a, and client 1 uses b.
 	for _, test := range []struct{ rule, steps, want string }{
-		{"a rollback", "wa1 ! wa2 wa3 rb3 rb1 wa4 rb4", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 3 to 1"},
-		{"no fault", "wa1 wa2 wa3 rb3 rb1 wa4 rb4", ""},
-		{"lag", "wa1 ! wa2 wa3 ra3 rb1 wa4 rb4", ""},
-		{"the newer value returns", "wa1 ! wa2 wa3 rb3 rb1 ra3", ""},
-		{"a replay", "wa1 wa2 ! wa3 rb3 rb1 rb2 wa4 rb4", ""},
-		{"a replay from the start", "wa1 ! wa2 wa3 rb3 rb1 rb1 rb0 wa4 rb4", ""},
-		{"a replay after the oldest value", "wa1 wa2 ! wa3 rb3 rb1 rb1 ra2 wa4 rb4", ""},
-		{"the old value is read twice", "wa1 ! wa2 rb2 rb1 ra1 wa4 rb4", "1 acknowledged write appears to be lost"},
-		{"a node is stuck", "wa1 ! wa2 rb2 rb1 wa4 ra4 rb1", ""},
-		{"the first node and client", "wa1 ! wa2 ra2 ra1 wa4 ra4", "1 acknowledged write appears to be lost"},
-		{"the first of two is named", "wa1 ! wa2 rb2 rb1 wa3 wa4 rb4 rb3 wa5 rb5", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 2 to 1"},
-		{"unless it undid nothing", "wa1 ! wa2 rb2 wa3 rb1 ra3 wa4 wa5 rb5 rb4 wa6 rb6", "1 acknowledged write appears to be lost. At 0.0 s, k went back from 5 to 4"},
-		{"another node replays", "wa1 wa2 ! wa3 rb3 ra2 rb1 wa4 rb4", ""},
-		{"some value is written twice", "wa5 wa5 wa1 ! wa2 rb2 rb1 wa4 rb4", ""},
-		{"a value is written again", "wa1 ! wa2 rb2 wa1 rb1", ""},
+		{"a rollback", "a write 1; start-isolate; a write 2; a write 3; 1: b read 3; 1: b read 1; a write 4; 1: b read 4", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 3 to 1"},
+		{"no fault", "a write 1; a write 2; a write 3; 1: b read 3; 1: b read 1; a write 4; 1: b read 4", ""},
+		{"lag", "a write 1; start-isolate; a write 2; a write 3; a read 3; 1: b read 1; a write 4; 1: b read 4", ""},
+		{"the newer value returns", "a write 1; start-isolate; a write 2; a write 3; 1: b read 3; 1: b read 1; a read 3", ""},
+		{"a replay", "a write 1; a write 2; start-isolate; a write 3; 1: b read 3; 1: b read 1; 1: b read 2; a write 4; 1: b read 4", ""},
+		{"a replay from the start", "a write 1; start-isolate; a write 2; a write 3; 1: b read 3; 1: b read 1; 1: b read 1; 1: b read 0; a write 4; 1: b read 4", ""},
+		{"a replay after the oldest value", "a write 1; a write 2; start-isolate; a write 3; 1: b read 3; 1: b read 1; 1: b read 1; a read 2; a write 4; 1: b read 4", ""},
+		{"the old value is read twice", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a read 1; a write 4; 1: b read 4", "1 acknowledged write appears to be lost"},
+		{"a node is stuck", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 4; a read 4; 1: b read 1", ""},
+		{"the first node and client", "a write 1; start-isolate; a write 2; a read 2; a read 1; a write 4; a read 4", "1 acknowledged write appears to be lost"},
+		{"the first of two is named", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 3; a write 4; 1: b read 4; 1: b read 3; a write 5; 1: b read 5", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 2 to 1"},
+		{"unless it undid nothing", "a write 1; start-isolate; a write 2; 1: b read 2; a write 3; 1: b read 1; a read 3; a write 4; a write 5; 1: b read 5; 1: b read 4; a write 6; 1: b read 6", "1 acknowledged write appears to be lost. At 0.0 s, k went back from 5 to 4"},
+		{"another node replays", "a write 1; a write 2; start-isolate; a write 3; 1: b read 3; a read 2; 1: b read 1; a write 4; 1: b read 4", ""},
+		{"some value is written twice", "a write 5; a write 5; a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 4; 1: b read 4", ""},
+		{"a value is written again", "a write 1; start-isolate; a write 2; 1: b read 2; a write 1; 1: b read 1", ""},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
-			var b histories.Builder
-			index := 0
-			add := func(e histories.Event) {
-				e.Index = index
-				index++
-				if err := b.Add(&e); err != nil {
-					t.Fatal(err)
-				}
-			}
-			for step := range strings.FieldsSeq(test.steps) {
-				if step == "!" {
-					add(histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "start-isolate"})
-					continue
-				}
-				n, err := strconv.ParseInt(step[2:], 10, 64)
-				if err != nil {
-					t.Fatal(err)
-				}
-				e := histories.Event{Type: histories.Invoke, F: "read", Key: histories.String("k"), Node: step[1:2], Value: histories.Int(n)}
-				if step[0] == 'w' {
-					e.F = "write"
-				}
-				if e.Node == "b" {
-					e.Process = histories.Process{Client: 1}
-				}
-				add(e)
-				e.Type = histories.OK
-				add(e)
-			}
-			h, err := b.History()
-			if err != nil {
-				t.Fatal(err)
-			}
+			h := script.History(t, "default process=0 key=k every=0s lasts=0s", test.steps)
 			got := apparentLossWarning(h, Register.d, &Verdict{Kept: Violated, Model: "register"})
 			if !strings.HasPrefix(got, test.want) || (got == "") != (test.want == "") {
 				t.Error(got)
@@ -70,7 +37,7 @@ func TestWritesThatAppearToBeLost(t *testing.T) {
 }
 
 func TestOnlyPathsThatWentBackAppearToLoseWrites(t *testing.T) {
-	const script = `write 1; nemesis start-kill a; write 2; read 2 path="p" process=1; read 1 path="p" process=1; write 3`
+	const script = "write 1; start-kill a; write 2; 1: read 2 path=p; 1: read 1 path=p; write 3"
 	checkScripts(t, []scriptCase{{script, Options{}, "violated, warning maybe-lost"}})
 	for _, c := range []struct {
 		lag, monotonic, path Answer

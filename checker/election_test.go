@@ -3,7 +3,6 @@ package checker
 import (
 	"bytes"
 	"math/rand/v2"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,64 +57,48 @@ func (r *electionRecorder) verdict(t *testing.T) *Verdict {
 	return v
 }
 
-// toldElection checks steps such as "4300 b leads". A number after them is a token, or with < the field earliest.
+// toldElection checks the story of an election among a, b and c.
 func toldElection(t *testing.T, story string) *Verdict {
-	r := newElectionRecorder()
-	for step := range strings.SplitSeq(story, ";") {
-		words := strings.Fields(step)
-		r.now, _ = strconv.ParseInt(words[0], 10, 64)
-		var token histories.Version
-		earliest := histories.UnknownTime
-		for _, word := range words[3:] {
-			digits, isEarliest := strings.CutPrefix(word, "<")
-			n, _ := strconv.ParseInt(digits, 10, 64)
-			if isEarliest {
-				earliest = n * 1e6
-			} else {
-				token = histories.At(n)
-			}
-		}
-		r.note(words[1], words[2], token, earliest)
-	}
-	return r.verdict(t)
+	t.Helper()
+	return verdictOf(t, "members a b c role=instance; "+story, Options{})
 }
 
 func TestElections(t *testing.T) {
-	const cutOff = "0 a leads; 3000 a start-isolate; 4300 b leads; "
-	const paused = "0 a leads <0; 1000 a start-pause; 5000 b leads <4990; 9000 a stop-pause; "
-	const fenced = "0 a leads; 10 a works 7; 4300 b leads; "
+	const cutOff = "0s a leads; 3s start-isolate a; 4.3s b leads; "
+	const paused = "0s a leads earliest=0s; 1s start-pause a; 5s b leads earliest=4.99s; 9s stop-pause a; "
+	const fenced = "0s a leads; 0.01s a works token=7; 4.3s b leads; "
 	for _, c := range []struct {
 		story               string
 		byDefault, within2s Answer
 		says                string
 	}{
-		{cutOff + "5400 a resigns", Violated, Holds, "a was cut off at 3.0 s. b took over at 4.3 s. a went on as leader until 5.4 s: two leaders for 1.1 s."},
-		{cutOff + "4300 a resigns", Holds, Holds, "no two instances"},
-		{cutOff + "5000 a stop-isolate; 5010 a resigns", Violated, Undecided, "for at least 710 ms"},
-		{cutOff + "9000 a resigns <3000", Undecided, Undecided, "for up to 4.7 s"},
-		{cutOff + "9000 a claims; 9000 b claims", Violated, Violated, "a never gave up the lead"},
-		{cutOff + "9000 a stop-isolate", Undecided, Undecided, "record when nodes resign"},
-		{"0 a leads; 1000 a resigns; 2000 a leads", Undecided, Holds, "the lead never moved"},
-		{"0 a leads; 1000 a start-kill; 1500 a stop-kill; 5000 b leads; 9000 b resigns", Holds, Holds, "no two instances"},
-		{"0 a leads; 1000 a start-kill; 2000 b leads; 3000 a stop-kill; 4000 a leads; 9000 b resigns", Violated, Violated, "for 5.0 s"},
+		{cutOff + "5.4s a resigns", Violated, Holds, "a was cut off at 3.0 s. b took over at 4.3 s. a went on as leader until 5.4 s: two leaders for 1.1 s."},
+		{cutOff + "4.3s a resigns", Holds, Holds, "no two instances"},
+		{cutOff + "5s stop-isolate a; 5.01s a resigns", Violated, Undecided, "for at least 710 ms"},
+		{cutOff + "9s a resigns earliest=3s", Undecided, Undecided, "for up to 4.7 s"},
+		{cutOff + "9s a claims; 9s b claims", Violated, Violated, "a never gave up the lead"},
+		{cutOff + "9s stop-isolate a", Undecided, Undecided, "record when nodes resign"},
+		{"0s a leads; 1s a resigns; 2s a leads", Undecided, Holds, "the lead never moved"},
+		{"0s a leads; 1s start-kill a; 1.5s stop-kill a; 5s b leads; 9s b resigns", Holds, Holds, "no two instances"},
+		{"0s a leads; 1s start-kill a; 2s b leads; 3s stop-kill a; 4s a leads; 9s b resigns", Violated, Violated, "for 5.0 s"},
 
-		{paused + "9005 a resigns <990; 12000 b claims", Holds, Holds, "none can have lasted over 5 ms"},
-		{paused + "9500 a resigns <9500; 12000 b claims", Violated, Holds, "a woke at 9.0 s, and went on as leader until 9.5 s: two leaders for 500 ms"},
-		{paused + "9005 a works <8999; 9005 a resigns <990; 12000 b claims", Violated, Holds, "for a moment"},
-		{paused + "9005 a claims <2000; 9010 a resigns <2000; 12000 b claims", Violated, Holds, "for a moment"},
+		{paused + "9.005s a resigns earliest=0.99s; 12s b claims", Holds, Holds, "none can have lasted over 5 ms"},
+		{paused + "9.5s a resigns earliest=9.5s; 12s b claims", Violated, Holds, "a woke at 9.0 s, and went on as leader until 9.5 s: two leaders for 500 ms"},
+		{paused + "9.005s a works earliest=8.999s; 9.005s a resigns earliest=0.99s; 12s b claims", Violated, Holds, "for a moment"},
+		{paused + "9.005s a claims earliest=2s; 9.01s a resigns earliest=2s; 12s b claims", Violated, Holds, "for a moment"},
 
-		{fenced + "4400 b works 8; 5000 a works 7; 9000 a resigns", Holds, Violated, "so a resource could refuse"},
-		{fenced + "4400 b works 8; 5400 a resigns", Holds, Holds, "a last worked with token 7"},
-		{fenced + "4400 b works 7; 5400 a resigns", Violated, Holds, "no resource could refuse"},
-		{fenced + "4400 b works 8; 5000 a works 9; 5100 b works 10; 5400 a resigns", Violated, Holds, "with token 9, and b had 8"},
-		{fenced + "4400 b works 8; 5000 a works; 5400 a resigns", Violated, Holds, "had no token"},
-		{fenced + "5000 a works 7; 5400 a resigns", Undecided, Holds, "their tokens do not show"},
-		{fenced + "4400 b works 1; 5000 a works 7; 5400 a resigns; 9000 b resigns", Violated, Holds, "no resource could refuse"},
-		{fenced + "4400 b works 6; 4500 b resigns; 9000 a resigns", Holds, Holds, "So b was the old leader"},
+		{fenced + "4.4s b works token=8; 5s a works token=7; 9s a resigns", Holds, Violated, "so a resource could refuse"},
+		{fenced + "4.4s b works token=8; 5.4s a resigns", Holds, Holds, "a last worked with token 7"},
+		{fenced + "4.4s b works token=7; 5.4s a resigns", Violated, Holds, "no resource could refuse"},
+		{fenced + "4.4s b works token=8; 5s a works token=9; 5.1s b works token=10; 5.4s a resigns", Violated, Holds, "with token 9, and b had 8"},
+		{fenced + "4.4s b works token=8; 5s a works; 5.4s a resigns", Violated, Holds, "had no token"},
+		{fenced + "5s a works token=7; 5.4s a resigns", Undecided, Holds, "their tokens do not show"},
+		{fenced + "4.4s b works token=1; 5s a works token=7; 5.4s a resigns; 9s b resigns", Violated, Holds, "no resource could refuse"},
+		{fenced + "4.4s b works token=6; 4.5s b resigns; 9s a resigns", Holds, Holds, "So b was the old leader"},
 
-		{"0 a leads; 1000 a resigns; 2000 b leads; 5000 a works; 9000 b resigns", Violated, Violated, "a had given up at 1.0 s, but still worked as leader at 5.0 s"},
-		{"0 a leads; 1000 a resigns; 2000 b leads; 4000 b resigns; 5000 a works; 5500 a leads", Holds, Holds, "no two instances"},
-		{"0 a leads; 1000 c works; 2000 a resigns; 3000 b leads", Violated, Holds, "c worked as leader, without having said that it leads"},
+		{"0s a leads; 1s a resigns; 2s b leads; 5s a works; 9s b resigns", Violated, Violated, "a had given up at 1.0 s, but still worked as leader at 5.0 s"},
+		{"0s a leads; 1s a resigns; 2s b leads; 4s b resigns; 5s a works; 5.5s a leads", Holds, Holds, "no two instances"},
+		{"0s a leads; 1s c works; 2s a resigns; 3s b leads", Violated, Holds, "c worked as leader, without having said that it leads"},
 	} {
 		v := toldElection(t, c.story)
 		said := v.Reason

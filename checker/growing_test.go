@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // hasLaggingOrder tries every order of the changes and some of the reads of a history.
@@ -158,13 +159,13 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 		text    string
 		witness int
 	}{
-		{Counter, "add 1 0-1; 1: read 1 2-3; 1: read 0 4-5", KindRegress, "returned less than before", 2},
-		{Counter, "add 1 0-1; add 2 2-3; read 0 4-5; read 2 6-7", KindPhantom, noSuchState, 3},
-		{Counter, "add 1 0-3; add 2 1-2; read 0 4-5; read 1 6-7; read 2 8-9; add 4 10-11", KindFork, "no order of the 2 changes so far", 4},
-		{Set, "add 1 0-1; read [] 2-3; 1: read [1] 4-5; 1: read [] 6-7; read [1] 8-9", KindNotLinearizable, "a later read of the same node or client", 2},
-		{Set, "add 1 0-1; read [] 2-3; add 2 4-5; read [2] 6-7; read [1,2] 8-9", KindNotLinearizable, "a read that has a later element", 3},
+		{Counter, "0s..1s add 1; 2s..3s 1: read 1; 4s..5s 1: read 0", KindRegress, "returned less than before", 2},
+		{Counter, "0s..1s add 1; 2s..3s add 2; 4s..5s read 0; 6s..7s read 2", KindPhantom, noSuchState, 3},
+		{Counter, "0s..3s add 1; 1s..2s add 2; 4s..5s read 0; 6s..7s read 1; 8s..9s read 2; 10s..11s add 4", KindFork, "no order of the 2 changes so far", 4},
+		{Set, "0s..1s add 1; 2s..3s read []; 4s..5s 1: read [1]; 6s..7s 1: read []; 8s..9s read [1]", KindNotLinearizable, "a later read of the same node or client", 2},
+		{Set, "0s..1s add 1; 2s..3s read []; 4s..5s add 2; 6s..7s read [2]; 8s..9s read [1 2]", KindNotLinearizable, "a read that has a later element", 3},
 	} {
-		v, err := Check(resolveLines(t, timed(t, c.history)), Options{Model: c.model})
+		v, err := Check(script.History(t, script.Untimed, c.history), Options{Model: c.model})
 		if err != nil || v.Verdict != ClassDivergent || !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool {
 			return a.Kind == c.kind && strings.Contains(a.Text, c.text) && len(a.Witness) == c.witness
 		}) {
@@ -174,11 +175,11 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 }
 
 func TestAValueThatNoTransactionWroteIsDivergent(t *testing.T) {
-	v, err := Check(resolveLines(t, timed(t, "txn [[\"w\",1,5]] 0-1; txn [[\"r\",1,6]] 2-3")), Options{Model: Registers})
+	v, err := Check(script.History(t, script.Untimed, `0s..1s txn [["w" 1 5]]; 2s..3s txn [["r" 1 6]]`), Options{Model: Registers})
 	if err != nil || v.Verdict != ClassDivergent || v.AnomalyCounts[KindPhantom] != 1 {
 		t.Errorf("%v, %+v", err, v)
 	}
-	v, err = Check(resolveLines(t, timed(t, `txn [["r",1,7],["w",2,5]] 0-2; txn [["r",2,5],["r",3,0]] 1-3`)), Options{Model: Registers})
+	v, err = Check(script.History(t, script.Untimed, `0s..2s txn [["r" 1 7] ["w" 2 5]]; 1s..3s txn [["r" 2 5] ["r" 3 0]]`), Options{Model: Registers})
 	if err != nil || !slices.ContainsFunc(v.Warnings, func(w string) bool { return strings.HasSuffix(w, "try --initial '{1 7, 3 0}'") }) {
 		t.Errorf("with values from before: %v, %q", err, v.Warnings)
 	}

@@ -5,11 +5,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 )
 
-var (
-	resolveLines  = modeltest.Lines
-	timed         = modeltest.Timed
-	fuzzHistories = modeltest.Histories
-)
+var fuzzHistories = modeltest.Histories
 
 // named returns the built-in model of an object.
 func named(object *model.Model) Model {

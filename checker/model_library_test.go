@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // What the rules say about the weaker levels is what the searches say.
@@ -79,10 +80,10 @@ func TestTheNameOfAUsersModelChangesNothing(t *testing.T) {
 			return n/2 + added, true
 		}})
 	}
-	const start = "add 8 0-1; 1: read 8 2-3; add 1 4-5; 1: read 5 6-7; "
-	for history, want := range map[string]Class{start + "read 5 8-9": ClassLinearizable, start + "read 8 8-9": ClassOrderedLag, start + "read 9 8-9": ClassDivergent} {
+	const start = "0s..1s add 8; 2s..3s 1: read 8; 4s..5s add 1; 6s..7s 1: read 5; "
+	for history, want := range map[string]Class{start + "8s..9s read 5": ClassLinearizable, start + "8s..9s read 8": ClassOrderedLag, start + "8s..9s read 9": ClassDivergent} {
 		for _, m := range Models() {
-			v, err := Check(resolveLines(t, timed(t, history)), Options{Model: halving(m.String())})
+			v, err := Check(script.History(t, script.Untimed, history), Options{Model: halving(m.String())})
 			if err != nil || v.Verdict != want || v.Model != m.String() || v.Levels[MonotonicReads] == Violated {
 				t.Errorf("called %s, %s: %v, %+v", m, history, err, v)
 			}

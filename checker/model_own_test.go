@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // A model of one's own: an account that is never overdrawn.
@@ -60,15 +61,15 @@ func TestWhatAModelRefuses(t *testing.T) {
 		model         checker.Model
 	}{
 		{`txn [[:append :x 1]]`, "reads [:r key value] and writes", checker.Registers},
-		{`acquire nil "me"`, "expected an acquire to return its token", checker.FencedLock},
-		{`acquire nil 1; release {:token 1}`, "release at event 2: expected a release to have its token, an integer, or no value", checker.FencedLock},
-		{`acquire nil 1; release 1.5`, "expected a release to have its token", checker.FencedLock},
-		{`read nil {:a 1 "a" 2}`, "one integer for each account", checker.Bank},
-		{`txn [[:w :x 1]] #{[:r :x nil]}`, "reads [:r key value] and writes", checker.Registers},
+		{`acquire "me"`, "expected an acquire to return its token", checker.FencedLock},
+		{"acquire 1; release {:token 1}", "release at event 2: expected a release to have its token, an integer, or no value", checker.FencedLock},
+		{"acquire 1; release 1.5", "expected a release to have its token", checker.FencedLock},
+		{`read {:a 1 "a" 2}`, "one integer for each account", checker.Bank},
+		{"txn [[:w :x 1]] -> #{[:r :x nil]}", "reads [:r key value] and writes", checker.Registers},
 		{`append 1; ack 1`, `no model has all of the operations ["append" "ack"]; see "stalemate help models"`, checker.Model{}},
 		{`append 1`, `model fenced-lock has no operation "append"`, checker.FencedLock},
 	} {
-		if _, err := checker.Check(inOrder(t, c.history), checker.Options{Model: c.model}); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := checker.Check(script.History(t, script.Untimed, c.history), checker.Options{Model: c.model}); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v; want %q", c.history, err, c.want)
 		}
 	}
@@ -83,72 +84,72 @@ func TestTheModelsOfTheLibrary(t *testing.T) {
 		history string
 		want    checker.Answer
 	}{
-		{checker.KeyValue, `"a"`, `append "b"; read nil "ab"; delete nil; read nil nil; append "c"; read nil "c"`, checker.Holds},
-		{checker.KeyValue, `"a"`, `append "b"; read nil "ba"`, checker.Violated},
-		{checker.KeyValue, `nil`, `append 1; append 2; read nil [1 2]; cas [[1 2] 3]; read nil 3`, checker.Holds},
-		{checker.KeyValue, `nil`, `append 1; append 2; read nil [2 1]`, checker.Violated},
-		{checker.KeyValue, `nil`, `append "a"; append "b"; read nil ["a" "b"]; cas [["a" "b"] 3]; read nil 3`, checker.Holds},
-		{checker.KeyValue, `nil`, `append "a"; append "b"; read nil ["b" "a"]`, checker.Violated},
-		{checker.KeyValue, `nil`, `write "a"; append "b"; read nil ["a" "b"]`, checker.Violated},
-		{checker.KeyValue, `nil`, `append "a"; append "b"; read nil "ab"; append 3; read nil ["a" "b" 3]`, checker.Holds},
-		{checker.KeyValue, `nil`, `append "a"; read nil nil`, checker.Violated},
-		{checker.KeyValue, `nil`, `write 1; delete nil ?; read nil 1; read nil nil`, checker.Holds},
-		{checker.KeyValue, `nil`, `write 1; delete nil; read nil 1`, checker.Violated},
-		{checker.KeyValue, `nil`, `write "abc"; append 1; read nil [1]`, checker.Violated},
-		{checker.KeyValue, `nil`, `write 5; append "x"; read nil ["x"]`, checker.Violated},
-		{checker.KeyValue, `{:a 1}`, `append 1; append "x"; read nil "x"`, checker.Violated},
-		{checker.KeyValue, `nil`, `write 5; append 1; read nil nil`, checker.Violated},
-		{checker.KeyValue, `nil`, `write 5; append 1 ?; cas [[1] 2]`, checker.Violated},
-		{checker.KeyValue, `nil`, `write 5; append 1; write [2]; append 3; read nil [2 3]`, checker.Holds},
+		{checker.KeyValue, `"a"`, `append "b"; read "ab"; delete nil; read nil; append "c"; read "c"`, checker.Holds},
+		{checker.KeyValue, `"a"`, `append "b"; read "ba"`, checker.Violated},
+		{checker.KeyValue, `nil`, "append 1; append 2; read [1 2]; cas [[1 2] 3]; read 3", checker.Holds},
+		{checker.KeyValue, `nil`, "append 1; append 2; read [2 1]", checker.Violated},
+		{checker.KeyValue, `nil`, `append "a"; append "b"; read ["a" "b"]; cas [["a" "b"] 3]; read 3`, checker.Holds},
+		{checker.KeyValue, `nil`, `append "a"; append "b"; read ["b" "a"]`, checker.Violated},
+		{checker.KeyValue, `nil`, `write "a"; append "b"; read ["a" "b"]`, checker.Violated},
+		{checker.KeyValue, `nil`, `append "a"; append "b"; read "ab"; append 3; read ["a" "b" 3]`, checker.Holds},
+		{checker.KeyValue, `nil`, `append "a"; read nil`, checker.Violated},
+		{checker.KeyValue, `nil`, "write 1; delete nil info; read 1; read nil", checker.Holds},
+		{checker.KeyValue, `nil`, "write 1; delete nil; read 1", checker.Violated},
+		{checker.KeyValue, `nil`, `write "abc"; append 1; read [1]`, checker.Violated},
+		{checker.KeyValue, `nil`, `write 5; append "x"; read ["x"]`, checker.Violated},
+		{checker.KeyValue, `{:a 1}`, `append 1; append "x"; read "x"`, checker.Violated},
+		{checker.KeyValue, `nil`, "write 5; append 1; read nil", checker.Violated},
+		{checker.KeyValue, `nil`, "write 5; append 1 info; cas [[1] 2]", checker.Violated},
+		{checker.KeyValue, `nil`, "write 5; append 1; write [2]; append 3; read [2 3]", checker.Holds},
 
-		{checker.Counter, `nil`, `add -9223372036854775808; add -9223372036854775808; read nil 0`, checker.Undecided},
-		{checker.Counter, `9223372036854775807`, `add 1; read nil -9223372036854775808`, checker.Undecided},
-		{checker.Counter, `9223372036854775806`, `add 1; read nil 9223372036854775807`, checker.Holds},
+		{checker.Counter, `nil`, "add -9223372036854775808; add -9223372036854775808; read 0", checker.Undecided},
+		{checker.Counter, `9223372036854775807`, "add 1; read -9223372036854775808", checker.Undecided},
+		{checker.Counter, `9223372036854775806`, "add 1; read 9223372036854775807", checker.Holds},
 
-		{checker.UniqueIDs, `nil`, `generate nil 7; generate nil "7"`, checker.Violated},
-		{checker.UniqueIDs, `["7"]`, `generate nil 7.0`, checker.Violated},
-		{checker.UniqueIDs, `nil`, `generate nil :a; generate nil "a"`, checker.Violated},
-		{checker.UniqueIDs, `nil`, `generate nil 7; generate nil "07"`, checker.Holds},
+		{checker.UniqueIDs, `nil`, `generate 7; generate "7"`, checker.Violated},
+		{checker.UniqueIDs, `["7"]`, "generate 7.0", checker.Violated},
+		{checker.UniqueIDs, `nil`, `generate :a; generate "a"`, checker.Violated},
+		{checker.UniqueIDs, `nil`, `generate 7; generate "07"`, checker.Holds},
 
-		{checker.Registers, `{:x 0}`, `txn [[:w :x 1] [:w :y 2]]; txn [[:r :x nil] [:r :y nil]] [[:r :x 1] [:r :y 2]]`, checker.Holds},
-		{checker.Registers, `{:x 0}`, `txn [[:w :x 1] [:w :y 2]]; txn [[:r :x nil] [:r :y nil]] [[:r :x 1] [:r :y nil]]`, checker.Violated},
-		{checker.Registers, `nil`, `txn [[:w :x 1] [:r :x nil]] [[:w :x 1] [:r :x 1]]`, checker.Holds},
-		{checker.Registers, `nil`, `txn [[:w :x 1] [:w :y 1]] ?; txn [[:r :x nil]] [[:r :x 1]]; txn [[:r :y nil]] [[:r :y nil]]`, checker.Violated},
+		{checker.Registers, `{:x 0}`, "txn [[:w :x 1] [:w :y 2]]; txn [[:r :x nil] [:r :y nil]] -> [[:r :x 1] [:r :y 2]]", checker.Holds},
+		{checker.Registers, `{:x 0}`, "txn [[:w :x 1] [:w :y 2]]; txn [[:r :x nil] [:r :y nil]] -> [[:r :x 1] [:r :y nil]]", checker.Violated},
+		{checker.Registers, `nil`, "txn [[:w :x 1] [:r :x nil]] -> [[:w :x 1] [:r :x 1]]", checker.Holds},
+		{checker.Registers, `nil`, "txn [[:w :x 1] [:w :y 1]] info; txn [[:r :x nil]] -> [[:r :x 1]]; txn [[:r :y nil]]", checker.Violated},
 
-		{checker.Bank, `nil`, `transfer {:from :a :to :b :amount 3}; read nil {:a 7 :b 3}; transfer {:from :b :to :a :amount 3}; read nil {:a 10 :b 0}`, checker.Holds},
-		{checker.Bank, `{:a 10 :b 0}`, `transfer {:from :a :to :b :amount 3} ?; read nil {:a 7 :b 3}`, checker.Holds},
-		{checker.Bank, `{:a 10 :b 0}`, `transfer {:from :a :to :b :amount 3}; read nil {:a 7 :b 0}`, checker.Violated},
-		{checker.Bank, `{:a 1 :b 0}`, `transfer {:from :a :to :b :amount 3}; read nil {:a -2 :b 3}`, checker.Violated},
-		{checker.Bank, `nil`, `read nil {:a -1 :b 3}`, checker.Violated},
-		{checker.Bank, `nil`, `read nil {"0" 9 "1" 0}; transfer {:from 0 :to 1 :amount 3}; read nil {"0" 6 "1" 3}`, checker.Holds}, // as in JSON
-		{checker.Bank, `nil`, `transfer {:from :a :to :b :amount 3}; transfer {:from :b :to :a :amount 3}; read nil {:a 2 :b 0}; read nil {:a 2 :b 0}`, checker.Violated},
-		{checker.Bank, `nil`, `transfer {:from :a :to :b :amount 3}; transfer {:from :b :to :a :amount 3}; read nil {:a 3 :b 0}; read nil {:a 3 :b 0}`, checker.Holds},
-		{checker.Bank, `nil`, `transfer {:from :c :to :a :amount 3}; read nil {:a 3 :b 0}; read nil {:a 3 :b 0}`, checker.Violated},
-		{checker.Bank, `{:a -1 :b 3}`, `read nil {:a -1 :b 3}`, checker.Violated},
+		{checker.Bank, `nil`, "transfer {:from :a :to :b :amount 3}; read {:a 7 :b 3}; transfer {:from :b :to :a :amount 3}; read {:a 10 :b 0}", checker.Holds},
+		{checker.Bank, `{:a 10 :b 0}`, "transfer {:from :a :to :b :amount 3} info; read {:a 7 :b 3}", checker.Holds},
+		{checker.Bank, `{:a 10 :b 0}`, "transfer {:from :a :to :b :amount 3}; read {:a 7 :b 0}", checker.Violated},
+		{checker.Bank, `{:a 1 :b 0}`, "transfer {:from :a :to :b :amount 3}; read {:a -2 :b 3}", checker.Violated},
+		{checker.Bank, `nil`, "read {:a -1 :b 3}", checker.Violated},
+		{checker.Bank, `nil`, `read {"0" 9 "1" 0}; transfer {:from 0 :to 1 :amount 3}; read {"0" 6 "1" 3}`, checker.Holds}, // as in JSON
+		{checker.Bank, `nil`, "transfer {:from :a :to :b :amount 3}; transfer {:from :b :to :a :amount 3}; read {:a 2 :b 0}; read {:a 2 :b 0}", checker.Violated},
+		{checker.Bank, `nil`, "transfer {:from :a :to :b :amount 3}; transfer {:from :b :to :a :amount 3}; read {:a 3 :b 0}; read {:a 3 :b 0}", checker.Holds},
+		{checker.Bank, `nil`, "transfer {:from :c :to :a :amount 3}; read {:a 3 :b 0}; read {:a 3 :b 0}", checker.Violated},
+		{checker.Bank, `{:a -1 :b 3}`, "read {:a -1 :b 3}", checker.Violated},
 
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil 6; release 5 ?; release 6`, checker.Holds},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil 5`, checker.Violated},
-		{checker.FencedLock, `7`, `acquire nil 7`, checker.Violated},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil 6; release 5`, checker.Violated},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil ?; release 8; acquire nil 9`, checker.Holds},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil ?; release 8; acquire nil 7`, checker.Violated},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil 6; release "5"`, checker.Violated},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil 6; release 5.0`, checker.Violated},
-		{checker.FencedLock, `nil`, `acquire nil 5; acquire nil 6; release nil 5`, checker.Violated},
-		{checker.FencedLock, `nil`, `acquire nil 5; release "5"; acquire nil 6; release nil "OK"`, checker.Holds},
-		{checker.FencedLock, `nil`, `acquire nil 9223372036854775807; acquire nil ?; acquire nil 1`, checker.Violated},
+		{checker.FencedLock, `nil`, "acquire 5; acquire 6; release 5 info; release 6", checker.Holds},
+		{checker.FencedLock, `nil`, "acquire 5; acquire 5", checker.Violated},
+		{checker.FencedLock, `7`, "acquire 7", checker.Violated},
+		{checker.FencedLock, `nil`, "acquire 5; acquire 6; release 5", checker.Violated},
+		{checker.FencedLock, `nil`, "acquire 5; acquire nil info; release 8; acquire 9", checker.Holds},
+		{checker.FencedLock, `nil`, "acquire 5; acquire nil info; release 8; acquire 7", checker.Violated},
+		{checker.FencedLock, `nil`, `acquire 5; acquire 6; release "5"`, checker.Violated},
+		{checker.FencedLock, `nil`, "acquire 5; acquire 6; release 5.0", checker.Violated},
+		{checker.FencedLock, `nil`, "acquire 5; acquire 6; release nil -> 5", checker.Violated},
+		{checker.FencedLock, `nil`, `acquire 5; release "5"; acquire 6; release nil -> "OK"`, checker.Holds},
+		{checker.FencedLock, `nil`, "acquire 9223372036854775807; acquire nil info; acquire 1", checker.Violated},
 
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil 1; dequeue nil ?; ack 1; ack 1`, checker.Holds},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil ?; dequeue nil ?; ack 1; ack 1`, checker.Holds},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil 1; ack 1; dequeue nil ?; ack 1`, checker.Violated},
-		{checker.AckQueue, `nil`, `enqueue 1; enqueue 2; dequeue nil 1; dequeue nil ?; ack 1; ack 1; ack 2`, checker.Violated},
-		{checker.AckQueue, `nil`, `enqueue 1; enqueue 2; dequeue nil 2; dequeue nil 2; ack 2; dequeue nil 1; dequeue nil nil`, checker.Holds},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil 1; ack 1; dequeue nil 1`, checker.Violated},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil nil`, checker.Violated},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil ?; dequeue nil nil; dequeue nil 1`, checker.Holds},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue 1; dequeue nil info; ack 1; ack 1", checker.Holds},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue nil info; dequeue nil info; ack 1; ack 1", checker.Holds},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue 1; ack 1; dequeue nil info; ack 1", checker.Violated},
+		{checker.AckQueue, `nil`, "enqueue 1; enqueue 2; dequeue 1; dequeue nil info; ack 1; ack 1; ack 2", checker.Violated},
+		{checker.AckQueue, `nil`, "enqueue 1; enqueue 2; dequeue 2; dequeue 2; ack 2; dequeue 1; dequeue nil", checker.Holds},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue 1; ack 1; dequeue 1", checker.Violated},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue nil", checker.Violated},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue nil info; dequeue nil; dequeue 1", checker.Holds},
 		{checker.AckQueue, `nil`, `enqueue 1; ack 1`, checker.Violated},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil ?; ack 1`, checker.Holds},
-		{checker.AckQueue, `nil`, `enqueue 1; dequeue nil ?; dequeue nil nil; enqueue 2; dequeue nil nil`, checker.Violated},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue nil info; ack 1", checker.Holds},
+		{checker.AckQueue, `nil`, "enqueue 1; dequeue nil info; dequeue nil; enqueue 2; dequeue nil", checker.Violated},
 	} {
 		t.Run(fmt.Sprint(c.model, " ", c.history), func(t *testing.T) {
 			initial, err := histories.ParseEDN(c.initial)
@@ -156,7 +157,7 @@ func TestTheModelsOfTheLibrary(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EnginePorcupine} {
-				v, err := checker.Check(inOrder(t, c.history), checker.Options{Model: c.model, Default: initial, Engine: engine})
+				v, err := checker.Check(script.History(t, script.Untimed, c.history), checker.Options{Model: c.model, Default: initial, Engine: engine})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -168,39 +169,8 @@ func TestTheModelsOfTheLibrary(t *testing.T) {
 	}
 }
 
-// inOrder makes a history of operations that follow one another.
-func inOrder(t *testing.T, text string) *histories.History {
-	t.Helper()
-	var b histories.Builder
-	for n, line := range strings.Split(text, "; ") {
-		line, unknown := strings.CutSuffix(line, " ?")
-		f, values, _ := strings.Cut(line, " ")
-		list, err := histories.ParseEDN("[" + values + "]")
-		if err != nil {
-			t.Fatal(err)
-		}
-		told, _ := list.Elements()
-		e := histories.Event{Process: histories.Process{Client: n}, Type: histories.Invoke, F: f, Value: told[0], Time: histories.UnknownTime}
-		end := e
-		end.Type, end.Value = histories.OK, told[len(told)-1]
-		if unknown {
-			end.Type = histories.Info
-		}
-		for _, e := range []histories.Event{e, end} {
-			if err := b.Add(&e); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	h, err := b.History()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
-
 func TestADrawingOfRegistersShowsTheirValues(t *testing.T) {
-	h := inOrder(t, `txn [[:w :x 41]]; txn [[:r :x nil]] [[:r :x 41]]`)
+	h := script.History(t, script.Untimed, "txn [[:w :x 41]]; txn [[:r :x nil]] -> [[:r :x 41]]")
 	page, err := checker.Visualize(h, checker.Options{Model: checker.Registers}, []int32{0, 1})
 	if err != nil || !strings.Contains(string(page), "{:x 41}") {
 		t.Errorf("the drawing lacks the state {:x 41}: %v", err)

@@ -8,66 +8,54 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // withOutage returns a history in which clients use n1, n2 and n3, and writes have an outcome from 2 s
-// to 12 s. Each of more is a time in seconds, a process, a function and other fields.
+// to 12 s. more are further steps.
 func withOutage(t *testing.T, outcome string, more ...string) *histories.History {
 	t.Helper()
-	var lines []string
-	for _, event := range more {
-		w := strings.SplitN(event, " ", 4)
-		at, _ := time.ParseDuration(w[0] + "s")
-		lines = append(lines, fmt.Sprintf(`{"time":%12d,"process":%q,"type":"info","f":%q,%s}`, at, w[1], w[2], w[3]))
-	}
+	story := append([]string{"default lasts=1ns"}, more...)
 	for n := range 30 {
-		at := time.Duration(n) * time.Second / 2
+		at := time.Duration(n)*time.Second/2 + time.Nanosecond
 		result := "ok"
 		if n >= 4 && n <= 24 {
 			result = outcome
 		}
-		for i, kind := range []string{"invoke", result} {
-			lines = append(lines, fmt.Sprintf(`{"time":%12d,"process":%d,"type":%q,"f":"write","value":%d,"node":"n%d"}`, at+time.Duration(1+i), n, kind, n, 1+n%3))
-		}
+		story = append(story, fmt.Sprintf("%v n%d write %d %s", at, 1+n%3, n, result))
 	}
-	lines = append(lines, `{"time": 15000000000,"process":99,"type":"invoke","f":"read"}`, `{"time": 15000000001,"process":99,"type":"ok","f":"read","value":29}`)
-	slices.Sort(lines)
-	h, err := histories.ReadHistory(strings.NewReader(strings.Join(lines, "\n")), histories.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
+	return script.History(t, append(story, "15s read 29")...)
 }
 
 func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 	fault := func(name, fields string) []string {
-		return []string{"1.9 nemesis start-" + name + " " + fields, "12.1 nemesis stop-" + name + " " + fields}
+		return []string{"1.9s start-" + name + " " + fields, "12.1s stop-" + name + " " + fields}
 	}
-	three := `0 cluster members "value":["n1","n2","n3"]`
-	roles := []string{three + `,"role":"broker"`, `0 cluster members "value":["c1"],"role":"controller"`}
+	three := "0s members n1 n2 n3"
+	roles := []string{"0s members c1 role=controller", three + " role=broker"}
 	for name, test := range map[string]struct {
 		events   []string
 		want     Majority
 		headline bool
 	}{
-		"one of three is cut off":      {fault("isolate", `"value":["n1"]`), MajorityYes, true},
-		"one of three is partitioned":  {fault("partition", `"value":["n1"]`), MajorityYes, true},
-		"a partition names two":        {append(fault("partition", `"value":["n1","n2"]`), three), MajorityUnknown, false},
-		"a power loss dropped nothing": {append(fault("power-loss", `"value":["n1","n2"],"no-effect":"only a kill"`), three), MajorityNo, false},
-		"there may be more nodes":      {fault("kill", `"value":["n1","n2"]`), MajorityUnknown, false},
-		"there are no more":            {append(fault("kill", `"value":["n1","n2"]`), three), MajorityNo, false},
-		"a fault without targets":      {append(fault("partition", `"value":null`), three), MajorityUnknown, false},
-		"a fault of unknown kind":      {fault("mystery", `"value":["n1"]`), MajorityUnknown, false},
-		"a node that no client uses":   {fault("kill", `"value":["db"]`), MajorityUnknown, false},
-		"a leader that no client uses": {append(fault("kill", `"value":["n1"]`), `0 cluster leads "node":"c1"`), MajorityUnknown, false},
-		"the only controller":          {append(fault("kill", `"value":["c1"]`), roles...), MajorityUnknown, false},
-		"one broker":                   {append(fault("kill", `"value":["n1"]`), roles...), MajorityYes, true},
+		"one of three is cut off":      {fault("isolate", "n1"), MajorityYes, true},
+		"one of three is partitioned":  {fault("partition", "n1"), MajorityYes, true},
+		"a partition names two":        {append(fault("partition", "n1 n2"), three), MajorityUnknown, false},
+		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), MajorityNo, false},
+		"there may be more nodes":      {fault("kill", "n1 n2"), MajorityUnknown, false},
+		"there are no more":            {append(fault("kill", "n1 n2"), three), MajorityNo, false},
+		"a fault without targets":      {append(fault("partition", ""), three), MajorityUnknown, false},
+		"a fault of unknown kind":      {fault("mystery", "n1"), MajorityUnknown, false},
+		"a node that no client uses":   {fault("kill", "db"), MajorityUnknown, false},
+		"a leader that no client uses": {append(fault("kill", "n1"), "0s c1 leads"), MajorityUnknown, false},
+		"the only controller":          {append(fault("kill", "c1"), roles...), MajorityUnknown, false},
+		"one broker":                   {append(fault("kill", "n1"), roles...), MajorityYes, true},
 		"faults may not be recorded":   {nil, MajorityUnknown, false},
-		"the fault lasts longer":       {[]string{`1.9 nemesis start-kill "value":["n1"]`}, MajorityYes, false},
-		"a node did not come back": {append(fault("isolate", `"value":["n1"]`), three,
-			`0.5 nemesis start-kill "value":["n2"]`, `1 nemesis stop-kill "value":["n2"],"error":"no start"`), MajorityUnknown, false},
-		"a node has left": {append(fault("isolate", `"value":["n1"]`), three,
-			`0.5 nemesis start-remove "value":["n2"]`, `1 nemesis stop-remove "value":["n2"]`), MajorityUnknown, false},
+		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, MajorityYes, false},
+		"a node did not come back": {append(fault("isolate", "n1"), three,
+			"0.5s start-kill n2", `1s stop-kill n2 error="no start"`), MajorityUnknown, false},
+		"a node has left": {append(fault("isolate", "n1"), three,
+			"0.5s start-remove n2", "1s stop-remove n2"), MajorityUnknown, false},
 	} {
 		v, err := Check(withOutage(t, "fail", test.events...), Options{})
 		if err != nil || len(v.Outages) != 1 {
@@ -93,28 +81,21 @@ func TestAWriteOfUnknownOutcomeEndsNoOutage(t *testing.T) {
 }
 
 func TestAnOutageNeedsClientsThatTry(t *testing.T) {
-	// An event is its time in milliseconds, its client, type, function and node.
-	const served = "0 0 invoke write n1; 1 0 ok write n1; 100 2 invoke read n2; 110 2 ok read n2; "
+	const served = "0ms 0: n1 write 1; 100ms..110ms 2: n2 read 1; "
 	for name, test := range map[string]struct {
 		events string
 		model  Model
 		want   Answer // for a limit of a second
 	}{
-		"one node is slow":          {served + "200 1 invoke read n1; 5000 1 ok read n1", Register, Undecided},
-		"both nodes are slow":       {served + "150 2 invoke read n2; 200 1 invoke read n1; 5000 1 ok read n1", Register, Violated},
-		"n2 served long ago":        {served + "2000 1 invoke read n1; 5000 1 ok read n1", Register, Violated},
-		"a client writes on":        {served + "200 2 invoke read n2; 5000 3 invoke write n1; 5001 3 ok write n1", Leadership, Violated},
-		"a move fails last":         {served + "150 3 invoke write n1; 200 2 invoke read n2; 400 \"nemesis\" info final-reads; 5000 3 fail write n1", Leadership, Undecided},
-		"a change is seen late":     {served + "200 3 invoke write; 5000 3 ok write", Leadership, Undecided},
-		"only the system writes on": {served + "200 2 invoke read n2; 5000 3 invoke write; 5001 3 ok write", Leadership, Holds},
+		"one node is slow":          {served + "200ms..5000ms 1: n1 read 1", Register, Undecided},
+		"both nodes are slow":       {served + "150ms 2: n2 read pending; 200ms..5000ms 1: n1 read 1", Register, Violated},
+		"n2 served long ago":        {served + "2000ms..5000ms 1: n1 read 1", Register, Violated},
+		"a client writes on":        {served + "200ms 2: n2 read pending; 5000ms 3: n1 write 1", Leadership, Violated},
+		"a move fails last":         {served + "150ms 3: n1 invoke write 1; 200ms 2: n2 read pending; 400ms final-reads; 5000ms 3: n1 fail write 1", Leadership, Undecided},
+		"a change is seen late":     {served + "200ms..5000ms 3: write 1", Leadership, Undecided},
+		"only the system writes on": {served + "200ms 2: n2 read pending; 5000ms 3: write 1", Leadership, Holds},
 	} {
-		var text strings.Builder
-		for event := range strings.SplitSeq(test.events, "; ") {
-			w := append(strings.Fields(event), "")
-			at, _ := time.ParseDuration(w[0] + "ms")
-			fmt.Fprintf(&text, `{"time":%d,"process":%s,"type":%q,"f":%q,"node":%q,"value":1}`+"\n", at, w[1], w[2], w[3], w[4])
-		}
-		v := checkJSONL(t, text.String(), nil, Options{Model: test.model})
+		v := checkJSONL(t, script.JSONL(t, test.events), nil, Options{Model: test.model})
 		if got := v.LimitOutages(time.Second); got.Kept != test.want || (len(v.Outages) > 0) != (test.want == Violated) {
 			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
 		}

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // logged is a log of writes to the only key, in order, with rising versions.
@@ -22,7 +23,7 @@ func logged(complete bool, values ...int64) *histories.Log {
 }
 
 func TestResolve(t *testing.T) {
-	const unknown = "0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n1 info write 2\n"
+	const unknown = "0: write 1 version=0; 1: write 2 info; "
 	uncertain := logged(true, 1, 2)
 	uncertain.Writes[1].Uncertain = true
 	versionless := logged(true, 1, 2)
@@ -38,28 +39,28 @@ func TestResolve(t *testing.T) {
 		"a log that is not complete says nothing of what it does not hold":        {unknown, logged(false, 1), "0 0 1"},
 		"an uncertain entry decides nothing":                                      {unknown, uncertain, "0 0 1"},
 		"an entry without version decides nothing on a key that has versions":     {unknown, versionless, "0 0 1"},
-		"a write that never completed is one of unknown outcome":                  {"0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n", logged(true, 1, 2), "1 0 0"},
-		"a compare-and-set is one that writes its new value":                      {"0 invoke write 1\n0 ok write 1 0\n1 invoke cas [1,2]\n1 info cas [1,2]", logged(true, 1, 2), "1 0 0"},
-		"of two unknown writes of one value the log does not tell":                {unknown + "2 invoke write 2\n2 info write 2", logged(true, 1, 2), "0 0 2"},
-		"nor of one beside an acknowledged write of that value":                   {unknown + "2 invoke write 2\n2 ok write 2 1", logged(true, 1, 2), "0 0 1"},
-		"two unknown writes of a value that the log does not hold never happened": {unknown + "2 invoke write 2\n2 info write 2", logged(true, 1), "0 2 0"},
-		"reads of unknown outcome are left alone":                                 {"0 invoke write 1\n0 ok write 1 0\n1 invoke read nil\n1 info read nil", logged(true, 1), "0 0 0"},
-		"an acknowledged write that a complete log does not hold is lost":         {"0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n1 ok write 2 1", logged(true, 1), "0 0 0 log-lost"},
-		"one that only an incomplete log does not hold is not":                    {"0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n1 ok write 2 1", logged(false, 1), "0 0 0"},
-		"a failed write that the log holds is a contradiction":                    {"0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n1 fail write 2", logged(true, 1, 2), "0 0 0 log-failed"},
-		"so is an acknowledged version other than the log's":                      {"0 invoke write 1\n0 ok write 1 3", logged(true, 1), "0 0 0 log-version"},
-		"so is a read of another value than the log has under its version":        {"0 invoke write 1\n0 ok write 1 0\n1 invoke read nil\n1 ok read 7 0", logged(true, 1), "0 0 0 log-version"},
-		"so is a read of what comes after the end of a complete log":              {unknown + "2 invoke read nil\n2 ok read 2 1", logged(true, 1), "0 1 0 log-lost"},
-		"so is a value that was written once and is in the log twice":             {"0 invoke write 1\n0 ok write 1 0", logged(true, 1, 1), "0 0 0 log-twice"},
-		"so is a value in the log that nobody wrote":                              {"0 invoke write 1\n0 ok write 1 0", logged(true, 1, 9), "0 0 0 log-unwritten"},
-		"a value that two clients failed to write must not be there":              {"0 invoke write 1\n0 fail write 1\n0 invoke write 1\n0 fail write 1", logged(true, 1), "0 0 0 log-failed"},
-		"one that was written again after a failure may":                          {"0 invoke write 1\n0 fail write 1\n0 invoke write 1\n0 ok write 1 0", logged(true, 1), "0 0 0"},
-		"but only as often as it was asked for":                                   {"0 invoke write 1\n0 ok write 1 0\n0 invoke write 1\n0 ok write 1 1", logged(true, 1, 1, 1), "0 0 0 log-twice"},
-		"and not under the version of another":                                    {"0 invoke write 1\n0 ok write 1 0\n0 invoke write 1\n0 ok write 1 1\n0 invoke write 2", logged(true, 1, 2, 1), "1 0 0 log-version"},
+		"a write that never completed is one of unknown outcome":                  {"0: write 1 version=0; 1: invoke write 2", logged(true, 1, 2), "1 0 0"},
+		"a compare-and-set is one that writes its new value":                      {"0: write 1 version=0; 1: cas [1 2] info", logged(true, 1, 2), "1 0 0"},
+		"of two unknown writes of one value the log does not tell":                {unknown + "2: write 2 info", logged(true, 1, 2), "0 0 2"},
+		"nor of one beside an acknowledged write of that value":                   {unknown + "2: write 2 version=1", logged(true, 1, 2), "0 0 1"},
+		"two unknown writes of a value that the log does not hold never happened": {unknown + "2: write 2 info", logged(true, 1), "0 2 0"},
+		"reads of unknown outcome are left alone":                                 {"0: write 1 version=0; 1: read nil info", logged(true, 1), "0 0 0"},
+		"an acknowledged write that a complete log does not hold is lost":         {"0: write 1 version=0; 1: write 2 version=1", logged(true, 1), "0 0 0 log-lost"},
+		"one that only an incomplete log does not hold is not":                    {"0: write 1 version=0; 1: write 2 version=1", logged(false, 1), "0 0 0"},
+		"a failed write that the log holds is a contradiction":                    {"0: write 1 version=0; 1: write 2 fail", logged(true, 1, 2), "0 0 0 log-failed"},
+		"so is an acknowledged version other than the log's":                      {"0: write 1 version=3", logged(true, 1), "0 0 0 log-version"},
+		"so is a read of another value than the log has under its version":        {"0: write 1 version=0; 1: read 7 version=0", logged(true, 1), "0 0 0 log-version"},
+		"so is a read of what comes after the end of a complete log":              {unknown + "2: read 2 version=1", logged(true, 1), "0 1 0 log-lost"},
+		"so is a value that was written once and is in the log twice":             {"0: write 1 version=0", logged(true, 1, 1), "0 0 0 log-twice"},
+		"so is a value in the log that nobody wrote":                              {"0: write 1 version=0", logged(true, 1, 9), "0 0 0 log-unwritten"},
+		"a value that two clients failed to write must not be there":              {"0: write 1 fail; 0: write 1 fail", logged(true, 1), "0 0 0 log-failed"},
+		"one that was written again after a failure may":                          {"0: write 1 fail; 0: write 1 version=0", logged(true, 1), "0 0 0"},
+		"but only as often as it was asked for":                                   {"0: write 1 version=0; 0: write 1 version=1", logged(true, 1, 1, 1), "0 0 0 log-twice"},
+		"and not under the version of another":                                    {"0: write 1 version=0; 0: write 1 version=1; 0: invoke write 2", logged(true, 1, 2, 1), "1 0 0 log-version"},
 		"an unknown write that is in the log twice stays open":                    {unknown, logged(true, 1, 2, 2), "0 0 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := resolveLines(t, c.history)
+			h := script.History(t, script.Untimed, c.history)
 			before := slices.Clone(h.Operations)
 			r := resolve(h, c.log)
 			got := fmt.Sprintf("%d %d %d", r.Happened, r.Never, r.Open)
@@ -86,7 +87,7 @@ func TestResolve(t *testing.T) {
 }
 
 func TestALyingLogHidesNothing(t *testing.T) {
-	const stale = "0 invoke write 1\n0 ok write 1 0\n0 invoke write 2\n0 ok write 2 1\n1 invoke read nil\n1 ok read 1 0\n"
+	const stale = "0: write 1 version=0; 0: write 2 version=1; 1: read 1 version=0; "
 	for name, c := range map[string]struct {
 		history         string
 		log             *histories.Log
@@ -94,14 +95,14 @@ func TestALyingLogHidesNothing(t *testing.T) {
 	}{
 		"broken without the log and with it":                      {stale, logged(true, 1, 2), Violated, Violated},
 		"broken without the log, which leaves out what was newer": {stale, logged(true, 1), Violated, Violated},
-		"held without the log, which lost an acknowledged write":  {"0 invoke write 1\n0 ok write 1 0", logged(true), Holds, Violated},
+		"held without the log, which lost an acknowledged write":  {"0: write 1 version=0", logged(true), Holds, Violated},
 		"held without the log, by which a read missed an open write": {
-			"0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n2 invoke write 3\n2 ok write 3 2\n1 info write 2\n3 invoke read nil\n3 ok read 3 2\n",
+			"0: write 1 version=0; 1: invoke write 2; 2: write 3 version=2; 1: info write 2; 3: read 3 version=2",
 			logged(true, 1, 3, 2), Holds, Violated},
-		"held both ways": {"0 invoke write 1\n0 ok write 1 0\n1 invoke write 2\n1 info write 2\n2 invoke read nil\n2 ok read 1 0\n", logged(true, 1, 2), Holds, Holds},
+		"held both ways": {"0: write 1 version=0; 1: write 2 info; 2: read 1 version=0", logged(true, 1, 2), Holds, Holds},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v, err := CheckWithLog(context.Background(), resolveLines(t, c.history), c.log, Options{})
+			v, err := CheckWithLog(context.Background(), script.History(t, script.Untimed, c.history), c.log, Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

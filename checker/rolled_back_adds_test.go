@@ -4,15 +4,15 @@ import "testing"
 
 func TestLostElementsNameTheirNodeAndFault(t *testing.T) {
 	const (
-		kept  = `add 1 node="a"; `
-		lost  = `add 2 node="a"; add 3 node="a"; read [1,2,3] node="a"; `
-		later = `read [1] node="a"; nemesis start-pause a; nemesis stop-pause a; final; read [1] node="a"; read [1] node="b"`
+		kept  = "a add 1; "
+		lost  = "a add 2; a add 3; a read [1 2 3]; "
+		later = "a read [1]; start-pause a; stop-pause a; final-reads; a read [1]; b read [1]"
 		count = "violated, 2 writes lost, says a acknowledged 2 of the lost writes, "
 	)
 	o := Options{Model: Set}
 	checkScripts(t, []scriptCase{
-		{kept + "nemesis start-isolate a; " + lost + "nemesis stop-isolate a; " + later, o, count + "says during the fault isolate a"},
-		{kept + lost + "nemesis start-kill a; nemesis stop-kill a; " + later, o, count + "says before the fault kill a"},
-		{kept + lost + "nemesis start-kill b; nemesis stop-kill b; " + later, o, count + "no says 11 ms; "},
+		{kept + "start-isolate a; " + lost + "stop-isolate a; " + later, o, count + "says during the fault isolate a"},
+		{kept + lost + "start-kill a; stop-kill a; " + later, o, count + "says before the fault kill a"},
+		{kept + lost + "start-kill b; stop-kill b; " + later, o, count + "no says 11 ms; "},
 	})
 }

@@ -2,40 +2,21 @@ package checker
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// partitioned returns a history with one step in each second. A step is "leads NODE [KEY]", "start-F NODE",
-// "stop-F NODE", "final-reads -", "write NODE KEY N", or "PATH NODE KEY N" for a read. N is value and version.
-func partitioned(t *testing.T, steps string) *histories.History {
+// partitioned returns a history with one step in each second. Each value is also its version.
+func partitioned(t *testing.T, story string) *histories.History {
 	t.Helper()
-	var events []histories.Event
-	for i, step := range strings.Split(steps, "; ") {
-		w := strings.Fields(step)
-		e := histories.Event{Time: int64(i+1) * 1e9, F: w[0], Node: w[1], Process: histories.Nemesis, Type: histories.Info}
-		if len(w) > 2 {
-			e.Key = histories.String(w[2])
+	events := script.Events(t, "default every=1s lasts=0s", "1s "+story)
+	for i, e := range events {
+		if n, isNumber := e.Value.AsInt(); isNumber && e.Type == histories.OK {
+			events[i].Version = histories.At(n)
 		}
-		if len(w) < 4 {
-			events = append(events, e)
-			continue
-		}
-		n, _ := strconv.ParseInt(w[3], 10, 64)
-		e.Process = histories.Process{Client: i}
-		e.Type = histories.Invoke
-		if e.F == "write" {
-			e.Value = histories.Int(n)
-		} else {
-			e.F, e.Path = "read", w[0]
-		}
-		answer := e
-		answer.Type = histories.OK
-		answer.Value, answer.Version = histories.Int(n), histories.At(n)
-		events = append(events, e, answer)
 	}
 	h, err := histories.FromEvents(events)
 	if err != nil {
@@ -45,14 +26,14 @@ func partitioned(t *testing.T, steps string) *histories.History {
 }
 
 func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
-	const begun = "leads a; leads a x; leads a y; leads b z; write a x 1; write a y 1; write b z 1; write a m 1; start-isolate a; "
+	const begun = "a leads; a leads key=x; a leads key=y; b leads key=z; a write x 1; a write y 1; b write z 1; a write m 1; start-isolate a; "
 	for _, test := range []struct{ name, steps, episodes, changes string }{
-		{"a key that it still leads", "leads b; write b m 2; fetch a x 1", "", "a>b  0"},
-		{"a key that it never led", "leads b; write b m 2; write b z 2; fetch a z 1", "a  lag 1", "a>b  0"},
-		{"a key without a leader of its own", "leads b; write b m 2; leader a m 1", "a  deposed-leader 1", "a>b  1"},
-		{"as a broker", "leads b; write b m 2; broker a m 1", "a  lag 1", "a>b  0"},
+		{"a key that it still leads", "b leads; b write m 2; a read x 1 path=fetch", "", "a>b  0"},
+		{"a key that it never led", "b leads; b write m 2; b write z 2; a read z 1 path=fetch", "a  lag 1", "a>b  0"},
+		{"a key without a leader of its own", "b leads; b write m 2; a read m 1 path=leader", "a  deposed-leader 1", "a>b  1"},
+		{"as a broker", "b leads; b write m 2; a read m 1 path=broker", "a  lag 1", "a>b  0"},
 		{
-			"each key by itself", "leads b x; leads c y; write b x 2; write c y 2; fetch a y 1; fetch a x 1; fetch a x 1",
+			"each key by itself", "b leads key=x; c leads key=y; b write x 2; c write y 2; a read y 1 path=fetch; a read x 1 path=fetch; a read x 1 path=fetch",
 			"a x deposed-leader 2, a y deposed-leader 1", "a>b x 2, a>c y 1",
 		},
 	} {
@@ -82,8 +63,8 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 }
 
 func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
-	const steps = "leads a x; write a x 1; write a m 1; fetch a x 1; broker a m 1; broker b m 1; leads b x; final-reads -; fetch b x 1; broker b m 1"
-	for more, want := range map[string]Answer{"; broker a m 1": Holds, "": Undecided} {
+	const steps = "a leads key=x; a write x 1; a write m 1; a read x 1 path=fetch; a read m 1 path=broker; b read m 1 path=broker; b leads key=x; final-reads; b read x 1 path=fetch; b read m 1 path=broker"
+	for more, want := range map[string]Answer{"; a read m 1 path=broker": Holds, "": Undecided} {
 		v, err := Check(partitioned(t, steps+more), Options{Model: Leadership})
 		if err != nil || v.Answer() != want {
 			t.Errorf("with %q: got %+v, %v; want %s", more, v, err, want)
@@ -93,7 +74,7 @@ func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
 
 func TestTwoValuesAtOneOffsetAreNoDualLeader(t *testing.T) {
 	for key, want := range map[string]Kind{"x": KindConflict, "m": KindDualLeader} {
-		h := partitioned(t, strings.ReplaceAll("leads a x; write a KEY 1; write a KEY 2; fetch a KEY 2", "KEY", key))
+		h := partitioned(t, strings.ReplaceAll("a leads key=x; a write KEY 1; a write KEY 2; a read KEY 2 path=fetch", "KEY", key))
 		h.Operations[1].Version, h.Operations[2].Version = 1, 1
 		v, err := Check(h, Options{Model: Leadership})
 		if err != nil || v.AnomalyCounts[want] == 0 {

@@ -16,72 +16,72 @@ import (
 // The weakest isolation level is broken only if every node shows that a committed write is gone.
 func TestFinalReadsShowLostTransactions(t *testing.T) {
 	const (
-		both    = "txn [[:append,1,1],[:append,2,1]] type=:info; "
-		written = `txn [[:w,1,1]] node="a"; txn [[:w,1,2]] node="b"; final; txn [[:r,1,1]] node="a" process=1; `
+		both    = "txn [[:append 1 1] [:append 2 1]] info; "
+		written = "a txn [[:w 1 1]]; b txn [[:w 1 2]]; final-reads; 1: a txn [[:r 1 1]]; "
 		lost    = "violated, 1 lost-commit, none holds"
 		kept    = "holds, no lost-commit, no last lists"
 	)
 	o := Options{Promise: ReadUncommitted}
 	checkScripts(t, []scriptCase{
-		{"txn [[:append,1,1]]; txn [[:append,1,2]]; final; txn [[:r,1,[1]]]", o, "violated, last lists, none holds, serializable violated"},
-		{"txn [[:append,1,1]]; txn [[:append,1,2]]; final; txn [[:r,1,[1,2]]]", o, kept},
-		{`txn [[:append,1,1]] node="a"; txn [[:append,1,2]] node="b"; final; txn [[:r,1,[1]]] node="a"`, o, kept},
-		{"txn [[:append,1,1],[:append,2,1]]; final; txn [[:r,1,[1]],[:r,2,[]]]", o, "violated, last lists"},
-		{both + "txn [[:r,1,[1]]]; final; txn [[:r,1,[1]],[:r,2,[]]]", o, lost + ", 1 unknown"},
-		{both + "txn [[:r,2,[1]]]; final; txn [[:r,1,[]],[:r,2,[1]]]", o, lost},
-		{both + "txn [[:r,1,[1]]]; final; txn [[:r,1,[]]]", o, lost},
-		{both + "txn [[:r,1,[1]]]; txn [[:r,1,[]]]; final; txn [[:r,1,[1]],[:r,2,[1]]]", o, kept},
-		{both + "txn [[:r,1,[1]]]; txn [[:r,1,[]]]; final; txn [[:r,1,[1]]]", o, kept},
-		{both + "txn [[:append,3,1]]; txn [[:r,3,[]]]; final; txn [[:r,1,[]],[:r,3,[1]]]", o, kept},
-		{written + `txn [[:r,1,1]] node="b" process=2`, o, lost},
-		{written + `txn [[:r,1,2]] node="b" process=2`, o, "holds, stuck, no lost-commit, ordered-lag violated"},
-		{`txn [[:w,1,1]] type=:info; txn [[:w,1,2]]; txn [[:r,1,1]]; txn [[:r,1,2]] process=1; final; txn [[:r,1,1]]; txn [[:r,1,2]] process=1`, o, "holds, stuck, no lost-commit"},
+		{"txn [[:append 1 1]]; txn [[:append 1 2]]; final-reads; txn [[:r 1 [1]]]", o, "violated, last lists, none holds, serializable violated"},
+		{"txn [[:append 1 1]]; txn [[:append 1 2]]; final-reads; txn [[:r 1 [1 2]]]", o, kept},
+		{"a txn [[:append 1 1]]; b txn [[:append 1 2]]; final-reads; a txn [[:r 1 [1]]]", o, kept},
+		{"txn [[:append 1 1] [:append 2 1]]; final-reads; txn [[:r 1 [1]] [:r 2 []]]", o, "violated, last lists"},
+		{both + "txn [[:r 1 [1]]]; final-reads; txn [[:r 1 [1]] [:r 2 []]]", o, lost + ", 1 unknown"},
+		{both + "txn [[:r 2 [1]]]; final-reads; txn [[:r 1 []] [:r 2 [1]]]", o, lost},
+		{both + "txn [[:r 1 [1]]]; final-reads; txn [[:r 1 []]]", o, lost},
+		{both + "txn [[:r 1 [1]]]; txn [[:r 1 []]]; final-reads; txn [[:r 1 [1]] [:r 2 [1]]]", o, kept},
+		{both + "txn [[:r 1 [1]]]; txn [[:r 1 []]]; final-reads; txn [[:r 1 [1]]]", o, kept},
+		{both + "txn [[:append 3 1]]; txn [[:r 3 []]]; final-reads; txn [[:r 1 []] [:r 3 [1]]]", o, kept},
+		{written + "2: b txn [[:r 1 1]]", o, lost},
+		{written + "2: b txn [[:r 1 2]]", o, "holds, stuck, no lost-commit, ordered-lag violated"},
+		{"txn [[:w 1 1]] info; txn [[:w 1 2]]; txn [[:r 1 1]]; 1: txn [[:r 1 2]]; final-reads; txn [[:r 1 1]]; 1: txn [[:r 1 2]]", o, "holds, stuck, no lost-commit"},
 	})
 }
 
 func TestTransactionsWhoseOrderIsOpenOrOld(t *testing.T) {
-	const stuck = `txn [[:append,1,1]] node="a"; final; txn [[:r,1,[1]]] node="a" process=1; txn [[:r,1,[]]] node="b" process=2`
+	const stuck = "a txn [[:append 1 1]]; final-reads; 1: a txn [[:r 1 [1]]]; 2: b txn [[:r 1 []]]"
 	checkScripts(t, []scriptCase{
 		{stuck, Options{Promise: OrderedLag}, "violated, 1 stuck"},
 		{stuck, Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "holds"},
 		// Whichever write came last, the read missed half of it.
-		{byOwnClients("txn [[:w,1,1],[:w,2,1]]; txn [[:w,1,2],[:w,2,2]]; txn [[:r,1,1],[:r,2,2]]"), Options{Promise: ReadAtomic}, "no pass"},
+		{byOwnClients("txn [[:w 1 1] [:w 2 1]]; txn [[:w 1 2] [:w 2 2]]; txn [[:r 1 1] [:r 2 2]]"), Options{Promise: ReadAtomic}, "no pass"},
 	})
 }
 
 func TestFinalReadsOfObjectsMustNotBeOld(t *testing.T) {
 	o := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
-		{"add 1; read 0 process=1; final; read 1 process=1", o, "holds"},
-		{"add 1; final; read 0 process=1", o, "violated, 1 stuck"},
-		{"add 1; final; read 0 process=1", Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "holds"},
-		{"add 1; final; read [] process=1", o, "violated"},
-		{"add 1 type=:info; read 1 process=1; final; read 0 process=2", o, "violated"},
-		{"add 1 type=:info; final; read 0 process=2", o, "holds"},
-		{"add 1; add 1; add 5 type=:fail; read 1 process=1", o, "holds"},
-		{"read {0,1,1,1}; read {0,1,1,2}; read nil type=:info; transfer {:from,0,:to,1,:amount,1}; read {0,-1,1,3}; read {0,0,1,2}; read {0,0,1,2}", o, "violated, 2 phantom"},
-		{"add 1; add 1; read 1 process=1", Options{Promise: MonotonicReads, Allowed: []Kind{KindStale}}, "undecided"},
-		{`write 1 key=1; write 1 key=2; read 1 key=2 node="a" process=1; read nil key=1 node="a" process=1`, o, "violated, fork"},
-		{`write 1 key=1; write 1 key=2; read 1 key=2 node="a" process=1; read nil key=1 node="a" process=1`, Options{Promise: OrderedLag, Allowed: []Kind{KindFork}}, "holds"},
+		{"add 1; 1: read 0; final-reads; 1: read 1", o, "holds"},
+		{"add 1; final-reads; 1: read 0", o, "violated, 1 stuck"},
+		{"add 1; final-reads; 1: read 0", Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "holds"},
+		{"add 1; final-reads; 1: read []", o, "violated"},
+		{"add 1 info; 1: read 1; final-reads; 2: read 0", o, "violated"},
+		{"add 1 info; final-reads; 2: read 0", o, "holds"},
+		{"add 1; add 1; add 5 fail; 1: read 1", o, "holds"},
+		{"read {0 1 1 1}; read {0 1 1 2}; read nil info; transfer {:from 0 :to 1 :amount 1}; read {0 -1 1 3}; read {0 0 1 2}; read {0 0 1 2}", o, "violated, 2 phantom"},
+		{"add 1; add 1; 1: read 1", Options{Promise: MonotonicReads, Allowed: []Kind{KindStale}}, "undecided"},
+		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", o, "violated, fork"},
+		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", Options{Promise: OrderedLag, Allowed: []Kind{KindFork}}, "holds"},
 	})
 }
 
 func TestConvergenceOfRegisters(t *testing.T) {
 	o := Options{Promise: Eventual}
 	checkScripts(t, []scriptCase{
-		{`write 1; write 2; final; read 1 node="a"; read 1 node="b"`, o, "holds"},
-		{`write 1; write 2; final; read 1 node="a"; read 2 node="b"`, o, "violated, unconverged"},
-		{`write 1; write 2 type=:info; final; read 1 node="a"; read 2 node="b"`, o, "undecided"},
-		{"write 1; cas [1,2]; final; read 2", o, "holds"},
-		{"write 1; cas [3,2] type=:info; final; read 3", o, "violated"},
-		{"write 1; final; read 1 process=1; read nil process=2 type=:fail", o, "undecided"},
-		{"write 1; read nil process=2 type=:fail; final; read 1 process=1", o, "holds"},
-		{"write 1; read 1 process=1; final", o, "undecided"},
-		{"write 1; read 1 process=1; final; read 1 process=2", o, "holds"}, // clients may leave
-		{`write 1; read 1 node="b"; final; read 1 node="a"`, o, "undecided"},
+		{"write 1; write 2; final-reads; a read 1; b read 1", o, "holds"},
+		{"write 1; write 2; final-reads; a read 1; b read 2", o, "violated, unconverged"},
+		{"write 1; write 2 info; final-reads; a read 1; b read 2", o, "undecided"},
+		{"write 1; cas [1 2]; final-reads; read 2", o, "holds"},
+		{"write 1; cas [3 2] info; final-reads; read 3", o, "violated"},
+		{"write 1; final-reads; 1: read 1; 2: read nil fail", o, "undecided"},
+		{"write 1; 2: read nil fail; final-reads; 1: read 1", o, "holds"},
+		{"write 1; 1: read 1; final-reads", o, "undecided"},
+		{"write 1; 1: read 1; final-reads; 2: read 1", o, "holds"}, // clients may leave
+		{"write 1; b read 1; final-reads; a read 1", o, "undecided"},
 		// Without the event, the last read of each client counts, unless it went on under another number.
-		{"read nil process=1; write 1; read 1 process=2", o, "undecided"},
-		{"read nil process=1; write 2 process=1 type=:info; write 1; read 1 process=2", o, "holds"},
+		{"1: read nil; write 1; 2: read 1", o, "undecided"},
+		{"1: read nil; 1: write 2 info; write 1; 2: read 1", o, "holds"},
 	})
 }
 
@@ -89,9 +89,9 @@ func TestConvergenceIsUndecidedIfThereAreTooManySums(t *testing.T) {
 	scale.Long(t)
 	script := ""
 	for n := range 22 {
-		script += fmt.Sprintf("add %d type=:info; ", 2<<n)
+		script += fmt.Sprintf("add %d info; ", 2<<n)
 	}
-	checkScripts(t, []scriptCase{{script + "final; read 1", Options{Promise: Eventual}, "undecided"}})
+	checkScripts(t, []scriptCase{{script + "final-reads; read 1", Options{Promise: Eventual}, "undecided"}})
 }
 
 // loggedAs returns a log with entries "key value", "key value version" or "key value uncertain".
@@ -112,8 +112,8 @@ func loggedAs(t *testing.T, complete bool, entries ...string) *histories.Log {
 
 func TestWhatALogDecides(t *testing.T) {
 	const (
-		second = "write 1 key=1 version=1; write 2 key=1 type=:info; "
-		txn    = "txn [[:append,1,1]] type=:info; txn [[:append,2,1]]; txn [[:r,2,[1]]]"
+		second = "write 1 key=1 version=1; write 2 info key=1; "
+		txn    = "txn [[:append 1 1]] info; txn [[:append 2 1]]; txn [[:r 2 [1]]]"
 	)
 	for _, c := range []struct {
 		script                string
@@ -130,7 +130,7 @@ func TestWhatALogDecides(t *testing.T) {
 		{second + "read 2 key=1", loggedAs(t, true, "1 1 1"), 0, 1, 0, Violated, nil},
 		{second + "read 1 key=1 version=1", loggedAs(t, true, "1 1 1", "9 2 2"), 0, 1, 0, Holds, nil},
 		{second + "read 2 key=1 version=2", loggedAs(t, false, "1 1 1", "1 3 2"), 0, 0, 1, Violated, []Kind{KindLogUnwritten, KindLogVersion}},
-		{"write 1 key=1 type=:info; read 1 key=1", loggedAs(t, true, "1 1"), 1, 0, 0, Holds, nil},
+		{"write 1 info key=1; read 1 key=1", loggedAs(t, true, "1 1"), 1, 0, 0, Holds, nil},
 		{txn, loggedAs(t, true, "1 1", "2 1"), 1, 0, 0, Holds, nil},
 		{txn, loggedAs(t, true, "1 1 uncertain", "2 1"), 0, 0, 1, Holds, nil},
 		{txn, loggedAs(t, true, "2 1"), 0, 1, 0, Holds, nil},
@@ -158,8 +158,8 @@ func TestWhatALogDecides(t *testing.T) {
 // What clients saw stays the headline if it already breaks the promise.
 func TestALogDoesNotReplaceAViolation(t *testing.T) {
 	for _, script := range []string{
-		"write 1 key=1; write 2 key=1; read 1 key=1 process=1",
-		`write 1 key=1; write 2 key=1; read 1 key=1 process=1 path="a"; read 2 key=1 process=2 path="b"`,
+		"write 1 key=1; write 2 key=1; 1: read 1 key=1",
+		"write 1 key=1; write 2 key=1; 1: read 1 key=1 path=a; 2: read 2 key=1 path=b",
 	} {
 		for _, log := range []*histories.Log{nil, loggedAs(t, false, "1 1", "1 2", "1 3")} {
 			v, err := CheckWithLog(context.Background(), scripted(t, script), log, Options{})

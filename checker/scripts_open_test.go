@@ -25,7 +25,7 @@ func TestAnOrderThatIsNotSearchedDoesNotHold(t *testing.T) {
 			}
 			b.WriteString("; ")
 		}
-		return b.String() + "read 2 key=1 process=1; read 1 key=1 process=1; read 2 key=1 process=1; read 1 key=1 process=1"
+		return b.String() + "1: read 2 key=1; 1: read 1 key=1; 1: read 2 key=1; 1: read 1 key=1"
 	}
 	long, o := script(order.MostCalls, false), Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
@@ -33,10 +33,10 @@ func TestAnOrderThatIsNotSearchedDoesNotHold(t *testing.T) {
 		{script(0, true), o, "violated"},
 		{long, o, "undecided, linearizable violated, no monotonic-reads holds"},
 		{script(order.MostCalls, true), o, "undecided, no monotonic-reads holds"},
-		{long + "; write 1 key=2; write 2 key=2; read 1 key=2 process=2", o, "undecided"},
-		{long + "; read 7 key=1 process=3", Options{Promise: OrderedLag, Allowed: []Kind{KindPhantom}}, "undecided"},
+		{long + "; write 1 key=2; write 2 key=2; 2: read 1 key=2", o, "undecided"},
+		{long + "; 3: read 7 key=1", Options{Promise: OrderedLag, Allowed: []Kind{KindPhantom}}, "undecided"},
 		// Whichever write of 2 happened, it came after the last write of 1.
-		{long + "; write 1 key=1; write 2 key=1 type=:info; write 2 key=1 type=:info; final; read 2 key=1 process=2; read 1 key=1 process=3", o, "violated, stuck"},
+		{long + "; write 1 key=1; write 2 info key=1; write 2 info key=1; final-reads; 2: read 2 key=1; 3: read 1 key=1", o, "violated, stuck"},
 	})
 }
 
@@ -44,10 +44,10 @@ func TestAnOrderThatIsNotSearchedDoesNotHold(t *testing.T) {
 func TestStaleReadsOfValuesThatRepeat(t *testing.T) {
 	o := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
-		{"write 1; write 2; write 1; write 2; read 1 process=1", o, "holds, 1 stale"},
-		{"write 1; write 1; write 2 type=:info; read 2 process=2; read 1 process=1", o, "holds, 1 stale"},
-		{"write 1; write 1; write 2 type=:info; read 1 process=1; read 1 process=2", o, "holds, no stale"},
-		{"write 1; write 2; write 1; write 2; final; read 1 process=1", o, "violated, stuck"},
-		{"write 1; write 2; write 1; write 2; read 1 process=1; final; read 2 process=1", o, "holds, no stuck"},
+		{"write 1; write 2; write 1; write 2; 1: read 1", o, "holds, 1 stale"},
+		{"write 1; write 1; write 2 info; 2: read 2; 1: read 1", o, "holds, 1 stale"},
+		{"write 1; write 1; write 2 info; 1: read 1; 2: read 1", o, "holds, no stale"},
+		{"write 1; write 2; write 1; write 2; final-reads; 1: read 1", o, "violated, stuck"},
+		{"write 1; write 2; write 1; write 2; 1: read 1; final-reads; 1: read 2", o, "holds, no stuck"},
 	})
 }

@@ -16,44 +16,44 @@ func TestForksRestOnNoGuess(t *testing.T) {
 	const (
 		// The node shows the write to key 2, so it must be past both writes to key 1. Its value is
 		// the last one in one order of them.
-		overlapping = `write 1 key=1 lasts=15; write 2 key=1 process=1; write 1 key=2; read 1 key=2 node="a"; `
+		overlapping = "write 1 key=1 lasts=15ms; 1: write 2 key=1; write 1 key=2; a read 1 key=2; "
 		// The acknowledged write of 2 may have changed nothing, because the other came first.
-		idle = `write 2 key=2 type=:info; write 1 key=1 version=1; write 2 key=2 version=1; read 2 key=2 version=1 node="a"; read nil key=1 node="a"`
+		idle = "write 2 info key=2; write 1 key=1 version=1; write 2 key=2 version=1; a read 2 key=2 version=1; a read nil key=1"
 		// Both keys have writes in an open order, and no order lets the node miss all those to key 1.
-		fork = `write 1 key=2 lasts=15; write 2 key=2 process=1; write 3 key=2; write 1 key=1 lasts=15; write 2 key=1 process=1; ` +
-			`write 4 key=2; read 4 key=2 node="a"; read nil key=1 node="a"`
+		fork = "write 1 key=2 lasts=15ms; 1: write 2 key=2; write 3 key=2; write 1 key=1 lasts=15ms; 1: write 2 key=1; " +
+			"write 4 key=2; a read 4 key=2; a read nil key=1"
 	)
 	lag := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
-		{overlapping + `read 1 key=1 node="a"; read 2 key=1 node="b" process=2`, lag, "no fail"},
-		{overlapping + `read 2 key=1 node="a"; read 1 key=1 node="b" process=2`, lag, "no fail"},
+		{overlapping + "a read 1 key=1; 2: b read 2 key=1", lag, "no fail"},
+		{overlapping + "a read 2 key=1; 2: b read 1 key=1", lag, "no fail"},
 		{idle, lag, "undecided, says is lag or divergence is not decided: the order of writes is not decided, no warning class-open"},
 		{idle, Options{}, "violated, warning class-open, says changed anything nothing shows"},
 		{fork, lag, "violated, fork"},
-		{fork + `; final; read 2 key=1 node="b"; read 4 key=2 node="b"`, lag, "no pass"},
-		{fork + `; final; read 1 key=1 node="b"; read 4 key=2 node="b"`, lag, "violated, fork"},
+		{fork + "; final-reads; b read 2 key=1; b read 4 key=2", lag, "no pass"},
+		{fork + "; final-reads; b read 1 key=1; b read 4 key=2", lag, "violated, fork"},
 		// Unlike a write, a compare-and-set is always a change, so it needs a version of its own.
-		{"write 1 version=1; write 2 type=:info; cas [2,2] version=2; read 2 version=2", lag, "violated, conflict"},
+		{"write 1 version=1; write 2 info; cas [2 2] version=2; read 2 version=2", lag, "violated, conflict"},
 	})
 }
 
 func TestFinalReadsInEveryOrder(t *testing.T) {
-	const overlapping = "write 1 lasts=15; write 2 process=1; final; "
+	const overlapping = "write 1 lasts=15ms; 1: write 2; final-reads; "
 	lag := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
-		{"write 1; write 2; final; read 1", lag, "violated, 1 stuck"},
-		{overlapping + "read 1 process=2; read 2 process=3", lag, "violated, 1 stuck"},
+		{"write 1; write 2; final-reads; read 1", lag, "violated, 1 stuck"},
+		{overlapping + "2: read 1; 3: read 2", lag, "violated, 1 stuck"},
 		// The last read has to wait for the one before it, which is of another client.
-		{"read 0 process=1; add -1; read 0 process=3; read -1 process=2; final; read -1 process=1", lag, "holds"},
-		{"read 0 process=3; add -1 type=:info; read -1 process=1; final; read 0 process=2", lag, "violated, no fork, no phantom"},
-		{"final; read 1 process=1 lasts=15; add 1 lasts=30; read 0 process=2", lag, "violated, 1 stuck"},
-		{"add 1; final; read []", Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "violated, ordered-lag violated"},
+		{"1: read 0; add -1; 3: read 0; 2: read -1; final-reads; 1: read -1", lag, "holds"},
+		{"3: read 0; add -1 info; 1: read -1; final-reads; 2: read 0", lag, "violated, no fork, no phantom"},
+		{"final-reads; 1: read 1 lasts=15ms; add 1 lasts=30ms; 2: read 0", lag, "violated, 1 stuck"},
+		{"add 1; final-reads; read []", Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "violated, ordered-lag violated"},
 	})
 }
 
 // The history is too long for a search, so the rules have to find the order that fits the final read.
 func TestFinalReadsChooseTheOrderOfALongHistory(t *testing.T) {
-	before := strings.Repeat("read nil; ", order.MostCalls) + "write 1 lasts=15; write 2 process=1; final; "
+	before := strings.Repeat("read nil; ", order.MostCalls) + "write 1 lasts=15ms; 1: write 2; final-reads; "
 	for _, last := range []string{"read 1", "read 2"} {
 		if found := orderOf(t, before+last); found.Answer != linear.Holds || len(found.Stuck) > 0 || len(order.MeasureStaleness(found).Most) > 0 {
 			t.Errorf("%s: %s, %s", last, found.Answer, found.Reason)
@@ -64,13 +64,13 @@ func TestFinalReadsChooseTheOrderOfALongHistory(t *testing.T) {
 func TestStalenessIfTheOrderIsOpen(t *testing.T) {
 	// The reads missed the write of 3 by 1 and 11 ms. One of them also missed the other's value, by
 	// 19 or 25 ms.
-	const open = "write 1 lasts=15; write 2 process=1; write 3 lasts=9; read 1 process=2; read 2 process=3"
+	const open = "write 1 lasts=15ms; 1: write 2; write 3 lasts=9ms; 2: read 1; 3: read 2"
 	lag := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
 		{open, lag, "holds, 2 stale, lower bounds, upper bounds, no warning bound-undecided"},
 		{open, Options{Promise: OrderedLag, MaxStaleness: 12 * time.Millisecond}, "undecided, warning bound-undecided"},
 		{open, Options{Promise: OrderedLag, MaxStaleness: 25 * time.Millisecond}, "holds"},
-		{"write 1; write 2; read 1 process=1", lag, "holds, no lower bounds, no upper bounds"},
+		{"write 1; write 2; 1: read 1", lag, "holds, no lower bounds, no upper bounds"},
 		{"add 1; read 1", lag, "holds, no lower bounds"},
 	})
 	j := &judgement{check: &check{options: &Options{MaxStaleness: time.Second}}, stale: order.Staleness{Most: []order.StaleRead{{Lag: 0}}}}
@@ -100,13 +100,13 @@ func orderOf(t *testing.T, script string) *order.Result {
 
 func TestReadsThatAreStaleByTheirValues(t *testing.T) {
 	for script, want := range map[string]int{
-		"write 1 type=:info; write 1; write 1; read nil process=1":                            1,
-		"write 1 type=:info; write 2; write 2; read nil process=1; write nil":                 1,
-		"write 1 lasts=25; write 9 process=3 lasts=40; cas [1,2] process=1; read 1 process=2": 1,
-		"write 1; write 1; read 1 process=1":                                                  0,
-		"write 1; write 1; write 2 type=:info; write 2 type=:fail; read 1":                    0,
-		"write 1; write 1; write 3; read 2 process=1; write 2; write 2":                       0,
-		"write 7; write 7; write 1 lasts=15; cas [1,2] process=1; read 1 process=2":           1,
+		"write 1 info; write 1; write 1; 1: read nil":                        1,
+		"write 1 info; write 2; write 2; 1: read nil; write nil":             1,
+		"write 1 lasts=25ms; 3: write 9 lasts=40ms; 1: cas [1 2]; 2: read 1": 1,
+		"write 1; write 1; 1: read 1":                                        0,
+		"write 1; write 1; write 2 info; write 2 fail; read 1":               0,
+		"write 1; write 1; write 3; 1: read 2; write 2; write 2":             0,
+		"write 7; write 7; write 1 lasts=15ms; 1: cas [1 2]; 2: read 1":      1,
 	} {
 		found := orderOf(t, script)
 		before := len(order.MeasureStaleness(found).Stale)

@@ -1,78 +1,22 @@
 package checker
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// scripted reads a history whose operations come one after another, 10 ms apart and with 1 ms each.
-// Semicolons separate them. An operation is a function and a value in EDN without spaces, then
-// perhaps ">answer" if the answer differs, and fields such as process=1, path="a" or type=:info.
-// The field lasts=15 makes it take 15 ms. The word final stands for the event final-reads, unsettled
-// for that event in a system that had not settled, and "nemesis start-kill a" for such an event.
-func scripted(t *testing.T, script string) *histories.History {
+// scripted returns the history of a story in which client 0 is the default.
+func scripted(t *testing.T, story string) *histories.History {
 	t.Helper()
-	type line struct {
-		ms   int
-		text string
-	}
-	var lines []line
-	add := func(ms int, format string, args ...any) {
-		lines = append(lines, line{ms, fmt.Sprintf(format, args...)})
-	}
-	for n, op := range strings.Split(script, "; ") {
-		words, lasts := strings.Fields(op), 1
-		switch words[0] {
-		case "final", "unsettled":
-			add(10*n, ":process :nemesis :type :info :f :final-reads :settled %v", words[0] == "final")
-			continue
-		case "nemesis":
-			add(10*n, ":process :nemesis :type :info :f :%s :value [%q]", words[1], words[2])
-			continue
-		}
-		request, answer, outcome, process, fields, version := words[1], words[1], ":ok", "", "", ""
-		if slices.Contains([]string{"read", "dequeue", "drain", "acquire", "generate"}, words[0]) {
-			request = "nil"
-		}
-		for _, word := range words[2:] {
-			switch name, value, _ := strings.Cut(word, "="); {
-			case word[0] == '>':
-				request, answer = words[1], word[1:]
-			case name == "type":
-				outcome, process = value, cmp.Or(process, fmt.Sprint(100+n))
-			case name == "process":
-				process = value
-			case name == "lasts":
-				lasts, _ = strconv.Atoi(value)
-			case name == "version":
-				version = ":version " + value
-			default:
-				fields += fmt.Sprintf(" :%s %s", name, value)
-			}
-		}
-		const event = ":process %s :type %s :f :%s :value %s %s"
-		add(10*n, event, cmp.Or(process, "0"), ":invoke", words[0], request, fields)
-		add(10*n+lasts, event, cmp.Or(process, "0"), outcome, words[0], answer, fields+" "+version)
-	}
-	slices.SortStableFunc(lines, func(a, b line) int { return a.ms - b.ms })
-	var b strings.Builder
-	for _, l := range lines {
-		fmt.Fprintf(&b, "{%s :time %d}\n", l.text, int64(l.ms)*1e6)
-	}
-	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
-	if err != nil {
-		t.Fatalf("%s: %v", script, err)
-	}
-	return h
+	return script.History(t, "default process=0", story)
 }
 
 // scriptCase is a history with what is true of it.
@@ -165,16 +109,16 @@ func checkScripts(t *testing.T, cases []scriptCase) {
 
 func TestAHistoryThatCouldNotHaveFailedDoesNotPass(t *testing.T) {
 	checkScripts(t, []scriptCase{
-		{"write 1 type=:info; read nil type=:fail", Options{}, "nothing"},
+		{"write 1 info; read nil fail", Options{}, "nothing"},
 		{"write 1; write 2", Options{}, "nothing"},
 		{"write 1 version=1", Options{}, "nothing"},
 		{"write 1 version=1; write 2 version=2", Options{}, "holds"},
 		{"write 1 version=1 key=1; write 2 version=2 key=2", Options{}, "nothing"},
 		// Reads alone may be of any model, unless it is named or some change was tried.
 		{"read 1", Options{}, "nothing"},
-		{"read 1; read nil type=:fail", Options{}, "nothing"},
+		{"read 1; read nil fail", Options{}, "nothing"},
 		{"read 1", Options{Model: Register}, "violated"},
-		{"write 1 type=:fail; read 1", Options{}, "violated"},
+		{"write 1 fail; read 1", Options{}, "violated"},
 		{"read nil", Options{}, "holds"},
 		{"generate 1", Options{}, "nothing"},
 		{"generate 1; generate 2", Options{}, "holds, model unique-ids"},
@@ -182,15 +126,15 @@ func TestAHistoryThatCouldNotHaveFailedDoesNotPass(t *testing.T) {
 		{"acquire 1; release nil", Options{Model: FencedLock}, "nothing"},
 		{"acquire 1; release 1", Options{Model: FencedLock}, "holds"},
 		{"acquire 2", Options{Model: FencedLock, Default: histories.Int(1)}, "holds"},
-		{"transfer {:from,0,:to,1,:amount,1}; read {0,1,1,1}", Options{}, "nothing"},
-		{"read {0,2,1,0}; transfer {:from,0,:to,1,:amount,1}; read {0,1,1,1}", Options{}, "holds, model bank"},
-		{"txn [[:append,1,1]]; txn [[:append,1,2]]", Options{}, "nothing"},
-		{"send [[:send,1,5]] >[[:send,1,[0,5]]]", Options{}, "nothing"},
-		{"poll [[:poll]] >[[:poll,{1,[[0,5]]}]]", Options{}, "nothing"},
-		{"send nil type=:fail; poll nil", Options{}, "nothing"},
+		{"transfer {:from 0 :to 1 :amount 1}; read {0 1 1 1}", Options{}, "nothing"},
+		{"read {0 2 1 0}; transfer {:from 0 :to 1 :amount 1}; read {0 1 1 1}", Options{}, "holds, model bank"},
+		{"txn [[:append 1 1]]; txn [[:append 1 2]]", Options{}, "nothing"},
+		{"send [[:send 1 5]] -> [[:send 1 [0 5]]]", Options{}, "nothing"},
+		{"poll [[:poll]] -> [[:poll {1 [[0 5]]}]]", Options{}, "nothing"},
+		{"send nil fail; poll nil", Options{}, "nothing"},
 		{"drain [1]", Options{}, "nothing"},
-		{`create {:name,"a"} >{:zxid,1}`, Options{}, "nothing"},
-		{"read {:zxid,0}", Options{Model: Coordination}, "nothing"},
+		{`create {:name "a"} -> {:zxid 1}`, Options{}, "nothing"},
+		{"read {:zxid 0}", Options{Model: Coordination}, "nothing"},
 	})
 }
 
@@ -213,11 +157,11 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		{"add 1; read 1", Options{Model: Set}, "refused: expected a list"},
 		{"enqueue 1; dequeue 1", Options{Promise: Eventual}, "refused: is about registers"},
 		{"write 1; read 1", Options{Promise: Serializable}, "refused: is about transactions"},
-		{"write 1; frobnicate 1", Options{}, `refused: no model has operations called "frobnicate"`},
+		{`write 1; "frobnicate" 1`, Options{}, `refused: no model has operations called "frobnicate"`},
 		{"write 1; generate 1", Options{}, "refused: no model has all"},
 		{"enqueue 1; write 1; drain [1]", Options{}, `refused: no operation "write"`},
-		{`write 1; read 1 path="a"`, Options{Paths: []string{"a", "b"}}, "nothing"},
-		{"write 1; enqueue 1 type=:fail; read 1", Options{Model: Register}, "holds"},
+		{"write 1; read 1 path=a", Options{Paths: []string{"a", "b"}}, "nothing"},
+		{"write 1; enqueue 1 fail; read 1", Options{Model: Register}, "holds"},
 		{"write 13; read 1", Options{Model: free}, "refused: unlucky"},
 		{"write 1; read 1", Options{Model: free}, "holds, no initial unused"},
 		{"write 1; read 1", Options{Model: free, Default: one}, "holds, initial unused"},
@@ -227,7 +171,7 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		// With an initial value, nil means that nothing was learned, unless the key can be deleted.
 		{"write 2; read nil; read 2", Options{Default: one}, "holds"},
 		{"delete nil; write 2; read nil; read 2", Options{Default: one}, "violated, model key-value"},
-		{"read nil type=:fail; read 5 type=:info; add 1; read [1]", Options{}, "holds, model set"},
+		{"read nil fail; read 5 info; add 1; read [1]", Options{}, "holds, model set"},
 		{"drain nil; enqueue 1; drain [1]", Options{}, "holds, model message-queue"},
 
 		// Versions that a model cannot check may be ignored only if they show nothing.
@@ -238,29 +182,29 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		{"add 1 version=1; add 1 version=1; read 2", Options{}, "refused: expected no field version"},
 		{"add 1 version=1; add 1 version=3; read 2 version=2", Options{}, "refused: expected no field version"},
 		{"add 1 version=2; add 1 version=1; read 3", Options{}, "violated"},
-		{"txn [[:append,1,1]]; txn [[:r,1,[1]]]", Options{}, "holds, no versions unused, no may hide"},
+		{"txn [[:append 1 1]]; txn [[:r 1 [1]]]", Options{}, "holds, no versions unused, no may hide"},
 
 		// A mutex whose acquires return numbers that do not rise may be a broken fenced lock.
 		{"acquire 1; release nil; acquire 2", Options{}, "holds, model mutex"},
 		{"acquire 1; release nil; acquire 1", Options{}, "holds, model mutex"},
 		{"acquire 2; release nil; acquire 1", Options{}, "refused: set --model fenced-lock"},
 		{"acquire 1; release nil; acquire 2; release nil; acquire 2", Options{}, "refused: set --model fenced-lock"},
-		{"acquire 2 >2; release nil; acquire 1 >1", Options{}, "holds"},
+		{"acquire 2 -> 2; release nil; acquire 1 -> 1", Options{}, "holds"},
 		{"acquire 2; release nil; acquire 1", Options{Model: Mutex}, "holds"},
 		{"acquire 2; acquire 1", Options{}, "violated"},
 
-		{"txn [[:append,1,1]] key=1; txn [[:r,1,[1]]] key=2", Options{}, "refused: the same field key"},
-		{"txn [[:append,1,1]] key=1; txn [[:r,1,[1]]] key=1; txn [[:r,2,[]]] key=2", Options{}, "holds"},
-		{"send [[:send,1,5]] >[[:send,1,[0,5]]]; poll 7", Options{}, "refused: expected a list of steps"},
+		{"txn [[:append 1 1]] key=1; txn [[:r 1 [1]]] key=2", Options{}, "refused: the same field key"},
+		{"txn [[:append 1 1]] key=1; txn [[:r 1 [1]]] key=1; txn [[:r 2 []]] key=2", Options{}, "holds"},
+		{"send [[:send 1 5]] -> [[:send 1 [0 5]]]; poll 7", Options{}, "refused: expected a list of steps"},
 	})
 }
 
 func TestReadPathsAreJudgedAloneAndTogether(t *testing.T) {
 	const (
-		staleOnB = `write 1; write 2; read 2 path="a" process=1; read 1 path="b" process=2`
-		lists    = `txn [[:append,1,1]]; txn [[:r,1,[1]]] path="a" process=1; txn [[:r,1,[]]] path="b" process=2`
-		sent     = "send [[:send,1,5]] >[[:send,1,[0,5]]]; send [[:send,1,6]] >[[:send,1,[1,6]]]; "
-		halves   = sent + `poll [[:poll]] >[[:poll,{1,[[0,5]]}]] path="a" process=1; poll [[:poll]] >[[:poll,{1,[[1,6]]}]] path="b" process=2`
+		staleOnB = "write 1; write 2; 1: read 2 path=a; 2: read 1 path=b"
+		lists    = "txn [[:append 1 1]]; 1: txn [[:r 1 [1]]] path=a; 2: txn [[:r 1 []]] path=b"
+		sent     = "send [[:send 1 5]] -> [[:send 1 [0 5]]]; send [[:send 1 6]] -> [[:send 1 [1 6]]]; "
+		halves   = sent + "1: poll [[:poll]] -> [[:poll {1 [[0 5]]}]] path=a; 2: poll [[:poll]] -> [[:poll {1 [[1 6]]}]] path=b"
 	)
 	lagOnB := map[string]Level{"b": OrderedLag}
 	checkScripts(t, []scriptCase{
@@ -268,36 +212,36 @@ func TestReadPathsAreJudgedAloneAndTogether(t *testing.T) {
 		{staleOnB, Options{Promises: lagOnB}, "holds"},
 		{staleOnB, Options{Paths: []string{"a"}}, "holds, paths a, 1 reads"},
 		{staleOnB, Options{Paths: []string{"b"}}, "violated, paths b, 1 reads"},
-		{`write 1; write 2; read 2 process=1; read 1 path="b" process=2`, Options{}, "violated, path unnamed holds"},
-		{`write 1; write 2; read 1 path="b" process=2`, Options{Promises: lagOnB}, "holds, paths b"},
-		{`write 1; write 2; read 1 path="b" process=2`, Options{Promises: map[string]Level{"a": None, "b": Linearizable}}, "violated"},
-		{`write 1 path="w"; read 1`, Options{}, "holds, paths "},
-		{`enqueue 1 path="w"; dequeue 1 path="a"; dequeue nil path="a"; dequeue nil path="b" type=:fail`, Options{}, "holds, paths a"},
+		{"write 1; write 2; 1: read 2; 2: read 1 path=b", Options{}, "violated, path unnamed holds"},
+		{"write 1; write 2; 2: read 1 path=b", Options{Promises: lagOnB}, "holds, paths b"},
+		{"write 1; write 2; 2: read 1 path=b", Options{Promises: map[string]Level{"a": None, "b": Linearizable}}, "violated"},
+		{"write 1 path=w; read 1", Options{}, "holds, paths "},
+		{"enqueue 1 path=w; dequeue 1 path=a; dequeue nil path=a; dequeue nil fail path=b", Options{}, "holds, paths a"},
 		// Each path alone is linearizable, as the write may take effect at any time.
-		{`write 1 type=:info; read 1 path="a" process=1; read nil path="b" process=2`, Options{}, "violated, path a holds, path b holds, path together violated"},
-		{`write 1 type=:info; read 1 path="a" process=1; read nil path="b" process=2`, Options{Promises: lagOnB}, "holds"},
-		{`write 1 type=:info; read 1 path="a" process=1; read nil path="b" process=2; read 1 path="c" process=3`, Options{Promises: lagOnB}, "holds"},
+		{"write 1 info; 1: read 1 path=a; 2: read nil path=b", Options{}, "violated, path a holds, path b holds, path together violated"},
+		{"write 1 info; 1: read 1 path=a; 2: read nil path=b", Options{Promises: lagOnB}, "holds"},
+		{"write 1 info; 1: read 1 path=a; 2: read nil path=b; 3: read 1 path=c", Options{Promises: lagOnB}, "holds"},
 		{
-			`write 1 type=:info; read 1 path="a" process=1; read nil path="b" process=2; read 7 path="c" process=3`,
+			"write 1 info; 1: read 1 path=a; 2: read nil path=b; 3: read 7 path=c",
 			Options{Promises: map[string]Level{"c": None}}, "violated, path together violated",
 		},
 		{lists, Options{}, "violated, path a holds, path b violated"},
 		{lists, Options{Promises: lagOnB}, "holds"},
 		{lists, Options{Paths: []string{"a"}}, "holds, 1 reads"},
 		{lists, Options{Paths: []string{"b"}}, "violated, may hide"},
-		{`txn [[:append,1,1]]; txn [[:r,1,[1]]] path="a" process=1; txn [[:r,1,[]],[:append,2,1]] path="b" process=2`, Options{}, "violated, path a holds, path b violated"},
-		{`txn [[:append,1,1]]; txn [[:r,1,[1]]] path="a" process=1; txn [[:r,1,[]],[:append,2,1]] process=2`, Options{Paths: []string{"a"}}, "violated"},
+		{"txn [[:append 1 1]]; 1: txn [[:r 1 [1]]] path=a; 2: txn [[:r 1 []] [:append 2 1]] path=b", Options{}, "violated, path a holds, path b violated"},
+		{"txn [[:append 1 1]]; 1: txn [[:r 1 [1]]] path=a; 2: txn [[:r 1 []] [:append 2 1]]", Options{Paths: []string{"a"}}, "violated"},
 		{halves, Options{}, "holds, no path a"}, // each message came over some path
 	})
 }
 
 func TestABoundOnStaleness(t *testing.T) {
-	const stale = "write 1 version=1; write 2 version=2; read 1 version=1 process=1" // by 9 ms
+	const stale = "write 1 version=1; write 2 version=2; 1: read 1 version=1" // by 9 ms
 	checkScripts(t, []scriptCase{
 		{stale, Options{Promise: OrderedLag, MaxStaleness: 9 * time.Millisecond}, "holds, no bound undecided"},
 		{stale, Options{Promise: OrderedLag, MaxStaleness: 9*time.Millisecond - 1}, "violated, too-stale, no bound undecided"},
 		{stale, Options{MaxStaleness: time.Second}, "violated, no too-stale"},
-		{stale + ` path="a"`, Options{Promise: OrderedLag, MaxStaleness: time.Millisecond, Paths: []string{"a"}}, "violated, too-stale"},
+		{stale + " path=a", Options{Promise: OrderedLag, MaxStaleness: time.Millisecond, Paths: []string{"a"}}, "violated, too-stale"},
 		{stale, Options{Promise: OrderedLag, MaxStaleness: time.Millisecond, Allowed: []Kind{KindStale}}, "violated, too-stale"},
 		{stale, Options{Promise: OrderedLag, MaxStaleness: time.Millisecond, Allowed: []Kind{KindTooStale}}, "holds"},
 	})
@@ -305,10 +249,10 @@ func TestABoundOnStaleness(t *testing.T) {
 
 func TestAllowedAnomaliesHideNoOthers(t *testing.T) {
 	const (
-		stale   = "write 1; write 2; read 1 process=1"
-		phantom = "write 1; read 7; read 1 process=1"
-		regress = "write 1; write 2; read 2 process=1; read 1 process=1"
-		lost    = "add 1; add 2; read [1,2] process=1; final; read [2] process=2"
+		stale   = "write 1; write 2; 1: read 1"
+		phantom = "write 1; read 7; 1: read 1"
+		regress = "write 1; write 2; 1: read 2; 1: read 1"
+		lost    = "add 1; add 2; 1: read [1 2]; final-reads; 2: read [2]"
 	)
 	allow := func(promise Level, kinds ...Kind) Options { return Options{Promise: promise, Allowed: kinds} }
 	old := []Kind{KindStale, KindNotLinearizable}
@@ -318,26 +262,26 @@ func TestAllowedAnomaliesHideNoOthers(t *testing.T) {
 		{phantom, Options{}, "violated, may hide"},
 		{"write 1; read 1", Options{}, "holds, no may hide"},
 		{"enqueue 1; dequeue 2", Options{}, "violated, no may hide"},
-		{"read {0,1}; transfer {:from,0,:to,0,:amount,1}; read {0,2}", Options{}, "violated, may hide"},
+		{"read {0 1}; transfer {:from 0 :to 0 :amount 1}; read {0 2}", Options{}, "violated, may hide"},
 
 		{stale, allow(Linearizable, old...), "holds"},
 		{stale, allow(Linearizable, KindPhantom), "violated"},
 		{phantom, allow(OrderedLag, KindPhantom), "holds"},
 		{phantom, allow(OrderedLag, KindRegress), "violated"},
 		{regress, allow(OrderedLag, KindRegress, KindFork), "holds"},
-		{regress + "; read 7 process=2", allow(OrderedLag, KindRegress, KindFork), "violated, phantom"},
-		{regress + "; read 7 process=2", allow(OrderedLag, KindPhantom), "violated"},
-		{regress + "; read 7 process=2", allow(OrderedLag, KindPhantom, KindRegress, KindFork), "holds"},
-		{stale + "; read 7 process=2", allow(Linearizable, KindPhantom), "violated, stale"},
+		{regress + "; 2: read 7", allow(OrderedLag, KindRegress, KindFork), "violated, phantom"},
+		{regress + "; 2: read 7", allow(OrderedLag, KindPhantom), "violated"},
+		{regress + "; 2: read 7", allow(OrderedLag, KindPhantom, KindRegress, KindFork), "holds"},
+		{stale + "; 2: read 7", allow(Linearizable, KindPhantom), "violated, stale"},
 		{"write 1 version=1; write 2 version=1; read 2 version=1", allow(OrderedLag, KindConflict), "holds"},
 
 		{lost, allow(OrderedLag, gone...), "holds"},
 		{lost, allow(OrderedLag, KindPhantom), "violated"},
 		{lost, allow(Linearizable, KindLost), "holds"},
-		{lost + "; read [2,9] process=3", allow(Linearizable, KindLost), "violated"},
-		{"add 1; add 1; read 1 process=1", allow(Linearizable, old...), "holds"},
-		{"add 1; add 1; read 2 process=1; read 1 process=1", allow(Linearizable, old...), "violated"},
-		{"add 1 key=1; add 1 key=2; read 0 key=1 process=1; read 1 key=2 process=1", allow(OrderedLag, old...), "undecided"},
+		{lost + "; 3: read [2 9]", allow(Linearizable, KindLost), "violated"},
+		{"add 1; add 1; 1: read 1", allow(Linearizable, old...), "holds"},
+		{"add 1; add 1; 1: read 2; 1: read 1", allow(Linearizable, old...), "violated"},
+		{"add 1 key=1; add 1 key=2; 1: read 0 key=1; 1: read 1 key=2", allow(OrderedLag, old...), "undecided"},
 	})
 }
 
@@ -347,85 +291,85 @@ func TestSessionsOfObjectsThatGrow(t *testing.T) {
 		neither = "violated, no monotonic-reads violated, no read-your-writes violated"
 	)
 	checkScripts(t, []scriptCase{
-		{"add 1; add 2; read [1] process=1; read [1] process=1; read [1,2] process=1; read [1,2]", Options{}, both},
-		{"add 1; add 2; read [1] process=1; read [2] process=1", Options{}, "violated, monotonic-reads violated"},
-		{"add 1; add 2; read [1,2] process=1; read [1] process=1; read [1,2]", Options{}, "violated, monotonic-reads violated, read-your-writes holds"},
+		{"add 1; add 2; 1: read [1]; 1: read [1]; 1: read [1 2]; read [1 2]", Options{}, both},
+		{"add 1; add 2; 1: read [1]; 1: read [2]", Options{}, "violated, monotonic-reads violated"},
+		{"add 1; add 2; 1: read [1 2]; 1: read [1]; read [1 2]", Options{}, "violated, monotonic-reads violated, read-your-writes holds"},
 		{"add 1; read []; read [1]", Options{}, "violated, monotonic-reads holds, read-your-writes violated"},
-		{"add 1 process=0 type=:fail; add 2 process=1; read []; read [2]", Options{}, both},
-		{"add 1; add 1; read 2 process=1; read 1 process=1", Options{}, "violated, monotonic-reads violated, no read-your-writes violated"},
-		{"add 1; add 1 process=1; read 1; read 1", Options{}, neither + ", ordered-lag holds"},
+		{"0: add 1 fail; 1: add 2; read []; read [2]", Options{}, both},
+		{"add 1; add 1; 1: read 2; 1: read 1", Options{}, "violated, monotonic-reads violated, no read-your-writes violated"},
+		{"add 1; 1: add 1; read 1; read 1", Options{}, neither + ", ordered-lag holds"},
 		{"read 0; add 1; add 1; read 1", Options{}, "violated, read-your-writes violated, no monotonic-reads violated"},
-		{"add 0; add 1 process=1; read 0", Options{}, neither + ", ordered-lag holds"},
-		{"add 2; read 2 process=1; add -1; read 1 process=1; read 2 process=2", Options{}, neither},
-		{"add 1; read [1,1]", Options{}, "violated, duplicate-elements"},
+		{"add 0; 1: add 1; read 0", Options{}, neither + ", ordered-lag holds"},
+		{"add 2; 1: read 2; add -1; 1: read 1; 2: read 2", Options{}, neither},
+		{"add 1; read [1 1]", Options{}, "violated, duplicate-elements"},
 	})
 }
 
 func TestLevelsOfMessages(t *testing.T) {
 	const (
-		sent = "send [[:send,1,5]] >[[:send,1,[0,5]]]; "
-		poll = "poll [[:poll]] >[[:poll,{1,[[0,5]]}]] process=1"
+		sent = "send [[:send 1 5]] -> [[:send 1 [0 5]]]; "
+		poll = "1: poll [[:poll]] -> [[:poll {1 [[0 5]]}]]"
 	)
 	checkScripts(t, []scriptCase{
 		{sent + poll, Options{}, "holds, no may hide, 2 operations, 1 reads"},
-		{sent + "assign [1]; poll nil type=:fail; " + poll, Options{}, "holds, 2 operations, 1 reads"},
-		{"batch [[:send,1,5]] >[[:send,1,[0,5]]]; " + poll, Options{}, "holds"},
-		{"txn [[:send,1,5]] >[[:send,1,[0,5]]]; " + poll, Options{}, "holds"},
+		{sent + "assign [1]; poll nil fail; " + poll, Options{}, "holds, 2 operations, 1 reads"},
+		{"batch [[:send 1 5]] -> [[:send 1 [0 5]]]; " + poll, Options{}, "holds"},
+		{"txn [[:send 1 5]] -> [[:send 1 [0 5]]]; " + poll, Options{}, "holds"},
 		{sent + poll + "; " + poll, Options{}, "violated, at-least-once holds, no may hide"},
-		{sent + poll + "; send [[:send,1,6]] >[[:send,1,[1,6]]]", Options{}, "undecided, at-most-once holds, no may hide"},
-		{sent + poll + "; " + poll + "; send [[:send,1,6]] >[[:send,1,[1,6]]]", Options{}, "violated, at-least-once undecided, may hide"},
-		{"txn [[:send,1,5],[:send,2,6]] type=:info; " + poll, Options{}, "undecided, at-least-once holds"},
+		{sent + poll + "; send [[:send 1 6]] -> [[:send 1 [1 6]]]", Options{}, "undecided, at-most-once holds, no may hide"},
+		{sent + poll + "; " + poll + "; send [[:send 1 6]] -> [[:send 1 [1 6]]]", Options{}, "violated, at-least-once undecided, may hide"},
+		{"txn [[:send 1 5] [:send 2 6]] info; " + poll, Options{}, "undecided, at-least-once holds"},
 		{
-			sent + "send [[:send,1,6]] >[[:send,1,[1,6]]]; " + poll + "; assign [1] process=2 seek-to-beginning?=true; poll [[:poll]] >[[:poll,{1,[[1,6]]}]] process=2",
+			sent + "send [[:send 1 6]] -> [[:send 1 [1 6]]]; " + poll + "; 2: assign [1] seek-to-beginning?=true; 2: poll [[:poll]] -> [[:poll {1 [[1 6]]}]]",
 			Options{}, "violated, " + string(logs.PollSkip),
 		},
 		// The second and the third message stand behind one that another client sent later.
 		{
-			"send [[:send,1,7]] >[[:send,1,[2,7]]]; send [[:send,1,6]] >[[:send,1,[1,6]]] process=2; " + sent + "poll [[:poll]] >[[:poll,{1,[[0,5],[1,6],[2,7]]}]] process=1",
+			"send [[:send 1 7]] -> [[:send 1 [2 7]]]; 2: send [[:send 1 6]] -> [[:send 1 [1 6]]]; " + sent + "1: poll [[:poll]] -> [[:poll {1 [[0 5] [1 6] [2 7]]}]]",
 			Options{}, "violated, 2 " + string(logs.ReorderedSend),
 		},
 		{sent + sent + poll, Options{}, "refused: "},
-		{"enqueue 1; enqueue 2 type=:fail; enqueue 3 type=:info; dequeue 1; ack 1; drain []", Options{}, "holds, 5 operations, 2 reads, 1 unknown"},
+		{"enqueue 1; enqueue 2 fail; enqueue 3 info; dequeue 1; ack 1; drain []", Options{}, "holds, 5 operations, 2 reads, 1 unknown"},
 		{"enqueue 1; enqueue 2; dequeue 1; drain []", Options{}, "violated, at-most-once holds, 1 lost-write"},
 	})
 }
 
 func TestLevelsOfCoordination(t *testing.T) {
 	const (
-		created = `create {:name,"a"} >{:zxid,1}; `
-		fresh   = `read {:zxid,1,:children,["a"]}`
-		stale   = `read {:zxid,0}`
+		created = `create {:name "a"} -> {:zxid 1}; `
+		fresh   = `read {:zxid 1 :children ["a"]}`
+		stale   = "read {:zxid 0}"
 		// Only t can have led, so it had ended before another client still found its node.
-		afterTheEnd = `elect {:name,"l",:session,"t"} type=:info key="e"; create {:name,"a",:session,"t",:ephemeral,true} >{:zxid,1} key="k"; ` +
-			`read {:zxid,2,:children,["l"]} key="e"; read {:zxid,3} key="e"; read {:zxid,1,:children,["a"]} key="k" process=1`
+		afterTheEnd = `elect e {:name "l" :session "t"} info; create k {:name "a" :session "t" :ephemeral true} -> {:zxid 1}; ` +
+			`read e {:zxid 2 :children ["l"]}; read e {:zxid 3}; 1: read k {:zxid 1 :children ["a"]}`
 	)
 	checkScripts(t, []scriptCase{
 		{created + fresh, Options{}, "holds, model coordination, wants final reads"},
-		{created + "final; " + fresh, Options{}, "holds, no wants final reads"},
-		{created + fresh + "; final; read nil type=:fail", Options{}, "undecided, ordered-lag undecided"},
+		{created + "final-reads; " + fresh, Options{}, "holds, no wants final reads"},
+		{created + fresh + "; final-reads; read nil fail", Options{}, "undecided, ordered-lag undecided"},
 		{created + stale, Options{}, "violated, ordered-lag holds, 1 stale"},
 		{created + strings.Repeat(stale+"; ", 4) + fresh, Options{}, "violated, 4 stale, 3 shown"},
 		{created + stale, Options{Allowed: []Kind{KindStale}}, "holds"},
-		{created + "final; " + stale, Options{Promise: OrderedLag}, "violated, stuck"},
+		{created + "final-reads; " + stale, Options{Promise: OrderedLag}, "violated, stuck"},
 		// The leader's change began after its successor had been elected, and took effect.
 		{
-			`elect {:name,"l",:session,"s"} >{:zxid,1,:epoch,1}; ` + `create {:name,"a"} >{:zxid,2}; elect {:name,"l",:session,"t"} >{:zxid,4,:epoch,2}; ` +
-				`delete {:name,"a",:session,"u",:epoch,1} type=:info; read {:zxid,5,:children,["l"]}`,
+			`elect {:name "l" :session "s"} -> {:zxid 1 :epoch 1}; ` + `create {:name "a"} -> {:zxid 2}; elect {:name "l" :session "t"} -> {:zxid 4 :epoch 2}; ` +
+				`delete {:name "a" :session "u" :epoch 1} info; read {:zxid 5 :children ["l"]}`,
 			Options{}, "violated, unfenced, no lost",
 		},
 		// A session created a node after another of its nodes had gone with it.
 		{
-			`create {:name,"a",:session,"s",:ephemeral,true} >{:zxid,1}; read {:zxid,2}; create {:name,"b",:session,"s"} type=:info; read {:zxid,3,:children,["b"]}`,
+			`create {:name "a" :session "s" :ephemeral true} -> {:zxid 1}; read {:zxid 2}; create {:name "b" :session "s"} info; read {:zxid 3 :children ["b"]}`,
 			Options{}, "violated",
 		},
 		{fresh, Options{Model: Coordination}, "violated, phantom"},
 		// Nobody won the epoch in which a was created.
-		{`elect {:name,"l",:session,"s"} >{:zxid,1,:epoch,1}; create {:name,"a",:epoch,2} type=:info; read {:zxid,2,:children,["a","l"]}`, Options{}, "undecided, ordered-lag undecided"},
+		{`elect {:name "l" :session "s"} -> {:zxid 1 :epoch 1}; create {:name "a" :epoch 2} info; read {:zxid 2 :children ["a" "l"]}`, Options{}, "undecided, ordered-lag undecided"},
 		{afterTheEnd, Options{}, "undecided, ordered-lag holds"},
 		{afterTheEnd, Options{Allowed: []Kind{KindStale}}, "holds"},
-		{afterTheEnd + `; create {:name,"b"} >{:zxid,4} key="j"; final; read {:zxid,0} key="j" process=2`, Options{Allowed: []Kind{KindStuck}}, "undecided"},
+		{afterTheEnd + `; create j {:name "b"} -> {:zxid 4}; final-reads; 2: read j {:zxid 0}`, Options{Allowed: []Kind{KindStuck}}, "undecided"},
 		{created + created + fresh, Options{}, "refused: created once"},
-		{created + fresh + ` path="a"; ` + fresh + ` path="b"`, Options{Paths: []string{"a", "b"}}, "refused: one read path"},
+		{created + fresh + " path=a; " + fresh + " path=b", Options{Paths: []string{"a", "b"}}, "refused: one read path"},
 	})
 }
 

@@ -23,7 +23,7 @@ func verdictOf(t *testing.T, script string, o Options) *Verdict {
 }
 
 func TestOptionsAndOddHistories(t *testing.T) {
-	const twoPaths = `write 1; write 2; read 2 path="a" process=1; read 1 path="b" process=2`
+	const twoPaths = "write 1; write 2; 1: read 2 path=a; 2: read 1 path=b"
 	twins, err := histories.ParseEDN(`{1 0, "1" 0}`)
 	if err != nil {
 		t.Fatal(err)
@@ -32,18 +32,18 @@ func TestOptionsAndOddHistories(t *testing.T) {
 		{"write 1; read 1", Options{Engine: "none", Allowed: []Kind{KindStale}}, "refused: engine"},
 		{twoPaths, Options{Engine: "none"}, "refused: engine"},
 		{twoPaths, Options{Paths: []string{"a", "b"}}, "violated, no path a, 2 reads"},
-		{"add 1 >5; read [1]", Options{}, "holds, model set"},
+		{"add 1 -> 5; read [1]", Options{}, "holds, model set"},
 		{"write 1; read 1", Options{Default: twins}, "holds"}, // a value, and not a map of keys
-		{"nemesis start-kill a; nemesis stop-kill a; nemesis start-pause b; write 1; read 1", Options{}, "holds, 1 healed"},
-		{"write 1 key=1; write 2 key=2 type=:fail; final; read 1 key=1", Options{Promise: Eventual}, "holds"},
-		{"add 1; final; read 3", Options{Promise: Eventual}, "violated, says additions make 1, no says of the others"},
-		{"add 1; add 1 type=:info; final; read 3", Options{Promise: Eventual}, "violated, says no choice of the others"},
-		{"add 1" + strings.Repeat("; read [1,1]", 4), Options{}, "violated, 4 duplicate-elements, 3 duplicate-elements shown"},
+		{"start-kill a; stop-kill a; start-pause b; write 1; read 1", Options{}, "holds, 1 healed"},
+		{"write 1 key=1; write 2 fail key=2; final-reads; read 1 key=1", Options{Promise: Eventual}, "holds"},
+		{"add 1; final-reads; read 3", Options{Promise: Eventual}, "violated, says additions make 1, no says of the others"},
+		{"add 1; add 1 info; final-reads; read 3", Options{Promise: Eventual}, "violated, says no choice of the others"},
+		{"add 1" + strings.Repeat("; read [1 1]", 4), Options{}, "violated, 4 duplicate-elements, 3 duplicate-elements shown"},
 		// A sum that may overflow is not searched.
 		{"add 9223372036854775807 key=1; add 1 key=1; read 7 key=1; add 1 key=2; read 0 key=2", Options{Promise: OrderedLag}, "undecided"},
 		{"enqueue 1; enqueue 2; enqueue 3; dequeue 1; dequeue 3; dequeue 2; drain []", Options{}, "holds, 1 overtaken"},
 	})
-	if _, err := Check(scripted(t, "read nil type=:fail"), Options{Model: Register}); err == nil || err.Error() != ErrNothingChecked.Error() {
+	if _, err := Check(scripted(t, "read nil fail"), Options{Model: Register}); err == nil || err.Error() != ErrNothingChecked.Error() {
 		t.Errorf("without any answer, got the error %v", err)
 	}
 	h := scripted(t, "write 1; read 1")
@@ -54,7 +54,7 @@ func TestOptionsAndOddHistories(t *testing.T) {
 }
 
 func TestTheFirstValueMayBeOneThatASwapExpected(t *testing.T) {
-	got := FirstValues(scripted(t, "cas [5,1] key=1; read 6 key=2; write 1 key=2"))
+	got := FirstValues(scripted(t, "cas [5 1] key=1; read 6 key=2; write 1 key=2"))
 	if len(got) != 2 || got[histories.Int(1)] != histories.Int(5) || got[histories.Int(2)] != histories.Int(6) {
 		t.Errorf("got %v, want 5 and 6", got)
 	}
@@ -62,33 +62,33 @@ func TestTheFirstValueMayBeOneThatASwapExpected(t *testing.T) {
 
 func TestWhatIsToldOfTransactions(t *testing.T) {
 	const (
-		fresh = "txn [[:append,1,1]]; txn [[:r,1,[1]]]"
-		stale = "txn [[:append,1,1]]; txn [[:r,1,[]]] process=1; txn [[:r,1,[1]]] process=1"
-		stuck = `txn [[:append,1,1]] node="a"; final; txn [[:r,1,[1]]] node="a"`
-		old   = `; txn [[:r,1,[]]] node="b" process=2`
-		two   = "txn [[:w,1,1]] lasts=15; txn [[:w,1,2]] process=1; final; "
+		fresh = "txn [[:append 1 1]]; txn [[:r 1 [1]]]"
+		stale = "txn [[:append 1 1]]; 1: txn [[:r 1 []]]; 1: txn [[:r 1 [1]]]"
+		stuck = "a txn [[:append 1 1]]; final-reads; a txn [[:r 1 [1]]]"
+		old   = "; 2: b txn [[:r 1 []]]"
+		two   = "txn [[:w 1 1]] lasts=15ms; 1: txn [[:w 1 2]]; final-reads; "
 	)
 	weak, lag := Options{Promise: ReadUncommitted}, Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
 		{fresh, Options{}, "holds, says one order of all transactions, strongest [strict-serializable], no warning maybe-lost"},
-		{"txn [[:append,1,1,7]]; txn [[:r,1,[1],7]]", Options{}, "holds, versions unused"},
-		{`txn [[:append,1,1]]; txn [[:r,1,[1]],[:append,1,2]] path="a"`, Options{}, "holds, paths a"},
+		{"txn [[:append 1 1 7]]; txn [[:r 1 [1] 7]]", Options{}, "holds, versions unused"},
+		{"txn [[:append 1 1]]; txn [[:r 1 [1]] [:append 1 2]] path=a", Options{}, "holds, paths a"},
 		{stale, Options{}, "violated, says 1 of 2 reads stale, no episode contradiction"},
 		{stale, Options{Promises: map[string]Level{"a": OrderedLag}}, "holds"},
-		{"txn [[:append,1,1]]; txn [[:r,1,[1,7]]]", Options{}, "violated, episode contradiction"},
+		{"txn [[:append 1 1]]; txn [[:r 1 [1 7]]]", Options{}, "violated, episode contradiction"},
 		{stuck + old, weak, "holds, warning maybe-lost, says read an old state of 1"},
 		{stuck + strings.Repeat(old, 4), lag, "violated, 4 stuck, 3 stuck shown, no warning maybe-lost"},
-		{two + "txn [[:r,1,1]]; txn [[:r,1,2]] process=1", lag, "violated, says one of them is old"},
-		{two + "txn [[:r,1,1],[:r,1,2]]", weak, "holds, no lost-commit"},
-		{"txn [[:w,1,1]]; txn [[:w,1,2]]; txn [[:r,1,1]] process=1; final; txn [[:r,1,1]]", weak, "violated, 1 lost-commit"},
-		{"txn [[:w,1,1]]; txn [[:w,1,2]] type=:info; txn [[:w,2,1]]; txn [[:r,2,nil]] process=1; final; txn [[:r,1,2]]", weak, "holds, no lost-commit"},
+		{two + "txn [[:r 1 1]]; 1: txn [[:r 1 2]]", lag, "violated, says one of them is old"},
+		{two + "txn [[:r 1 1] [:r 1 2]]", weak, "holds, no lost-commit"},
+		{"txn [[:w 1 1]]; txn [[:w 1 2]]; 1: txn [[:r 1 1]]; final-reads; txn [[:r 1 1]]", weak, "violated, 1 lost-commit"},
+		{"txn [[:w 1 1]]; txn [[:w 1 2]] info; txn [[:w 2 1]]; 1: txn [[:r 2 nil]]; final-reads; txn [[:r 1 2]]", weak, "holds, no lost-commit"},
 		{
-			"txn [[:w,1,1],[:w,2,1],[:w,3,1],[:w,4,1]]; final; txn [[:r,1,nil],[:r,2,nil],[:r,3,nil],[:r,4,nil]]",
+			"txn [[:w 1 1] [:w 2 1] [:w 3 1] [:w 4 1]]; final-reads; txn [[:r 1 nil] [:r 2 nil] [:r 3 nil] [:r 4 nil]]",
 			weak, "violated, 4 lost-commit, 3 lost-commit shown",
 		},
 		// What the next transaction appends says nothing about one of unknown outcome.
-		{"txn [[:append,1,1]] type=:info; txn [[:append,1,2]] type=:fail; txn [[:r,1,[1]]]; txn [[:r,1,[]]]; final; txn [[:r,1,[1]]]", weak, "holds, no lost-commit"},
-		{"txn [[:append,1,1]] type=:info; txn [[:append,2,1]]; txn [[:r,1,[1]]]; final; txn [[:r,1,[]],[:r,2,[1]]]", weak, "holds, no lost-commit"},
+		{"txn [[:append 1 1]] info; txn [[:append 1 2]] fail; txn [[:r 1 [1]]]; txn [[:r 1 []]]; final-reads; txn [[:r 1 [1]]]", weak, "holds, no lost-commit"},
+		{"txn [[:append 1 1]] info; txn [[:append 2 1]]; txn [[:r 1 [1]]]; final-reads; txn [[:r 1 []] [:r 2 [1]]]", weak, "holds, no lost-commit"},
 	})
 }
 
@@ -110,7 +110,7 @@ func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
 func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	v, err := CheckContext(ctx, scripted(t, "txn [[:append,1,1]]; txn [[:r,1,[1]]]"), Options{})
+	v, err := CheckContext(ctx, scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), Options{})
 	if err != nil || v.Kept != Undecided || v.Doubts[0].Code != CodeSearchLimit {
 		t.Errorf("got %+v, %v", v, err)
 	}
@@ -118,7 +118,7 @@ func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 
 // The append of 2 may have taken effect after the last lists were read.
 func TestLastListsAreUncertainOfWhatALongReadSaw(t *testing.T) {
-	log := LastLists(scripted(t, "txn [[:append,1,1]]; txn [[:append,1,2]] type=:info; txn [[:r,1,[1,2]]] process=1 lasts=25; final; txn [[:r,1,[1]]]"))
+	log := LastLists(scripted(t, "txn [[:append 1 1]]; txn [[:append 1 2]] info; 1: txn [[:r 1 [1 2]]] lasts=25ms; final-reads; txn [[:r 1 [1]]]"))
 	if want := loggedAs(t, true, "1 1", "1 2 uncertain"); !slices.Equal(log.Writes, want.Writes) {
 		t.Errorf("got %+v, want %+v", log.Writes, want.Writes)
 	}
@@ -126,11 +126,11 @@ func TestLastListsAreUncertainOfWhatALongReadSaw(t *testing.T) {
 
 func TestWhatIsToldOfMessages(t *testing.T) {
 	const (
-		sent  = "send [[:send,1,5]] >[[:send,1,[0,5]]]; "
-		poll  = "poll [[:poll]] >[[:poll,{1,[[0,5]]}]] process=1"
-		six   = "send [[:send,1,6]] >[[:send,1,[1,6]]]; "
-		next  = "poll [[:poll]] >[[:poll,{1,[[1,6]]}]] process=2"
-		again = "; poll [[:poll]] >[[:poll,{1,[[1,5]]}]] process=1"
+		sent  = "send [[:send 1 5]] -> [[:send 1 [0 5]]]; "
+		poll  = "1: poll [[:poll]] -> [[:poll {1 [[0 5]]}]]"
+		six   = "send [[:send 1 6]] -> [[:send 1 [1 6]]]; "
+		next  = "2: poll [[:poll]] -> [[:poll {1 [[1 6]]}]]"
+		again = "; 1: poll [[:poll]] -> [[:poll {1 [[1 5]]}]]"
 	)
 	checkScripts(t, []scriptCase{
 		{sent + poll + "; " + poll, Options{}, "violated, says (nonmonotonic-poll), no says is broken"},
@@ -138,12 +138,12 @@ func TestWhatIsToldOfMessages(t *testing.T) {
 		{sent + poll + "; " + poll, Options{Promise: AtLeastOnce}, "holds, says at-most-once is broken: a consumer went back"},
 		{sent + poll + again, Options{}, "violated, says and client 1 polled 5 at offset 1 of log 1 at 0.021 s; it was sent once, no says through"},
 		{poll + "; " + sent + next, Options{}, "violated, says which no client had sent, says and only later client 0 sent 5"},
-		{poll + ` node="n"; ` + six + next, Options{}, "violated, says of log 1 through n, says which no client had sent"},
-		{"send [[:send,1,5]] type=:fail; " + six + poll + "; " + next, Options{}, "violated, says which failed"},
-		{sent + poll + "; poll [[:poll]] >[[:poll,{1,[[1,7]]}]] type=:info", Options{}, "violated, says polled 7 at offset 1 of log 1 after 0.020 s"},
-		{sent + six + poll + "; assign [1] process=2 seek-to-beginning?=true; " + next, Options{}, "violated, says went to the beginning"},
+		{poll + " node=n; " + six + next, Options{}, "violated, says of log 1 through n, says which no client had sent"},
+		{"send [[:send 1 5]] fail; " + six + poll + "; " + next, Options{}, "violated, says which failed"},
+		{sent + poll + "; poll [[:poll]] -> [[:poll {1 [[1 7]]}]] info", Options{}, "violated, says polled 7 at offset 1 of log 1 after 0.020 s"},
+		{sent + six + poll + "; 2: assign [1] seek-to-beginning?=true; " + next, Options{}, "violated, says went to the beginning"},
 		{
-			sent + "nemesis start-kill a; nemesis stop-kill a; send [[:send,1,6]] >[[:send,1,[0,6]]] process=3; poll [[:poll]] >[[:poll,{1,[[0,6]]}]]",
+			sent + "start-kill a; stop-kill a; 3: send [[:send 1 6]] -> [[:send 1 [0 6]]]; poll [[:poll]] -> [[:poll {1 [[0 6]]}]]",
 			Options{}, "violated, says 0.001 s at offset 0; fault meanwhile: kill",
 		},
 	})
@@ -160,18 +160,18 @@ func TestWhatIsToldOfMessages(t *testing.T) {
 
 func TestWhatIsToldOfCoordination(t *testing.T) {
 	const (
-		created = `create {:name,"a"} >{:zxid,1}; `
-		watched = `read {:zxid,0,:session,"w"}; ` + created + `read {:zxid,1,:children,["a"],:session,"w",:notified,true}`
+		created = `create {:name "a"} -> {:zxid 1}; `
+		watched = `read {:zxid 0 :session "w"}; ` + created + `read {:zxid 1 :children ["a"] :session "w" :notified true}`
 	)
 	checkScripts(t, []scriptCase{
 		{watched, Options{}, "holds, says 1 watch that fired"},
-		{created + `read {:zxid,1,:children,["a","b"]}`, Options{}, "violated, episode contradiction, says (phantom)"},
+		{created + `read {:zxid 1 :children ["a" "b"]}`, Options{}, "violated, episode contradiction, says (phantom)"},
 	})
 }
 
 func TestHowMuchOfAProofIsShown(t *testing.T) {
 	for _, c := range []struct{ adds, reads, shown int }{{1, 20, 21}, {1, 21, 6}, {20, 2, 22}, {21, 2, 2}} {
-		j := &judgement{check: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final", Options{}), answers: map[Level]Answer{}}
+		j := &judgement{check: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final-reads", Options{}), answers: map[Level]Answer{}}
 		v := order.NewView(j.h, order.EveryPath)
 		j.view = &v
 		j.showNoOrder(0, v.Keys[0][c.adds:])
@@ -207,9 +207,9 @@ func TestStaleReadsByNodeAndKey(t *testing.T) {
 	}{
 		{"write 1; read nil", nil, nil},
 		// The first read begins as the write ends.
-		{`write 1 lasts=10; read nil node="a"; read 1 node="a"`, []Share{{"a", 2, 1, Spread{}, one}}, nil},
+		{"write 1 lasts=10ms; a read nil; a read 1", []Share{{"a", 2, 1, Spread{}, one}}, nil},
 		{
-			`write 1 key=1 node="w"; read nil key=1 node="a"; read nil key=2 node="a"`,
+			"w write 1 key=1; a read nil key=1; a read nil key=2",
 			[]Share{{"a", 2, 1, Spread{9, 9, 9}, one}}, []Share{{"1", 1, 1, Spread{9, 9, 9}, one}},
 		},
 	} {
@@ -223,7 +223,7 @@ func TestStaleReadsByNodeAndKey(t *testing.T) {
 }
 
 func TestAPathIsBehindTheFirstNewerAnswerOfItsNode(t *testing.T) {
-	const x, y = ` node="a" path="x"; `, ` node="a" path="y"`
+	const x, y = " node=a path=x; ", " node=a path=y"
 	got := within(scripted(t, "read 1 version=1"+x+"read 2 version=2"+x+"read 2 version=2"+x+"read 1 version=1"+y))
 	if want := []Within{{"a", "y", "x", 1, 1, Spread{19, 19, 19}}}; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)

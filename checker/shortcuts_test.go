@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // These tests are about the rules that spare a register its search. Some of them are used only on long
@@ -190,19 +191,10 @@ func (c crowd) events(r *rand.Rand) (events []histories.Event) {
 	return events
 }
 
-// alone returns the events of one client that runs operations such as "write 1" one after another.
-// A second number is the key.
-func alone(client int, operations ...string) (events []histories.Event) {
-	for _, text := range operations {
-		e := histories.Event{Type: histories.Invoke, Process: histories.Process{Client: client}, Time: histories.UnknownTime}
-		var value, key int64
-		_, _ = fmt.Sscan(text, &e.F, &value, &key) // the key is optional
-		e.Key, e.Value = histories.Int(key), histories.Int(value)
-		events = append(events, e)
-		e.Type = histories.OK
-		events = append(events, e)
-	}
-	return events
+// alone returns the events of one client that runs operations one after another, by default on the key 0.
+func alone(t *testing.T, client int, operations ...string) []histories.Event {
+	t.Helper()
+	return script.Events(t, script.Untimed, fmt.Sprint("default key=0 process=", client), strings.Join(operations, "; "))
 }
 
 func TestAFewMissingVersionsNeedNoSearch(t *testing.T) {
@@ -235,7 +227,7 @@ func TestOneWrongReadInACrowdNeedsNoSearch(t *testing.T) {
 		{wrong: []string{"write 1", "write 2", "read 1"}, witness: 2, kind: model.ViolationStale},
 	} {
 		before := crowd{operations: 400, values: 5}.events(rand.New(rand.NewPCG(1, 55)))
-		v, _ := judgedEvents(t, slices.Concat(before, alone(client, c.wrong...)), Options{})
+		v, _ := judgedEvents(t, slices.Concat(before, alone(t, client, c.wrong...)), Options{})
 		proof := v.Anomalies[len(v.Anomalies)-1]
 		if v.Kept != Violated || v.Engine != EngineFast || v.ConfirmedBy != EnginePorcupine {
 			t.Errorf("%v: %s by %s, confirmed by %q", c.wrong, v.Kept, v.Engine, v.ConfirmedBy)
@@ -278,11 +270,11 @@ func TestALinearizableKeyNeedsNoSearchForOrderedLag(t *testing.T) {
 
 func TestAForkIsShownHoweverMuchFollowsIt(t *testing.T) {
 	events := slices.Concat(
-		alone(1, "write 1 0", "write 1 1", "write 2 0", "write 2 1"),
-		alone(2, "read 2 1", "read 1 0"),
+		alone(t, 1, "write 1 key=0", "write 1 key=1", "write 2 key=0", "write 2 key=1"),
+		alone(t, 2, "read 2 key=1", "read 1 key=0"),
 	)
 	for value := range 5000 {
-		events = append(events, alone(1, fmt.Sprint("write ", 3+value))...)
+		events = append(events, alone(t, 1, fmt.Sprint("write ", 3+value))...)
 	}
 	v, _ := judgedEvents(t, events, Options{Model: Register})
 	if v.AnomalyCounts[KindFork] != 1 || len(v.Anomalies[0].Witness) > 6 {

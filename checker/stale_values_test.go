@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/storytest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // overlappingHistory returns a history of one register with overlapping writes and nodes that lag, and
@@ -92,7 +92,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 }
 
 func TestAValueThatWasWrittenTwiceCanBeStale(t *testing.T) {
-	v, err := Check(storytest.FromTimedSteps(t, "1 write a x; 2 write a y; 3 write a x; 4 write a z; 5 read a z; 6 read b x"), Options{})
+	v, err := Check(script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a write x; 4s a write z; 5s a read z; 6s b read x"), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
-	"github.com/stalemate-io/stalemate/checker/internal/storytest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // settledAt returns the events with the event final-reads at a position.
@@ -78,11 +78,11 @@ func TestFinalReadsOfTransactionsWithoutVersions(t *testing.T) {
 func TestUndecidedVerdictsSayWhy(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	h := storytest.FromTimedSteps(t, "1 write a x; 2 write a y; 3 read a y")
+	h := script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a read y")
 	for want, check := range map[Code]func() (*Verdict, error){
 		CodeSearchLimit: func() (*Verdict, error) { return CheckContext(ended, h, Options{}) },
 		CodeNotDecided: func() (*Verdict, error) {
-			return Check(storytest.FromTimedSteps(t, "1 write a x; 2 read a x; 3 write a y"), Options{Promise: Eventual})
+			return Check(script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), Options{Promise: Eventual})
 		},
 	} {
 		if v, err := check(); err != nil || v.Kept != Undecided || !slices.Equal(v.Doubts, []Note{{Code: want, Text: v.Reason}}) {

@@ -9,7 +9,7 @@ import (
 
 func TestWhichOperationsCountAsWrites(t *testing.T) {
 	for script, writes := range map[string]int{
-		`create {:name,"a"} >{:zxid,1}`: 1, "txn [[:append,1,1]]": 1, "txn [[:r,1,[]]]": 0, "poll nil": 0,
+		`create {:name "a"} -> {:zxid 1}`: 1, "txn [[:append 1 1]]": 1, "txn [[:r 1 []]]": 0, "poll nil": 0,
 		"txn nil": 1, // nothing shows that it only read
 	} {
 		if got := NewTested(scripted(t, script)); got.Writes.OK != writes || got.Reads.OK != 1-writes {
@@ -19,10 +19,10 @@ func TestWhichOperationsCountAsWrites(t *testing.T) {
 }
 
 func TestWhenWritesHaveStalled(t *testing.T) {
-	if got := NewTested(scripted(t, "write 1 type=:fail; write 2")).Stalled; got != nil {
+	if got := NewTested(scripted(t, "write 1 fail; write 2")).Stalled; got != nil {
 		t.Errorf("writes that resumed: %+v", got)
 	}
-	never := scripted(t, "read nil; write 1 type=:fail; write 2 type=:fail; write 3 type=:info")
+	never := scripted(t, "read nil; write 1 fail; write 2 fail; write 3 info")
 	if got, want := NewTested(never).Stalled, (Stall{FromMS: 10, ToMS: 30, Attempts: 3, HealthyMS: 20}); got == nil || *got != want {
 		t.Errorf("writes that never succeeded: %+v, want %+v", got, want)
 	}
@@ -36,7 +36,7 @@ func TestWhenWritesHaveStalled(t *testing.T) {
 
 // Clients pause before the final reads, so the time until those is no outage.
 func TestAFaultWithoutLeadersAndBeforeFinalReads(t *testing.T) {
-	f := NewTested(scripted(t, "read nil; nemesis start-kill a; read nil type=:fail; nemesis stop-kill a; final; read nil")).Faults[0]
+	f := NewTested(scripted(t, "read nil; start-kill a; read nil fail; stop-kill a; final-reads; read nil")).Faults[0]
 	if f.LeaderChanged != nil || f.ReadsUnavailableMS != 19 {
 		t.Errorf("got %+v, want no word of leaders, and no reads for 19 ms", f)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestAPathLeavesHalfOfTheTime(t *testing.T) {
@@ -101,7 +102,7 @@ func TestLongProofsAreToldInAFewLines(t *testing.T) {
 		{"stack", modeltest.InTurn(8, "push 1; push 2; pop 2; pop 1", "push 1; push 2; pop 1"), "every order is in the state [2 1] (top first); from there, no order of this operation"},
 	} {
 		m, _ := ParseModel(c.model)
-		v, err := Check(resolveLines(t, timed(t, modeltest.InTime(c.history))), Options{Model: m})
+		v, err := Check(script.History(t, script.Untimed, c.history), Options{Model: m})
 		if err != nil {
 			t.Fatal(err)
 		}

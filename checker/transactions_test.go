@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // Transactions of one step are what single objects have too: an append is a write, and the
@@ -322,37 +322,13 @@ func TestRegistersThatStayBehind(t *testing.T) {
 		name, writes, reads string
 		want                int
 	}{
-		{"an old value", "0:1 0:ok 1:2 1:ok", "2:1", 1},
-		{"the initial value", "0:1 0:ok", "2:nil", 1},
-		{"two values, of which one is old", "0:1 1:2 0:ok 1:ok", "2:1 3:2 2:1", 1},
-		{"one of two values", "0:1 1:2 0:ok 1:ok", "2:1 3:1", 0},
-		{"a value that may be written late", "0:1 1:2 0:ok", "2:1 3:2", 0},
+		{"an old value", "0: txn [[:w :x 1]]; 1: txn [[:w :x 2]]", "2: txn [[:r :x 1]]", 1},
+		{"the initial value", "0: txn [[:w :x 1]]", "2: txn [[:r :x nil]]", 1},
+		{"two values, of which one is old", "0: txn [[:w :x 1]] lasts=11ms; 1: txn [[:w :x 2]]", "2: txn [[:r :x 1]]; 3: txn [[:r :x 2]]; 2: txn [[:r :x 1]]", 1},
+		{"one of two values", "0: txn [[:w :x 1]] lasts=11ms; 1: txn [[:w :x 2]]", "2: txn [[:r :x 1]]; 3: txn [[:r :x 1]]", 0},
+		{"a value that may be written late", "0: txn [[:w :x 1]] lasts=11ms; 1: txn [[:w :x 2]] pending", "2: txn [[:r :x 1]]; 3: txn [[:r :x 2]]", 0},
 	} {
-		var b testBuilder
-		add := func(client, steps string, kind histories.Type) {
-			n, _ := strconv.Atoi(client)
-			b.add(t, histories.Event{Process: histories.Process{Client: n}, Type: kind, F: "txn", Value: parsed(t, steps), Time: histories.UnknownTime})
-		}
-		asked := map[string]string{}
-		for _, event := range strings.Fields(test.writes) {
-			client, value, _ := strings.Cut(event, ":")
-			if value == "ok" {
-				add(client, asked[client], histories.OK)
-				continue
-			}
-			asked[client] = "[[:w :x " + value + "]]"
-			add(client, asked[client], histories.Invoke)
-		}
-		b.add(t, histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads", Time: histories.UnknownTime})
-		for _, event := range strings.Fields(test.reads) {
-			client, value, _ := strings.Cut(event, ":")
-			add(client, "[[:r :x nil]]", histories.Invoke)
-			add(client, "[[:r :x "+value+"]]", histories.OK)
-		}
-		h, err := b.History()
-		if err != nil {
-			t.Fatal(err)
-		}
+		h := script.History(t, script.Untimed, test.writes, "final-reads", test.reads)
 		v, err := Check(h, Options{Promise: OrderedLag})
 		if err != nil {
 			t.Fatal(err)

@@ -17,13 +17,13 @@ func outages(r *rand.Rand, clients int, lost float64, skipped int) string {
 	var text strings.Builder
 	var value, version, last int
 	event := func(client int, format string, args ...any) {
-		fmt.Fprintf(&text, "%d %d %s\n", text.Len(), client, fmt.Sprintf(format, args...))
+		fmt.Fprintf(&text, "%dms %d: %s\n", text.Len(), client, fmt.Sprintf(format, args...))
 	}
 	write := func(jump int) {
 		last++
 		value, version = last, version+1+jump
 		event(0, "invoke write x %d", value)
-		event(0, "ok write x %d @%d", value, version)
+		event(0, "ok write x %d version=%d", value, version)
 	}
 	for range 4 {
 		write(0)
@@ -41,11 +41,11 @@ func outages(r *rand.Rand, clients int, lost float64, skipped int) string {
 		switch last++; r.IntN(3) {
 		case 0:
 			event(0, "invoke read x nil")
-			event(0, "ok read x %d @%d", value, version)
+			event(0, "ok read x %d version=%d", value, version)
 		case 1:
 			version++
 			event(0, "invoke cas x [%d %d]", value, last)
-			event(0, "ok cas x [%d %d] @%d", value, last, version)
+			event(0, "ok cas x [%d %d] version=%d", value, last, version)
 		}
 	}
 	write(skipped)

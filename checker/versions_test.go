@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // Versions count wherever they were told, however many operations told none.
@@ -18,95 +19,63 @@ func TestSomeVersionsAreMissing(t *testing.T) {
 		says          string // in the anomalies
 	}{
 		{"two writes share a version, and a third tells none", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @7
-			2 0 invoke write x 2
-			3 0 ok write x 2 @7
-			4 0 invoke write x 3
-			5 0 ok write x 3
+			0ms 0: write x 1 version=7
+			2ms 0: write x 2 version=7
+			4ms 0: write x 3
 		`, checker.Options{}, checker.ClassDivergent, "one version has two values"},
 		{"no write tells a version, and a node goes back by those of its reads", `
-			0 0 invoke write x 1
-			1 0 ok write x 1
-			2 1:a invoke read x nil
-			3 1:a ok read x 1 @9
-			4 0 invoke write x 2
-			5 0 ok write x 2
-			6 1:a invoke read x nil
-			7 1:a ok read x 2 @3
-			8 0 invoke write x 3
-			9 0 ok write x 3
+			0ms 0: write x 1
+			2ms 1: a read x 1 version=9
+			4ms 0: write x 2
+			6ms 1: a read x 2 version=3
+			8ms 0: write x 3
 		`, checker.Options{}, checker.ClassDivergent, "(version 3)"},
 		{"one write tells two versions", `
-			0 0 invoke write x 1
-			1 0 ok write x 1
-			2 1 invoke read x nil
-			3 1 ok read x 1 @2
-			4 1 invoke read x nil
-			5 1 ok read x 1 @3
-			6 0 invoke write x 2
-			7 0 ok write x 2
+			0ms 0: write x 1
+			2ms 1: read x 1 version=2
+			4ms 1: read x 1 version=3
+			6ms 0: write x 2
 		`, checker.Options{}, checker.ClassDivergent, "one write has two versions"},
 		{"there is no version left for the write between two", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @1
-			2 0 invoke write x 2
-			3 0 ok write x 2
-			4 0 invoke write x 3
-			5 0 ok write x 3 @2
+			0ms 0: write x 1 version=1
+			2ms 0: write x 2
+			4ms 0: write x 3 version=2
 		`, checker.Options{}, checker.ClassDivergent, "more writes stand between two versions than there is room for"},
 		{"there is one", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @1
-			2 0 invoke write x 2
-			3 0 ok write x 2
-			4 0 invoke write x 3
-			5 0 ok write x 3 @3
+			0ms 0: write x 1 version=1
+			2ms 0: write x 2
+			4ms 0: write x 3 version=3
 		`, checker.Options{}, checker.ClassLinearizable, ""},
 		{"a retry is told the version that its first try made", `
-			0 0 invoke write x 1
-			1 0 info write x 1
-			2 1 invoke read x nil
-			3 1 ok read x 1 @5
-			4 2 invoke write x 1
-			5 2 ok write x 1 @5
+			0ms 0: write x 1 info
+			2ms 1: read x 1 version=5
+			4ms 2: write x 1 version=5
 		`, checker.Options{}, checker.ClassLinearizable, ""},
 		{"no retry is told an old version after a new one", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @5
-			2 0 invoke write x 2
-			3 0 ok write x 2 @6
-			4 0 invoke write x 1
-			5 0 ok write x 1 @5
+			0ms 0: write x 1 version=5
+			2ms 0: write x 2 version=6
+			4ms 0: write x 1 version=5
 		`, checker.Options{}, checker.ClassDivergent, "the versions order two writes against real time"},
 		{"two compare-and-sets cannot both have made a version", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @5
-			2 0 invoke cas x [1 2]
-			2 1 invoke cas x [1 2]
-			3 0 ok cas x [1 2] @6
-			3 1 ok cas x [1 2] @6
+			0ms 0: write x 1 version=5
+			2ms 0: invoke cas x [1 2]
+			2ms 1: invoke cas x [1 2]
+			3ms 0: ok cas x [1 2] version=6
+			3ms 1: ok cas x [1 2] version=6
 		`, checker.Options{}, checker.ClassDivergent, "two writes were acknowledged with one version"},
 		{"a compare-and-set meets a write of unknown outcome", `
-			0 0 invoke write x 1
-			1 0 info write x 1
-			2 1 invoke cas x [1 2]
-			3 1 ok cas x [1 2] @4
+			0ms 0: write x 1 info
+			2ms 1: cas x [1 2] version=4
 		`, checker.Options{}, checker.ClassLinearizable, ""},
 		{"versions that count changes leave no gap", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @0
-			2 0 invoke write x 2
-			3 0 ok write x 2 @2
-			4 1 invoke read x nil
-			5 1 ok read x 2 @2
+			0ms 0: write x 1 version=0
+			2ms 0: write x 2 version=2
+			4ms 1: read x 2 version=2
 		`, checker.Options{Model: checker.VersionedRegister}, checker.ClassOrderedLag, "no order of these 2 operations"},
 		{"unless a write of unknown outcome made the version between", `
-			0 0 invoke write x 1
-			1 0 ok write x 1 @0
-			2 1 invoke write x 9
-			3 0 invoke write x 2
-			4 0 ok write x 2 @2
+			0ms 0: write x 1 version=0
+			2ms 1: invoke write x 9
+			3ms 0: write x 2 version=2
 		`, checker.Options{Model: checker.VersionedRegister}, checker.ClassLinearizable, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -129,24 +98,22 @@ func TestSomeVersionsAreMissing(t *testing.T) {
 func TestProofsThatWereLost(t *testing.T) {
 	for name, history := range map[string]string{
 		"compare-and-sets that need each other": `
-			0 1 invoke cas x [1 3]
-			1 2 invoke cas x [3 1]
-			2 4 invoke cas x [3 2]
-			3 4 ok cas x [3 2]
-			4 2 info cas x [3 1]
-			5 1 ok cas x [1 3]
+			0ms 1: invoke cas x [1 3]
+			1ms 2: invoke cas x [3 1]
+			2ms 4: cas x [3 2]
+			4ms 2: info cas x [3 1]
+			5ms 1: ok cas x [1 3]
 		`,
 		"a write of the value that stands could hide another": `
-			0 0 invoke cas x [0 2]
-			1 1 invoke write x 0
-			2 0 ok cas x [0 2]
-			3 1 ok write x 0
-			4 1 invoke read x nil
-			5 0 invoke write x 1
-			6 1 ok read x 2
-			7 0 ok write x 1
-			8 0 invoke read x nil
-			9 0 ok read x 2
+			0ms 0: invoke cas x [0 2]
+			1ms 1: invoke write x 0
+			2ms 0: ok cas x [0 2]
+			3ms 1: ok write x 0
+			4ms 1: invoke read x nil
+			5ms 0: invoke write x 1
+			6ms 1: ok read x 2
+			7ms 0: ok write x 1
+			8ms 0: read x 2
 		`,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -162,14 +129,13 @@ func TestProofsThatWereLost(t *testing.T) {
 func TestAWriteOfWhatStandsHidesAnother(t *testing.T) {
 	for _, engine := range []checker.Engine{checker.EngineAuto, checker.EngineWindowed, checker.EnginePorcupine} {
 		v := check(t, `
-			0 0 invoke cas x [0 2]
-			1 1 invoke write x 0
-			2 2 invoke read x nil
-			3 3 invoke write x 1
-			4 2 ok read x 2
-			5 3 ok write x 1
-			6 2 invoke read x nil
-			7 2 ok read x 2
+			0ms 0: invoke cas x [0 2]
+			1ms 1: invoke write x 0
+			2ms 2: invoke read x nil
+			3ms 3: invoke write x 1
+			4ms 2: ok read x 2
+			5ms 3: ok write x 1
+			6ms 2: read x 2
 		`, checker.Options{Default: histories.Int(0), Engine: engine})
 		if v.Verdict != checker.ClassLinearizable {
 			t.Errorf("engine %s: %s (%s), want linearizable", engine, v.Verdict, v.Reason)
@@ -187,52 +153,42 @@ func TestHints(t *testing.T) {
 		says          string // "" for nothing to try
 	}{
 		{"every key began with the same value", `
-			0 0 invoke read x nil
-			1 0 ok read x 0
-			2 0 invoke write x 1
-			2 1 invoke read y nil
-			3 0 ok write x 1
-			3 1 ok read y 0
+			0ms 0: read x 0
+			2ms 0: invoke write x 1
+			2ms 1: invoke read y nil
+			3ms 0: ok write x 1
+			3ms 1: ok read y 0
 		`, checker.Options{}, "if every key held 0 at first, the verdict is linearizable; try --initial '0'"},
 		{"it is known", `
-			0 0 invoke read x nil
-			1 1 invoke write x 1
-			2 0 ok read x 0
-			3 1 ok write x 1
+			0ms 0: invoke read x nil
+			1ms 1: invoke write x 1
+			2ms 0: ok read x 0
+			3ms 1: ok write x 1
 		`, checker.Options{Default: histories.Int(0)}, ""},
 		{"an earlier run left its data", `
-			0 0 invoke read x nil
-			1 0 ok read x 17
-			2 0 invoke write x 1
-			2 1 invoke read y nil
-			3 0 ok write x 1
-			3 1 ok read y 23
+			0ms 0: read x 17
+			2ms 0: invoke write x 1
+			2ms 1: invoke read y nil
+			3ms 0: ok write x 1
+			3ms 1: ok read y 23
 		`, checker.Options{}, "perhaps left by an earlier run: if the keys held them at first, the verdict is linearizable; try --initial first-read"},
 		{"no initial value explains it", `
-			0 0 invoke write x 1
-			0 1 invoke write x 2
-			1 0 ok write x 1
-			1 1 ok write x 2
-			2 0 invoke read x nil
-			3 0 ok read x 17
+			0ms 0: invoke write x 1
+			0ms 1: invoke write x 2
+			1ms 0: ok write x 1
+			1ms 1: ok write x 2
+			2ms 0: read x 17
 		`, checker.Options{}, ""},
 		{"one client alone", `
-			0 0 invoke write x 1
-			1 0 ok write x 1
-			2 0 invoke read x nil
-			3 0 ok read x 1
+			0ms 0: write x 1
+			2ms 0: read x 1
 		`, checker.Options{}, "no two operations overlapped in time"},
 		{"a write that timed out took effect late", `
-			0 0 invoke write x 1
-			1 0 info write x 1
-			2 1 invoke write x 2
-			3 1 ok write x 2
-			4 1 invoke write x 3
-			5 1 ok write x 3
-			6 1 invoke write x 4
-			7 1 ok write x 4
-			8 1 invoke read x nil
-			9 1 ok read x 1
+			0ms 0: write x 1 info
+			2ms 1: write x 2
+			4ms 1: write x 3
+			6ms 1: write x 4
+			8ms 1: read x 1
 		`, checker.Options{}, "1 read returned the value of a write of unknown outcome, which must have taken effect late"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -245,10 +201,8 @@ func TestHints(t *testing.T) {
 
 func TestAPhantomOfAnotherType(t *testing.T) {
 	v := check(t, `
-		0 0 invoke write x 1
-		1 0 ok write x 1
-		2 1 invoke read x nil
-		3 1 ok read x "1"
+		0ms 0: write x 1
+		2ms 1: read x "1"
 	`, checker.Options{})
 	if len(v.Anomalies) == 0 || !strings.Contains(v.Anomalies[0].Text, "it is a string, and the write of the integer 1 is another value") {
 		t.Errorf("%+v; want it to name the write of the integer", v.Anomalies)
@@ -259,14 +213,14 @@ func TestAPhantomOfAnotherType(t *testing.T) {
 // clients added to it.
 func TestFirstValuesAreFromBeforeAnyChange(t *testing.T) {
 	for _, c := range []struct{ history, want string }{
-		{"0 0 invoke read x nil\n1 0 ok read x 5\n2 0 invoke add x 3\n3 0 ok add x 3\n4 0 invoke read x nil\n5 0 ok read x 8", "map[x:5]"},
-		{"0 0 invoke add x 3\n1 0 ok add x 3\n2 0 invoke read x nil\n3 0 ok read x 3", "map[]"},
-		{"0 0 invoke add x 3\n1 0 info add x 3\n2 1 invoke read x nil\n3 1 ok read x [3 9]", "map[]"},
-		{"0 0 invoke add x 3\n1 0 fail add x 3\n2 1 invoke read x nil\n3 1 ok read x [9]", "map[x:[9]]"},
-		{"0 1 invoke read x nil\n1 0 invoke append x a\n2 1 ok read x a\n3 0 ok append x a", "map[]"},
-		{"0 1 invoke read x nil\n1 0 invoke write x 1\n2 0 ok write x 1\n3 1 ok read x 7", "map[x:7]"},
+		{"0ms 0: read x 5; 2ms 0: add x 3; 4ms 0: read x 8", "map[x:5]"},
+		{"0ms 0: add x 3; 2ms 0: read x 3", "map[]"},
+		{"0ms 0: add x 3 info; 2ms 1: read x [3 9]", "map[]"},
+		{"0ms 0: add x 3 fail; 2ms 1: read x [9]", "map[x:[9]]"},
+		{"0ms 1: invoke read x nil; 1ms 0: invoke append x a; 2ms 1: ok read x a; 3ms 0: ok append x a", "map[]"},
+		{"0ms 1: invoke read x nil; 1ms 0: write x 1; 3ms 1: ok read x 7", "map[x:7]"},
 	} {
-		if got := fmt.Sprint(checker.FirstValues(parse(t, c.history))); got != c.want {
+		if got := fmt.Sprint(checker.FirstValues(script.History(t, c.history))); got != c.want {
 			t.Errorf("%s\nbegins with %s, want %s", c.history, got, c.want)
 		}
 	}

@@ -59,9 +59,9 @@ func TestContradictionsOfALogAreCountedOnce(t *testing.T) {
 	}{
 		{"write 1 key=1; write 1 key=1; write 1 key=1; read 1 key=1", loggedAs(t, true, "1 1", "1 1", "1 1", "1 1"), 1, 1, false},
 		{"write 1 key=1; read 1 key=1", loggedAs(t, true, "1 1", "1 2", "1 3", "1 4", "1 5"), 4, 3, false},
-		{"write 1 key=1 version=1; read nil key=1 type=:fail version=1", loggedAs(t, true, "1 1 1"), 0, 0, false},
+		{"write 1 key=1 version=1; read nil fail key=1 version=1", loggedAs(t, true, "1 1 1"), 0, 0, false},
 		// The log does not end before version 3. It only lacks the write, which is judged as failed.
-		{"write 1 key=1 version=1; write 2 key=1 type=:info; read 2 key=1 version=3; write 5 key=1 version=5", loggedAs(t, true, "1 1 1", "1 5 5"), 0, 0, true},
+		{"write 1 key=1 version=1; write 2 info key=1; read 2 key=1 version=3; write 5 key=1 version=5", loggedAs(t, true, "1 1 1", "1 5 5"), 0, 0, true},
 	} {
 		v, err := CheckWithLog(t.Context(), scripted(t, c.script), c.log, Options{})
 		if err != nil {

@@ -12,10 +12,10 @@ import (
 // Which dependency of an allowed cycle is removed must not depend on where the search begins.
 func TestAnAllowedCycleHidesNoOther(t *testing.T) {
 	const (
-		lostUpdate = `[:r x []] [:append x 1] [:append d 1]; [:r x []] [:append x 2] [:r c []]`
-		readSkew   = `[:append a 1] [:append b 1] [:append d 1]; [:r a [1]] [:r b []] [:r c []]`
+		lostUpdate = "txn [[:r x []] [:append x 1] [:append d 1]]; txn [[:r x []] [:append x 2] [:r c []]]"
+		readSkew   = "txn [[:append a 1] [:append b 1] [:append d 1]]; txn [[:r a [1]] [:r b []] [:r c []]]"
 		// It comes after the second of the two and before the first: a cycle with two missed writes.
-		third = `; [:append c 1] [:r d []]`
+		third = "; txn [[:append c 1] [:r d []]]"
 	)
 	lost, skew := []isolation.Kind{isolation.LostUpdate}, []isolation.Kind{isolation.ReadSkew}
 	for _, c := range []struct {
@@ -24,12 +24,12 @@ func TestAnAllowedCycleHidesNoOther(t *testing.T) {
 		want    isolation.Answer
 	}{
 		{lostUpdate, lost, isolation.Holds},
-		{lostUpdate + `; [:r x [1 2]]`, lost, isolation.Holds},
-		{lostUpdate + `; [:r x [1 2]]` + third, lost, isolation.Violated},
+		{lostUpdate + "; txn [[:r x [1 2]]]", lost, isolation.Holds},
+		{lostUpdate + "; txn [[:r x [1 2]]]" + third, lost, isolation.Violated},
 		{readSkew, skew, isolation.Holds},
 		{readSkew + third, skew, isolation.Violated},
 		// The write that was missed is one of several that nobody read.
-		{`[:append x 1] [:append y 1]; [:append x 2]; [:r y [1]] [:r x []]`, skew, isolation.Holds},
+		{"txn [[:append x 1] [:append y 1]]; txn [[:append x 2]]; txn [[:r y [1]] [:r x []]]", skew, isolation.Holds},
 	} {
 		txns := strings.Split(c.history, ";")
 		for range txns {
@@ -48,7 +48,7 @@ func TestAnAllowedCycleHidesNoOther(t *testing.T) {
 
 // A value that nobody wrote is no part of a transaction, so it fractures none.
 func TestReadAtomicApartFromGarbage(t *testing.T) {
-	const fork = `[:append a 1]; [:append b 1]; [:r a [1]] [:r b []] [:r g [7]]; [:r a []] [:r b [1]]`
+	const fork = "txn [[:append a 1]]; txn [[:append b 1]]; txn [[:r a [1]] [:r b []] [:r g [7]]]; txn [[:r a []] [:r b [1]]]"
 	r, err := isolation.Apart{Level: isolation.ReadAtomic, Allowed: []isolation.Kind{isolation.Garbage}}.Check(atOnce(t, fork), nil)
 	if err != nil || r.Levels[isolation.ReadAtomic] != isolation.Holds {
 		t.Errorf("%+v, %v", r, err)
@@ -59,7 +59,7 @@ func TestReadAtomicApartFromGarbage(t *testing.T) {
 // only a guess can show that this is just lag.
 func TestAFinalReadMayReturnAnyWriteThatCanBeTheLast(t *testing.T) {
 	for last := 1; last <= 3; last++ {
-		h := atOnce(t, fmt.Sprintf(`[:w x 1]; [:w x 2]; [:w x 3]; [:w y 1] | [:r y nil] | [:r x %d] [:r y 1]`, last))
+		h := atOnce(t, fmt.Sprintf("0: txn [[:w x 1]]; 1: txn [[:w x 2]]; 2: txn [[:w x 3]]; 3: txn [[:w y 1]]; 1s 0: txn [[:r y nil]]; 2s 0: txn [[:r x %d] [:r y 1]]", last))
 		r, err := isolation.Apart{Final: h.Operations[5].Invoked - 1}.CheckRegisters(h, nil)
 		if err != nil || r.Lag != isolation.Holds {
 			t.Errorf("the final read returns %d: %+v, %v", last, r, err)

@@ -76,7 +76,7 @@ func TestOtherPanicsAreNotSwallowed(t *testing.T) {
 			t.Errorf("recovered %v", r)
 		}
 	}()
-	_, _ = isolation.Check(atOnce(t, `[:append x 1]`), func(int64) string { panic("bug") })
+	_, _ = isolation.Check(atOnce(t, "txn [[:append x 1]]"), func(int64) string { panic("bug") })
 }
 
 // Each write of the key that is being joined needs a place, a version and a slot in a table.
@@ -87,7 +87,7 @@ func TestTheWritesOfAKeyCountAsMemory(t *testing.T) {
 		fmt.Fprintf(&txn, "[:w x %d] ", n)
 	}
 	var most int64
-	_, err := isolation.CheckRegisters(atOnce(t, txn.String()), func(held int64) string {
+	_, err := isolation.CheckRegisters(atOnce(t, "txn ["+txn.String()+"]"), func(held int64) string {
 		most = max(most, held)
 		return ""
 	})

@@ -222,7 +222,7 @@ func TestAViolationLateInALongHistoryHasAShortWitness(t *testing.T) {
 func crowd(size int) string {
 	var all []string
 	for key := range size {
-		all = append(all, fmt.Sprintf("[:w %d 1]", key))
+		all = append(all, fmt.Sprintf("txn [[:w %d 1]]", key))
 	}
 	return strings.Join(all, "; ")
 }
@@ -240,7 +240,7 @@ func TestASearchThatPausesProvesNothing(t *testing.T) {
 }
 
 func TestOnlyAnOrderThatCanBeReplayedHolds(t *testing.T) {
-	h := atOnce(t, `[:w x 1] [:w y 1]; [:w x 2]; [:r x 2] [:r y 1]`)
+	h := atOnce(t, "txn [[:w x 1] [:w y 1]]; txn [[:w x 2]]; txn [[:r x 2] [:r y 1]]")
 	if r, err := isolation.Verify(h, 0, 1, 2); err != nil || r.Levels[isolation.StrictSerializable] != isolation.Holds {
 		t.Errorf("the right order: %+v, %v", r, err)
 	}
@@ -250,8 +250,8 @@ func TestOnlyAnOrderThatCanBeReplayedHolds(t *testing.T) {
 }
 
 func TestAWitnessSaysWhetherItTrustsVersions(t *testing.T) {
-	const torn = `[:w x 1] [:w y 1]; [:w x 2] [:w y 2] | [:r x 1]; [:r y 2]`
-	for history, want := range map[string]bool{torn: false, `[:w z 1 1]; [:w z 2 2] | ` + torn: true} {
+	const torn = "1s 0: txn [[:w x 1] [:w y 1]]; 1: txn [[:w x 2] [:w y 2]]; 2s 0: txn [[:r x 1]]; 1: txn [[:r y 2]]"
+	for history, want := range map[string]bool{torn: false, "0: txn [[:w z 1 1]]; 1: txn [[:w z 2 2]]; " + torn: true} {
 		r, err := isolation.CheckRegisters(atOnce(t, history), nil)
 		if err != nil || len(r.Anomalies) != 1 || strings.Contains(r.Anomalies[0].Text, "if versions give the order") != want {
 			t.Errorf("%s: %+v, %v", history, r, err)

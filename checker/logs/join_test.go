@@ -3,22 +3,24 @@ package logs
 import (
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // A message is sent once. Only what failed may be sent again.
 func TestMessagesAreSentOnce(t *testing.T) {
 	const (
-		failed = "0 invoke send [[:send 1 7]]\n0 fail send [[:send 1 7]]\n"
-		sent   = "1 invoke send [[:send 1 7]]\n1 ok send [[:send 1 [3 7]]]\n"
-		again  = "2 invoke send [[:send 1 7]]\n2 info send nil\n"
-		polled = "3 invoke poll [[:poll]]\n3 ok poll [[:poll {1 [[3 7]]}]]\n"
+		failed = "0: send [[:send 1 7]] fail\n"
+		sent   = "1: send [[:send 1 7]] -> [[:send 1 [3 7]]]\n"
+		again  = "2: send [[:send 1 7]] -> nil info\n"
+		polled = "3: poll [[:poll]] -> [[:poll {1 [[3 7]]}]]\n"
 	)
 	for _, history := range []string{failed + sent + polled, sent + failed + polled} {
-		if found, err := Check(read(t, history)); err != nil || len(found.Counts) > 0 || found.Sent != 1 {
+		if found, err := Check(script.History(t, script.Untimed, history)); err != nil || len(found.Counts) > 0 || found.Sent != 1 {
 			t.Errorf("got %v and %+v for\n%s", err, found, history)
 		}
 	}
-	if found, err := Check(read(t, sent+again+polled)); err == nil || !strings.Contains(err.Error(), "event 2: expected every message to be sent to a log once, found 7 sent to 1 again; event 0 sent it before") {
+	if found, err := Check(script.History(t, script.Untimed, sent+again+polled)); err == nil || !strings.Contains(err.Error(), "event 2: expected every message to be sent to a log once, found 7 sent to 1 again; event 0 sent it before") {
 		t.Errorf("got %v and %+v for a message that was sent twice", err, found)
 	}
 }
@@ -27,8 +29,8 @@ func TestMessagesAreSentOnce(t *testing.T) {
 // part.
 func TestOnlyTransactionsHaveHalves(t *testing.T) {
 	for f, half := range map[string]int{"txn": 1, "batch": 0} {
-		history := "0 invoke " + f + " [[:send 1 7] [:send 2 8]]\n0 info " + f + " nil\n1 invoke poll [[:poll]]\n1 ok poll [[:poll {1 [[3 7]]}]]\n"
-		if found, err := Check(read(t, history)); err != nil || len(found.Counts) > 0 || found.Half != half {
+		history := "0: invoke " + f + " [[:send 1 7] [:send 2 8]]\n0: info " + f + " nil\n1: poll [[:poll]] -> [[:poll {1 [[3 7]]}]]\n"
+		if found, err := Check(script.History(t, script.Untimed, history)); err != nil || len(found.Counts) > 0 || found.Half != half {
 			t.Errorf("got %v and %+v for a %s", err, found, f)
 		}
 	}

@@ -7,135 +7,121 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// checkLines checks operations that follow each other. Each is "f key|request|answer", where the answer
-// may be "fail" or "info". The line "final" begins the final reads.
+// checkLines checks the steps of a story.
 func checkLines(t *testing.T, lines ...string) (*Result, error) {
 	t.Helper()
-	var b strings.Builder
+	h := script.History(t, script.Untimed, strings.Join(lines, "\n"))
 	final := histories.Open
-	for process, line := range lines {
-		if fields, ok := strings.CutPrefix(line, "final"); ok {
-			final = int32(2 * process)
-			fmt.Fprintf(&b, "{:process :nemesis :type :info :f :final-reads%s}\n", fields)
-			continue
+	for _, e := range h.Faults {
+		if e.F == "final-reads" {
+			final = int32(e.Index)
 		}
-		parts := strings.Split(line, "|")
-		f, key, _ := strings.Cut(parts[0], " ")
-		outcome := "ok"
-		if parts[2] == "fail" || parts[2] == "info" {
-			outcome, parts[2] = parts[2], parts[1]
-		}
-		const event = "{:process %d :type :%s :f :%s :key :%s :value {%s}}\n"
-		fmt.Fprintf(&b, event+event, process, "invoke", f, key, parts[1], process, outcome, f, key, parts[2])
-	}
-	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
 	}
 	return Check(h, final)
 }
 
-func read(key string, zxid int, children string) string {
-	return fmt.Sprintf("read %s||:zxid %d :children [%s]", key, zxid, children)
+func read(key string, zxid int, children string, more ...string) string {
+	return fmt.Sprintf("read %s {:zxid %d :children [%s]%s}", key, zxid, children, strings.Join(more, ""))
 }
 
-func stats(of string) string { return "read k||:zxid 0 :stats " + of }
+func stats(of string) string { return "read k {:zxid 0 :stats " + of + "}" }
 
 func TestRules(t *testing.T) {
 	const (
-		create    = "create k|:name :a|:zxid 1"
-		ephemeral = "create k|:name :a :ephemeral true :session :s|:zxid 1"
-		sibling   = "create j|:name :b :ephemeral true :session :s|:zxid 2"
-		closed    = "close s|:session :s|"
-		elected   = "elect e|:name :l :session :s|:zxid 1 :epoch 1"
-		successor = "elect e|:name :l :session :t|:zxid 5 :epoch 2"
-		candidate = "elect e|:name :l :session :t|info"
-		watch     = "read k||:zxid 0 :session :w"
+		create    = "create k {:name :a} -> {:zxid 1}"
+		ephemeral = "create k {:name :a :ephemeral true :session :s} -> {:zxid 1}"
+		sibling   = "create j {:name :b :ephemeral true :session :s} -> {:zxid 2}"
+		closed    = "close s {:session :s} -> {}"
+		elected   = "elect e {:name :l :session :s} -> {:zxid 1 :epoch 1}"
+		successor = "elect e {:name :l :session :t} -> {:zxid 5 :epoch 2}"
+		candidate = "elect e {:name :l :session :t} info"
+		watch     = "read k {:zxid 0 :session :w}"
 	)
 	for _, c := range []struct {
 		rule  string
 		want  []Kind
 		lines []string
 	}{
-		{"an unknown create may take effect late", nil, []string{"create k|:name :a|info", read("k", 0, ""), read("k", 1, ":a")}},
-		{"but not before it was requested", []Kind{Phantom}, []string{read("j", 1, ""), "create k|:name :a|info", read("k", 1, ":a")}},
+		{"an unknown create may take effect late", nil, []string{"create k {:name :a} info", read("k", 0, ""), read("k", 1, ":a")}},
+		{"but not before it was requested", []Kind{Phantom}, []string{read("j", 1, ""), "create k {:name :a} info", read("k", 1, ":a")}},
 		{"nor may a node come from nowhere", []Kind{Phantom}, []string{read("k", 1, ":a")}},
 		{"or exist before its zxid", []Kind{Phantom}, []string{read("k", 0, ":a"), create}},
-		{"a failed create may be repeated", nil, []string{"create k|:name :a|fail", create, read("k", 1, ":a")}},
-		{"an unknown delete explains an absence", nil, []string{create, "delete k|:name :a|info", read("k", 1, ":a"), read("k", 2, "")}},
-		{"unless it was requested later", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k|:name :a|info"}},
-		{"or failed", []Kind{Lost}, []string{create, "delete k|:name :a|fail", read("k", 2, "")}},
-		{"a node does not return", []Kind{Undeleted}, []string{create, "delete k|:name :a|info", read("k", 2, ""), read("k", 3, ":a")}},
-		{"is deleted only once", []Kind{Undeleted}, []string{create, "delete k|:name :a|:zxid 2", "delete k|:name :a|:zxid 3"}},
-		{"and exists until then", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k|:name :a|:zxid 3"}},
+		{"a failed create may be repeated", nil, []string{"create k {:name :a} fail", create, read("k", 1, ":a")}},
+		{"an unknown delete explains an absence", nil, []string{create, "delete k {:name :a} info", read("k", 1, ":a"), read("k", 2, "")}},
+		{"unless it was requested later", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k {:name :a} info"}},
+		{"or failed", []Kind{Lost}, []string{create, "delete k {:name :a} fail", read("k", 2, "")}},
+		{"a node does not return", []Kind{Undeleted}, []string{create, "delete k {:name :a} info", read("k", 2, ""), read("k", 3, ":a")}},
+		{"is deleted only once", []Kind{Undeleted}, []string{create, "delete k {:name :a} -> {:zxid 2}", "delete k {:name :a} -> {:zxid 3}"}},
+		{"and exists until then", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k {:name :a} -> {:zxid 3}"}},
 		{"zxids follow real time", []Kind{Conflict}, []string{read("j", 2, ""), create}},
 		{"a session may end at any time", nil, []string{ephemeral, read("k", 2, "")}},
 		{"but makes no change afterwards", []Kind{Lost}, []string{ephemeral, sibling, read("k", 2, "")}},
 		{"a server that lags may still show its nodes", []Kind{Stale}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 2, ":b")}},
 		{"one that has seen its end may not", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b")}},
 		{"a closed session needs time to expire", nil, []string{ephemeral, closed, read("k", 1, ":a")}},
-		{"until the final reads", []Kind{Orphan}, []string{ephemeral, closed, "final", read("k", 1, ":a")}},
-		{"unless they come too early for that", nil, []string{ephemeral, closed, "final :expired false", read("k", 1, ":a")}},
+		{"until the final reads", []Kind{Orphan}, []string{ephemeral, closed, "final-reads", read("k", 1, ":a")}},
+		{"unless they come too early for that", nil, []string{ephemeral, closed, "final-reads expired=false", read("k", 1, ":a")}},
 		{"its earliest end counts", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b"), read("j", 4, "")}},
-		{"an open one keeps its nodes", nil, []string{ephemeral, "final", read("k", 1, ":a")}},
-		{"a leader may believe that it still leads", nil, []string{elected, successor, "create k|:name :a :session :u :epoch 1|fail"}},
-		{"but its session is over", []Kind{TwoLeaders}, []string{elected, successor, "create k|:name :a :session :s|:zxid 6"}},
+		{"an open one keeps its nodes", nil, []string{ephemeral, "final-reads", read("k", 1, ":a")}},
+		{"a leader may believe that it still leads", nil, []string{elected, successor, "create k {:name :a :session :u :epoch 1} fail"}},
+		{"but its session is over", []Kind{TwoLeaders}, []string{elected, successor, "create k {:name :a :session :s} -> {:zxid 6}"}},
 		{"with its nodes", []Kind{Orphan}, []string{elected, sibling, successor, read("j", 5, ":b")}},
-		{"and so is its epoch", []Kind{Unfenced}, []string{elected, successor, "create k|:name :a :session :u :epoch 1|:zxid 6"}},
+		{"and so is its epoch", []Kind{Unfenced}, []string{elected, successor, "create k {:name :a :session :u :epoch 1} -> {:zxid 6}"}},
 		{"a living leader keeps its node", []Kind{Lost}, []string{elected, read("e", 1, "")}},
-		{"an unknown election may have been won", nil, []string{elected, closed, "elect e|:name :l :session :t|info", "final", read("e", 3, ":l")}},
-		{"a watch need not fire without a change", nil, []string{watch, watch + " :notified false"}},
-		{"it fires before a change is seen", []Kind{MissedWatch}, []string{watch, "read k||:zxid 2 :session :w :notified false"}},
-		{"a session sees all folders move forward", []Kind{Regress, Stale}, []string{create, "read j||:zxid 2 :session :w", watch}},
-		{"it remembers its highest zxid", []Kind{Regress, Stale}, []string{"read i||:zxid 0 :session :w", create, "read j||:zxid 1 :session :w", watch}},
-		{"also that of its own change", []Kind{Regress, Stale}, []string{"create k|:name :a :session :w|:zxid 1", watch}},
-		{"a read that failed shows nothing", nil, []string{create, "read k||fail"}},
-		{"a change ends no watch", []Kind{MissedWatch}, []string{watch, "create k|:name :a :session :w|:zxid 1", "read k||:zxid 1 :children [:a] :session :w :notified false"}},
-		{"a final read may not lag", []Kind{Stuck}, []string{create, "final", read("k", 0, "")}},
+		{"an unknown election may have been won", nil, []string{elected, closed, "elect e {:name :l :session :t} info", "final-reads", read("e", 3, ":l")}},
+		{"a watch need not fire without a change", nil, []string{watch, "read k {:zxid 0 :session :w :notified false}"}},
+		{"it fires before a change is seen", []Kind{MissedWatch}, []string{watch, "read k {:zxid 2 :session :w :notified false}"}},
+		{"a session sees all folders move forward", []Kind{Regress, Stale}, []string{create, "read j {:zxid 2 :session :w}", watch}},
+		{"it remembers its highest zxid", []Kind{Regress, Stale}, []string{"read i {:zxid 0 :session :w}", create, "read j {:zxid 1 :session :w}", watch}},
+		{"also that of its own change", []Kind{Regress, Stale}, []string{"create k {:name :a :session :w} -> {:zxid 1}", watch}},
+		{"a read that failed shows nothing", nil, []string{create, "read k {} fail"}},
+		{"a change ends no watch", []Kind{MissedWatch}, []string{watch, "create k {:name :a :session :w} -> {:zxid 1}", "read k {:zxid 1 :children [:a] :session :w :notified false}"}},
+		{"a final read may not lag", []Kind{Stuck}, []string{create, "final-reads", read("k", 0, "")}},
 		{"two reads of one zxid have the same nodes", []Kind{Conflict, Lost}, []string{create, read("k", 1, ":a"), read("k", 1, ""), read("k", 1, "")}},
 		{"and the same stats", []Kind{Conflict}, []string{read("k", 0, ""), stats("{:a 1}"), stats("{:a 1}"), stats("{:a 2}")}},
 		{"of the same nodes", []Kind{Conflict}, []string{stats("{:a 1}"), stats("{:a 1 :b 1}")}},
 		{"if they have any", nil, []string{stats("{:a 1}"), read("k", 0, ""), stats("{:a 1}")}},
-		{"an epoch has one leader", []Kind{DualLeader}, []string{elected, "elect e|:name :l :session :t|:zxid 5 :epoch 1"}},
-		{"whose changes are accepted", nil, []string{elected, "create k|:name :a :session :s :epoch 1|:zxid 2"}},
-		{"nobody leads after all have left", []Kind{Orphan}, []string{elected, "elect e|:name :l :session :t|fail", closed, "final", read("e", 1, ":l")}},
-		{"but before the final reads somebody may", nil, []string{elected, closed, read("e", 1, ":l"), "final", read("e", 2, "")}},
-		{"the node of the election needs a winner", []Kind{Phantom}, []string{"elect e|:name :l :session :s|fail", read("e", 2, ":l")}},
+		{"an epoch has one leader", []Kind{DualLeader}, []string{elected, "elect e {:name :l :session :t} -> {:zxid 5 :epoch 1}"}},
+		{"whose changes are accepted", nil, []string{elected, "create k {:name :a :session :s :epoch 1} -> {:zxid 2}"}},
+		{"nobody leads after all have left", []Kind{Orphan}, []string{elected, "elect e {:name :l :session :t} fail", closed, "final-reads", read("e", 1, ":l")}},
+		{"but before the final reads somebody may", nil, []string{elected, closed, read("e", 1, ":l"), "final-reads", read("e", 2, "")}},
+		{"the node of the election needs a winner", []Kind{Phantom}, []string{"elect e {:name :l :session :s} fail", read("e", 2, ":l")}},
 		{"who was a candidate by then", []Kind{Phantom}, []string{read("e", 2, ":l"), candidate}},
 		{"it goes with its session", []Kind{Orphan}, []string{elected, sibling, read("j", 3, ""), read("e", 3, ":l")}},
 		{"and does not come back", []Kind{Orphan}, []string{elected, read("e", 2, ""), read("e", 3, ":l")}},
 		{"unless somebody may have won", nil, []string{elected, read("e", 2, ""), candidate, read("e", 3, ":l")}},
 		{"which explains it once", []Kind{Orphan}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), read("e", 3, ":l")}},
-		{"and ends that session", []Kind{Lost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k|:name :a :session :t|:zxid 3"}},
-		{"and the epoch before", []Kind{Unfenced}, []string{elected, read("e", 2, ""), candidate, read("e", 3, ":l"), "create k|:name :a :epoch 1|:zxid 4"}},
-		{"a final read knows that a leader has gone", []Kind{Stuck}, []string{elected, sibling, read("j", 3, ""), "final", read("e", 1, ":l")}},
-		{"or any other session", []Kind{Stuck}, []string{ephemeral, sibling, read("k", 3, ""), "final", read("j", 2, ":b")}},
-		{"so does a session that saw it", []Kind{Regress, Stale}, []string{ephemeral, sibling, read("k", 3, "") + " :session :w", read("j", 2, ":b") + " :session :w"}},
-		{"an epoch must have been won", []Kind{Unfenced}, []string{elected, "create k|:name :a :epoch 2|:zxid 2"}},
-		{"changes show epochs too", []Kind{Unfenced}, []string{"create k|:name :a :epoch 2|:zxid 1", "create k|:name :b :epoch 1|:zxid 2"}},
-		{"a timeout does not pass the fence", []Kind{Unfenced}, []string{elected, successor, "create k|:name :a :epoch 1|info", read("k", 6, ":a")}},
-		{"unless it may have come first", nil, []string{elected, "create k|:name :a :epoch 1|info", successor, read("k", 6, ":a")}},
-		{"nor does it revive a session", []Kind{Phantom}, []string{ephemeral, "create k|:name :b :session :s|info", read("k", 2, ""), read("k", 3, ":b")}},
+		{"and ends that session", []Kind{Lost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k {:name :a :session :t} -> {:zxid 3}"}},
+		{"and the epoch before", []Kind{Unfenced}, []string{elected, read("e", 2, ""), candidate, read("e", 3, ":l"), "create k {:name :a :epoch 1} -> {:zxid 4}"}},
+		{"a final read knows that a leader has gone", []Kind{Stuck}, []string{elected, sibling, read("j", 3, ""), "final-reads", read("e", 1, ":l")}},
+		{"or any other session", []Kind{Stuck}, []string{ephemeral, sibling, read("k", 3, ""), "final-reads", read("j", 2, ":b")}},
+		{"so does a session that saw it", []Kind{Regress, Stale}, []string{ephemeral, sibling, read("k", 3, "", " :session :w"), read("j", 2, ":b", " :session :w")}},
+		{"an epoch must have been won", []Kind{Unfenced}, []string{elected, "create k {:name :a :epoch 2} -> {:zxid 2}"}},
+		{"changes show epochs too", []Kind{Unfenced}, []string{"create k {:name :a :epoch 2} -> {:zxid 1}", "create k {:name :b :epoch 1} -> {:zxid 2}"}},
+		{"a timeout does not pass the fence", []Kind{Unfenced}, []string{elected, successor, "create k {:name :a :epoch 1} info", read("k", 6, ":a")}},
+		{"unless it may have come first", nil, []string{elected, "create k {:name :a :epoch 1} info", successor, read("k", 6, ":a")}},
+		{"nor does it revive a session", []Kind{Phantom}, []string{ephemeral, "create k {:name :b :session :s} info", read("k", 2, ""), read("k", 3, ":b")}},
 		{"a name is listed once", []Kind{Phantom}, []string{create, read("k", 1, ":a :a")}},
-		{"the request may name the session", []Kind{Regress, Stale}, []string{create, "read j|:session :w|:zxid 2", "read k|:session :w|:zxid 0"}},
-		{"a read is stale once any folder is past the change that it lacks", []Kind{Stale}, []string{"create k|:name :a|info", read("j", 2, ""), read("k", 0, ""), read("k", 1, ":a")}},
-		{"a closed leader is gone at the final reads, not only when its end is seen", []Kind{Orphan}, []string{elected, closed, "final", read("e", 1, ":l"), read("e", 2, "")}},
-		{"so is a closed candidate", []Kind{Orphan}, []string{candidate, "close t|:session :t|", "final", read("e", 1, ":l")}},
-		{"but not before", nil, []string{candidate, "close t|:session :t|", read("e", 1, ":l"), "final", read("e", 2, "")}},
+		{"the request may name the session", []Kind{Regress, Stale}, []string{create, "read j {:session :w} -> {:zxid 2}", "read k {:session :w} -> {:zxid 0}"}},
+		{"a read is stale once any folder is past the change that it lacks", []Kind{Stale}, []string{"create k {:name :a} info", read("j", 2, ""), read("k", 0, ""), read("k", 1, ":a")}},
+		{"a closed leader is gone at the final reads, not only when its end is seen", []Kind{Orphan}, []string{elected, closed, "final-reads", read("e", 1, ":l"), read("e", 2, "")}},
+		{"so is a closed candidate", []Kind{Orphan}, []string{candidate, "close t {:session :t} -> {}", "final-reads", read("e", 1, ":l")}},
+		{"but not before", nil, []string{candidate, "close t {:session :t} -> {}", read("e", 1, ":l"), "final-reads", read("e", 2, "")}},
 		{"the node of the election may be that of a successor", nil, []string{elected, sibling, candidate, read("j", 5, ""), read("e", 4, ":l")}},
 		{"unless it has the zxid of the leader's own election", []Kind{Stale}, []string{candidate, elected, sibling, read("j", 5, ""), read("e", 1, ":l")}},
-		{"a successor that shows at the zxid of a change came before it", []Kind{Unfenced}, []string{elected, read("e", 2, ""), candidate, "create e|:name :a :epoch 1|:zxid 4", read("e", 4, ":a :l")}},
-		{"an unknown election may have begun an epoch", nil, []string{elected, candidate, "create k|:name :a :epoch 2|:zxid 5"}},
-		{"but not before it was requested", []Kind{Unfenced}, []string{elected, "create k|:name :a :epoch 2|:zxid 5", candidate}},
-		{"an unknown create that took effect shows that its session lived", []Kind{Lost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k|:name :a :session :t|info", read("k", 3, ":a")}},
-		{"so does a node at the very zxid of its supposed end", []Kind{Lost}, []string{candidate, "create j|:name :b :ephemeral true :session :t|:zxid 1", read("e", 2, ":l"), read("j", 3, ":b"), read("e", 3, "")}},
+		{"a successor that shows at the zxid of a change came before it", []Kind{Unfenced}, []string{elected, read("e", 2, ""), candidate, "create e {:name :a :epoch 1} -> {:zxid 4}", read("e", 4, ":a :l")}},
+		{"an unknown election may have begun an epoch", nil, []string{elected, candidate, "create k {:name :a :epoch 2} -> {:zxid 5}"}},
+		{"but not before it was requested", []Kind{Unfenced}, []string{elected, "create k {:name :a :epoch 2} -> {:zxid 5}", candidate}},
+		{"an unknown create that took effect shows that its session lived", []Kind{Lost}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), "create k {:name :a :session :t} info", read("k", 3, ":a")}},
+		{"so does a node at the very zxid of its supposed end", []Kind{Lost}, []string{candidate, "create j {:name :b :ephemeral true :session :t} -> {:zxid 1}", read("e", 2, ":l"), read("j", 3, ":b"), read("e", 3, "")}},
 		{"of two sessions in a read, the first to end counts", []Kind{Stale}, []string{
-			ephemeral, sibling, "create k|:name :c :ephemeral true :session :t|:zxid 3", "create i|:name :d :ephemeral true :session :t|:zxid 4",
+			ephemeral, sibling, "create k {:name :c :ephemeral true :session :t} -> {:zxid 3}", "create i {:name :d :ephemeral true :session :t} -> {:zxid 4}",
 			read("j", 5, ""), read("k", 3, ":a :c"), read("i", 6, ""),
 		}},
-		{"another may lag", []Kind{Stale}, []string{create, "read j||:zxid 2 :session :v", watch}},
+		{"another may lag", []Kind{Stale}, []string{create, "read j {:zxid 2 :session :v}", watch}},
 	} {
 		r, err := checkLines(t, c.lines...)
 		if err != nil {
@@ -155,8 +141,8 @@ func TestRules(t *testing.T) {
 }
 
 func TestWhatAResultCountsAndProves(t *testing.T) {
-	r, err := checkLines(t, "create k|:name :a :ephemeral true :session :s|:zxid 1", "create j|:name :b :ephemeral true :session :s|:zxid 2",
-		"create i|:name :c :session :t|:zxid 3", "create i|:name :d :session :u|:zxid 4", read("k", 5, ""), read("j", 5, ":b"))
+	r, err := checkLines(t, "create k {:name :a :ephemeral true :session :s} -> {:zxid 1}", "create j {:name :b :ephemeral true :session :s} -> {:zxid 2}",
+		"create i {:name :c :session :t} -> {:zxid 3}", "create i {:name :d :session :u} -> {:zxid 4}", read("k", 5, ""), read("j", 5, ":b"))
 	if err != nil || r.Ended != 1 || r.Changes != 4 || len(r.Anomalies) != 1 || !slices.Equal(r.Anomalies[0].Ops, []int32{1, 0, 4, 5}) {
 		t.Errorf("found %+v, %v", r, err)
 	}
@@ -164,9 +150,9 @@ func TestWhatAResultCountsAndProves(t *testing.T) {
 
 func TestProofsSayWhatIsWrong(t *testing.T) {
 	const (
-		elected   = "elect e|:name :l :session :s|:zxid 1 :epoch 1"
-		candidate = "elect e|:name :l :session :s|info"
-		sibling   = "create j|:name :b :ephemeral true :session :s|:zxid 2"
+		elected   = "elect e {:name :l :session :s} -> {:zxid 1 :epoch 1}"
+		candidate = "elect e {:name :l :session :s} info"
+		sibling   = "create j {:name :b :ephemeral true :session :s} -> {:zxid 2}"
 		ended     = "l exists after the leader's session had ended, as the absence of b shows"
 	)
 	for _, c := range []struct {
@@ -177,11 +163,11 @@ func TestProofsSayWhatIsWrong(t *testing.T) {
 		{ended, []int32{0, 1, 2, 3}, []string{elected, sibling, read("j", 3, ""), read("e", 3, ":l")}},
 		{ended, []int32{0, 1, 2, 3}, []string{candidate, sibling, read("j", 3, ""), read("e", 3, ":l")}},
 		{"l exists again", []int32{0, 3}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), read("e", 3, ":l")}},
-		{"l exists after all candidates had closed", []int32{0, 1, 2}, []string{elected, "close s|:session :s|", "final", read("e", 1, ":l")}},
-		{"an election did not begin a new epoch", []int32{0, 2}, []string{elected, "create k|:name :a :epoch 1|:zxid 2", "elect e|:name :l :session :t|:zxid 5 :epoch 1"}},
-		{"a read lacks a change, although its session", []int32{0, 1}, []string{"create k|:name :a :session :w|:zxid 1", "read k|:session :w|:zxid 0"}},
+		{"l exists after all candidates had closed", []int32{0, 1, 2}, []string{elected, "close s {:session :s} -> {}", "final-reads", read("e", 1, ":l")}},
+		{"an election did not begin a new epoch", []int32{0, 2}, []string{elected, "create k {:name :a :epoch 1} -> {:zxid 2}", "elect e {:name :l :session :t} -> {:zxid 5 :epoch 1}"}},
+		{"a read lacks a change, although its session", []int32{0, 1}, []string{"create k {:name :a :session :w} -> {:zxid 1}", "read k {:session :w} -> {:zxid 0}"}},
 		{"a read lacks the end of a session", []int32{2, 3}, []string{elected, sibling, read("j", 3, ""), read("e", 1, ":l")}},
-		{"a read lacks a change that was known", []int32{3, 1, 2}, []string{"create k|:name :a|info", read("j", 2, ""), read("k", 0, ""), read("k", 1, ":a")}},
+		{"a read lacks a change that was known", []int32{3, 1, 2}, []string{"create k {:name :a} info", read("j", 2, ""), read("k", 0, ""), read("k", 1, ":a")}},
 	} {
 		r, err := checkLines(t, c.lines...)
 		if err != nil || len(r.Anomalies) == 0 || !strings.HasPrefix(r.Anomalies[0].Why, c.why) || !slices.Equal(r.Anomalies[0].Ops, c.ops) {
@@ -192,12 +178,12 @@ func TestProofsSayWhatIsWrong(t *testing.T) {
 
 func TestOperationsAreDescribed(t *testing.T) {
 	for _, c := range []struct{ line, key, want string }{
-		{"create k|:name :a|:zxid 31", "k", "create of k/a at zxid 0x1f"},
-		{"create k|:name :a :ephemeral true :session :s|info", "", "create of ephemeral a in session s"},
-		{"delete k|:name :a :epoch 2|fail", "k", "delete of k/a as leader of epoch 2"},
-		{"elect e|:name :l :session :s|:zxid 1 :epoch 3", "e", "election for epoch 3 at zxid 0x1 in session s"},
-		{"elect e|:name :l :session :s|info", "e", "election in session s"},
-		{"close s|:session :s|", "s", "close of session s"},
+		{"create k {:name :a} -> {:zxid 31}", "k", "create of k/a at zxid 0x1f"},
+		{"create k {:name :a :ephemeral true :session :s} info", "", "create of ephemeral a in session s"},
+		{"delete k {:name :a :epoch 2} fail", "k", "delete of k/a as leader of epoch 2"},
+		{"elect e {:name :l :session :s} -> {:zxid 1 :epoch 3}", "e", "election for epoch 3 at zxid 0x1 in session s"},
+		{"elect e {:name :l :session :s} info", "e", "election in session s"},
+		{"close s {:session :s} -> {}", "s", "close of session s"},
 		{read("k", 0, ""), "k", "read of k at zxid 0x0"},
 		{read("k", 0, ""), "", "read at zxid 0x0"},
 	} {
@@ -232,14 +218,14 @@ func TestReadsWithoutASessionMoveForward(t *testing.T) {
 }
 
 func TestTwoChangesWithOneZxidAreNamed(t *testing.T) {
-	r, err := checkLines(t, "create k|:name :a|:zxid 1", "create j|:name :b|:zxid 1")
+	r, err := checkLines(t, "create k {:name :a} -> {:zxid 1}", "create j {:name :b} -> {:zxid 1}")
 	if err != nil || len(r.Anomalies) != 1 || r.Anomalies[0].Why != "two changes have one zxid" {
 		t.Errorf("found %+v, %v", r, err)
 	}
 }
 
 func TestFinalReadsThatFailed(t *testing.T) {
-	r, err := checkLines(t, "read i||fail", "final", "read j||fail", "read k||fail", read("j", 0, ""))
+	r, err := checkLines(t, "read i {} fail", "final-reads", "read j {} fail", "read k {} fail", read("j", 0, ""))
 	if err != nil || !slices.Equal(r.Unread, []int32{2}) {
 		t.Errorf("found %+v, %v; want only the read of k", r, err)
 	}
@@ -247,13 +233,13 @@ func TestFinalReadsThatFailed(t *testing.T) {
 
 func TestHistoriesThatAreRefused(t *testing.T) {
 	for want, lines := range map[string][]string{
-		"created once":     {"create k|:name :a|info", "create k|:name :a|:zxid 1"},
-		"one election":     {"elect e|:name :l :session :s|fail", "elect f|:name :l :session :s|fail"},
-		"only elections":   {"elect e|:name :l :session :s|fail", "delete e|:name :l|info"},
-		"field session":    {"create k|:name :a :ephemeral true|:zxid 1"},
-		"field zxid":       {"read k||:children []"},
-		"an epoch from 1":  {"elect e|:name :l :session :s|:zxid 1"},
-		"only the fields":  {"create k|:name :a :ephemral true|:zxid 1"},
+		"created once":     {"create k {:name :a} info", "create k {:name :a} -> {:zxid 1}"},
+		"one election":     {"elect e {:name :l :session :s} fail", "elect f {:name :l :session :s} fail"},
+		"only elections":   {"elect e {:name :l :session :s} fail", "delete e {:name :l} info"},
+		"field session":    {"create k {:name :a :ephemeral true} -> {:zxid 1}"},
+		"field zxid":       {"read k {:children []}"},
+		"an epoch from 1":  {"elect e {:name :l :session :s} -> {:zxid 1}"},
+		"only the fields":  {"create k {:name :a :ephemral true} -> {:zxid 1}"},
 		"zxid cannot be -": {read("k", -1, "")},
 	} {
 		if _, err := checkLines(t, lines...); err == nil || !strings.Contains(err.Error(), want) {

@@ -163,9 +163,9 @@ func (d deed) line(key string, zxid int) string {
 		request += fmt.Sprint(" :epoch ", d.epoch)
 	}
 	if d.unknown {
-		answer = "info"
+		return fmt.Sprintf("%s %s {%s} info", d.f, key, request)
 	}
-	return d.f + " " + key + "|" + request + "|" + answer
+	return fmt.Sprintf("%s %s {%s} -> {%s}", d.f, key, request, answer)
 }
 
 // The rules never report a history that has an order. They miss about one in ten thousand of the

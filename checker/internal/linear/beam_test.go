@@ -214,13 +214,13 @@ func TestOracleRefuted(t *testing.T) {
 // What was left out need not have used the open calls that all others used, so a
 // proof must not rest on their being gone.
 func TestRefuteLeavesOpenCallsToWhatWasLeftOut(t *testing.T) {
-	const rest = "write 1 1-4; read 1 2-3; write 2 5-6; read 1 7-8"
+	const rest = "1s..4s write 1; 2s..3s read 1; 5s..6s write 2; 7s..8s read 1"
 	for _, c := range []struct {
 		history string
 		want    bool
 	}{
-		{"write 1 0-; " + rest, false},
-		{"write 3 0-; " + rest, true},
+		{"0s write 1 pending; " + rest, false},
+		{"0s write 3 pending; " + rest, true},
 	} {
 		w := newWindow(timedProgram(t, model.Register, c.history), &budget{memory: DefaultMemory}, allReductions, beamWidth)
 		for range 2 {

@@ -186,7 +186,7 @@ func (m *countedMachine) Start() uint64 { m.searches++; return m.Machine.Start()
 
 func TestReducingEndsWhenItIsOfNoUse(t *testing.T) {
 	searches := func(b budget) int {
-		p := timedProgram(t, model.Mutex, modeltest.InTime(modeltest.InTurn(1, "acquire nil", "acquire nil")))
+		p := timedProgram(t, model.Mutex, modeltest.InTurn(1, "acquire nil", "acquire nil"))
 		counted := &countedMachine{Machine: p.Machine}
 		p.Machine = counted
 		m := minimizer{ctx: t.Context(), p: p, budget: &b, anchor: noAnchor}
@@ -199,7 +199,7 @@ func TestReducingEndsWhenItIsOfNoUse(t *testing.T) {
 }
 
 func TestWhatIsForgottenOfAReadIsLeftOut(t *testing.T) {
-	p := timedProgram(t, model.CASRegister, "read nil 0-5; write 1 1-2; read 2 3-4; write 3 6-7")
+	p := timedProgram(t, model.CASRegister, "0s..5s read nil; 1s..2s write 1; 3s..4s read 2; 6s..7s write 3")
 	m := minimizer{ctx: t.Context(), p: p, budget: &budget{memory: DefaultMemory}}
 	for name, calls := range map[string][]model.Call{"cut": m.cutAfterFailure(p.Calls, 4), "after": remainderAfter(p.Calls, &p.Calls[1])} {
 		if calls[0].Op != 1 {
@@ -225,7 +225,7 @@ func TestShortcutsForRegistersLeaveOtherModelsAlone(t *testing.T) {
 	if at, refuted := w.proveDeadEnd(t.Context(), &w.beam.points[0]); refuted {
 		t.Errorf("a legal history of a counter is refuted at %d", at)
 	}
-	m.p = timedProgram(t, model.RisingRegister, modeltest.InTime("write 1; lost cas [1,2]; read 2"))
+	m.p = timedProgram(t, model.RisingRegister, "write 1; cas [1 2] pending; read 2")
 	if n := m.countUncertainCalls(m.p.Calls); n != 1 {
 		t.Errorf("%d loose calls in a register with versions, want 1", n)
 	}
@@ -270,7 +270,7 @@ func TestFailuresOfARewrittenKeyNameItsOwnOperations(t *testing.T) {
 	}
 	// Only an operation that was a compare-and-set in the history can be a lost update.
 	for operations, lost := range map[string]bool{
-		`write "a"; cas ["a","b"]; cas ["a","c"]`:                 true,
+		`write "a"; cas ["a" "b"]; cas ["a" "c"]`:                 true,
 		`write "a"; append "b"; read "ab"; append "c"; read "ac"`: false,
 	} {
 		if f := check(operations, 0).Failures[0]; model.NeedsCAS(f.Kind) != lost {
@@ -283,9 +283,9 @@ func TestWhichFailuresGetABrief(t *testing.T) {
 	twice := "enqueue 1; dequeue 1; dequeue 1; dequeue 5; dequeue nil"
 	wrong := modeltest.InTurn(model.MostShown, "add 1", "read 0")
 	crowd := func(calls int) string { // after one addition, all run at once
-		all := []string{"add 1 0-1", fmt.Sprintf("read 0 2-%d", 2+calls)}
+		all := []string{"0s..1s add 1", fmt.Sprintf("2s..%ds read 0", 2+calls)}
 		for n := 1; n < calls; n++ {
-			all = append(all, fmt.Sprintf("add 1 %d-%d", 2+n, 2+calls+n))
+			all = append(all, fmt.Sprintf("%ds..%ds add 1", 2+n, 2+calls+n))
 		}
 		return strings.Join(all, "; ")
 	}

@@ -3,7 +3,6 @@ package linear
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,17 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-var hasTimes = regexp.MustCompile(`\d-\d*$`)
-
-// written returns a history as for modeltest.Timed. Operations without times come one after another.
+// written returns the history of a story, and the specification to check it against.
 func written(t *testing.T, m *model.Model, initial, operations string) (*histories.History, model.Spec) {
 	t.Helper()
-	if !hasTimes.MatchString(operations) {
-		operations = modeltest.InTime(operations)
-	}
-	h := modeltest.Lines(t, modeltest.Timed(t, operations))
+	h := script.History(t, script.Untimed, operations)
 	v, err := histories.ParseEDN(initial)
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +33,7 @@ func TestCornersOfTheModels(t *testing.T) {
 		violated = "violated" // anything else is the beginning of the kind of violation that the rule finds
 	)
 	pay := func(from, to, amount int) string {
-		return fmt.Sprintf("transfer {:from,%d,:to,%d,:amount,%d}", from, to, amount)
+		return fmt.Sprintf("transfer {:from %d :to %d :amount %d}", from, to, amount)
 	}
 	type corner struct {
 		initial, history, want string
@@ -47,44 +42,44 @@ func TestCornersOfTheModels(t *testing.T) {
 	for m, corners := range map[*model.Model][]corner{
 		model.UniqueIDs: {
 			{"nil", "generate 1; generate 2", ruled, nil},
-			{"nil", "lost generate nil; lost generate nil; generate 1", ruled, nil},
+			{"nil", "generate nil pending; generate nil pending; generate 1", ruled, nil},
 			{"nil", "generate 1; generate 2; generate 1", violated, []int32{0, 2}},
 			{"nil", `generate 7; generate "7"`, violated, []int32{0, 1}},
 			{"[1]", "generate 2; generate 1", violated, []int32{1}},
 		},
 		model.VersionedRegister: {
-			{"0", "write 1 @1; write 1 @1", holds, nil},
-			{"0", "write 1 @1; write 2 @1", violated, nil},
-			{"0", "write 1 @1; cas [1,1] @1", violated, nil},
+			{"0", "write 1 version=1; write 1 version=1", holds, nil},
+			{"0", "write 1 version=1; write 2 version=1", violated, nil},
+			{"0", "write 1 version=1; cas [1 1] version=1", violated, nil},
 		},
 		model.Set: {
-			{"nil", "add 1; add 2; add 3; read [1,2,3]", ruled, nil},
+			{"nil", "add 1; add 2; add 3; read [1 2 3]", ruled, nil},
 			{"nil", "add 1; add 2; read [1]", "element missing", []int32{1, 2}},
 		},
 		model.AckQueue: {
 			{"nil", "dequeue 1", "message that had not been enqueued", []int32{0}},
-			{"nil", "lost dequeue nil; ack 1", "message that had not been enqueued", []int32{1}},
+			{"nil", "dequeue nil pending; ack 1", "message that had not been enqueued", []int32{1}},
 			{"nil", "enqueue 1; ack 1", "ack of a message", []int32{0, 1}},
-			{"nil", "enqueue 1; ack 1; lost dequeue nil", "ack of a message", []int32{0, 1}},
-			{"nil", "enqueue 1; lost dequeue nil; ack 1; dequeue nil", ruled, nil},
+			{"nil", "enqueue 1; ack 1; dequeue nil pending", "ack of a message", []int32{0, 1}},
+			{"nil", "enqueue 1; dequeue nil pending; ack 1; dequeue nil", ruled, nil},
 			{"nil", "enqueue 1; dequeue 1; dequeue nil; dequeue 1", ruled, nil},
-			{"nil", "enqueue 1; lost ack 1; dequeue 1; ack 1", ruled, nil},
-			{"[1,2]", "lost dequeue nil; ack 1; ack 2", "ack of a message", []int32{0, 1, 2}},
-			{"[1,2]", "lost dequeue nil; dequeue nil", "dequeue found nothing", []int32{0, 1}},
-			{"[1]", "lost dequeue nil; dequeue 1; ack 1; ack 1", "message acknowledged more often", nil},
+			{"nil", "enqueue 1; ack 1 pending; dequeue 1; ack 1", ruled, nil},
+			{"[1,2]", "dequeue nil pending; ack 1; ack 2", "ack of a message", []int32{0, 1, 2}},
+			{"[1,2]", "dequeue nil pending; dequeue nil", "dequeue found nothing", []int32{0, 1}},
+			{"[1]", "dequeue nil pending; dequeue 1; ack 1; ack 1", "message acknowledged more often", nil},
 			{"[1]", "dequeue 1; ack 1; dequeue 1", "message delivered after its ack", nil},
 			{"[1,1]", "dequeue 1; ack 1; dequeue 1; ack 1; dequeue nil", holds, nil},
 			{"[1,1]", "dequeue 1; ack 1; ack 1", violated, nil},
 			// One message waits until after the next has come.
-			{"[1]", "dequeue nil 0-5; enqueue 2 1-2; dequeue 1 3-4; dequeue 2 6-7", "dequeue found nothing", []int32{0, 1, 2, 3}},
-			{"[1]", "dequeue nil 0-5; enqueue 2 1-2; dequeue 1 3-4; dequeue 2 6-7; dequeue nil 8-", "dequeue found nothing", []int32{0, 1, 2, 3}},
-			{"[1]", "dequeue nil 0-6; enqueue 2 1-2; dequeue 1 3-4; dequeue nil 5-; dequeue 2 7-8", ruled, nil},
+			{"[1]", "0s..5s dequeue nil; 1s..2s enqueue 2; 3s..4s dequeue 1; 6s..7s dequeue 2", "dequeue found nothing", []int32{0, 1, 2, 3}},
+			{"[1]", "0s..5s dequeue nil; 1s..2s enqueue 2; 3s..4s dequeue 1; 6s..7s dequeue 2; 8s dequeue nil pending", "dequeue found nothing", []int32{0, 1, 2, 3}},
+			{"[1]", "0s..6s dequeue nil; 1s..2s enqueue 2; 3s..4s dequeue 1; 5s dequeue nil pending; 7s..8s dequeue 2", ruled, nil},
 			// The same, but an ack needs the dequeue of unknown outcome.
-			{"[1,3]", "dequeue nil 0-; ack 3 1-2; dequeue nil 3-8; enqueue 2 4-5; dequeue 1 6-7; dequeue 2 9-10", violated, nil},
+			{"[1,3]", "0s dequeue nil pending; 1s..2s ack 3; 3s..8s dequeue nil; 4s..5s enqueue 2; 6s..7s dequeue 1; 9s..10s dequeue 2", violated, nil},
 		},
 		model.FencedLock: {
 			{"5", "release 5; acquire 6", ruled, nil},
-			{"5", "lost acquire nil; release 9", ruled, nil},
+			{"5", "acquire nil pending; release 9", ruled, nil},
 			{"5", "acquire 5", "a token was used after a higher one", []int32{0}},
 			{"5", "acquire 6; release 5", "a token was used after a higher one", []int32{0, 1}},
 			{"nil", "acquire 1; acquire 2; release 1", "a token was used after a higher one", []int32{0, 1, 2}},
@@ -95,9 +90,9 @@ func TestCornersOfTheModels(t *testing.T) {
 			{"nil", `write 1; write "a"; read "a"`, ruled, nil},
 			{"nil", `write 1; read 2`, "value that was never written", []int32{1}},
 			{"nil", `append "a"; append "b"; read "ab"`, ruled, nil},
-			{"nil", `append "a"; append "b"; read ["a","b"]`, ruled, nil},
-			{"nil", `append 1; append 2; read [1,2]`, ruled, nil},
-			{"nil", `append 1; append 2; read [2,1]`, violated, []int32{0, 1, 2}},
+			{"nil", `append "a"; append "b"; read ["a" "b"]`, ruled, nil},
+			{"nil", "append 1; append 2; read [1 2]", ruled, nil},
+			{"nil", "append 1; append 2; read [2 1]", violated, []int32{0, 1, 2}},
 			{"nil", `append "a"; append "b"; read "ab"; read "ba"`, "one append was seen in two places", []int32{1, 2, 3}},
 			{"nil", `append "a"; read "a"; read ["a"]`, holds, nil},
 			{"nil", `write "x"; append "a"; read ["a"]`, violated, nil},
@@ -106,30 +101,30 @@ func TestCornersOfTheModels(t *testing.T) {
 			{"nil", `write "a"; append ""; read "a"`, holds, nil},
 		},
 		model.Registers: {
-			{"nil", "txn [[:r,1,3]]", "value that had not been written", []int32{0}},
-			{"nil", "txn [[:w,1,1]]; txn [[:w,1,2]]; txn [[:r,1,1]]", "stale read", []int32{0, 1, 2}},
-			{"{1,5}", "txn [[:w,1,1]]; txn [[:r,1,5]]", "stale read", []int32{0, 1}},
-			{"{1,5}", "txn [[:w,1,1]]; txn [[:w,1,5]]; txn [[:r,1,5]]", holds, nil},
-			{"nil", "txn [[:w,1,1]]; txn [[:w,1,2]]; txn [[:w,1,1]]; txn [[:r,1,1]]", holds, nil},
-			{"nil", "txn [[:w,1,1]] 0-5; txn [[:w,1,2]] 1-2; txn [[:w,1,3]] 3-4; txn [[:r,1,2]] 6-7", "stale read", []int32{1, 2, 3}},
-			{"nil", "txn [[:w,1,1]] 0-5; txn [[:w,1,1]] 1-2; txn [[:w,1,3]] 3-4; txn [[:r,1,1]] 6-7", holds, nil},
-			{"nil", "txn [[:w,1,1],[:r,1,1],[:w,1,2]]; txn [[:r,1,2]]", holds, nil},
-			{"nil", "txn [[:w,1,1],[:w,2,1]] 0-3; txn [[:r,1,1],[:r,2,nil]] 1-2", violated, nil},
+			{"nil", "txn [[:r 1 3]]", "value that had not been written", []int32{0}},
+			{"nil", "txn [[:w 1 1]]; txn [[:w 1 2]]; txn [[:r 1 1]]", "stale read", []int32{0, 1, 2}},
+			{"{1,5}", "txn [[:w 1 1]]; txn [[:r 1 5]]", "stale read", []int32{0, 1}},
+			{"{1,5}", "txn [[:w 1 1]]; txn [[:w 1 5]]; txn [[:r 1 5]]", holds, nil},
+			{"nil", "txn [[:w 1 1]]; txn [[:w 1 2]]; txn [[:w 1 1]]; txn [[:r 1 1]]", holds, nil},
+			{"nil", "0s..5s txn [[:w 1 1]]; 1s..2s txn [[:w 1 2]]; 3s..4s txn [[:w 1 3]]; 6s..7s txn [[:r 1 2]]", "stale read", []int32{1, 2, 3}},
+			{"nil", "0s..5s txn [[:w 1 1]]; 1s..2s txn [[:w 1 1]]; 3s..4s txn [[:w 1 3]]; 6s..7s txn [[:r 1 1]]", holds, nil},
+			{"nil", "txn [[:w 1 1] [:r 1 1] [:w 1 2]]; txn [[:r 1 2]]", holds, nil},
+			{"nil", "0s..3s txn [[:w 1 1] [:w 2 1]]; 1s..2s txn [[:r 1 1] [:r 2 nil]]", violated, nil},
 		},
 		model.Bank: {
-			{"{0,3,1,0}", pay(0, 1, 3) + "; " + pay(1, 0, 3) + "; read {0,3,1,0}", ruled, nil},
-			{"{0,3,1,0}", "lost " + pay(0, 1, 5) + "; read {0,3,1,0}", ruled, nil},
-			{"{0,3,1,0}", pay(1, 0, 1) + "; " + pay(0, 1, 1) + "; read {0,3,1,0}", violated, nil},
-			{"{0,3,1,0}", pay(0, 1, 1) + "; read {0,3,1,0}", "update missing", []int32{0, 1}},
-			{"{0,3,1,0}", "read {0,2,1,1}", "read of more than", []int32{0}},
-			{"{0,3,1,0}", "read {0,3}", violated, nil},
-			{"{0,3,1,0}", "read {0,3,1,1}", "the total", []int32{0}},
-			{"{0,3,1,0}", "transfer {:from,0,:to,1,:amount,9223372036854775807}; read {0,3,1,0}", violated, nil},
-			{"nil", pay(0, 0, 5) + "; read {0,1}", holds, nil},
-			{"nil", "read {0,-1,1,2}", "negative balance", []int32{0}},
-			{"nil", pay(0, 1, 2) + "; read {0,0,1,2}", ruled, nil},
-			{"nil", pay(0, 1, 2) + "; read {0,1,1,1}", violated, nil},
-			{"nil", "read {0,1,1,1}; read {0,0,1,2}", "read of more than", []int32{0, 1}},
+			{"{0,3,1,0}", pay(0, 1, 3) + "; " + pay(1, 0, 3) + "; read {0 3 1 0}", ruled, nil},
+			{"{0,3,1,0}", pay(0, 1, 5) + " pending; read {0 3 1 0}", ruled, nil},
+			{"{0,3,1,0}", pay(1, 0, 1) + "; " + pay(0, 1, 1) + "; read {0 3 1 0}", violated, nil},
+			{"{0,3,1,0}", pay(0, 1, 1) + "; read {0 3 1 0}", "update missing", []int32{0, 1}},
+			{"{0,3,1,0}", "read {0 2 1 1}", "read of more than", []int32{0}},
+			{"{0,3,1,0}", "read {0 3}", violated, nil},
+			{"{0,3,1,0}", "read {0 3 1 1}", "the total", []int32{0}},
+			{"{0,3,1,0}", "transfer {:from 0 :to 1 :amount 9223372036854775807}; read {0 3 1 0}", violated, nil},
+			{"nil", pay(0, 0, 5) + "; read {0 1}", holds, nil},
+			{"nil", "read {0 -1 1 2}", "negative balance", []int32{0}},
+			{"nil", pay(0, 1, 2) + "; read {0 0 1 2}", ruled, nil},
+			{"nil", pay(0, 1, 2) + "; read {0 1 1 1}", violated, nil},
+			{"nil", "read {0 1 1 1}; read {0 0 1 2}", "read of more than", []int32{0, 1}},
 		},
 		model.Counter: {
 			{"nil", "add 2; add 3; read 6", "read of more than had been added", []int32{2}},
@@ -138,11 +133,11 @@ func TestCornersOfTheModels(t *testing.T) {
 			{"nil", "add 2; add 3; read 2", "update missing", []int32{1, 2}},
 			{"nil", "add 2; add -3; read 2", "update missing", nil},
 			{"nil", "add 2; add -3; read -1; read 0", "read of more than the updates", []int32{2, 3}},
-			{"nil", "lost add 2; lost add 3; read 5; read 2", "counter went back", []int32{2, 3}},
-			{"nil", "lost add 2; lost add 5; read 3", "no set of the updates", []int32{0, 1, 2}},
-			{"nil", "lost add 2; lost add 5; lost add 2; read 4; read 9", ruled, nil},
-			{"nil", "add 2; read 2; lost add 3; lost add 5; read 6", "no set of the updates", []int32{1, 2, 3, 4}},
-			{"nil", "add 2 0-4; add 5 1-5; read 3 2-3", "no set of the updates", []int32{0, 1, 2}},
+			{"nil", "add 2 pending; add 3 pending; read 5; read 2", "counter went back", []int32{2, 3}},
+			{"nil", "add 2 pending; add 5 pending; read 3", "no set of the updates", []int32{0, 1, 2}},
+			{"nil", "add 2 pending; add 5 pending; add 2 pending; read 4; read 9", ruled, nil},
+			{"nil", "add 2; read 2; add 3 pending; add 5 pending; read 6", "no set of the updates", []int32{1, 2, 3, 4}},
+			{"nil", "0s..4s add 2; 1s..5s add 5; 2s..3s read 3", "no set of the updates", []int32{0, 1, 2}},
 		},
 	} {
 		for _, c := range corners {
@@ -185,8 +180,8 @@ func TestWhatAModelCannotHaveIsUndecided(t *testing.T) {
 		{model.AckQueue, "1", "dequeue nil"},
 		{model.UniqueIDs, "1", "generate 2"},
 		{model.FencedLock, "[1]", "acquire 2"},
-		{model.Registers, "1", "txn [[:r,1,nil]]"},
-		{model.Bank, "1", "read {0,1}"},
+		{model.Registers, "1", "txn [[:r 1 nil]]"},
+		{model.Bank, "1", "read {0 1}"},
 		{model.Counter, "[1]", "read 0"},
 		{model.Counter, "nil", `add "1"; read 0`},
 		{model.Set, "nil", "read 1"},
@@ -214,17 +209,17 @@ func TestModelsRefuseValuesOfTheWrongType(t *testing.T) {
 		refused bool
 	}{
 		{model.UniqueIDs, "generate nil", true},
-		{model.UniqueIDs, "lost generate nil", false},
-		{model.Bank, "transfer {:from,0,:to,1}", true},
-		{model.Bank, "read [1,2]", true},
-		{model.Bank, `read {0,1,"0",1}`, true},
-		{model.Bank, "lost read nil", false},
+		{model.UniqueIDs, "generate nil pending", false},
+		{model.Bank, "transfer {:from 0 :to 1}", true},
+		{model.Bank, "read [1 2]", true},
+		{model.Bank, `read {0 1 "0" 1}`, true},
+		{model.Bank, "read nil pending", false},
 		{model.FencedLock, "acquire :a", true},
 		{model.FencedLock, "release :a", true},
 		{model.FencedLock, "release nil", false},
-		{model.Registers, "txn [[:w,1,1,7]]", true},
-		{model.Registers, "txn [[:w,1]]", true},
-		{model.Registers, "txn [[:w,1,1]]", false},
+		{model.Registers, "txn [[:w 1 1 7]]", true},
+		{model.Registers, "txn [[:w 1]]", true},
+		{model.Registers, "txn [[:w 1 1]]", false},
 		{model.Set, "read 1", true},
 		{model.Set, "read #{1}", false},
 		{model.PriorityQueue, "enqueue nil", true},

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // certifiable reports whether any order of a short history is a certificate. It
@@ -142,31 +143,31 @@ func TestCertifySaysWhatIsWrong(t *testing.T) {
 func TestObjectsSayWhatTheyHold(t *testing.T) {
 	for _, c := range []struct {
 		model            *model.Model
-		initial, history string // as for timed, one after another
+		initial, history string
 		want             string
 	}{
-		{model.CASRegister, "1", "read 2 0-1", "operation 0 found 1 there, and returned 2"},
-		{model.CASRegister, "1", "cas [2,3] 0-1", "operation 0 found 1 there, and returned 2"},
-		{model.VersionedRegister, "nil", "write 1 @1 0-1; read 1 @2 2-3", "operation 1 found version 1 there, and returned version 2"},
-		{model.RisingRegister, "nil", "write 1 @1 0-1; write 2 @7 2-3; write 3 @7 4-5", "operation 2 found a version from 8 to 9223372036854775807 there, and returned version 7"},
-		{model.VersionedRegister, "nil", "write 1 @1 0-1; write 1 2-3; read 1 @5 4-5", "operation 2 found a version from 1 to 2 there, and returned version 5"},
-		{model.RisingRegister, "nil", "write 1 @1 0-1; write 2 @9 2-3; read 2 @3 4-5", "operation 2 found version 9 there, and returned version 3"},
-		{model.Mutex, "nil", "acquire nil 0-1; acquire nil 2-3", "operation 1 acquired a mutex that was held"},
-		{model.Mutex, "nil", "release nil 0-1", "operation 0 released a mutex that was free"},
-		{model.Counter, "1", "add 2 0-1; read 2 2-3", "operation 1 found 3 there, and returned 2"},
-		{model.Counter, "nil", "add [1] 0-1", "operation 0 added [1], which is no integer"},
-		{model.Counter, "nil", "read [0] 0-1", "operation 0 found 0 there, and returned [0]"},
-		{model.Set, "[1]", "read [2] 0-1", "operation 0 returned 2, which was not in the set"},
-		{model.Set, "[1]", "add 2 0-1; read [1,1] 2-3", "operation 1 found 2 elements there, and returned 1 of them"},
-		{model.Set, "nil", "read 1 0-1", "operation 0 returned 1, which is no list or set of elements"},
-		{model.Queue, "nil", "dequeue 1 0-1", "operation 0 found an empty queue there, and returned 1"},
-		{model.UnorderedQueue, "[1,2]", "dequeue 2 0-1; dequeue 2 2-3", "operation 1 found 1 there, and returned 2"},
-		{model.UnorderedQueue, "[1,2]", "dequeue 1 0-1; dequeue nil 2-3", "operation 1 found 2 there, and returned nil"},
-		{model.PriorityQueue, "[3,2]", "enqueue 1 0-1; dequeue 1 2-3; dequeue 3 4-5", "operation 2 found 2 there, and returned 3"},
-		{model.PriorityQueue, "nil", "enqueue [1] 0-1", "operation 0 holds [1], which is no integer"},
-		{model.Stack, "[1,2]", "push 3 0-1; pop 2 2-3", "operation 1 found 3 there, and returned 2"},
+		{model.CASRegister, "1", "0s..1s read 2", "operation 0 found 1 there, and returned 2"},
+		{model.CASRegister, "1", "0s..1s cas [2 3]", "operation 0 found 1 there, and returned 2"},
+		{model.VersionedRegister, "nil", "0s..1s write 1 version=1; 2s..3s read 1 version=2", "operation 1 found version 1 there, and returned version 2"},
+		{model.RisingRegister, "nil", "0s..1s write 1 version=1; 2s..3s write 2 version=7; 4s..5s write 3 version=7", "operation 2 found a version from 8 to 9223372036854775807 there, and returned version 7"},
+		{model.VersionedRegister, "nil", "0s..1s write 1 version=1; 2s..3s write 1; 4s..5s read 1 version=5", "operation 2 found a version from 1 to 2 there, and returned version 5"},
+		{model.RisingRegister, "nil", "0s..1s write 1 version=1; 2s..3s write 2 version=9; 4s..5s read 2 version=3", "operation 2 found version 9 there, and returned version 3"},
+		{model.Mutex, "nil", "0s..1s acquire nil; 2s..3s acquire nil", "operation 1 acquired a mutex that was held"},
+		{model.Mutex, "nil", "0s..1s release nil", "operation 0 released a mutex that was free"},
+		{model.Counter, "1", "0s..1s add 2; 2s..3s read 2", "operation 1 found 3 there, and returned 2"},
+		{model.Counter, "nil", "0s..1s add [1]", "operation 0 added [1], which is no integer"},
+		{model.Counter, "nil", "0s..1s read [0]", "operation 0 found 0 there, and returned [0]"},
+		{model.Set, "[1]", "0s..1s read [2]", "operation 0 returned 2, which was not in the set"},
+		{model.Set, "[1]", "0s..1s add 2; 2s..3s read [1 1]", "operation 1 found 2 elements there, and returned 1 of them"},
+		{model.Set, "nil", "0s..1s read 1", "operation 0 returned 1, which is no list or set of elements"},
+		{model.Queue, "nil", "0s..1s dequeue 1", "operation 0 found an empty queue there, and returned 1"},
+		{model.UnorderedQueue, "[1,2]", "0s..1s dequeue 2; 2s..3s dequeue 2", "operation 1 found 1 there, and returned 2"},
+		{model.UnorderedQueue, "[1,2]", "0s..1s dequeue 1; 2s..3s dequeue nil", "operation 1 found 2 there, and returned nil"},
+		{model.PriorityQueue, "[3,2]", "0s..1s enqueue 1; 2s..3s dequeue 1; 4s..5s dequeue 3", "operation 2 found 2 there, and returned 3"},
+		{model.PriorityQueue, "nil", "0s..1s enqueue [1]", "operation 0 holds [1], which is no integer"},
+		{model.Stack, "[1,2]", "0s..1s push 3; 2s..3s pop 2", "operation 1 found 3 there, and returned 2"},
 	} {
-		h := modeltest.Lines(t, modeltest.Timed(t, c.history))
+		h := script.History(t, script.Untimed, c.history)
 		initial, err := histories.ParseEDN(c.initial)
 		if err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 func TestViolationsOfAppendsAreNotNamedAfterCompareAndSets(t *testing.T) {
 	for operations, want := range map[string]string{
 		`write "a"; append "b"; read "ab"; append "c"; read "ac"`: model.ViolationOrder,
-		`append "b"; read "ab"; cas ["ab","a"]`:                   model.ViolationOrder,
+		`append "b"; read "ab"; cas ["ab" "a"]`:                   model.ViolationOrder,
 		`write "a"; append "b"; read "ab"; write "c"; read "ab"`:  model.ViolationStale,
 	} {
 		h, s := written(t, model.KeyValue, "nil", operations)

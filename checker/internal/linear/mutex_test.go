@@ -10,11 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestWitnessesOfAMutex(t *testing.T) {
 	inTurn := func(first string, times int, last string) string {
-		return modeltest.InTime(first + strings.Repeat("; release nil; acquire nil", times) + last)
+		return first + strings.Repeat("; release nil; acquire nil", times) + last
 	}
 	for _, c := range []struct {
 		name, history, kind string
@@ -22,22 +23,22 @@ func TestWitnessesOfAMutex(t *testing.T) {
 		witness             []int32
 		omitted             int
 	}{
-		{"held at first", "acquire nil 0-1", "lock acquired while it was held", true, []int32{0}, 0},
-		{"free at first", "release nil 0-1", "lock released while it was free", false, []int32{0}, 0},
+		{"held at first", "0s..1s acquire nil", "lock acquired while it was held", true, []int32{0}, 0},
+		{"free at first", "0s..1s release nil", "lock released while it was free", false, []int32{0}, 0},
 		{"two holders, late", inTurn("acquire nil", 500, "; acquire nil"), "lock acquired while it was held", false, []int32{1000, 1001}, 0},
 		{"two releases, late", inTurn("acquire nil", 500, "; release nil; release nil"), "lock released while it was free", false, []int32{1001, 1002}, 0},
 		{
 			"an unknown release is used twice",
-			inTurn("acquire nil; lost release nil; acquire nil", 50, "; acquire nil"),
+			inTurn("acquire nil; release nil pending; acquire nil", 50, "; acquire nil"),
 			"lock acquired while it was held (53 acquires completed, and only 51 releases can have come among them)", false, []int32{98, 99, 100, 101, 102, 103}, 98,
 		},
 		{
 			"a pending acquire is needed before it completes",
-			"acquire nil 0-1; release nil 2-; acquire nil 3-4; acquire nil 5-14; release nil 6-7; release nil 8-9; acquire nil 10-11; acquire nil 12-13",
+			"0s..1s acquire nil; 2s release nil pending; 3s..4s acquire nil; 5s..14s acquire nil; 6s..7s release nil; 8s..9s release nil; 10s..11s acquire nil; 12s..13s acquire nil",
 			model.ViolationOrder, false, nil, 0,
 		},
 	} {
-		h := modeltest.Lines(t, modeltest.Timed(t, c.history))
+		h := script.History(t, script.Untimed, c.history)
 		r := Check(context.Background(), h, oneKey(h), model.Spec{Model: model.Mutex, Fallback: h.Data.Pack(histories.Bool(c.held))}, Options{})
 		if r.Answer != Violated || (r.ConfirmedBy == EnginePorcupine) != (c.omitted == 0) {
 			t.Fatalf("%s: %v %s, confirmed by %q", c.name, r.Answer, r.Reason, r.ConfirmedBy)

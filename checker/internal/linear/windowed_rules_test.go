@@ -9,14 +9,14 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// timedProgram is a program of operations written as for timed.
+// timedProgram is the program of a story.
 func timedProgram(t *testing.T, m *model.Model, operations string) *model.Program {
 	t.Helper()
-	h := modeltest.Lines(t, modeltest.Timed(t, operations))
+	h := script.History(t, script.Untimed, operations)
 	ops := make([]int32, len(h.Operations))
 	for i := range ops {
 		ops[i] = int32(i)
@@ -29,20 +29,9 @@ func timedProgram(t *testing.T, m *model.Model, operations string) *model.Progra
 }
 
 // atOnce is operations of which all are pending before the first completes;
-// those that say lost never do, and the others complete in order.
+// those that say pending never do, and the others complete in order.
 func atOnce(operations ...string) string {
-	next := len(operations)
-	var timed []string
-	for n, op := range operations {
-		op, lost := strings.CutPrefix(op, "lost ")
-		span := fmt.Sprintf(" %d-", n)
-		if !lost {
-			span += fmt.Sprint(next)
-			next++
-		}
-		timed = append(timed, op+span)
-	}
-	return strings.Join(timed, "; ")
+	return "default every=0s; " + strings.Join(operations, "; ")
 }
 
 // each is one operation for each number from 1.
@@ -60,10 +49,10 @@ func TestTheWindowedSearchStaysSmall(t *testing.T) {
 	add := func(i int) string { return fmt.Sprintf("add %d", i) }
 	write := func(i int) string { return fmt.Sprintf("write %d", i) }
 	lost := func(op func(int) string) func(int) string {
-		return func(i int) string { return "lost " + op(i) }
+		return func(i int) string { return op(i) + " pending" }
 	}
-	useless := func(i int) string { return fmt.Sprintf("lost cas [%d,%d]", 1000+i, i) }
-	expects := func(i int) string { return fmt.Sprintf("cas [%d,nil]", i) }
+	useless := func(i int) string { return fmt.Sprintf("cas [%d %d] pending", 1000+i, i) }
+	expects := func(i int) string { return fmt.Sprintf("cas [%d nil]", i) }
 	for _, c := range []struct {
 		name    string
 		model   *model.Model
@@ -79,11 +68,11 @@ func TestTheWindowedSearchStaysSmall(t *testing.T) {
 		{"writes that nothing can see are not tried", model.Register,
 			atOnce(append([]string{"read 1"}, each(18, write)...)...), Holds},
 		{"nor where only another write could follow", model.Register,
-			atOnce(append([]string{"read 1", "lost write 1"}, each(18, write)...)...), Holds},
+			atOnce(append([]string{"read 1", "write 1 pending"}, each(18, write)...)...), Holds},
 		{"compare-and-sets of unknown outcome that do not fit are not used up", model.CASRegister,
 			atOnce(append(append([]string{"write 5000"}, each(70, useless)...), each(20, lost(expects))...)...), Holds},
 		{"a write may be hidden under one of unknown outcome", model.Register,
-			"write 2 0-4; write 1 1-; read 1 2-3; read 1 5-6", Holds},
+			"0s..4s write 2; 1s write 1 pending; 2s..3s read 1; 5s..6s read 1", Holds},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := windowedKey(context.Background(), timedProgram(t, c.model, c.history), &budget{memory: 2 << 20})
@@ -102,8 +91,8 @@ func TestTheWindowedSearchStopsWhenTold(t *testing.T) {
 		context               context.Context
 		budget                budget
 	}{
-		{"at the first completion, though it takes no search", "read nil 0-1", "the search was cancelled, at operation 1 of 1", cancelled, budget{memory: DefaultMemory}},
-		{"before the first step", "write 1 0-1", "the search needs more than its 0 MB of memory, at operation 1 of 1", context.Background(), budget{memory: 1}},
+		{"at the first completion, though it takes no search", "0s..1s read nil", "the search was cancelled, at operation 1 of 1", cancelled, budget{memory: DefaultMemory}},
+		{"before the first step", "0s..1s write 1", "the search needs more than its 0 MB of memory, at operation 1 of 1", context.Background(), budget{memory: 1}},
 		{"after its steps", atOnce(each(2*pointEvery, func(i int) string { return fmt.Sprint("write ", i) })...),
 			"the search gave up after 0 million steps, at operation 17 of 32", context.Background(), budget{memory: DefaultMemory, steps: 10}},
 	} {
@@ -130,12 +119,12 @@ func TestOpenUpdatesThatNobodyCouldSeeAreForgotten(t *testing.T) {
 		name, update, others string
 		want                 bool
 	}{
-		{"a write that nobody read", "write 1 0-", "read 2 1-2", false},
-		{"one that was read", "write 1 0-", "read 1 1-2", true},
-		{"one that a compare-and-set expected", "write 1 0-", "cas [1,2] 1-", true},
-		{"a compare-and-set whose result nobody saw", "cas [1,2] 0-", "read 1 1-2", false},
-		{"one whose result was read", "cas [1,2] 0-", "read 2 1-2", true},
-		{"one that changes nothing", "cas [1,1] 0-", "read 1 1-2", false},
+		{"a write that nobody read", "0s write 1 pending", "1s..2s read 2", false},
+		{"one that was read", "0s write 1 pending", "1s..2s read 1", true},
+		{"one that a compare-and-set expected", "0s write 1 pending", "1s cas [1 2] pending", true},
+		{"a compare-and-set whose result nobody saw", "0s cas [1 2] pending", "1s..2s read 1", false},
+		{"one whose result was read", "0s cas [1 2] pending", "1s..2s read 2", true},
+		{"one that changes nothing", "0s cas [1 1] pending", "1s..2s read 1", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := timedProgram(t, model.CASRegister, c.update+"; "+c.others)

@@ -10,28 +10,13 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// subjectOf reads the history of one key. Semicolons separate its events, which are
-// "process type function value". A function and a value alone are an operation that overlaps no
-// later one.
+// subjectOf reads the story of one key.
 func subjectOf(t *testing.T, m *Model, initial, events string) *subject {
 	t.Helper()
-	var b strings.Builder
-	const event = "{:process %s :type :%s :f :%s :value %s}\n"
-	for text := range strings.SplitSeq(events, "; ") {
-		w := strings.SplitN(text, " ", 4)
-		if text[0] <= '9' {
-			fmt.Fprintf(&b, event, w[0], w[1], w[2], w[3])
-		} else {
-			f, value, _ := strings.Cut(text, " ")
-			fmt.Fprintf(&b, event+event, "99", "invoke", f, value, "99", "ok", f, value)
-		}
-	}
-	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := script.History(t, script.Untimed, "default process=99", events)
 	start, err := histories.ParseEDN(initial)
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +51,7 @@ func TestRulesLeaveOpenWhatTheyCannotProve(t *testing.T) {
 		{Bank, "{:a 1 :b 1}", transferOf("a", "b", math.MaxInt64) + "; read {:a 1 :b 1}", "63 bits"},
 		// The dequeue of unknown outcome began in time to take the first message, so that message
 		// alone proves nothing.
-		{AckQueue, "nil", "enqueue 1; 1 invoke dequeue nil; enqueue 2; 2 invoke dequeue nil; 1 ok dequeue nil", "cannot tell what the dequeues"},
+		{AckQueue, "nil", "enqueue 1; 1: invoke dequeue nil; enqueue 2; 2: invoke dequeue nil; 1: ok dequeue nil", "cannot tell what the dequeues"},
 	} {
 		r, err := subjectOf(t, c.model, c.initial, c.events).ruling()
 		if why, ok := errors.AsType[BeyondError](err); !ok || !strings.Contains(string(why), c.want) {
@@ -94,7 +79,7 @@ func TestOperationsThatFitOneAfterAnother(t *testing.T) {
 		// A transfer to the same account moves nothing, so it says nothing of the balance.
 		{Bank, "nil", transferOf("a", "a", 5) + "; " + transferOf("a", "a", -5) + "; read {:a 1}"},
 		// The request of a read is no amount, so the sum still fits.
-		{Counter, "nil", fmt.Sprintf("add %[1]d; 1 invoke read 5; 1 ok read %[1]d", int64(math.MaxInt64))},
+		{Counter, "nil", fmt.Sprintf("add %[1]d; 1: read 5 -> %[1]d", int64(math.MaxInt64))},
 	} {
 		o := subjectOf(t, c.model, c.initial, c.events)
 		p, err := NewProgram(o.h, o.calls, o.spec, 0)
@@ -114,7 +99,7 @@ func TestOperationsThatFitOneAfterAnother(t *testing.T) {
 func TestTransfersThatCancelOutComeWhileThereIsMoney(t *testing.T) {
 	there, back := transferOf("a", "b", 1), transferOf("b", "a", 1)
 	r, err := subjectOf(t, Bank, "{:a 1 :b 0 :c 0}", strings.Join([]string{
-		"1 invoke " + there, "2 invoke " + back, transferOf("a", "c", 1), "read {:a 0 :b 0 :c 1}", "1 ok " + there, "2 ok " + back,
+		"1: invoke " + there, "2: invoke " + back, transferOf("a", "c", 1), "read {:a 0 :b 0 :c 1}", "1: ok " + there, "2: ok " + back,
 	}, "; ")).ruling()
 	if err != nil || !slices.Equal(r.Order, []int32{0, 1, 2, 3}) {
 		t.Errorf("got %+v, %v", r, err)
@@ -124,7 +109,7 @@ func TestTransfersThatCancelOutComeWhileThereIsMoney(t *testing.T) {
 // The second transfer may come before or after the read, and the proof must allow both.
 func TestAProofOfSumsLeavesOpenWhatOverlapsTheRead(t *testing.T) {
 	two := transferOf("a", "b", 2)
-	r, err := subjectOf(t, Bank, "{:a 4 :b 0}", two+"; 1 invoke "+two+"; read {:a 1 :b 3}; 1 ok "+two).ruling()
+	r, err := subjectOf(t, Bank, "{:a 4 :b 0}", two+"; 1: invoke "+two+"; read {:a 1 :b 3}; 1: ok "+two).ruling()
 	if err != nil || r.Kind != violationNoChanges {
 		t.Fatalf("got %+v, %v", r, err)
 	}
@@ -141,7 +126,7 @@ func TestAProofOfSumsLeavesOpenWhatOverlapsTheRead(t *testing.T) {
 func TestAProofOfSumsKeepsToItsSteps(t *testing.T) {
 	var events []string
 	for n := range 60 {
-		events = append(events, fmt.Sprintf("%d invoke add %d", n, 2*(n+1)))
+		events = append(events, fmt.Sprintf("%d: invoke add %d", n, 2*(n+1)))
 	}
 	s := newSums(subjectOf(t, Counter, "nil", strings.Join(events, "; ")+"; read 1001"))
 	s.size, s.start, s.seen[60] = 2, []int64{0, 0}, []int64{1001, -1001}
@@ -192,12 +177,12 @@ func TestOnlyAnAnswerToAReadReturnsData(t *testing.T) {
 		want   bool
 	}{
 		{KeyValue, "read 1", true},
-		{KeyValue, "1 invoke read nil; 1 fail read nil", false},
-		{KeyValue, "1 invoke read nil", false},
+		{KeyValue, "1: read nil fail", false},
+		{KeyValue, "1: invoke read nil", false},
 		{KeyValue, "write 1", false},
 		{Registers, "txn [[:w :x 1] [:r :y 1]]", true},
 		{Registers, "txn [[:w :x 1]]", false},
-		{Registers, "1 invoke txn [[:r :y nil]]", false},
+		{Registers, "1: invoke txn [[:r :y nil]]", false},
 	} {
 		if h := subjectOf(t, c.model, "nil", c.events).h; ReturnedRead(h, &h.Operations[0]) != c.want {
 			t.Errorf("%s: want %v", c.events, c.want)

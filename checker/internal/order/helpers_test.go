@@ -4,8 +4,4 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 )
 
-var (
-	resolveLines  = modeltest.Lines
-	timed         = modeltest.Timed
-	fuzzHistories = modeltest.Histories
-)
+var fuzzHistories = modeltest.Histories

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestALeapLeavesNoOrder(t *testing.T) {
@@ -53,9 +54,9 @@ func TestProofsOfNoOrderAreShortWhereValuesRepeat(t *testing.T) {
 	}{
 		"a phantom":     {following + "; write 3; 7: read 3; 7: read 4; write 4", nil, 0},
 		"a late leap":   {following + "; 7: read 1; write 1", []int32{116, 118, 119, 120}, 60},
-		"among updates": {following + "; cas [1,3]; write 1", []int32{118, 120}, 0},
+		"among updates": {following + "; cas [1 3]; write 1", []int32{118, 120}, 0},
 	} {
-		v := NewView(resolveLines(t, timed(t, modeltest.InTime(c.history))), EveryPath)
+		v := NewView(script.History(t, script.Untimed, c.history), EveryPath)
 		s := &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}
 		res := Find(&v, s, histories.Open)
 		if len(res.Flaws) != 1 {
@@ -79,7 +80,7 @@ func TestProofsOfNoOrderAreShortWhereValuesRepeat(t *testing.T) {
 
 func TestTheInitialValueIsInReachUntilAWriteWasSeen(t *testing.T) {
 	for history, want := range map[string]bool{"write 1; 7: read 1; 7: read nil": true, "write 1; write nil; 7: read nil; 7: read 1": false} {
-		v := NewView(resolveLines(t, timed(t, modeltest.InTime(history))), EveryPath)
+		v := NewView(script.History(t, script.Untimed, history), EveryPath)
 		r := newResolver(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent})
 		if l := findLeap(r.callsOf(&keyOrder{}), 0, r.observerOf); (l != nil) != want {
 			t.Errorf("%s: %+v", history, l)
@@ -88,7 +89,7 @@ func TestTheInitialValueIsInReachUntilAWriteWasSeen(t *testing.T) {
 }
 
 func TestAProofEndsWhereTheSearchWasStuck(t *testing.T) {
-	v := NewView(resolveLines(t, timed(t, "write 1 0-1; read 1 2-6; write 3 3-7; read 2 4-5; write 2 8-9")), EveryPath)
+	v := NewView(script.History(t, script.Untimed, "0s..1s write 1; 2s..6s read 1; 3s..7s write 3; 4s..5s read 2; 8s..9s write 2"), EveryPath)
 	r, reg := newResolver(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}), &keyOrder{}
 	s := r.orderSearch(reg, r.callsOf(reg))
 	s.Run(Steps)

@@ -7,12 +7,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // related finds the order of the only key by values.
 func related(t *testing.T, operations string) *keyOrder {
 	t.Helper()
-	v := NewView(resolveLines(t, timed(t, operations)), EveryPath)
+	v := NewView(script.History(t, script.Untimed, operations), EveryPath)
 	reg := Find(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, histories.Open).Registers[0].byRules()
 	if reg.Undecided == "" && reg.relation == nil {
 		t.Fatalf("%s: expected an order by values", operations)
@@ -27,81 +28,81 @@ func TestTheOrderByValues(t *testing.T) {
 	)
 	for _, c := range []struct{ name, history, want string }{
 		{"a write follows on what was acknowledged before it was invoked",
-			"write 1 0-1; write 2 2-3", "nil 1 2"},
+			"0s..1s write 1; 2s..3s write 2", "nil 1 2"},
 		{"and on what was read before",
-			"write 1 0-5; 7: read 1 1-2; write 2 3-4", "nil 1 2"},
+			"0s..5s write 1; 1s..2s 7: read 1; 3s..4s write 2", "nil 1 2"},
 		{"of writes at once the one that was known sooner comes first",
-			"write 1 0-3; write 2 1-2", "nil 2 1, or another"},
+			"0s..3s write 1; 1s..2s write 2", "nil 2 1, or another"},
 		{"be it by a read",
-			"write 1 0-5; write 2 1-4; read 1 2-3", "nil 1 2, or another"},
+			"0s..5s write 1; 1s..4s write 2; 2s..3s read 1", "nil 1 2, or another"},
 		{"what an observer saw first comes first",
-			"write 1 0-7; write 2 1-6; 7: read 2 2-3; 7: read 1 4-5", "nil 2 1"},
+			"0s..7s write 1; 1s..6s write 2; 2s..3s 7: read 2; 4s..5s 7: read 1", "nil 2 1"},
 		{"what it saw at once says nothing",
-			"write 1 0-7; write 2 1-6; read 2 2-4; read 1 3-5", "nil 2 1, or another"},
+			"0s..7s write 1; 1s..6s write 2; 2s..4s read 2; 3s..5s read 1", "nil 2 1, or another"},
 		{"a compare-and-set follows on what it expected, before what was known sooner",
-			"write 1 0-1; cas [1,2] 2-5; write 3 3-4", "nil 1 2 3, or another"},
+			"0s..1s write 1; 2s..5s cas [1 2]; 3s..4s write 3", "nil 1 2 3, or another"},
 		{"what one of unknown outcome expected was there if its own value was seen",
-			"write 1 0-; cas [1,2] 1-; read 2 2-3", "nil 1 2"},
+			"0s write 1 pending; 1s cas [1 2] pending; 2s..3s read 2", "nil 1 2"},
 		{"and so on back",
-			"write 1 0-; cas [1,2] 1-; cas [2,3] 2-; read 3 3-4", "nil 1 2 3"},
+			"0s write 1 pending; 1s cas [1 2] pending; 2s cas [2 3] pending; 3s..4s read 3", "nil 1 2 3"},
 		{"what nobody saw and nobody acknowledged has no place",
-			"write 1 0-; write 2 1-2", "nil 2"},
+			"0s write 1 pending; 1s..2s write 2", "nil 2"},
 		{"two writes of a value that nobody saw have a place each",
-			"write 1 0-1; write 1 2-3; write 2 4-5", "nil 1 1 2"},
+			"0s..1s write 1; 2s..3s write 1; 4s..5s write 2", "nil 1 1 2"},
 
 		{"a version tells which of them was read",
-			"write 1 @1 0-9; write 2 1-10; write 1 @3 2-11; 7: read 1 @1 3-4; 7: read 2 5-6; 7: read 1 @3 7-8", "nil 1 2 1"},
+			"0s..9s write 1 version=1; 1s..10s write 2; 2s..11s write 1 version=3; 3s..4s 7: read 1 version=1; 5s..6s 7: read 2; 7s..8s 7: read 1 version=3", "nil 1 2 1"},
 		{"unless one of them told none",
-			"write 1 @1 0-1; write 2 2-3; write 1 4-; read 1 @1 5-6",
+			"0s..1s write 1 version=1; 2s..3s write 2; 4s write 1 pending; 5s..6s read 1 version=1",
 			nothing + "the order of writes is not decided: not every write has a version (the one of event 2 has none), and value 1 was written by event 0 and written again by event 4"},
 		{"or two the same",
-			"write 1 @1 0-1; write 2 2-3; write 1 @1 4-5; read 1 @1 6-7",
+			"0s..1s write 1 version=1; 2s..3s write 2; 4s..5s write 1 version=1; 6s..7s read 1 version=1",
 			nothing + "the order of writes is not decided: not every write has a version (the one of event 2 has none), and value 1 was written by event 0 and written again by event 4"},
 		{"or the read was over before",
-			"read nil @1 0-1; write nil @1 2-3; write 2 4-5",
+			"0s..1s read nil version=1; 2s..3s write nil version=1; 4s..5s write 2",
 			nothing + "the order of writes is not decided: not every write has a version (the one of event 4 has none), and value nil is the initial value and written again by event 2"},
 		{"versions leave room for some orders only",
-			"write 1 @1 0-1; write 2 2-11; write 3 3-5; write 4 @3 4-12; 7: read 2 6-7; 7: read 4 8-9; read 3 10-13", "nil 1 2 4 3, or another"},
+			"0s..1s write 1 version=1; 2s..11s write 2; 3s..5s write 3; 4s..12s write 4 version=3; 6s..7s 7: read 2; 8s..9s 7: read 4; 10s..13s read 3", "nil 1 2 4 3, or another"},
 		{"where one has room, a compare-and-set need not wait",
-			"write 1 @1 0-1; cas [1,2] 2-7; write 3 3-4; write 4 @4 5-6", "nil 1 2 3 4, or another"},
+			"0s..1s write 1 version=1; 2s..7s cas [1 2]; 3s..4s write 3; 5s..6s write 4 version=4", "nil 1 2 3 4, or another"},
 		{"a write of the value that stands may need no version",
-			"write 1 @1 0-1; write 1 2-3; write 2 @2 4-5",
+			"0s..1s write 1 version=1; 2s..3s write 1; 4s..5s write 2 version=2",
 			"the order of writes is not decided: not every write has a version (the one of event 2 has none), and whether a second write of 1 changed anything nothing shows"},
 
 		{"which of two writes was read is not known",
-			"write 1 0-1; write 1 2-3; read 1 4-5",
+			"0s..1s write 1; 2s..3s write 1; 4s..5s read 1",
 			nothing + none + "and value 1 was written by event 0 and written again by event 2"},
 		{"nor which a compare-and-set followed on",
-			"write 1 0-1; write 1 2-3; cas [1,2] 4-5",
+			"0s..1s write 1; 2s..3s write 1; 4s..5s cas [1 2]",
 			nothing + none + "and value 1 was written by event 0 and written again by event 2"},
 		{"nor whether the initial value",
-			"write nil 0-1; read nil 2-3",
+			"0s..1s write nil; 2s..3s read nil",
 			nothing + none + "and value nil is the initial value and written again by event 0"},
 		{"versions do not help where an acknowledged write has none",
-			"write 9 0-; write 1 @1 1-2; write 2 3-4; write 2 5-6; read 2 7-8",
+			"0s write 9 pending; 1s..2s write 1 version=1; 3s..4s write 2; 5s..6s write 2; 7s..8s read 2",
 			nothing + "the order of writes is not decided: not every write has a version (the one of event 3 has none), and value 2 was written by event 3 and written again by event 5"},
 		{"a compare-and-set that fits nowhere in the order that was found decides nothing",
-			"write 1 0-1; write 3 2-3; cas [1,2] 4-5",
+			"0s..1s write 1; 2s..3s write 3; 4s..5s cas [1 2]",
 			none + "and no order was found in which the compare-and-set of event 4 meets the value it expected"},
 
 		{"a read of what nobody wrote is a phantom",
-			"read 7 0-1", "phantom [0]"},
+			"0s..1s read 7", "phantom [0]"},
 		{"and what a compare-and-set expected that nobody wrote, each time",
-			"cas [7,1] 0-1; cas [7,2] 2-3", "phantom [0]: it expected a value that was never written, phantom [1]: it expected a value that was never written"},
+			"0s..1s cas [7 1]; 2s..3s cas [7 2]", "phantom [0]: it expected a value that was never written, phantom [1]: it expected a value that was never written"},
 		{"so is a read that was over before its value was written",
-			"read 1 0-1; write 1 2-3", "phantom [0 1]: the read was over before the write was invoked"},
+			"0s..1s read 1; 2s..3s write 1", "phantom [0 1]: the read was over before the write was invoked"},
 		{"a compare-and-set that was is in conflict with the write",
-			"cas [1,2] 0-1; write 1 2-3", "conflict [0 1]: a compare-and-set succeeded on a value that was written only later"},
+			"0s..1s cas [1 2]; 2s..3s write 1", "conflict [0 1]: a compare-and-set succeeded on a value that was written only later"},
 		{"two compare-and-sets that expect each other's value are in conflict",
-			"cas [2,1] 0-3; cas [1,2] 1-2", "conflict [0 1]: the writes cannot be put in one order"},
+			"0s..3s cas [2 1]; 1s..2s cas [1 2]", "conflict [0 1]: the writes cannot be put in one order"},
 		{"as are two that succeeded on one value",
-			"write 1 0-1; cas [1,2] 2-3; cas [1,3] 4-5", "conflict [1 2]: two compare-and-sets succeeded on one value"},
+			"0s..1s write 1; 2s..3s cas [1 2]; 4s..5s cas [1 3]", "conflict [1 2]: two compare-and-sets succeeded on one value"},
 		{"an observer that comes back to the initial value regresses",
-			"write 1 0-7; 7: read nil 1-2; 7: read 1 3-4; 7: read nil 5-6", "regress [0 2 3] of 7: the writes cannot be put in one order"},
+			"0s..7s write 1; 1s..2s 7: read nil; 3s..4s 7: read 1; 5s..6s 7: read nil", "regress [0 2 3] of 7: the writes cannot be put in one order"},
 		{"or to a value that was overwritten before",
-			"write 1 0-1; write 2 2-3; 7: read 2 4-5; 7: read 1 6-7", "regress [0 1 2 3] of 7: the writes cannot be put in one order"},
+			"0s..1s write 1; 2s..3s write 2; 4s..5s 7: read 2; 6s..7s 7: read 1", "regress [0 1 2 3] of 7: the writes cannot be put in one order"},
 		{"of several cycles the shortest is the proof",
-			"write 1 0-21; write 2 1-20; write 3 2-19; 6: read 1 3-4; 6: read 2 5-6; 7: read 2 7-8; 7: read 3 9-10; 8: read 3 11-12; 8: read 1 13-14; 9: read 2 15-16; 9: read 1 17-18",
+			"0s..21s write 1; 1s..20s write 2; 2s..19s write 3; 3s..4s 6: read 1; 5s..6s 6: read 2; 7s..8s 7: read 2; 9s..10s 7: read 3; 11s..12s 8: read 3; 13s..14s 8: read 1; 15s..16s 9: read 2; 17s..18s 9: read 1",
 			"regress [3 4 9 10] of 9: the writes cannot be put in one order"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -117,7 +118,7 @@ func TestTheOrderByValues(t *testing.T) {
 // else the order.
 func said(t *testing.T, history string, reg *keyOrder) string {
 	t.Helper()
-	h := resolveLines(t, timed(t, history))
+	h := script.History(t, script.Untimed, history)
 	var words []string
 	for _, f := range reg.Flaws {
 		word := fmt.Sprintf("%s %v", f.Kind, f.Ops)
@@ -148,12 +149,12 @@ func said(t *testing.T, history string, reg *keyOrder) string {
 
 // What certainly comes before what is found over any number of steps.
 func TestAChainOfReasonsIsFollowed(t *testing.T) {
-	const writes = "write 1 0-9; write 2 1-10; write 3 2-11; "
-	reg := related(t, writes+"7: read 1 3-4; 7: read 2 5-6; 7: read 3 7-8")
+	const writes = "0s..9s write 1; 1s..10s write 2; 2s..11s write 3; "
+	reg := related(t, writes+"3s..4s 7: read 1; 5s..6s 7: read 2; 7s..8s 7: read 3")
 	if reg.chosen || !reg.relation.certainlyBefore(0, 3) || !reg.relation.certainlyBefore(1, 3) {
 		t.Errorf("the reads tell the whole order; said %+v", reg)
 	}
-	reg = related(t, writes+"7: read 1 3-4; 7: read 3 5-6; read 2 7-8")
+	reg = related(t, writes+"3s..4s 7: read 1; 5s..6s 7: read 3; 7s..8s read 2")
 	if !reg.chosen || !reg.relation.certainlyBefore(1, 2) || reg.relation.certainlyBefore(1, 3) || reg.relation.certainlyBefore(2, 3) {
 		t.Errorf("nothing tells where between them the third value was written; said %+v", reg)
 	}
@@ -165,7 +166,7 @@ func TestReadsAreRelatedToTheNextAlone(t *testing.T) {
 	const n = 50
 	var ops []string
 	for i := range n {
-		ops = append(ops, fmt.Sprintf("write %d %d-%d; 7: read %d %d-%d", i, 4*i, 4*i+1, i, 4*i+2, 4*i+3))
+		ops = append(ops, fmt.Sprintf("%ds..%ds write %d; %ds..%ds 7: read %d", 4*i, 4*i+1, i, 4*i+2, 4*i+3, i))
 	}
 	reg := related(t, strings.Join(ops, "; "))
 	between := 0

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestOrderSearchAgreesWithEveryOrder(t *testing.T) {
@@ -55,7 +56,7 @@ func TestOrderSearchAgreesWithEveryOrder(t *testing.T) {
 // The search keeps its bounds, and says so.
 func TestTheOrderSearchGivesUp(t *testing.T) {
 	search := func(operations string) *Search {
-		h := resolveLines(t, timed(t, operations))
+		h := script.History(t, script.Untimed, operations)
 		v := NewView(h, EveryPath)
 		p, err := model.Compile(h, v.Keys[0], &model.Spec{Model: model.Register, NilReads: model.NilAbsent}, 0)
 		if err != nil {
@@ -64,11 +65,11 @@ func TestTheOrderSearchGivesUp(t *testing.T) {
 		return NewSearch(p.Machine, p.Calls, func(c *model.Call) Observer { return ObserverOf(h, &h.Operations[c.Op]) })
 	}
 	for steps, want := range map[int]linear.Answer{1: linear.Undecided, 100: linear.Holds} {
-		if got := search("write 1 0-1; write 2 2-3; 7: read 1 4-5; 7: read 2 6-7").Run(steps); got != want {
+		if got := search("0s..1s write 1; 2s..3s write 2; 4s..5s 7: read 1; 6s..7s 7: read 2").Run(steps); got != want {
 			t.Errorf("%d steps: %s, want %s", steps, got, want)
 		}
 	}
-	if got := search(modeltest.InTime(modeltest.InTurn(MostCalls+1, "write 1"))).Run(Steps); got != linear.Undecided {
+	if got := search(modeltest.InTurn(MostCalls+1, "write 1")).Run(Steps); got != linear.Undecided {
 		t.Errorf("%d operations: %s, want undecided", MostCalls+1, got)
 	}
 }
@@ -104,7 +105,7 @@ func TestTheProofThatThereIsNoOrderIsMinimal(t *testing.T) {
 // The order that was found holds a state for each write, and the reads are where they
 // saw it.
 func TestTheOrderThatWasFoundIsAdopted(t *testing.T) {
-	v := NewView(resolveLines(t, spelled("write 1; read 1; write 1; write 2; read 2; write 3; read 3")), EveryPath)
+	v := NewView(script.History(t, script.Untimed, "write 1; read 1; write 1; write 2; read 2; write 3; read 3"), EveryPath)
 	res := Find(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}, histories.Open)
 	if reg := res.Registers[0]; reg.before == nil || len(reg.states) != 5 || !slices.Equal(res.resolver.seen[3:], []int32{3, 3, 4, 4}) {
 		t.Errorf("%+v, seen %v; want 5 states that were found by the search", reg, res.resolver.seen)

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // A mishap is what the culprit of a riddle does to its victim.
@@ -121,7 +122,7 @@ func TestTheCulpritIsNamedAmongDecoys(t *testing.T) {
 // withFaults returns a story in which each event of the nemesis was changed.
 func withFaults(t *testing.T, steps string, change func(*histories.Event)) *histories.History {
 	t.Helper()
-	h := FromTimedSteps(t, steps)
+	h := script.History(t, script.Instant, steps)
 	for i := range h.Faults {
 		if h.Faults[i].F != "leads" {
 			change(&h.Faults[i])
@@ -132,8 +133,8 @@ func withFaults(t *testing.T, steps string, change func(*histories.Event)) *hist
 
 func TestWhatAFaultTouches(t *testing.T) {
 	const (
-		behind = "1 leads a; 2 write a x; 2.5 start-FAULT b; 3 write a y; 3.5 stop-FAULT b; 4 read b x"
-		late   = "1 leads a; 1.5 start-early b; 1.5 stop-early b; 2 write a x; 2 start-FAULT b; 2 stop-FAULT b; 3 write a y; 4 read b y; 5 read b x"
+		behind = "1s a leads; 2s a write x; 2.5s start-FAULT b; 3s a write y; 3.5s stop-FAULT b; 4s b read x"
+		late   = "1s a leads; 1.5s start-early b; 1.5s stop-early b; 2s a write x; 2s start-FAULT b; 2s stop-FAULT b; 3s a write y; 4s b read y; 5s b read x"
 	)
 	for _, test := range []struct {
 		name, steps string
@@ -152,7 +153,6 @@ func TestWhatAFaultTouches(t *testing.T) {
 	} {
 		h := withFaults(t, test.steps, func(e *histories.Event) {
 			recorded := test.fault.Event(e.F, nil)
-			e.Node = ""
 			e.Value = recorded.Value
 			e.Extra = recorded.Extra
 			if test.failed {
@@ -167,7 +167,7 @@ func TestWhatAFaultTouches(t *testing.T) {
 }
 
 func TestEarlyLagIsNotPartOfALaterContradiction(t *testing.T) {
-	v, err := checker.Check(FromTimedSteps(t, "1 write a x; 1.9 start-pause b; 2 write a y; 2.1 stop-pause b; 2.2 read b x; 2.4 read b y; 2.5 start-kill b; 2.7 stop-kill b; 2.8 read b x"), checker.Options{})
+	v, err := checker.Check(script.History(t, script.Instant, "1s a write x; 1.9s start-pause b; 2s a write y; 2.1s stop-pause b; 2.2s b read x; 2.4s b read y; 2.5s start-kill b; 2.7s stop-kill b; 2.8s b read x"), checker.Options{})
 	if err != nil || len(v.Episodes) != 2 || namesOf(v.Episodes[0].Faults()) != "kill" || namesOf(v.Episodes[1].Faults()) != "pause" {
 		t.Errorf("%v, %+v", err, v.Episodes)
 	}
@@ -175,29 +175,29 @@ func TestEarlyLagIsNotPartOfALaterContradiction(t *testing.T) {
 
 func TestAReplayIsNoLoss(t *testing.T) {
 	const (
-		begun    = "1 write a x; 2 write a y; 3 read b y; "
-		restart  = "4 start-kill b; 5 stop-kill b; 6 read b x; "
-		caughtUp = "7 write a z; 8 read b z"
+		begun    = "1s a write x; 2s a write y; 3s b read y; "
+		restart  = "4s start-kill b; 5s stop-kill b; 6s b read x; "
+		caughtUp = "7s a write z; 8s b read z"
 	)
 	for _, test := range []struct {
 		name, steps  string
 		replay, lost bool
 	}{
 		{"the writer has it", begun + restart + caughtUp, true, false},
-		{"another node returns it", "0 leads b; " + begun + restart + "6.5 read c y; " + caughtUp, true, false},
-		{"it comes back", "1 write b x; 2 write b y; 3 read b y; " + restart + "7 read b y", true, false},
-		{"no restart", begun + "4 start-pause b; 5 stop-pause b; 6 read b x; " + caughtUp, false, false},
-		{"the writer was cut off", begun + "4 start-isolate a; 5 stop-isolate a; 6 read b x; " + caughtUp, false, true},
-		{"a third node was killed", begun + "4 start-kill c; 5 stop-kill c; 6 read b x; " + caughtUp, false, true},
-		{"another leader", "0 leads a; " + begun + "4 start-pause b; 5 stop-pause b; 5.5 leads c; 6 read b x; " + caughtUp, false, true},
-		{"both went back", begun + "4 start-pause b; 5 stop-pause b; 6 read b x; 6.5 read a x; " + caughtUp, false, true},
-		{"the writer restarted too", begun + "3.5 start-kill a; 3.6 stop-kill a; " + restart + caughtUp, false, true},
-		{"the writer went back too", begun + restart + "6.5 read a x; " + caughtUp, false, true},
-		{"the leader went back", "0 leads b; " + begun + restart + caughtUp, false, true},
-		{"only it had the last write", begun + "3.5 write b u; " + restart + caughtUp, false, true},
-		{"it never catches up", begun + restart + "7 read a y; 8 read b x", false, false},
+		{"another node returns it", "0s b leads; " + begun + restart + "6.5s c read y; " + caughtUp, true, false},
+		{"it comes back", "1s b write x; 2s b write y; 3s b read y; " + restart + "7s b read y", true, false},
+		{"no restart", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; " + caughtUp, false, false},
+		{"the writer was cut off", begun + "4s start-isolate a; 5s stop-isolate a; 6s b read x; " + caughtUp, false, true},
+		{"a third node was killed", begun + "4s start-kill c; 5s stop-kill c; 6s b read x; " + caughtUp, false, true},
+		{"another leader", "0s a leads; " + begun + "4s start-pause b; 5s stop-pause b; 5.5s c leads; 6s b read x; " + caughtUp, false, true},
+		{"both went back", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; 6.5s a read x; " + caughtUp, false, true},
+		{"the writer restarted too", begun + "3.5s start-kill a; 3.6s stop-kill a; " + restart + caughtUp, false, true},
+		{"the writer went back too", begun + restart + "6.5s a read x; " + caughtUp, false, true},
+		{"the leader went back", "0s b leads; " + begun + restart + caughtUp, false, true},
+		{"only it had the last write", begun + "3.5s b write u; " + restart + caughtUp, false, true},
+		{"it never catches up", begun + restart + "7s a read y; 8s b read x", false, false},
 	} {
-		v, err := checker.Check(FromTimedSteps(t, test.steps), checker.Options{})
+		v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func worstEpisode(t *testing.T, h *histories.History) (checker.Episode, string) {
@@ -18,42 +19,42 @@ func worstEpisode(t *testing.T, h *histories.History) (checker.Episode, string) 
 }
 
 func TestBlameAmongSeveralFaults(t *testing.T) {
-	const led, replaced = "0 leads a; 0.5 write a x; ", "; 6 leads b; 7 write b y; 9 read a x"
+	const led, replaced = "0s a leads; 0.5s a write x; ", "; 6s b leads; 7s b write y; 9s a read x"
 	for _, test := range []struct {
 		name, steps, fault string
 		kind               checker.EpisodeKind
 	}{
-		{"a pause that had healed", led + "3 start-pause a; 5.15 stop-pause a; 5.3 write a x2; 5.5 start-isolate a" + replaced, "isolate", checker.EpisodeDeposedLeader},
-		{"one that was shorter than the cut", led + "5.1 start-pause a; 5.15 stop-pause a; 5.5 start-isolate a" + replaced, "isolate", checker.EpisodeDeposedLeader},
-		{"one that was longer", led + "3 start-pause a; 5.4 stop-pause a; 5.5 start-isolate a" + replaced, "pause isolate", checker.EpisodeDeposedLeader},
-		{"one that healed as the cut began", led + "4 start-pause a; 5.5 start-isolate a; 5.6 stop-pause a" + replaced, "pause isolate", checker.EpisodeDeposedLeader},
-		{"one within the cut", led + "4 start-isolate a; 5.1 start-pause a; 5.2 stop-pause a" + replaced, "isolate pause", checker.EpisodeDeposedLeader},
-		{"one long before the takeover", led + "1 start-pause a; 2 stop-pause a" + replaced + "; 10 resigns a", "", checker.EpisodeDeposedLeader},
-		{"a write during the election", led + "4 start-pause a; 5.5 stop-pause a; 5.6 write a x2" + replaced + "; 10 resigns a", "pause", checker.EpisodeDeposedLeader},
-		{"a cut that had just healed", led + "4 start-isolate a; 5.9 stop-isolate a; 5.95 start-slow a; 6 leads b; 6.5 write b y; 6.6 read a x; 7 resigns a", "isolate slow", checker.EpisodeDeposedLeader},
-		{"a slow disk does not hide a kill", led + "1 start-slow-disk a; 4 start-kill a; 5.9 stop-kill a" + replaced, "slow-disk kill", checker.EpisodeLag},
-		{"a kill during the cut", led + "4 start-isolate a; 5.5 start-kill a; 6 leads b; 7 write b y; 8 stop-kill a; 9 read a x", "isolate kill", checker.EpisodeLag},
-		{"a kill after the takeover", led + "4 start-isolate a; 6 leads b; 7 write b y; 7.5 start-kill a; 8 stop-kill a; 9 read a x", "isolate kill", checker.EpisodeLag},
-		{"a kill after the read", led + "4 start-isolate a" + replaced + "; 10 start-kill a", "isolate", checker.EpisodeDeposedLeader},
-		{"lag that outlasts a pause", "2 write a x; 2.9 start-pause b; 3 write a y; 3.05 start-isolate b; 3.1 stop-pause b; 4 read b x", "pause isolate", checker.EpisodeLag},
-		{"lag after a restart", "2 write a x; 2.5 start-kill b; 2.9 stop-kill b; 3 write a y; 4 read b x", "kill", checker.EpisodeLag},
-		{"a right answer since the restart", "2 write a x; 2.5 start-kill b; 2.8 stop-kill b; 2.9 read b x; 3 write a y; 4 read b x", "", checker.EpisodeLag},
-		{"a value that came since the restart", "1 start-kill b; 1.5 stop-kill b; 2 write a x; 3 write a y; 4 read b x", "", checker.EpisodeLag},
-		{"an earlier fault at another node", "2 write a x; 2.5 start-isolate c; 2.6 start-slow b; 3 write a y; 4 read b x", "slow", checker.EpisodeLag},
-		{"only a fault at another node", "2 write a x; 2.5 start-isolate c; 3 write a y; 4 read b x", "", checker.EpisodeLag},
-		{"the leader is cut off", led + "2.5 start-isolate a; 3 write a y; 4 read b x", "isolate", checker.EpisodeLag},
-		{"a follower has not found the successor", led + "2 start-kill a; 3 leads b; 4 write b y; 5 read c x", "kill", checker.EpisodeLag},
-		{"it has", led + "2 start-kill a; 3 leads b; 4 write b y; 4.5 write b z; 5 read c y", "", checker.EpisodeLag},
-		{"the writer is, and no leader is known", "2 write a x; 2.5 start-isolate a; 3 write a y; 4 read b x", "isolate", checker.EpisodeLag},
-		{"a follower that passed the write on", led + "3 write c y; 3.5 start-kill c; 4 read b x", "", checker.EpisodeLag},
-		{"slight lag before the cut", "2 write a x; 3 write a y; 3.01 read b x; 3.02 start-isolate b; 4 read b x", "isolate", checker.EpisodeLag},
-		{"a node that never catches up", "2 write a x; 2.5 start-isolate b; 3 write a y; 4 read b x; 5 stop-isolate b; 9 start-power-loss b; 10 stop-power-loss b; 11 read b x", "isolate", checker.EpisodeLag},
-		{"a loss after a harmless pause", "0.5 write a x; 1 start-pause a; 1.1 write a y; 1.3 stop-pause a; 2 read a y; 3 start-kill a; 4 stop-kill a; 5 read a x", "kill", checker.EpisodeContradiction},
-		{"a cut on the deposed leader", led + "1 start-isolate a; 2 leads b; 3 write b y; 4 read c y; 4.5 stop-isolate a; 5 read c x; 6 resigns a", "isolate", checker.EpisodeContradiction},
-		{"a follower drops the write of a dead leader", led + "1 write a y; 2 start-kill a; 3 leads b; 4 read c y; 5 read c x", "kill", checker.EpisodeContradiction},
-		{"a write that was doomed by a cut", "0.5 write a x; 1 start-isolate a; 2 write a y; 3 stop-isolate a; 4 read a y; 5 read a x", "isolate", checker.EpisodeContradiction},
+		{"a pause that had healed", led + "3s start-pause a; 5.15s stop-pause a; 5.3s a write x2; 5.5s start-isolate a" + replaced, "isolate", checker.EpisodeDeposedLeader},
+		{"one that was shorter than the cut", led + "5.1s start-pause a; 5.15s stop-pause a; 5.5s start-isolate a" + replaced, "isolate", checker.EpisodeDeposedLeader},
+		{"one that was longer", led + "3s start-pause a; 5.4s stop-pause a; 5.5s start-isolate a" + replaced, "pause isolate", checker.EpisodeDeposedLeader},
+		{"one that healed as the cut began", led + "4s start-pause a; 5.5s start-isolate a; 5.6s stop-pause a" + replaced, "pause isolate", checker.EpisodeDeposedLeader},
+		{"one within the cut", led + "4s start-isolate a; 5.1s start-pause a; 5.2s stop-pause a" + replaced, "isolate pause", checker.EpisodeDeposedLeader},
+		{"one long before the takeover", led + "1s start-pause a; 2s stop-pause a" + replaced + "; 10s a resigns", "", checker.EpisodeDeposedLeader},
+		{"a write during the election", led + "4s start-pause a; 5.5s stop-pause a; 5.6s a write x2" + replaced + "; 10s a resigns", "pause", checker.EpisodeDeposedLeader},
+		{"a cut that had just healed", led + "4s start-isolate a; 5.9s stop-isolate a; 5.95s start-slow a; 6s b leads; 6.5s b write y; 6.6s a read x; 7s a resigns", "isolate slow", checker.EpisodeDeposedLeader},
+		{"a slow disk does not hide a kill", led + "1s start-slow-disk a; 4s start-kill a; 5.9s stop-kill a" + replaced, "slow-disk kill", checker.EpisodeLag},
+		{"a kill during the cut", led + "4s start-isolate a; 5.5s start-kill a; 6s b leads; 7s b write y; 8s stop-kill a; 9s a read x", "isolate kill", checker.EpisodeLag},
+		{"a kill after the takeover", led + "4s start-isolate a; 6s b leads; 7s b write y; 7.5s start-kill a; 8s stop-kill a; 9s a read x", "isolate kill", checker.EpisodeLag},
+		{"a kill after the read", led + "4s start-isolate a" + replaced + "; 10s start-kill a", "isolate", checker.EpisodeDeposedLeader},
+		{"lag that outlasts a pause", "2s a write x; 2.9s start-pause b; 3s a write y; 3.05s start-isolate b; 3.1s stop-pause b; 4s b read x", "pause isolate", checker.EpisodeLag},
+		{"lag after a restart", "2s a write x; 2.5s start-kill b; 2.9s stop-kill b; 3s a write y; 4s b read x", "kill", checker.EpisodeLag},
+		{"a right answer since the restart", "2s a write x; 2.5s start-kill b; 2.8s stop-kill b; 2.9s b read x; 3s a write y; 4s b read x", "", checker.EpisodeLag},
+		{"a value that came since the restart", "1s start-kill b; 1.5s stop-kill b; 2s a write x; 3s a write y; 4s b read x", "", checker.EpisodeLag},
+		{"an earlier fault at another node", "2s a write x; 2.5s start-isolate c; 2.6s start-slow b; 3s a write y; 4s b read x", "slow", checker.EpisodeLag},
+		{"only a fault at another node", "2s a write x; 2.5s start-isolate c; 3s a write y; 4s b read x", "", checker.EpisodeLag},
+		{"the leader is cut off", led + "2.5s start-isolate a; 3s a write y; 4s b read x", "isolate", checker.EpisodeLag},
+		{"a follower has not found the successor", led + "2s start-kill a; 3s b leads; 4s b write y; 5s c read x", "kill", checker.EpisodeLag},
+		{"it has", led + "2s start-kill a; 3s b leads; 4s b write y; 4.5s b write z; 5s c read y", "", checker.EpisodeLag},
+		{"the writer is, and no leader is known", "2s a write x; 2.5s start-isolate a; 3s a write y; 4s b read x", "isolate", checker.EpisodeLag},
+		{"a follower that passed the write on", led + "3s c write y; 3.5s start-kill c; 4s b read x", "", checker.EpisodeLag},
+		{"slight lag before the cut", "2s a write x; 3s a write y; 3.01s b read x; 3.02s start-isolate b; 4s b read x", "isolate", checker.EpisodeLag},
+		{"a node that never catches up", "2s a write x; 2.5s start-isolate b; 3s a write y; 4s b read x; 5s stop-isolate b; 9s start-power-loss b; 10s stop-power-loss b; 11s b read x", "isolate", checker.EpisodeLag},
+		{"a loss after a harmless pause", "0.5s a write x; 1s start-pause a; 1.1s a write y; 1.3s stop-pause a; 2s a read y; 3s start-kill a; 4s stop-kill a; 5s a read x", "kill", checker.EpisodeContradiction},
+		{"a cut on the deposed leader", led + "1s start-isolate a; 2s b leads; 3s b write y; 4s c read y; 4.5s stop-isolate a; 5s c read x; 6s a resigns", "isolate", checker.EpisodeContradiction},
+		{"a follower drops the write of a dead leader", led + "1s a write y; 2s start-kill a; 3s b leads; 4s c read y; 5s c read x", "kill", checker.EpisodeContradiction},
+		{"a write that was doomed by a cut", "0.5s a write x; 1s start-isolate a; 2s a write y; 3s stop-isolate a; 4s a read y; 5s a read x", "isolate", checker.EpisodeContradiction},
 	} {
-		e, _ := worstEpisode(t, FromTimedSteps(t, test.steps))
+		e, _ := worstEpisode(t, script.History(t, script.Instant, test.steps))
 		if namesOf(e.Faults()) != test.fault || e.Kind != test.kind || (e.Fault != nil) != (len(e.Faults()) == 1) {
 			t.Errorf("%s: expected %q and %s, found %s: %s", test.name, test.fault, test.kind, e.Kind, e.Text)
 		}
@@ -69,7 +70,7 @@ func namesOf(faults []checker.Fault) string {
 }
 
 func TestAnAnomalyNamesTheFaultAtItsNode(t *testing.T) {
-	_, text := worstEpisode(t, FromTimedSteps(t, "2 write a x; 2.5 start-isolate c; 2.6 start-slow b; 3 write a y; 4 read b x"))
+	_, text := worstEpisode(t, script.History(t, script.Instant, "2s a write x; 2.5s start-isolate c; 2.6s start-slow b; 3s a write y; 4s b read x"))
 	if !strings.Contains(text, "during the fault slow b") {
 		t.Error(text)
 	}

@@ -12,25 +12,26 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
-	const begun = "1 leads a; 2 write a x; "
+	const begun = "1s a leads; 2s a write x; "
 	for _, test := range []struct{ name, steps, want string }{
-		{"no leader", "2 write a x; 3 read a x", "nil"},
-		{"no change", begun + "3 leads a; 4 read a x", ""},
-		{"cut off", begun + "3 start-isolate a; 4 leads b; 4.5 read a x; 5 write b y; 6 read a x; 6 read b y; 7 stop-isolate a; 7.05 read a y; 8 read a y", "a>b 2/2"},
-		{"no write", begun + "3 start-isolate a; 4 leads b; 5 refused b y; 5 write a z; 6 read a z", "a>b 0/0"},
-		{"through a follower", begun + "3 start-isolate a; 4 leads b; 5 write c y; 6 read a x", "a>b 1/1"},
-		{"until it resigns", begun + "4 leads b; 5 write b y; 9 read a x; 10 resigns a; 11 read a y", "a>b 1/1"},
-		{"never seen to resign", begun + "4 leads b; 4.01 write b y; 4.05 read a x; 9 read a y", "a>b 1/1"},
-		{"killed", begun + "3 start-kill a; 4 leads b; 5 write b y; 7 stop-kill a; 7.01 read a y", "a>b 0/0"},
-		{"killed later", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 start-kill a; 8 stop-kill a; 9 read a x", "a>b 1/1"},
-		{"back as leader", begun + "3 start-kill a; 4 leads b; 5 write b y; 7 stop-kill a; 8 read a x; 9 resigns a", "a>b 1/1"},
-		{"elected again", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 leads a; 8 write a z; 9 read a z", "a>b 1/1, b>a 0/0"},
-		{"the write of a later leader", begun + "3 start-isolate a; 4 leads b; 5 leads c; 6 write c y; 6 read a x", "a>b 1/1, b>c 0/0"},
+		{"no leader", "2s a write x; 3s a read x", "nil"},
+		{"no change", begun + "3s a leads; 4s a read x", ""},
+		{"cut off", begun + "3s start-isolate a; 4s b leads; 4.5s a read x; 5s b write y; 6s a read x; 6s b read y; 7s stop-isolate a; 7.05s a read y; 8s a read y", "a>b 2/2"},
+		{"no write", begun + "3s start-isolate a; 4s b leads; 5s b write y fail; 5s a write z; 6s a read z", "a>b 0/0"},
+		{"through a follower", begun + "3s start-isolate a; 4s b leads; 5s c write y; 6s a read x", "a>b 1/1"},
+		{"until it resigns", begun + "4s b leads; 5s b write y; 9s a read x; 10s a resigns; 11s a read y", "a>b 1/1"},
+		{"never seen to resign", begun + "4s b leads; 4.01s b write y; 4.05s a read x; 9s a read y", "a>b 1/1"},
+		{"killed", begun + "3s start-kill a; 4s b leads; 5s b write y; 7s stop-kill a; 7.01s a read y", "a>b 0/0"},
+		{"killed later", begun + "3s start-isolate a; 4s b leads; 5s b write y; 6s a read x; 7s start-kill a; 8s stop-kill a; 9s a read x", "a>b 1/1"},
+		{"back as leader", begun + "3s start-kill a; 4s b leads; 5s b write y; 7s stop-kill a; 8s a read x; 9s a resigns", "a>b 1/1"},
+		{"elected again", begun + "3s start-isolate a; 4s b leads; 5s b write y; 6s a read x; 7s a leads; 8s a write z; 9s a read z", "a>b 1/1, b>a 0/0"},
+		{"the write of a later leader", begun + "3s start-isolate a; 4s b leads; 5s c leads; 6s c write y; 6s a read x", "a>b 1/1, b>c 0/0"},
 	} {
-		changes := checker.NewTested(FromTimedSteps(t, test.steps)).LeaderChanges
+		changes := checker.NewTested(script.History(t, script.Instant, test.steps)).LeaderChanges
 		var got []string
 		for _, c := range changes {
 			got = append(got, fmt.Sprintf("%s>%s %d/%d", c.Old, c.New, c.Answered, c.Reads))
@@ -45,8 +46,8 @@ func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
 }
 
 func TestTheLeaderOfAKeyIsAskedOnlyForThatKey(t *testing.T) {
-	h := FromSteps(t, []string{"leads a", "start-cut", "leads b", "write b y 1", "read a x null", "write b x 1", "read a y 1", "read a x null"})
-	h.Faults[0].Key, h.Faults[2].Key = histories.String("x"), histories.String("x")
+	h := script.History(t, script.Untimed, "a leads key=x; start-cut; b leads key=x",
+		"b write y 1; a read x nil; b write x 1; a read y 1; a read x nil")
 	if c := checker.NewTested(h).LeaderChanges; len(c) != 1 || c[0].Key != "x" || c[0].Reads != 1 || c[0].FirstWriteMS != nil {
 		t.Errorf("got %+v", c)
 	}

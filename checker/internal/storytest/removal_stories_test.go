@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // A fullStory is a history that records everything. The tests of removals take something out of it.
@@ -142,20 +143,20 @@ func withTimesAndNodes(events []histories.Event) []histories.Event {
 	return events
 }
 
-// A replicaDialect has the change number $N of a model, and a read after that many changes, as "f|request|answer".
+// A replicaDialect has the change number $N of a model, and a read after that many changes, as steps of a story.
 // $ALL is the numbers up to $N, $NAMES the same as keywords, and $NEW the messages that a client has not polled yet.
 type replicaDialect struct{ change, read string }
 
 var replicaDialects = map[checker.Model]replicaDialect{
-	checker.Register:     {"write|$N|$N", "read|nil|$N"},
-	checker.KeyValue:     {"append|$N|$N", "read|nil|[$ALL]"},
-	checker.Counter:      {"add|1|1", "read|nil|$N"},
-	checker.Set:          {"add|$N|$N", "read|nil|[$ALL]"},
-	checker.UniqueIDs:    {"generate|nil|-$N", "generate|nil|$N"},
-	checker.ListAppend:   {"txn|[[:append 0 $N]]|[[:append 0 $N]]", "txn|[[:r 0 nil]]|[[:r 0 [$ALL]]]"},
-	checker.RWRegister:   {"txn|[[:w 0 $N]]|[[:w 0 $N]]", "txn|[[:r 0 nil]]|[[:r 0 $N]]"},
-	checker.Log:          {"send|[[:send 0 $N]]|[[:send 0 [$N $N]]]", "poll|[[:poll]]|[[:poll {0 [$NEW]}]]"},
-	checker.Coordination: {"create|{:name :a$N}|{:zxid $N}", "read|nil|{:zxid $N :children [$NAMES]}"},
+	checker.Register:     {"write $N", "read $N"},
+	checker.KeyValue:     {"append $N", "read [$ALL]"},
+	checker.Counter:      {"add 1", "read $N"},
+	checker.Set:          {"add $N", "read [$ALL]"},
+	checker.UniqueIDs:    {"generate -$N", "generate $N"},
+	checker.ListAppend:   {"txn [[:append 0 $N]]", "txn [[:r 0 nil]] -> [[:r 0 [$ALL]]]"},
+	checker.RWRegister:   {"txn [[:w 0 $N]]", "txn [[:r 0 nil]] -> [[:r 0 $N]]"},
+	checker.Log:          {"send [[:send 0 $N]] -> [[:send 0 [$N $N]]]", "poll [[:poll]] -> [[:poll {0 [$NEW]}]]"},
+	checker.Coordination: {"create {:name :a$N} -> {:zxid $N}", "read {:zxid $N :children [$NAMES]}"},
 }
 
 // replicas apply one sequence of changes. Each is a node on a path.
@@ -216,13 +217,11 @@ func (r *replicas) operate(template string, n int, node, path string) {
 			r.polled[client] = i + []int{-1, 1, 0}[min(2, r.IntN(12))] // a consumer may go back, or skip a message
 		}
 	}
-	parts := strings.Split(strings.NewReplacer("$ALL", all, "$NAMES", names, "$NEW", messages, "$N", fmt.Sprint(n)).Replace(template), "|")
-	for side, kind := range []histories.Type{histories.Invoke, histories.OK} {
-		value, err := histories.ParseEDN(parts[1+side])
-		if err != nil {
-			r.Fatal(err)
-		}
-		r.record(histories.Event{Process: histories.Process{Client: client}, Type: kind, F: parts[0], Value: value, Node: node, Path: path})
+	step := strings.NewReplacer("$ALL", all, "$NAMES", names, "$NEW", messages, "$N", fmt.Sprint(n)).Replace(template)
+	for _, e := range script.Events(r, step) {
+		r.record(histories.Event{
+			Process: histories.Process{Client: client}, Type: e.Type, F: e.F, Value: e.Value, Node: node, Path: path,
+		})
 	}
 }
 

@@ -3,12 +3,14 @@ package storytest
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // untrue returns what is wrong about an episode, or "".
@@ -115,34 +117,34 @@ func checkProof(t *testing.T, seed uint64, incident *checker.Incident) {
 }
 
 func TestStoriesOfTheSamples(t *testing.T) {
-	const begun = "1 leads a; 2 write a x; "
+	const begun = "1s a leads; 2s a write x; "
 	for _, test := range []struct{ name, steps, want string }{
 		{
-			"a heal without a name", "1 leads a; 2 start-isolate b; 2.2 heal b; 2.5 write a w; 20 write a x; 21 read b w",
+			"a heal without a name", "1s a leads; 2s start-isolate b; 2.2s heal b; 2.5s a write w; 20s a write x; 21s b read w",
 			"At 21.0 s b was behind: 1 stale read, 1.0 s old.",
 		},
 		{
-			"a partition that must have healed", "1 leads a; 2 start-isolate b; 9 write a w; 20 write a x; 21 read b w",
+			"a partition that must have healed", "1s a leads; 2s start-isolate b; 9s a write w; 20s a write x; 21s b read w",
 			"At 21.0 s b was behind: 1 stale read, 1.0 s old.",
 		},
 		{
-			"a host beside its address", "1 leads n1; 2 write n1:80 x; 4 start-isolate n1; 6 leads n2; 7 write http://n2:80 y; 8 read n1:80 x",
+			"a host beside its address", "1s n1 leads; 2s n1:80 write x; 4s start-isolate n1; 6s n2 leads; 7s http://n2:80 write y; 8s n1:80 read x",
 			"n1:80 was cut off at 4.0 s. http://n2:80 took over at 6.0 s. At 8.0 s n1:80 still answered: 1 stale read, 1.0 s old.",
 		},
 		{
-			"an old leader that has heard of its successor", begun + "4 start-isolate a; 6 leads b; 7 write b y; 8 write b z; 9 stop-isolate a; 9.1 read a y",
+			"an old leader that has heard of its successor", begun + "4s start-isolate a; 6s b leads; 7s b write y; 8s b write z; 9s stop-isolate a; 9.1s a read y",
 			"a was cut off at 4.0 s. At 9.1 s a was behind: 1 stale read, 1.1 s old.",
 		},
 		{
-			"the successor of a killed leader that lacks its last write", begun + "3 write a y; 4 start-kill a; 6 leads b; 7 read b x; 8 write b z",
+			"the successor of a killed leader that lacks its last write", begun + "3s a write y; 4s start-kill a; 6s b leads; 7s b read x; 8s b write z",
 			"a was killed at 4.0 s. b took over at 6.0 s. At 3.0 s a showed writes that appear to have been rolled back: the other nodes never returned them. That left 1 stale read at b.",
 		},
 		{
-			"a successor that only applies its log", begun + "3 write a y; 4 start-kill a; 6 leads b; 6.01 read b x; 6.02 write b z",
+			"a successor that only applies its log", begun + "3s a write y; 4s start-kill a; 6s b leads; 6.01s b read x; 6.02s b write z",
 			"a was killed at 4.0 s. At 6.0 s b was behind: 1 stale read, 3.0 s old. It had just been elected.",
 		},
 	} {
-		v, err := checker.Check(FromTimedSteps(t, test.steps), checker.Options{})
+		v, err := checker.Check(script.History(t, script.Instant, test.steps), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +209,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 
 func TestNodesThatNoOperationNamesGiveAWarning(t *testing.T) {
 	for target, warns := range map[string]bool{"10.0.0.2": true, "b": false} {
-		v, err := checker.Check(FromTimedSteps(t, "1 write a x; 2 start-isolate "+target+"; 3 write a y; 4 read b x"), checker.Options{})
+		v, err := checker.Check(script.History(t, script.Instant, "1s a write x; 2s start-isolate "+strconv.Quote(target)+"; 3s a write y; 4s b read x"), checker.Options{})
 		if err != nil || v.Warns(checker.CodeUnknownNodes) != warns {
 			t.Errorf("%s: %v, %q", target, err, v.Warnings)
 		}
