@@ -10,9 +10,9 @@ import (
 
 // staleAtOldLeader is a run in which the paths get and sync are both stale, and nothing shows the
 // order of the writes to x.
-const staleAtOldLeader = "leads a; 1 invoke write a x 1; 2 invoke write a x 2; 1 ok write a x 1; 2 ok write a x 2; 1 invoke write a y 3; 1 ok write a y 3; " +
-	"start-isolate a; leads b; 1 invoke write b y 4; 1 ok write b y 4; 3 invoke read a y null get; 3 ok read a y 3 get; " +
-	"3 invoke read a x null get; 3 ok read a x 1 get; 4 invoke read a y null sync; 4 ok read a y 3 sync; 4 invoke read a x null sync; 4 ok read a x 1 sync"
+const staleAtOldLeader = "a leads; 1: a invoke write x 1; 2: a invoke write x 2; 1: a ok write x 1; 2: a ok write x 2; 1: a invoke write y 3; 1: a ok write y 3; " +
+	"start-isolate a; b leads; 1: b invoke write y 4; 1: b ok write y 4; 3: a invoke read y nil path=get; 3: a ok read y 3 path=get; " +
+	"3: a invoke read x nil path=get; 3: a ok read x 1 path=get; 4: a invoke read y nil path=sync; 4: a ok read y 3 path=sync; 4: a invoke read x nil path=sync; 4: a ok read x 1 path=sync"
 
 func briefText(t *testing.T, v *checker.Verdict) string {
 	t.Helper()

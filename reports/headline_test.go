@@ -1,32 +1,19 @@
 package reports
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// judgedSteps judges a run of steps that are 100 ms apart: "leads a", "start-isolate a", or an event
-// of a client, such as "1 ok read a x 5 get" with its node, key, value and path.
+// judgedSteps judges a run of steps that are 100 ms apart.
 func judgedSteps(t *testing.T, steps string) *checker.Verdict {
 	t.Helper()
-	var b strings.Builder
-	for i, step := range strings.Split(steps, "; ") {
-		if w := append(strings.Fields(step), ""); len(w) == 3 {
-			fmt.Fprintf(&b, `{"time":%d,"process":"nemesis","type":"info","f":%q,"node":%q}`+"\n", i*1e8, w[0], w[1])
-		} else {
-			fmt.Fprintf(&b, `{"time":%d,"process":%s,"type":%q,"f":%q,"node":%q,"key":%q,"value":%s,"path":%q}`+"\n", i*1e8, w[0], w[1], w[2], w[3], w[4], w[5], w[6])
-		}
-	}
-	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := script.History(t, "default every=100ms", steps)
 	v, err := checker.Check(h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -59,11 +46,11 @@ func everyReport(t *testing.T, v *checker.Verdict) map[string]string {
 
 func TestAViolationOfNoClassBeginsWithItsStaleRead(t *testing.T) {
 	// Nothing shows the order of the two writes to x.
-	const steps = "leads a; 1 invoke write a x 1; 2 invoke write a x 2; 1 ok write a x 1; 2 ok write a x 2; 1 invoke write a y 3; 1 ok write a y 3; " +
-		"start-isolate a; leads b; 1 invoke write b y 4; 1 ok write b y 4; 3 invoke read a y null get; 3 ok read a y 3 get; " +
-		"3 invoke read a x null get; 3 ok read a x 1 get"
+	const steps = "a leads; 1: a invoke write x 1; 2: a invoke write x 2; 1: a ok write x 1; 2: a ok write x 2; 1: a invoke write y 3; 1: a ok write y 3; " +
+		"start-isolate a; b leads; 1: b invoke write y 4; 1: b ok write y 4; 3: a invoke read y nil path=get; 3: a ok read y 3 path=get; " +
+		"3: a invoke read x nil path=get; 3: a ok read x 1 path=get"
 	const want = "a, a deposed leader, served 1 stale read at 1.2 s, at least 100 ms old"
-	for _, more := range []string{"", "; 4 invoke read b y null sync; 4 ok read b y 4 sync"} {
+	for _, more := range []string{"", "; 4: b invoke read y nil path=sync; 4: b ok read y 4 path=sync"} {
 		v := judgedSteps(t, steps+more)
 		if v.Verdict != checker.ClassUndecided || !strings.HasSuffix(v.Reason, want) {
 			t.Fatalf("%s: %s", v.Verdict, v.Reason)
@@ -80,14 +67,14 @@ func TestAViolationOfNoClassBeginsWithItsStaleRead(t *testing.T) {
 
 func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 	const (
-		used     = "1 invoke write a x 1; 1 ok write a x 1; 2 invoke read a x null; 2 ok read a x 1"
-		replaced = "leads a; " + used + "; start-isolate a; leads b; 1 invoke write b x 2; 1 ok write b x 2"
+		used     = "1: a invoke write x 1; 1: a ok write x 1; 2: a invoke read x nil; 2: a ok read x 1"
+		replaced = "a leads; " + used + "; start-isolate a; b leads; 1: b invoke write x 2; 1: b ok write x 2"
 	)
 	for steps, want := range map[string]string{
 		used:               "",
-		"leads a; " + used: "stale-leader reads were not tested: the leader never changed.",
+		"a leads; " + used: "stale-leader reads were not tested: the leader never changed.",
 		replaced:           "stale-leader reads were not tested: no read reached an old leader",
-		replaced + "; 2 invoke read a x null; 2 fail read a x null": "",
+		replaced + "; 2: a invoke read x nil; 2: a fail read x nil": "",
 	} {
 		v := judgedSteps(t, steps)
 		all := everyReport(t, v)
@@ -107,8 +94,8 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 
 func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 	const (
-		fresh   = "1 invoke write a x 1; 1 ok write a x 1; 2 invoke read a x null; 2 ok read a x 1"
-		regress = fresh + "; 1 invoke write a x 2; 1 ok write a x 2; 2 invoke read a x null; 2 ok read a x 2; 2 invoke read a x null; 2 ok read a x 1"
+		fresh   = "1: a invoke write x 1; 1: a ok write x 1; 2: a invoke read x nil; 2: a ok read x 1"
+		regress = fresh + "; 1: a invoke write x 2; 1: a ok write x 2; 2: a invoke read x nil; 2: a ok read x 2; 2: a invoke read x nil; 2: a ok read x 1"
 	)
 	unpromised := func(v *checker.Verdict) {
 		v.Promise = checker.None
@@ -133,7 +120,7 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 		want   string
 	}{
 		{fresh, nil, "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
-		{"leads a; " + fresh, nil, passes + "\n  - Stale-leader reads were not tested: the leader never changed."},
+		{"a leads; " + fresh, nil, passes + "\n  - Stale-leader reads were not tested: the leader never changed."},
 		{fresh, func(v *checker.Verdict) { v.Warn(checker.CodePowerLossMild, "spared") },
 			passes + "\n  - The loss of unsynced data was not fully tested."},
 		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // plantings has, for each model, small histories that show one kind of anomaly each. A line is
@@ -20,62 +21,65 @@ var plantings = []struct {
 	noise        func(r *rand.Rand, n int) string // an operation with an arbitrary result
 }{
 	{"register", "ordered-lag", map[string]string{
-		"phantom": "P ok X write|1;read|nil|9",
-		"regress": "P ok X write|1;write|2;read|nil|2;read|nil|1",
-		"fork":    "P ok X write|1\nP ok Y write|1\nQ ok Y read|nil|1\nQ ok X read|nil",
-	}, func(r *rand.Rand, n int) string { return fmt.Sprintf("write|%d;read|nil|%d", n, r.IntN(n+2)) }},
-	{"set", "ordered-lag", map[string]string{
-		"duplicate-elements": "P ok X add|1;read|nil|[1 1]",
-		"lost":               "P ok X add|1;read|nil|[1];read|nil|[]",
-	}, func(r *rand.Rand, n int) string { return fmt.Sprintf("add|%d;read|nil|[%d]", n, r.IntN(n+1)) }},
-	{"list-append", "serializable", map[string]string{
-		"garbage":    "P ok - txn|nil|[[:r X [9]]]",
-		"G1a":        "P fail - txn|[[:append X 1]]\nQ ok - txn|nil|[[:r X [1]]]",
-		"G0":         "P ok - txn|[[:append X 1] [:append Y 1]];txn|[[:append X 2] [:append Y 2]];txn|nil|[[:r X [1 2]] [:r Y [2 1]]]",
-		"G1c":        "P ok - txn|nil|[[:append X 1] [:r Y [1]]];txn|nil|[[:append Y 1] [:r X [1]]]",
-		"G-single":   "P ok - txn|[[:append X 1] [:append Y 1]];txn|[[:r X nil] [:append Y 2]];txn|nil|[[:r Y [1 2]]]",
-		"long-fork":  "P ok - txn|[[:append X 1]];txn|[[:append Y 1]];txn|nil|[[:r X [1]] [:r Y []]];txn|nil|[[:r X []] [:r Y [1]]]",
-		"write-skew": "P ok - txn|[[:r X nil] [:append Y 1]];txn|[[:r Y nil] [:append X 1]]",
+		"phantom": "P: write X 1; P: read X 9",
+		"regress": "P: write X 1; P: write X 2; P: read X 2; P: read X 1",
+		"fork":    "P: write X 1; P: write Y 1; Q: read Y 1; Q: read X nil",
 	}, func(r *rand.Rand, n int) string {
-		return fmt.Sprintf("txn|nil|[[:r %d %v] [:append %d %d]]", r.IntN(2), r.Perm(4)[:r.IntN(3)], r.IntN(2), n)
+		return fmt.Sprintf("P: write %d key=0; P: read %d key=0", n, r.IntN(n+2))
+	}},
+	{"set", "ordered-lag", map[string]string{
+		"duplicate-elements": "P: add X 1; P: read X [1 1]",
+		"lost":               "P: add X 1; P: read X [1]; P: read X []",
+	}, func(r *rand.Rand, n int) string {
+		return fmt.Sprintf("P: add %d key=0; P: read [%d] key=0", n, r.IntN(n+1))
+	}},
+	{"list-append", "serializable", map[string]string{
+		"garbage":    "P: txn nil -> [[:r X [9]]]",
+		"G1a":        "P: txn [[:append X 1]] fail; Q: txn nil -> [[:r X [1]]]",
+		"G0":         "P: txn [[:append X 1] [:append Y 1]]; P: txn [[:append X 2] [:append Y 2]]; P: txn nil -> [[:r X [1 2]] [:r Y [2 1]]]",
+		"G1c":        "P: txn nil -> [[:append X 1] [:r Y [1]]]; P: txn nil -> [[:append Y 1] [:r X [1]]]",
+		"G-single":   "P: txn [[:append X 1] [:append Y 1]]; P: txn [[:r X nil] [:append Y 2]]; P: txn nil -> [[:r Y [1 2]]]",
+		"long-fork":  "P: txn [[:append X 1]]; P: txn [[:append Y 1]]; P: txn nil -> [[:r X [1]] [:r Y []]]; P: txn nil -> [[:r X []] [:r Y [1]]]",
+		"write-skew": "P: txn [[:r X nil] [:append Y 1]]; P: txn [[:r Y nil] [:append X 1]]",
+	}, func(r *rand.Rand, n int) string {
+		return fmt.Sprintf("P: txn nil -> [[:r %d %v] [:append %d %d]]", r.IntN(2), r.Perm(4)[:r.IntN(3)], r.IntN(2), n)
 	}},
 	{"rw-register", "serializable", map[string]string{
-		"garbage":    "P ok - txn|nil|[[:r X 9]]",
-		"G1a":        "P fail - txn|[[:w X 1]]\nQ ok - txn|nil|[[:r X 1]]",
-		"G1c":        "P ok - txn|nil|[[:w X 1] [:r Y 1]];txn|nil|[[:w Y 1] [:r X 1]]",
-		"write-skew": "P ok - txn|[[:r X nil] [:w Y 1]];txn|[[:r Y nil] [:w X 1]]",
+		"garbage":    "P: txn nil -> [[:r X 9]]",
+		"G1a":        "P: txn [[:w X 1]] fail; Q: txn nil -> [[:r X 1]]",
+		"G1c":        "P: txn nil -> [[:w X 1] [:r Y 1]]; P: txn nil -> [[:w Y 1] [:r X 1]]",
+		"write-skew": "P: txn [[:r X nil] [:w Y 1]]; P: txn [[:r Y nil] [:w X 1]]",
 	}, func(r *rand.Rand, n int) string {
-		return fmt.Sprintf("txn|nil|[[:r %d %d] [:w %d %d]]", r.IntN(2), r.IntN(n+2), r.IntN(2), n)
+		return fmt.Sprintf("P: txn nil -> [[:r %d %d] [:w %d %d]]", r.IntN(2), r.IntN(n+2), r.IntN(2), n)
 	}},
 	{"log", "exactly-once", map[string]string{
-		"duplicate":      "P ok - send|[[:send X 1]];poll|[[:poll]]|[[:poll {X [[0 1] [1 1]]}]]",
-		"unsent":         "P ok - send|[[:send X 1]];poll|[[:poll]]|[[:poll {X [[0 1] [1 9]]}]]",
-		"aborted-read":   "P fail - send|[[:send X 1]]\nQ ok - poll|[[:poll]]|[[:poll {X [[0 1]]}]]",
-		"lost-write":     "P ok - send|[[:send X 1]];send|[[:send X 2]];poll|[[:poll]]|[[:poll {X [[1 2]]}]]",
-		"reordered-send": "P ok - send|[[:send X 1]]\nQ ok - send|[[:send X 2]];poll|[[:poll]]|[[:poll {X [[0 2] [1 1]]}]]",
+		"duplicate":      "P: send [[:send X 1]]; P: poll [[:poll]] -> [[:poll {X [[0 1] [1 1]]}]]",
+		"unsent":         "P: send [[:send X 1]]; P: poll [[:poll]] -> [[:poll {X [[0 1] [1 9]]}]]",
+		"aborted-read":   "P: send [[:send X 1]] fail; Q: poll [[:poll]] -> [[:poll {X [[0 1]]}]]",
+		"lost-write":     "P: send [[:send X 1]]; P: send [[:send X 2]]; P: poll [[:poll]] -> [[:poll {X [[1 2]]}]]",
+		"reordered-send": "P: send [[:send X 1]]; Q: send [[:send X 2]]; Q: poll [[:poll]] -> [[:poll {X [[0 2] [1 1]]}]]",
 	}, func(r *rand.Rand, n int) string {
-		return fmt.Sprintf("send|[[:send 0 %d]];poll|[[:poll]]|[[:poll {0 [[%d %d]]}]]", n, r.IntN(n+2), n)
+		return fmt.Sprintf("P: send [[:send 0 %d]]; P: poll [[:poll]] -> [[:poll {0 [[%d %d]]}]]", n, r.IntN(n+2), n)
 	}},
 	{"message-queue", "exactly-once", map[string]string{
-		"duplicate":    "P ok X enqueue|1;drain|nil|[1 1]",
-		"unsent":       "P ok X enqueue|1;drain|nil|[1 9]",
-		"aborted-read": "P fail X enqueue|1\nQ ok X dequeue|nil|1",
-		"lost-write":   "P ok X enqueue|1;enqueue|2;drain|nil|[2]",
-	}, func(r *rand.Rand, n int) string { return fmt.Sprintf("enqueue|%d;drain|nil|[%d]", n, r.IntN(n+2)) }},
+		"duplicate":    "P: enqueue X 1; P: drain X [1 1]",
+		"unsent":       "P: enqueue X 1; P: drain X [1 9]",
+		"aborted-read": "P: enqueue X 1 fail; Q: dequeue X 1",
+		"lost-write":   "P: enqueue X 1; P: enqueue X 2; P: drain X [2]",
+	}, func(r *rand.Rand, n int) string {
+		return fmt.Sprintf("P: enqueue %d key=0; P: drain [%d] key=0", n, r.IntN(n+2))
+	}},
 }
 
 // plant returns the EDN of some small histories, each on its own keys, with their operations
 // mixed.
-func plant(r *rand.Rand, all []string) string {
+func plant(t *testing.T, r *rand.Rand, all []string) string {
 	var queues [][]string
 	for n, text := range all {
 		a, b := fmt.Sprint(10+2*n), fmt.Sprint(11+2*n)
 		var queue []string
-		for line := range strings.SplitSeq(strings.NewReplacer("X", a, "Y", b, "P", a, "Q", b).Replace(text), "\n") {
-			f := strings.SplitN(line, " ", 4)
-			for op := range strings.SplitSeq(f[3], ";") {
-				queue = append(queue, deeds(f[0], f[1], ":key "+strings.Replace(f[2], "-", "nil", 1), op))
-			}
+		for step := range strings.SplitSeq(strings.NewReplacer("X", a, "Y", b, "P", a, "Q", b).Replace(text), "; ") {
+			queue = append(queue, script.EDN(t, step))
 		}
 		queues = append(queues, queue)
 	}
@@ -106,7 +110,7 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 					}
 				}
 				run := func(level string) (string, int) {
-					history, policy := plant(r, all), "require: {'*': {'*': "+level+"}}\nallow:\n"
+					history, policy := plant(t, r, all), "require: {'*': {'*': "+level+"}}\nallow:\n"
 					for _, kind := range allow {
 						policy += "- {anomaly: " + kind + ", reason: known, expires: 2999-01-01}\n"
 					}
@@ -120,9 +124,9 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 				if out, code := run(p.level); code != exitViolated {
 					t.Fatalf("seed %d: exit code %d with %s, and only %v allowed:\n%s", seed, code, forbidden, allow, out)
 				}
-				key := strings.Replace(strings.Fields(all[0])[2], "X", "0", 1)
 				for n := range r.IntN(10) {
-					all = append(all, fmt.Sprintf("%d ok %s %s", r.IntN(3), key, p.noise(r, n)))
+					client := fmt.Sprint(r.IntN(3))
+					all = append(all, strings.ReplaceAll(p.noise(r, n), "P", client))
 				}
 				for _, kind := range checker.Kinds() {
 					if string(kind) != forbidden {
@@ -144,8 +148,8 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 func TestAPolicyHoldsPathsTogether(t *testing.T) {
 	t.Parallel()
 	// Alone, a and b are linearizable; c lags.
-	history := deeds("0", "ok", "", "write|1;write|2") + deeds("0", "info", "", "write|3") + deeds("1", "ok", `:path "a"`, "read|nil|3") +
-		deeds("2", "ok", `:path "b"`, "read|nil|2") + deeds("3", "ok", `:path "c"`, "read|nil|1") + deeds("4", "ok", `:path "d"`, "read|nil|3")
+	history := script.EDN(t, "0: write 1; 0: write 2; 0: write 3 info; 1: read 3 path=a") +
+		script.EDN(t, "2: read 2 path=b; 3: read 1 path=c; 4: read 3 path=d")
 	const lagOfC = "\nallow: [{anomaly: stale, path: c, reason: r, expires: 2999-01-01}, {anomaly: not-linearizable, path: c, reason: r, expires: 2999-01-01}]"
 	for policy, want := range map[string]int{
 		"{'*': ordered-lag}}":                  exitHolds,

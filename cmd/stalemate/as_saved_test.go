@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestFilesAsPeopleSaveThem(t *testing.T) {
@@ -35,9 +36,9 @@ func TestUsersTextStaysText(t *testing.T) {
 	name := strings.Repeat("::error::x ", 9) + "\x1b[31m\u009b\u202e ##[error] [a](b)\n::error::y"
 	quoted, _ := json.Marshal(name)
 	dir := t.TempDir()
-	fields := ":key " + string(quoted) + " :node " + string(quoted) + " :path "
+	fields := "default key=" + string(quoted) + " node=" + string(quoted) + " path=" + string(quoted)
 	for file, text := range map[string]string{
-		name:          deeds("0", "ok", fields+string(quoted), "write|1;write|2;read|nil|1") + deeds("1", "ok", fields+`"b"`, "read|nil|2"),
+		name:          script.EDN(t, fields, "0: write 1; 0: write 2; 0: read 1; 1: read 2 path=b"),
 		name + ".log": "[2025-03-04 09:00:00,100] INFO [Broker id=1] Leader p-0 starts at leader epoch 3 from offset 0\n" + name,
 		name + ".yml": "version: 1\nallow:\n\t- {anomaly: stale, expires: 2999-01-01, reason: " + strconv.QuoteToASCII(name) + "}",
 	} {

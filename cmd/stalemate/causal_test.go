@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // oneByOne returns a table of operations that do not overlap. Each is "client,op,key,value", perhaps with a revision.
@@ -26,17 +27,6 @@ func oneByOne(operations ...string) string {
 	return text + "\n"
 }
 
-// allAtOnce returns transactions that overlap. Each is the rest of its completion, after ":value".
-func allAtOnce(transactions ...string) string {
-	var begun, ended string
-	for client, t := range transactions {
-		steps, _, _ := strings.Cut(t, " :version")
-		begun += fmt.Sprintf("{:process %d :type :invoke :f :txn :value %s}\n", client, steps)
-		ended += fmt.Sprintf("{:process %d :type :ok :f :txn :value %s}\n", client, t)
-	}
-	return begun + ended
-}
-
 func TestSequentialAndCausalLevelsAndRevisions(t *testing.T) {
 	t.Parallel()
 	missed := oneByOne("1,write,x,1", "1,write,y,2", "2,read,y,2", "2,read,x,null")
@@ -44,6 +34,7 @@ func TestSequentialAndCausalLevelsAndRevisions(t *testing.T) {
 	disputed := oneByOne("1,write,x,1", "2,write,x,2", "1,read,x,2", "2,read,x,1")
 	reordered := oneByOne("1,write,x,1", "2,write,x,2", "3,read,x,2", "3,read,x,1")
 	revised := oneByOne("1,write,x,1,7", "2,write,y,2,8", "3,read,x,1,8", "3,read,z,null,8")
+	atOnce := func(story string) string { return script.EDN(t, "default every=0s", story) }
 	for _, c := range []struct {
 		history, flags string
 		code           int
@@ -64,12 +55,12 @@ func TestSequentialAndCausalLevelsAndRevisions(t *testing.T) {
 		{oneByOne("1,write,x,1,7", "1,write,x,2,8", "2,read,x,1,9"), "--field revision=rev --require causal", exitViolated, ""},
 		{oneByOne("1,write,x,1,8", "2,write,y,2,7", "2,read,y,2,8"), "--field revision=rev", exitViolated, "revisions order two writes against real time"},
 		{oneByOne("1,write,x,1,8", "1,write,y,2,7", "2,read,y,2,8"), "--field revision=rev --require sequential", exitViolated, "follows the versions"},
-		{allAtOnce("[[:w :p 1] [:w :q 1]]", "[[:w :p 2] [:w :q 2]]", "[[:r :p 2] [:r :q 1]]"), "--require read-atomic", exitViolated, "fractured-read"},
-		{allAtOnce("[[:w :p 1]]", "[[:r :p 1] [:w :q 2]]", "[[:r :q 2] [:r :p nil]]"), "--require read-atomic", exitHolds, ""},
-		{allAtOnce("[[:w :p 1 4]]", "[[:r :p 1 4] [:w :q 2 5]]", "[[:r :q 2 5] [:r :p nil]]"), "--require causal", exitViolated, "missed that client 0 wrote :p=1"},
-		{allAtOnce("[[:w :p 1 5] [:w :q 1 6]]", "[[:w :p 2 6] [:w :q 2 5]]"), "--require read-uncommitted", exitViolated, "G0"},
-		{allAtOnce("[[:w :p 1]] :version 5", "[[:w :p 2]] :version 6") + allAtOnce("[[:r :p 1]] :version 7"), "", exitViolated, "stale"},
-		{allAtOnce("[[:w :p 1]] :version 6", "[[:w :p 2]] :version 5") + allAtOnce("[[:r :p 1]] :version 7"), "", exitHolds, ""},
+		{atOnce("0: txn [[:w :p 1] [:w :q 1]]; 1: txn [[:w :p 2] [:w :q 2]]; 2: txn [[:r :p 2] [:r :q 1]]"), "--require read-atomic", exitViolated, "fractured-read"},
+		{atOnce("0: txn [[:w :p 1]]; 1: txn [[:r :p 1] [:w :q 2]]; 2: txn [[:r :q 2] [:r :p nil]]"), "--require read-atomic", exitHolds, ""},
+		{atOnce("0: txn [[:w :p 1 4]]; 1: txn [[:r :p 1 4] [:w :q 2 5]]; 2: txn [[:r :q 2 5] [:r :p nil]]"), "--require causal", exitViolated, "missed that client 0 wrote :p=1"},
+		{atOnce("0: txn [[:w :p 1 5] [:w :q 1 6]]; 1: txn [[:w :p 2 6] [:w :q 2 5]]"), "--require read-uncommitted", exitViolated, "G0"},
+		{atOnce("0: txn [[:w :p 1]] version=5; 1: txn [[:w :p 2]] version=6; 1s 0: txn [[:r :p 1]] version=7"), "", exitViolated, "stale"},
+		{atOnce("0: txn [[:w :p 1]] version=6; 1: txn [[:w :p 2]] version=5; 1s 0: txn [[:r :p 1]] version=7"), "", exitHolds, ""},
 	} {
 		out, code := stalemate(t, c.history, append([]string{"check", "-"}, strings.Fields(c.flags)...)...)
 		if code != c.code || !strings.Contains(strings.Join(strings.Fields(out), " "), c.says) {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestFolders(t *testing.T) {
@@ -19,14 +21,14 @@ func TestFolders(t *testing.T) {
 	leads := func(broker int) string {
 		return fmt.Sprintf("[2025-03-04 09:00:00,100] INFO [Broker id=%d] Leader p-0 starts at leader epoch 3 from offset 0 (state.change.logger)\n", broker)
 	}
-	fresh, stale := deeds("0", "ok", "", "write|1;read|nil|1"), deeds("0", "ok", "", "write|1;write|2;read|nil|1")
-	late := deeds("0", "ok", "", "broadcast|1") + deeds("1", "ok", "", "read|nil|[]") + deeds("0", "ok", "", "read|nil|[1]")
+	fresh, stale := script.EDN(t, "0: write 1; 0: read 1"), script.EDN(t, "0: write 1; 0: write 2; 0: read 1")
+	late := script.EDN(t, `0: "broadcast" 1`, "1: read []", "0: read [1]")
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"late/history.edn": late + deeds("1", "ok", "", "read|nil|[1]"), "late/jepsen.log": log("-w broadcast --node-count 2"),
-		"lost/history.edn": late + deeds("1", "ok", "", "read|nil|[]"), "lost/jepsen.log": log("-w broadcast --node-count 2"), "lost/results.edn": "{:valid? true}",
-		"silent/history.edn": deeds("0", "info", "", "broadcast|1") + deeds("1", "ok", "", "read|nil|[]"), "silent/jepsen.log": log("-w broadcast"),
-		"echo/history.edn": deeds("0", "ok", "", "echo|1"), "echo/jepsen.log": log("-w echo"),
+		"late/history.edn": late + script.EDN(t, "1: read [1]"), "late/jepsen.log": log("-w broadcast --node-count 2"),
+		"lost/history.edn": late + script.EDN(t, "1: read []"), "lost/jepsen.log": log("-w broadcast --node-count 2"), "lost/results.edn": "{:valid? true}",
+		"silent/history.edn": script.EDN(t, `0: "broadcast" 1 info`, "1: read []"), "silent/jepsen.log": log("-w broadcast"),
+		"echo/history.edn": script.EDN(t, `0: "echo" 1`), "echo/jepsen.log": log("-w echo"),
 		"strict.yaml": "version: 1\nrequire:\n  \"*\":\n    \"*\": linearizable\n",
 		"two/a.edn":   fresh, "two/b.edn": stale,
 		"packed/a.edn": fresh, "packed/b.edn.bz2": "BZh91AY",

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -29,7 +30,7 @@ func TestFilesOfClientsPassOnlyTogether(t *testing.T) {
 		{"named clients", map[string]string{"a.csv": alice, "b.csv": bob}, exitUndecided},
 		{"several in a file", map[string]string{"a.csv": alice, "b.csv": carolDave}, exitUndecided},
 		{"no names", map[string]string{"a.csv": unnamed(alice, "alice"), "b.csv": unnamed(bob, "bob")}, exitUndecided},
-		{"beside a history without times", map[string]string{"0.edn": deeds("0", "ok", "", "write|1;read|nil|1"), "a.csv": alice, "b.csv": bob}, exitUndecided},
+		{"beside a history without times", map[string]string{"0.edn": script.EDN(t, "0: write 1; 0: read 1"), "a.csv": alice, "b.csv": bob}, exitUndecided},
 		{"beside another test", map[string]string{"a.csv": alice, "b.csv": bob, "c.csv": alice}, exitUndecided},
 		{"clients that agree", map[string]string{"a.csv": alice, "b.csv": laterBob}, exitHolds},
 		{"two tests with the same client", map[string]string{"a.csv": alice, "b.csv": strings.ReplaceAll(bob, "bob", "alice")}, exitHolds},
@@ -43,7 +44,7 @@ func TestFilesOfClientsPassOnlyTogether(t *testing.T) {
 func TestARecordedIsolationLevelIsNotAskedOfARegister(t *testing.T) {
 	t.Parallel()
 	dir := folderWith(t, map[string]string{
-		"history.edn": deeds("0", "ok", "", "write|1;write|2;read|nil|1"),
+		"history.edn": script.EDN(t, "0: write 1; 0: write 2; 0: read 1"),
 		"jepsen.log":  "INFO jepsen.core: Running test:\n{:db\n #object[a.db]\n :expected-consistency-model :read-committed}\n",
 	})
 	if out, code := stalemate(t, "", "check", dir); code != exitViolated || strings.Contains(out, "read-committed") {

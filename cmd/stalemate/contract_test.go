@@ -11,22 +11,13 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// deeds returns the EDN of operations of one process. Semicolons separate them, and each is
-// "f|request|answer". more are further fields.
-func deeds(process, outcome, more, operations string) string {
-	var b strings.Builder
-	for op := range strings.SplitSeq(operations, ";") {
-		parts := strings.Split(op, "|")
-		const event = "{:process %s :type :%s :f :%s :value %s %s}\n"
-		fmt.Fprintf(&b, event, process, "invoke", parts[0], parts[1], more)
-		if outcome == "ok" {
-			parts[1] = parts[len(parts)-1]
-		}
-		fmt.Fprintf(&b, event, process, outcome, parts[0], parts[1], more)
-	}
-	return b.String()
+// deeds returns the EDN of a story, with the same outcome or fields added to each step.
+func deeds(t *testing.T, added, story string) string {
+	t.Helper()
+	return script.EDN(t, strings.ReplaceAll(story+";", ";", " "+added+";"))
 }
 
 const finalReadsEvent = "{:process :nemesis :type :info :f :final-reads}\n"
@@ -84,46 +75,46 @@ type modelTerms struct {
 }
 
 func termsOfModels() map[checker.Model]modelTerms {
-	register := modelTerms{write: "write|1;write|2", fresh: "read|nil|2", old: "read|nil|1", initial: "2", changed: "write|1|3;read|nil|3"}
-	queue := modelTerms{write: "enqueue|1", fresh: "dequeue|nil|1", old: "dequeue|nil", initial: "[1]", changed: "enqueue|1|3;dequeue|nil|3"}
+	register := modelTerms{write: "write 1; write 2", fresh: "read 2", old: "read 1", initial: "2", changed: "write 1 -> 3; read 3"}
+	queue := modelTerms{write: "enqueue 1", fresh: "dequeue 1", old: "dequeue nil", initial: "[1]", changed: "enqueue 1 -> 3; dequeue 3"}
 	registers := modelTerms{
-		write: "txn|[[:w 0 1] [:w 1 1]]", fresh: "txn|[[:r 0 nil]]|[[:r 0 1]]", old: "txn|[[:r 0 nil]]|[[:r 0 1]];txn|[[:r 1 nil]]", initial: "{0 1, 1 1}",
-		changed: "txn|[[:w 0 1]]|[[:w 0 3]];txn|[[:r 0 nil]]|[[:r 0 3]]", mistyped: "txn|[[:r 0 nil]]|1", weak: checker.Linearizable,
+		write: "txn [[:w 0 1] [:w 1 1]]", fresh: "txn [[:r 0 nil]] -> [[:r 0 1]]", old: "txn [[:r 0 nil]] -> [[:r 0 1]]; txn [[:r 1 nil]]", initial: "{0 1, 1 1}",
+		changed: "txn [[:w 0 1]] -> [[:w 0 3]]; txn [[:r 0 nil]] -> [[:r 0 3]]", mistyped: "txn [[:r 0 nil]] -> 1", weak: checker.Linearizable,
 	}
 	cas, priority, messages, rw := register, queue, queue, registers
-	cas.mistyped, priority.mistyped, messages.mistyped = "cas|[2 3]|0", `dequeue|nil|"1"`, "drain|nil|1"
+	cas.mistyped, priority.mistyped, messages.mistyped = "cas [2 3] -> 0", `dequeue "1"`, "drain 1"
 	messages.weak, rw.weak = checker.AtLeastOnce, checker.ReadUncommitted
 	return map[checker.Model]modelTerms{
 		checker.Register: register, checker.Leadership: register, checker.CASRegister: cas, checker.VersionedRegister: cas, checker.KeyValue: cas,
 		checker.Queue: queue, checker.UnorderedQueue: queue, checker.Stack: queue, checker.AckQueue: queue,
 		checker.PriorityQueue: priority, checker.MessageQueue: messages, checker.Registers: registers, checker.RWRegister: rw,
-		checker.Mutex: {write: "acquire|nil", fresh: "release|nil;acquire|nil", old: "acquire|nil", initial: "true", changed: "acquire|1|2;acquire|1"},
+		checker.Mutex: {write: "acquire nil", fresh: "release nil; acquire nil", old: "acquire nil", initial: "true", changed: "acquire 1 -> 2; acquire 1 -> 1"},
 		checker.FencedLock: {
-			write: "acquire|nil|5", fresh: "release|5;acquire|nil|6", old: "acquire|nil|4", initial: "5",
-			changed: "acquire|nil|5;release|4|5", mistyped: `acquire|nil|"6"`,
+			write: "acquire 5", fresh: "release 5; acquire 6", old: "acquire 4", initial: "5",
+			changed: "acquire 5; release 4 -> 5", mistyped: `acquire "6"`,
 		},
 		checker.UniqueIDs: {
-			write: "generate|nil|1", fresh: "generate|nil|2", old: "generate|nil|1", initial: "[1]",
-			changed: "generate|1|3;generate|nil|3", mistyped: "generate|nil",
+			write: "generate 1", fresh: "generate 2", old: "generate 1", initial: "[1]",
+			changed: "generate 1 -> 3; generate 3", mistyped: "generate nil",
 		},
-		checker.Counter: {write: "add|1", fresh: "read|nil|1", old: "read|nil|0", initial: "1", changed: "add|1|3;read|nil|3", mistyped: `read|nil|"1"`},
-		checker.Set:     {write: "add|1", fresh: "read|nil|[1]", old: "read|nil|[]", initial: "[1]", changed: "add|1|3;read|nil|[3]", mistyped: "read|nil|1"},
+		checker.Counter: {write: "add 1", fresh: "read 1", old: "read 0", initial: "1", changed: "add 1 -> 3; read 3", mistyped: `read "1"`},
+		checker.Set:     {write: "add 1", fresh: "read [1]", old: "read []", initial: "[1]", changed: "add 1 -> 3; read [3]", mistyped: "read 1"},
 		checker.Bank: {
-			write: "read|nil|{0 5, 1 5};transfer|{:from 0 :to 1 :amount 1}", fresh: "read|nil|{0 4, 1 6}", old: "read|nil|{0 5, 1 5}", initial: "{0 4, 1 6}",
-			changed: "read|nil|{0 5, 1 5};transfer|{:from 0 :to 1 :amount 1}|{:from 0 :to 1 :amount 3};read|nil|{0 2, 1 8}", mistyped: "read|nil|10",
+			write: "read {0 5, 1 5}; transfer {:from 0 :to 1 :amount 1}", fresh: "read {0 4, 1 6}", old: "read {0 5, 1 5}", initial: "{0 4, 1 6}",
+			changed: "read {0 5, 1 5}; transfer {:from 0 :to 1 :amount 1} -> {:from 0 :to 1 :amount 3}; read {0 2, 1 8}", mistyped: "read 10",
 		},
 		checker.ListAppend: {
-			write: "txn|[[:append 0 1] [:append 1 1]]", fresh: "txn|[[:r 0 nil]]|[[:r 0 [1]]]", old: "txn|[[:r 0 nil]]|[[:r 0 [1]]];txn|[[:r 1 nil]]", initial: "[1]",
-			changed: "txn|[[:append 0 1]]|[[:append 0 3]];txn|[[:r 0 nil]]|[[:r 0 [3]]]", mistyped: "txn|[[:r 0 nil]]|[[:r 0 1]]", weak: checker.ReadUncommitted,
+			write: "txn [[:append 0 1] [:append 1 1]]", fresh: "txn [[:r 0 nil]] -> [[:r 0 [1]]]", old: "txn [[:r 0 nil]] -> [[:r 0 [1]]]; txn [[:r 1 nil]]", initial: "[1]",
+			changed: "txn [[:append 0 1]] -> [[:append 0 3]]; txn [[:r 0 nil]] -> [[:r 0 [3]]]", mistyped: "txn [[:r 0 nil]] -> [[:r 0 1]]", weak: checker.ReadUncommitted,
 		},
 		checker.Coordination: {
-			write: "create|{:name :a}|{:zxid 1}", fresh: "read|nil|{:zxid 1 :children [:a]}", old: "read|nil|{:zxid 0 :children []}", initial: "[:a]",
-			changed: "create|{:name :a}|{:name :b :zxid 1};read|nil|{:zxid 1 :children [:b]}", mistyped: "read|nil|{:zxid 1 :children 1}",
+			write: "create {:name :a} -> {:zxid 1}", fresh: "read {:zxid 1 :children [:a]}", old: "read {:zxid 0 :children []}", initial: "[:a]",
+			changed: "create {:name :a} -> {:name :b :zxid 1}; read {:zxid 1 :children [:b]}", mistyped: "read {:zxid 1 :children 1}",
 		},
 		checker.Log: {
-			write: "send|[[:send 0 1] [:send 0 2]]|[[:send 0 [0 1]] [:send 0 [1 2]]]", fresh: "poll|[[:poll]]|[[:poll {0 [[0 1] [1 2]]}]]",
-			old: "poll|[[:poll]]|[[:poll {0 [[1 2]]}]]", initial: "[1 2]", mistyped: "poll|[[:poll]]|[[:poll 1]]", weak: checker.AtLeastOnce,
-			changed: "send|[[:send 0 1]]|[[:send 0 [0 3]]];poll|[[:poll]]|[[:poll {0 [[0 3]]}]]",
+			write: "send [[:send 0 1] [:send 0 2]] -> [[:send 0 [0 1]] [:send 0 [1 2]]]", fresh: "poll [[:poll]] -> [[:poll {0 [[0 1] [1 2]]}]]",
+			old: "poll [[:poll]] -> [[:poll {0 [[1 2]]}]]", initial: "[1 2]", mistyped: "poll [[:poll]] -> [[:poll 1]]", weak: checker.AtLeastOnce,
+			changed: "send [[:send 0 1]] -> [[:send 0 [0 3]]]; poll [[:poll]] -> [[:poll {0 [[0 3]]}]]",
 		},
 	}
 }
@@ -143,7 +134,7 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 					t.Errorf("%s: exit code %d, want one of %v, for\n%s%s", rule, code, codes, history, out)
 				}
 			}
-			write, fresh, old := deeds("0", "ok", "", x.write), deeds("1", "ok", "", x.fresh), deeds("1", "ok", "", x.old)
+			write, fresh, old := deeds(t, "process=0", x.write), deeds(t, "process=1", x.fresh), deeds(t, "process=1", x.old)
 			weak, strong := "--require="+string(cmp.Or(x.weak, checker.OrderedLag)), checker.Linearizable
 			if m.Ask(strong) != nil {
 				strong = checker.ExactlyOnce
@@ -152,7 +143,8 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 			expect("a missed write fails", write+old, "", "", exitViolated)
 			for _, flag := range []string{"", weak, "--require=none"} {
 				expect("writes alone test nothing", write, "", flag, exitFailed)
-				expect("nor do reads without results", write+deeds("1", "fail", "", x.fresh)+deeds("2", "info", "", x.fresh), "", flag, exitFailed)
+				asked, _, _ := strings.Cut(x.fresh, " -> ")
+				expect("nor do reads without results", write+deeds(t, "fail process=1", asked)+deeds(t, "info process=2", asked), "", flag, exitFailed)
 			}
 			expect("final reads count", write+finalReadsEvent+old, "", weak, exitViolated)
 			eventual := "--require=eventual"
@@ -163,24 +155,25 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 				for flag, policy := range map[string]string{eventual: "", "": "require: {'*': {'*': eventual}}"} {
 					expect("earlier reads may go back", write+fresh+old+finalReadsEvent+fresh, policy, flag, exitHolds)
 					expect("final ones must agree", write+finalReadsEvent+fresh+old, policy, flag, exitViolated)
-					expect("on all paths", write+finalReadsEvent+fresh+deeds("2", "ok", `:path "p"`, x.old), policy, flag, exitViolated)
+					expect("on all paths", write+finalReadsEvent+fresh+deeds(t, "process=2 path=p", x.old), policy, flag, exitViolated)
 					expect("and exist", write+fresh+finalReadsEvent, policy, flag, exitUndecided)
 				}
 			}
-			expect("a key is its own object", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :b", x.fresh), "", "", exitViolated, exitUsage, exitFailed)
-			expect("one key changes nothing", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :a", x.fresh), "", "", exitHolds)
-			expect("versions count", deeds("0", "ok", ":version 5", x.write)+deeds("1", "ok", ":version 3", x.fresh), "", "", exitViolated, exitUsage)
+			expect("a key is its own object", deeds(t, "process=0 key=:a", x.write)+deeds(t, "process=1 key=:b", x.fresh), "", "", exitViolated, exitUsage, exitFailed)
+			expect("one key changes nothing", deeds(t, "process=0 key=:a", x.write)+deeds(t, "process=1 key=:a", x.fresh), "", "", exitHolds)
+			expect("versions count", deeds(t, "process=0 version=5", x.write)+deeds(t, "process=1 version=3", x.fresh), "", "", exitViolated, exitUsage)
 			expect("a version that contradicts nothing is no obstacle", strings.Replace(write, ":type :ok", ":type :ok :version 1", 1)+fresh, "", "", exitHolds)
 			expect("the initial value is there", fresh, "", "--initial="+x.initial, exitHolds, exitUsage)
 			expect("and cannot be missed", old, "", "--initial="+x.initial, exitViolated, exitUsage)
 			for _, name := range []string{":final", ":nemesis"} {
-				expect("a named process is refused", write+fresh+deeds(name, "ok", "", x.old), "", "", exitUsage)
+				named := strings.ReplaceAll(old, ":process 1", ":process "+name)
+				expect("a named process is refused", write+fresh+named, "", "", exitUsage)
 			}
 			if x.mistyped != "" {
-				expect("a wrong type is bad input", write+fresh+deeds("1", "ok", "", x.mistyped), "", "", exitUsage)
+				expect("a wrong type is bad input", write+fresh+deeds(t, "process=1", x.mistyped), "", "", exitUsage)
 			}
-			expect("an answer does not change the request", deeds("0", "ok", "", x.changed), "", "", exitViolated, exitUsage)
-			onPath := deeds("0", "ok", `:path "p"`, x.write) + deeds("1", "ok", `:path "p"`, x.old)
+			expect("an answer does not change the request", deeds(t, "process=0", x.changed), "", "", exitViolated, exitUsage)
+			onPath := deeds(t, "process=0 path=p", x.write) + deeds(t, "process=1 path=p", x.old)
 			expect("a policy may ask more of the only path", onPath, fmt.Sprintf("require: {'*': {p: %s, '*': none}}", strong), "", exitViolated)
 			expect("or less", onPath, "require: {'*': {p: none}}", "", exitHolds)
 		})
@@ -210,17 +203,17 @@ func TestExitCodesOfRecordedCases(t *testing.T) {
 
 func TestWhatFinalReadsShow(t *testing.T) {
 	t.Parallel()
-	ok := func(process, operations string) string { return deeds(process, "ok", "", operations) }
-	halves := deeds("0", "info", "", "txn|[[:append 0 1] [:append 1 1]]")
-	first, second := ok("1", "txn|[[:r 0 nil]]|[[:r 0 [1]]]"), ok("2", "txn|[[:r 1 nil]]")
+	ok := func(process, operations string) string { return deeds(t, "process="+process, operations) }
+	halves := script.EDN(t, "0: txn [[:append 0 1] [:append 1 1]] info")
+	first, second := ok("1", "txn [[:r 0 nil]] -> [[:r 0 [1]]]"), ok("2", "txn [[:r 1 nil]]")
 	for _, c := range []struct {
 		rule, history, level string
 		code                 int
 	}{
-		{"a counter may lag before them", ok("0", "add|1") + ok("1", "read|nil|0") + finalReadsEvent + ok("1", "read|nil|1"), "ordered-lag", exitHolds},
-		{"a set too", ok("0", "add|1") + ok("1", "read|nil|[]") + finalReadsEvent + ok("1", "read|nil|[1]"), "ordered-lag", exitHolds},
-		{"without them a missing element may be late", ok("0", "add|1") + ok("1", "read|nil|[]"), "ordered-lag", exitUndecided},
-		{"an unknown add that was read must stay", deeds("0", "info", "", "add|1") + ok("1", "read|nil|1") + finalReadsEvent + ok("2", "read|nil|0"), "ordered-lag", exitViolated},
+		{"a counter may lag before them", ok("0", "add 1") + ok("1", "read 0") + finalReadsEvent + ok("1", "read 1"), "ordered-lag", exitHolds},
+		{"a set too", ok("0", "add 1") + ok("1", "read []") + finalReadsEvent + ok("1", "read [1]"), "ordered-lag", exitHolds},
+		{"without them a missing element may be late", ok("0", "add 1") + ok("1", "read []"), "ordered-lag", exitUndecided},
+		{"an unknown add that was read must stay", script.EDN(t, "0: add 1 info") + ok("1", "read 1") + finalReadsEvent + ok("2", "read 0"), "ordered-lag", exitViolated},
 		{"so must all of such a transaction", halves + first + finalReadsEvent + first + second, "serializable", exitViolated},
 		{"but it may commit between them", halves + finalReadsEvent + second + first, "serializable", exitHolds},
 	} {
@@ -236,11 +229,10 @@ func TestTheHeadlineFollowsTheLog(t *testing.T) {
 	if err := os.WriteFile(log, []byte(`{"order":1,"key":"k","value":1}`+"\n"+`{"end":true,"writes":1,"complete":true}`+"\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	const key = `:key "k"`
 	for _, history := range []string{
-		deeds("0", "ok", key, "write|2;write|1;read|nil|1"),
-		deeds("0", "fail", key, "write|1") + deeds("0", "ok", key, "read|nil"),
-		deeds("0", "ok", key, "write|1") + deeds("1", "info", key, "write|2") + deeds("0", "ok", key, "read|nil|2"),
+		script.EDN(t, "0: write 2 key=k; 0: write 1 key=k; 0: read 1 key=k"),
+		script.EDN(t, "0: write 1 fail key=k; 0: read nil key=k"),
+		script.EDN(t, "0: write 1 key=k; 1: write 2 info key=k; 0: read 2 key=k"),
 	} {
 		for _, policy := range []string{"", "require: {'*': {'*': ordered-lag}}"} {
 			if out, code := checkHistory(t, history, policy, "--log", log); code != exitViolated {

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -69,8 +70,8 @@ func TestAPolicyKeepsTheDoubtsOfAFolder(t *testing.T) {
 		"client-0.jsonl": op(0, 1, "write", 1) + op(0, 2, "write", 2) + op(0, 3, "read", 1) + finalReads + op(0, 9, "read", 2),
 		"client-1.jsonl": op(1, 4, "write", 3) + op(1, 5, "write", 4) + op(1, 6, "read", 3) + finalReads + op(1, 10, "read", 4),
 	})
-	good := deeds("0", "ok", "", "write|1") + finalReadsEvent + deeds("1", "ok", "", "read|nil|1")
-	regress := deeds("0", "ok", "", "write|1;write|2;read|nil|2;read|nil|1")
+	good := script.EDN(t, "0: write 1") + finalReadsEvent + script.EDN(t, "1: read 1")
+	regress := script.EDN(t, "0: write 1; 0: write 2; 0: read 2; 0: read 1")
 	goodAndUnread := folderWith(t, map[string]string{"a.edn": good, "b.edn.gz": truncatedGzip})
 	regressAndUnread := folderWith(t, map[string]string{"a.edn": regress, "b.edn.gz": truncatedGzip})
 	const leads = "[2025-03-04 09:00:00,100] INFO [Broker id=%d] Leader p-0 starts at leader epoch 3 from offset 0 (state.change.logger)\n"
@@ -149,7 +150,7 @@ func TestNoPolicyPassesAFolderWithAnUnreadFile(t *testing.T) {
 			for range r.IntN(3) {
 				anomalies = append(anomalies, p.kinds[kinds[r.IntN(len(kinds))]])
 			}
-			history := plant(r, anomalies) + deeds("0", "ok", "", terms.write) + finalReadsEvent + deeds("1", "ok", `:path "p"`, terms.fresh)
+			history := plant(t, r, anomalies) + deeds(t, "process=0", terms.write) + finalReadsEvent + deeds(t, "process=1 path=p", terms.fresh)
 			dir := folderWith(t, map[string]string{"a.edn": history, "b.edn.gz": truncatedGzip})
 			text := randomPolicy(r, levelsOf(model), policy.Every, "p", checker.Together)
 			file := policyFile(t, text)

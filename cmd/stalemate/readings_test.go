@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 var answerWords = map[int]string{exitHolds: "PASS", exitViolated: "FAIL", exitUndecided: "UNDECIDED", exitFailed: "NOTHING TO CHECK", exitUsage: "AN ERROR"}
@@ -195,8 +196,8 @@ func TestIncrementsAreCheckedAgainstTheirResults(t *testing.T) {
 		{rows(2, 0, 1), "", exitUsage},
 		{rows(2, 0, 1), "--returns incr=old", exitHolds},
 		{rows(71, 75, 72), "", exitUsage}, // revisions
-		{deeds("0", "ok", "", "incr|nil|1;incr|nil|1;incr|nil|2;read|nil|3"), "", exitViolated},
-		{deeds("0", "ok", "", "incr|2;incr|2;read|nil|4"), "", exitHolds},
+		{script.EDN(t, `0: "incr" nil -> 1; 0: "incr" nil -> 1; 0: "incr" nil -> 2; 0: read 3`), "", exitViolated},
+		{script.EDN(t, `0: "incr" 2; 0: "incr" 2; 0: read 4`), "", exitHolds},
 	} {
 		out, code := stalemate(t, c.text, append([]string{"check", "-"}, strings.Fields(c.flags)...)...)
 		if code != c.want || (code == exitViolated && strings.Contains(out, "phantom")) {

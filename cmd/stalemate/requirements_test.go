@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"html"
 	"math/rand/v2"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -135,41 +135,28 @@ func TestAnotherRequirementNeverImprovesTheAnswer(t *testing.T) {
 	}
 }
 
-// failover returns a history in which n1 leads and is cut off at 2 s. more are its events from 3 s on: a
-// second, and either a new leader, or a function with a value and a node.
+// failover returns a history file in which n1 leads and is cut off at 2 s. more is its story from 3 s on.
 func failover(t *testing.T, more string) string {
 	t.Helper()
-	text := `{"time":0,"process":"cluster","type":"info","f":"leads","node":"n1"}` + "\n" + timedOperation(1, 1, "write", 1) +
-		`{"time":2000000000,"process":"nemesis","type":"info","f":"start-isolate","value":["n1"]}` + "\n"
-	for step := range strings.SplitSeq(more, "; ") {
-		var second, value, node int
-		var f string
-		if n, _ := fmt.Sscanf(step, "%d %s %d at n%d", &second, &f, &value, &node); n == 3 {
-			text += fmt.Sprintf(`{"time":%d,"process":"cluster","type":"info","f":"leads","node":"n%d"}`+"\n", second*1e9, value)
-		} else if f == "refused" {
-			text += strings.Replace(timedOperation(node, second, "read", value), `"ok"`, `"fail"`, 1)
-		} else {
-			text += timedOperation(node, second, f, value)
-		}
-	}
+	text := script.JSONL(t, "default lasts=100ms; 0s n1 leads; 1s 1: n1 write 1; 2s start-isolate n1", more)
 	return filepath.Join(folderWith(t, map[string]string{"history.jsonl": text}), "history.jsonl")
 }
 
 func TestWhatEachConditionFailsOn(t *testing.T) {
 	t.Parallel()
-	const elected = "3 leads 2; 4 write 2 at n2; "
+	const elected = "3s n2 leads; 4s 2: n2 write 2; "
 	flags := []string{"--fail-on=stale-leader", "--fail-on=divergence", "--fail-on=lost-writes", "--fail-on=untested", "--max-overlap=1s", "--max-overlap=3s"}
 	for name, test := range map[string]struct {
 		file  string
 		codes []int // for each of the flags
 	}{
-		"a deposed leader answers":    {failover(t, elected+"6 read 1 at n1"), []int{1, 0, 0, 0, 1, 0}},
-		"only a follower lags":        {failover(t, elected+"5 refused 0 at n1; 6 read 1 at n3"), []int{0, 0, 0, 0, 0, 0}},
-		"nobody asks the old leader":  {failover(t, elected+"6 read 1 at n3"), []int{0, 0, 0, 1, 0, 0}},
-		"the leader stays":            {failover(t, "3 write 2 at n1; 4 read 1 at n3; 5 read 2 at n3"), []int{0, 0, 0, 1, 0, 0}},
-		"only a cut-off node has it":  {failover(t, "3 write 2 at n1; 4 read 1 at n3"), []int{0, 2, 2, 1, 0, 0}},
-		"a node goes back":            {failover(t, elected+"5 read 2 at n3; 6 read 1 at n3; 7 read 2 at n3; 8 refused 0 at n1"), []int{0, 1, 2, 0, 0, 0}},
-		"a write appears lost":        {failover(t, "3 write 2 at n1; 4 leads 2; 6 read 1 at n2; 7 write 3 at n2; 8 refused 0 at n1"), []int{0, 2, 2, 0, 0, 0}},
+		"a deposed leader answers":    {failover(t, elected+"6s 1: n1 read 1"), []int{1, 0, 0, 0, 1, 0}},
+		"only a follower lags":        {failover(t, elected+"5s 1: n1 read fail; 6s 3: n3 read 1"), []int{0, 0, 0, 0, 0, 0}},
+		"nobody asks the old leader":  {failover(t, elected+"6s 3: n3 read 1"), []int{0, 0, 0, 1, 0, 0}},
+		"the leader stays":            {failover(t, "3s 1: n1 write 2; 4s 3: n3 read 1; 5s 3: n3 read 2"), []int{0, 0, 0, 1, 0, 0}},
+		"only a cut-off node has it":  {failover(t, "3s 1: n1 write 2; 4s 3: n3 read 1"), []int{0, 2, 2, 1, 0, 0}},
+		"a node goes back":            {failover(t, elected+"5s 3: n3 read 2; 6s 3: n3 read 1; 7s 3: n3 read 2; 8s 1: n1 read fail"), []int{0, 1, 2, 0, 0, 0}},
+		"a write appears lost":        {failover(t, "3s 1: n1 write 2; 4s n2 leads; 6s 2: n2 read 1; 7s 2: n2 write 3; 8s 1: n1 read fail"), []int{0, 2, 2, 0, 0, 0}},
 		"a write is lost":             {"testdata/exit-codes/set-lost-final.jsonl", []int{2, 1, 1, 1, 2, 2}},
 		"lag, and no word of leaders": {"testdata/exit-codes/one-path.jsonl", []int{2, 0, 0, 1, 2, 2}},
 	} {
@@ -243,9 +230,9 @@ func TestEveryReportListsEveryRequirement(t *testing.T) {
 
 func TestDiffSeesEveryLimitThatBroke(t *testing.T) {
 	t.Parallel()
-	const elected = "3 leads 2; 4 write 2 at n2; "
-	good := failover(t, elected+"5 read 1 at n3; 6 refused 0 at n1; 7 read 2 at n2")
-	bad := failover(t, elected+"6 refused 0 at n2; 9 refused 0 at n2; 12 refused 0 at n2; 13 read 1 at n1")
+	const elected = "3s n2 leads; 4s 2: n2 write 2; "
+	good := failover(t, elected+"5s 3: n3 read 1; 6s 1: n1 read fail; 7s 2: n2 read 2")
+	bad := failover(t, elected+"6s 2: n2 read fail; 9s 2: n2 read fail; 12s 2: n2 read fail; 13s 1: n1 read 1")
 	for _, limit := range []string{
 		"max-outage: 5s", "max-overlap: 1s", "fail-on: [stale-leader]",
 		"require: {'*': {'*': {max-staleness: 2s}}}", "require: {'*': {'*': {p99-staleness: 2s}}}", "require: {'*': {together: {max-staleness: 2s}}}",

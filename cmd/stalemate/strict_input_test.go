@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // statesAssumption reports whether the paragraph below the headline says what a pass assumes, with a flag.
@@ -93,7 +94,7 @@ func TestOwnFormatAndJepsensNeedNoMapping(t *testing.T) {
 	stalemate(t, "", "run", "kraft", "--time", "10s", "--store", store, "--report", "junit="+filepath.Join(store, "junit.xml"))
 	stored, _ := filepath.Glob("testdata/stored/*/*/history.jsonl*")
 	jepsen := folderWith(t, map[string]string{
-		"history.edn": deeds("0", "ok", ":sent-to \"n1\"", "write|1;read|nil|1"), "results.edn": "{:valid? true}", "n1.log": "started\n",
+		"history.edn": script.EDN(t, "0: write 1 sent-to=n1; 0: read 1 sent-to=n1"), "results.edn": "{:valid? true}", "n1.log": "started\n",
 	})
 	for _, name := range append(stored, store, filepath.Join(store, "latest", "history.jsonl"), jepsen) {
 		_, want := stalemate(t, "", "check", name)
@@ -167,16 +168,16 @@ func TestFieldsAreJudgedByTheirValues(t *testing.T) {
 		}
 		return text
 	}
-	with := func(field, operations string) string { return deeds("0", "ok", field, operations) }
+	with := func(field, operations string) string { return deeds(t, "process=0 "+field, operations) }
 	const lag = "--require ordered-lag"
 	for _, c := range []struct{ text, flags, want string }{
 		{table("client,op,zq,value", "1,put,a,1 1,put,a,2 2,put,b,1 3,get,a,1"), "", "FAIL if it is the key"},
-		{with(`:zq "a"`, "write|1;write|2") + with(`:zq "b"`, "write|1") + with(`:zq "a"`, "read|nil|1"), "", "FAIL if it is the key"},
+		{with("zq=a", "write 1; write 2") + with("zq=b", "write 1") + with("zq=a", "read 1"), "", "FAIL if it is the key"},
 		{table("client,op,value,zq", "1,put,1,1 1,put,2,1 2,get,2,2 3,get,1,2"), lag, "FAIL if it is the node"},
 		{table("zq,op,key,value", "a,put,k,1 a,put,k,2 b,get,k,2 b,get,k,1"), lag, "FAIL if it is the client"},
 		{table("client,op,value,zq", "1,put,1, 2,get,1,1 1,put,2, 2,get,2,"), "", "FAIL if it is the result"},
 		{table("client,op,value,zq", "1,put,1, 2,get,1,1 1,put,2, 2,get,2,9"), "", "FAIL if it is the result"},
-		{with("", "write|1;write|2") + "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 2 :zq 1}\n", "", "FAIL if it is the result"},
+		{with("", "write 1; write 2") + "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 2 :zq 1}\n", "", "FAIL if it is the result"},
 		{table("client,op,value,old,new,zq", "1,put,1,,, 1,cas,,1,2,0 2,get,2,,,"), "", "FAIL if it did not happen"},
 		{table("client,op,value,zq", "1,put,1,abc-def 2,put,2,bcd-efa 1,get,1,cde-fab"), "", "FAIL: "},
 		{table("client,op,value,attempt", "1,put,1,1 1,put,2,2 2,get,,2"), "", "FAIL: "},

@@ -2,54 +2,43 @@ package failover
 
 import (
 	"maps"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// tell gives a Watch events such as "leads NODE [KEY]", "write NODE KEY" and "send NODE LOG".
-func tell(w *Watch, steps string) {
-	for step := range strings.SplitSeq(steps, "; ") {
-		time.Sleep(ms)
-		words := append(strings.Fields(step), "")
-		e := histories.Event{F: words[0], Node: words[1], Type: histories.Invoke}
-		if e.F == "leads" {
-			e = histories.Leads(e.Node, histories.Version{}, 0)
-		}
-		if e.F == "send" {
-			e.Value = histories.List(histories.List(histories.String("send"), histories.String(words[2]), histories.Int(1)))
-		} else if words[2] != "" {
-			e.Key = histories.String(words[2])
+// tell gives a Watch the events of a story, with a millisecond before each step.
+func tell(t *testing.T, w *Watch, story string) {
+	t.Helper()
+	for _, e := range script.Events(t, "default every=0s lasts=0s", story) {
+		if e.Type != histories.OK {
+			time.Sleep(ms)
 		}
 		w.Observe(e)
-		if e.Type == histories.Invoke {
-			e.Type = histories.OK
-			w.Observe(e)
-		}
 	}
 }
 
 func TestANodeIsReplacedWhenAllThatItLedHasASuccessorThatWrote(t *testing.T) {
-	const begun = "leads a; leads a x; leads a y; leads b z; write a x; write a y; write b z"
+	const begun = "a leads; a leads key=x; a leads key=y; b leads key=z; a write key=x; a write key=y; b write key=z"
 	for _, test := range []struct {
 		name, steps string
 		want        bool
 	}{
-		{"only the cluster has a new leader", "leads b; write b z", false},
-		{"one key is left", "leads b; leads b x; write b x", false},
-		{"a successor has not written", "leads b; leads b x; leads c y; write b x; write b z", false},
-		{"the cluster is left", "leads b x; leads c y; write b x; write c y", false},
-		{"all, and nothing is written through the cluster's leader", "leads b; leads b x; leads c y; write b x; write c y", true},
-		{"messages count for their logs", "leads b; leads b x; leads c y; send b x; send c y", true},
-		{"the cluster's successor has not written", "write a m; leads b; leads b x; leads c y; write b x; write c y", false},
-		{"all have written", "write a m; leads b; leads b x; leads c y; write b x; write c y; write b m", true},
+		{"only the cluster has a new leader", "b leads; b write key=z", false},
+		{"one key is left", "b leads; b leads key=x; b write key=x", false},
+		{"a successor has not written", "b leads; b leads key=x; c leads key=y; b write key=x; b write key=z", false},
+		{"the cluster is left", "b leads key=x; c leads key=y; b write key=x; c write key=y", false},
+		{"all, and nothing is written through the cluster's leader", "b leads; b leads key=x; c leads key=y; b write key=x; c write key=y", true},
+		{"messages count for their logs", "b leads; b leads key=x; c leads key=y; b send [[send x 1]]; c send [[send y 1]]", true},
+		{"the cluster's successor has not written", "a write key=m; b leads; b leads key=x; c leads key=y; b write key=x; c write key=y", false},
+		{"all have written", "a write key=m; b leads; b leads key=x; c leads key=y; b write key=x; c write key=y; b write key=m", true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := NewWatch(time.Second)
-			tell(w, begun+"; "+test.steps)
+			tell(t, w, begun+"; "+test.steps)
 			if got := w.Replaced("a"); got != test.want {
 				t.Errorf("%s: replaced is %t", test.name, got)
 			}
@@ -67,7 +56,7 @@ func TestTheLeadersOfKeysAreKnownWithoutThatOfTheCluster(t *testing.T) {
 		if w.Replaced("a") {
 			t.Error("replaced before any leader is known")
 		}
-		tell(w, "write a x; leads a x; leads b y; leads c x; write c x")
+		tell(t, w, "a write key=x; a leads key=x; b leads key=y; c leads key=x; c write key=x")
 		if got := w.KeyLeaders(); !maps.Equal(got, map[string]string{"x": "c", "y": "b"}) || !w.Replaced("a") || w.Replaced("b") {
 			t.Errorf("got %v; want a replaced, and b not", got)
 		}
