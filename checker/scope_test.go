@@ -63,7 +63,10 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 }
 
 func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
-	const steps = "a leads key=x; a write x 1; a write m 1; a read x 1 path=fetch; a read m 1 path=broker; b read m 1 path=broker; b leads key=x; final-reads; b read x 1 path=fetch; b read m 1 path=broker"
+	// The nemesis may record leaders too.
+	const steps = "nemesis: a leads key=x; a write x 1; a write m 1; a read x 1 path=fetch; " +
+		"a read m 1 path=broker; b read m 1 path=broker; " +
+		"nemesis: b leads key=x; final-reads; b read x 1 path=fetch; b read m 1 path=broker"
 	for more, want := range map[string]Answer{"; a read m 1 path=broker": Holds, "": Undecided} {
 		v, err := Check(partitioned(t, steps+more), Options{Model: Leadership})
 		if err != nil || v.Answer() != want {
