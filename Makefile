@@ -184,18 +184,18 @@ atlas: build kafka
 	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
 
 # Compares the answers with those of releases, which it builds from their commits: the last two on the
-# corpus and 10,000 generated files, and the two before on the corpus. About half an hour on two slow cores.
+# corpus and 10,000 generated files, and the three before on the corpus. About half an hour on two slow cores.
 .PHONY: test-answers
 test-answers: export CGO_ENABLED = 0
 test-answers:
-	$(GO) run ./cmd/internal/dev/answers d1c24cfc f523b8e7
-	$(GO) run ./cmd/internal/dev/answers -files 0 6310ccad 986379e9
+	$(GO) run ./cmd/internal/dev/answers 14a66d66 d1c24cfc
+	$(GO) run ./cmd/internal/dev/answers -files 0 f523b8e7 6310ccad 986379e9
 
 # The light examples of virtual time as each release has them, against this source. It needs their commits.
 .PHONY: test-released-examples
 test-released-examples: export CGO_ENABLED = 0
 test-released-examples:
-	GO=$(GO) scripts/test-released-examples f523b8e7 d1c24cfc
+	GO=$(GO) scripts/test-released-examples f523b8e7 d1c24cfc 14a66d66
 
 # Compares the reader of Kafka's logs with the log statements in the source of each minor release.
 .PHONY: kafka-wordings

@@ -34,7 +34,7 @@ func stored(t *testing.T, pattern string) []string {
 
 // storedInCorpus returns the files of the corpus that match a pattern, if it is there.
 func storedInCorpus(pattern string) (names []string) {
-	for _, release := range []string{"49b386f", "986379e", "6310cca", "f523b8e", "d1c24cfc"} {
+	for _, release := range []string{"49b386f", "986379e", "6310cca", "f523b8e", "d1c24cfc", "14a66d66"} {
 		more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored", release, pattern))
 		names = append(names, more...)
 	}
