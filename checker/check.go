@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
@@ -46,6 +47,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	o.account = &sharedAccount{h: h}
+	o.losses = &narrate.Losses{}
 	log := LastLists(h)
 	if log == nil {
 		v, err := checkSeen(ctx, h, o)
@@ -70,6 +72,7 @@ func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		v.warnOfUnwritten(h, o)
 	} else if err == nil {
 		gatherEpisodes(h, v)
+		o.losses = nil // hints check with other options
 		addHints(ctx, h, o, v)
 	}
 	v.setHolds()

@@ -29,6 +29,10 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
+	v.KeyNames = o.Names.Keys
+	if failed := safely(func() { v.tellDivergences(h, d, &o) }); failed != "" {
+		v.Warn(CodeInternalError, "some divergences are not told: "+failed)
+	}
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
 	v.reviewSilentPaths(h, o, Model{d})

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -47,6 +48,8 @@ type Episode struct {
 	Open *OpenRead `json:"open,omitempty"`
 	// Key is the key or partition that a deposed leader had led. It is empty if it had led the cluster.
 	Key string `json:"key,omitempty"`
+	// KeyName is set if texts have another name for Key, such as "partition 11".
+	KeyName string `json:"key_name,omitempty"`
 	// A read may count both as stale and as contradictory.
 	StaleReads         int `json:"stale_reads"`
 	ContradictoryReads int `json:"contradictory_reads"`
@@ -75,11 +78,19 @@ type Episode struct {
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Proof is an anomaly that is made of its reads. Only the worst episode of each path has one.
 	Proof *Anomaly `json:"proof,omitempty"`
+	// Divergence says what its contradictory reads show. Verdicts of earlier releases have none.
+	Divergence *divergence.Story `json:"divergence,omitempty"`
+	// Copies has what each copy held meanwhile. Only the worst episode of a path has it, if that is a divergence, or is
+	// about who leads a partition.
+	Copies *divergence.Copies `json:"copies,omitempty"`
 	// Text tells the episode in a few sentences.
 	Text string `json:"text"`
 	// Assumes is what it takes to say that the node was a deposed leader, or that it was none.
 	Assumes Assumptions `json:"assumes,omitempty"`
 }
+
+// Diverges reports whether the episode shows more than lag.
+func (e *Episode) Diverges() bool { return e.ContradictoryReads > 0 || e.Divergence != nil }
 
 // Faults returns the faults that may have caused the episode, in the order in which they began.
 func (e *Episode) Faults() []Fault {
@@ -99,7 +110,7 @@ const maxEpisodes = 200
 func (c *check) cluster() *incident.Cluster {
 	return &incident.Cluster{
 		History: c.h, Faults: c.faults, Account: c.account, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
-		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions,
+		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
 	}
 }
 
@@ -117,7 +128,14 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 		proven := map[string]bool{} // by path
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
-			e := episodeOf(p, cluster.Tell(p))
+			story := cluster.Tell(p)
+			e := episodeOf(p, story)
+			e.KeyName = cluster.KeyNames[e.Key]
+			if len(p.Contradictory) > 0 {
+				e.Divergence = untoldDivergence(c.h, &c.h.Operations[p.Contradictory[0]])
+				e.Divergence.Before = story.Before
+				e.Divergence.After = story.After
+			}
 			if !proven[p.Path] {
 				e.Proof = x.proofOf(p, v)
 			}

@@ -19,7 +19,7 @@ type Incident struct {
 	Why string `json:"why,omitempty"`
 }
 
-// RankedEpisodes returns the episodes in the order in which reports show them. Those on paths with
+// RankedEpisodes returns the episodes and OtherDivergences in the order in which reports show them. Those on paths with
 // the worst answer come first, and the worst of each path and kind comes before any second one. If
 // answerOf is nil, the answer of a path is whether it kept its promise.
 //
@@ -30,7 +30,8 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 		answerOf = func(path string) Answer { return cmp.Or(v.Paths[pathName(path)], v).Kept }
 	}
 	ranks := map[string]int{}
-	for _, e := range v.Episodes {
+	all := v.episodesAndDivergences()
+	for _, e := range all {
 		if _, known := ranks[e.Path]; !known {
 			ranks[e.Path] = 2 * answerRank[answerOf(e.Path)]
 		}
@@ -38,7 +39,7 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 			ranks[e.Path] = max(ranks[e.Path], 2*answerRank[Holds]+1)
 		}
 	}
-	all := slices.SortedStableFunc(slices.Values(v.Episodes), func(a, b Episode) int { return ranks[b.Path] - ranks[a.Path] })
+	slices.SortStableFunc(all, func(a, b Episode) int { return ranks[b.Path] - ranks[a.Path] })
 	type pathAndKind struct {
 		path string
 		kind EpisodeKind
@@ -60,6 +61,19 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	return append(first, rest...)
 }
 
+// episodesAndDivergences puts OtherDivergences before the episodes, unless a deposed leader explains more of their path.
+func (v *Verdict) episodesAndDivergences() []Episode {
+	var before, after []Episode
+	for _, other := range v.OtherDivergences {
+		if slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.Path == other.Path && e.Successor != nil }) {
+			after = append(after, other)
+		} else {
+			before = append(before, other)
+		}
+	}
+	return slices.Concat(before, v.Episodes, after)
+}
+
 // IncidentBy returns the incident of the first of the RankedEpisodes, or nil if there is none. That is
 // v.Incident, unless answerOf puts another path first.
 func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
@@ -79,17 +93,21 @@ func (e *Episode) Summary() string {
 		return e.Takeover.Summary()
 	}
 	node := words.Node(e.Node)
+	key := cmp.Or(e.KeyName, e.Key)
 	switch e.Kind {
 	case EpisodeDeposedLeader:
 		reads := "stale reads"
 		if e.StaleReads == 0 {
 			reads = "contradictory reads"
 		}
-		return "the deposed leader " + node + " served " + reads + prefixed(" of ", e.Key)
+		return "the deposed leader " + node + " served " + reads + prefixed(" of ", key)
 	case EpisodeRolledBack:
-		return node + " showed writes" + prefixed(" to ", e.Key) + " that appear to have been rolled back"
+		return node + " showed writes" + prefixed(" to ", key) + " that appear to have been rolled back"
 	case EpisodeContradiction:
-		return node + " gave answers that no single order explains"
+		if e.Divergence != nil {
+			return e.Divergence.Summary
+		}
+		return node + " " + incident.FitsNoOrder
 	case EpisodeFormerLeader:
 		return node + " named former leaders"
 	}

@@ -3,6 +3,8 @@ package checker
 import (
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -33,6 +35,8 @@ type Options struct {
 	// says whether the promise holds apart from them; the rest of the verdict is only good
 	// for the other anomalies that it shows.
 	Allowed []Kind
+	// Names says what episodes call keys and copies. It changes no answer.
+	Names divergence.Names
 
 	// Engine selects how linearizability is decided.
 	Engine Engine
@@ -44,4 +48,5 @@ type Options struct {
 	logged  bool    // the system's own log may contradict the history
 	lost    []int32 // writes that count as failed because they were lost, in order
 	account *sharedAccount
+	losses  *narrate.Losses // gets the lost writes, unless it is nil
 }

@@ -28,7 +28,10 @@ func (c *check) nameRolledBack(v *Verdict) {
 	case c.spec.Model.Register:
 		if r := findRolledBack(c.h, &c.spec); len(r.lost) > 0 {
 			lost = Lost{len(r.lost), r.acknowledged}
-			v.Warn(CodeRolledBack, r.describeFirstLoss())
+			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
+			if losses := c.options.losses; losses != nil {
+				losses.Writes = sortedKeys(r.lost)
+			}
 		}
 	}
 	if lost.Writes > 0 {
@@ -41,7 +44,7 @@ func (c *check) nameRolledBack(v *Verdict) {
 func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
 // describeFirstLoss describes the first lost write.
-func (r *rollbackFinder) describeFirstLoss() string {
+func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) string {
 	first := histories.Open
 	for write := range r.lost {
 		first = min(first, write)
@@ -49,6 +52,9 @@ func (r *rollbackFinder) describeFirstLoss() string {
 	h := r.h
 	write := &h.Operations[first]
 	read := &h.Operations[r.lost[first]]
+	if namesLeaders([]int32{first}) {
+		return fmt.Sprintf("the change of leader in event %d counts as a lost write, since later answers lack it; the store behind the nodes may still have it", write.Completed)
+	}
 	return fmt.Sprintf(
 		"the first lost write is that of %s, acknowledged in event %d; the read in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
 		h.Data.Unpack(order.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))

@@ -61,6 +61,8 @@ type Verdict struct {
 	Levels        map[Level]Answer `json:"levels"`
 	StrongestHeld []Level          `json:"strongest_held"`
 	WeakestBroken []Level          `json:"weakest_broken"`
+	// OnlyExpected is a level that users expect of this path, although its system does not promise it. The checks add none.
+	OnlyExpected Level `json:"only_expected,omitempty"`
 	// Model is the sequential specification that was checked.
 	Model string `json:"model"`
 	// Operations counts the operations that happened or may have, Reads the reads among
@@ -94,6 +96,13 @@ type Verdict struct {
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
 	Leaders      []Term    `json:"leaders,omitempty"`
+	// OtherDivergences tells the divergences that no episode has, such as those of sets and messages, or a lost write
+	// that nobody read. Each has the form of an episode without counts, and may be the incident.
+	OtherDivergences []Episode `json:"other_divergences,omitempty"`
+	// RecordsBehind is set if answers about leaders have offsets in a metadata log, as with KRaft.
+	RecordsBehind []RecordsBehind `json:"records_behind,omitempty"`
+	// KeyNames has the names that stories use in place of some keys.
+	KeyNames map[string]string `json:"key_names,omitempty"`
 	// KeysHaveLeaders is set if the history names the leader of some key. Leaders has only those of the cluster.
 	KeysHaveLeaders bool `json:"keys_have_leaders,omitempty"`
 	// MissingLeader says which leader a history leaves out, such as the first one. It is empty if none is known to be missing.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -49,6 +50,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	o.logged = true
+	o.losses = &narrate.Losses{ByLog: true}
 	o.account = &sharedAccount{h: h}
 	v, err := checkSeen(ctx, h, o)
 	if err != nil {
@@ -62,6 +64,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 				return nil, err
 			}
 			r.lose(lost)
+			o.losses.Writes = lost
 		}
 		v.concludeLoss(Lost{len(lost), acknowledged})
 	}

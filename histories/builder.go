@@ -58,6 +58,7 @@ type Builder struct {
 	pairs                              pairs
 	final                              finalReads
 	shards                             shardTable
+	offsets                            offsetTable
 }
 
 // oddity counts something odd and remembers its first occurrence.
@@ -159,6 +160,7 @@ func (b *Builder) add(e *Event, line int, d *draft) error {
 	if len(e.Extra) > 0 {
 		b.final.see(e, int32(position))
 		b.shards.see(e, int32(position))
+		b.offsets.see(e, int32(position))
 	}
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
@@ -487,6 +489,7 @@ func (b *Builder) History() (*History, error) {
 		return nil, err
 	}
 	h.shards = b.shards.ledIn(h)
+	h.offsets = b.offsets
 	h.Notes = append(b.warnings(), b.final.addEvent(h)...)
 	h.Warnings = Texts(h.Notes)
 	*b = Builder{built: true}

@@ -42,7 +42,8 @@ type History struct {
 	// waits says how long clients waited before they recorded an unknown outcome, by Invoked.
 	waits map[int32]int64
 	// shards is nil unless HasShards.
-	shards *shardTable
+	shards  *shardTable
+	offsets offsetTable
 }
 
 // WaitedUntil returns when the client of an operation got its answer, or gave up. It is OpenTime if

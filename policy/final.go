@@ -163,7 +163,7 @@ func (r *Ruling) IncidentRank(path string) checker.Answer {
 func (f *Finding) blames(path string) bool {
 	switch f.About {
 	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites:
-		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) })
+		return slices.ContainsFunc(slices.Concat(f.Verdict.Episodes, f.Verdict.OtherDivergences), func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) })
 	case checker.AboutOverlap:
 		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool {
 			return c.Path == path && c.OverlapMS != nil && *c.OverlapMS > float64(f.Limit)/1e6
@@ -183,7 +183,7 @@ func (f *Finding) Concerns(e *checker.Episode) bool {
 	case checker.AboutStaleLeader, checker.AboutOverlap:
 		return e.DeposedLeader || (e.Open != nil && f.Answer == checker.Undecided)
 	case checker.AboutDivergence, checker.AboutLostWrites:
-		return e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack
+		return e.Diverges() || e.Kind == checker.EpisodeRolledBack
 	}
 	return f.Path == "" || e.Path == f.Path
 }

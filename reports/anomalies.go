@@ -235,7 +235,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
 		ops = ops[n:]
 	}
-	t := witnessTable(ops, o.topic)
+	t := witnessTable(ops, o.named)
 	t.dropEmptyColumns()
 	t.Indent = indent
 	text := cycleSteps(a, o, indent) + t.String()
@@ -252,16 +252,18 @@ const maxProof = 20
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
 // returned.
-func witnessTable(ops []checker.Witness, topic string) *Table {
+func witnessTable(ops []checker.Witness, named *checker.Verdict) *Table {
 	t := NewTable("event", "called s", "returned s", "client", "node", "operation", "version")
-	for i := range ops {
-		op := &ops[i]
+	for _, op := range ops {
+		if named != nil {
+			op.Key = cmp.Or(named.KeyNames[op.Key], op.Key)
+		}
 		version := ""
 		if op.Version != nil {
 			version = strconv.FormatInt(*op.Version, 10)
 		}
 		t.Row(strconv.Itoa(op.Index), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
-			strconv.Itoa(op.Process), op.Node, cut(withoutTopic(Deed(op, " -> ", histories.Value.String, nil), topic)), version)
+			strconv.Itoa(op.Process), op.Node, cut(Deed(&op, " -> ", histories.Value.String, nil)), version)
 	}
 	return t
 }

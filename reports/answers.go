@@ -77,6 +77,9 @@ func (p PathAnswer) Promised() string {
 	if p.Required == checker.None {
 		promise = "nothing"
 	}
+	if p.Verdict != nil && p.Required != "" && p.Required == p.Verdict.OnlyExpected {
+		return "users expect path " + PathName(p.PathVerdict, "") + " to be " + promise
+	}
 	if p.Name == "" {
 		return promise + " was promised"
 	}

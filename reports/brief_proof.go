@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -12,6 +13,9 @@ func (p *printer) briefProof(j *Judged) {
 	all := j.proofsOfHeadline()
 	if len(all) == 0 {
 		return
+	}
+	if j.toldProofClause() != "" {
+		all = j.withIncidentFirst(all, "")
 	}
 	path := all[0].path
 	a := *all[0].anomaly
@@ -59,7 +63,7 @@ func (j *Judged) proofsOfHeadline() []told {
 		return isolationFirst(all)
 	}
 	incident := j.Incident()
-	if incident == nil || breaksStrongerLevel(v) || (j.Final().Class == checker.ClassDivergent && incident.ContradictoryReads == 0) {
+	if incident == nil || breaksStrongerLevel(v) || (j.Final().Class == checker.ClassDivergent && !incident.Diverges()) {
 		return all
 	}
 	return j.withIncidentFirst(all, "")
@@ -94,7 +98,7 @@ func (j *Judged) proofClause(broken checker.Level) string {
 	if j.Ruling.Basis(j.Verdict) != j.Verdict {
 		return titleInSentence(kind) + ", according to the system's own log"
 	}
-	return titleInSentence(kind)
+	return cmp.Or(j.toldProofClause(), titleInSentence(kind))
 }
 
 // isMereLagBesideProof reports whether the incident only shows a node that was behind, while the headline and its

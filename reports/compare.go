@@ -45,7 +45,7 @@ func (p *printer) compared(rows []CompareRow) {
 			r.stale(), fmt.Sprintf("%.0f", r.LagP99MS), fmt.Sprintf("%.0f", r.LagWorstMS),
 			fmt.Sprintf("%.0f", r.BehindMax), offsets(r), fmt.Sprint(r.NeverConverged))
 	}
-	t.fit(p.Width, "offsets", "behind", "p99 ms")
+	t.fit(p.Width, "behind", "p99 ms", "offsets")
 	head, lines, _ := strings.Cut(t.String(), "\n")
 	p.WriteString(head + "\n")
 	for i, line := range strings.SplitAfter(strings.TrimSuffix(lines, "\n"), "\n") {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 )
 
 // Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
@@ -42,7 +43,7 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 		return "", t
 	}
 	for _, e := range all[:min(limit, len(all))] {
-		t.Row(cmp.Or(e.Node, "(unknown)")+prefixed(" of ", e.Key), e.Path, kindCell(&e), Seconds(e.FromMS), Seconds(e.ToMS),
+		t.Row(nodeCell(&e)+prefixed(" of ", e.Key), e.Path, kindCell(&e), Seconds(e.FromMS), Seconds(e.ToMS),
 			strconv.Itoa(e.StaleReads), Oldest(&e), faultNames(&e))
 	}
 	caption = "episodes of stale reads"
@@ -55,7 +56,23 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 	return caption, t
 }
 
+// nodeCell names the node of an episode, or the two that contradict each other if neither is to blame.
+func nodeCell(e *checker.Episode) string {
+	var nodes []string
+	if e.Kind == checker.EpisodeContradiction && e.Divergence.IsTold() && e.Divergence.Blamed == "" {
+		for _, fact := range e.Divergence.Facts {
+			if fact.Role == divergence.Conflicting {
+				nodes = append(nodes, fact.Node)
+			}
+		}
+	}
+	return cmp.Or(strings.Join(unique(withoutEmpty(nodes...)), " or "), e.Node, "(unknown)")
+}
+
 func kindCell(e *checker.Episode) string {
+	if e.Kind == checker.EpisodeContradiction && e.Divergence.IsTold() {
+		return strings.ReplaceAll(string(e.Divergence.Kind), "-", " ")
+	}
 	if e.Open != nil && e.Kind == checker.EpisodeLag {
 		return "maybe deposed"
 	}

@@ -21,7 +21,7 @@ type Opening struct {
 	// Incident may be nil. Why says why it happened, if that is known.
 	Incident *checker.Incident
 	Why      string
-	// Besides is the worst episode of a deposed leader or, if the incident is that, of a contradiction.
+	// Besides has the worst episode of a deposed leader and the worst divergence, unless they are the incident.
 	// It also counts the deposed leaders, if there were several.
 	Besides string
 	// Allowed says why a finding is no failure, and how to make it one.
@@ -80,15 +80,13 @@ func (h *headline) opening() Opening {
 	}
 	episodes := h.Episodes()
 	deposed := slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.DeposedLeader })
-	contradiction := slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.ContradictoryReads > 0 })
-	if deposed > 0 {
-		o.Besides = episodes[deposed].Text
-	} else if deposed == 0 && contradiction > 0 {
-		o.Besides = episodes[contradiction].Text
+	var besides []string
+	for _, i := range slices.Compact([]int{deposed, worstDivergence(episodes)}) {
+		if i > 0 {
+			besides = append(besides, withoutCommonBeginning(episodes[i].Text, o.Incident.Text))
+		}
 	}
-	o.Besides = strings.Join(withoutEmpty(withoutCommonBeginning(o.Besides, o.Incident.Text), deposedLeadersSentence(h.Verdict)), " ")
-	o.Besides = withoutTopic(o.Besides, topicOf(h.Verdict))
-	o.Incident.Text = withoutTopic(o.Incident.Text, topicOf(h.Verdict))
+	o.Besides = strings.Join(withoutEmpty(append(besides, deposedLeadersSentence(h.Verdict))...), " ")
 	return o
 }
 
@@ -173,8 +171,6 @@ func newHeadline(j *Judged, brief bool) *headline {
 		}
 	}
 	h.reservations = append(assumptionSentences(v), h.reservations...)
-	h.said.lead = withoutTopic(h.said.lead, topicOf(v))
-	h.said.rest = withoutTopic(h.said.rest, topicOf(v))
 	return h
 }
 
@@ -251,14 +247,19 @@ func (h *headline) failOrDoubt() {
 		h.forIncident()
 	case isViolated && (v.Tested != nil || h.breaksOneOfSeveralPaths()):
 		what, how := h.brokenPromises()
-		if lost := v.LostText(); lost != "" {
+		if found := cmp.Or(h.lossClause(), h.toldProofClause()); found != "" {
 			h.addSentence(asSentence(what))
-			what = lost
+			what = found
+		}
+		if h.brief && h.story() != nil && !breaksStrongerLevel(v) { // the story says how
+			how = ""
 		}
 		h.said = h.finalStatement(" and breaks a promise" + prefixed(": ", what))
 		h.addSentence(reasonSentence(how, v))
 	case isViolated && h.breaksItsOnlyLevel():
 		h.forProof()
+	case isViolated && h.decidedBy(checker.AboutLog) && h.lossClause() != "" && len(h.Paths()) == 1:
+		h.said = h.brokenPromiseStatement(h.lossClause())
 	}
 	if limit := h.Ruling.OutageLimit(); !h.brief || (limit != nil && limit.Kept != checker.Holds) { // a brief text has a line on outages
 		h.addSentence(h.outageSentence())
@@ -291,7 +292,10 @@ func (h *headline) forIncident() {
 func (h *headline) forProof() {
 	v := h.Verdict
 	required := h.Paths()[0].Required
-	found := cmp.Or(v.LostText(), h.proofClause(required))
+	found := cmp.Or(h.lossClause(), h.proofClause(required))
+	if found == "" && required.Implies(checker.OrderedLag) {
+		found = h.storyClause()
+	}
 	h.said = h.brokenPromiseStatement(found)
 	switch {
 	case h.brief && found != "": // the proof tells the rest
@@ -324,11 +328,16 @@ func (h *headline) brokenPromises() (what, how string) {
 		return "", h.final.Reason
 	}
 	var levels []checker.Level
+	var expected []string
 	names := map[checker.Level][]string{}
 	for _, p := range broken {
 		level := p.Required
 		if !p.breaksLevel() { // it broke a limit on staleness
 			level = checker.None
+		}
+		if level == p.Verdict.OnlyExpected {
+			expected = append(expected, p.Promised())
+			continue
 		}
 		if names[level] == nil {
 			levels = append(levels, level)
@@ -356,7 +365,7 @@ func (h *headline) brokenPromises() (what, how string) {
 	if len(broken) > 1 && how != "" {
 		how = "on path " + worst.Name + ", " + how
 	}
-	return strings.Join(clauses, ", and "), how
+	return strings.Join(append(clauses, expected...), ", and "), how
 }
 
 // pathList returns "path a", or "paths a, b and c".

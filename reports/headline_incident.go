@@ -17,7 +17,7 @@ func (j *Judged) incidentIsReason() bool {
 	if incident == nil || incident.Proof == nil || f == nil || f.Answer != checker.Violated {
 		return false
 	}
-	contradicts := incident.Proof.Kind.Divergent()
+	contradicts := incident.Proof.Kind.Divergent() || incident.Divergence.IsTold()
 	switch {
 	case f.About == checker.AboutStaleLeader:
 		return incident.DeposedLeader
@@ -31,7 +31,8 @@ func (j *Judged) incidentIsReason() bool {
 		return false // a limit on staleness is broken too
 	}
 	isUnwritten := incident.Proof.Kind == checker.KindPhantom && f.Level.Implies(checker.Causal) // such a read has no past
-	return (incident.Proof.Kind.Breaks(f.Level) || isUnwritten) && contradicts == (j.Final().Class == checker.ClassDivergent)
+	isMoreThanLag := incident.Divergence.IsTold() && f.Level.Implies(checker.OrderedLag)
+	return (incident.Proof.Kind.Breaks(f.Level) || isUnwritten || isMoreThanLag) && contradicts == (j.Final().Class == checker.ClassDivergent)
 }
 
 // incidentClause says what happened in the incident.
@@ -39,6 +40,10 @@ func (j *Judged) incidentClause() string {
 	e := j.Incident().Episode
 	contradictionFails := j.incidentIsReason() && e.Proof.Kind.Divergent() && !j.decidedBy(checker.AboutStaleLeader)
 	switch {
+	case contradictionFails && e.DeposedLeader && e.Divergence.IsTold():
+		return e.Divergence.Summary + ", while " + cmp.Or(e.Node, "a node") + " was a deposed leader"
+	case contradictionFails && e.Divergence.IsTold():
+		return e.Divergence.Summary
 	case contradictionFails && e.DeposedLeader:
 		e.StaleReads = 0 // so that the summary names the others
 	case contradictionFails:

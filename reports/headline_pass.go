@@ -59,9 +59,13 @@ func (h *headline) findingClause() string {
 	divergent := h.final.Class == checker.ClassDivergent
 	switch {
 	case v.LostText() != "":
-		return v.LostText()
+		return h.lossClause()
+	case v.ProvenLosses() > 0 && h.story() != nil && h.story().LostChange != "":
+		return "it lost at least " + counted(v.ProvenLosses(), "acknowledged write") + ", such as " + h.story().LostChange
 	case v.ProvenLosses() > 0:
 		return "it lost at least " + counted(v.ProvenLosses(), "acknowledged write")
+	case divergent && incident != nil && incident.Divergence.IsTold() && !incident.DeposedLeader && !breaksStrongerLevel(v):
+		return incident.Divergence.Summary
 	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():
 		return incident.Summary()
 	case divergent && incident != nil && incident.DeposedLeader && h.divergentPath() != nil:
@@ -115,10 +119,11 @@ func (h *headline) failingFlag() string {
 	if HadDeposedLeader(v) {
 		conditions = append(conditions, string(checker.AboutStaleLeader))
 	}
-	if v.ProvenLosses() > 0 || v.Warns(checker.CodeMaybeLost) {
+	losesWrites := v.ProvenLosses() > 0 && !h.onlyCachesLack()
+	if losesWrites || v.Warns(checker.CodeMaybeLost) {
 		conditions = append(conditions, string(checker.AboutLostWrites))
 	}
-	if h.final.Class == checker.ClassDivergent && v.ProvenLosses() == 0 {
+	if h.final.Class == checker.ClassDivergent && !losesWrites {
 		conditions = append(conditions, string(checker.AboutDivergence))
 	}
 	return cmp.Or(prefixed("use --fail-on ", strings.Join(conditions, ",")), "check it again with --require "+string(checker.Linearizable))

@@ -29,7 +29,7 @@ func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 			continue
 		}
 		named++
-		if found == "" || !strings.Contains("\n"+rest, "\n"+asTitle(found)) || !strings.Contains(rest, "levels  weakest broken: "+string(v.WeakestBroken[0])) {
+		if found == "" || !strings.Contains("\n"+rest, "\n"+titleOfProof(v, found)) || !strings.Contains(rest, "levels  weakest broken: "+string(v.WeakestBroken[0])) {
 			t.Fatalf("seed %d: want a proof of what the headline names, and the broken levels:\n%s", seed, text)
 		}
 	}
@@ -49,7 +49,7 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 		text := briefText(t, v)
 		headline, rest, _ := strings.Cut(text, "\n\n")
 		_, found, _ := strings.Cut(strings.Join(strings.Fields(headline), " "), " is divergent, but nothing was required that forbids it: ")
-		if found == "" || strings.Contains(found, ":") || !strings.Contains(rest, "\n"+asTitle(found)) || !strings.Contains(rest, "levels  weakest broken: ") {
+		if found == "" || strings.Contains(found, ":") || !strings.Contains(rest, "\n"+titleOfProof(v, found)) || !strings.Contains(rest, "levels  weakest broken: ") {
 			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
 		}
 		isOfIsolation := func(a checker.Anomaly) bool { return a.Kind.Breaks(checker.Serializable) }
@@ -86,4 +86,12 @@ func TestTheProofOfTransactionsIsAnAnomalyOfIsolation(t *testing.T) {
 	if all[0].anomaly.Kind != "G1a" || all[1].anomaly.Kind != "write-skew" {
 		t.Errorf("%s and %s come first", all[0].anomaly.Kind, all[1].anomaly.Kind)
 	}
+}
+
+// titleOfProof returns the title of the proof that a clause of a headline calls for. The clause is a story or a title.
+func titleOfProof(v *checker.Verdict, clause string) string {
+	if e := v.Incident; e != nil && e.Divergence.IsTold() && e.Divergence.Summary == strings.TrimSuffix(clause, ".") {
+		return e.Proof.Kind.Title()
+	}
+	return asTitle(clause)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -126,10 +127,10 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
 		{fresh, outage(checker.MajorityNo, 7000), withOutage},
 		{fresh, outage(checker.MajorityNo, 24000), "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
-		{regress, unpromised, "PASS: run is divergent, but nothing was required: a gave answers that no single order explains."},
-		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run is divergent, which the policy allows: a gave answers that no single order explains."},
-		{regress, nil, "FAIL: run is divergent and breaks its promise (linearizable): a node or client went back to an older value."},
-		{regress, crash, "FAIL: run is divergent and breaks its promise (linearizable): a node or client went back to an older value.\n  - a ended by itself."},
+		{regress, unpromised, "PASS: run is divergent, but nothing was required: a went back from x = 2 to 1."},
+		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run is divergent, which the policy allows: a went back from x = 2 to 1."},
+		{regress, nil, "FAIL: run is divergent and breaks its promise (linearizable): a went back from x = 2 to 1."},
+		{regress, crash, "FAIL: run is divergent and breaks its promise (linearizable): a went back from x = 2 to 1.\n  - a ended by itself."},
 		{fresh, crash, "UNDECIDED: run had a crash: a ended by itself."},
 		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: run is undecided: no fault took effect."},
 		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
@@ -150,16 +151,22 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 }
 
 func TestTheTopicOfARunIsNamedOnce(t *testing.T) {
-	v := judgedSteps(t, staleAtOldLeader)
-	v.Tested.Topic = "stalemate-dnygnv0"
-	v.Incident = nil // so that it is made of the episodes
-	for i := range v.Episodes {
-		e := &v.Episodes[i]
-		e.Key = "stalemate-dnygnv0-11"
-		e.Text = "b took over " + e.Key + "."
+	const key = "stalemate-dnygnv0-11"
+	h := script.History(t, "default every=1s key="+key, "a leads key="+key, "1: a write 1; start-isolate a; b leads key="+key,
+		"1: b write 2; 2: a read 1; a claims key="+key, "3: c read 2; 3: c read 1; 3: c read 2")
+	v, err := checker.Check(h, checker.Options{Names: divergence.Names{Keys: map[string]string{key: "partition 11"}}})
+	if err != nil {
+		t.Fatal(err)
 	}
+	v.Tested = checker.NewTested(h)
+	v.Tested.Topic = "stalemate-dnygnv0"
 	text := strings.Join(strings.Fields(briefText(t, v)), " ")
-	if strings.Count(text, v.Tested.Topic) != 1 || strings.Count(text, "partition 11") != 2 {
-		t.Error(text)
+	if strings.Count(text, v.Tested.Topic) != 1 {
+		t.Errorf("want the topic once: %s", text)
+	}
+	for _, want := range []string{"c went back from partition 11 = 2 to 1", "b took over partition 11", "as leader of partition 11", "read partition 11 -> 1"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in: %s", want, text)
+		}
 	}
 }

@@ -26,7 +26,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].PassesDivergent() || outageClause(all[i].Verdict) != "" {
+		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].PassesWithFinding() || outageClause(all[i].Verdict) != "" {
 			m.judged(&all[i])
 		}
 	}
@@ -145,11 +145,17 @@ func (m *markdown) judged(j *Judged) {
 	m.part(inline(o.Sentence) + "\n\n")
 	m.reservations(o.Reservations())
 	if o.Incident != nil {
-		m.part("**" + inline(o.Incident.Text) + "**\n\n")
+		m.incident(o.Incident)
 		paragraphs = paragraphs[1:]
 	}
 	for _, text := range append(withoutEmpty(o.More), paragraphs...) {
 		m.part(inline(text) + "\n\n")
+	}
+	for i, e := range j.WithCopies() {
+		if isIncident := i == 0 && o.Incident.Copies != nil; !isIncident && e.Divergence != nil {
+			m.part("The copies" + inline(prefixed(" on path ", e.Path)+", when "+e.Divergence.Summary) + ":\n\n")
+			m.copies(e.Copies)
+		}
 	}
 	m.input(j.Verdict.Input)
 	if j.Verdict.Election == nil {
@@ -174,6 +180,17 @@ func (m *markdown) judged(j *Judged) {
 	}
 	if j.Again != "" {
 		m.part("To check it again: " + code(j.Again) + "\n\n")
+	}
+}
+
+func (m *markdown) incident(e *checker.Incident) {
+	if e.Divergence.IsTold() { // a whole story in bold is hard to read
+		m.part(inline(e.Text) + "\n\n")
+	} else {
+		m.part("**" + inline(e.Text) + "**\n\n")
+	}
+	if e.Copies != nil {
+		m.copies(e.Copies)
 	}
 }
 
@@ -215,6 +232,7 @@ func (m *markdown) events(j *Judged) {
 			m.part(inline(note) + "\n\n")
 		}
 	}
+	line("Behind ", RecordsBehind(v))
 	line("Linearizability: ", Confirmed(v))
 	if len(v.Outages) > 0 {
 		line("The ", outageCaption(v))

@@ -35,10 +35,17 @@ func statusWord(r checker.Requirement) string {
 		return "other system"
 	case r.Answer == "":
 		return "not checked"
+	case asksNothing(r):
+		return "nothing required"
 	case r.Status == checker.StatusBroken && r.Answer == checker.Holds:
 		return "allowed"
 	}
 	return answerWord(r.Answer)
+}
+
+// asksNothing reports whether a requirement is the level none, which even a divergent path meets.
+func asksNothing(r checker.Requirement) bool {
+	return r.Asked == string(checker.None) && r.Answer == checker.Holds
 }
 
 // RulingNotes returns the notes of a ruling that do not repeat a requirement.
@@ -112,6 +119,8 @@ func (j *Judged) addedClause(f *policy.Finding) string {
 		return j.limitClause()
 	case f.About == checker.AboutInvariant:
 		return "ended because " + f.Why
+	case f.Answer == checker.Violated && f.About == checker.AboutDivergence:
+		return "breaks " + requirementWords(f) + ": " + cmp.Or(j.storyClause(), f.Why)
 	case f.Answer == checker.Violated:
 		verb = "breaks"
 	}

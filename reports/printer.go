@@ -5,12 +5,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // TextOptions controls how a verdict looks on a terminal.
 type TextOptions struct {
-	topic string // that is left out of the keys in proofs
+	named *checker.Verdict // whose KeyNames the tables of proofs use, if it is set
 
 	// Color turns colours on; leave it off if the output is not a terminal or NO_COLOR is
 	// set.

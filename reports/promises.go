@@ -75,11 +75,15 @@ func Promised(p PathVerdict) string { return promisedBy(p).Promised() }
 func PromisedPath(p PathVerdict) string {
 	v := p.Verdict
 	found := statementOf(VerdictWord(v), v.Verdict, ": "+Reason(v)).String()
+	subject := ""
+	if v.OnlyExpected != "" && v.Promise == v.OnlyExpected { // the sentence begins with the users
+		subject = "it "
+	}
 	switch {
 	case v.Kept != checker.Violated:
-		return Promised(p) + " and " + found
+		return Promised(p) + " and " + subject + found
 	case !promisedBy(p).breaksLevel():
 		found = "is staler than allowed: " + Reason(v)
 	}
-	return Promised(p) + " but " + found
+	return Promised(p) + " but " + subject + found
 }

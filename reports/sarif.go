@@ -230,6 +230,9 @@ func (s *sarifMaker) incident(j *Judged) {
 		return
 	}
 	text := incident.Text
+	if episodes := j.Episodes(); worstDivergence(episodes) > 0 {
+		text += " " + episodes[worstDivergence(episodes)].Text
+	}
 	if confirmed := Confirmed(j.Verdict); confirmed != "" {
 		text += " Linearizability: " + confirmed + "."
 	}

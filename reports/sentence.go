@@ -69,18 +69,3 @@ func distinct(all []checker.Note) (kept []checker.Note) {
 	}
 	return kept
 }
-
-func topicOf(v *checker.Verdict) string {
-	if v.Tested == nil {
-		return ""
-	}
-	return v.Tested.Topic
-}
-
-// withoutTopic writes "partition 11" for a key of the topic that a run has created, whose random name would bury the story.
-func withoutTopic(text, topic string) string {
-	if topic == "" {
-		return text
-	}
-	return strings.ReplaceAll(text, topic+"-", "partition ")
-}

@@ -18,7 +18,7 @@ import (
 // each read path, then the anomalies with the operations that prove them, then everything else.
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	if o.Brief {
-		o.topic = topicOf(j.Verdict)
+		o.named = j.Verdict
 	}
 	p := newPrinter(o)
 	p.opening(j)
@@ -57,6 +57,7 @@ func (p *printer) details(j *Judged) {
 	p.faults(v)
 	p.outages(v)
 	p.within(v)
+	p.printParagraphs(withoutEmpty(prefixed("behind ", RecordsBehind(v))))
 	p.convergence(v)
 	p.elements(v)
 	p.anomalies(j)
@@ -102,6 +103,9 @@ func (j *Judged) listedWord() string {
 func (j *Judged) listedReason() string {
 	if f := j.decidingAdded(); f != nil && (j.Verdict.Election == nil || f.From != policy.Promise) {
 		return "it " + j.addedClause(f) + prefixed(". ", strings.Join(withoutEmpty(assumedText(j.Final()), crashText(j.Verdict), j.limits()), " "))
+	}
+	if clause := j.storyClause(); clause != "" && (j.PassesDivergent() || (j.incidentIsReason() && j.Incident().Diverges())) {
+		return clause + prefixed(". ", j.Caveats())
 	}
 	return j.Final().Reason + prefixed(". ", j.Caveats())
 }

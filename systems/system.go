@@ -85,6 +85,8 @@ type Description struct {
 	Failover, KeyFailover Failover
 	// Guarantees names the assumptions about leaders that the design of the system makes true. See histories.Guarantees.
 	Guarantees []string
+	// MetadataStore is where the system commits who leads each partition, if a run reads the changes from there.
+	MetadataStore string
 }
 
 // Failover says what a leader does once it is deposed. Each field may be empty.

@@ -13,7 +13,6 @@ import (
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/push"
 	"github.com/stalemate-io/stalemate/toys/sim"
-	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
 // The causes of anomalies. A cause begins with one of these, and details may follow.
@@ -112,6 +111,8 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 			" was committed, and no controller pushed that change to " + string(at)
 	case len(pushes) > 0 && !sent && dropped != "":
 		return CauseNeverSent + ": the push to " + string(at) + " was queued and dropped: " + dropped
+	case len(pushes) > 0 && !sent && succeeded(sender, until, trace):
+		return CauseNeverSent + ": " + string(sender) + " queued the push for " + string(at) + ", and was replaced before it sent it"
 	case len(pushes) > 0 && !sent:
 		return CauseNeverSent + ": the push waits in the queue of " + string(sender) + " for " + string(at)
 	case len(pushes) == 0:
@@ -166,7 +167,7 @@ func lateText(at node.ID, late, newer *node.Trace) string {
 	if late.Peer != newer.Peer {
 		cause = CauseSuperseded
 	}
-	return cause + ": " + string(at) + " applied " + leadership.Text(late.Leader, late.Epoch) + " from " +
+	return cause + ": " + string(at) + " applied epoch " + strconv.Itoa(int(late.Epoch)) + " from " +
 		string(late.Peer) + " after epoch " + strconv.Itoa(int(newer.Epoch)) + ", because the push arrived late"
 }
 
@@ -244,8 +245,8 @@ func dataCause(a *checker.Anomaly, truth []protocol.Change) string {
 				continue
 			}
 			if leader := fmt.Sprintf("b%d", c.Leader); leader != w.Node {
-				return fmt.Sprintf("%s: %s still served %s, %d ms after %s was committed", CauseDeposed, w.Node, w.Key,
-					(at - c.At).Milliseconds(), leadership.Text(c.Leader, c.Epoch))
+				return fmt.Sprintf("%s: %s still served %s, %d ms after epoch %d was committed, in which it does not lead", CauseDeposed, w.Node, w.Key,
+					(at - c.At).Milliseconds(), c.Epoch)
 			}
 			break
 		}

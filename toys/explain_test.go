@@ -41,6 +41,8 @@ func TestExplain(t *testing.T) {
 	}{
 		{"a change that was written but not queued was never sent", "push", []sim.Entry{elected(1, "c1"), wrote}, CauseNeverSent},
 		{"a push in the queue was never sent", "push", []sim.Entry{elected(1, "c1"), wrote, queued}, CauseNeverSent + ": the push waits"},
+		{"a push does not wait at a controller that was replaced", "push", []sim.Entry{elected(1, "c1"), wrote, queued, elected(20, "c2")},
+			CauseNeverSent + ": c1 queued the push for b3, and was replaced"},
 		{"a push in a dropped queue was never sent", "push", []sim.Entry{elected(1, "c1"), wrote, queued,
 			note(20, "c1", node.Trace{What: "push-dropped", Peer: "b3", ID: 7, Why: "broker gone"})}, CauseNeverSent + ": the push to b3 was queued and dropped: broker gone"},
 		{"a successor read the state before the change", "push", []sim.Entry{elected(1, "c1"), elected(9, "c2"), wrote}, CauseSnapshot},
@@ -54,7 +56,7 @@ func TestExplain(t *testing.T) {
 		{"an earlier controller's push was applied after a newer one", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent,
 			applied(15, 2, 2), note(30, "b3", node.Trace{What: "push-applied", Key: "t-0", Leader: 1, Epoch: 1, Peer: "c2", Why: um})}, CauseSuperseded},
 		{"a broker went back while the newest change was still queued", "push", []sim.Entry{elected(1, "c1"), wrote, queued,
-			applied(15, 2, 2), applied(30, 1, 1)}, CauseOutOfOrder + ": b3 applied b1/1 from c1 after epoch 2"},
+			applied(15, 2, 2), applied(30, 1, 1)}, CauseOutOfOrder + ": b3 applied epoch 1 from c1 after epoch 2"},
 		{"a push that was applied after the read does not count", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent, applied(60, 2, 2)}, CauseLag},
 		{"a push was rejected by a fence", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent, refused("stale controller epoch")}, CauseRejected},
 		{"a push was refused, but answered with NONE", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent,

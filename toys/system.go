@@ -58,7 +58,9 @@ func (t *System) Describe() systems.Description {
 		delivery = checker.AtMostOnce
 	}
 	choices := []systems.Choice{systems.OneOf("session-timeout", "1.5s", "2s")}
+	store := "ZooKeeper"
 	if t.Cluster.System == "kraft" {
+		store = "metadata log"
 		choices = append(choices, systems.OneOf("controllers", "3", "5"))
 	}
 	return systems.Description{
@@ -94,10 +96,11 @@ injected. What the cluster committed is known only from its answers to clients.`
 				Paths: []systems.Path{{Name: protocol.FetchPath, Promise: string(delivery)}}, KeyLeaders: true,
 				LeaderOnly: histories.LeaderOnly{Paths: []string{protocol.FetchPath}, Writes: true},
 			}),
-		Choices:     choices,
-		Failover:    deposedControllers[t.Cluster.System],
-		KeyFailover: deposedBroker,
-		Guarantees:  append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
+		Choices:       choices,
+		Failover:      deposedControllers[t.Cluster.System],
+		KeyFailover:   deposedBroker,
+		MetadataStore: store,
+		Guarantees:    append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
 		Usual: systems.Usual{
 			Clients: 20, Load: 20 * time.Second, Settle: 12 * time.Second,
 			Faults: "kill,pause,cut", FaultFor: 2 * time.Second, Healthy: time.Second, Takeover: 2 * t.Cluster.WithDefaults().SessionTimeout,

@@ -58,7 +58,8 @@ func TestCheckJudgesLogs(t *testing.T) {
 			code    int
 			want    string
 		}{
-			{"exactly-once", exitViolated, "breaks its promise (exactly-once): an acknowledged message was lost."},
+			{"exactly-once", exitViolated, "breaks its promise (exactly-once): message "},
+			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged and then lost."},
 			{"exactly-once", exitViolated, "An acknowledged message was lost (lost-write)"},
 			{"at-least-once", exitViolated, "to log 3 through b1, acknowledged at 0.001 s at offset 0, and it was never polled, though client 1 read past it"},
 			{"at-most-once", exitHolds, "lost at least 1 acknowledged write"},

@@ -64,6 +64,25 @@ func runDirectives(t *testing.T, folder string) {
 					t.Fatal(err)
 				}
 				return ""
+			case "file":
+				name := d.CmdArgs[0].Key
+				if err := os.MkdirAll(filepath.Dir(name), 0o777); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(name, []byte(d.Input+"\n"), 0o666); err != nil {
+					t.Fatal(err)
+				}
+				return ""
+			case "show":
+				var b strings.Builder
+				for line := range strings.Lines(d.Input) {
+					text, err := os.ReadFile(strings.TrimSpace(line))
+					if err != nil {
+						t.Fatal(err)
+					}
+					b.Write(text)
+				}
+				return b.String()
 			case "check":
 				return checkStory(t, d)
 			case "stdin":

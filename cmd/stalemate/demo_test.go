@@ -104,7 +104,7 @@ func TestTheSceneOfPostgresNeedsAContradiction(t *testing.T) {
 	v.Paths["together"].Verdict = checker.ClassDivergent
 	v.Paths["together"].Anomalies = []checker.Anomaly{{
 		Kind: "long-fork", Cycle: []checker.Link{{Text: "T1 appended 1, which T2 read"}, {Text: "T2 read k before T1"}},
-		Witness: []checker.Witness{{Value: txn("append"), Node: "p1"}, {Value: txn("r"), Node: "p2"}},
+		Witness: []checker.Witness{{F: "txn", Value: txn("append"), Node: "p1"}, {F: "txn", Value: txn("r"), Node: "p2"}},
 	}}
 	if got := s.missing(v); len(got) > 0 {
 		t.Errorf("missing %q", got)

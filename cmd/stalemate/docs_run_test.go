@@ -55,9 +55,20 @@ const pictured = "testdata/tutorial/kafka-kraft/20261229T050501.761Z"
 // TestDocumentsShowThePictureOfAStoredRun draws that picture. With -rewrite it replaces the file.
 func TestDocumentsShowThePictureOfAStoredRun(t *testing.T) {
 	t.Parallel()
-	const file = "../../docs/deposed-leader.svg"
 	c := program(t)
 	c.Args = append(c.Args, "report", storeAgain(t, c.Dir, pictured), "--format", "svg", "--output", "picture.svg")
+	comparePicture(t, c, "../../docs/deposed-leader.svg")
+}
+
+func TestDocumentsShowThePictureOfADivergence(t *testing.T) {
+	t.Parallel()
+	c := program(t, "run", "push", "--trouble", "write-then-crash", "--seed", "7", "--report", "svg=picture.svg")
+	comparePicture(t, c, "../../docs/divergence.svg")
+}
+
+// comparePicture runs a command that writes picture.svg, and compares that with a file.
+func comparePicture(t *testing.T, c *exec.Cmd, file string) {
+	t.Helper()
 	if _, said, code := outcome(t, c); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, said)
 	}

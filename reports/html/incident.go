@@ -3,7 +3,6 @@ package html
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"strings"
@@ -13,25 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
-
-// WriteSVG writes the picture of the incident that the page begins with, as a file of its own. Without
-// an incident, the picture says so, or shows the whole of an election.
-func WriteSVG(w io.Writer, in Input) error {
-	incident := in.judged().Incident()
-	if incident == nil && in.Verdict.Election == nil {
-		const text = "No node is known to have served a stale or contradictory read."
-		var empty svg
-		empty.text(figureMargin, 28, titleStyle, text)
-		_, err := io.WriteString(w, empty.document(figureWidth, 44, text))
-		return err
-	}
-	line, err := newTimeline(in)
-	if err != nil {
-		return err
-	}
-	_, err = io.WriteString(w, drawFigure(in.Verdict, incident, line, newClock(in.History)))
-	return err
-}
 
 // The measures of the picture, in pixels.
 const (
@@ -50,6 +30,7 @@ var (
 	titleStyle = textStyle{size: 17, color: inkColor, bold: true}
 	nameStyle  = textStyle{size: 13, color: inkColor, bold: true}
 	plainStyle = textStyle{size: 12, color: inkColor}
+	deadStyle  = textStyle{size: 12, color: paperColor, bold: true, anchor: "middle"}
 	smallStyle = textStyle{size: 11, color: softColor}
 )
 
@@ -63,14 +44,6 @@ type incidentFigure struct {
 	// reads has the reads in view by node. They are of the incident's path, and of its key if it has one.
 	reads map[string][]int32
 	nodes []string
-}
-
-// drawFigure draws an incident, which only an election may lack.
-func drawFigure(v *checker.Verdict, incident *checker.Incident, line *checker.Timeline, c *clock) string {
-	if v.Election != nil {
-		return drawElection(v.Election, incident, line, c)
-	}
-	return drawIncident(incident, line, c)
 }
 
 func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
@@ -114,7 +87,7 @@ func (f *incidentFigure) keyName() string {
 	if f.Key < 0 || f.h.Keys[f.Key].IsNil() {
 		return ""
 	}
-	return show(f.h.Keys[f.Key])
+	return cmp.Or(f.incident.KeyName, show(f.h.Keys[f.Key]))
 }
 
 // collectReads sets the reads, and the nodes that get a lane: those of the incident, and then others
@@ -214,6 +187,7 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 		if nameStyle.estimatedWidth(t.node)+10 < width {
 			f.svg.text(left+7, y+15, nameStyle, t.node)
 		}
+		f.drawDeaths(t.node, t.node+" is dead", t.From, t.To, y, leaderHeight)
 	}
 }
 
@@ -233,6 +207,7 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 	if key := f.keyName(); key != "" && len(f.reads[node]) > 0 {
 		f.svg.text(figureMargin, y+31, smallStyle, smallStyle.cutToWidth("its value of "+key, figureLeft-figureMargin))
 	}
+	f.drawDeaths(node, "dead", f.ViewFrom, f.ViewTo, y+19, 16)
 	f.drawValues(f.reads[node], y+19)
 	f.drawReads(f.reads[node], y+9)
 	return y + laneHeight
@@ -243,6 +218,24 @@ func (f *incidentFigure) drawFaults(node string, top, height float64) {
 		fault := &f.line.Faults[i]
 		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
 			f.rect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), height, faultColor)
+		}
+	}
+}
+
+// drawDeaths covers the part of a time in which a node had been killed, and was not yet being restarted.
+func (f *incidentFigure) drawDeaths(node, label string, since, until, top, height float64) {
+	for i, fault := range f.h.FaultSpans() {
+		if fault.Failed || !fault.Traits.Any(histories.Kills|histories.CutsPower) || !slices.Contains(fault.Targets, node) {
+			continue
+		}
+		from, to := f.window(&f.line.Faults[i])
+		left := f.x(max(from, since))
+		width := f.x(min(to-float64(fault.Healing)/1000, until)) - left
+		if width > 0 {
+			f.rect(left, top, width, height, deadColor)
+		}
+		if width > deadStyle.estimatedWidth(label) {
+			f.svg.text(left+width/2, top+height/2+4, deadStyle, label)
 		}
 	}
 }
@@ -386,7 +379,7 @@ func (f *incidentFigure) drawMoments(y, bottom float64) {
 		if next.EarliestMS != nil && f.briefTime(*next.EarliestMS*1000) != f.briefTime(at) && *next.FromMS-*next.EarliestMS > 250 {
 			when = " by "
 		}
-		text := strings.TrimSpace(next.Node+" took over "+f.incident.Key) + when + f.briefTime(at)
+		text := strings.TrimSpace(next.Node+" took over "+cmp.Or(f.incident.KeyName, f.incident.Key)) + when + f.briefTime(at)
 		f.dashedLine(f.x(at), y+6, y+24+leaderHeight+10, leaderColor)
 		f.dashedLine(f.x(at), y+24+leaderHeight+10+captionHeight, bottom, leaderColor)
 		f.labelAt(f.x(at)+5, f.x(at)-5, y+17, textStyle{size: 12.5, color: leaderColor, bold: true}, text)

@@ -2,7 +2,6 @@ package html
 
 import (
 	"cmp"
-	"encoding/base64"
 	"fmt"
 	"html/template"
 	"maps"
@@ -24,9 +23,10 @@ type pageView struct {
 	Title, Subtitle string
 	Class           string // of the verdict, for the colour
 	reports.Opening
-	// Figure is the picture of the incident, FigureFile the same as a URL, and Outline its few events.
-	Figure          template.HTML
-	FigureFile      template.URL
+	// Figures are the pictures of the opening, and Outline the few events of the incident. Porcupine is the ID of the
+	// anomaly whose drawing opens from the first picture.
+	Figures         []figure
+	Porcupine       string
 	Outline         []outlineRow
 	Messages        *messagesView
 	Outages         []outage
@@ -42,7 +42,8 @@ type pageView struct {
 	RulingNotes     []string
 	NotRestarted    []checker.NotRestarted
 	Confirmed       string
-	PassesDivergent bool
+	RecordsBehind   string
+	PassesBut       string // what a pass has found
 	PromiseKept     string // holds, violated or undecided
 	Log             string // what the system's own log adds
 	Facts           []fact
@@ -100,7 +101,10 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	p.Episodes = newEpisodes(in)
 	p.Leaders = reports.Leaders(v)
 	p.Confirmed = reports.Confirmed(v)
-	p.PassesDivergent = in.judged().PassesDivergent()
+	p.RecordsBehind = reports.RecordsBehind(v)
+	if in.judged().PassesWithFinding() {
+		p.PassesBut = cmp.Or(reports.Finding(v), "divergent")
+	}
 	p.FailoverRows = reports.FailoverTable(v, maxListed).Rows()
 	p.FailoverNotes = reports.FailoverNotes(v)
 	if v.Tested != nil {
@@ -143,10 +147,9 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	for i, e := range episodes {
 		outlines = append(outlines, picture.outline(e, logs.Quotes[i]))
 	}
-	if p.Incident != nil || p.IsElection {
-		figure := drawFigure(v, p.Incident, line, c)
-		p.Figure = template.HTML(figure) // it escapes its texts
-		p.FigureFile = template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(figure)))
+	p.Figures = drawFigures(in, line, c)
+	if n := slices.IndexFunc(p.Anomalies, func(a *anomaly) bool { return a.HasDrawing }); n >= 0 {
+		p.Porcupine = p.Anomalies[n].ID
 	}
 	if p.Incident != nil {
 		p.Outline = outlines[0]

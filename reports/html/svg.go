@@ -19,6 +19,8 @@ const (
 	softColor       = "#5d646d"
 	hairColor       = "#dcd9d1"
 	faultColor      = "#e9ebee"
+	deadColor       = "#454b53"
+	writesColor     = "#f5f3ee"
 	lagColor        = "#e0a100"
 	lagTintColor    = "#fbeec6"
 	lagTextColor    = "#7d5900"
@@ -56,6 +58,29 @@ func (s textStyle) cutToWidth(text string, width float64) string {
 	return string(runes[:max(0, int(float64(len(runes))*width/s.estimatedWidth(text))-1)]) + "…"
 }
 
+// wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must.
+func (s textStyle) wrap(text string, width float64) (lines []string) {
+	perLine := max(1, int(width/s.estimatedWidth("x")))
+	for utf8.RuneCountInString(text) > perLine {
+		runes := []rune(text)
+		text = string(runes)
+		head := string(runes[:perLine+1])
+		end := strings.LastIndex(head, " (")
+		if end <= 0 || strings.Contains(head[end:], ") ") {
+			end = strings.LastIndex(head, " ")
+		}
+		if end <= 0 {
+			end = len(string(runes[:perLine]))
+		}
+		lines = append(lines, text[:end])
+		text = strings.TrimPrefix(text[end:], " ")
+	}
+	if text != "" {
+		lines = append(lines, text)
+	}
+	return lines
+}
+
 // text writes a text whose baseline is at y.
 func (p *svg) text(x, y float64, style textStyle, text string) {
 	fmt.Fprintf(p, `<text x="%.1f" y="%.1f" font-size="%g" fill="%s"`, x, y, style.size, style.color)
@@ -70,6 +95,11 @@ func (p *svg) text(x, y float64, style textStyle, text string) {
 
 func (p *svg) rect(x, y, width, height float64, color string) {
 	fmt.Fprintf(p, `<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" fill="%s"/>`+"\n", x, y, max(width, 0), height, color)
+}
+
+func (p *svg) box(x, y, width, height float64, fill, border string, borderWidth float64) {
+	fmt.Fprintf(p, `<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" rx="4" fill="%s" stroke="%s" stroke-width="%g"/>`+"\n",
+		x, y, width, height, fill, border, borderWidth)
 }
 
 func (p *svg) dashedLine(x, top, bottom float64, color string) {

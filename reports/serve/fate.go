@@ -16,6 +16,8 @@ const (
 	kept       fate = "kept"
 	broken     fate = "broken"
 	undecided  fate = "undecided"
+	// keptWithFinding is only the colour of a pass with a divergence or a stale leader.
+	keptWithFinding fate = "finding"
 )
 
 // fateOf returns what happened to all promises of a run.

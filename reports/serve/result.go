@@ -20,5 +20,12 @@ func resultOf(v *checker.Verdict) result {
 	if final == nil { // earlier releases stored none
 		final = new(reports.ByPromises("", v).Final())
 	}
-	return result{final.Requirement, strings.TrimSuffix(final.Reason, "."), reports.Result(final.Answer), newFate(true, final.Answer)}
+	r := result{final.Requirement, strings.TrimSuffix(final.Reason, "."), reports.Result(final.Answer), newFate(true, final.Answer)}
+	if final.Answer == checker.Holds && reports.Finding(v) != "" {
+		r.Colour = keptWithFinding
+	}
+	if e := v.Incident; e != nil && e.Divergence.IsTold() && final.Answer == checker.Holds {
+		r.Reason = e.Divergence.Summary
+	}
+	return r
 }

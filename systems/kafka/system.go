@@ -80,7 +80,9 @@ func NewKRaft() *System {
 // Describe returns the system's description.
 func (k *System) Describe() systems.Description {
 	choices := []systems.Choice{systems.OneOf("workload", "leadership", "log")}
+	store := "ZooKeeper"
 	if k.Mode == KRaft {
+		store = "metadata log"
 		choices = append(choices, systems.OneOf("set", "", "metadata.log.max.record.bytes.between.snapshots=4096"))
 	}
 	leaders, data, mixed := k.Mode.brokerWorkloads()
@@ -116,10 +118,11 @@ To test an existing cluster, use "stalemate run kafka".`,
 			"broker-pause":  "pauses the broker that leads most partitions",
 			"broker-behind": "isolates a broker until it is out of sync, and then all other brokers instead",
 		},
-		Choices:     choices,
-		Failover:    controller,
-		KeyFailover: partition,
-		Guarantees:  append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
+		Choices:       choices,
+		Failover:      controller,
+		KeyFailover:   partition,
+		MetadataStore: store,
+		Guarantees:    append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second,
 			Settle: 35 * time.Second, // Kafka waits 30s for a push to be answered

@@ -26,6 +26,8 @@ type Cluster struct {
 	ValuesAreLeaders, OfRegisters bool
 	// HasVersions is set if the system returned any.
 	HasVersions bool
+	// KeyNames has the names that texts use in place of some keys.
+	KeyNames map[string]string
 
 	stories func(key int32) *keyStory // set by Periods
 }

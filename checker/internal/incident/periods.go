@@ -2,7 +2,6 @@ package incident
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -282,7 +281,6 @@ func (p *Period) classify() {
 
 // namedLeader returns the leader in a value of the model Leadership: b2 for "b2/5".
 func namedLeader(h *histories.History, op *histories.Operation) string {
-	value, _ := h.Data.Unpack(order.WroteOrSaw(op)).AsString()
-	leader, _, _ := strings.Cut(value, "/")
+	leader, _, _ := words.Leadership(h.Data.Unpack(order.WroteOrSaw(op)))
 	return leader
 }

@@ -207,7 +207,7 @@ func strandedAcknowledgements(h *histories.History, account func() *leaders.Acco
 }
 
 // strandedText tells the part of a rolled-back episode that follows the takeover.
-func (p *Period) strandedText() string {
+func (p *Period) strandedText(key string) string {
 	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
-		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", p.Key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lacking))
+		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lacking))
 }

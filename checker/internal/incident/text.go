@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -20,7 +21,12 @@ type Story struct {
 	// Successor is who had taken over from its node, or nil.
 	Successor *histories.Term
 	Text      string
+	// Before and After are what remains of Text around the story of a divergence, which takes the place of FitsNoOrder.
+	Before, After string
 }
+
+// FitsNoOrder is what is said of a node whose contradictory reads have no story.
+const FitsNoOrder = "gave answers that no single order explains"
 
 // Tell returns the story of one of the Periods.
 func (c *Cluster) Tell(p *Period) Story {
@@ -41,9 +47,10 @@ func (c *Cluster) Tell(p *Period) Story {
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
 		successor = &next
-		story = append(story, takeoverText(&next))
+		story = append(story, c.takeoverText(&next))
 	}
-	story = append(story, p.deedText())
+	deed := len(story)
+	story = append(story, p.deedText(cmp.Or(c.KeyNames[p.Key], p.Key)))
 	if p.AnsweredAfterMS != nil && p.Kind != RolledBack {
 		story = append(story, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", words.Moment(p.answeredAfter, 0)))
 	}
@@ -58,24 +65,31 @@ func (c *Cluster) Tell(p *Period) Story {
 	if text := c.replayText(p); text != "" {
 		story = append(story, text)
 	}
-	return Story{Candidates: candidates, Successor: successor, Text: strings.Join(story, " ")}
+	told := Story{Candidates: candidates, Successor: successor, Text: strings.Join(story, " ")}
+	told.Before = told.Text
+	if p.Kind == Contradiction {
+		story[deed] = fmt.Sprintf("%s %s served %s.", english.Capitalized(p.When()), words.Node(p.Node), p.countsText())
+		told.Before = strings.Join(story[:deed], " ")
+		told.After = strings.Join(story[deed:], " ")
+	}
+	return told
 }
 
-// deedText says what the node of a period did when.
-func (p *Period) deedText() string {
+// deedText says what the node of a period did when. key is the name of what it had led.
+func (p *Period) deedText(key string) string {
 	did := "was behind"
 	switch p.Kind {
 	case RolledBack:
-		return p.strandedText()
+		return p.strandedText(key)
 	case DeposedLeader:
 		switch {
 		case p.Evidence != leaders.CutOff:
-			did = "still answered as leader" + words.Prefixed(" of ", p.Key)
+			did = "still answered as leader" + words.Prefixed(" of ", key)
 		default:
-			did = "still answered" + words.Prefixed(" for ", p.Key)
+			did = "still answered" + words.Prefixed(" for ", key)
 		}
 	case Contradiction:
-		did = "gave answers that no single order explains"
+		did = FitsNoOrder
 	case FormerLeader:
 		did = "named former leaders"
 	}
@@ -83,10 +97,10 @@ func (p *Period) deedText() string {
 }
 
 // takeoverText says when a term began. It gives both bounds unless they are close.
-func takeoverText(t *histories.Term) string {
+func (c *Cluster) takeoverText(t *histories.Term) string {
 	text := nodeAsSubject(t.Node) + " took over"
 	if !t.Key.IsNil() {
-		text += " " + words.Short(t.Key)
+		text += " " + cmp.Or(c.KeyNames[words.Short(t.Key)], words.Short(t.Key))
 	}
 	return text + " " + boundsText(t.Began.Earliest, t.Began.Latest, words.Moment(t.Began.Latest, t.Began.Position)) + "."
 }

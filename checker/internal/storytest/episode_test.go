@@ -69,7 +69,8 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		},
 		{
 			"a node that goes back", "2s a write x; 3s a write y; 4s b read y; 5s b read x; 9s c read x", "contradiction lag",
-			"At 5.0 s b gave answers that no single order explains: 1 contradictory read and 1 stale read, at least 2000 ms old.",
+			"b went back. At 4.0 s it had y. At 5.0 s it had x, which is older. It is not known whether this healed. " +
+				"A copy that only lags never goes back. At 5.0 s b served 1 contradictory read and 1 stale read, at least 2000 ms old.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

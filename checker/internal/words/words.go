@@ -105,3 +105,16 @@ func Nodes(nodes []string) string {
 	}
 	return english.List(names)
 }
+
+// NoLeader is who leads a partition without a leader.
+const NoLeader = "nobody"
+
+// Leadership splits a value of the model Leadership: "b2/5" has the leader b2 and the epoch 5. The epoch may be missing.
+func Leadership(v histories.Value) (leader, epoch string, ok bool) {
+	text, ok := v.AsString()
+	leader, epoch, _ = strings.Cut(CutShort(text), "/")
+	if leader == "none" {
+		leader = NoLeader
+	}
+	return leader, epoch, ok
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -212,11 +211,7 @@ func (c *crowd) Committed(ctx context.Context) (map[string]int64, error) {
 	if c.Connected {
 		return nil, err // the positions of changes in the metadata log are not known
 	}
-	behind := leadership.OffsetsBehind(events, truth)
-	for _, path := range slices.Sorted(maps.Keys(behind)) {
-		c.Say("answers over %s were at most %d records of the metadata log behind", path, behind[path])
-	}
-	return behind, err
+	return leadership.OffsetsBehind(events, truth), err
 }
 
 func (c *crowd) truth(ctx context.Context) ([]protocol.Change, error) {

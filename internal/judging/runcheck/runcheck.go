@@ -80,6 +80,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		return nil, err
 	}
 	h, dropped := withoutVersions(h, o.Model)
+	o.Names = namesOf(info, h)
 	wipe := firstWipe(info, h)
 	v, err := checker.CheckWithLog(ctx, h, log, o)
 	if err != nil && wipe != "" {
@@ -120,6 +121,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
+	markExpectations(info, v)
 	v.OverlapBound = overlapBound(info, v)
 	v.SetRecorder(recorderOf(info))
 	var byPromises *policy.Policy

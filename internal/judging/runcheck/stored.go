@@ -35,7 +35,7 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	} else if err != nil {
 		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
 	}
-	for _, e := range v.Episodes {
+	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
 		if e.Proof != nil { // the incident shares it
 			e.Proof.Cause = causeIn(v, e.Proof)
 		}

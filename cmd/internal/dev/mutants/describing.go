@@ -10,14 +10,17 @@ import (
 // them changes no answer, class or exit code. Each has the names of its functions that do decide
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
-	"checker/episode.go":       {"setEpisodes", "gatherEpisodes"}, // turns the results of package incident into episodes
-	"checker/incident.go":      nil,                               // chooses the episode that reports begin with
-	"checker/leaders.go":       nil,                               // says who led when
-	"checker/explain.go":       nil,                               // words anomalies that have been found and counted
-	"checker/explain_brief.go": nil,                               // words long proofs
-	"checker/explain_cause.go": nil,                               // adds their causes
-	"checker/timeline.go":      nil,                               // arranges operations for a picture
-	"checker/visualize.go":     nil,                               // draws a history
+	"checker/episode.go":              {"setEpisodes", "gatherEpisodes"}, // turns the results of package incident into episodes
+	"checker/incident.go":             nil,                               // chooses the episode that reports begin with
+	"checker/divergences.go":          nil,                               // adds the stories of divergences
+	"checker/divergences_narrator.go": nil,                               // says what these need of a model
+	"checker/records_behind.go":       nil,                               // measures lag in records
+	"checker/leaders.go":              nil,                               // says who led when
+	"checker/explain.go":              nil,                               // words anomalies that have been found and counted
+	"checker/explain_brief.go":        nil,                               // words long proofs
+	"checker/explain_cause.go":        nil,                               // adds their causes
+	"checker/timeline.go":             nil,                               // arranges operations for a picture
+	"checker/visualize.go":            nil,                               // draws a history
 	// Describes faults.
 	"checker/internal/recorded/faults.go": {"FinalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
@@ -30,6 +33,7 @@ var describing = map[string][]string{
 // that appear lost, and the periods of deposed leaders.
 var describingPackages = map[string][]string{
 	"checker/internal/incident": {"setbacks.go", "key_story.go", "periods.go"},
+	"checker/internal/narrate":  nil,
 	"checker/internal/words":    nil,
 }
 

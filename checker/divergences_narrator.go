@@ -1,0 +1,50 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
+)
+
+// tellDivergences adds the stories and the tables of copies, if package narrate understands the data of the model.
+func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Options) {
+	data := d.narratedData(h)
+	if data == 0 {
+		return
+	}
+	h = h.Fork()
+	n := &narrate.Narrator{History: h, Data: data, Spec: specOf(h, d.object, o), Names: o.Names, Losses: *o.losses, IsSettled: settled(h)}
+	n.Losses.Any = v.ProvenLosses() > 0
+	if d.leaders {
+		n.AsksBroker = leaders.ScopesOf(h, true).AsBroker
+		n.LogLag = recorded.NewLogLag(h)
+		v.setRecordsBehind(h, n.LogLag)
+	}
+	storyteller{n, v}.tellAll()
+}
+
+// narratedData returns what the keys of a history hold, or 0 if there are no stories about such data.
+func (d *descriptor) narratedData(h *histories.History) narrate.Data {
+	switch kind := d.valueKind(); {
+	case d.leaders:
+		return narrate.Leaderships
+	case kind == written.Set:
+		return narrate.Sets
+	case kind == written.Counter:
+		return narrate.Counters
+	case kind == written.Opaque, d.firstState != nil: // its initial value is one for all keys together
+		return 0
+	case d.subject == OfMessages:
+		return narrate.Logs
+	case d.collects:
+		return narrate.Lists
+	case slices.Contains(h.Functions, functions.Append.Name()): // a read returns no single write's value
+		return 0
+	}
+	return narrate.Registers
+}

@@ -1,0 +1,198 @@
+package narrate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+func (b *table) newLane(name string, k *key) divergence.Lane {
+	lane := divergence.Lane{Name: name, Cells: make([]divergence.Cell, len(b.moments))}
+	if !k.value.IsNil() {
+		lane.Key = k.name()
+	}
+	return lane
+}
+
+func (b *table) laneOfWrites(k *key) divergence.Lane {
+	lane := b.newLane("written", k)
+	lane.OfWrites = true
+	namesLeader := func(a *access) bool {
+		_, _, ok := a.leadership()
+		return ok && a.key == k
+	}
+	if b.Names.Store != "" && slices.ContainsFunc(b.shown, namesLeader) {
+		lane.Name = b.Names.Store
+		lane.Part = "committed"
+	}
+	for n, m := range b.moments {
+		if i := slices.IndexFunc(m.accesses, func(a *access) bool { return a.isWrite && a.key == k }); i >= 0 {
+			lane.Cells[n] = b.cellOfWrite(m.accesses[i])
+		} else {
+			lane.Cells[n] = b.writtenBy(k, n)
+		}
+	}
+	return lane
+}
+
+func (b *table) cellOfWrite(write *access) divergence.Cell {
+	cell := b.cellOf(write)
+	switch b.Data {
+	case Sets:
+		cell.Text = "add " + cell.Text
+	case Counters:
+		cell.Text = "add " + cell.Text
+		if !b.isDatedBySending(write) {
+			sum, _ := write.key.object.(*counter).acknowledgedBy(write.Completed)
+			cell.Text += fmt.Sprint(", sum ", sum)
+		}
+	case Lists:
+		cell.Text = "append " + cell.Text
+	case Registers, Leaderships, Logs:
+	}
+	overlaps := func(other *access) bool {
+		isOther := other.isWrite && other.op != write.op && other.Outcome == histories.Happened
+		return isOther && !other.Precedes(write.Operation) && !write.Precedes(other.Operation)
+	}
+	switch {
+	case write.Outcome == histories.Failed:
+		cell.Note = "failed"
+	case write.Outcome == histories.Unknown:
+		cell.Note = cmp.Or(cell.Note, "not acknowledged")
+	case slices.ContainsFunc(b.shown, overlaps): // the columns would suggest an order
+		cell.Note = cmp.Or(cell.Note, "concurrent"+words.Prefixed(", through ", write.node()))
+	}
+	return cell
+}
+
+// writtenBy returns what the acknowledged writes make of a key at the nth moment. The cell is empty if they leave that
+// open, as two writes at once do.
+func (b *table) writtenBy(k *key, n int) divergence.Cell {
+	if c, isCounter := k.object.(*counter); isCounter {
+		sum, _ := c.acknowledgedBy(b.moments[n].position)
+		return divergence.Cell{Text: fmt.Sprint("sum ", sum)}
+	}
+	if !b.holdsOneValue() {
+		return divergence.Cell{}
+	}
+	const mostAtOnce = 8
+	var recent []*access
+	for _, p := range slices.Backward(k.writes[:b.begunBy(k, k.writes, n)]) {
+		write := k.write(p)
+		if write.Outcome != histories.Happened || (write.isListedAsLost() && b.Losses.ByLog) {
+			continue
+		}
+		// A write that has a cell may be dated by its sending.
+		if b.isBy(write, n) || (slices.Contains(b.shown, write) && b.instantOf(write).position <= b.moments[n].position) {
+			recent = append(recent, write)
+		}
+		if len(recent) == mostAtOnce {
+			break
+		}
+	}
+	for _, newest := range recent {
+		if !slices.ContainsFunc(recent, func(other *access) bool { return other != newest && !k.isOlder(other, newest) }) {
+			return b.plainCell(newest)
+		}
+	}
+	return divergence.Cell{}
+}
+
+// begunBy counts the accesses that began early enough to end by the nth moment.
+func (b *table) begunBy(k *key, all []place, n int) int {
+	m := &b.moments[n]
+	return sort.Search(len(all), func(i int) bool {
+		op := &k.History.Operations[all[i].op]
+		isAfterNext := n+1 < len(b.moments) && op.Invoked > b.moments[n+1].from
+		return op.Invoked > m.position && (isAfterNext || b.label(instant{op.Call, op.Invoked}) != b.label(m.instant))
+	})
+}
+
+// laneOfCopy returns the lane of a key in the copy that a read asked.
+func (b *table) laneOfCopy(of *access, k *key) divergence.Lane {
+	lane := b.newLane(words.Node(of.observer().Name(b.History)), k)
+	path := b.History.Paths[of.Path]
+	lane.Part = cmp.Or(b.Names.Paths[path], words.Prefixed("path ", path))
+	for n, m := range b.moments {
+		state := b.stateAt(of.node(), m.position)
+		own := slices.IndexFunc(m.accesses, func(a *access) bool { return !a.isWrite && a.key == k && a.observer() == of.observer() })
+		read := b.lastAnswer(of, k, n)
+		if own >= 0 {
+			read = m.accesses[own]
+		}
+		// A fault is recorded from before the kill until after the restart, so a node may answer within it.
+		answersInFault := read != nil && m.event == "" && b.stateAt(of.node(), read.Invoked) == divergence.Dead
+		if state == divergence.Dead && (own >= 0 || answersInFault) {
+			state = ""
+		}
+		if read != nil && state != divergence.Dead {
+			lane.Cells[n] = b.cellOf(read)
+			if b.when(read) != b.label(m.instant) {
+				lane.Cells[n].Earlier = b.when(read)
+			}
+		}
+		lane.Cells[n].State = state
+	}
+	return lane
+}
+
+// lastAnswer returns the last read of a copy between the nth moment and the one before, or nil.
+func (b *table) lastAnswer(of *access, k *key, n int) *access {
+	if b.Data == Logs {
+		return nil
+	}
+	all := k.readsOf(of.observer())
+	for _, p := range slices.Backward(all[:b.begunBy(k, all, n)]) {
+		switch read := k.read(p); {
+		case b.isBy(read, n-1), read.Completed < b.moments[0].from:
+			return nil
+		case b.isBy(read, n) && !slices.Contains(b.shown, read):
+			return read
+		}
+	}
+	return nil
+}
+
+func (b *table) plainCell(a *access) divergence.Cell {
+	cell := divergence.Cell{Text: b.bare(a), Index: new(int(a.Invoked))}
+	if leader, epoch, ok := a.leadership(); ok {
+		cell.Text = leader + " leads" + inEpoch(epoch)
+	}
+	if records, ok := b.LogLag.RecordsBehind(a.Operation); ok {
+		cell.RecordsBehind = &records
+	}
+	return cell
+}
+
+func (b *table) cellOf(a *access) divergence.Cell {
+	cell := b.plainCell(a)
+	c := b.citationOf(a)
+	cell.Note = c.note
+	if !a.isWrite && b.Losses.Any && b.holdsLostValue(a) {
+		cell.Note = cmp.Or(cell.Note, "has a lost write")
+	}
+	isMissed := func(c citation) bool {
+		return c.role == divergence.MissedWrite && c.knownAt() < a.Invoked && a.lacks(c.access)
+	}
+	// Of two conflicting answers, one is right if the story blames the other.
+	mayBeWrong := b.Story.Blamed == "" || b.Story.Blamed == a.node()
+	switch {
+	case c.role == divergence.WrongRead, c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost:
+		cell.Mark = divergence.Wrong
+	case mayBeWrong && (c.role == divergence.Conflicting || c.role == divergence.LastRead):
+		cell.Mark = divergence.Wrong
+	case !a.isWrite && a.isFinal() && slices.ContainsFunc(b.cited, isMissed):
+		cell.Mark = divergence.Wrong
+		cell.Note = cmp.Or(cell.Note, "lacks the change too")
+	case !a.isWrite && slices.ContainsFunc(b.cited, isMissed):
+		cell.Mark = divergence.Behind
+	case slices.Contains(b.shown, a):
+		cell.Mark = divergence.Evidence
+	}
+	return cell
+}

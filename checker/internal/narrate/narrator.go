@@ -1,0 +1,212 @@
+// Package narrate turns the proof of a divergence into a story, and into a table of what each copy held.
+//
+// A proof says that no order exists. People want to know what a node did instead. So this package looks among the
+// operations of a proof for a few patterns, each of which is a contradiction by itself:
+//
+//	write x 1, and then write y 2
+//	n2 reads y 2
+//	n2 reads x 0      n2 skipped a change
+//
+// A pattern asks only what is certain in every order of the writes: whether a read has a write, lacks it, or is older
+// than another read. register.go, collection.go and counter.go answer that, and say no when in doubt. So a story may be
+// missing, but it is not false. Only that a write is lost is taken from the checks.
+//
+// The patterns are in the files story_*.go, wording.go has their phrases, and copies.go makes the table.
+package narrate
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Data says what the keys of a history hold.
+type Data uint8
+
+// The kinds of data. The values of Leaderships are leaders with their epochs, such as "b2/5".
+const (
+	Registers Data = iota + 1
+	Leaderships
+	Sets
+	Counters
+	Lists
+	Logs
+)
+
+// Narrator tells the divergences of one history. It is not safe for concurrent use.
+type Narrator struct {
+	History *histories.History
+	Data    Data
+	// Spec gives the initial values, and the meaning of a read of nil.
+	Spec   model.Spec
+	Names  divergence.Names
+	Losses Losses
+	LogLag *recorded.LogLag
+	// IsSettled is set if the final reads came after the system had settled.
+	IsSettled bool
+	// AsksBroker reports whether a read of Leaderships asks a broker, and not a controller.
+	AsksBroker func(*histories.Operation) bool
+
+	final      int32     // the position from which reads are final
+	operations [][]int32 // by slot, see slotOf
+	keys       map[written.Key]*key
+}
+
+// Losses is what the checks have proven to be lost.
+type Losses struct {
+	// Any is set if they have counted some, which they need not list.
+	Any bool
+	// Writes are indexes into History.Operations, in order.
+	Writes []int32
+	// ByLog is set if the system's own log shows the losses.
+	ByLog bool
+}
+
+// Proof is the operations that show a divergence.
+type Proof struct {
+	Parts []Part
+	// Path is that of the reads, as an index into History.Paths, or -1 for all.
+	Path int16
+	// Keys, unless it is empty, has the keys of transactions that matter.
+	Keys []histories.Value
+	// ShowsLoss is set if the proof is that one of its messages was lost.
+	ShowsLoss bool
+}
+
+// Part is an operation of a proof.
+type Part struct {
+	// Index is the position of its invocation.
+	Index int
+	// For Logs, the rest says which of its messages is meant.
+	Log     string
+	Message histories.Value
+	Offset  *int64
+	IsSend  bool
+}
+
+// Tell returns the story that a proof shows, or nil if it fits none.
+func (n *Narrator) Tell(p Proof) *Tale {
+	s := n.newScene(p)
+	// The order decides between stories that are both true. A node that went back for good has never caught up either.
+	patterns := []func() *Tale{
+		s.lostWrite, s.twoValuesOfVersion, s.neverWritten, s.wentBack, s.cameBack, s.skipped, s.forkedLists,
+		s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.neverCaughtUp, s.shortSum, s.differentEnds,
+	}
+	if n.Data == Logs {
+		patterns = []func() *Tale{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}
+	}
+	for _, pattern := range patterns {
+		if t := pattern(); t != nil {
+			return t
+		}
+	}
+	return nil
+}
+
+// Untold returns a tale without a story, so that the table of a proof can be made. wrong is the position at which the
+// read began that completes the contradiction.
+func (n *Narrator) Untold(p Proof, wrong int) *Tale {
+	s := n.newScene(p)
+	t := s.begin(divergence.Other, slices.Concat(s.writes, s.reads)...)
+	for _, read := range s.reads {
+		if int(read.Invoked) == wrong {
+			t.cite(divergence.Conflicting, read, "fits no order")
+		}
+	}
+	return t
+}
+
+// Lag is like Untold for the proof of a stale read. It returns nil if the proof has no such read.
+func (n *Narrator) Lag(p Proof) *Tale {
+	s := n.newScene(p)
+	for _, read := range slices.Backward(s.reads) {
+		missed := s.missedBy(read)
+		if missed == nil {
+			continue
+		}
+		r := recoveryOfChange(read, missed)
+		t := s.begin(divergence.Other, missed, read, r.read)
+		t.cite(divergence.MissedWrite, missed, "")
+		t.cite(divergence.EarlierRead, read, "stale")
+		if r.isHealed {
+			t.cite(divergence.HealedRead, r.read, "has the change")
+		}
+		return t
+	}
+	return nil
+}
+
+// scene is the reads and writes of a proof, in order of invocation.
+type scene struct {
+	*Narrator
+	Proof
+	reads, writes []*access
+}
+
+// mostAccesses limits the reads, and the writes, that patterns combine.
+const mostAccesses = 24
+
+func (n *Narrator) newScene(p Proof) *scene {
+	n.indexOnce()
+	s := &scene{Narrator: n, Proof: p}
+	for _, part := range p.Parts {
+		for _, a := range n.accessesOf(part) {
+			switch {
+			case len(p.Keys) > 0 && !slices.Contains(p.Keys, a.key.value):
+			case a.isWrite:
+				s.writes = append(s.writes, a)
+			default:
+				s.reads = append(s.reads, a)
+			}
+		}
+	}
+	s.reads = s.reads[max(0, len(s.reads)-mostAccesses):]
+	s.writes = s.writes[max(0, len(s.writes)-mostAccesses):]
+	return s
+}
+
+func (s *scene) isOnPath(read *access) bool { return s.Path < 0 || read.Path == s.Path }
+
+// pairs yields each read with each other one.
+func (s *scene) pairs(yield func(a, b *access) bool) {
+	for _, a := range s.reads {
+		for _, b := range s.reads {
+			if a != b && !yield(a, b) {
+				return
+			}
+		}
+	}
+}
+
+// successions yields the pairs of reads of one copy of which the first ended before the second began.
+func (s *scene) successions(yield func(first, second *access) bool) {
+	for a, b := range s.pairs {
+		if a.observer() == b.observer() && a.Precedes(b.Operation) && !yield(a, b) {
+			return
+		}
+	}
+}
+
+// lackedBy returns some writes that a read lacks, those of the proof first.
+func (s *scene) lackedBy(read *access) []*access {
+	return slices.DeleteFunc(append(slices.Clone(s.writes), read.key.firstLacked(read)), func(w *access) bool { return !read.lacks(w) })
+}
+
+// heldBy returns some writes that a read has, the newest first.
+func (s *scene) heldBy(read *access) []*access {
+	return slices.DeleteFunc(append([]*access{read.key.newestHeld(read)}, s.writes...), func(w *access) bool { return !read.has(w) })
+}
+
+// missedBy returns a write that a read lacks, although it was known before the read began, or nil.
+func (s *scene) missedBy(read *access) *access {
+	for _, write := range s.lackedBy(read) {
+		if write.knownAt() < read.Invoked {
+			return write
+		}
+	}
+	return nil
+}

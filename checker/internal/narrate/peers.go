@@ -1,0 +1,56 @@
+package narrate
+
+import (
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+)
+
+// peerOf returns a read that fits, of another node on the path of a wrong read and near it in time, or nil.
+func peerOf(wrong *access, fits func(*access) bool) (nearest *access) {
+	distance := func(read *access) int32 { return max(read.Completed-wrong.Completed, wrong.Completed-read.Completed) }
+	k := wrong.key
+	for _, o := range k.observers() {
+		if first := k.read(k.readsOf(o)[0]); first.Node == 0 || first.Node == wrong.Node || first.Path != wrong.Path {
+			continue
+		}
+		if read := k.readAround(o, wrong.Invoked, fits); read != nil && (nearest == nil || distance(read) < distance(nearest)) {
+			nearest = read
+		}
+	}
+	return nearest
+}
+
+// readAround returns the last read of a copy before a position if that fits, or else its next read if that does, or nil.
+func (k *key) readAround(o order.Observer, position int32, fits func(*access) bool) *access {
+	all := k.readsOf(o)
+	next := k.invokedBefore(all, position)
+	for _, p := range all[max(0, next-1):min(next+1, len(all))] {
+		if read := k.read(p); fits(read) {
+			return read
+		}
+	}
+	return nil
+}
+
+// sayPeer says what another node had. The read may be nil.
+func (t *Tale) sayPeer(read *access) {
+	if read != nil {
+		t.sayOfPeer(read, "%s %s at %s.", t.subject(read), t.had(read), t.when(read))
+	}
+}
+
+func (t *Tale) sayOfPeer(read *access, format string, parts ...string) {
+	t.cite(divergence.PeerRead, read, "")
+	t.say(format, parts...)
+}
+
+// finalReads returns the last read of each copy of a key, if that came after the system had settled.
+func (k *key) finalReads() (reads []*access) {
+	for _, o := range k.observers() {
+		all := k.readsOf(o)
+		if last := k.read(all[len(all)-1]); last.isFinal() {
+			reads = append(reads, last)
+		}
+	}
+	return reads
+}

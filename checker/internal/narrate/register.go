@@ -1,0 +1,120 @@
+package narrate
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// register is a key whose writes replace each other. Versions order its states. Without them, a state is older than
+// another if every write that may have made it comes before every write that may have made the other.
+type register struct{ key *key }
+
+// makers returns the writes that may have made the state of an access, and whether it may be the initial state.
+func (r register) makers(a *access) (writes []*access, mayBeInitial bool) {
+	if a.isWrite {
+		return []*access{a}, false
+	}
+	writes = r.key.sourcesOf(a.datum, a)
+	if n := slices.IndexFunc(writes, func(w *access) bool { return a.hasVersion() && w.version == a.version }); n >= 0 {
+		return writes[n : n+1], false
+	}
+	return writes, a.datum == r.key.initial
+}
+
+func (r register) isOlder(a, b *access) bool {
+	if r.haveComparableVersions(a, b) {
+		return a.version < b.version
+	}
+	if a.datum == b.datum {
+		return false
+	}
+	older, olderMayBeInitial := r.makers(a)
+	newer, newerMayBeInitial := r.makers(b)
+	isExplained := len(newer) > 0 && (len(older) > 0 || olderMayBeInitial)
+	if !isExplained || newerMayBeInitial || max(len(older), len(newer)) == mostSources {
+		return false
+	}
+	for _, first := range older {
+		if slices.ContainsFunc(newer, func(second *access) bool { return !r.isReplacedBy(first, second) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// haveComparableVersions reports whether versions say which of two states is older. They do not if the states are from
+// two sides of a split, each of which counted on by itself:
+//
+//	r1 is cut off, and writes a as version 9
+//	r2 takes over, and writes b as version 6    b is newer
+func (r register) haveComparableVersions(a, b *access) bool {
+	if !a.hasVersion() || !b.hasVersion() {
+		return false
+	}
+	if a.version > b.version {
+		return r.haveComparableVersions(b, a)
+	}
+	lower := r.newestHeld(a)
+	higher := r.newestHeld(b)
+	if lower == nil || higher == nil {
+		return true
+	}
+	return lower.isListedAsLost() == higher.isListedAsLost() && higher.knownAt() > lower.Invoked
+}
+
+func (r register) isReplacedBy(first, second *access) bool {
+	if r.haveComparableVersions(first, second) {
+		return first.version < second.version
+	}
+	swapsIt := second.F == histories.CAS && second.Argument == first.datum
+	if swapsIt && first.datum != r.key.initial && len(r.key.writesOf(first.datum)) == 1 {
+		return true
+	}
+	return first.Precedes(second.Operation) || first.knownAt() < second.Invoked
+}
+
+func (r register) covers(a, b *access) bool {
+	if a.hasVersion() && a.version == b.version {
+		return a.datum == b.datum
+	}
+	return r.isOlder(b, a) || (a.datum == b.datum && !r.isOlder(a, b))
+}
+
+func (r register) has(read, write *access) bool {
+	// A later value includes a write only if that took effect at all.
+	return r.newestHeld(read) == write || (write.shownBy() != nil && r.isOlder(write, read))
+}
+
+func (r register) lacks(read, write *access) bool { return r.isOlder(read, write) }
+
+func (r register) newestHeld(read *access) *access {
+	writes, mayBeInitial := r.makers(read)
+	if len(writes) != 1 || mayBeInitial {
+		return nil
+	}
+	return writes[0]
+}
+
+// nearbyWrites is how many writes are searched for the next one that took effect.
+const nearbyWrites = 500
+
+func (r register) firstLacked(read *access) *access {
+	k := r.key
+	from := int32(0)
+	if writes, _ := r.makers(read); len(writes) > 0 {
+		from = writes[len(writes)-1].Invoked
+	}
+	later := k.invokedBetween(k.writes, from, histories.Open)
+	for _, p := range later[:min(len(later), nearbyWrites)] {
+		if write := k.write(p); read.lacks(write) && write.shownBy() != nil {
+			return write
+		}
+	}
+	return nil
+}
+
+func (r register) unwritten(read *access) (histories.Value, bool) {
+	writes, mayBeInitial := r.makers(read)
+	return read.value(), len(writes) == 0 && !mayBeInitial
+}

@@ -1,0 +1,138 @@
+package narrate
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+)
+
+const neverBack = "A copy that only lags never goes back."
+
+func (s *scene) wentBack() *Tale {
+	for newer, older := range s.successions {
+		if newer.key == older.key && older.key.isOlder(older, newer) {
+			return s.tellWentBack(newer, older)
+		}
+	}
+	return nil
+}
+
+// wentBackEarlier looks beyond the proof. That of a node which is stuck has only its final read, although the node may
+// have had the newer value long before.
+func (s *scene) wentBackEarlier() *Tale {
+	for _, wrong := range slices.Backward(s.reads) {
+		k := wrong.key
+		earlier := k.invokedBetween(k.readsOf(wrong.observer()), 0, wrong.Invoked)
+		back := gallop(len(earlier), func(i int) bool {
+			read := k.read(earlier[len(earlier)-1-i])
+			return read.Precedes(wrong.Operation) && k.isOlder(wrong, read)
+		})
+		if back < 0 {
+			continue
+		}
+		newer := k.read(earlier[len(earlier)-1-back])
+		if next := k.read(k.readsAfter(wrong.observer(), newer.Completed)[0]); k.isOlder(next, newer) && k.covers(wrong, next) {
+			wrong = next
+		}
+		return s.tellWentBack(newer, wrong)
+	}
+	return nil
+}
+
+func (s *scene) tellWentBack(newer, older *access) *Tale {
+	k := older.key
+	isRight := func(read *access) bool { return k.covers(read, newer) }
+	r := recoveryAfter(older, isRight, func(read *access) bool { return k.isOlder(read, newer) })
+	t := s.begin(divergence.WentBack, newer, older, r.read)
+	t.cite(divergence.EarlierRead, newer, "")
+	t.blame(older, "went back")
+	t.say("%s went back.", t.subject(older))
+	var missed *access
+	switch object := k.object.(type) {
+	case *collection:
+		gone, _ := object.firstMissing(older, newer)
+		missed = object.additionOf(gone, newer)
+		t.watch(k, gone)
+		t.summarize("%s went back, and dropped %s from %s", t.who(older), words.Short(gone), k.name())
+		t.say("At %s it %s.", t.when(newer), t.had(newer))
+		t.say("At %s%s the %s was gone: it %s.", t.when(older), t.restartBetween(newer, older), words.Short(gone), t.had(older))
+	case *counter:
+		t.summarize("%s went back from %s to %s", t.who(older), t.state(newer), t.bare(older))
+		t.say("At %s it %s.", t.when(newer), t.had(newer))
+		t.say("At %s%s it %s, although nothing was subtracted.", t.when(older), t.restartBetween(newer, older), t.had(older))
+	default:
+		missed = k.newestHeld(newer)
+		t.summarizeSetback(newer, older)
+		t.say("At %s it %s.", t.when(newer), t.had(newer))
+		t.say("At %s%s it %s, which is older.", t.when(older), t.restartBetween(newer, older), t.had(older))
+		if source := k.newestHeld(older); source != nil {
+			t.cite(divergence.OtherWrite, source, "")
+		}
+	}
+	if missed != nil {
+		t.cite(divergence.MissedWrite, missed, "")
+	}
+	t.sayRecovery(r)
+	t.Story.WhyNotLag = neverBack
+	return t
+}
+
+func (t *Tale) summarizeSetback(from, to *access) {
+	if _, _, ok := from.leadership(); ok {
+		t.summarize("%s went back from %s to %s as the leader of %s", t.who(to), t.bare(from), t.bare(to), to.key.name())
+		return
+	}
+	t.summarize("%s went back from %s to %s", t.who(to), t.state(from), t.bare(to))
+}
+
+// restartBetween returns a clause if the node of two reads was killed between them.
+func (t *Tale) restartBetween(first, second *access) string {
+	for _, f := range recorded.Faults(t.History) {
+		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
+		if isBetween && f.Hits(second.node()) && stateUnder(&f) == divergence.Dead {
+			return ", after its restart,"
+		}
+	}
+	return ""
+}
+
+// cameBack finds a copy that returned x, then y, and then x again, where nothing else orders the two writes.
+func (s *scene) cameBack() *Tale {
+	for first, middle := range s.successions {
+		for other, last := range s.successions {
+			if other != middle || !areOtherWrites(first, middle) || !areSameWrite(first, last) {
+				continue
+			}
+			t := s.begin(divergence.WentBack, first, middle, last)
+			t.cite(divergence.EarlierRead, first, "")
+			t.cite(divergence.EarlierRead, middle, "")
+			t.blame(last, "went back")
+			t.cite(divergence.OtherWrite, last.key.newestHeld(last), "")
+			t.cite(divergence.OtherWrite, last.key.newestHeld(middle), "")
+			t.summarizeSetback(middle, last)
+			t.say("%s went back.", t.subject(last))
+			t.say("It %s at %s, and then %s at %s.", t.had(first), t.when(first), t.bare(middle), t.when(middle))
+			t.say("At %s it %s again, although that had been written only once.", t.when(last), t.had(last))
+			isRight := func(read *access) bool { return read.key.covers(read, middle) }
+			t.sayRecovery(recoveryAfter(last, isRight, func(read *access) bool { return areSameWrite(read, last) }))
+			t.Story.WhyNotLag = neverBack
+			return t
+		}
+	}
+	return nil
+}
+
+// areSameWrite reports whether two reads of a register certainly returned one write, and areOtherWrites whether they
+// returned two.
+func areSameWrite(a, b *access) bool {
+	return haveKnownWrites(a, b) && a.key.newestHeld(a) == a.key.newestHeld(b)
+}
+
+func areOtherWrites(a, b *access) bool { return haveKnownWrites(a, b) && a.datum != b.datum }
+
+func haveKnownWrites(a, b *access) bool {
+	k := a.key
+	return k == b.key && k.holdsOneValue() && k.newestHeld(a) != nil && k.newestHeld(b) != nil
+}

@@ -1,0 +1,160 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Tale is a story with the accesses behind it.
+type Tale struct {
+	Story divergence.Story
+
+	*scene
+	// cast are the accesses whose order the story rests on. Their times get enough digits to differ.
+	cast   []*access
+	digits int
+	// isEarly is set if the whole cast is within the first tenth of a second. Times are then in milliseconds.
+	isEarly bool
+	cited   []citation
+	// elements are those of sets and lists that the story is about.
+	elements []element
+}
+
+// citation is an access that a story speaks of. note is for its cell.
+type citation struct {
+	*access
+	role divergence.Role
+	note string
+}
+
+type element struct {
+	key   *key
+	value histories.Value
+}
+
+// begin starts a tale. Some of the cast may be nil.
+func (s *scene) begin(kind divergence.Kind, cast ...*access) *Tale {
+	t := &Tale{scene: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}}
+	t.cast = slices.DeleteFunc(cast, func(a *access) bool { return a == nil })
+	for _, a := range t.cast {
+		if a.isWrite {
+			t.watch(a.key, a.value())
+		}
+	}
+	t.isEarly = !slices.ContainsFunc(t.cast, func(a *access) bool { return t.instantOf(a).time >= 1e8 })
+	for _, t.digits = range []int{1, 3, 4, 6} {
+		if t.timesDiffer() {
+			break
+		}
+	}
+	return t
+}
+
+func (t *Tale) timesDiffer() bool {
+	times := map[string]int64{}
+	for _, a := range t.cast {
+		at := t.instantOf(a)
+		if other, isTaken := times[t.label(at)]; isTaken && other != at.time {
+			return false
+		}
+		times[t.label(at)] = at.time
+	}
+	return true
+}
+
+// watch makes the words for a long set or list say whether it has an element.
+func (t *Tale) watch(k *key, value histories.Value) {
+	if e := (element{k, value}); !slices.Contains(t.elements, e) {
+		t.elements = append(t.elements, e)
+	}
+}
+
+// instant is an event of the history.
+type instant struct {
+	time     int64
+	position int32
+}
+
+func (t *Tale) instantOf(a *access) instant {
+	if t.isDatedBySending(a) {
+		return instant{a.Call, a.Invoked}
+	}
+	return instant{a.Return, a.Completed}
+}
+
+// isDatedBySending reports whether an access has no answer, or is a write that was read before its acknowledgement. A
+// story would otherwise say: at 6.0 s it had x = 1, written at 6.3 s.
+func (t *Tale) isDatedBySending(a *access) bool {
+	if a.Outcome != histories.Happened || a.Completed == histories.Open {
+		return true
+	}
+	readsItEarlier := func(read *access) bool { return !read.isWrite && read.Completed < a.Completed && read.has(a) }
+	return a.isWrite && slices.ContainsFunc(t.cast, readsItEarlier)
+}
+
+func (t *Tale) label(at instant) string {
+	if at.time == histories.UnknownTime {
+		return words.Moment(at.time, at.position)
+	}
+	if t.isEarly {
+		return fmt.Sprintf("%.*f ms", t.digits, float64(at.time)/1e6)
+	}
+	return fmt.Sprintf("%.*f s", t.digits, float64(at.time)/1e9)
+}
+
+func (t *Tale) when(a *access) string { return t.label(t.instantOf(a)) }
+
+// cite adds a fact, unless the story has that access already.
+func (t *Tale) cite(role divergence.Role, a *access, note string) {
+	if slices.ContainsFunc(t.cited, func(c citation) bool { return c.access == a }) {
+		return
+	}
+	t.cited = append(t.cited, citation{a, role, note})
+	fact := divergence.Fact{Role: role, Index: int(a.Invoked), Node: a.node(), Key: a.key.value, AtMS: words.KnownMS(t.instantOf(a).time)}
+	if _, isCollection := a.key.object.(*collection); a.isWrite || !isCollection {
+		fact.Value = a.value()
+	}
+	t.Story.Facts = append(t.Story.Facts, fact)
+}
+
+// blame cites a read as wrong, and its node with it.
+func (t *Tale) blame(read *access, note string) {
+	t.cite(divergence.WrongRead, read, note)
+	t.Story.Blamed = read.node()
+}
+
+// say adds a sentence. Each %s of the format stands for one of the parts.
+func (t *Tale) say(format string, parts ...string) {
+	t.Story.Sentences = append(t.Story.Sentences, fill(format, parts))
+}
+
+func (t *Tale) summarize(format string, parts ...string) { t.Story.Summary = fill(format, parts) }
+
+func fill(format string, parts []string) string {
+	arguments := make([]any, len(parts))
+	for i, part := range parts {
+		arguments[i] = part
+	}
+	return fmt.Sprintf(format, arguments...)
+}
+
+// Climax returns the operation at which the contradiction became visible, or nil.
+func (t *Tale) Climax() *histories.Operation {
+	var found *access
+	for _, c := range t.cited {
+		switch {
+		case c.role == divergence.WrongRead:
+			return c.Operation
+		case found == nil, c.role == divergence.Conflicting && c.Invoked > found.Invoked:
+			found = c.access
+		}
+	}
+	if found == nil {
+		return nil
+	}
+	return found.Operation
+}

@@ -1,0 +1,39 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// RecordsBehind says how far the answers of a node on one path were behind a metadata log.
+type RecordsBehind struct {
+	Node string `json:"node"`
+	Path string `json:"path"`
+	// Max is the most records that one answer lacked. It counts only records that other answers or writes had shown, so
+	// it is a lower bound.
+	Max int64 `json:"max"`
+}
+
+// setRecordsBehind measures each node and path whose answers have offsets. lag is nil if none has.
+func (v *Verdict) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
+	if lag == nil {
+		return
+	}
+	most := map[recorded.NodeAndPath]int64{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if records, ok := lag.RecordsBehind(op); ok {
+			at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
+			most[at] = max(most[at], records)
+		}
+	}
+	for at, records := range most {
+		v.RecordsBehind = append(v.RecordsBehind, RecordsBehind{h.Nodes[at.Node], h.Paths[at.Path], records})
+	}
+	slices.SortFunc(v.RecordsBehind, func(a, b RecordsBehind) int {
+		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Node, b.Node))
+	})
+}

@@ -1,0 +1,279 @@
+package html
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/reports/internal/capital"
+	"github.com/stalemate-io/stalemate/reports/internal/cells"
+)
+
+// copiesFigure draws the copies of an episode. Each moment has a column that is as wide as its values need, so every
+// operation of the proof can be read, however long the history is.
+type copiesFigure struct {
+	svg
+	*divergence.Copies
+	// keysLeft is where the names of keys begin. edges has the left edge of each column, and the right one of the last.
+	keysLeft float64
+	edges    []float64
+	// tints has the colour of each value that the story is about.
+	tints map[keyedValue]string
+}
+
+type keyedValue struct{ key, text string }
+
+// The measures of the picture, in pixels.
+const (
+	lineHeight      = 14
+	cellGap         = 5 // around a box
+	narrowestColumn = 96
+	widestText      = 170
+	widestName      = 190
+)
+
+var (
+	valueStyle  = textStyle{size: 12, color: inkColor, anchor: "middle"}
+	remarkStyle = textStyle{size: 10.5, color: softColor, anchor: "middle"}
+	storyStyle  = textStyle{size: 13, color: inkColor}
+	valueTints  = []string{"#cfe2f5", "#cdebd3", "#e4d9f5", "#f3e3cf", "#c8ecec", "#e8ecc4"}
+	markColors  = map[divergence.Mark]string{divergence.Wrong: divergenceColor, divergence.Behind: lagColor, divergence.Evidence: inkColor, "": hairColor}
+	markWidths  = map[divergence.Mark]float64{divergence.Wrong: 3, divergence.Behind: 2, divergence.Evidence: 1.2, "": 1}
+)
+
+func drawCopies(e *checker.Episode, v *checker.Verdict) string {
+	f := &copiesFigure{Copies: e.Copies}
+	f.layOutColumns()
+	f.chooseTints()
+	title := e.Summary()
+	if e.Divergence.IsTold() {
+		title = e.Divergence.Summary
+	}
+	y := f.drawParagraph(8, titleStyle, capital.UnlessName(title, v))
+	if e.Divergence.IsTold() {
+		y = f.drawParagraph(y+2, storyStyle, "This is more than lag. "+e.Divergence.WhyNotLag)
+	} else if cmp.Or(v.Paths[e.Path], v).Verdict == checker.ClassOrderedLag {
+		y = f.drawParagraph(y+2, storyStyle, "This is only lag: one order of the changes explains all answers on this path.")
+	}
+	y = f.drawMoments(y + 16)
+	for lanes := f.Lanes; len(lanes) > 0; {
+		n := 1
+		for n < len(lanes) && isSameCopy(lanes[0], lanes[n]) {
+			n++
+		}
+		y = f.drawCopy(lanes[:n], y)
+		lanes = lanes[n:]
+	}
+	y = f.drawLegend(y + 22)
+	return f.document(math.Round(f.right())+figureMargin, y+14, e.Text)
+}
+
+func isSameCopy(a, b divergence.Lane) bool {
+	return a.Name == b.Name && a.Part == b.Part && a.OfWrites == b.OfWrites
+}
+
+func (f *copiesFigure) right() float64 { return f.edges[len(f.edges)-1] }
+
+func (f *copiesFigure) middleOf(moment int) float64 { return (f.edges[moment] + f.edges[moment+1]) / 2 }
+
+// roomOf returns how wide a text in a column may be.
+func (f *copiesFigure) roomOf(moment int) float64 {
+	return f.edges[moment+1] - f.edges[moment] - 2*cellGap
+}
+
+func (f *copiesFigure) layOutColumns() {
+	var names, keys float64
+	widths := slices.Repeat([]float64{narrowestColumn}, len(f.Moments))
+	for _, lane := range f.Lanes {
+		names = max(names, nameStyle.estimatedWidth(lane.Name), smallStyle.estimatedWidth(lane.Part))
+		keys = max(keys, plainStyle.estimatedWidth(lane.Key))
+		for n, cell := range lane.Cells {
+			for word := range strings.FieldsSeq(cell.Text) {
+				widths[n] = max(widths[n], min(valueStyle.estimatedWidth(word), widestText)+4*cellGap)
+			}
+		}
+	}
+	f.keysLeft = figureMargin + cellGap + min(names, widestName) + 8
+	f.edges = []float64{f.keysLeft + min(keys, widestName) + 8}
+	spare := figureRight - f.edges[0]
+	for _, width := range widths {
+		spare -= width
+	}
+	for _, width := range widths {
+		f.edges = append(f.edges, f.right()+width+max(spare, 0)/float64(len(widths)))
+	}
+}
+
+// chooseTints lets the eye follow a value from its write to the copies. No two values share a colour.
+func (f *copiesFigure) chooseTints() {
+	f.tints = map[keyedValue]string{}
+	count := map[keyedValue]int{}
+	for _, lane := range f.Lanes {
+		for _, cell := range lane.Cells {
+			count[keyedValue{lane.Key, cell.Text}]++
+		}
+	}
+	for _, lane := range f.Lanes {
+		for _, cell := range lane.Cells {
+			value := keyedValue{lane.Key, cell.Text}
+			if cell.Mark != "" && cell.Mark != divergence.Behind && count[value] > 1 && f.tints[value] == "" && len(f.tints) < len(valueTints) {
+				f.tints[value] = valueTints[len(f.tints)]
+			}
+		}
+	}
+}
+
+// drawParagraph writes a text below y. Like the other methods that draw, it returns where that ends.
+func (f *copiesFigure) drawParagraph(y float64, style textStyle, text string) float64 {
+	for _, line := range style.wrap(text, f.right()) {
+		y += style.size + 5
+		f.text(figureMargin, y, style, line)
+	}
+	return y
+}
+
+func (f *copiesFigure) drawMoments(top float64) float64 {
+	eventStyle := textStyle{size: 11, color: leaderColor, anchor: "middle"}
+	rows := 0
+	for n, m := range f.Moments {
+		rows = max(rows, len(eventStyle.wrap(m.Event, f.roomOf(n))))
+	}
+	y := top + float64(rows+1)*lineHeight
+	f.text(figureMargin+cellGap, y, smallStyle, "time →")
+	for n, m := range f.Moments {
+		lines := eventStyle.wrap(m.Event, f.roomOf(n))
+		for i, line := range lines {
+			f.text(f.middleOf(n), y-float64(len(lines)-i)*lineHeight, eventStyle, line)
+		}
+		f.text(f.middleOf(n), y, textStyle{size: 12, color: inkColor, bold: true, anchor: "middle"}, m.Label)
+	}
+	return y + 8
+}
+
+// drawCopy draws the lanes of one copy.
+func (f *copiesFigure) drawCopy(lanes []divergence.Lane, top float64) float64 {
+	first := lanes[0]
+	height := 0.0
+	for _, lane := range lanes {
+		height += f.heightOf(lane)
+	}
+	if slices.ContainsFunc(first.Cells, func(c divergence.Cell) bool { return c.State != "" && c.State != divergence.Dead }) {
+		height += lineHeight
+	}
+	if first.OfWrites {
+		f.rect(figureMargin, top, f.right()-figureMargin, height, writesColor)
+	}
+	f.text(figureMargin+cellGap, top+18, nameStyle, nameStyle.cutToWidth(first.Name, widestName))
+	f.text(figureMargin+cellGap, top+31, smallStyle, smallStyle.cutToWidth(first.Part, widestName))
+	f.drawStates(first.Cells, top, height)
+	y := top
+	for _, lane := range lanes {
+		middle := y + f.heightOf(lane)/2
+		f.text(f.keysLeft, middle+4, plainStyle, plainStyle.cutToWidth(lane.Key, widestName))
+		f.drawLane(lane, middle)
+		y += f.heightOf(lane)
+	}
+	f.rect(figureMargin, top+height, f.right()-figureMargin, 1, hairColor)
+	return top + height + 1
+}
+
+// drawStates draws a band over the moments at which a node was dead, paused or cut off.
+func (f *copiesFigure) drawStates(all []divergence.Cell, top, height float64) {
+	for from := 0; from < len(all); {
+		state := all[from].State
+		to := from + 1
+		for to < len(all) && all[to].State == state {
+			to++
+		}
+		left := f.edges[from]
+		width := f.edges[to] - left
+		if state == divergence.Dead {
+			f.rect(left+cellGap, top+cellGap, width-2*cellGap, height-2*cellGap, deadColor)
+			f.text(left+width/2, top+height/2+4, deadStyle, string(state))
+		} else if state != "" {
+			f.rect(left, top, width, height, faultColor)
+			f.text(left+cellGap, top+height-5, smallStyle, string(state))
+		}
+		from = to
+	}
+}
+
+// linesOf returns the lines of a cell's value, and those below it.
+func (f *copiesFigure) linesOf(cell divergence.Cell, moment int) (value, remarks []string) {
+	for _, remark := range cells.Remarks(cell) {
+		remarks = append(remarks, remarkStyle.wrap(remark, f.roomOf(moment))...)
+	}
+	return valueStyle.wrap(cell.Text, f.roomOf(moment)), remarks
+}
+
+func (f *copiesFigure) heightOf(lane divergence.Lane) float64 {
+	lines := 1
+	for n, cell := range lane.Cells {
+		value, remarks := f.linesOf(cell, n)
+		lines = max(lines, len(value)+len(remarks))
+	}
+	return float64(lines)*lineHeight + 4*cellGap + 2
+}
+
+// drawLane draws a box for each answer and each write. A band continues a write for as long as it is the newest.
+func (f *copiesFigure) drawLane(lane divergence.Lane, middle float64) {
+	const bandHeight = 18
+	for n, cell := range slices.Backward(lane.Cells) { // so that a box covers the beginning of its band
+		width := f.edges[n+1] - f.edges[n]
+		tint := cmp.Or(f.tints[keyedValue{lane.Key, cell.Text}], paperColor)
+		continues := func(n int) bool {
+			return lane.OfWrites && n > 0 && n < len(lane.Cells) && lane.Cells[n].Mark == "" && lane.Cells[n].Text == lane.Cells[n-1].Text
+		}
+		if cell.State != divergence.Dead && !lane.OfWrites {
+			f.rect(f.edges[n], middle, width, 1, hairColor)
+		}
+		switch {
+		case cell.Text == "":
+		case continues(n):
+			f.rect(f.edges[n]-cellGap-1, middle-bandHeight/2, width+1, bandHeight, tint)
+			if !continues(n + 1) {
+				f.text(f.middleOf(n), middle+4, remarkStyle, "unchanged")
+			}
+		default:
+			f.drawCell(cell, tint, n, middle)
+		}
+	}
+}
+
+func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, middle float64) {
+	value, remarks := f.linesOf(cell, moment)
+	height := float64(len(value)+len(remarks))*lineHeight + 2*cellGap
+	f.box(f.edges[moment]+cellGap, middle-height/2, f.roomOf(moment), height, tint, markColors[cell.Mark], markWidths[cell.Mark])
+	ofValue := valueStyle
+	ofRemarks := remarkStyle
+	if cell.Mark == "" {
+		ofValue.color = softColor
+	} else if cell.Mark == divergence.Wrong {
+		ofRemarks.color = divergenceColor
+		ofRemarks.bold = true
+	}
+	y := middle - height/2 + 2
+	for _, line := range value {
+		y += lineHeight
+		f.text(f.middleOf(moment), y, ofValue, line)
+	}
+	for _, line := range remarks {
+		y += lineHeight
+		f.text(f.middleOf(moment), y, ofRemarks, line)
+	}
+}
+
+func (f *copiesFigure) drawLegend(y float64) float64 {
+	x := float64(figureMargin)
+	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind, divergence.Evidence} {
+		if cells.HasMark(f.Copies, mark) {
+			f.box(x+1, y-10, 20, 12, paperColor, markColors[mark], markWidths[mark])
+			f.text(x+28, y, smallStyle, cells.Meanings[mark])
+			x += smallStyle.estimatedWidth(cells.Meanings[mark]) + 24
+		}
+	}
+	return f.drawParagraph(y+2, smallStyle, cells.Explanation+" Time is not to scale.")
+}

@@ -1,0 +1,24 @@
+//go:build browser
+
+package html
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
+)
+
+func TestBrowserOpensPorcupineFromThePictureOfADivergence(t *testing.T) {
+	b := open(t, render(t, skippedAmidReads(t, 100), MaxDrawn), browsertest.Desktop)
+	const overlapping = `(texts => texts.filter((a, i) => texts.slice(0, i).some(b => {
+		const x = a.getBBox(), y = b.getBBox();
+		return x.x < y.x + y.width && y.x < x.x + x.width && Math.abs(x.y - y.y) < 8;
+	})).map(e => e.textContent).join())([...document.querySelectorAll('#incident text')].filter(e => e.textContent))`
+	if texts := eval[string](b, overlapping); texts != "" {
+		t.Errorf("these texts cover others: %s", texts)
+	}
+	b.Run(chromedp.Click("#incident button.porcupine"))
+	b.Await(`document.getElementById('porcupine').open && document.querySelector('#porcupine iframe').srcdoc.includes('read of colour that returned red')`)
+}

@@ -1,0 +1,92 @@
+package html
+
+import (
+	"encoding/xml"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	notation "github.com/stalemate-io/stalemate/internal/testing/script"
+)
+
+// skippedAmidReads returns a history in which n2 restarts, and skips a change. Its two reads that show this are a
+// millisecond apart, and n3 answers some number of other reads.
+func skippedAmidReads(t *testing.T, reads int) Input {
+	story := []string{"default lasts=100us", "1s 0: n1 write colour red; 2s 0: n1 write colour blue; 3s 0: n1 write size large",
+		"4s start-kill n2; 5s stop-kill n2; 30s 2: n2 read size large; 30.001s 2: n2 read colour red"}
+	for i := range reads {
+		story = append(story, fmt.Sprintf("%dms 3: n3 read colour blue", 3000+i))
+	}
+	return testInput(t, "skipped", notation.History(t, story...))
+}
+
+// textsOfPicture returns the texts that the picture of an incident shows.
+func textsOfPicture(t *testing.T, in Input) []string {
+	t.Helper()
+	var drawn strings.Builder
+	if err := WriteSVG(&drawn, in); err != nil {
+		t.Fatal(err)
+	}
+	var picture struct {
+		Texts []string `xml:"text"`
+	}
+	if err := xml.Unmarshal([]byte(drawn.String()), &picture); err != nil {
+		t.Fatal(err)
+	}
+	return picture.Texts
+}
+
+func TestThePictureShowsTheProofInHistoriesOfAnyLength(t *testing.T) {
+	for _, reads := range []int{0, 50_000} {
+		texts := textsOfPicture(t, skippedAmidReads(t, reads))
+		rest := texts
+		for _, want := range []string{"n2 skipped the change of colour to blue", "30.000 s", "30.001 s",
+			"written", "colour", "blue", "red", "size", "large", "n2", "dead", "colour", "red", "size", "large"} {
+			n := slices.Index(rest, want)
+			if n < 0 {
+				t.Fatalf("with %d reads, %q is not in its place: %q", reads, want, texts)
+			}
+			rest = rest[n+1:]
+		}
+	}
+}
+
+func TestADeadLeaderIsDrawnAsDead(t *testing.T) {
+	h := notation.History(t, "0s a leads; 1s 0: a write x 1; 2s 0: a write x 2; 3s start-kill a; 8s 1: c read x 1; 9s b leads")
+	if texts := textsOfPicture(t, testInput(t, "lag", h)); !slices.Contains(texts, "a is dead") {
+		t.Errorf("got %q", texts)
+	}
+}
+
+func TestAVerdictWithoutStoriesStillHasAPicture(t *testing.T) {
+	in := skippedAmidReads(t, 0)
+	in.Verdict.Incident = nil
+	for i := range in.Verdict.Episodes {
+		in.Verdict.Episodes[i].Divergence = nil
+		in.Verdict.Episodes[i].Copies = nil
+	}
+	if texts := textsOfPicture(t, in); texts[0] != "n2 gave answers that no single order explains" {
+		t.Errorf("got %q", texts)
+	}
+}
+
+func TestAPassWithAFindingIsNotGreen(t *testing.T) {
+	const start = "default every=1s; a leads; 0: a write x 1; b leads; 0: b write x 2"
+	for story, want := range map[string]string{
+		"1: b read x 2":                `result-holds">PASS<`,
+		"1: a read x 1; a claims":      `result-undecided">PASS, but with a stale leader<`,
+		"1: c read x 2; 1: c read x 1": `result-undecided">PASS, but divergent<`,
+	} {
+		in := Input{History: notation.History(t, start, story), Options: checker.Options{Promise: checker.None}}
+		var err error
+		in.Verdict, err = checker.Check(in.History, in.Options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(render(t, in, MaxDrawn), want) {
+			t.Errorf("%s: the page lacks %s", story, want)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/reports/internal/cells"
+)
+
+// mostMoments is how many columns a summary has room for. A longer table leaves out the optional ones.
+const mostMoments = 7
+
+// copies writes what the picture of a divergence shows, since a job's summary cannot show SVG.
+func (m *markdown) copies(c *divergence.Copies) {
+	var b strings.Builder
+	row := func(head string, cell func(moment int) string) {
+		b.WriteString("| " + head + " ")
+		for n, moment := range c.Moments {
+			if !moment.IsOptional || len(c.Moments) <= mostMoments {
+				b.WriteString("| " + cell(n) + " ")
+			}
+		}
+		b.WriteString("|\n")
+	}
+	row("copy", func(n int) string { return inline(c.Moments[n].Label + prefixed(": ", c.Moments[n].Event)) })
+	row("---", func(int) string { return "---" })
+	for _, lane := range c.Lanes {
+		row("**"+inline(lane.Name)+"**"+inline(prefixed(", ", lane.Part)+prefixed(": ", lane.Key)), func(n int) string { return markdownCell(lane.Cells[n]) })
+	}
+	legend := []string{cells.Explanation}
+	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind} {
+		if cells.HasMark(c, mark) {
+			legend = append(legend, markSigns[mark]+cells.Meanings[mark]+".")
+		}
+	}
+	m.part(b.String() + "\n" + strings.Join(legend, " ") + "\n\n")
+}
+
+var markSigns = map[divergence.Mark]string{divergence.Wrong: "❌ ", divergence.Behind: "⏳ "}
+
+func markdownCell(c divergence.Cell) string {
+	text := inline(strings.TrimSpace(c.Text))
+	if c.Mark == divergence.Wrong && text != "" {
+		text = "**" + text + "**"
+	}
+	remarks := withoutEmpty(slices.Concat(cells.Remarks(c), []string{string(c.State)})...)
+	if len(remarks) == 0 {
+		return markSigns[c.Mark] + text
+	}
+	return strings.TrimSpace(markSigns[c.Mark] + text + " *" + inline(strings.Join(remarks, ", ")) + "*")
+}
