@@ -141,7 +141,12 @@ func (s storyteller) tellFirstLoss() {
 	write := &s.History.Operations[s.Losses.Writes[0]]
 	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: -1}
 	if tale := s.Tell(proof); tale != nil && tale.Story.Kind == divergence.Lost {
-		s.addOther(s.History.Paths[tale.Climax().Path], tale, nil)
+		// A loss concerns all paths. With that of the worst episode, it is ranked beside that episode.
+		path := s.History.Paths[tale.Climax().Path]
+		if ranked := s.v.RankedEpisodes(nil); len(ranked) > 0 {
+			path = ranked[0].Path
+		}
+		s.addOther(path, tale, nil)
 	}
 }
 

@@ -204,7 +204,7 @@ func (f *copiesFigure) drawStates(all []divergence.Cell, top, height float64) {
 // linesOf returns the lines of a cell's value, and those below it.
 func (f *copiesFigure) linesOf(cell divergence.Cell, moment int) (value, remarks []string) {
 	for _, remark := range cells.Remarks(cell) {
-		remarks = append(remarks, remarkStyle.wrap(remark, f.roomOf(moment))...)
+		remarks = append(remarks, remarkStyleOf(cell).wrap(remark, f.roomOf(moment))...)
 	}
 	return valueStyle.wrap(cell.Text, f.roomOf(moment)), remarks
 }
@@ -224,17 +224,14 @@ func (f *copiesFigure) drawLane(lane divergence.Lane, middle float64) {
 	for n, cell := range slices.Backward(lane.Cells) { // so that a box covers the beginning of its band
 		width := f.edges[n+1] - f.edges[n]
 		tint := cmp.Or(f.tints[keyedValue{lane.Key, cell.Text}], paperColor)
-		continues := func(n int) bool {
-			return lane.OfWrites && n > 0 && n < len(lane.Cells) && lane.Cells[n].Mark == "" && lane.Cells[n].Text == lane.Cells[n-1].Text
-		}
 		if cell.State != divergence.Dead && !lane.OfWrites {
 			f.rect(f.edges[n], middle, width, 1, hairColor)
 		}
 		switch {
 		case cell.Text == "":
-		case continues(n):
+		case continuesWrite(lane, n):
 			f.rect(f.edges[n]-cellGap-1, middle-bandHeight/2, width+1, bandHeight, tint)
-			if !continues(n + 1) {
+			if !continuesWrite(lane, n+1) {
 				f.text(f.middleOf(n), middle+4, remarkStyle, "unchanged")
 			}
 		default:
@@ -243,17 +240,32 @@ func (f *copiesFigure) drawLane(lane divergence.Lane, middle float64) {
 	}
 }
 
+// continuesWrite reports whether the nth cell of a lane has the same write as the one before.
+func continuesWrite(lane divergence.Lane, n int) bool {
+	if !lane.OfWrites || n == 0 || n == len(lane.Cells) {
+		return false
+	}
+	before := lane.Cells[n-1]
+	cell := lane.Cells[n]
+	return cell.Mark == "" && cell.Index != nil && before.Index != nil && *cell.Index == *before.Index
+}
+
+func remarkStyleOf(cell divergence.Cell) textStyle {
+	style := remarkStyle
+	if cell.Mark == divergence.Wrong {
+		style.color = divergenceColor
+		style.bold = true
+	}
+	return style
+}
+
 func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, middle float64) {
 	value, remarks := f.linesOf(cell, moment)
 	height := float64(len(value)+len(remarks))*lineHeight + 2*cellGap
 	f.box(f.edges[moment]+cellGap, middle-height/2, f.roomOf(moment), height, tint, markColors[cell.Mark], markWidths[cell.Mark])
 	ofValue := valueStyle
-	ofRemarks := remarkStyle
 	if cell.Mark == "" {
 		ofValue.color = softColor
-	} else if cell.Mark == divergence.Wrong {
-		ofRemarks.color = divergenceColor
-		ofRemarks.bold = true
 	}
 	y := middle - height/2 + 2
 	for _, line := range value {
@@ -262,7 +274,7 @@ func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, m
 	}
 	for _, line := range remarks {
 		y += lineHeight
-		f.text(f.middleOf(moment), y, ofRemarks, line)
+		f.text(f.middleOf(moment), y, remarkStyleOf(cell), line)
 	}
 }
 

@@ -66,7 +66,7 @@ func (t *Tale) Copies(causes []histories.FaultSpan) *divergence.Copies {
 
 func (b *table) isNeeded(a *access) bool {
 	c := b.citationOf(a)
-	return c.access != nil && c.role != divergence.PeerRead
+	return c.access != nil && (c.role != divergence.PeerRead || b.Story.Kind == divergence.Lost)
 }
 
 func (b *table) citationOf(a *access) citation {

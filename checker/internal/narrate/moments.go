@@ -76,9 +76,9 @@ func (b *table) addEventMoments(causes []histories.FaultSpan) {
 		b.addEvent(instant{f.From, f.Start}, event)
 	}
 	if term := b.firstTakeover(b.moments[0].from, b.moments[len(b.moments)-1].position); term != nil {
-		event := words.Node(term.Node) + " now leads"
+		event := words.Node(term.Node) + " leads by now"
 		if b.Data == Leaderships && term.Key.IsNil() {
-			event = words.Node(term.Node) + " is now controller"
+			event = words.Node(term.Node) + " is controller by now"
 		}
 		b.addEvent(instant{term.Began.Latest, term.Began.Position}, event)
 	}

@@ -74,7 +74,11 @@ func (s *scene) tellLost(write *access) *Tale {
 		t.say("At %s %s %s.", t.when(seen), t.who(seen), t.had(seen))
 	}
 	if wrong != nil {
-		t.cite(divergence.WrongRead, wrong, "lacks the lost write")
+		role := divergence.PeerRead // by itself, it may only lag
+		if wrong.isFinal() {
+			role = divergence.WrongRead
+		}
+		t.cite(role, wrong, "lacks the lost write")
 		older := ""
 		if t.holdsOneValue() {
 			older = ", which is older"
@@ -85,7 +89,7 @@ func (s *scene) tellLost(write *access) *Tale {
 	case write.isInNoFinalRead():
 		t.say("No read had the write after the system had settled.")
 	case s.Losses.ByLog:
-		t.say("The write is gone for good: the system's own log does not have it.")
+		t.Story.WhyNotLag = "The system's own log lacks the write, so no copy can ever catch up with it."
 	default:
 		t.say("The system went on without the write.")
 	}
