@@ -138,6 +138,11 @@ func Check(h *histories.History, final int32) (*Result, error) {
 
 func (c *check) reportAnomaly(kind Kind, why string, ops ...*op) {
 	a := Anomaly{Kind: kind, Why: why}
+	if kind == DualLeader || kind == Unfenced { // a read alone shows no epoch
+		for _, o := range ops[:len(ops)-1] {
+			ops = slices.Concat(o.succession, ops)
+		}
+	}
 	for _, o := range ops {
 		if o != nil && !slices.Contains(a.Ops, o.index) {
 			a.Ops = append(a.Ops, o.index)

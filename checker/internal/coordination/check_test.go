@@ -162,7 +162,7 @@ func TestProofsSayWhatIsWrong(t *testing.T) {
 	}{
 		{ended, []int32{0, 1, 2, 3}, []string{elected, sibling, read("j", 3, ""), read("e", 3, ":l")}},
 		{ended, []int32{0, 1, 2, 3}, []string{candidate, sibling, read("j", 3, ""), read("e", 3, ":l")}},
-		{"l exists again", []int32{0, 3}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), read("e", 3, ":l")}},
+		{"l exists again", []int32{0, 1, 2, 3}, []string{candidate, read("e", 1, ":l"), read("e", 2, ""), read("e", 3, ":l")}},
 		{"l exists after all candidates had closed", []int32{0, 1, 2}, []string{elected, "close s {:session :s} -> {}", "final-reads", read("e", 1, ":l")}},
 		{"an election did not begin a new epoch", []int32{0, 2}, []string{elected, "create k {:name :a :epoch 1} -> {:zxid 2}", "elect e {:name :l :session :t} -> {:zxid 5 :epoch 1}"}},
 		{"a read lacks a change, although its session", []int32{0, 1}, []string{"create k {:name :a :session :w} -> {:zxid 1}", "read k {:session :w} -> {:zxid 0}"}},

@@ -34,7 +34,7 @@
 // Reads move forward for each session. Those that name none must do so for the node that answered,
 // or else for their client.
 //
-// The levels are linearizable, ordered-lag and none. A proof has at most four operations.
+// The levels are linearizable, ordered-lag and none. A proof has only a few operations.
 //
 // In the examples in this package, each operation ends before the one on the next line begins. The
 // node a in the folder k is written k/a. The election is for the node e/l.

@@ -54,6 +54,8 @@ type holderSearch struct {
 	// node, which is gone if vacant is set.
 	leader, holder *op
 	vacant         bool
+	// listed is the last read that holder explained, and vacated the last one without the node.
+	listed, vacated *op
 	// Of the elections of unknown outcome, later were not requested yet, and ready may be used.
 	later, ready []*op
 	used         map[string]bool // sessions
@@ -74,6 +76,7 @@ func (c *check) followHolders(name string, folder answersByZxid) {
 			s.vacant = false
 			reported = false
 		case vacates(o):
+			s.vacated = o
 			s.vacant = s.vacant || !c.sessionByID(s.holder.session).aliveAt(o.zxid)
 			reported = false
 		case o.f == Read && !reported:
@@ -85,7 +88,7 @@ func (c *check) followHolders(name string, folder answersByZxid) {
 				end = folder.ops[next]
 			}
 			if reported = !s.findHolder(o, end); reported {
-				s.reportUnheld(o)
+				s.reportUnheld(o, end)
 			}
 		}
 	}
@@ -135,8 +138,10 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 		s.used[s.holder.session] = true
 		if s.leader != nil {
 			read.deposed = s.leader.epoch
+			read.succession = []*op{s.leader, s.candidateEnd(s.leader), s.holder}
 		}
 	}
+	s.listed = read
 	last := s.leader
 	if last == nil || last.zxid < read.zxid {
 		last = s.longerLived(last, s.longestLived)
@@ -145,8 +150,8 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 	return true
 }
 
-// reportUnheld reports a read for which no holder is left.
-func (s *holderSearch) reportUnheld(read *op) {
+// reportUnheld reports a read for which no holder is left. end is as in findHolder.
+func (s *holderSearch) reportUnheld(read, end *op) {
 	elect := cmp.Or(s.holder, s.longestLived)
 	if elect == nil {
 		s.reportAnomaly(Phantom, s.name+" exists, but no election can have made it", read)
@@ -154,13 +159,13 @@ func (s *holderSearch) reportUnheld(read *op) {
 	}
 	switch session, over := s.sessionByID(elect.session), s.candidateEnd(elect); {
 	case zxidOf(over) > read.zxid && s.holder == nil:
-		s.reportAnomaly(Lost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, read)
+		s.reportAnomaly(Lost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, end, read)
 	case zxidOf(over) > read.zxid:
-		s.reportAnomaly(Orphan, s.name+" exists again, and no further election can have made it", elect, read)
+		s.reportAnomaly(Orphan, s.name+" exists again, and no further election can have made it", elect, s.listed, s.vacated, read)
 	case over == session.ended:
 		s.reportAnomaly(Orphan, s.name+" exists after the leader's session had ended, as the absence of "+session.gone+" shows, and no further election can have made it", elect, session.had, over, read)
 	default:
-		s.reportAnomaly(Orphan, s.name+" exists after all candidates had closed their sessions and the system had settled", elect, session.closed, cmp.Or(s.firstFinal([]*op{read}), over))
+		s.reportAnomaly(Orphan, s.name+" exists after all candidates had closed their sessions and the system had settled", elect, session.closed, cmp.Or(s.firstFinal([]*op{read}), over), read)
 	}
 }
 

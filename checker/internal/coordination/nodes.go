@@ -153,14 +153,14 @@ func (c *check) checkRemoval(n *node) {
 	case n.missing == nil:
 	case c.mayBeDeleted(n):
 		if n.existsAt(n.missing.zxid) {
-			c.reportAnomaly(Undeleted, n.name+" exists after a read had found it deleted", n.attempts[0], n.missing, n.last)
+			c.reportAnomaly(Undeleted, n.name+" exists after a read had found it deleted", n.first, n.attempts[0], n.missing, n.last)
 		}
 	case n.deleted != nil:
 		c.reportLost(n, " is missing before it was deleted", n.first, n.deleted, n.missing)
 	case !n.create.ephemeral:
-		c.reportLost(n, " is missing, and nobody had deleted it", n.first, n.missing)
+		c.reportLost(n, " is missing, and nobody had deleted it", n.create, n.first, n.missing)
 	case owner.aliveAt(n.missing.zxid):
-		c.reportLost(n, " is missing while its session is alive, and nobody had deleted it", n.first, owner.alive, n.missing)
+		c.reportLost(n, " is missing while its session is alive, and nobody had deleted it", n.create, n.first, owner.alive, n.missing)
 	default:
 		owner.endedBy(n.name, n.first, n.missing)
 	}

@@ -45,6 +45,8 @@ type op struct {
 	outlived *op
 	// deposed is the epoch of a leader that a read shows to have a successor.
 	deposed int64
+	// succession shows that: the election of that leader, the end of its session, and an election of unknown outcome.
+	succession []*op
 	// unfenced is set if a change is reported because its epoch was over.
 	unfenced bool
 }

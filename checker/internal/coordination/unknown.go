@@ -88,7 +88,7 @@ func (c *check) checkUnknownChanges(n *node) {
 		case o.fenced:
 			c.reportAnomaly(Unfenced, n.name+" was created by a leader after its successor had been elected", n.create, o.over, o.since, n.first)
 		case found && !n.create.ephemeral: // which is an orphan
-			c.reportAnomaly(Phantom, n.name+" was created after the session that asked for it had ended", n.create, o.over, o.since, n.first)
+			c.reportAnomaly(Phantom, n.name+" was created after the session that asked for it had ended", c.sessionByID(n.create.session).had, n.create, o.over, o.since, n.first)
 		}
 	}
 	if !c.mayBeDeleted(n) || n.existsAt(n.missing.zxid) || c.mayHaveExpired(n) || len(c.possibleDeletes(n)) > 0 {
@@ -97,6 +97,7 @@ func (c *check) checkUnknownChanges(n *node) {
 	if o, _ := c.obstacleTo(n.attempts[0], n.last); o.fenced {
 		c.reportAnomaly(Unfenced, n.name+" was deleted by a leader after its successor had been elected", n.attempts[0], o.over, o.since, n.missing)
 	} else {
-		c.reportLost(n, " is missing, and the session that asked to delete it had ended before", n.attempts[0], o.over, o.since, n.missing)
+		c.reportLost(n, " is missing, and the session that asked to delete it had ended before",
+			n.first, c.sessionByID(n.attempts[0].session).had, n.attempts[0], o.over, o.since, n.missing)
 	}
 }

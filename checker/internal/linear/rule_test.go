@@ -55,8 +55,8 @@ func TestRulesNameTheirViolations(t *testing.T) {
 		{"paired in order of their ends", model.Queue, "nil", "0s..6s dequeue 2; 1s..2s enqueue 2; 3s..4s dequeue 2; 5s..7s enqueue 2; 8s..9s dequeue nil", "", nil},
 		{"paired in order of their ends, the unknown one last", model.Queue, "nil", "0s..6s dequeue 2; 1s..2s enqueue 2; 3s..4s dequeue 2; 5s enqueue 2 pending", "", nil},
 		{"paired in order of their middles", model.Queue, "nil", "0s..5s dequeue 2; 1s..7s enqueue 2; 2s..3s dequeue 2; 4s..6s enqueue 2", "", nil},
-		{"the second out before the second in", model.Queue, "nil", "0s..1s enqueue 1; 2s..3s dequeue 1; 4s..5s dequeue 1; 6s..7s enqueue 1", "element dequeued before it was enqueued", []int32{2, 3}},
-		{"equal ones out of order with another", model.Queue, "nil", "0s..1s enqueue 1; 2s..3s enqueue 1; 4s..5s enqueue 2; 6s..7s dequeue 1; 8s..9s dequeue 2; 10s..11s dequeue 1", "dequeued out of order", []int32{1, 2, 4, 5}},
+		{"the second out before the second in", model.Queue, "nil", "0s..1s enqueue 1; 2s..3s dequeue 1; 4s..5s dequeue 1; 6s..7s enqueue 1", "element dequeued before it was enqueued", []int32{0, 1, 2, 3}},
+		{"equal ones out of order with another", model.Queue, "nil", "0s..1s enqueue 1; 2s..3s enqueue 1; 4s..5s enqueue 2; 6s..7s dequeue 1; 8s..9s dequeue 2; 10s..11s dequeue 1", "dequeued out of order", []int32{0, 1, 2, 3, 4, 5}},
 
 		{"any element", model.UnorderedQueue, "[1,2]", "0s..1s enqueue 3; 2s..3s dequeue 2; 4s..5s dequeue 3; 6s..7s dequeue 1; 8s..9s dequeue nil", "", nil},
 		{"none that was not there", model.UnorderedQueue, "[1,2]", "0s..1s dequeue 3; 2s..3s dequeue 2", "element that was never enqueued", []int32{0}},

@@ -32,9 +32,18 @@ func (q *queueRule) violationOf(kind string, positions ...int32) Ruling {
 	// The k-th of equal elements is identified only among all of them.
 	alike := map[int32]bool{}
 	for i := range q.calls {
-		if q.repeated && q.takes != oldestFirst && q.value[i] != noPlace && named(&q.calls[i]) {
+		if q.repeated && q.value[i] != noPlace && named(&q.calls[i]) {
 			alike[q.value[i]] = true
 		}
+	}
+	count := 0
+	for _, v := range q.value {
+		if alike[v] {
+			count++
+		}
+	}
+	if q.takes == oldestFirst && count > 2*MaxLoose {
+		clear(alike) // too many to follow
 	}
 	for i := range q.calls {
 		c := &q.calls[i]
