@@ -188,14 +188,23 @@ func (q *queue) settle(x *explainer, a *account) {
 	}
 	most := q.lost(h, missing)
 	for n, m := range missing {
-		if n < most {
+		isRepeated := len(q.messages[h.Operations[m.put].Argument].taken) > 0
+		switch {
+		case n < most && isRepeated:
+			tell(Kind(logs.LostWrite), "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
+		case n < most:
 			tell(Kind(logs.LostWrite), "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
-		} else {
+		case isRepeated:
+			tell(Kind(logs.Unseen), "%s, and no delivery of that value was left for it when the history ended", m.put)
+		default:
 			tell(Kind(logs.Unseen), "%s, and nobody had taken it when the history ended", m.put)
 		}
 	}
-	overtaken(h, passed, func(late, early int32) {
-		tell(KindOvertaken, "%s, after %s, which had been put in later", late, early)
+	overtaken(h, passed, func(late, early transit) {
+		tell(KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
+		if a.counts[KindOvertaken] <= maxAnomalies {
+			a.anomalies[len(a.anomalies)-1].Witness = x.witness(late.put, early.put, late.took, early.took)
+		}
 	})
 }
 
@@ -254,7 +263,7 @@ type transit struct{ put, took int32 }
 
 // overtaken reports each message that was taken after another one that had been enqueued
 // later, as real time shows.
-func overtaken(h *histories.History, passed []transit, tell func(late, early int32)) {
+func overtaken(h *histories.History, passed []transit, tell func(late, early transit)) {
 	byEnd := slices.Clone(passed)
 	slices.SortFunc(byEnd, func(a, b transit) int {
 		return cmp.Compare(h.Operations[a.took].Completed, h.Operations[b.took].Completed)
@@ -270,7 +279,7 @@ func overtaken(h *histories.History, passed []transit, tell func(late, early int
 			}
 		}
 		if newest.put != noOp && h.Operations[m.put].Completed < h.Operations[newest.put].Invoked {
-			tell(m.took, newest.took)
+			tell(m, newest)
 		}
 	}
 }

@@ -165,7 +165,8 @@ type messenger struct{ explainer }
 
 func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
 	m := found.Messages
-	a := Anomaly{Kind: Kind(found.Kind), Witness: x.rows(m)}
+	all := slices.Concat(m, found.Support)
+	a := Anomaly{Kind: Kind(found.Kind), Witness: x.rows(all)}
 	log := x.h.Data.StepKeys()[x.h.Data.Step(m[0].Step).Key]
 	a.Key = short(x.h.Data.Unpack(log))
 	a.Node = x.h.Nodes[x.h.Operations[m[len(m)-1].Op].Node]
@@ -194,31 +195,64 @@ func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
 			a.Text = first + ", and only later " + second
 		}
 	case logs.PollSkip, logs.IntPollSkip:
-		a.Text = fmt.Sprintf("%s polled %s and next %s, and was never given what stands between: %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.sight(m[2]))
+		a.Text = fmt.Sprintf("%s polled %s and next %s, without what stands between: %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.sight(m[2]))
 		if m[0] == m[1] {
-			a.Text = fmt.Sprintf("%s went to the beginning of the log and polled %s, and was never given what stands before it: %s", x.client(m[0].Op), x.what(m[0]), x.sight(m[2]))
+			a.Text = fmt.Sprintf("%s went to the beginning of the log and polled %s, without what stands before it: %s", x.client(m[0].Op), x.what(m[0]), x.sight(m[2]))
 		}
 	case logs.ReorderedSend:
 		a.Text = fmt.Sprintf("%s, and only after that %s, yet %s stands before %s", first, second, x.what(m[3]), x.what(m[2]))
 	case logs.NonmonotonicPoll, logs.IntNonmonotonicPoll:
-		a.Text = fmt.Sprintf("%s polled %s and after it %s again", x.client(m[0].Op), x.what(m[0]), x.what(m[1]))
+		a.Text = fmt.Sprintf("%s polled %s and after it %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]))
+		if x.wasPolledBefore(m[1]) {
+			a.Text += " again"
+		}
 	case logs.AbortedRead:
 		a.Text = fmt.Sprintf("%s, and yet %s", first, second)
 	case logs.PrecommittedRead:
 		a.Text = first + ", which the same transaction had sent and not yet committed"
 	case logs.ReadCycle:
 		a.Text = "these transactions polled messages of each other in a circle, so some of them were not committed yet"
-		a.Cycle = x.pollLinks(m)
+		a.Cycle = x.pollLinks(m, found.Support)
 	case logs.NonmonotonicSend, logs.IntNonmonotonicSend:
-		a.Text = fmt.Sprintf("%s sent %s and after it %s, which stands before it", x.client(m[0].Op), x.what(m[0]), x.what(m[1]))
+		a.Text = fmt.Sprintf("%s sent %s and after it %s, which %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.placeOfSecond(all))
 	}
 	return a
 }
 
-// pollLinks returns the steps of a cycle of transactions, given its polls and then the sends of their messages.
-func (x *messenger) pollLinks(messages []logs.Message) (links []Link) {
-	rows := inOrderOfRows(messages)
-	polls, sends := messages[:len(messages)/2], messages[len(messages)/2:]
+// wasPolledBefore reports whether the client of a poll had got that message already.
+func (x *messenger) wasPolledBefore(m logs.Message) bool {
+	polled := x.h.Data.Step(m.Step)
+	for i := m.Op; i >= 0; i-- {
+		op := &x.h.Operations[i]
+		if op.Process != x.h.Operations[m.Op].Process {
+			continue
+		}
+		for n, to := stepsOf(x.h, op); n < to && (i < m.Op || n < m.Step); n++ {
+			if s := x.h.Data.Step(n); s.Kind == histories.StepPoll && s.Key == polled.Key && s.Value == polled.Value {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// placeOfSecond says where the second of two sends stands. Two of the messages have the offsets.
+func (x *messenger) placeOfSecond(messages []logs.Message) string {
+	offsets := map[int64]bool{}
+	for _, m := range messages {
+		if offset, told := x.h.Data.StepVersion(m.Step).Get(); told {
+			offsets[offset] = true
+		}
+	}
+	if len(offsets) == 1 {
+		return "has the same offset"
+	}
+	return "stands before it"
+}
+
+// pollLinks returns the steps of a cycle of transactions, given its polls and the sends of their messages.
+func (x *messenger) pollLinks(polls, sends []logs.Message) (links []Link) {
+	rows := inOrderOfRows(slices.Concat(polls, sends))
 	for n, poll := range slices.Backward(polls) {
 		step := x.h.Data.Step(poll.Step)
 		log := x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key])
@@ -308,7 +342,7 @@ func (x *messenger) sight(m logs.Message) string {
 	case op.F == histories.Batch && told:
 		text += ", acknowledged" + x.at(" after ", op.Call, op.Invoked)
 	default:
-		return text + ", outcome unknown" + x.at(" since ", op.Call, op.Invoked)
+		text += ", outcome unknown" + x.at(" since ", op.Call, op.Invoked)
 	}
 	if told {
 		text += fmt.Sprintf(" at offset %d", offset)

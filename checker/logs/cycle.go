@@ -37,7 +37,7 @@ func (h *history) sender(reader int32, step uint32) int32 {
 }
 
 // tellCycle reports a shortest cycle through a transaction: each polled a message that the next
-// one sent. The polls come first, and then the sends of their messages.
+// one sent.
 func (h *history) tellCycle(through int32) {
 	polls := cycle.Shortest(len(h.Operations), []int32{through}, func(i int32) (polls []Message) {
 		from, to := h.steps(i)
@@ -48,9 +48,5 @@ func (h *history) tellCycle(through int32) {
 		}
 		return polls
 	}, func(m Message) int32 { return h.sender(m.Op, m.Step) })
-	var sends []Message
-	for _, poll := range polls {
-		sends = append(sends, h.send(h.at(poll.Step).number).Message)
-	}
-	h.add(ReadCycle, append(polls, sends...)...)
+	h.add(ReadCycle, polls...)
 }

@@ -56,7 +56,7 @@ func (h *history) judgeOffsets(l *log) {
 		}
 		worst := []Kind{"", PartialWrite, OffsetReused, InconsistentOffsets}
 		if slices.Index(worst, kind) > slices.Index(worst, found[place].Kind) {
-			found[place] = Anomaly{kind, messages}
+			found[place] = Anomaly{Kind: kind, Messages: messages}
 		}
 	}
 	for _, place := range slices.Sorted(maps.Keys(found)) {

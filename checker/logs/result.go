@@ -40,6 +40,8 @@ type Message struct {
 type Anomaly struct {
 	Kind     Kind
 	Messages []Message
+	// Support has further messages that the proof rests on. For a cycle, these are the sends of the polled messages.
+	Support []Message
 }
 
 // Result is the result of checking a history of messages.
@@ -62,7 +64,7 @@ const shown = 3
 // add counts an anomaly and keeps it if it is one of the first.
 func (r *Result) add(kind Kind, messages ...Message) {
 	if r.Counts[kind]++; r.Counts[kind] <= shown {
-		r.Anomalies = append(r.Anomalies, Anomaly{kind, messages})
+		r.Anomalies = append(r.Anomalies, Anomaly{Kind: kind, Messages: messages})
 	}
 }
 
@@ -78,5 +80,6 @@ func Check(of *histories.History) (*Result, error) {
 	}
 	h.followClients()
 	h.findCycle()
+	h.completeProofs()
 	return &h.Result, nil
 }
