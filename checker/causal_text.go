@@ -11,7 +11,7 @@ import (
 
 // causalAnomaly tells what each client of a flaw did, and what follows from that.
 func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
-	x := &explainer{h: c.h, faults: c.faults}
+	x := &explainer{h: c.h, faults: c.faults, gone: c.options.lost}
 	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
 	byVersions := ""
 	if c.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {
@@ -37,7 +37,41 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	if f.Ops != nil {
 		a.Text = c.chainText(f.Ops) + "; " + conclusion
 	}
+	if len(f.Chain) > 1 && !f.IsOneOfMany { // else the steps hold only for one choice of the writes
+		const fewOperations = 6 // which one sentence sums up well
+		a.Claim = a.Text
+		if len(f.Ops) > fewOperations {
+			a.Claim = strings.TrimPrefix(conclusion, "so ")
+		}
+		a.Cycle = x.causalLinks(f, a.Witness)
+	}
 	return a
+}
+
+// causalLinks puts the chain of a flaw into words.
+func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link) {
+	for n, i := range f.Chain {
+		first, second := &x.h.Operations[i], &x.h.Operations[f.Chain[(n+1)%len(f.Chain)]]
+		link := Link{From: placeIn(witness, first), To: placeIn(witness, second), Key: x.h.Keys[first.Key]}
+		a, b := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
+		if first.F != histories.Txn {
+			a, b = x.mention(first), x.mention(second)
+		}
+		switch {
+		case f.Shape == causal.MissedWrite && n == len(f.Chain)-1:
+			link.Label = "had not seen"
+			link.Text = a + " found a value from before " + b
+		case first.Process == second.Process && first.Invoked < second.Invoked:
+			link.Key = histories.Nil
+			link.Label = "then, by the same client"
+			link.Text = a + " came before " + b + " from the same client"
+		default:
+			link.Label = "was read by"
+			link.Text = a + " was seen by " + b
+		}
+		links = append(links, link)
+	}
+	return links
 }
 
 // chainText lists operations by client, as in "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil".

@@ -163,10 +163,26 @@ func (j *judgement) explain(v *Verdict, x *explainer) {
 
 // kindOf returns the kind of a flaw in the order of writes.
 func (c *check) kindOf(f *order.Flaw) Kind {
-	if kind := Kind(f.Kind); kind != KindConflict || !c.namesLeaders(f.Ops) {
+	if kind := Kind(f.Kind); kind != KindConflict || !c.namesLeaders(f.Ops) || !c.hasVersionWithTwoValues(f.Ops) {
 		return kind
 	}
 	return KindDualLeader
+}
+
+// hasVersionWithTwoValues reports whether two of some operations on a key disagree about one version. Other conflicts,
+// such as epochs that fall, show no two leaders.
+func (c *check) hasVersionWithTwoValues(ops []int32) bool {
+	values := map[int64]histories.Datum{}
+	for _, i := range ops {
+		op := &c.h.Operations[i]
+		if value, isTaken := values[op.Version]; isTaken && value != order.WroteOrSaw(op) {
+			return true
+		}
+		if op.Version != histories.UnknownVersion {
+			values[op.Version] = order.WroteOrSaw(op)
+		}
+	}
+	return false
 }
 
 // namesLeaders reports whether some operations are on a key whose values are leaders.

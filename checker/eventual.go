@@ -189,7 +189,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	for _, i := range reads {
 		state, wrong := examine(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
-			return Violated, "a final read " + wrong, []int32{i}
+			return Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
 		}
 		if j.spec.Model.Register && !states[state] && !slices.Contains(open, state) {
 			if settled != noOp {
@@ -203,6 +203,22 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 		return Undecided, "the final reads differ, but only by changes that may still have been under way", nil
 	}
 	return Holds, "", nil
+}
+
+// missedChange returns the first change that was acknowledged before a position, and that a final read lacks. It
+// returns none if no single change shows that, as for a counter.
+func (j *judgement) missedChange(read int32, changes []int32, position int32) []int32 {
+	op := &j.h.Operations[read]
+	isUnchanged := j.spec.Model.Register && op.Result == j.spec.Start(op.Key)
+	has := map[histories.Value]bool{}
+	j.h.Data.Unpack(op.Result).EachElement(func(v histories.Value) { has[v] = true })
+	for _, i := range changes {
+		change := &j.h.Operations[i]
+		if change.Completed < position && (isUnchanged || (j.model.collects && !has[j.h.Data.Unpack(change.Argument)])) {
+			return []int32{i}
+		}
+	}
+	return nil
 }
 
 // endState returns the state that a final read shows, or what is wrong with it. It is made

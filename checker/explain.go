@@ -140,7 +140,7 @@ func (x *explainer) text(i int32) string {
 }
 
 func (x *explainer) isLost(i int32) bool {
-	_, lost := slices.BinarySearch(x.gone, i)
+	_, lost := slices.BinarySearch(x.gone, x.h.Operations[i].Invoked)
 	return lost
 }
 
@@ -222,6 +222,11 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	if s.Behind > 1 {
 		fmt.Fprintf(&b, "; it was %d versions behind", s.Behind)
 	}
+	if len(proof) > 0 {
+		b.WriteString("; in every order of the writes, this or another final read is stale")
+	} else {
+		proof = x.order.ProofOfOrder(s.Op, s.Missed)
+	}
 	b.WriteString(x.during(s.Op, s.Missed))
 	proof, others := lastFew(proof, s.Op)
 	b.WriteString(others)
@@ -251,7 +256,9 @@ func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 		a.Node, claim = x.whoWentBack(f)
 		a.Text = x.regress(f, claim)
 	case KindPhantom:
-		a.Text = x.phantom(f)
+		failed := x.failedWrites(f)
+		a.Text = x.phantom(f, failed)
+		a.Witness = x.witness(append(x.order.Proof(f), failed...)...)
 	case KindFork:
 		a.Node = ""
 		claim = "no single order of the writes explains what nodes or clients saw"
@@ -296,21 +303,31 @@ func (x *explainer) regress(f *order.Flaw, claim string) string {
 	return fmt.Sprintf("%s went back: %s; then %s", f.Observer.Name(x.h), x.text(f.Ops[0]), x.text(f.Ops[1]))
 }
 
-func (x *explainer) phantom(f *order.Flaw) string {
-	i := f.Ops[len(f.Ops)-1]
-	if f.Why != "" {
-		return x.list(f.Why, f.Ops)
-	}
-	op := &x.h.Operations[i]
-	for j := range x.h.Operations {
+// failedWrites returns the first few failed writes of the value that a phantom read returned.
+func (x *explainer) failedWrites(f *order.Flaw) (failed []int32) {
+	read := &x.h.Operations[f.Ops[len(f.Ops)-1]]
+	for j := 0; j < len(x.h.Operations) && f.Why == "" && len(failed) < maxListed; j++ {
 		w := &x.h.Operations[j]
-		if w.Outcome == histories.Failed && w.Key == op.Key && (w.F == histories.Write || w.F == histories.CAS) && order.Written(w) == op.Result {
-			if x.isLost(int32(j)) {
-				return x.text(i) + ", a value that was lost: " + x.text(int32(j))
-			}
-			return x.text(i) + ", a value whose only writer failed: " + x.text(int32(j))
+		if w.Outcome == histories.Failed && w.Key == read.Key && (w.F == histories.Write || w.F == histories.CAS) && order.Written(w) == read.Result {
+			failed = append(failed, int32(j))
 		}
 	}
+	return failed
+}
+
+func (x *explainer) phantom(f *order.Flaw, failed []int32) string {
+	i := f.Ops[len(f.Ops)-1]
+	switch lost := slices.IndexFunc(failed, x.isLost); {
+	case f.Why != "":
+		return x.list(f.Why, f.Ops)
+	case lost >= 0:
+		return x.text(i) + ", a value that was lost: " + x.text(failed[lost])
+	case len(failed) == 1:
+		return x.text(i) + ", a value whose only writer failed: " + x.text(failed[0])
+	case len(failed) > 1:
+		return x.text(i) + ", a value whose writers all failed, such as the " + x.text(failed[0])
+	}
+	op := &x.h.Operations[i]
 	for j := range x.h.Operations {
 		w := &x.h.Operations[j]
 		if a, b := x.h.Data.Unpack(order.Written(w)), x.h.Data.Unpack(op.Result); order.Writes(w) && w.Key == op.Key && a != b && a.String() == b.String() {
@@ -398,22 +415,30 @@ func (x *explainer) session(f *order.SessionFlaw) Anomaly {
 	return Anomaly{
 		Kind: Kind(f.Level), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
 		Text:    x.list(sessionWords[Level(f.Level)], []int32{f.First, f.Second}) + x.during(f.Second, f.First),
-		Witness: x.witness(f.First, f.Second),
+		Witness: x.witness(append(x.order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
 	}
 }
 
 // lost describes a lost element.
 func (x *explainer) lost(e element) Anomaly {
 	ops := []int32{e.known, e.lastAbsent}
-	if e.add != noOp {
+	var value histories.Value
+	if e.add == noOp {
+		value = *e.unadded
+	} else {
+		value = x.h.Data.Unpack(x.h.Operations[e.add].Argument)
 		ops = append(ops, e.add)
 	}
 	missed := &x.h.Operations[e.lastAbsent]
 	loss := x.lossOf(e)
+	where := ""
+	if len(readPaths(x.h)) > 1 {
+		where = " on that path"
+	}
 	return Anomaly{
 		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
-		Text: fmt.Sprintf("an element was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s",
-			x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), incident.CauseClause(loss.Candidates(x.faults), missed)),
+		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
+			short(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
 		Witness: x.witness(ops...),
 	}
 }

@@ -62,6 +62,9 @@ func (x *explainer) mention(op *histories.Operation) string {
 	if op.F == histories.Read {
 		return "the read of " + x.stateAndEvent(op)
 	}
+	if op.F == histories.CAS {
+		return "the compare-and-set to " + x.stateAndEvent(op)
+	}
 	return "the write of " + x.stateAndEvent(op)
 }
 

@@ -108,20 +108,26 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 	}
 	for _, session := range j.byClient(ops) {
 		read := noOp
-		add := noOp
+		var adds []int32
 		own := j.integerOrZero(j.spec.Start(key))
 		for _, i := range session {
 			op := &j.h.Operations[i]
 			if op.F == histories.Add {
-				add = i
+				adds = append(adds, i)
 				own += j.integerOrZero(op.Argument)
 				continue
 			}
 			if read != noOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[read].Result) {
 				j.flaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", read, i)
 			}
-			if add != noOp && j.integerOrZero(op.Result) < own {
-				j.flaw(Kind(ReadYourWrites), fmt.Sprintf("a client read less than the %d that its own additions make", own), add, i)
+			if len(adds) > 0 && j.integerOrZero(op.Result) < own {
+				why := fmt.Sprintf("a client read less than the %d that its own additions make", own)
+				shown := adds
+				if len(adds) >= model.MostShown {
+					shown = adds[len(adds)-1:]
+					why += fmt.Sprintf(" (the last of %d is shown)", len(adds))
+				}
+				j.flaw(Kind(ReadYourWrites), why, append(slices.Clip(shown), i)...)
 			}
 			read = i
 		}

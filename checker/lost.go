@@ -158,7 +158,6 @@ func (r *resolution) lose(writes []int32) {
 // path separately: lost writes contradict everything after them, and would make every
 // path look divergent. The result is never better than seen, the verdict with them.
 func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost []int32, o Options) (*Verdict, error) {
-	o.lost = lost
 	v, err := checkSeen(ctx, without(h, lost), o)
 	if errors.Is(err, ErrNothingChecked) {
 		return seen, nil

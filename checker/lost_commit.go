@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -20,17 +21,21 @@ import (
 // If b had returned 2, the write would not be lost, and a would only be stuck.
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
 	last := lastReads(c.h)
-	missed := map[[2]int32]int32{}
+	missed := map[[2]int32]oldFinalRead{}
 	for _, s := range c.neverSettled() {
 		if s.Behind > 0 {
-			missed[[2]int32{s.Key, s.Op}] = s.Missed
+			missed[[2]int32{s.Key, s.Op}] = s
 		}
 	}
 	for _, key := range sortedKeys(last) {
 		if slices.ContainsFunc(last[key], func(i int32) bool { _, old := missed[[2]int32{key, i}]; return !old }) {
 			continue
 		}
-		c.addLostCommit(x, v, key, missed[[2]int32{key, last[key][0]}], last[key][0])
+		// One node may have returned what another one missed, so take the write that began last.
+		read := slices.MaxFunc(last[key], func(a, b int32) int {
+			return cmp.Compare(missed[[2]int32{key, a}].writer, missed[[2]int32{key, b}].writer)
+		})
+		c.addLostCommit(x, v, key, missed[[2]int32{key, read}].writer, read)
 	}
 }
 
@@ -101,6 +106,36 @@ func elementsRead(h *histories.History, counts func(*histories.Operation) bool) 
 	return read, inOrder
 }
 
+// proofOfCommit returns a transaction and, if its outcome is unknown, the first one that read any of its writes.
+func proofOfCommit(h *histories.History, writer int32) []int32 {
+	written := map[keyedDatum]bool{}
+	for n, to := stepsOf(h, &h.Operations[writer]); n < to; n++ {
+		if s := h.Data.Step(n); s.Changes() && h.Operations[writer].Outcome == histories.Unknown {
+			written[keyedDatum{s.Key, s.Value}] = true
+		}
+	}
+	shortest := map[uint32]uint32{} // by list: the length from which on it has such a write
+	for element := range written {
+		for _, list := range h.Data.StepLists(element.key) {
+			h.Data.EachOfList(list, func(x histories.Datum, known bool, length uint32) {
+				if known && shortest[list] == 0 && written[keyedDatum{element.key, x}] {
+					shortest[list] = length
+				}
+			})
+		}
+	}
+	for i := 0; i < len(h.Operations) && len(written) > 0; i++ {
+		for n, to, _ := h.Data.Steps(h.Operations[i].Result); n < to; n++ {
+			s := h.Data.Step(n)
+			isInList := s.Kind == histories.StepList && shortest[s.List] > 0 && s.Length >= shortest[s.List]
+			if isInList || (s.Kind == histories.StepRead && written[keyedDatum{s.Key, s.Value}]) {
+				return []int32{writer, int32(i)}
+			}
+		}
+	}
+	return []int32{writer}
+}
+
 // addLostCommit adds a write to a key that no final read returned.
 func (c *check) addLostCommit(x *explainer, v *Verdict, key, write, read int32) {
 	for l := range v.Levels {
@@ -111,8 +146,8 @@ func (c *check) addLostCommit(x *explainer, v *Verdict, key, write, read int32) 
 	if v.AnomalyCounts[KindLostCommit]++; v.AnomalyCounts[KindLostCommit] <= maxAnomalies {
 		name := short(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
 		v.Anomalies = append(v.Anomalies, Anomaly{
-			Kind: KindLostCommit, Key: name, Witness: x.witness(write, read),
-			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node returned an older state of %s: %s", x.text(write), name, x.text(read)),
+			Kind: KindLostCommit, Key: name, Witness: x.witness(append(proofOfCommit(c.h, write), read)...),
+			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node lacked a write that it made to %s: %s", x.text(write), name, x.text(read)),
 		})
 	}
 }

@@ -46,7 +46,7 @@ type Options struct {
 	MemoryMB int
 
 	logged  bool    // the system's own log may contradict the history
-	lost    []int32 // writes that count as failed because they were lost, in order
+	lost    []int32 // the invocations of writes that count as failed because they were lost, in order
 	account *sharedAccount
 	losses  *narrate.Losses // gets the lost writes, unless it is nil
 }

@@ -29,6 +29,8 @@ type element struct {
 	add                     int32 // operation, or noOp
 	known                   int32 // operation whose completion made it known
 	lastPresent, lastAbsent int32 // reads, the latest by invocation; noOp if none
+	// unadded is the value of an element that has no add.
+	unadded *histories.Value
 }
 
 // setResult combines the results of all keys.
@@ -69,7 +71,7 @@ func (s *setResult) elementsOf(h *histories.History, spec *model.Spec, list []in
 	var elements []element
 	at := func(n int32) *element {
 		for int(n) >= len(elements) {
-			elements = append(elements, element{noOp, noOp, noOp, noOp})
+			elements = append(elements, element{noOp, noOp, noOp, noOp, nil})
 		}
 		return &elements[n]
 	}
@@ -90,6 +92,9 @@ func (s *setResult) elementsOf(h *histories.History, spec *model.Spec, list []in
 			e := at(index.Number(v))
 			if e.lastPresent == i {
 				s.repeating = append(s.repeating, i)
+			}
+			if e.add == noOp && e.unadded == nil {
+				e.unadded = new(v)
 			}
 			e.lastPresent = i
 			know(e, i)

@@ -42,7 +42,7 @@ func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
 		}
 		for n := from; n < to && op.Outcome != histories.Failed; n++ {
 			s := c.h.Data.Step(n)
-			if (told || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes()}) {
+			if (told || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes(), n}) {
 				return
 			}
 		}
@@ -54,6 +54,25 @@ type valueSeen struct {
 	op     int32
 	at     keyedDatum
 	writes bool
+	step   uint32
+}
+
+// writesLater reports whether a transaction writes a value in a step or after it. If it reads 1 too early and then
+// writes 1, it has not replaced that value.
+func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
+	_, to := stepsOf(c.h, &c.h.Operations[from.op])
+	for n := from.step; n < to; n++ {
+		if s := c.h.Data.Step(n); s.Changes() && (keyedDatum{s.Key, s.Value}) == value {
+			return true
+		}
+	}
+	return false
+}
+
+// oldFinalRead is a final read of a register that is old.
+type oldFinalRead struct {
+	isolation.Stale
+	writer int32 // of the value that it missed, or noOp
 }
 
 // neverSettled finds the final reads that are old in every order of the writes, for use if that order
@@ -79,7 +98,7 @@ type valueSeen struct {
 //	write x 2    |------|
 //	read x 1               |--|  final
 //	read x 2               |--|  final
-func (c *check) neverSettled() (stuck []isolation.Stale) {
+func (c *check) neverSettled() (stuck []oldFinalRead) {
 	type fate struct {
 		writer, known int32 // noOp for an initial value, and for one that nobody knew in time
 		replacer      int32 // a transaction that read it, wrote the key and was acknowledged in time, or noOp
@@ -101,7 +120,7 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 		}
 		if s.writes {
 			f.writer = s.op
-			if before, ok := previous[s.at.key]; ok && before.op == s.op && h.Operations[s.op].Completed < final {
+			if before, ok := previous[s.at.key]; ok && before.op == s.op && !c.writesLater(s, before.at) && h.Operations[s.op].Completed < final {
 				fates[before.at].replacer = s.op
 			}
 		}
@@ -124,12 +143,12 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 		before, again := finalRead[s.at.key]
 		switch {
 		case some && last != s.at && (f.writer == noOp || (f.known != noOp && h.Operations[f.known].Completed < h.Operations[fates[last].writer].Invoked)):
-			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: fates[last].known, Behind: 1})
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: fates[last].known, Behind: 1}, fates[last].writer})
 		case f.replacer != noOp:
-			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: f.replacer, Behind: 1})
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: f.replacer, Behind: 1}, f.replacer})
 		case f.known == noOp:
 		case again && before.at != s.at:
-			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: before.op})
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: before.op}, noOp})
 		default:
 			finalRead[s.at.key] = s
 		}

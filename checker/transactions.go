@@ -24,7 +24,7 @@ import (
 type transactional struct {
 	check func(*histories.History, isolation.Stop) (*isolation.Result, error)
 	// unsettled finds the old final reads if staleness was not measured. It may be nil.
-	unsettled func() []isolation.Stale
+	unsettled func() []oldFinalRead
 	addLost   func(*explainer, *Verdict)
 }
 
@@ -62,13 +62,13 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		v.Levels[Level(l)] = Answer(a)
 	}
 	v.Levels[Linearizable], v.Levels[OrderedLag] = v.Levels[StrictSerializable], Answer(found.Lag)
-	x := &explainer{h: c.h, faults: c.faults}
+	x := &explainer{h: c.h, faults: c.faults, gone: c.options.lost}
 	var contradictory []int32
 	for _, a := range found.Anomalies {
 		if Kind(a.Kind).Divergent() {
 			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops)...)
 		}
-		told := Anomaly{Kind: Kind(a.Kind), Text: a.Text, Witness: x.witness(a.Ops...)}
+		told := Anomaly{Kind: Kind(a.Kind), Text: a.Text + x.whyFailed(a.Ops), Witness: x.witness(a.Ops...)}
 		for _, l := range a.Cycle {
 			told.Cycle = append(told.Cycle, Link(l))
 		}
@@ -82,7 +82,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		stale = c.measureTransactions(x, v, found.Stale)
 	} else if of.unsettled != nil && v.Levels[OrderedLag] != Violated {
 		for _, s := range of.unsettled() {
-			c.addStuck(x, v, s)
+			c.addStuck(x, v, s.Stale)
 			contradictory = append(contradictory, s.Op)
 		}
 	}
@@ -106,6 +106,19 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	}
 	describe := func(v *Verdict) string { return cmp.Or(reason, isolationSentence(v, found.Reason)) }
 	return conclude(findings{evidence: v, describe: describe, limited: limited.Load() || isCausalLimited, hasNoClients: !c.clients.IsShown}), nil
+}
+
+// whyFailed explains, in clauses, the transactions of a proof that count as failed although no client heard so.
+func (x *explainer) whyFailed(ops []int32) (clauses string) {
+	for n, i := range ops {
+		switch op := &x.h.Operations[i]; {
+		case x.isLost(i):
+			clauses += fmt.Sprintf("; T%d counts as failed, since it was acknowledged and lost later", n+1)
+		case op.Outcome == histories.Failed && op.Completed == histories.Open:
+			clauses += fmt.Sprintf("; T%d counts as failed, since none of its writes remained", n+1)
+		}
+	}
+	return clauses
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.

@@ -205,7 +205,7 @@ type Anomaly struct {
 	// Cycle explains why each operation has to come before the next, and the last before the first. On
 	// one register it is a cycle of values: a step may begin with another operation of the same value.
 	Cycle []Link `json:"cycle,omitempty"`
-	// Claim is Text without the operations, for a place where Cycle follows. It may be empty.
+	// Claim is a short form of Text, for a place where Cycle follows. It may be empty.
 	Claim string `json:"claim,omitempty"`
 }
 

@@ -59,6 +59,9 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	log = withKeysOf(h, log)
 	r := resolve(h, log)
 	if lost, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
+		for _, i := range lost {
+			o.lost = append(o.lost, h.Operations[i].Invoked)
+		}
 		if len(lost) > 0 {
 			if v, err = besidesLost(ctx, v, h, lost, o); err != nil {
 				return nil, err

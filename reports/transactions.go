@@ -47,6 +47,9 @@ func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
 		if w.CallMS != nil {
 			by += ", " + secondsCell(w.CallMS) + " to " + secondsCell(w.ReturnMS) + " s"
 		}
+		if w.Version != nil {
+			by += fmt.Sprintf(", version %d", *w.Version)
+		}
 		name := fmt.Sprintf("%sT%d  ", indent, n+1)
 		var keys map[histories.Value]bool
 		if all, _ := w.Value.Elements(); len(all) > fewSteps {

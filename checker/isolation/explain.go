@@ -104,6 +104,9 @@ func (j *judgement) explain() {
 // tellCircles adds cycles, under the given name or else one determined by their edges.
 func (j *judgement) tellCircles(all []Cycle, t *teller, name Kind) {
 	for _, cycle := range all {
+		if j.Counts[VersionConflict] > 0 && j.registers.hasTie && cycle.count(ww)+cycle.count(rw) > 0 {
+			continue // it may rest on the tie, which already breaks every level
+		}
 		kind := name
 		if kind == "" {
 			kind = cycle.kind()
@@ -184,7 +187,7 @@ func (t *teller) finding(f finding) Anomaly {
 	case DuplicateElements:
 		return t.tell(f.kind, "%s read a list of "+key+" that contains one element twice", t.reader(f.key, f.state), nobody)
 	case IncompatibleOrder:
-		return t.tell(f.kind, "%s and %s read lists of "+key+" of which neither begins with the other, though a list only grows", f.op, t.reader(f.key, t.keys[f.key].read))
+		return t.incompatibleOrder(f, key)
 	case MisorderedAppends:
 		return t.tell(f.kind, "%s appended two elements to "+key+", and %s read a list that has the second without the first before it", f.op, t.reader(f.key, f.state))
 	case AbortedRead:
@@ -193,9 +196,9 @@ func (t *teller) finding(f finding) Anomaly {
 		}
 		return t.tell(f.kind, "%s read of "+key+" what %s had written, which failed", f.op, f.other)
 	case DirtyUpdate:
-		return t.tell(f.kind, "%s appended to "+key+" behind an element of a transaction that failed", f.op, nobody)
+		return t.dirtyUpdate(f, key)
 	case IntermediateRead:
-		return t.tell(f.kind, "%s read "+key+" between two writes of %s", f.op, f.other)
+		return t.tell(f.kind, "%s read "+key+" as an intermediate write of %s had left it", f.op, f.other)
 	case FutureRead:
 		return t.tell(f.kind, "%s read a value of "+key+" before it had written it", f.op, nobody)
 	case Internal:
@@ -203,27 +206,22 @@ func (t *teller) finding(f finding) Anomaly {
 	case FracturedRead:
 		return t.tell(f.kind, "%s read something that %s had written, yet missed its write to "+key, f.op, f.other)
 	case VersionConflict:
-		if f.op == f.other {
-			return t.tell(f.kind, "%s wrote "+key+" twice, and the later write has no higher version", f.op, nobody)
-		}
-		return t.tell(f.kind, "the versions of "+key+" that %s and %s tell contradict each other", f.op, f.other)
+		return t.versionConflict(f, key)
 	case Overlap:
 		return t.tell(f.kind, "%s and %s both appended to "+key+", and in no order of commits has each such transaction committed before the next began", f.op, f.other)
 	}
 	return t.tell(f.kind, "%s and %s read the same state of "+key+" and both wrote on top of it, so one of them did not see the other", f.op, f.other)
 }
 
-// tell builds an anomaly of up to two transactions, whose names are inserted into the
-// text.
-func (t *teller) tell(kind Kind, text string, a, b int32) Anomaly {
-	ops := slices.DeleteFunc([]int32{a, b}, func(i int32) bool { return i == nobody })
-	slices.Sort(ops)
-	ops = slices.Compact(ops)
-	name := func(i int32) string { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) }
-	if strings.Count(strings.ReplaceAll(text, "%%", ""), "%") == 1 && a != nobody {
-		return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, name(a))}
+// tell builds an anomaly of some transactions, whose names are inserted into the text.
+func (t *teller) tell(kind Kind, text string, named ...int32) Anomaly {
+	named = slices.DeleteFunc(named, func(i int32) bool { return i == nobody })
+	ops := slices.Compact(slices.Sorted(slices.Values(named)))
+	var names []any
+	for _, i := range named {
+		names = append(names, fmt.Sprintf("T%d", slices.Index(ops, i)+1))
 	}
-	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, name(a), name(b))}
+	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, names...)}
 }
 
 func (t *teller) key(key int32) string { return "key " + t.value(t.Data.StepKeys()[key]) }
@@ -311,10 +309,16 @@ func (t *teller) link(a, b int32, e edge, from, to int) Link {
 	switch e {
 	case ww:
 		l.Label, l.Text = "is followed by", fmt.Sprintf("%s wrote %s before %s %s %s", first, of, second, wrote, what)
+		if t.registers == nil {
+			l.Text += t.whoShowsOrder(a, b, key, element)
+		}
 	case wr:
 		l.Label, l.Text = "was read by", fmt.Sprintf("%s %s %s to %s, which %s read", first, wrote, what, of, second)
 	default:
 		l.Label, l.Text = "had not seen", fmt.Sprintf("%s read %s before %s %s %s", first, of, second, wrote, what)
+	}
+	if e == late {
+		l.Text += fmt.Sprintf(", since what it read is from event %d, which was over before %s began", t.sourceBefore(a, b, key), second)
 	}
 	l.Label += " (" + of + ")"
 	return l
@@ -323,6 +327,9 @@ func (t *teller) link(a, b int32, e edge, from, to int) Link {
 // fact finds a key for which an edge holds, and the element that shows it: one appended
 // by b or, for wr, by a.
 func (t *teller) fact(a, b int32, e edge) (key int32, element histories.Datum) {
+	if step, found := t.laterByVersion(a, b, e); found {
+		return step.Key, step.Value
+	}
 	writer, other := b, a
 	if e == wr {
 		writer, other = a, b
@@ -355,7 +362,11 @@ func (t *teller) holds(e edge, key int32, appended uint32, other int32, state ui
 		if t.isPartial() {
 			return slices.Contains(t.registers.replaced[t.number(key, state)], t.writer(key, appended))
 		}
-		return state == t.before(key, appended)
+		before := t.before(key, appended)
+		for before > 0 && t.writer(key, before) == nobody { // the graph passes over elements that nobody appended
+			before--
+		}
+		return state == before
 	case wr:
 		return appended == t.base(other, key, state)
 	}

@@ -31,7 +31,7 @@ func TestAnomaliesHaveTheirNames(t *testing.T) {
 		{`txn [[:r "5%" [7]]]`, map[isolation.Kind]int{"garbage": 1}, "T1 read a value of key 5% that was never written"},
 		{"txn [[:append x 1]] fail; txn [[:r x [1]]]", map[isolation.Kind]int{"G1a": 1}, "T2 read of key x what T1 had written, which failed"},
 		{"txn [[:append x 1]] fail; txn [[:append x 2]]; txn [[:r x [1 2]]]", map[isolation.Kind]int{"G1a": 1, "dirty-update": 1}, ""},
-		{"txn [[:append x 1] [:append x 2]]; txn [[:r x [1]]]", map[isolation.Kind]int{"G1b": 1}, "T2 read key x between two writes of T1"},
+		{"txn [[:append x 1] [:append x 2]]; txn [[:r x [1]]]", map[isolation.Kind]int{"G1b": 1}, "T2 read key x as an intermediate write of T1 had left it"},
 		{"txn [[:r x [1]] [:append x 1]]", map[isolation.Kind]int{"future-read": 1}, "T1 read a value of key x before it had written it"},
 		{"txn [[:append x 1]]; txn [[:r x []] [:r x [1]]]", map[isolation.Kind]int{"internal": 1, "G-single": 1}, ""},
 		{"txn [[:append x 1]]; txn [[:append x 2] [:r x [1]]]", map[isolation.Kind]int{"internal": 1}, ""},

@@ -38,6 +38,10 @@ type registers struct {
 	older    []olderWrite
 	// next holds such pairs derived from versions, which are also added to replaced.
 	next []olderWrite
+	// nextSteps has the two steps of each pair in next.
+	nextSteps [][2]uint32
+	// hasTie is set if two writes of a key have one version, so that their order is arbitrary.
+	hasTie bool
 	// writers are those of history.writers, for each key in order of invocation.
 	writers []int32
 	// compared is set if compareWrites has looked at all reads.
@@ -483,7 +487,7 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 	for i, n := range byVersion {
 		by := j.writes[n]
 		if before, ok := newest[by.op]; ok && before > n {
-			j.found.add(finding{VersionConflict, by.op, key, 0, by.op})
+			j.found.add(finding{VersionConflict, by.op, key, j.at[by.step], by.op})
 		}
 		newest[by.op] = n
 		if i == 0 {
@@ -494,13 +498,15 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 			continue
 		}
 		if j.versions[byVersion[i-1]] == j.versions[n] {
-			j.found.add(finding{VersionConflict, before.op, key, 0, by.op})
+			j.registers.hasTie = true
+			j.found.add(finding{VersionConflict, before.op, key, j.at[by.step], by.op})
 		}
 		if j.registers.partial {
 			j.held += entryBytes
 			state := j.number(key, j.at[before.step])
 			j.registers.replaced[state] = append(j.registers.replaced[state], by.op)
 			j.registers.next = append(j.registers.next, olderWrite{before.op, by.op, key, nobody})
+			j.registers.nextSteps = append(j.registers.nextSteps, [2]uint32{before.step, by.step})
 		}
 	}
 }

@@ -27,10 +27,11 @@ func (h *history) stale() (all []Stale) {
 		}
 		worst := Stale{Op: int32(i), Missed: nobody}
 		for s := from; s < to; s++ {
-			key, state, ok := h.external(int32(i), s)
+			key, _, ok := h.external(int32(i), s)
 			if !ok {
 				continue
 			}
+			state := h.at[s] // with its own appends, which it has not missed
 			k := &h.keys[key]
 			states := known[h.knownAt(key, 0) : h.knownAt(key, k.read+1)+1]
 			missed := states[state+1]

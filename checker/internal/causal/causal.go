@@ -119,7 +119,7 @@ func (r *registers) findFlaw(level Level, stop Stop, steps int) Result {
 func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
 	causes := newGraph(d)
 	if causes.hasCycle() {
-		return Result{Flaw: d.newFlaw(Causal, CircularReads, causes.shortCycle())}, nil
+		return Result{Flaw: causes.circularReads(Causal)}, nil
 	}
 	w := newWalk(d)
 	if why := w.run(causes.topologicalOrder(), stop); why != "" {

@@ -13,6 +13,9 @@ type Flaw struct {
 	Ops []int32
 	// Read is set for an unexplained read, and with Missed for a missed write.
 	Read, Missed int32
+	// Chain has operations of which each follows the one before at its client, or read from it. For a missed write it
+	// leads from Missed to Read. For circular reads, the first follows the last in that way too.
+	Chain []int32
 	// IsOneOfMany is set if values repeat, and the flaw holds for one choice of the writes that reads saw.
 	// Each other choice has a flaw too.
 	IsOneOfMany bool
@@ -33,6 +36,7 @@ const (
 // missedWrite returns the flaw of a read that passed over a write, although its source is older.
 func (g *graph) missedWrite(e edge) *Flaw {
 	edges := g.shortestPath(e.from, e.via)
+	chain := slices.Compact(slices.Concat([]int32{e.from}, g.operationsOn(edges), []int32{e.via}))
 	ops := []int32{e.from, e.via}
 	if e.to != none && g.isOperation(e.to) {
 		edges = append(edges, g.shortestPath(e.to, e.from)...)
@@ -41,7 +45,27 @@ func (g *graph) missedWrite(e edge) *Flaw {
 	flaw := g.newFlaw(Causal, MissedWrite, edges, ops...)
 	flaw.Read = e.via
 	flaw.Missed = e.from
+	flaw.Chain = chain
 	return flaw
+}
+
+// circularReads returns the flaw of a graph that has a cycle.
+func (g *graph) circularReads(breaks Level) *Flaw {
+	cycle := g.shortCycle()
+	flaw := g.newFlaw(breaks, CircularReads, cycle)
+	flaw.Chain = g.operationsOn(cycle)
+	if last := len(flaw.Chain) - 1; last > 0 && flaw.Chain[last] == flaw.Chain[0] {
+		flaw.Chain = flaw.Chain[:last]
+	}
+	return flaw
+}
+
+// operationsOn returns the operations along a path.
+func (d *dependencies) operationsOn(path []edge) (ops []int32) {
+	for _, e := range path {
+		ops = append(ops, e.from, e.to)
+	}
+	return slices.Compact(slices.DeleteFunc(ops, func(n int32) bool { return n == none || !d.isOperation(n) }))
 }
 
 // newFlaw returns the flaw that consists of some edges and operations, and of all that is needed to show them.

@@ -15,7 +15,7 @@ import (
 func checkReadAtomic(d *dependencies, stop Stop) Result {
 	causes := newGraph(d)
 	if causes.hasCycle() {
-		return Result{Flaw: d.newFlaw(ReadAtomic, CircularReads, causes.shortCycle())}
+		return Result{Flaw: causes.circularReads(ReadAtomic)}
 	}
 	s := newSight(d)
 	for n := range int32(len(d.history.Operations)) {

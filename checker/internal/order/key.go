@@ -37,6 +37,8 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 		}
 		early := reg.known[s]
 		switch read := h.Operations[early].F == histories.Read; {
+		case read && made && r.seen[early] == s && h.Operations[early].Result != Written(op):
+			reg.addFlaw(kindConflict, "the read had seen this version before the write was invoked", early, i)
 		case read && made && r.seen[early] == s:
 			reg.addFlaw(kindPhantom, readTooEarly, i, early)
 		case read:

@@ -17,8 +17,11 @@ func (res *Result) ProofOfOrder(older, newer int32) []int32 {
 	r := res.resolver
 	ops := r.v.History.Operations
 	reg := res.Registers[ops[older].Key].byRules()
+	if hasVersion(&ops[older]) && hasVersion(&ops[newer]) && ops[older].Version < ops[newer].Version {
+		return nil
+	}
 	if reg.values == nil || (reg.relation == nil && reg.Undecided == "") { // versions give the order
-		return append(r.proofOfVersion(reg, r.seen[older]), r.proofOfVersion(reg, r.seen[newer])...)
+		return append(r.proofOfState(reg, older), r.proofOfState(reg, newer)...)
 	}
 	olderWrites, newerWrites := r.possibleWrites(reg, older), r.possibleWrites(reg, newer)
 	proof := slices.Concat(olderWrites, newerWrites)
@@ -38,6 +41,86 @@ func (res *Result) ProofOfOrder(older, newer int32) []int32 {
 		}
 	}
 	return slices.DeleteFunc(proof, func(i int32) bool { return i == noOp })
+}
+
+// proofOfState returns what shows the version of the state that an operation wrote or saw.
+func (r *resolver) proofOfState(reg *keyOrder, i int32) []int32 {
+	op := &r.v.History.Operations[i]
+	state := slices.IndexFunc(reg.states, func(s State) bool {
+		if hasVersion(op) {
+			return s.Version == op.Version
+		}
+		return s.Op == i || (r.isRead(i) && s.Value == op.Result)
+	})
+	if state <= 0 {
+		return nil
+	}
+	return append(r.proofOfVersion(reg, int32(state)), r.proofOfMaker(reg, int32(state))...)
+}
+
+// proofOfMaker returns what shows that a write made a state although its value repeats: the other
+// writes of that value made earlier states, and the initial state was over.
+func (r *resolver) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
+	made := reg.states[s]
+	if reg.relation != nil || reg.before != nil || made.Op == noOp || made.Version == histories.UnknownVersion {
+		return nil
+	}
+	if made.Value == reg.states[0].Value {
+		proof = r.proofOfVersion(reg, s-1)
+	}
+	if hasVersion(&r.v.History.Operations[made.Op]) {
+		return proof
+	}
+	for earlier := s - 1; earlier >= 0 && len(proof) < 2*mostPossibleWrites; earlier-- {
+		if reg.states[earlier].Value == made.Value {
+			proof = append(proof, r.proofOfVersion(reg, earlier)...)
+		}
+	}
+	return proof
+}
+
+// writesOfExpected returns the last few writes of the value that a compare-and-set expected, with what
+// shows their places.
+func (r *resolver) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
+	var writes []int32
+	cas := &r.v.History.Operations[i]
+	for write, op := range r.v.onKey(cas.Key) {
+		if cas.F != histories.CAS || cas.Precedes(op) {
+			break
+		}
+		if Writes(op) && Written(op) == cas.Argument {
+			writes = append(writes, write)
+		}
+	}
+	for _, write := range writes[max(0, len(writes)-mostPossibleWrites):] {
+		proof = append(proof, write)
+		if s := r.seen[write]; s != noState {
+			proof = append(proof, r.proofOfVersion(reg, s)...)
+		}
+	}
+	return proof
+}
+
+// withProofOfEffect adds to a proof what shows that a write of unknown outcome took effect: a read of its value, or
+// else a compare-and-set that expected it and took effect.
+func (r *resolver) withProofOfEffect(proof []int32, i int32) []int32 {
+	ops := r.v.History.Operations
+	isReader := func(j int32) bool {
+		return r.isSeen(&ops[j]) && ops[j].Key == ops[i].Key && ops[j].Result == Written(&ops[i])
+	}
+	if ops[i].Outcome != histories.Unknown || slices.ContainsFunc(proof, isReader) {
+		return proof
+	}
+	all := r.v.Keys[ops[i].Key]
+	if n := slices.IndexFunc(all, isReader); n >= 0 {
+		return append(proof, all[n])
+	}
+	for _, j := range all {
+		if ops[j].F == histories.CAS && ops[j].Argument == Written(&ops[i]) && r.seen[j] != noState && !slices.Contains(proof, j) {
+			return r.withProofOfEffect(append(proof, j), j)
+		}
+	}
+	return proof
 }
 
 // mostPossibleWrites is how many writes of a repeated value a proof shows.

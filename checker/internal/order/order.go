@@ -179,8 +179,18 @@ func (res *Result) Proof(f *Flaw) []int32 {
 	ops := slices.Clone(f.Ops)
 	r := res.resolver
 	for _, i := range f.Ops {
+		reg := res.Registers[r.v.History.Operations[i].Key]
 		if s := r.seen[i]; s != noState {
-			ops = append(ops, r.proofOfVersion(res.Registers[r.v.History.Operations[i].Key], s)...)
+			ops = append(ops, r.proofOfVersion(reg, s)...)
+			ops = append(ops, r.proofOfMaker(reg, s)...)
+		}
+		if f.Kind == kindConflict && !f.Searched {
+			ops = append(ops, r.writesOfExpected(reg, i)...)
+		}
+	}
+	for _, i := range f.Ops {
+		if !f.Searched && r.v.History.Operations[i].F == histories.CAS {
+			ops = r.withProofOfEffect(ops, i)
 		}
 	}
 	for _, step := range f.Steps {

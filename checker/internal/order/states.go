@@ -285,7 +285,7 @@ func (r *resolver) byVersion(reg *keyOrder) {
 		reg.sortStates(r.v.History)
 	}
 	hint := 0
-	var values map[histories.Datum]int32
+	var values, displaced map[histories.Datum]int32
 	for _, i := range list {
 		op := &ops[i]
 		switch {
@@ -293,14 +293,24 @@ func (r *resolver) byVersion(reg *keyOrder) {
 			hint, _ = reg.stateWithVersion(op.Version, hint)
 			r.seen[i] = int32(hint)
 			if maker := reg.states[hint].Op; Written(op) != reg.states[hint].Value || (maker != i && isCAS(r.v.History, i)) {
-				reg.addFlaw(kindConflict, "two writes were acknowledged with one version", append(r.proofOfVersion(reg, int32(hint)), i)...)
+				why := "two writes were acknowledged with one version"
+				if maker == noOp || !isVersionedWrite(&ops[maker]) {
+					why = "the write was acknowledged with a version that a read shows to be taken"
+				}
+				reg.addFlaw(kindConflict, why, append(r.proofOfVersion(reg, int32(hint)), i)...)
 			}
 		case r.isSeen(op) && op.Version == histories.UnknownVersion:
 			if values == nil {
 				values = r.byValue(reg)
+				displaced = r.displacedWrites(reg)
 			}
 			s, ok := values[op.Result]
+			write, isDisplaced := displaced[op.Result]
+			if isDisplaced && !op.Precedes(&ops[write]) {
+				s = noState
+			}
 			switch {
+			case !ok && isDisplaced: // the conflict of the two writes is the flaw
 			case !ok:
 				reg.addFlaw(kindPhantom, "", i)
 			case s == noState && reg.unplaced == "":
@@ -544,6 +554,23 @@ func (r *resolver) byValue(reg *keyOrder) map[histories.Datum]int32 {
 		}
 	}
 	return m
+}
+
+// displacedWrites returns the first write of each value that has no state, because another write was acknowledged with
+// the same version. A read of such a value is no phantom, and need not have seen an older write of it.
+func (r *resolver) displacedWrites(reg *keyOrder) map[histories.Datum]int32 {
+	writes := make(map[histories.Datum]int32)
+	s := 0
+	for i, op := range r.v.onKey(reg.key) {
+		if !isVersionedWrite(op) {
+			continue
+		}
+		s, _ = reg.stateWithVersion(op.Version, s)
+		if _, hasEarlier := writes[Written(op)]; !hasEarlier && reg.states[s].Value != Written(op) {
+			writes[Written(op)] = i
+		}
+	}
+	return writes
 }
 
 // checkExpected records the compare-and-sets that succeeded on a value other than the one

@@ -28,6 +28,8 @@ func (r *resolver) relateVersions(reg *keyOrder, rel *relation) {
 		if first, ok := teller[s]; !ok {
 			teller[s] = i
 			reg.states[s].Version = version
+		} else if reg.states[s].Version != version && s == 0 {
+			reg.addFlaw(kindConflict, "the initial value has two versions", first, i)
 		} else if reg.states[s].Version != version {
 			reg.addFlaw(kindConflict, "one write has two versions", first, i)
 		}

@@ -19,12 +19,17 @@ var describing = map[string][]string{
 	"checker/explain.go":              nil,                               // words anomalies that have been found and counted
 	"checker/explain_brief.go":        nil,                               // words long proofs
 	"checker/explain_cause.go":        nil,                               // adds their causes
+	"checker/explain_cycle.go":        nil,                               // words the steps of cycles
 	"checker/timeline.go":             nil,                               // arranges operations for a picture
 	"checker/visualize.go":            nil,                               // draws a history
 	// Describes faults.
 	"checker/internal/recorded/faults.go": {"FinalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
 	"checker/hints.go": {"FirstValues"},
+	// These complete the proofs of anomalies that have been found.
+	"checker/internal/order/older.go": nil,
+	"checker/isolation/evidence.go":   nil,
+	"checker/logs/evidence.go":        nil,
 	// Words anomalies of transactions. Their kinds decide what a policy allows.
 	"checker/isolation/explain.go": {"kind", "explain", "tellCircles"},
 }
