@@ -40,6 +40,7 @@ func fileRows() (rows []fileRow) {
 	rows = append(rows, violationRows("cas, 30 clients, unique values", 0)...)
 	rows = append(rows, violationRows("cas, 30 clients, 5 values", 5)...)
 	rows = append(rows, failoverRows()...)
+	rows = append(rows, divergenceRows()...)
 	return append(rows, []fileRow{
 		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
 		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},
@@ -102,13 +103,13 @@ func (b *bench) checkFiles() error {
 	if err := b.checkFormats(binary, dir, formats); err != nil {
 		return err
 	}
-	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x first"}}
+	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x first", "x other"}}
 	for len(rows) > 0 {
 		n := 1 // the names of other forms begin with that of the first
 		for n < len(rows) && strings.HasPrefix(rows[n].name, rows[0].name+", ") {
 			n++
 		}
-		if err := checkTogether(&t, binary, dir, rows[:n]); err != nil {
+		if err := b.checkTogether(&t, binary, dir, rows[:n]); err != nil {
 			return err
 		}
 		rows = rows[n:]
@@ -118,7 +119,7 @@ func (b *bench) checkFiles() error {
 
 // checkTogether measures a history and its other forms. They take turns, so that a machine whose
 // speed changes does not change their ratios.
-func checkTogether(t *table, binary, dir string, rows []fileRow) error {
+func (b *bench) checkTogether(t *table, binary, dir string, rows []fileRow) error {
 	file := func(n int) string { return filepath.Join(dir, fmt.Sprintf("history%d.jsonl", n)) }
 	for n, h := range rows {
 		defer os.Remove(file(n))
@@ -127,10 +128,11 @@ func checkTogether(t *table, binary, dir string, rows []fileRow) error {
 		}
 	}
 	rounds := 3
-	if len(rows) > 1 {
+	if len(rows) > 1 || b.against != "" {
 		rounds = 9
 	}
 	costs, ratios := make([][]cost, len(rows)), make([][]float64, len(rows))
+	ratiosToOther := make([][]float64, len(rows))
 	for round := range rounds {
 		for n, h := range rows {
 			c, err := h.check(binary, file(n))
@@ -139,6 +141,14 @@ func checkTogether(t *table, binary, dir string, rows []fileRow) error {
 			}
 			costs[n] = append(costs[n], c)
 			ratios[n] = append(ratios[n], float64(c.cpu)/float64(costs[0][round].cpu))
+			if b.against == "" {
+				continue
+			}
+			other, err := h.check(b.against, file(n))
+			if err != nil {
+				return fmt.Errorf("%s, with %s: %w", h.name, b.against, err)
+			}
+			ratiosToOther[n] = append(ratiosToOther[n], float64(c.cpu)/float64(other.cpu))
 		}
 	}
 	for n, h := range rows {
@@ -150,7 +160,11 @@ func checkTogether(t *table, binary, dir string, rows []fileRow) error {
 		if n > 0 {
 			ratio = fmt.Sprintf("%.2f", median.Of(ratios[n]))
 		}
-		t.row(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio)
+		toOther := ""
+		if b.against != "" {
+			toOther = fmt.Sprintf("%.2f", median.Of(ratiosToOther[n]))
+		}
+		t.row(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio, toOther)
 	}
 	return nil
 }

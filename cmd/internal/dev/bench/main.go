@@ -4,7 +4,7 @@
 // beside porcupine, how fast the command checks a file, and what the tool itself adds to an
 // operation on a live system.
 //
-//	go run ./cmd/internal/dev/bench [-only regexp] [-operations 10000] [-limit 5s] [-sizes 1000000]
+//	go run ./cmd/internal/dev/bench [-only regexp] [-operations 10000] [-limit 5s] [-sizes 1000000] [-against PROGRAM]
 //
 // A row is named by its table (model, level, format, file or overhead) and its first column, as in
 // -only 'model bank|file .*spaces'.
@@ -28,6 +28,7 @@ type bench struct {
 	operations int
 	limit      time.Duration
 	sizes      []int
+	against    string
 }
 
 func main() {
@@ -49,6 +50,7 @@ func main() {
 		}
 		return nil
 	})
+	flag.StringVar(&b.against, "against", "", "another stalemate, such as a release, that takes turns with this one on each file")
 	flag.Parse()
 	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
