@@ -92,6 +92,10 @@ type Episode struct {
 // Diverges reports whether the episode shows more than lag.
 func (e *Episode) Diverges() bool { return e.ContradictoryReads > 0 || e.Divergence != nil }
 
+// IsOnlyStory reports whether the episode is one of Verdict.OtherDivergences. It then counts no reads, and its times are
+// those of one operation.
+func (e *Episode) IsOnlyStory() bool { return e.Divergence != nil && e.ContradictoryReads == 0 }
+
 // Faults returns the faults that may have caused the episode, in the order in which they began.
 func (e *Episode) Faults() []Fault {
 	switch {

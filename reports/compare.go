@@ -45,7 +45,7 @@ func (p *printer) compared(rows []CompareRow) {
 			r.stale(), fmt.Sprintf("%.0f", r.LagP99MS), fmt.Sprintf("%.0f", r.LagWorstMS),
 			fmt.Sprintf("%.0f", r.BehindMax), offsets(r), fmt.Sprint(r.NeverConverged))
 	}
-	t.fit(p.Width, "behind", "p99 ms", "offsets")
+	t.fit(p.Width, "offsets", "behind", "p99 ms")
 	head, lines, _ := strings.Cut(t.String(), "\n")
 	p.WriteString(head + "\n")
 	for i, line := range strings.SplitAfter(strings.TrimSuffix(lines, "\n"), "\n") {
@@ -55,6 +55,9 @@ func (p *printer) compared(rows []CompareRow) {
 			p.WriteString(under)
 			p.paint(red, fmt.Sprintf("promise broken in %d of %d runs", r.Broken, r.Runs))
 			p.WriteByte('\n')
+		}
+		if n := rows[i].OffsetsBehind; n != nil && *n > 0 && !slices.Contains(t.rows[0], "offsets") {
+			p.WriteString(under + "up to " + counted(int(*n), "record") + " behind the metadata log\n")
 		}
 		if k := kinds(rows[i]); k != "" {
 			p.WriteString(under + k + "\n")

@@ -37,7 +37,7 @@ const shownEpisodes = 5
 // several.
 func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 	v := j.Verdict
-	all := j.Episodes()
+	all := slices.DeleteFunc(j.Episodes(), func(e checker.Episode) bool { return e.IsOnlyStory() })
 	t = NewTable("node", "path", "kind", "from s", "to s", "stale", "oldest ms", "fault")
 	if len(all) < 2 {
 		return "", t

@@ -106,7 +106,7 @@ func (j *Judged) request(f *policy.Finding) junit.Case {
 	}
 	if episode := j.episodeOf(f); episode != "" && f.Answer == checker.Violated {
 		r.Message = episode
-		if j.Verdict.Election == nil { // whose episode says it all
+		if isTold := f.About == checker.AboutDivergence && j.story() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
 			r.Message += " " + asSentence(f.Why)
 		}
 	}

@@ -40,7 +40,7 @@ func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
 		if f.Counts() != checker.Violated || f.Verdict == nil || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
 			continue
 		}
-		if incident := f.Verdict.Incident; f.Added() && f.Outage == nil && incident != nil && incident.FromMS != nil && first == 0 {
+		if incident := f.Verdict.Incident; f.Added() && f.Outage == nil && incident != nil && !incident.IsOnlyStory() && incident.FromMS != nil && first == 0 {
 			first = duration(*incident.FromMS)
 		}
 		for _, a := range f.Verdict.Anomalies {

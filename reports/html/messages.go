@@ -125,7 +125,7 @@ func (c *clock) lastReceived(all []messagelog.Message, before outlineRow) (rows 
 // chooseView sets the time that is shown, and From to the moment that matters most. It returns a title.
 func (f *messagesFigure) chooseView(page *pageView, info *runs.Info, all []messagelog.Message) string {
 	const margin = messagesBeforeEnd / 10
-	if page.Incident != nil {
+	if page.Incident != nil && !page.Incident.IsOnlyStory() {
 		f.incident = page.Incident
 		f.episodeMark = f.clock.episodeMark(page.Incident.Episode)
 		return "Messages around the incident"

@@ -62,7 +62,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	for i--; i >= 0 && int(h.Operations[i].Completed) != position; {
 		i--
 	}
-	if i < 0 {
+	if i < 0 || (e.IsOnlyStory() && e.Divergence.Blamed == "") { // no read is known to be wrong
 		return nil
 	}
 	op := &h.Operations[i]

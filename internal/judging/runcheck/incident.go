@@ -52,6 +52,8 @@ func addQuotes(files fs.FS, v *checker.Verdict) {
 	var focus serverlog.Focus
 	var timed bool
 	switch {
+	case v.Incident != nil && v.Incident.IsOnlyStory() && v.Incident.Proof != nil:
+		focus, timed = serverlog.FocusOnProof(*v.Incident.Proof)
 	case v.Incident != nil:
 		focus, timed = serverlog.FocusOn(v.Incident.Episode)
 	case v.Answer() == checker.Violated && len(v.Anomalies) > 0:
