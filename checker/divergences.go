@@ -67,6 +67,10 @@ func (s storyteller) tellEpisode(e *Episode) {
 		proof = s.proofOfRead(e.Path, wrong)
 	}
 	tale := s.tell(e.Path, proof)
+	parts := s.partsOf(e.Path, proof).With(wrong)
+	if tale == nil && len(parts.Parts) > len(proof.Witness) && slices.Contains(toldKinds, proof.Kind) {
+		tale = s.Tell(parts)
+	}
 	if tale != nil {
 		tale.Story.Before = e.Divergence.Before
 		tale.Story.After = e.Divergence.After
@@ -76,7 +80,7 @@ func (s storyteller) tellEpisode(e *Episode) {
 		}
 		e.setStory(tale.Story)
 	} else {
-		tale = s.Untold(s.partsOf(e.Path, proof), wrong)
+		tale = s.Untold(parts, wrong)
 	}
 	if e.Proof != nil {
 		e.Copies = tale.Copies(s.causesOf(e))

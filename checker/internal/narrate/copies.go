@@ -95,6 +95,12 @@ func (b *table) chooseAccesses() {
 			show(a)
 		}
 	}
+	// The proof may be about another key than the story. Each of its transactions still needs a cell.
+	for _, a := range slices.Concat(b.reads, b.writes) {
+		if !slices.ContainsFunc(b.shown, func(other *access) bool { return other.op == a.op }) {
+			show(a)
+		}
+	}
 }
 
 // chooseCopies lists the copies in the order in which a change reaches them: controllers, and then all others.

@@ -142,20 +142,25 @@ func (b *table) laneOfCopy(of *access, k *key) divergence.Lane {
 }
 
 // lastAnswer returns the last read of a copy between the nth moment and the one before, or nil.
-func (b *table) lastAnswer(of *access, k *key, n int) *access {
+func (b *table) lastAnswer(of *access, k *key, n int) (last *access) {
 	if b.Data == Logs {
 		return nil
 	}
 	all := k.readsOf(of.observer())
-	for _, p := range slices.Backward(all[:b.begunBy(k, all, n)]) {
-		switch read := k.read(p); {
-		case b.isBy(read, n-1), read.Completed < b.moments[0].from:
-			return nil
-		case b.isBy(read, n) && !slices.Contains(b.shown, read):
-			return read
+	// A slow read is answered after others that began later.
+	begun := b.begunBy(k, all, n)
+	for _, p := range slices.Backward(all[max(0, begun-nearbyReads):begun]) {
+		if last != nil && k.History.Operations[p.op].Completed <= last.Completed {
+			continue
+		}
+		if read := k.read(p); b.isBy(read, n) {
+			last = read
 		}
 	}
-	return nil
+	if last == nil || b.isBy(last, n-1) || last.Completed < b.moments[0].from || slices.Contains(b.shown, last) {
+		return nil
+	}
+	return last
 }
 
 func (b *table) plainCell(a *access) divergence.Cell {
@@ -180,7 +185,7 @@ func (b *table) cellOf(a *access) divergence.Cell {
 		return c.role == divergence.MissedWrite && c.knownAt() < a.Invoked && a.lacks(c.access)
 	}
 	// Of two conflicting answers, one is right if the story blames the other.
-	mayBeWrong := b.Story.Blamed == "" || b.Story.Blamed == a.node()
+	mayBeWrong := b.culprit == nil || b.culprit == a || (c.role == divergence.LastRead && b.culprit.observer() == a.observer())
 	switch {
 	case c.role == divergence.WrongRead, c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost:
 		cell.Mark = divergence.Wrong

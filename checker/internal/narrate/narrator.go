@@ -77,6 +77,15 @@ type Proof struct {
 	ShowsLoss bool
 }
 
+// With returns a proof that also has the operation which began at a position.
+func (p Proof) With(index int) Proof {
+	if !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == index }) {
+		p.Parts = append(slices.Clone(p.Parts), Part{Index: index})
+		p.Keys = nil
+	}
+	return p
+}
+
 // Part is an operation of a proof.
 type Part struct {
 	// Index is the position of its invocation.
@@ -99,6 +108,10 @@ func (n *Narrator) Tell(p Proof) *Tale {
 	if n.Data == Logs {
 		patterns = []func() *Tale{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}
 	}
+	return firstTale(patterns...)
+}
+
+func firstTale(patterns ...func() *Tale) *Tale {
 	for _, pattern := range patterns {
 		if t := pattern(); t != nil {
 			return t

@@ -92,7 +92,11 @@ func (t *Tale) sayAgreement(a, b *access) {
 	}
 	later := k.reads[k.invokedBefore(k.reads, max(a.Completed, b.Completed)):]
 	latest := func(reads []place, n int) *access {
-		return k.read(reads[k.invokedBefore(reads, k.read(later[n]).Invoked+1)-1])
+		conflicting := k.read(reads[0])
+		if read := k.read(reads[k.invokedBefore(reads, k.read(later[n]).Invoked+1)-1]); conflicting.Precedes(read.Operation) {
+			return read
+		}
+		return conflicting // a read that overlaps it may show an earlier state
 	}
 	n := gallop(len(later), func(n int) bool { return latest(ofA, n).value() == latest(ofB, n).value() })
 	if n < 0 {

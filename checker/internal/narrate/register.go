@@ -19,6 +19,9 @@ func (r register) makers(a *access) (writes []*access, mayBeInitial bool) {
 	if n := slices.IndexFunc(writes, func(w *access) bool { return a.hasVersion() && w.version == a.version }); n >= 0 {
 		return writes[n : n+1], false
 	}
+	if len(writes) < mostSources {
+		writes = slices.DeleteFunc(writes, func(w *access) bool { return a.hasVersion() && w.hasVersion() })
+	}
 	return writes, a.datum == r.key.initial
 }
 
@@ -75,15 +78,16 @@ func (r register) isReplacedBy(first, second *access) bool {
 }
 
 func (r register) covers(a, b *access) bool {
-	if a.hasVersion() && a.version == b.version {
-		return a.datum == b.datum
+	// After a split, version 6 may be newer than version 9, but it was not made from it.
+	if a.hasVersion() && b.hasVersion() && a.version <= b.version {
+		return a.version == b.version && a.datum == b.datum
 	}
 	return r.isOlder(b, a) || (a.datum == b.datum && !r.isOlder(a, b))
 }
 
 func (r register) has(read, write *access) bool {
 	// A later value includes a write only if that took effect at all.
-	return r.newestHeld(read) == write || (write.shownBy() != nil && r.isOlder(write, read))
+	return r.newestHeld(read) == write || (write.shownBy() != nil && r.isOlder(write, read) && r.covers(read, write))
 }
 
 func (r register) lacks(read, write *access) bool { return r.isOlder(read, write) }
@@ -115,6 +119,5 @@ func (r register) firstLacked(read *access) *access {
 }
 
 func (r register) unwritten(read *access) (histories.Value, bool) {
-	writes, mayBeInitial := r.makers(read)
-	return read.value(), len(writes) == 0 && !mayBeInitial
+	return read.value(), read.datum != r.key.initial && len(r.key.sourcesOf(read.datum, read)) == 0
 }

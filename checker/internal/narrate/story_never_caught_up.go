@@ -20,7 +20,7 @@ func (s *scene) neverCaughtUp() *Tale {
 			continue
 		}
 		missed := s.missedBy(wrong)
-		if missed == nil {
+		if missed == nil || wrong.earlierRead(func(read *access) bool { return read.has(missed) }) != nil {
 			continue
 		}
 		t := s.begin(divergence.NeverCaughtUp, missed, wrong)
@@ -58,13 +58,13 @@ func (t *Tale) sayStuck(r recovery, missed, had string, lacks func(*access) bool
 	var others []string
 	for _, read := range wrong.key.finalReads() {
 		if read.Path == wrong.Path && read.Node != wrong.Node && read.Node != 0 && lacks(read) && len(others) < mostAlsoStuck {
-			t.cite(divergence.WrongRead, read, did)
+			t.cite(divergence.WrongRead, read, "lacks the change too")
 			others = append(others, t.who(read))
 		}
 	}
 	if len(others) > 0 {
 		slices.Sort(others)
-		t.say("Nor did %s catch up.", english.List(others))
+		t.say("%s lacked it too.", english.List(others))
 	}
 }
 

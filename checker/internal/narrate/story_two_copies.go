@@ -118,6 +118,7 @@ func (s *scene) tellOppositeChanges(a, b side) *Tale {
 func (t *Tale) sayWhoseOrderIsWrong(a, b side) {
 	for _, of := range []side{a, b} {
 		if of.had != nil && of.lacked != nil && of.lacked.comesBefore(of.had) {
+			t.culprit = of.behind
 			t.Story.Blamed = of.behind.node()
 			t.say("%s is wrong, since %s came first.", t.subject(of.behind), t.change(of.lacked))
 			return

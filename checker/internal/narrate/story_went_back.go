@@ -24,21 +24,30 @@ func (s *scene) wentBack() *Tale {
 func (s *scene) wentBackEarlier() *Tale {
 	for _, wrong := range slices.Backward(s.reads) {
 		k := wrong.key
-		earlier := k.invokedBetween(k.readsOf(wrong.observer()), 0, wrong.Invoked)
-		back := gallop(len(earlier), func(i int) bool {
-			read := k.read(earlier[len(earlier)-1-i])
-			return read.Precedes(wrong.Operation) && k.isOlder(wrong, read)
-		})
-		if back < 0 {
+		newer := wrong.earlierRead(func(read *access) bool { return k.isOlder(wrong, read) })
+		if newer == nil {
 			continue
 		}
-		newer := k.read(earlier[len(earlier)-1-back])
 		if next := k.read(k.readsAfter(wrong.observer(), newer.Completed)[0]); k.isOlder(next, newer) && k.covers(wrong, next) {
 			wrong = next
 		}
 		return s.tellWentBack(newer, wrong)
 	}
 	return nil
+}
+
+// earlierRead returns a recent read of the same copy that fits, or nil.
+func (a *access) earlierRead(fits func(*access) bool) *access {
+	k := a.key
+	earlier := k.invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
+	back := gallop(len(earlier), func(i int) bool {
+		read := k.read(earlier[len(earlier)-1-i])
+		return read.Precedes(a.Operation) && fits(read)
+	})
+	if back < 0 {
+		return nil
+	}
+	return k.read(earlier[len(earlier)-1-back])
 }
 
 func (s *scene) tellWentBack(newer, older *access) *Tale {

@@ -20,6 +20,8 @@ type Tale struct {
 	// isEarly is set if the whole cast is within the first tenth of a second. Times are then in milliseconds.
 	isEarly bool
 	cited   []citation
+	// culprit is the one of two conflicting reads that the story calls wrong, or nil.
+	culprit *access
 	// elements are those of sets and lists that the story is about.
 	elements []element
 }

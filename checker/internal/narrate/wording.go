@@ -37,7 +37,7 @@ func (t *Tale) both(a, b *access) string {
 		return "two reads of " + t.who(a)
 	}
 	if a.Node == 0 && b.Node == 0 {
-		return fmt.Sprintf("clients %d and %d", min(a.Process, b.Process), max(a.Process, b.Process))
+		return fmt.Sprintf("clients %d and %d", a.Process, b.Process)
 	}
 	return t.who(a) + " and " + t.who(b)
 }
@@ -121,7 +121,13 @@ func (t *Tale) excerpt(read *access) string {
 			missing = append(missing, words.Short(e.value))
 		}
 	}
-	return "[" + strings.Join(shown, " ") + "]" + words.Prefixed(" without ", strings.Join(missing, ", "))
+	opening := "["
+	closing := "]"
+	if read.value().Kind() == histories.SetKind {
+		opening = "#{"
+		closing = "}"
+	}
+	return opening + strings.Join(shown, " ") + closing + words.Prefixed(" without ", strings.Join(missing, ", "))
 }
 
 // state returns the value of an access with its key: colour = blue, or b2 leads t-0 (epoch 5).
