@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // This file adds the stories of divergences to a verdict. That comes last, since a story must know which writes are lost.
@@ -41,6 +42,8 @@ func untoldDivergence(h *histories.History, read *histories.Operation) *divergen
 type storyteller struct {
 	*narrate.Narrator
 	v *Verdict
+	// allowsAnomalies is set if the verdict leaves out some kinds, which a search beyond its proofs would find again.
+	allowsAnomalies bool
 }
 
 func (s storyteller) tellAll() {
@@ -83,6 +86,7 @@ func (s storyteller) tellEpisode(e *Episode) {
 		tale = s.Untold(parts, wrong)
 	}
 	if e.Proof != nil {
+		tale.Include(s.partsOf(e.Path, e.Proof))
 		e.Copies = tale.Copies(s.causesOf(e))
 	}
 }
@@ -106,6 +110,10 @@ func (s storyteller) tell(path string, proof *Anomaly) *narrate.Tale {
 
 func (e *Episode) setStory(story divergence.Story) {
 	e.Divergence = &story
+	if !story.IsTold() {
+		e.Text = english.Capitalized(story.Summary) + "."
+		return
+	}
 	parts := slices.Concat([]string{story.Before}, story.Sentences, []string{story.WhyNotLag, story.After})
 	e.Text = strings.TrimSpace(strings.Join(parts, " "))
 }
@@ -163,14 +171,41 @@ func (s storyteller) tellPath(name string, of *Verdict) {
 	if !slices.Contains(s.History.Paths, name) && name != Together {
 		path = ""
 	}
-	isShown := func(e Episode) bool { return e.Divergence != nil && e.Copies != nil && (e.Path == path || of == s.v) }
-	if slices.ContainsFunc(s.v.Episodes, isShown) || slices.ContainsFunc(s.v.OtherDivergences, isShown) {
+	shown := slices.DeleteFunc(slices.Concat(s.v.Episodes, s.v.OtherDivergences), func(e Episode) bool {
+		return e.Divergence == nil || e.Copies == nil || (e.Path != path && of != s.v)
+	})
+	if slices.ContainsFunc(shown, func(e Episode) bool { return e.Divergence.IsTold() }) {
 		return
 	}
+	// If read committed is broken, a node that went back elsewhere is beside the point.
+	anyStoryMatters := of.Kept != Violated || of.Promise.Implies(OrderedLag)
+	if len(shown) > 0 && !anyStoryMatters {
+		return
+	}
+	if tale, proof := s.tellAnomaly(path, of); tale != nil {
+		s.addOther(path, tale, proof)
+		return
+	}
+	if of.Verdict != ClassDivergent || len(of.Anomalies) == 0 {
+		return
+	}
+	proof := mainProof(of)
+	if anyStoryMatters && !s.allowsAnomalies {
+		if tale := s.TellNearby(s.partsOf(path, proof)); tale != nil {
+			s.addOther(path, tale, nil)
+			return
+		}
+	}
+	if len(shown) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
+		s.addUntold(path, proof)
+	}
+}
+
+// tellAnomaly returns the first anomaly of a path that shows a story, or nil.
+func (s storyteller) tellAnomaly(path string, of *Verdict) (*narrate.Tale, *Anomaly) {
 	for _, a := range of.Anomalies {
 		if tale := s.tell(path, &a); tale != nil {
-			s.addOther(path, tale, &a)
-			return
+			return tale, &a
 		}
 	}
 	// A list that shrinks may show only as a cycle by the order of its client.
@@ -179,9 +214,33 @@ func (s storyteller) tellPath(name string, of *Verdict) {
 			continue
 		}
 		if tale := s.Tell(s.partsOf(path, &a)); tale != nil {
-			s.addOther(path, tale, &a)
-			return
+			return tale, &a
 		}
+	}
+	return nil, nil
+}
+
+// mainProof returns the anomaly that says most about why a verdict is divergent.
+func mainProof(of *Verdict) *Anomaly {
+	n := slices.IndexFunc(of.Anomalies, func(a Anomaly) bool { return a.Kind.Divergent() })
+	if n < 0 {
+		n = slices.IndexFunc(of.Anomalies, func(a Anomaly) bool { return a.Kind == KindNotLinearizable })
+	}
+	return new(of.Anomalies[max(0, n)])
+}
+
+// addUntold adds the table of a proof that fits no story.
+func (s storyteller) addUntold(path string, proof *Anomaly) {
+	var conflicting []int
+	if proof.Kind.Divergent() { // the reads of another proof may only lag
+		for _, w := range proof.Witness {
+			conflicting = append(conflicting, w.Index)
+		}
+	}
+	tale := s.Untold(s.partsOf(path, proof), conflicting...)
+	if tale.Climax() != nil {
+		tale.Story.Summary = words.Node("") + " " + incident.FitsNoOrder
+		s.addOther(path, tale, proof)
 	}
 }
 

@@ -25,7 +25,7 @@ func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Option
 		n.LogLag = recorded.NewLogLag(h)
 		v.setRecordsBehind(h, n.LogLag)
 	}
-	storyteller{n, v}.tellAll()
+	storyteller{n, v, len(o.Allowed) > 0}.tellAll()
 }
 
 // narratedData returns what the keys of a history hold, or 0 if there are no stories about such data.

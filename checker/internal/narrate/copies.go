@@ -64,6 +64,13 @@ func (t *Tale) Copies(causes []histories.FaultSpan) *divergence.Copies {
 	return c
 }
 
+// Include adds the operations of another proof to the table of a tale.
+func (t *Tale) Include(p Proof) {
+	other := t.newScene(p)
+	t.reads = slices.Concat(t.reads, other.reads)
+	t.writes = slices.Concat(t.writes, other.writes)
+}
+
 func (b *table) isNeeded(a *access) bool {
 	c := b.citationOf(a)
 	return c.access != nil && (c.role != divergence.PeerRead || b.Story.Kind == divergence.Lost)

@@ -115,6 +115,14 @@ func (c *counter) unwritten(read *access) (histories.Value, bool) {
 	return read.value(), c.onlyGrows && (sum < c.number(c.key.initial) || sum > c.sentBy(read.Completed))
 }
 
+// mayFallAfter reports whether the sum can get below that of the additions which were acknowledged by a position.
+func (c *counter) mayFallAfter(position int32) bool {
+	return !c.onlyGrows && slices.ContainsFunc(c.additions, func(p place) bool {
+		op := &c.key.History.Operations[p.op]
+		return c.number(p.datum) < 0 && (op.Outcome != histories.Happened || op.Completed > position)
+	})
+}
+
 // sentBy returns the sum with all additions that began before a position.
 func (c *counter) sentBy(position int32) int64 {
 	sum := c.number(c.key.initial)

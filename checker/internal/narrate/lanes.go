@@ -153,11 +153,11 @@ func (b *table) lastAnswer(of *access, k *key, n int) (last *access) {
 		if last != nil && k.History.Operations[p.op].Completed <= last.Completed {
 			continue
 		}
-		if read := k.read(p); b.isBy(read, n) {
+		if read := k.read(p); b.isBy(read, n) && !slices.Contains(b.shown, read) {
 			last = read
 		}
 	}
-	if last == nil || b.isBy(last, n-1) || last.Completed < b.moments[0].from || slices.Contains(b.shown, last) {
+	if last == nil || b.isBy(last, n-1) || last.Completed < b.moments[0].from {
 		return nil
 	}
 	return last

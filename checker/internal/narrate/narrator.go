@@ -120,13 +120,13 @@ func firstTale(patterns ...func() *Tale) *Tale {
 	return nil
 }
 
-// Untold returns a tale without a story, so that the table of a proof can be made. wrong is the position at which the
-// read began that completes the contradiction.
-func (n *Narrator) Untold(p Proof, wrong int) *Tale {
+// Untold returns a tale without a story, so that the table of a proof can be made. wrong has the positions at which
+// the reads began that complete the contradiction.
+func (n *Narrator) Untold(p Proof, wrong ...int) *Tale {
 	s := n.newScene(p)
 	t := s.begin(divergence.Other, slices.Concat(s.writes, s.reads)...)
 	for _, read := range s.reads {
-		if int(read.Invoked) == wrong {
+		if slices.Contains(wrong, int(read.Invoked)) {
 			t.cite(divergence.Conflicting, read, "fits no order")
 		}
 	}
@@ -166,10 +166,14 @@ const mostAccesses = 24
 func (n *Narrator) newScene(p Proof) *scene {
 	n.indexOnce()
 	s := &scene{Narrator: n, Proof: p}
+	matters := func(a *access) bool { return slices.Contains(p.Keys, a.key.value) }
 	for _, part := range p.Parts {
-		for _, a := range n.accessesOf(part) {
+		all := n.accessesOf(part)
+		// A transaction may be in a cycle only by the order of its client, and have none of the keys.
+		hasKey := slices.ContainsFunc(all, matters)
+		for _, a := range all {
 			switch {
-			case len(p.Keys) > 0 && !slices.Contains(p.Keys, a.key.value):
+			case hasKey && !matters(a):
 			case a.isWrite:
 				s.writes = append(s.writes, a)
 			default:

@@ -16,10 +16,10 @@ func (r register) makers(a *access) (writes []*access, mayBeInitial bool) {
 		return []*access{a}, false
 	}
 	writes = r.key.sourcesOf(a.datum, a)
-	if n := slices.IndexFunc(writes, func(w *access) bool { return a.hasVersion() && w.version == a.version }); n >= 0 {
-		return writes[n : n+1], false
+	if a.hasVersion() && slices.ContainsFunc(writes, func(w *access) bool { return w.version == a.version }) {
+		return slices.DeleteFunc(writes, func(w *access) bool { return w.version != a.version }), false
 	}
-	if len(writes) < mostSources {
+	if len(writes) < mostSources { // a full list stands for further writes
 		writes = slices.DeleteFunc(writes, func(w *access) bool { return a.hasVersion() && w.hasVersion() })
 	}
 	return writes, a.datum == r.key.initial

@@ -72,7 +72,7 @@ func (t *Tale) sayStuck(r recovery, missed, had string, lacks func(*access) bool
 func (s *scene) shortSum() *Tale {
 	for _, wrong := range slices.Backward(s.reads) {
 		c, isCounter := wrong.key.object.(*counter)
-		if !isCounter || !c.onlyGrows || !wrong.isFinal() {
+		if !isCounter || !wrong.isFinal() || c.mayFallAfter(s.final) {
 			continue
 		}
 		sum, last := c.acknowledgedBy(s.final)

@@ -41,6 +41,7 @@ type element struct {
 // begin starts a tale. Some of the cast may be nil.
 func (s *scene) begin(kind divergence.Kind, cast ...*access) *Tale {
 	t := &Tale{scene: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}}
+	t.Story.Facts = []divergence.Fact{} // a list in JSON, even if the tale cites nothing
 	t.cast = slices.DeleteFunc(cast, func(a *access) bool { return a == nil })
 	for _, a := range t.cast {
 		if a.isWrite {
@@ -154,6 +155,9 @@ func (t *Tale) Climax() *histories.Operation {
 		case found == nil, c.role == divergence.Conflicting && c.Invoked > found.Invoked:
 			found = c.access
 		}
+	}
+	if found == nil && len(t.cast) > 0 {
+		found = slices.MaxFunc(t.cast, byCompletion)
 	}
 	if found == nil {
 		return nil
