@@ -1,0 +1,103 @@
+package divergencetest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+)
+
+// statementsOf returns the stories of a verdict, and a line for each cell, such as "n1 x: 2 (wrong)".
+func statementsOf(v *checker.Verdict) string {
+	var lines []string
+	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
+		lines = append(lines, e.Summary(), e.Text)
+		if e.Copies == nil {
+			continue
+		}
+		for _, lane := range e.Copies.Lanes {
+			for _, cell := range lane.Cells {
+				lines = append(lines, fmt.Sprintf("%s %s: %s (%s)", lane.Name, lane.Key, cell.Text, cell.Mark))
+			}
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+func TestStatementsThatAreEasyToGetWrong(t *testing.T) {
+	for _, c := range []struct{ name, story, want, never string }{{
+		name:  "clients are in the order of their values",
+		story: `1s..2s write x 1; 1s..2s write x 2; 3s final-reads; 9: read x 1; 8: read x 2`,
+		want:  "clients 9 and 8 ended with different values of x, 1 and 2",
+	}, {
+		name:  "of two clients, only the blamed one is marked",
+		story: `txn [[:append x 1]]; txn [[:append x 2]]; 8: txn [[:r x [1 2]]]; 9: txn [[:r x [2 1]]]`,
+		want:  "client 8 x: [1 2] (evidence)",
+	}, {
+		name: "a peer that lacks a change in the end may have had it",
+		story: `write x 1 version=1; write x 2 version=2; n2 read x 2 version=2
+			final-reads; n1 read x 1 version=1; n2 read x 1 version=1; n3 read x 2 version=2`,
+		want: "n2 lacked it too",
+	}, {
+		name:  "a counter that had an addition did catch up with it",
+		story: `add x 10; add x -1; n1 read x 9; final-reads; n1 read x 10; n2 read x 9`,
+		never: "never caught up",
+	}, {
+		name: "a lower version does not heal",
+		story: `write x 1 version=1; write x 3 version=3; n1 read x 3 version=3; n1 read x 1 version=1
+			write x 2 version=2; n1 read x 2 version=2`,
+		never: "had healed",
+	}, {
+		name:  "a read is not from a write of another version",
+		story: `write x 1 version=1; write x 2 version=2; n1 read x 2 version=2; n1 read x 1 version=3`,
+		never: "which is older",
+	}, {
+		name: "a read that overlaps the conflict does not heal",
+		story: `write x 1 version=1; write x 2 version=1; 1s n1 read x 1 version=1; 2s..5s n2 read x 2 version=1
+			3s n2 read x 1 version=1; 6s n1 read x 1 version=1`,
+		never: "agreed again",
+	}, {
+		name:  "the last answer may be to an earlier question",
+		story: `write x 1; 1s write x 2; 2s n1 read x 2; 3s..5s n2 read x 2; 4s n2 read x 1; 6s n1 read x 1`,
+		want:  "n2 x: 2 ()",
+	}, {
+		name: "a transaction of the proof has a cell, whatever its keys",
+		story: `txn [[:w x 1] [:w y 2]]; txn [[:w x 3]]
+			final-reads; n1 txn [[:r x nil] [:r y nil]]; n2 txn [[:r x 3] [:r y 2]]`,
+		want: "written x: 3 (evidence)",
+	}, {
+		name:  "a long set is no list",
+		story: `add x 1; add x 1000000000; add x 2000000000; n1 read x #{1000000000 2000000000}`,
+		want:  "x = #{… 2000000000} without 1",
+	}, {
+		name:  "a proof without reads has a story nearby",
+		story: `txn [[:append x 1]]; txn [[:append x 2]]; n2 txn [[:r x [2]]]`,
+		want:  "n2 skipped the append of 1 to x",
+	}, {
+		name:  "an untold episode hides no story",
+		story: `txn [[:w x 1] [:w x 2]]; n1 txn [[:r x 1]]; txn [[:w y 3]]; n2 txn [[:r y 3]]; n2 txn [[:r y nil]]`,
+		want:  "n2 went back from y = 3 to nil",
+	}, {
+		name:  "a counter with a subtraction stays short",
+		story: `add x 3; add x 1; add x -1; add x 3; final-reads; n1 read x 3; n2 read x 6`,
+		want:  "n1 never caught up with the sum 6 of x",
+	}, {
+		name:  "a sum that fits no story has a table",
+		story: `add x 2; add x 3; add x 1; n1 read x 3`,
+		want:  "n1 x: 3 (evidence)",
+	}} {
+		t.Run(c.name, func(t *testing.T) {
+			v, err := checker.Check(script.History(t, c.story), checker.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := statementsOf(v)
+			if got == "" || !strings.Contains(got, c.want) || (c.never != "" && strings.Contains(got, c.never)) {
+				t.Errorf("want %q and never %q in:\n%s", c.want, c.never, got)
+			}
+		})
+	}
+}

@@ -1,0 +1,231 @@
+package divergencetest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+)
+
+// story is a story whose facts were looked up in the history.
+type story struct {
+	*history
+	divergence.Story
+	byRole map[divergence.Role][]*access
+	// changes are the writes among the facts, and rivals those that conflict.
+	facts, changes, rivals []*access
+	// wrong is the first wrong read or rival, earlier the last earlier read, and missed the missed write. Each may be nil.
+	wrong, earlier, missed *access
+	// culprit is the one of two rivals that a sentence calls wrong, or nil.
+	culprit    *access
+	falsehoods []string
+}
+
+func (s *story) require(isTrue bool, format string, arguments ...any) {
+	if !isTrue {
+		s.falsehoods = append(s.falsehoods, fmt.Sprintf(format, arguments...))
+	}
+}
+
+func first(of []*access) *access {
+	if len(of) == 0 {
+		return nil
+	}
+	return of[0]
+}
+
+func (s *story) lookUpFacts() {
+	s.byRole = map[divergence.Role][]*access{}
+	for _, f := range s.Facts {
+		isOfWrite := f.Role == divergence.MissedWrite || f.Role == divergence.OtherWrite
+		key, hasKey := f.Key.Name()
+		a := first(those(s.events[f.Index].op.steps, func(a *access) bool {
+			fitsRole := a.isWrite == isOfWrite || f.Role == divergence.Conflicting
+			fitsValue := f.Value.String() == a.value || (f.Value.IsNil() && s.data.hasElements() && !a.isWrite)
+			return !hasKey || (a.key == key && fitsRole && fitsValue)
+		}))
+		if a == nil {
+			s.require(false, "the fact %v is not in the history", f)
+			continue
+		}
+		if !hasKey {
+			a = cmp.Or(first(those(a.steps, func(a *access) bool { return !a.isWrite })), a)
+		}
+		s.require(f.Node == a.node && (a.isWrite || a.outcome == "ok"), "the fact %s was not observed there", f.Role)
+		isAt := func(position int) bool { return f.AtMS == nil || int(*f.AtMS) == position*s.tickMS }
+		s.require(isAt(a.completed) || (a.isWrite && isAt(a.invoked)), "the fact %s has another time", f.Role)
+		s.byRole[f.Role] = append(s.byRole[f.Role], a)
+		s.facts = append(s.facts, a)
+		if f.Role == divergence.EarlierRead {
+			s.earlier = a
+		}
+	}
+	s.changes = those(s.facts, func(a *access) bool { return a.isWrite })
+	s.rivals = s.byRole[divergence.Conflicting]
+	s.wrong = first(s.candidates("r"))
+	s.missed = first(s.candidates("w"))
+}
+
+// candidates returns the facts that a letter in the form of a sentence can stand for.
+func (s *story) candidates(letter string) []*access {
+	switch letter {
+	case "r":
+		return slices.Concat(s.byRole[divergence.WrongRead], s.rivals)
+	case "p":
+		return slices.Concat(s.byRole[divergence.PeerRead], s.candidates("r"))
+	case "w":
+		return s.byRole[divergence.MissedWrite]
+	case "e":
+		return s.byRole[divergence.EarlierRead]
+	case "h":
+		return s.byRole[divergence.HealedRead]
+	case "l":
+		return s.byRole[divergence.LastRead]
+	}
+	return s.facts
+}
+
+func (s *story) confirmWords() {
+	s.require(s.showsKind(), "the facts do not show the kind")
+	s.require(s.isBlameProven(), "the facts do not show that %q is to blame", s.Blamed)
+	hasEnding := false
+	for _, text := range append([]string{s.Summary, s.WhyNotLag, s.LostChange}, s.Sentences...) {
+		if before, after, ok := strings.Cut(text, ", after its restart,"); ok {
+			isRestart := func(e event) bool { return e.fault == "stop-kill "+s.wrong.node }
+			s.require(slices.ContainsFunc(s.events[s.earlier.invoked:s.wrong.completed], isRestart), "there was no restart")
+			text = before + after
+		}
+		isAmong := func(forms []sentence) bool {
+			return slices.ContainsFunc(forms, func(f sentence) bool { return f.confirms(s, text) })
+		}
+		if text != "" && !isAmong(sentences[s.Kind]) && !isAmong(commonSentences) {
+			s.require(isAmong(endings[s.Outcome]), "false or unknown: %s", text)
+			hasEnding = true
+		}
+	}
+	implied := divergence.Unknown
+	if s.Kind == divergence.Lost || (s.IsTold() && s.isFinal(s.wrong)) {
+		implied = divergence.Lasted
+	}
+	s.require(hasEnding || s.Outcome == implied, "nothing shows the outcome %s", s.Outcome)
+}
+
+func (s *story) showsKind() bool {
+	switch s.Kind {
+	case divergence.Skipped:
+		return s.isAgainstOrder(s.wrong, s.missed)
+	case divergence.WentBack:
+		return follows(s.earlier, s.wrong) && (s.isOlder(s.wrong, s.earlier) || s.cameBack())
+	case divergence.NeverCaughtUp:
+		return s.neverHad(s.wrong)
+	case divergence.OppositeOrders:
+		a, b := s.changes[0], s.changes[1]
+		return s.gotBefore(s.rivals[0], a, b) && s.gotBefore(s.rivals[1], b, a)
+	case divergence.TwoValues:
+		a, b := s.rivals[0], s.rivals[1]
+		isOnePlace := s.data == lists || a.version == b.version || every(s.rivals, s.isFinal)
+		return a.key == b.key && a.value != b.value && isOnePlace
+	case divergence.Lost:
+		return s.isLost()
+	case divergence.NeverWritten:
+		return s.isInvented(s.wrong)
+	}
+	return len(s.Sentences) == 0
+}
+
+func (s *story) isBlameProven() bool {
+	switch {
+	case s.Kind == divergence.Lost, s.Kind == divergence.Other:
+		return s.Blamed == ""
+	case s.Kind == divergence.Skipped && s.earlier != nil && s.earlier.operation == s.wrong.operation:
+		return s.Blamed == "" // the node may have applied both changes between two steps
+	case s.rivals == nil:
+		return s.Blamed == s.wrong.node
+	}
+	isBlamed := func(r *access) bool { return r.node == s.Blamed }
+	return s.Blamed == "" || every(s.rivals, isBlamed) || some(those(s.rivals, isBlamed), func(r *access) bool {
+		return some(s.changes, func(w *access) bool { return s.isAgainstOrder(r, w) })
+	})
+}
+
+// gotBefore reports whether the copy that gave the answer r got the write a without b.
+func (s *story) gotBefore(r, a, b *access) bool {
+	if s.data == lists && s.shows(r, a) && s.shows(r, b) {
+		return slices.Index(r.elements, a.value) < slices.Index(r.elements, b.value)
+	}
+	return some(s.facts, func(e *access) bool {
+		if e.isWrite || !s.shows(e, a) || (e.operation != r.operation && !follows(e, r)) {
+			return false
+		}
+		return s.lacks(r, b) || (a.key == b.key && s.shows(r, b) && !s.shows(r, a))
+	})
+}
+
+// isAgainstOrder reports whether the copy that gave the answer r got a later change before the write w.
+func (s *story) isAgainstOrder(r, w *access) bool {
+	return some(s.changes, func(later *access) bool { return s.precedes(w, later) && s.gotBefore(r, later, w) })
+}
+
+// cameBack reports whether the copy returned to a value that was written once.
+func (s *story) cameBack() bool {
+	start := first(s.candidates("e"))
+	isOnce := len(s.sources(s.wrong)) == 1 && s.wrong.value != s.initial
+	return isOnce && follows(start, s.earlier) && start.value == s.wrong.value && start.value != s.earlier.value
+}
+
+// finals returns the final reads of the story's key.
+func (s *story) finals() []*access { return those(s.readsOf(s.facts[0].key), s.isFinal) }
+
+func (s *story) isLost() bool {
+	if s.missed == nil {
+		return s.isShort(s.wrong)
+	}
+	return s.missed.outcome == "ok" && (s.isUnlogged(s.missed) || s.isInNoFinalRead())
+}
+
+func (s *story) isInNoFinalRead() bool {
+	return !some(s.finals(), func(r *access) bool { return s.shows(r, s.missed) })
+}
+
+// neverHad reports whether a final read lacks the change, and its copy did not show it at another time.
+func (s *story) neverHad(r *access) bool {
+	if s.missed == nil {
+		return s.isFinal(r) && s.isShort(r)
+	}
+	shown := those(s.reads, func(e *access) bool { return s.shows(e, s.missed) })
+	didHappen := s.missed.outcome == "ok" || len(shown) > 0
+	hadIt := some(shown, func(e *access) bool { return sameCopy(e, r) })
+	return s.isFinal(r) && s.lacks(r, s.missed) && didHappen && !hadIt
+}
+
+// isWrong reports whether a read has the defect that the story is about.
+func (s *story) isWrong(r *access) bool {
+	switch {
+	case s.Kind == divergence.NeverWritten:
+		return s.isInvented(r)
+	case s.missed != nil && s.lacks(r, s.missed):
+		return true
+	case s.Kind == divergence.WentBack:
+		return s.isOlder(r, s.earlier) || (s.cameBack() && r.value == s.wrong.value)
+	}
+	return s.missed == nil && s.isShort(r)
+}
+
+// isRight reports whether a read is without that defect. A set or a list may have others.
+func (s *story) isRight(r *access) bool {
+	switch {
+	case s.missed != nil:
+		return s.has(r, s.missed)
+	case s.data.hasElements():
+		return s.isOlder(s.wrong, r) || s.isOlder(r, s.wrong)
+	}
+	return !s.isWrong(r)
+}
+
+// staysWrong reports whether a read is wrong, and the last one of the wrong copy.
+func (s *story) staysWrong(last *access) bool {
+	isLater := func(r *access) bool { return sameCopy(r, last) && follows(last, r) }
+	return last.owner() == s.wrong.owner() && s.isWrong(last) && !some(s.readsOf(last.key), isLater)
+}
