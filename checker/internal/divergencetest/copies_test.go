@@ -78,7 +78,9 @@ func (s *story) confirmCell(lane divergence.Lane, cell divergence.Cell, previous
 	require(!hasSum || sometime(func(p int) bool { return s.sumBy(lane.Key, p) == number(sum) }), "sum")
 	// The lanes of a log leave out the polls of other offsets.
 	isRecent := func(a *access) bool {
-		hasCell := slices.ContainsFunc(lane.Cells, func(c divergence.Cell) bool { return c.Index != nil && *c.Index == a.invoked })
+		hasCell := slices.ContainsFunc(lane.Cells, func(c divergence.Cell) bool {
+			return c.Index != nil && *c.Index == a.invoked
+		})
 		return s.data != logs && !hasCell && previous.to < a.completed && a.completed <= at.from
 	}
 	if cell.Index == nil {
@@ -112,7 +114,7 @@ func (s *story) confirmCell(lane divergence.Lane, cell divergence.Cell, previous
 func (s *story) isMarkTrue(mark divergence.Mark, a *access) bool {
 	switch {
 	case mark == divergence.Behind:
-		return s.isWrong(a) || some(s.writes, func(w *access) bool { return (s.missed == nil || w == s.missed) && s.lacks(a, w) })
+		return s.isWrong(a)
 	case mark != divergence.Wrong:
 		return true
 	case a.isWrite:
@@ -146,9 +148,7 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 		return some(s.writes, func(w *access) bool { return w.outcome == "ok" && s.shows(a, w) })
 	case "has the change", "healed":
 		return s.Kind == "" || s.rivals != nil || s.isRight(a)
-	case "stale":
-		return some(s.writes, func(w *access) bool { return s.lacks(a, w) })
-	case "lacks the lost write", "lacks additions", "lacks the change too", "still wrong", "never caught up":
+	case "stale", "lacks the lost write", "lacks additions", "lacks the change too", "still wrong", "never caught up":
 		return s.isWrong(a)
 	case "still lacks it":
 		return some(s.changes, func(w *access) bool { return s.lacks(a, w) })

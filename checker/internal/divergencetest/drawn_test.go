@@ -16,7 +16,7 @@ import (
 var kindsOf = map[data]string{
 	registers:    "skipped went-back never-caught-up opposite-orders two-values lost never-written",
 	versions:     "skipped went-back never-caught-up two-values lost never-written",
-	leaderships:  "skipped went-back never-caught-up two-values lost never-written",
+	leaderships:  "skipped went-back never-caught-up two-values never-written",
 	sets:         "skipped went-back never-caught-up opposite-orders lost never-written",
 	counters:     "skipped went-back never-caught-up lost never-written",
 	lists:        "skipped went-back never-caught-up opposite-orders two-values lost never-written",

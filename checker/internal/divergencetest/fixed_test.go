@@ -46,6 +46,10 @@ func TestStatementsThatAreEasyToGetWrong(t *testing.T) {
 		story: `add x 10; add x -1; n1 read x 9; final-reads; n1 read x 10; n2 read x 9`,
 		never: "never caught up",
 	}, {
+		name:  "a sum of too many additions to try does not heal",
+		story: `add x 2; n1 read x 5;` + strings.Repeat(`add x 2;`, 12) + `n1 read x 5`,
+		never: "had healed",
+	}, {
 		name: "a lower version does not heal",
 		story: `write x 1 version=1; write x 3 version=3; n1 read x 3 version=3; n1 read x 1 version=1
 			write x 2 version=2; n1 read x 2 version=2`,

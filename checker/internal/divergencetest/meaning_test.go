@@ -50,9 +50,13 @@ func (h *history) hasVersion(a *access) bool { return h.data.hasVersions() && a.
 
 // sources returns the writes whose value a read of a register may have returned.
 func (h *history) sources(r *access) []*access {
-	return those(h.visible(r), func(w *access) bool {
+	all := those(h.visible(r), func(w *access) bool {
 		return w.value == r.value && (!h.hasVersion(w) || w.version == r.version)
 	})
+	if some(all, h.hasVersion) {
+		return those(all, h.hasVersion)
+	}
+	return all
 }
 
 // addsUp reports whether some of the additions turn the initial value into a sum.

@@ -21,7 +21,9 @@ var sentences = map[divergence.Kind][]sentence{
 		says(`At {r.at} {r.who} (?:still )?{r.had}, although {w.happened}`, nil),
 		says(`{p.who} had both changes by {p.at}`, func(b binding) bool {
 			return every(b.changes, func(w *access) bool {
-				return some(b.reads, func(r *access) bool { return sameCopy(r, b.p) && r.completed <= b.p.completed && b.has(r, w) })
+				return some(b.reads, func(r *access) bool {
+					return sameCopy(r, b.p) && r.completed <= b.p.completed && b.has(r, w)
+				})
 			})
 		}),
 		says(`A copy that only lags gets changes in order`, nil),
@@ -72,7 +74,9 @@ var sentences = map[divergence.Kind][]sentence{
 		}),
 		says(`There were two \w+ for (?:epoch|offset|version) {r.number} of {r.key}`, nil),
 		says(`One list went on in two ways|Copies that only lag agree on each \w+ that they have`, nil),
-		says(`The copies still differed after the system had settled`, func(b binding) bool { return every(b.rivals, b.isFinal) }),
+		says(`The copies still differed after the system had settled`, func(b binding) bool {
+			return every(b.rivals, b.isFinal)
+		}),
 	},
 	divergence.Lost: {
 		says(`A write was lost|Acknowledged additions were lost|{w.change}(?: was acknowledged and then lost)?`, nil),

@@ -196,13 +196,15 @@ func (s *story) neverHad(r *access) bool {
 	}
 	shown := those(s.reads, func(e *access) bool { return s.shows(e, s.missed) })
 	didHappen := s.missed.outcome == "ok" || len(shown) > 0
-	hadIt := some(shown, func(e *access) bool { return sameCopy(e, r) })
+	hadIt := some(shown, func(e *access) bool { return sameCopy(e, r) && e.operation != s.missed.operation })
 	return s.isFinal(r) && s.lacks(r, s.missed) && didHappen && !hadIt
 }
 
 // isWrong reports whether a read has the defect that the story is about.
 func (s *story) isWrong(r *access) bool {
 	switch {
+	case s.Kind == "": // a table of lag has no story
+		return some(s.writes, func(w *access) bool { return s.lacks(r, w) })
 	case s.Kind == divergence.NeverWritten:
 		return s.isInvented(r)
 	case s.missed != nil && s.lacks(r, s.missed):

@@ -12,9 +12,9 @@ import (
 type counter struct {
 	key *key
 	// additions are those that did not fail.
-	additions []place
-	onlyGrows bool
-	choices   map[*access]choice
+	additions              []place
+	onlyGrows, countsByOne bool
+	choices                map[*access]choice
 }
 
 // mostCombined is the number of additions up to which all their combinations are tried.
@@ -29,6 +29,7 @@ type choice struct {
 
 func newCounter(k *key) *counter {
 	c := &counter{key: k, onlyGrows: true, choices: map[*access]choice{}, additions: make([]place, 0, len(k.writes))}
+	c.countsByOne = true
 	sum := max(0, c.number(k.initial))
 	for _, p := range k.writes {
 		if k.History.Operations[p.op].Outcome == histories.Failed {
@@ -37,6 +38,7 @@ func newCounter(k *key) *counter {
 		c.additions = append(c.additions, p)
 		amount := c.number(p.datum)
 		sum += amount
+		c.countsByOne = c.countsByOne && amount == 1
 		c.onlyGrows = c.onlyGrows && amount >= 0 && sum >= 0 // a sum that overflows goes down
 	}
 	return c

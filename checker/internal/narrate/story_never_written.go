@@ -60,6 +60,9 @@ func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *Tale {
 		return found && (other == value || s.Data == Counters)
 	}
 	isRight := func(read *access) bool {
+		if c, isCounter := k.object.(*counter); isCounter && !c.countsByOne {
+			return c.choiceOf(read).isPossible // a sum within the bounds may be made up too
+		}
 		_, found := k.unwritten(read)
 		return !found
 	}
