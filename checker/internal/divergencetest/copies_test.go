@@ -141,7 +141,7 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 	case "concurrent", "concurrent, through " + a.node:
 		return some(except(s.writes, a), func(w *access) bool { return w.invoked < a.completed && a.invoked < w.completed })
 	case "has the later change":
-		return some(except(s.changes, s.missed), func(w *access) bool { return s.shows(a, w) })
+		return some(except(s.changes, s.missed), func(w *access) bool { return s.includes(a, w) })
 	case "has the lost write":
 		return s.shows(a, s.missed)
 	case "has a lost write":

@@ -153,6 +153,18 @@ func (h *history) has(r, w *access) bool {
 	return r.key == w.key && isKnown && !h.lacks(r, w)
 }
 
+// includes reports whether a read shows a write, or a value of a register that certainly came after it.
+func (h *history) includes(r, w *access) bool {
+	switch {
+	case h.shows(r, w), r.key != w.key, h.data.hasElements(), h.data == counters:
+		return h.shows(r, w)
+	case h.hasVersion(w):
+		return w.version < r.version
+	}
+	sources := h.sources(r)
+	return r.value != h.initial && len(sources) > 0 && every(sources, func(s *access) bool { return h.precedes(w, s) })
+}
+
 // isOlder reports whether the read r lacks something that the read e has.
 func (h *history) isOlder(r, e *access) bool {
 	switch {

@@ -17,6 +17,9 @@ var sentences = map[divergence.Kind][]sentence{
 	divergence.Skipped: {
 		says(`(?:[Aa] transaction of )?{r.who} skipped (?:a change|{w.change})`, nil),
 		says(`At {a.at} {a.who} {a.had}, which includes the {b.value} {b.when}`, binding.aShowsB),
+		says(`At {a.at} it {a.had}, which came after {b.value}, {b.when}`, func(b binding) bool {
+			return b.includes(b.a, b.b) && !b.shows(b.a, b.b)
+		}),
 		says(`But it lacked the {w.value} {w.when}`, nil),
 		says(`At {r.at} {r.who} (?:still )?{r.had}, although {w.happened}`, nil),
 		says(`{p.who} had both changes by {p.at}`, func(b binding) bool {

@@ -156,7 +156,7 @@ func (s *story) gotBefore(r, a, b *access) bool {
 		return slices.Index(r.elements, a.value) < slices.Index(r.elements, b.value)
 	}
 	return some(s.facts, func(e *access) bool {
-		if e.isWrite || !s.shows(e, a) || (e.operation != r.operation && !follows(e, r)) {
+		if e.isWrite || !s.includes(e, a) || (e.operation != r.operation && !follows(e, r)) {
 			return false
 		}
 		return s.lacks(r, b) || (a.key == b.key && s.shows(r, b) && !s.shows(r, a))
