@@ -14,10 +14,11 @@ func (j *Judged) incidentIsReason() bool {
 	v := j.Verdict
 	incident := j.Incident()
 	f := j.Ruling.Deciding(v)
-	if incident == nil || incident.Proof == nil || f == nil || f.Answer != checker.Violated {
+	if incident == nil || (incident.Proof == nil && !incident.Divergence.IsTold()) || f == nil || f.Answer != checker.Violated {
 		return false
 	}
-	contradicts := incident.Proof.Kind.Divergent() || incident.Divergence.IsTold()
+	kind := cmp.Or(incident.Proof, &checker.Anomaly{}).Kind // a story is a proof by itself
+	contradicts := kind.Divergent() || incident.Divergence.IsTold()
 	switch {
 	case f.About == checker.AboutStaleLeader:
 		return incident.DeposedLeader
@@ -30,15 +31,15 @@ func (j *Judged) incidentIsReason() bool {
 	case slices.ContainsFunc(j.pathsWith(checker.Violated), func(p PathAnswer) bool { return !p.breaksLevel() }):
 		return false // a limit on staleness is broken too
 	}
-	isUnwritten := incident.Proof.Kind == checker.KindPhantom && f.Level.Implies(checker.Causal) // such a read has no past
+	isUnwritten := kind == checker.KindPhantom && f.Level.Implies(checker.Causal) // such a read has no past
 	isMoreThanLag := incident.Divergence.IsTold() && f.Level.Implies(checker.OrderedLag)
-	return (incident.Proof.Kind.Breaks(f.Level) || isUnwritten || isMoreThanLag) && contradicts == (j.Final().Class == checker.ClassDivergent)
+	return (kind.Breaks(f.Level) || isUnwritten || isMoreThanLag) && contradicts == (j.Final().Class == checker.ClassDivergent)
 }
 
 // incidentClause says what happened in the incident.
 func (j *Judged) incidentClause() string {
 	e := j.Incident().Episode
-	contradictionFails := j.incidentIsReason() && e.Proof.Kind.Divergent() && !j.decidedBy(checker.AboutStaleLeader)
+	contradictionFails := j.incidentIsReason() && (e.Divergence.IsTold() || e.Proof.Kind.Divergent()) && !j.decidedBy(checker.AboutStaleLeader)
 	switch {
 	case contradictionFails && e.DeposedLeader && e.Divergence.IsTold():
 		return e.Divergence.Summary + ", while " + cmp.Or(e.Node, "a node") + " was a deposed leader"

@@ -135,7 +135,7 @@ func (b *table) chooseCopies() {
 				b.copies = append(b.copies, read)
 				controllers++
 			}
-		case namesLeader && slices.ContainsFunc(own, hasNode) && hasRoom: // a broker has a cache, and roles
+		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= mostCopies: // a broker has a cache, and roles
 			b.copies = append(b.copies, read)
 		case hasRoom && (len(own) == 0 || slices.ContainsFunc(own, hasPath) || b.isOfController(own[0])):
 			b.copies = append(b.copies, read)

@@ -27,8 +27,7 @@ type key struct {
 
 	accesses   map[place]*access
 	byObserver map[order.Observer][]place
-	byValue    map[histories.Datum][]place // of writes, see writesOf
-	scans      int
+	byValue    *valueTable
 }
 
 func (n *Narrator) slotOf(id written.Key) int {
@@ -61,7 +60,7 @@ func (n *Narrator) keyOf(id written.Key) *key {
 		return k
 	}
 	h := n.History
-	k := &key{Narrator: n, initial: model.NilDatum, accesses: map[place]*access{}, byValue: map[histories.Datum][]place{}}
+	k := &key{Narrator: n, initial: model.NilDatum, accesses: map[place]*access{}}
 	if id < 0 {
 		k.value = h.Data.Unpack(h.Data.StepKeys()[^id])
 	} else {
@@ -186,30 +185,12 @@ func (k *key) readsAfter(o order.Observer, position int32) []place {
 	return all[k.invokedBefore(all, position):]
 }
 
-// scansPerTable is about how many scans of the writes cost as much as a table of all their values.
-const scansPerTable = 300
-
 // writesOf returns the writes of a value, failed ones too.
 func (k *key) writesOf(value histories.Datum) []place {
-	found, isKnown := k.byValue[value]
-	if isKnown || k.scans > scansPerTable {
-		return found
+	if k.byValue == nil {
+		k.byValue = newValueTable(k.writes)
 	}
-	k.scans++
-	if k.scans > scansPerTable {
-		clear(k.byValue)
-		for _, p := range k.writes {
-			k.byValue[p.datum] = append(k.byValue[p.datum], p)
-		}
-		return k.byValue[value]
-	}
-	for _, p := range k.writes {
-		if p.datum == value {
-			found = append(found, p)
-		}
-	}
-	k.byValue[value] = found
-	return found
+	return k.byValue.writesOf(value)
 }
 
 // mostSources is the number of writes of one value beyond which a story does not ask which one a read saw.
