@@ -115,6 +115,9 @@ func (p *printer) opening(j *Judged) {
 	if p.Brief && j.isMereLagBesideProof() { // the table has it
 		o.Incident = nil
 	}
+	if e := o.Incident; e != nil && e.IsOnlyStory() && !e.Divergence.IsTold() && o.Besides == "" { // it has only a picture to add
+		o.Incident = nil
+	}
 	said := h.said
 	said.lead = clean(j.Name) + " " + said.lead
 	p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations())

@@ -26,7 +26,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].PassesWithFinding() || outageClause(all[i].Verdict) != "" {
+		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].PassesBut() != "" || outageClause(all[i].Verdict) != "" {
 			m.judged(&all[i])
 		}
 	}
@@ -126,9 +126,7 @@ func subject(j *Judged) string {
 // judged is the section of one history.
 func (m *markdown) judged(j *Judged) {
 	result := j.result()
-	if j.PassesDivergent() {
-		result += ", but divergent"
-	}
+	result += prefixed(", but ", j.PassesBut())
 	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
 		result += ", with an outage"
 	}
@@ -297,6 +295,9 @@ func (m *markdown) anomalies(j *Judged) {
 	}
 	worstFirst(all)
 	for _, t := range j.withIncidentFirst(withoutRepeats(all, false), "") {
+		if t.anomaly.Kind.Divergent() && j.answer() == checker.Violated && j.decidedBy(checker.AboutDivergence) {
+			t.answer = checker.Violated // although the promise of its path allows it
+		}
 		m.anomaly(t)
 	}
 }

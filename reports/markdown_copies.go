@@ -26,7 +26,7 @@ func (m *markdown) copies(c *divergence.Copies) {
 	row("copy", func(n int) string { return inline(c.Moments[n].Label + prefixed(": ", c.Moments[n].Event)) })
 	row("---", func(int) string { return "---" })
 	for _, lane := range c.Lanes {
-		row("**"+inline(lane.Name)+"**"+inline(prefixed(", ", lane.Part)+prefixed(": ", lane.Key)), func(n int) string { return markdownCell(lane.Cells[n]) })
+		row("**"+inline(lane.Name)+"**"+prefixed(", ", inline(lane.Part))+prefixed(": ", inline(lane.Key)), func(n int) string { return markdownCell(lane.Cells[n]) })
 	}
 	legend := []string{cells.Explanation}
 	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind} {

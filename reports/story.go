@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -76,14 +77,14 @@ func (j *Judged) onlyCachesLack() bool {
 func (j *Judged) toldProofClause() string {
 	incident := j.Incident()
 	proofs := j.proofsOfHeadline()
-	if incident == nil || incident.Proof == nil || !incident.Divergence.IsTold() || len(proofs) == 0 {
+	if incident == nil || !incident.Divergence.IsTold() || len(proofs) == 0 {
 		return ""
 	}
 	kind := proofs[0].anomaly.Kind
 	// An anomaly of isolation, such as a lost update, says more by its own name.
 	isOfIsolation := subjectOf(j.Verdict) == checker.OfTransactions && !kind.Divergent()
 	// A fork says only that there is no order, which every story shows too.
-	if isOfIsolation || (kind != incident.Proof.Kind && kind != checker.KindFork) {
+	if isOfIsolation || (kind != cmp.Or(incident.Proof, &checker.Anomaly{}).Kind && kind != checker.KindFork) {
 		return ""
 	}
 	return incident.Divergence.Summary
@@ -97,10 +98,15 @@ func (j *Judged) lossClause() string {
 	return j.storyClause()
 }
 
-// PassesWithFinding reports whether a history passes although it has a divergence, a lost write or a deposed leader.
-// Pages do not show that as a plain pass.
-func (j *Judged) PassesWithFinding() bool {
-	return j.PassesDivergent() || (j.answer() == checker.Holds && Finding(j.Verdict) != "")
+// PassesBut is like Finding, but empty unless the history passes.
+func (j *Judged) PassesBut() string {
+	switch {
+	case j.answer() != checker.Holds:
+		return ""
+	case j.PassesDivergent():
+		return "divergent"
+	}
+	return Finding(j.Verdict)
 }
 
 // Finding names what a pass must not hide, to follow "PASS, but". It is empty if a verdict has nothing of that kind.

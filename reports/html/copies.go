@@ -30,7 +30,7 @@ type keyedValue struct{ key, text string }
 const (
 	lineHeight      = 14
 	cellGap         = 5 // around a box
-	narrowestColumn = 96
+	narrowestColumn = 104
 	widestText      = 170
 	widestName      = 190
 )
@@ -55,6 +55,8 @@ func drawCopies(e *checker.Episode, v *checker.Verdict) string {
 	y := f.drawParagraph(8, titleStyle, capital.UnlessName(title, v))
 	if e.Divergence.IsTold() {
 		y = f.drawParagraph(y+2, storyStyle, "This is more than lag. "+e.Divergence.WhyNotLag)
+	} else if e.Diverges() && e.Proof != nil {
+		y = f.drawParagraph(y+2, storyStyle, e.Proof.Kind.Text())
 	} else if cmp.Or(v.Paths[e.Path], v).Verdict == checker.ClassOrderedLag {
 		y = f.drawParagraph(y+2, storyStyle, "This is only lag: one order of the changes explains all answers on this path.")
 	}
@@ -287,5 +289,5 @@ func (f *copiesFigure) drawLegend(y float64) float64 {
 			x += smallStyle.estimatedWidth(cells.Meanings[mark]) + 24
 		}
 	}
-	return f.drawParagraph(y+2, smallStyle, cells.Explanation+" Time is not to scale.")
+	return f.drawParagraph(y+2, smallStyle, cells.Explanation+" Each tint stands for one value. Time is not to scale.")
 }

@@ -102,9 +102,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	p.Leaders = reports.Leaders(v)
 	p.Confirmed = reports.Confirmed(v)
 	p.RecordsBehind = reports.RecordsBehind(v)
-	if in.judged().PassesWithFinding() {
-		p.PassesBut = cmp.Or(reports.Finding(v), "divergent")
-	}
+	p.PassesBut = in.judged().PassesBut()
 	p.FailoverRows = reports.FailoverTable(v, maxListed).Rows()
 	p.FailoverNotes = reports.FailoverNotes(v)
 	if v.Tested != nil {

@@ -97,6 +97,7 @@ func (s *story) confirmCell(lane divergence.Lane, cell divergence.Cell, previous
 	require(a.invoked <= at.to && (a.isWrite || (previous.from <= a.completed && a.completed <= at.to)), "column")
 	require(s.isMarkTrue(cell.Mark, a), "mark")
 	require(s.isNoteTrue(cell.Note, a), "note")
+	require(lane.Name != "lost" || s.isUnlogged(a), "lane")
 	if a.isWrite {
 		isNewer := func(w *access) bool {
 			return w.outcome == "ok" && w.completed <= at.from && a.completed < w.invoked && !s.isUnlogged(w)
@@ -144,7 +145,7 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 		return some(except(s.changes, s.missed), func(w *access) bool { return s.includes(a, w) })
 	case "has the lost write":
 		return s.shows(a, s.missed)
-	case "has a lost write":
+	case "this value was lost":
 		return some(s.writes, func(w *access) bool { return w.outcome == "ok" && s.shows(a, w) })
 	case "has the change", "healed":
 		return s.Kind == "" || s.rivals != nil || s.isRight(a)

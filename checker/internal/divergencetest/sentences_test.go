@@ -85,6 +85,7 @@ var sentences = map[divergence.Kind][]sentence{
 		says(`A write was lost|Acknowledged additions were lost|{w.change}(?: was acknowledged and then lost)?`, nil),
 		says(`{r.key} ended at {r.value} instead of {n}`, binding.isTotal),
 		says(`At {p.at} {p.who} {p.had}, which is older`, func(b binding) bool { return b.lacks(b.p, b.missed) }),
+		says(`{p.who} {p.had} at {p.at}`, func(b binding) bool { return !b.shows(b.p, b.missed) }),
 		says(`No consumer ever got message {w.value}`, func(b binding) bool {
 			return !some(b.reads, func(r *access) bool { return b.shows(r, b.w) })
 		}),

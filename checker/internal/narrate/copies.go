@@ -53,6 +53,11 @@ func (t *Tale) Copies(causes []histories.FaultSpan) *divergence.Copies {
 	for _, k := range b.shownKeys {
 		c.Lanes = append(c.Lanes, b.laneOfWrites(k))
 	}
+	for _, k := range b.shownKeys {
+		if slices.ContainsFunc(b.shown, func(a *access) bool { return a.key == k && a.isUnlogged() }) {
+			c.Lanes = append(c.Lanes, b.laneOfLosses(k))
+		}
+	}
 	for _, read := range b.copies {
 		for _, k := range b.shownKeys {
 			c.Lanes = append(c.Lanes, b.laneOfCopy(read, k))

@@ -31,10 +31,28 @@ func (b *table) laneOfWrites(k *key) divergence.Lane {
 		lane.Part = "committed"
 	}
 	for n, m := range b.moments {
-		if i := slices.IndexFunc(m.accesses, func(a *access) bool { return a.isWrite && a.key == k }); i >= 0 {
+		if i := slices.IndexFunc(m.accesses, func(a *access) bool { return a.isWrite && a.key == k && !a.isUnlogged() }); i >= 0 {
 			lane.Cells[n] = b.cellOfWrite(m.accesses[i])
 		} else {
 			lane.Cells[n] = b.writtenBy(k, n)
+		}
+	}
+	return lane
+}
+
+// isUnlogged reports whether an access is an acknowledged write to a register that the system's own log lacks.
+func (a *access) isUnlogged() bool {
+	return a.isWrite && !a.F.HasSteps() && a.key.Losses.ByLog && a.isListedAsLost()
+}
+
+// laneOfLosses has such writes. Among the others they would seem to have been overwritten.
+func (b *table) laneOfLosses(k *key) divergence.Lane {
+	lane := b.newLane("lost", k)
+	lane.OfWrites = true
+	lane.Part = "not in the system's log"
+	for n, m := range b.moments {
+		if i := slices.IndexFunc(m.accesses, func(a *access) bool { return a.key == k && a.isUnlogged() }); i >= 0 {
+			lane.Cells[n] = b.cellOfWrite(m.accesses[i])
 		}
 	}
 	return lane
@@ -179,7 +197,7 @@ func (b *table) cellOf(a *access) divergence.Cell {
 	c := b.citationOf(a)
 	cell.Note = c.note
 	if !a.isWrite && b.Losses.Any && b.holdsLostValue(a) {
-		cell.Note = cmp.Or(cell.Note, "has a lost write")
+		cell.Note = cmp.Or(cell.Note, "this value was lost")
 	}
 	isMissed := func(c citation) bool {
 		return c.role == divergence.MissedWrite && c.knownAt() < a.Invoked && a.lacks(c.access)

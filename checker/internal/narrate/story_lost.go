@@ -45,8 +45,8 @@ func (a *access) isInNoFinalRead() bool {
 	return a.Completed <= k.final && len(k.finalReads()) > 0 && !k.anyFinalRead(func(read *access) bool { return !read.lacks(a) })
 }
 
-// firstLostBefore returns the first of the writes to a register that one node lost in a row. That one shows the loss
-// best, since the other nodes go on returning the value before it.
+// firstLostBefore returns the first of the writes to a register that one node lost in a row. If a read returned it,
+// it shows the loss best, since the other nodes go on returning the value before it.
 func firstLostBefore(write *access) *access {
 	k := write.key
 	if !k.holdsOneValue() || write.F.HasSteps() {
@@ -65,7 +65,9 @@ func firstLostBefore(write *access) *access {
 }
 
 func (s *scene) tellLost(write *access) *Tale {
-	write = firstLostBefore(write)
+	if seen, _ := s.tracesOf(firstLostBefore(write)); seen != nil {
+		write = firstLostBefore(write)
+	}
 	seen, wrong := s.tracesOf(write)
 	t := s.begin(divergence.Lost, write, seen, wrong)
 	t.beginLoss(write)
@@ -84,6 +86,8 @@ func (s *scene) tellLost(write *access) *Tale {
 			older = ", which is older"
 		}
 		t.say("At %s %s %s%s.", t.when(wrong), t.who(wrong), t.had(wrong), older)
+	} else if seen != nil && s.holdsOneValue() {
+		t.sayPeer(peerOf(seen, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
 	}
 	switch {
 	case write.isInNoFinalRead():

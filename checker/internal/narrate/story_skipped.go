@@ -15,16 +15,26 @@ func (s *scene) views(yield func(first, second *access) bool) {
 		}
 	}
 	for a, b := range s.pairs {
-		isLater := a.op == b.op || (a.observer() == b.observer() && a.Precedes(b.Operation))
+		isLater := (a.op == b.op && !b.isReadAgain()) || (a.observer() == b.observer() && a.Precedes(b.Operation))
 		if isLater && a.key != b.key && !yield(a, b) {
 			return
 		}
 	}
 }
 
+// isReadAgain reports whether a later step of the same transaction read the key, and so may have found more.
+func (a *access) isReadAgain() bool {
+	own := a.key.invokedBetween(a.key.reads, a.Invoked, a.Invoked+1)
+	return own[len(own)-1].step > a.step
+}
+
 func (s *scene) skipped() *Tale {
 	for ahead, wrong := range s.views {
-		lacked := s.lackedBy(wrong)
+		// A transaction need not be one snapshot. If it read the old value first, both changes may have come in between.
+		mayComeBetween := func(missed *access) bool {
+			return ahead.op == wrong.op && wrong.step < ahead.step && missed.knownAt() > wrong.Invoked
+		}
+		lacked := slices.DeleteFunc(s.lackedBy(wrong), mayComeBetween)
 		for _, later := range s.heldBy(ahead) {
 			if n := slices.IndexFunc(lacked, func(missed *access) bool { return missed.comesBefore(later) }); n >= 0 {
 				return s.tellSkipped(lacked[n], later, ahead, wrong)

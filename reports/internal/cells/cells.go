@@ -9,7 +9,8 @@ import (
 )
 
 // Explanation says how to read a table of copies.
-const Explanation = "The top has what was written by then. Below, a cell has the last answer of a copy since the column before, if it gave any."
+const Explanation = "The top has the writes that matter here, and otherwise the newest acknowledged one. " +
+	"Below, a cell has the last answer of a copy since the column before, with its time if that was earlier."
 
 // Meanings explains the marks.
 var Meanings = map[divergence.Mark]string{
