@@ -94,7 +94,7 @@ var sentences = map[divergence.Kind][]sentence{
 			return len(b.finals()) > 0 && b.isInNoFinalRead()
 		}),
 		says(`The system went on without the write`, func(b binding) bool { return b.isInNoFinalRead() }),
-		says(`The system's own log lacks the write, so no copy can ever catch up with it`, func(b binding) bool {
+		says(`The system's own log lacks the write, so waiting will not bring it back`, func(b binding) bool {
 			return b.isUnlogged(b.missed)
 		}),
 		says(`A consumer that only lags gets each message in its turn`, nil),
@@ -119,6 +119,7 @@ var sentences = map[divergence.Kind][]sentence{
 
 // commonSentences can be in several kinds of stories.
 var commonSentences = []sentence{
+	says(`These reads name no node, so their client counts as one copy`, func(b binding) bool { return b.wrong.node == "" }),
 	says(`At {a.at} {a.who} {a.had}`, func(b binding) bool { return !b.a.isWrite }),
 	says(`At {a.at} {a.who} {a.had}, {b.when}`, binding.aShowsB),
 	says(`(?:At {a.at}|After {a.sent}) {a.who} acknowledged {a.change}`, func(b binding) bool {

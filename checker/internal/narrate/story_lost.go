@@ -93,7 +93,7 @@ func (s *scene) tellLost(write *access) *Tale {
 	case write.isInNoFinalRead():
 		t.say("No read had the write after the system had settled.")
 	case s.Losses.ByLog:
-		t.Story.WhyNotLag = "The system's own log lacks the write, so no copy can ever catch up with it."
+		t.Story.WhyNotLag = "The system's own log lacks the write, so waiting will not bring it back."
 	default:
 		t.say("The system went on without the write.")
 	}

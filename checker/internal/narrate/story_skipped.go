@@ -68,6 +68,9 @@ func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *Tale {
 	}
 	t.sayHowKnown(missed, later)
 	t.sayRecovery(r)
+	if ahead.op != wrong.op {
+		t.sayIfOnlyClient(wrong)
+	}
 	t.sayPeerWithBoth(wrong, missed, later)
 	t.Story.WhyNotLag = "A copy that only lags gets changes in order."
 	return t

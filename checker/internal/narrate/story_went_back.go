@@ -84,6 +84,7 @@ func (s *scene) tellWentBack(newer, older *access) *Tale {
 		t.cite(divergence.MissedWrite, missed, "")
 	}
 	t.sayRecovery(r)
+	t.sayIfOnlyClient(older)
 	t.Story.WhyNotLag = neverBack
 	return t
 }
@@ -126,6 +127,7 @@ func (s *scene) cameBack() *Tale {
 			t.say("At %s it %s again, although that had been written only once.", t.when(last), t.had(last))
 			isRight := func(read *access) bool { return read.key.covers(read, middle) }
 			t.sayRecovery(recoveryAfter(last, isRight, func(read *access) bool { return areSameWrite(read, last) }))
+			t.sayIfOnlyClient(last)
 			t.Story.WhyNotLag = neverBack
 			return t
 		}

@@ -233,3 +233,10 @@ func (t *Tale) sayHowKnown(write, later *access) {
 		t.say("That change has the lower revision.")
 	}
 }
+
+// sayIfOnlyClient names what a story about two reads of one client assumes. The client may have changed its node.
+func (t *Tale) sayIfOnlyClient(read *access) {
+	if read.Node == 0 {
+		t.say("These reads name no node, so their client counts as one copy.")
+	}
+}
