@@ -66,6 +66,7 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	const want = `pause-leader, slow-link: each for 4.5s, in one order for all
   system  path    promise       linear  lag  diverge  stale  worst ms  never
   kraft   broker  ordered lag        0    2        0  5.0%        310      0
+          up to 5 records behind the metadata log
   kraft   quorum  linearizable       1    1        0  0.5%         40      0
           promise broken in 1 of 2 runs
 

@@ -95,7 +95,7 @@ func (s *story) confirmCell(lane divergence.Lane, cell divergence.Cell, previous
 		return
 	}
 	require(a.invoked <= at.to && (a.isWrite || (previous.from <= a.completed && a.completed <= at.to)), "column")
-	require(s.isMarkTrue(cell.Mark, a), "mark")
+	require(s.isMarkTrue(cell.Mark, a) || cell.Note == "stale in the end", "mark") // the note is confirmed next
 	require(s.isNoteTrue(cell.Note, a), "note")
 	require(lane.Name != "lost" || s.isUnlogged(a), "lane")
 	if a.isWrite {
@@ -151,6 +151,8 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 		return s.Kind == "" || s.rivals != nil || s.isRight(a)
 	case "stale", "lacks the lost write", "lacks additions", "lacks the change too", "still wrong", "never caught up":
 		return s.isWrong(a)
+	case "stale in the end":
+		return s.isFinal(a) && some(s.writes, func(w *access) bool { return w.key == a.key && s.lacks(a, w) })
 	case "still lacks it":
 		return some(s.changes, func(w *access) bool { return s.lacks(a, w) })
 	case "in place of the lost message":

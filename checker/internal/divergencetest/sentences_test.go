@@ -32,8 +32,8 @@ var sentences = map[divergence.Kind][]sentence{
 		says(`A copy that only lags gets changes in order`, nil),
 	},
 	divergence.WentBack: {
+		says(`{r.who} went back, and {r.had}`, nil),
 		says(`{r.who} went back(?: from {e.key} = {e.value} to {r.value})?`, nil),
-		says(`{r.who} went back from {e.value} to {r.value} as the leader of {r.key}`, nil),
 		says(`{r.who} went back, and dropped {n} from {r.key}`, binding.isDropped),
 		says(`At {r.at} the {n} was gone: it {r.had}`, binding.isDropped),
 		says(`At {r.at} it {r.had}, which is older`, func(b binding) bool { return b.isOlder(b.r, b.earlier) }),

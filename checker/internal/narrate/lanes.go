@@ -212,6 +212,9 @@ func (b *table) cellOf(a *access) divergence.Cell {
 	case !a.isWrite && a.isFinal() && slices.ContainsFunc(b.cited, isMissed):
 		cell.Mark = divergence.Wrong
 		cell.Note = cmp.Or(cell.Note, "lacks the change too")
+	case !a.isWrite && a.isFinal() && b.holdsOneValue() && !b.Losses.ByLog && c.access == nil && b.missedBy(a) != nil:
+		cell.Mark = divergence.Wrong
+		cell.Note = "stale in the end"
 	case !a.isWrite && slices.ContainsFunc(b.cited, isMissed):
 		cell.Mark = divergence.Behind
 	case slices.Contains(b.shown, a):

@@ -91,7 +91,7 @@ func (s *scene) tellWentBack(newer, older *access) *Tale {
 
 func (t *Tale) summarizeSetback(from, to *access) {
 	if _, _, ok := from.leadership(); ok {
-		t.summarize("%s went back from %s to %s as the leader of %s", t.who(to), t.bare(from), t.bare(to), to.key.name())
+		t.summarize("%s went back, and %s", t.who(to), t.had(to))
 		return
 	}
 	t.summarize("%s went back from %s to %s", t.who(to), t.state(from), t.bare(to))
