@@ -126,7 +126,9 @@ func subject(j *Judged) string {
 // judged is the section of one history.
 func (m *markdown) judged(j *Judged) {
 	result := j.result()
-	result += prefixed(", but ", j.PassesBut())
+	if j.PassesDivergent() {
+		result += ", but divergent"
+	}
 	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
 		result += ", with an outage"
 	}
