@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -91,7 +92,7 @@ func TestTheProofOfTransactionsIsAnAnomalyOfIsolation(t *testing.T) {
 // titleOfProof returns the title of the proof that a clause of a headline calls for. The clause is a story or a title.
 func titleOfProof(v *checker.Verdict, clause string) string {
 	if e := v.Incident; e != nil && e.Divergence.IsTold() && e.Divergence.Summary == strings.TrimSuffix(clause, ".") {
-		return e.Proof.Kind.Title()
+		return cmp.Or(e.Proof, &checker.Anomaly{Kind: checker.KindFork}).Kind.Title() // a story without a proof stands for a fork
 	}
 	return asTitle(clause)
 }
