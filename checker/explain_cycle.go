@@ -11,9 +11,11 @@ import (
 // links puts the steps of a flaw of registers into words. The witness must have their operations.
 func (x *explainer) links(f *order.Flaw, witness []Witness) (links []Link) {
 	for _, step := range f.Steps {
-		first, second := &x.h.Operations[step.First], &x.h.Operations[step.Second]
+		first := &x.h.Operations[step.First]
+		second := &x.h.Operations[step.Second]
 		link := x.link(first, second, step.Reason)
-		link.From, link.To = placeIn(witness, first), placeIn(witness, second)
+		link.From = placeIn(witness, first)
+		link.To = placeIn(witness, second)
 		if f.Key != order.NoKey {
 			link.Text = fmt.Sprintf("%s before %s: %s", x.state(first), x.state(second), link.Text)
 		}

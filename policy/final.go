@@ -163,7 +163,8 @@ func (r *Ruling) IncidentRank(path string) checker.Answer {
 func (f *Finding) blames(path string) bool {
 	switch f.About {
 	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites:
-		return slices.ContainsFunc(slices.Concat(f.Verdict.Episodes, f.Verdict.OtherDivergences), func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) })
+		showsIt := func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) }
+		return slices.ContainsFunc(f.Verdict.Episodes, showsIt) || slices.ContainsFunc(f.Verdict.OtherDivergences, showsIt)
 	case checker.AboutOverlap:
 		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool {
 			return c.Path == path && c.OverlapMS != nil && *c.OverlapMS > float64(f.Limit)/1e6

@@ -60,10 +60,12 @@ func (h *headline) findingClause() string {
 	switch {
 	case v.LostText() != "":
 		return h.lossClause()
-	case v.ProvenLosses() > 0 && h.story() != nil && h.story().LostChange != "":
-		return "it lost at least " + counted(v.ProvenLosses(), "acknowledged write") + ", such as " + h.story().LostChange
 	case v.ProvenLosses() > 0:
-		return "it lost at least " + counted(v.ProvenLosses(), "acknowledged write")
+		clause := "it lost at least " + counted(v.ProvenLosses(), "acknowledged write")
+		if story := h.story(); story != nil {
+			clause += prefixed(", such as ", story.LostChange)
+		}
+		return clause
 	case divergent && incident != nil && incident.Divergence.IsTold() && !incident.DeposedLeader && !breaksStrongerLevel(v):
 		return incident.Divergence.Summary
 	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():

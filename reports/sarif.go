@@ -230,8 +230,9 @@ func (s *sarifMaker) incident(j *Judged) {
 		return
 	}
 	text := incident.Text
-	if episodes := j.Episodes(); worstDivergence(episodes) > 0 {
-		text += " " + episodes[worstDivergence(episodes)].Text
+	episodes := j.Episodes()
+	if worst := worstDivergence(episodes); worst > 0 {
+		text += " " + episodes[worst].Text
 	}
 	if confirmed := Confirmed(j.Verdict); confirmed != "" {
 		text += " Linearizability: " + confirmed + "."

@@ -44,10 +44,13 @@ type incidentFigure struct {
 	// reads has the reads in view by node. They are of the incident's path, and of its key if it has one.
 	reads map[string][]int32
 	nodes []string
+	// spans are the faults of line with their traits, in the same order.
+	spans []histories.FaultSpan
 }
 
 func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
 	f := &incidentFigure{clock: c, incident: incident, line: line, episodeMark: c.episodeMark(incident.Episode)}
+	f.spans = c.h.FaultSpans()
 	f.collectReads()
 	title := incident.Summary()
 	if incident.DeposedLeader || incident.Node == "" { // otherwise it begins with a name
@@ -224,7 +227,7 @@ func (f *incidentFigure) drawFaults(node string, top, height float64) {
 
 // drawDeaths covers the part of a time in which a node had been killed, and was not yet being restarted.
 func (f *incidentFigure) drawDeaths(node, label string, since, until, top, height float64) {
-	for i, fault := range f.h.FaultSpans() {
+	for i, fault := range f.spans {
 		if fault.Failed || !fault.Traits.Any(histories.Kills|histories.CutsPower) || !slices.Contains(fault.Targets, node) {
 			continue
 		}
