@@ -61,6 +61,7 @@ const (
 	CodeFaultLeaked      Code = "fault-leaked"
 	CodeNoFault          Code = "no-fault"
 	CodeDoubtfulAnswers  Code = "doubtful-answers"
+	CodeMomentMissed     Code = "moment-missed" // only a warning in the simulator
 	CodeTmpfsEmptied     Code = "tmpfs-emptied" // only a warning in a run that passes
 
 	CodeFaultMissed     Code = "fault-missed"

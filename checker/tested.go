@@ -30,6 +30,17 @@ type Tested struct {
 	Crashes      []Crash        `json:"crashes,omitempty"`
 	// BrokenInvariant says when and how nodes in virtual time broke one, which ended the run.
 	BrokenInvariant string `json:"broken_invariant,omitempty"`
+	// Trouble is nil unless a run has played one that has a moment.
+	Trouble *TestedTrouble `json:"trouble,omitempty"`
+}
+
+// TestedTrouble says whether a run has brought about the trouble that it played, such as write-then-crash.
+type TestedTrouble struct {
+	Name string `json:"name"`
+	// MomentCame is true if the history shows that the faults hit at the moment that makes the trouble.
+	MomentCame bool `json:"moment_came"`
+	// Text is a clause that says what happened at that moment, or what is missing.
+	Text string `json:"text"`
 }
 
 // Crash is a server that ended by itself.

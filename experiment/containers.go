@@ -21,7 +21,7 @@ const (
 )
 
 // flagged says which settings were given, where the value alone does not show that.
-type flagged struct{ compose, profiles, envFiles, pods, timeout bool }
+type flagged struct{ compose, profiles, envFiles, pods, timeout, faults, workload bool }
 
 // Adopts reports whether the nodes are containers that the user names with Compose, Containers or Pods.
 func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" || x.Pods != "" }
@@ -105,7 +105,7 @@ func splitList(names string) []string {
 // UseContainerDefaults gives an experiment that Adopts containers the workload and the faults that its
 // system usually has there. given reports whether the user has set a setting, which then stays.
 func (x *Experiment) UseContainerDefaults(given func(setting string) bool) {
-	if !x.canAdopt() || !x.Adopts() || given("workload") {
+	if !x.canAdopt() || !x.Adopts() || given("workload") || x.hasRealTrouble() {
 		return
 	}
 	for _, setting := range x.Settings() {

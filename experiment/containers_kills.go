@@ -44,7 +44,7 @@ func (x Experiment) killedContainers() (_ docker.Choice, kills bool, _ error) {
 // killsNodes reports whether a fault that is asked for kills a node.
 func (x Experiment) killsNodes() bool {
 	var faults []nemesis.Fault
-	if x.Schedule == "" {
+	if x.Schedule == "" && !x.hasRealTrouble() {
 		faults, _ = nemesis.Parse(x.Faults, nemesis.Settings{Own: nemesis.OwnFaultsOf(x.System)}) // a run reports the error
 	} else if p, _, err := x.plan(); err == nil {
 		faults = p.PossibleFaults()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -48,7 +47,9 @@ type Experiment struct {
 	// the delay of a slow link.
 	Faults                               string
 	FaultEvery, FaultFor, Healthy, Delay time.Duration
-	// Trouble is what happens in the simulator, whose faults reach further.
+	// Trouble names faults that aim at one way in which Kafka or a toy diverges, such as write-then-crash. Only
+	// the simulator has the default, storm. On real nodes, a run is undecided unless the trouble's moment comes.
+	// Schedule, or Faults other than the default, take the place of the trouble's own faults there.
 	Trouble string
 	// Seed determines all random choices.
 	Seed int64
@@ -152,7 +153,7 @@ func (x *Experiment) Settings() []systems.Setting {
 		{Name: "seed", Group: systems.GroupLoad, To: &x.Seed, Usage: seed, Unsaid: d.Usual.AnySeed},
 	}
 	if len(does) > 1 {
-		all = append(all, systems.Setting{Name: "workload", Group: systems.GroupLoad, Usual: true, To: &x.Workload, Of: does, Usage: "what clients do: " + systems.Either(workloadTexts(does))})
+		all = append(all, systems.Setting{Name: "workload", Group: systems.GroupLoad, Usual: true, To: &x.Workload, Given: &x.flagged.workload, Of: does, Usage: "what clients do: " + systems.Either(workloadTexts(does))})
 	}
 	ofWorkload := x.workloadSettings(does[0])
 	for i := range ofWorkload {
@@ -184,7 +185,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		}
 	}
 	all := []systems.Setting{
-		{Name: "faults", Usual: true, To: &x.Faults, Places: ours, Usage: faultsUsage(d.Name, names, own), Such: names},
+		{Name: "faults", Usual: true, To: &x.Faults, Given: &x.flagged.faults, Places: ours, Usage: faultsUsage(d.Name, names, own), Such: names},
 		{Name: "fault-every", To: &x.FaultEvery, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "time from one fault to the next (default: depends on how fast the cluster recovers)"},
 		{Name: "fault-for", To: &x.FaultFor, Places: ours, Beside: "faults", Unsaid: true,
@@ -206,18 +207,13 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 			all[i].Unless = []string{composeSetting, containersSetting, podsSetting}
 		}
 	}
-	if !slices.Contains(d.Places, systems.Simulator) {
-		return all
-	}
+	simulated := slices.Contains(d.Places, systems.Simulator)
 	for i, s := range all {
-		if s.To != &x.FaultsAtOnce && s.To != &x.SpareClients && s.To != &x.Schedule && s.To != &x.RestartWithin {
+		if simulated && s.To != &x.FaultsAtOnce && s.To != &x.SpareClients && s.To != &x.Schedule && s.To != &x.RestartWithin {
 			all[i].Places = append([]systems.Place{systems.Simulator}, ours...)
 		}
 	}
-	return append(all, systems.Setting{
-		Name: "trouble", Group: systems.GroupFaults, Usual: true, To: &x.Trouble, Places: []systems.Place{systems.Simulator}, Instead: "faults",
-		Usage: "mix of faults to simulate, with --on sim: none, " + strings.Join(simulator.Troubles(), ", ") + "; some also switch off protections",
-	})
+	return append(all, x.troubleSettings(d, all[0])...)
 }
 
 // faultsUsage describes the setting faults of a system that can have the named faults.
@@ -243,6 +239,9 @@ func (x *Experiment) effective() map[string]string {
 		if x.Place == systems.Simulator && !x.SimulateFaults && s.Group == systems.GroupFaults && s.To != &x.Trouble {
 			continue
 		}
+		if s.To == &x.Trouble && x.Place != systems.Simulator && !x.hasRealTrouble() {
+			continue
+		}
 		if (s.To == &x.RestartWithin && x.RestartWithin == 0) || (s.To == &x.Require && x.Require == "") {
 			continue
 		}
@@ -266,6 +265,8 @@ func (x *Experiment) name() string {
 		return d.Name + "-" + x.Trouble
 	case slices.Contains(d.Places, systems.Simulator):
 		return d.Name + "-" + string(x.Place)
+	case x.hasRealTrouble():
+		return d.Name + "-" + x.Trouble
 	case x.Workload != d.Workloads[0].Name && x.Workload != d.Workloads[0].Extends:
 		return d.Name + "-" + x.Workload
 	}

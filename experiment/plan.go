@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 )
 
@@ -24,6 +25,10 @@ func (x Experiment) Check() error {
 
 // plan checks the experiment for its place. Its error is a RefusedError.
 func (x Experiment) plan() (*plan.Plan, place.Place, error) {
+	if err := simulator.CheckTrouble(x.Trouble); err != nil {
+		return nil, nil, &RefusedError{err}
+	}
+	x = x.forTrouble()
 	in, err := x.chosenPlace()
 	if err != nil {
 		return nil, nil, &RefusedError{err}
@@ -49,6 +54,7 @@ func (x Experiment) planSettings() plan.Settings {
 		FaultEvery: x.FaultEvery, FaultFor: x.FaultFor, Healthy: x.Healthy, Delay: x.Delay,
 		DeposeWithin: x.DeposeWithin, RestartWithin: x.RestartWithin,
 		Fitted: x.fitted, UntilPlayed: x.untilPlayed, OptionalFaults: x.optionalFaults,
+		FaultsChosen: x.Faults != "" && x.Faults != "none" && (x.flagged.faults || x.Faults != usual.Faults),
 	}
 	if x.promises != nil {
 		s.Promises = *x.promises
@@ -60,6 +66,7 @@ func (x Experiment) planSettings() plan.Settings {
 func (x Experiment) planned(p *plan.Plan) Experiment {
 	s := p.Recorded()
 	x.Place = p.Site.Kind
+	x.Workload = s.Workload
 	x.Load = s.Load
 	x.Faults = s.Faults
 	x.Schedule = s.Schedule
@@ -80,7 +87,7 @@ func (x *Experiment) FitLoad() {
 	if err != nil { // which a run reports
 		return
 	}
-	s := plan.Fit(x.planSettings(), in)
+	s := plan.Fit(x.forTrouble().planSettings(), in)
 	x.Load = s.Load
 	x.fitted = s.Fitted
 	x.untilPlayed = s.UntilPlayed

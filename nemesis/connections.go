@@ -77,34 +77,46 @@ func resetConnections(c systems.Cluster, h hit) Disruption {
 // holdConnections keeps back what nodes send next on their connections, and makes them connect
 // again. What was kept arrives when the fault ends, after all that they have sent since.
 func holdConnections(c systems.Cluster, h hit) Disruption {
-	var (
-		counts   []func() int
-		releases []func()
-	)
+	var set traps
 	return Disruption{
 		Targets: h.nodes,
 		What:    "the next messages of " + h.who + " are held, to arrive after later ones on new connections",
 		Begin: func(context.Context) error {
 			return eachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
-				held, release, err := conns.Hold(node, peer)
-				if err == nil {
-					counts = append(counts, held)
-					releases = append(releases, release)
-				}
-				return err
+				return set.add(conns.Hold(node, peer))
 			})
 		},
-		NoEffect: func() string {
-			if slices.ContainsFunc(counts, func(held func() int) bool { return held() > 0 }) {
-				return ""
-			}
-			return noTraffic
-		},
-		End: func(context.Context) error {
-			for _, release := range releases {
-				release()
-			}
-			return nil
-		},
+		NoEffect: func() string { return set.unlessSprung(noTraffic) },
+		End:      set.release,
 	}
+}
+
+// traps are what one fault has put on links, to take messages off them.
+type traps struct {
+	counts   []func() int
+	releases []func()
+}
+
+// add takes the results of a call that sets a trap, and returns its error.
+func (t *traps) add(caught func() int, release func(), err error) error {
+	if err == nil {
+		t.counts = append(t.counts, caught)
+		t.releases = append(t.releases, release)
+	}
+	return err
+}
+
+// unlessSprung returns why, or "" if a trap has caught something.
+func (t *traps) unlessSprung(why string) string {
+	if slices.ContainsFunc(t.counts, func(caught func() int) bool { return caught() > 0 }) {
+		return ""
+	}
+	return why
+}
+
+func (t *traps) release(context.Context) error {
+	for _, release := range t.releases {
+		release()
+	}
+	return nil
 }

@@ -67,6 +67,9 @@ func pushesNeeded(s systems.Shape) error {
 	if s.WhyUnbreakable != "" && s.Roles.Brokers > 0 {
 		return linksNeeded(2)(s)
 	}
+	if s.Pushed < 2 && updatesNeeded(s) == nil {
+		return errors.New("use --faults reorder-updates or --trouble reordered-push, which delay the updates to a broker here")
+	}
 	if s.Pushed < 2 && s.Roles.Brokers > 1 {
 		return errors.New("no node pushes changes to others over a link that can be delayed; with ZooKeeper, the brokers' links must not use TLS")
 	}

@@ -39,7 +39,7 @@ func networkFaults(s Settings) []Fault {
 // BreaksLinks reports whether an action cuts or slows links between nodes.
 func BreaksLinks(name string) bool {
 	return slices.ContainsFunc(append(networkActions(), roleLinkActions()...), func(a action) bool { return a.name == name }) ||
-		slices.Contains(names(networkFaults(Settings{})), name)
+		slices.Contains(names(append(networkFaults(Settings{}), updateFaults()...)), name)
 }
 
 // directions are the amounts of cut-one-way.

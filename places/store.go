@@ -46,6 +46,7 @@ var (
 	_ systems.Bypassable   = joinedMeshes{}
 	_ systems.Simultaneous = joinedMeshes{}
 	_ systems.Connections  = joinedMeshes{}
+	_ systems.Catching     = joinedMeshes{}
 	_ systems.Counting     = joinedMeshes{}
 )
 
@@ -68,6 +69,10 @@ func (j joinedMeshes) Reset(a, b string) (int, error) { return j.owner(a, b).mes
 
 func (j joinedMeshes) Hold(from, to string) (held func() int, release func(), err error) {
 	return j.owner(from, to).mesh.Hold(from, to)
+}
+
+func (j joinedMeshes) CatchMessages(from, to string, c systems.Catch) (caught func() int, release func(), err error) {
+	return j.owner(from, to).mesh.CatchMessages(from, to, c)
 }
 
 func (j joinedMeshes) Together(change func() error) error {

@@ -70,7 +70,7 @@ func (j *Judged) warningsAfterOpening() []checker.Note {
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {
 		isReason := reason != nil && n == *reason && !j.isUndecidedAfterCrash()
-		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+		return isReason || isCondition(v, n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
 	return slices.DeleteFunc(warningNotes(v), inOpening)
 }
@@ -86,6 +86,7 @@ func (p *printer) printTested(j *Judged) {
 	p.labelled("tested", operations(t)+prefixed(", in the topic ", t.Topic))
 	p.labelled("", harmlessFailuresText(t.Writes))
 	p.printFaults(t)
+	p.labelled("moment", momentText(t))
 	if overlap := j.leadingOverlap(); overlap != "" {
 		p.labelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
 	} else if len(t.LeaderChanges) > 0 {

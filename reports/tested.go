@@ -32,7 +32,15 @@ func Tested(t *checker.Tested) string {
 		}
 	}
 	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults + prefixed("; ", strings.Join(activity, ", ")) +
-		prefixed("; ", oldLeaders(t))
+		prefixed("; ", oldLeaders(t)) + prefixed("; the trouble's moment came: ", momentText(t))
+}
+
+// momentText says what happened at the moment of a run's trouble. It is empty if none came.
+func momentText(t *checker.Tested) string {
+	if t.Trouble == nil || !t.Trouble.MomentCame {
+		return ""
+	}
+	return t.Trouble.Text
 }
 
 // harmlessFailuresText says why some failures did no harm; "" if that is not known of any.

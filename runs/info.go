@@ -76,6 +76,17 @@ type Info struct {
 	Topic string `json:"topic,omitempty"`
 	// SessionTimeout is the silence after which the cluster gives up a node, if that is known.
 	SessionTimeout time.Duration `json:"session_timeout_ns,omitempty"`
+	// Trouble is set at the end of a run that has played one with a moment. Earlier releases did not write it.
+	Trouble *Trouble `json:"trouble,omitempty"`
+}
+
+// Trouble says whether a run has brought about the trouble that it played, such as write-then-crash.
+type Trouble struct {
+	Name string `json:"name"`
+	// MomentCame is true if the history shows that the faults hit at the moment that makes the trouble.
+	MomentCame bool `json:"moment_came"`
+	// Text is a clause that says what happened at that moment, or what is missing.
+	Text string `json:"text"`
 }
 
 // Harmless counts writes by why they are recorded as failed.

@@ -84,6 +84,10 @@ type ClusterAbilities struct {
 	Comeback     func(node string) Comeback                   // Supervised
 	Machine      func(node string) Machine                    // Machines
 
+	// How brokers learn who leads.
+	Updates       func() Updates                          // Updating
+	UpdatePattern func(controller, broker string) Pattern // Updating
+
 	// What the nodes say, and what they leave.
 
 	ClientAddr   func(node string) string                                      // Hosts
@@ -136,6 +140,8 @@ type LinkAbilities struct {
 	Hold        func(from, to string) (held func() int, release func(), err error)                            // Connections
 	HoldMessage func(from, to string, p Pattern, d time.Duration) (held func() int, cancel func(), err error) // Intercepting
 	Held        func(from, to string) int64                                                                   // Counting
+
+	CatchMessages func(from, to string, c Catch) (caught func() int, release func(), err error) // Catching
 }
 
 // HostAbilities are those of the containers or pods in which a system is found: a Site.

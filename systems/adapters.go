@@ -611,6 +611,10 @@ func (can *ClusterAbilities) addFaults(c Cluster) {
 	if has, ok := c.(PushCounting); ok {
 		can.PushHeld = has.PushHeld
 	}
+	if has, ok := c.(Updating); ok {
+		can.Updates = has.Updates
+		can.UpdatePattern = has.UpdatePattern
+	}
 	if has, ok := c.(Reconfiguring); ok {
 		can.RemoveMember = has.RemoveMember
 		can.AddMember = has.AddMember
@@ -683,6 +687,9 @@ func LinkAbilitiesOf(l Links) (can LinkAbilities) {
 	}
 	if has, ok := l.(Intercepting); ok {
 		can.HoldMessage = has.HoldMessage
+	}
+	if has, ok := l.(Catching); ok {
+		can.CatchMessages = has.CatchMessages
 	}
 	if has, ok := l.(Counting); ok {
 		can.Held = has.Held

@@ -97,6 +97,8 @@ type Shape struct {
 	StoreLeaderless bool
 	// Pods says that Supervised can be used.
 	Pods bool
+	// Updates is zero unless the cluster is Updating.
+	Updates Updates
 }
 
 // Comeback describes how a pod would come back if it ended now.
@@ -127,6 +129,9 @@ func ShapeOf(c Cluster) Shape {
 	s.BrokerLeads = can.BrokerLeads != nil && can.BrokerLeads()
 	if can.Pushed != nil {
 		s.Pushed = len(can.Pushed())
+	}
+	if can.Updates != nil {
+		s.Updates = can.Updates()
 	}
 	switch links := c.Links(); {
 	case links == nil:

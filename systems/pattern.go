@@ -8,4 +8,20 @@ type Pattern struct {
 	// Bytes are what the message has at Offset.
 	Offset int
 	Bytes  []byte
+	// ToPort is the receiver's port, or 0 for any. Proxies, which have ports of their own, ignore both ports.
+	ToPort int
+}
+
+// Catch says which messages to take off a link, and what becomes of them. Either way the sender's end of the
+// connection is reset, so that the sender goes on without waiting for a timeout.
+type Catch struct {
+	Pattern
+	// Drop loses every such message. Otherwise a few are kept, with pauses between them, and arrive at their release.
+	Drop bool
+}
+
+// Catching is Links that can lose or keep single messages.
+type Catching interface {
+	// CatchMessages is in force until release is called. caught returns the number of messages so far.
+	CatchMessages(from, to string, c Catch) (caught func() int, release func(), err error)
 }

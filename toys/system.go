@@ -76,7 +76,7 @@ same history, byte for byte. --faults chooses faults as for any other system,
 and --trouble a prepared mix of them. Without either, the trouble is storm.
 
 With --on local, each node is a process. With --on docker, it is a container.
-There, only --faults chooses the faults.
+Every trouble but storm works there too, and push has a real ZooKeeper.
 
 With --on connect, clients use nodes that you started with "stalemate lab node".
 Set --partitions to the number of partitions of their topic t. No faults are
@@ -86,6 +86,9 @@ injected. What the cluster committed is known only from its answers to clients.`
 
   # Simulate a partition of the active controller.
   stalemate run NAME --faults isolate-leader
+
+  # Kill the controller between a commit and its update to the brokers, with real processes.
+  stalemate run NAME --trouble write-then-crash --on local
 
   # Run each node as a process, and kill, pause and partition nodes.
   stalemate run NAME --on local --faults kill,pause,cut`, "NAME", t.Cluster.System),
@@ -166,7 +169,7 @@ func (t *System) Find(ctx context.Context, p systems.Place) error {
 
 // Shape returns the shape of the cluster.
 func (t *System) Shape(p systems.Place) systems.Shape {
-	s := systems.Shape{Nodes: t.Cluster.Controllers + t.Cluster.Brokers, Links: places.LinkFaults(p, false)}
+	s := systems.Shape{Nodes: t.Cluster.Controllers + t.Cluster.Brokers, Links: places.LinkFaults(p, false), Updates: t.Cluster.Updates()}
 	s.Roles = systems.RoleSizes{Controllers: t.Cluster.Controllers, Brokers: t.Cluster.Brokers}
 	if t.store {
 		s.Servers = zookeeper.DefaultServers

@@ -198,7 +198,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	}
 	f := c.Flags()
 	bindSettings(f, d.Places, x.Settings())
-	offerSimulatedFaults(f)
+	offerSimulatedFaults(f, d.Places)
 	offerVersions(c, x.System)
 	offerYes(f, x.System)
 	offerDryRun(f)

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"slices"
+
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
@@ -11,8 +13,8 @@ import (
 const realDefault = "real-default"
 
 // offerSimulatedFaults marks the default of --faults as one for real nodes, if a run can be simulated.
-func offerSimulatedFaults(set *pflag.FlagSet) {
-	if set.Lookup("trouble") != nil {
+func offerSimulatedFaults(set *pflag.FlagSet, places []systems.Place) {
+	if slices.Contains(places, systems.Simulator) {
 		annotate(set.Lookup("faults"), realDefault, "true")
 	}
 }

@@ -60,7 +60,19 @@ func (m *Mesh) register(p *proxied) (forget func()) {
 // end that belongs to from. Connections that are opened after the first was caught pass. held
 // returns how many were caught, and release delivers what was kept.
 func (m *Mesh) Hold(from, to string) (held func() int, release func(), err error) {
-	t := &trap{released: make(chan struct{})}
+	return m.setUntilReleased(from, to, &trap{})
+}
+
+// CatchMessages implements systems.Catching.
+func (m *Mesh) CatchMessages(from, to string, c systems.Catch) (caught func() int, release func(), err error) {
+	return m.setUntilReleased(from, to, &trap{pattern: c.Pattern, drops: c.Drop, window: catchWindow})
+}
+
+// catchWindow is the time over which CatchMessages spreads the messages that it keeps.
+const catchWindow = time.Second
+
+func (m *Mesh) setUntilReleased(from, to string, t *trap) (caught func() int, release func(), err error) {
+	t.released = make(chan struct{})
 	remove, err := m.set(from, to, t)
 	if err != nil {
 		return nil, nil, err
@@ -71,19 +83,19 @@ func (m *Mesh) Hold(from, to string) (held func() int, release func(), err error
 	}), nil
 }
 
-// HoldMessage is like Hold between nodes that are plugged in, but waits for messages that have a pattern.
+// HoldMessage is like Hold, but waits for messages that have a pattern.
 // It keeps a few, with pauses between them, and delivers all d after the first was sent. A single one
 // might be outdone by its successor before anybody has seen its effect. After cancel, it catches no more.
 func (m *Mesh) HoldMessage(from, to string, pattern systems.Pattern, d time.Duration) (held func() int, cancel func(), err error) {
 	if d <= 0 {
 		return nil, nil, fmt.Errorf("delay of messages from %s to %s is %v: expected more than 0", from, to, d)
 	}
-	t := &trap{released: make(chan struct{}), pattern: pattern, delay: d}
+	t := &trap{released: make(chan struct{}), pattern: pattern, delay: d, window: max(1, d/2)}
 	cancel, err = m.set(from, to, t)
 	return t.count, cancel, err
 }
 
-// mostMessages is how many HoldMessage keeps. It catches them in the first half of their delay.
+// mostMessages is how many a trap keeps within its window.
 const mostMessages = 5
 
 // set puts a trap on a link until remove is called.
@@ -103,6 +115,10 @@ type trap struct {
 	released chan struct{}
 	pattern  systems.Pattern
 	delay    time.Duration // 0 unless it is one of HoldMessage
+	// window is for how long after the first message it takes further ones. If it is 0, the trap takes
+	// every connection that was open at the first.
+	window time.Duration
+	drops  bool // it takes every message, and delivers none
 
 	mu     sync.Mutex
 	sprung time.Time // when it caught the first connection
@@ -117,7 +133,15 @@ func (t *trap) matches(p packet) bool {
 	if t.pattern.FromPort != 0 && t.pattern.FromPort != int(p.from.Port()) {
 		return false
 	}
-	return bytes.HasPrefix(p.data()[t.pattern.Offset:], t.pattern.Bytes)
+	if t.pattern.ToPort != 0 && t.pattern.ToPort != int(p.to.Port()) {
+		return false
+	}
+	return t.matchesBytes(p.data())
+}
+
+// matchesBytes is like matches for what a proxy has read.
+func (t *trap) matchesBytes(data []byte) bool {
+	return t != nil && len(data) > t.pattern.Offset && bytes.HasPrefix(data[t.pattern.Offset:], t.pattern.Bytes)
 }
 
 // catches reports whether the trap takes a connection on which something is being sent. t may be nil.
@@ -128,14 +152,15 @@ func (t *trap) catches(opened time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
+	case t.drops:
 	case t.caught == 0:
 		t.sprung = time.Now()
 		if t.delay > 0 {
 			time.AfterFunc(t.delay, func() { close(t.released) })
 		}
-	case t.delay == 0 && opened.After(t.sprung):
+	case t.window == 0 && opened.After(t.sprung):
 		return false
-	case t.delay > 0 && !t.isDue():
+	case t.window > 0 && !t.isDue():
 		return false
 	}
 	t.caught++
@@ -145,7 +170,7 @@ func (t *trap) catches(opened time.Time) bool {
 // isDue reports whether it is time for the next of several messages. The trap must be locked.
 func (t *trap) isDue() bool {
 	since := time.Since(t.sprung)
-	return since < t.delay/2 && since >= time.Duration(t.caught)*t.delay/2/mostMessages
+	return since < t.window && since >= time.Duration(t.caught)*t.window/mostMessages
 }
 
 func (t *trap) count() int {
@@ -156,10 +181,10 @@ func (t *trap) count() int {
 
 // trapped is called when bytes were read. It returns the trap that has caught the stream, now or
 // earlier, or nil.
-func (s *stream) trapped() *trap {
+func (s *stream) trapped(data []byte) *trap {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.link.trap.Load(); s.trap == nil && s.src != nil && t.catches(s.opened) {
+	if t := s.link.trap.Load(); s.trap == nil && s.src != nil && t.matchesBytes(data) && t.catches(s.opened) {
 		s.trap = t
 		time.AfterFunc(gatherTime, s.src.Reset)
 	}

@@ -165,7 +165,7 @@ func (s *packetSwitch) resetSender(f *flow) {
 }
 
 // deliverLate resets the sender of a flow that was caught, and delivers what it sent when the trap
-// is released.
+// is released, unless the trap drops it.
 func (m *Mesh) deliverLate(f *flow, t *trap) {
 	s, stop := &m.packets, m.ctx.Done()
 	reset := func(f *flow) {
@@ -177,6 +177,11 @@ func (m *Mesh) deliverLate(f *flow, t *trap) {
 		return
 	}
 	reset(f)
+	if t.drops {
+		f.kept = nil
+		reset(f.back)
+		return
+	}
 	select {
 	case <-t.released:
 	case <-stop:

@@ -39,6 +39,7 @@ var (
 	_ systems.Simultaneous = (*Mesh)(nil)
 	_ systems.Connections  = (*Mesh)(nil)
 	_ systems.Counting     = (*Mesh)(nil)
+	_ systems.Catching     = (*Mesh)(nil)
 	_ systems.Intercepting = (*Mesh)(nil)
 )
 

@@ -107,7 +107,7 @@ func (s *stream) read(greeting func(io.Reader) ([]byte, error)) {
 // saves a copy and a switch of goroutines; only the reader adds to the queue, so the
 // order is kept.
 func (s *stream) forward(b []byte) bool {
-	free := s.trapped() == nil
+	free := s.trapped(b) == nil
 	s.mu.Lock()
 	dst, direct := s.dst, free && s.dst != nil && len(s.queue) == 0 && !s.writing
 	s.mu.Unlock()
@@ -127,7 +127,7 @@ func (s *stream) push(c chunk) bool {
 		s.link.held.Add(1)
 	}
 	if len(c.bytes) > 0 {
-		s.trapped()
+		s.trapped(c.bytes)
 	}
 	for {
 		if s.isGone() && !c.last {
@@ -200,7 +200,9 @@ func (s *stream) next() (chunk, bool) {
 // meanwhile, they apply immediately, also to this chunk. It returns false if the mesh
 // was closed.
 func (s *stream) pass(c chunk) bool {
-	if c.trap != nil {
+	if c.trap != nil && c.trap.drops {
+		c.bytes = nil
+	} else if c.trap != nil {
 		if !s.awaitRelease(c) {
 			return false
 		}

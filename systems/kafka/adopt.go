@@ -44,6 +44,8 @@ type adopted struct {
 	pushes traps
 	// encrypted is set if TLS hides which requests of the controller are pushes.
 	encrypted bool
+	// encryptedVoters is the same for the fetches from the controllers of KRaft.
+	encryptedVoters bool
 }
 
 func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -166,7 +168,9 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 	b := q.broker(ids[0])
 	defer b.Close()
 	listener, _, _ := strings.Cut(config["controller.listener.names"], ",")
-	q.plainVoters = !slices.Contains([]string{"SSL", "SASL_SSL", "SASL_PLAINTEXT"}, securityOf(strings.TrimSpace(listener), config))
+	security := securityOf(strings.TrimSpace(listener), config)
+	q.encryptedVoters = slices.Contains([]string{"SSL", "SASL_SSL"}, security)
+	q.plainVoters = !q.encryptedVoters && security != "SASL_PLAINTEXT"
 	voters := b.voters(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
 		if name := q.site.Locate(voters[id]); name != "" && q.containers[id] == "" {

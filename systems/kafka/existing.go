@@ -90,7 +90,7 @@ leads your existing topics, use "stalemate watch kafka".`,
   stalemate run kafka --compose compose.yml
 
   # Hold back what the controller tells a broker. With ZooKeeper it diverges; with KRaft it only lags.
-  stalemate run kafka --compose compose.yml --faults late-push
+  stalemate run kafka --compose compose.yml --trouble reordered-push
 
   # Use TLS and a login, from the file that Kafka's own tools use.
   stalemate run kafka --addr broker1:9093 --command-config client.properties
@@ -184,7 +184,10 @@ func (k *Existing) Find(_ context.Context, p systems.Place) error {
 // Shape returns the shape of the cluster.
 func (k *Existing) Shape(systems.Place) systems.Shape {
 	brokers := max(1, len(k.bootstrap))
-	return systems.Shape{Nodes: len(k.bootstrap), Foreign: true, Leaderless: true, Roles: systems.RoleSizes{Controllers: brokers, Brokers: brokers}}
+	return systems.Shape{
+		Nodes: len(k.bootstrap), Foreign: true, Leaderless: true, Roles: systems.RoleSizes{Controllers: brokers, Brokers: brokers},
+		Updates: k.Mode.updates(),
+	}
 }
 
 // existing is the cluster. Its nodes are the brokers, by name.

@@ -65,7 +65,7 @@ func NewZooKeeper() *System {
 		example: `
 
   # Show a divergence: an update that arrives late sets a broker back to an old leader.
-  stalemate run kafka-zk --faults late-push --push-timeout 3s`,
+  stalemate run kafka-zk --trouble reordered-push`,
 	})
 }
 
@@ -222,7 +222,7 @@ func (k *System) Find(ctx context.Context, p systems.Place) error {
 
 // Shape returns the shape of the nodes that a nemesis may hit.
 func (k *System) Shape(p systems.Place) systems.Shape {
-	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true), Roles: k.roleSizes()}
+	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true), Roles: k.roleSizes(), Updates: k.Mode.updates()}
 	if k.Mode != ZooKeeper {
 		s.Nodes += k.Controllers
 		return s

@@ -79,6 +79,12 @@ func (*Protocol) AppendRequest(to []byte, id int32, from node.ID, m node.Message
 	return finish(to, start), err
 }
 
+// RequestName returns the bytes by which AppendRequest names the type of a message, and their offset in its frame.
+func RequestName(from node.ID, m node.Message) (name []byte, offset int) {
+	const header = 4 + 4 + 4 + 2 // the length, the key and version, the id, and the length of from
+	return []byte(nameOf(m) + "\n"), header + len(from)
+}
+
 // ResponseID returns the id of the request that a frame answers.
 func (*Protocol) ResponseID(frame []byte) (int32, error) {
 	if len(frame) < 4 {

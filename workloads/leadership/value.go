@@ -21,6 +21,17 @@ func Move(p protocol.Partition, do Action, target int32) histories.Event {
 	}}
 }
 
+// RequestOf returns the action that Move has put into an event, or "" for any other event.
+func RequestOf(e *histories.Event) Action {
+	for _, f := range e.Extra {
+		if text, _ := f.Value.AsString(); f.Name == "request" {
+			action, _, _ := strings.Cut(text, " ")
+			return Action(action)
+		}
+	}
+	return ""
+}
+
 // Text returns Value as a string.
 func Text(leader, epoch int32) string {
 	who := "none"

@@ -48,3 +48,10 @@ func KeepTopic(run *runs.Run, name string) error {
 	info.Topic = name
 	return run.SetInfo(info)
 }
+
+// KeepTrouble adds to run.json whether the moment of its trouble came. t may be nil.
+func KeepTrouble(run *runs.Run, t *runs.Trouble) error {
+	info := run.Info
+	info.Trouble = t
+	return run.SetInfo(info)
+}

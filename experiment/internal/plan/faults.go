@@ -45,6 +45,9 @@ func (p *Plan) DrawFaults() error {
 	if p.Schedule != "" {
 		return p.readSchedule()
 	}
+	if p.playsTroubleAt(p.Site) {
+		return p.scheduleTrouble()
+	}
 	faults, err := p.AskedFaults()
 	if err != nil {
 		return err
@@ -108,10 +111,15 @@ func (p *Plan) readSchedule() error {
 	if err != nil {
 		return fmt.Errorf("--schedule: %w", err)
 	}
+	return p.useSchedule(text, p.Schedule)
+}
+
+// useSchedule puts a schedule in the place of the faults. Errors have its name.
+func (p *Plan) useSchedule(text []byte, name string) (err error) {
 	p.Faults = "none"
 	p.DeposeWithin = 0
-	if p.Script, err = nemesis.ParseScript(text, p.Schedule, p.NemesisSettings()); err == nil && p.Script.Length() >= p.Load {
-		err = fmt.Errorf("a run of %v is too short for %s: expected more than %v", p.Load, p.Schedule, p.Script.Length())
+	if p.Script, err = nemesis.ParseScript(text, name, p.NemesisSettings()); err == nil && p.Script.Length() >= p.Load {
+		err = fmt.Errorf("a run of %v is too short for %s: expected more than %v", p.Load, name, p.Script.Length())
 	}
 	return err
 }

@@ -37,6 +37,8 @@ type Settings struct {
 	UntilPlayed bool
 	// OptionalFaults says that nobody has asked for Faults, so that a cluster that cannot have them runs without.
 	OptionalFaults bool
+	// FaultsChosen says that Faults are the user's, and no default.
+	FaultsChosen bool
 }
 
 // Place is what a plan needs to know about the place of a system. It is part of place.Place.
@@ -111,7 +113,7 @@ func makeAt(s Settings, in Place, site Site) (*Plan, error) {
 	site.Shape = ShapeUnder(s.Workload, site.System, site.Shape)
 	p := &Plan{Settings: s, Site: site, given: s, place: in}
 	schedule := func() error { return in.Schedule(p) }
-	for _, check := range []func() error{p.findWork, p.checkTimes, p.checkEngine, in.Check, p.checkWork, schedule, p.checkUpgrade} {
+	for _, check := range []func() error{p.findWork, p.checkTimes, p.checkEngine, in.Check, p.checkWork, p.checkTrouble, schedule, p.checkUpgrade} {
 		err := check()
 		if err != nil && s.OptionalFaults {
 			return makeWithoutFaults(s, in, site, err)

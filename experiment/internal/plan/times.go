@@ -21,6 +21,14 @@ func fitAt(s Settings, in Place, site Site) Settings {
 	if s.Schedule != "" {
 		return fitSchedule(s, in, site)
 	}
+	if s.playsTroubleAt(site) {
+		if s.Fitted { // to timeouts that were guessed
+			s.Load = site.System.Describe().Usual.Load
+		}
+		s = fitSchedule(s, in, site)
+		s.Fitted = s.UntilPlayed
+		return s
+	}
 	if s.IsElection() {
 		return fitElection(s, in, site)
 	}

@@ -205,7 +205,10 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 		return outcome, err
 	}
 	r.result.OffsetsBehind, err = w.Committed(context.WithoutCancel(ctx))
-	return outcome, err
+	if err != nil {
+		return outcome, err
+	}
+	return outcome, r.confirmTrouble()
 }
 
 // needsSpares reports whether a fault may make the leader change.

@@ -107,6 +107,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), stoppedNodeAnswers(info, h, v.Tested), untested(info, recorded, v.Tested)) {
 		v.Doubt(n.Code, n.Text)
 	}
+	addTrouble(info, v)
 	if v.Warns(checker.CodeNotBack) {
 		v.DoubtMajorities()
 	}

@@ -151,7 +151,7 @@ func (c *Client) Reset(ctx context.Context, peer string) (int, error) {
 	return a.Reset, err
 }
 
-// Hold is like links.Mesh.Hold, or like HoldMessage if m is not nil.
+// Hold is like links.Mesh.Hold, or like HoldMessage or CatchMessages if m is not nil.
 func (c *Client) Hold(ctx context.Context, peer string, m *Message) error {
 	_, err := c.ask(ctx, request{Do: doHold, Name: peer, Message: m})
 	return err

@@ -77,9 +77,9 @@ type Peer struct {
 	Delay     time.Duration
 }
 
-// Message is a message to hold back, and for how long.
+// Message is a message to hold back, and for how long. Without a delay it is caught until its release.
 type Message struct {
-	systems.Pattern
+	systems.Catch
 	Delay time.Duration
 }
 

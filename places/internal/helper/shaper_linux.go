@@ -156,6 +156,9 @@ func (s *shaper) hold(name string, m *Message) error {
 	hold := s.mesh.Hold
 	if m != nil {
 		hold = func(from, to string) (func() int, func(), error) {
+			if m.Delay == 0 {
+				return s.mesh.CatchMessages(from, to, m.Catch)
+			}
 			return s.mesh.HoldMessage(from, to, m.Pattern, m.Delay)
 		}
 	}

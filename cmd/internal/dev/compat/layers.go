@@ -24,6 +24,7 @@ var layers = []string{
 	"internal/judging/judge internal/hunt/lab",
 	"toys/... fromfile fromporcupine internal/judging/runcheck internal/reading/folders",
 	"systems/... reports/...",
+	"internal/troubles",
 	"workloads/... nemesis policy internal/reading/formats internal/driving/release internal/reading/serverlog internal/driving/preflight",
 	"places/... internal/driving/keyops internal/driving/roles",
 	"systems checker/... runs",

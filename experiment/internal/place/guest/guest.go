@@ -62,6 +62,7 @@ func (g Guest) Site(where string, hosts systems.Shape) plan.Site {
 	if site.Shape.Roles.Brokers > 0 {
 		hosts.Roles = systems.RoleSizes{Controllers: hosts.Nodes, Brokers: hosts.Nodes, Stores: hosts.Nodes}
 		hosts.Pushed = hosts.Nodes
+		hosts.Updates.By = systems.ByPush
 	}
 	site.Shape = hosts
 	site.Guessed = true

@@ -19,7 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// A trouble is a mix of faults that only the simulator has.
+// The troubles that only the simulator has.
 const (
 	// UsualTrouble is that of a run for which nothing else was chosen.
 	UsualTrouble = "storm"
@@ -44,17 +44,20 @@ func troubleNamed(name string) *toys.Family {
 	return nil
 }
 
-// Schedule checks the trouble, and draws when the faults are to be in force.
-func (Place) Schedule(p *plan.Plan) error {
-	if p.SimulateFaults {
-		if err := drawPlayable(p); err != nil {
-			return err
-		}
-	}
-	if p.Trouble == "" || p.Trouble == noTrouble || troubleNamed(p.Trouble) != nil {
+// CheckTrouble returns an error if a name is no trouble in any place.
+func CheckTrouble(name string) error {
+	if name == "" || name == noTrouble || troubleNamed(name) != nil {
 		return nil
 	}
-	return fmt.Errorf("no trouble %q; %s", p.Trouble, suggest.Among(p.Trouble, append([]string{noTrouble}, Troubles()...)))
+	return fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, append([]string{noTrouble}, Troubles()...)))
+}
+
+// Schedule draws when the faults are to be in force.
+func (Place) Schedule(p *plan.Plan) error {
+	if p.SimulateFaults {
+		return drawPlayable(p)
+	}
+	return nil
 }
 
 // drawPlayable leaves in the plan only the faults that the simulator can play. Other faults are not refused,

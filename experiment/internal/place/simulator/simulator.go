@@ -91,6 +91,11 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 	if err := errors.Join(folder.Warn(run, unplayed), folder.KeepHarmless(run, load.HarmlessIn(o.Events))); err != nil {
 		return nil, err
 	}
+	if trouble := troubleNamed(p.Trouble); trouble != nil && p.Workload == toys.Leadership {
+		if err := folder.KeepTrouble(run, trouble.Confirm(o)); err != nil {
+			return nil, err
+		}
+	}
 	if o.Broken != nil {
 		say(fmt.Sprintf("the system broke an invariant: %v", o.Broken))
 	}
@@ -127,9 +132,13 @@ func GuardsOff(p *plan.Plan) []string {
 	if !ok || p.Site.Kind == systems.Connected { // where the nodes have their own settings
 		return nil
 	}
-	c := toy.Simulated()
+	return GuardsOffUnder(p.Trouble, toy.Simulated())
+}
+
+// GuardsOffUnder returns the guards that are off in a toy under the trouble with a name.
+func GuardsOffUnder(name string, c toys.Config) []string {
 	off := slices.Clone(c.Off)
-	if trouble := troubleNamed(p.Trouble); trouble != nil && p.Site.Kind == systems.Simulator {
+	if trouble := troubleNamed(name); trouble != nil {
 		off = append(off, trouble.OffIn(c.System)...)
 	}
 	off = slices.DeleteFunc(off, func(guard string) bool { return slices.Contains(c.On, guard) })

@@ -1,0 +1,48 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// realTroubleAt returns the trouble that is to be brought about on real nodes, if there is one.
+func (s Settings) realTroubleAt(site Site) (troubles.Trouble, bool) {
+	t, ok := troubles.Named(s.Trouble)
+	return t, ok && site.Kind != systems.Simulator && !site.Remote
+}
+
+// RealTrouble returns the trouble that is to be brought about on real nodes, if there is one.
+func (p *Plan) RealTrouble() (troubles.Trouble, bool) { return p.realTroubleAt(p.Site) }
+
+// playsTroubleAt reports whether the faults are those of that trouble. The user's own take their place.
+func (s Settings) playsTroubleAt(site Site) bool {
+	_, ok := s.realTroubleAt(site)
+	return ok && s.Schedule == "" && !s.FaultsChosen
+}
+
+// checkTrouble refuses a trouble whose moment the clients could not reveal.
+func (p *Plan) checkTrouble() error {
+	if _, ok := p.RealTrouble(); ok && p.Work.CheckedAs() != checker.Leadership.String() {
+		return fmt.Errorf("--trouble %s needs clients that move the leaders of Kafka's partitions, which those of --workload %s do not", p.Trouble, p.Workload)
+	}
+	return nil
+}
+
+// scheduleTrouble makes the schedule of the trouble that of the plan.
+func (p *Plan) scheduleTrouble() error {
+	t, _ := p.RealTrouble()
+	text, err := t.Schedule(p.Site.Shape, max(p.DeposeWithin, DeposeLimit(p.Usual(p.Site.System))))
+	if err == nil {
+		_, refused := nemesis.ParseSteps([]byte(text), t.Name, p.NemesisSettings())
+		err = errors.Unwrap(refused) // without the number of a line that the user has not written
+	}
+	if err != nil {
+		return fmt.Errorf("--trouble %s cannot be played %s: %w", t.Name, p.Site.Where, err)
+	}
+	return p.useSchedule([]byte(text), t.Name)
+}

@@ -1,0 +1,134 @@
+package troubles
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// Confirm looks for the trouble's moment in a complete history, which had some faults. topic is left out of the
+// names of its partitions, unless it is empty.
+//
+// Only what clients saw counts. So a moment that Confirm finds has come, but one that no read revealed is missed.
+func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string) runs.Trouble {
+	r := newRecord(events)
+	r.faults = faults
+	r.nameOf = func(partition string) string {
+		if p, err := protocol.ParsePartition(partition); err == nil && p.Topic == topic {
+			return fmt.Sprint("partition ", p.Index)
+		}
+		return partition
+	}
+	for _, f := range faults {
+		if text := t.find(r, f); text != "" {
+			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
+		}
+	}
+	return runs.Trouble{Name: t.Name, Text: "the run shows no moment at which " + t.Moment}
+}
+
+// crashAfterWrite leaves out the controller's own broker, which dies with it.
+func (r *record) crashAfterWrite(f Fault) string {
+	if f.Effect != Killed || r.controllerAt(f.From) != f.Node {
+		return ""
+	}
+	brokers := slices.DeleteFunc(slices.Clone(r.brokers), func(broker string) bool { return broker == f.Node })
+	whom := "no broker"
+	if len(brokers) < len(r.brokers) {
+		whom = "no other broker"
+	}
+	for _, c := range slices.Backward(r.changesBetween(0, f.From)) {
+		mayHaveHad := func(broker string) bool { return r.had(broker, c, f.From) || !r.lacked(broker, c, f.From, never) }
+		if len(brokers) > 0 && r.controllerAt(c.known) == f.Node && !slices.ContainsFunc(brokers, mayHaveHad) {
+			return fmt.Sprintf("the controller %s died at %s, and %s had %s, which it had committed", f.Node, seconds(f.From), whom, r.describe(c))
+		}
+	}
+	return ""
+}
+
+func (r *record) lostUpdate(f Fault) string {
+	if f.Effect != UpdatesLost {
+		return ""
+	}
+	// The latest change is the least likely to have been sent before the fault.
+	for _, c := range slices.Backward(r.changesBetween(f.From, f.To)) {
+		if r.lacked(f.Node, c, c.known, f.To) {
+			return fmt.Sprintf("updates for %s were lost from %s on, and it lacked %s", f.Node, seconds(f.From), r.describe(c))
+		}
+	}
+	return ""
+}
+
+func (r *record) overtakenUpdate(f Fault) string {
+	if f.Effect != UpdatesHeld {
+		return ""
+	}
+	c, ok := r.lastGained(f.Node, f.From, f.To)
+	if !ok {
+		return ""
+	}
+	return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, seconds(f.To), r.describe(c))
+}
+
+func (r *record) replacedDuringChange(f Fault) string {
+	next, replaced := r.successor(f)
+	if f.Effect != CannotCommit || !replaced || f.To == never {
+		return ""
+	}
+	// A request that was sent later may have been waiting for the successor instead.
+	earliest := time.Duration(next.Began.Earliest)
+	latest := time.Duration(next.Began.Latest)
+	if !slices.ContainsFunc(r.requests, func(q request) bool {
+		return q.sent < earliest && q.answered >= latest && r.controllerAt(q.sent) == f.Node
+	}) {
+		return ""
+	}
+	return fmt.Sprintf("a request for a change was waiting when %s replaced %s at %s, and %[2]s came back at %[4]s", next.Node, f.Node, seconds(latest), seconds(f.To))
+}
+
+func (r *record) zombie(f Fault) string {
+	next, replaced := r.successor(f)
+	if f.Effect != CannotCommit || !replaced {
+		return ""
+	}
+	for _, lost := range r.faults {
+		// Once it can commit again, the old controller learns that it was replaced.
+		if lost.Effect != UpdatesLost || r.controllerAt(lost.From) != f.Node || lost.To > f.To || r.isSilenced(f.Node, lost.To) {
+			continue
+		}
+		if c, ok := r.lastGained(lost.Node, time.Duration(next.Began.Latest), lost.To); ok {
+			return fmt.Sprintf("the replaced controller %s could reach %s again at %s, which had %s from %s by then", f.Node, lost.Node, seconds(lost.To), r.describe(c), r.controllerAt(c.known))
+		}
+	}
+	return ""
+}
+
+// isSilenced reports whether a node could reach no other at some time.
+func (r *record) isSilenced(node string, t time.Duration) bool {
+	return slices.ContainsFunc(r.faults, func(f Fault) bool {
+		return f.Node == node && (f.Effect == Killed || f.Effect == CutOff) && f.From <= t && t < f.To
+	})
+}
+
+func (r *record) replacedWhileCutOff(f Fault) string {
+	next, replaced := r.successor(f)
+	if f.Effect != CutOff || !replaced {
+		return ""
+	}
+	changes := r.changesBetween(time.Duration(next.Began.Latest), f.To)
+	if len(changes) == 0 {
+		return ""
+	}
+	last := changes[len(changes)-1]
+	return fmt.Sprintf("%s was cut off at %s, and its successor %s committed %s meanwhile", f.Node, seconds(f.From), r.controllerAt(last.known), r.describe(last))
+}
+
+func (r *record) describe(c change) string {
+	return fmt.Sprintf("epoch %d of %s", c.epoch, r.nameOf(c.partition))
+}
+
+func seconds(t time.Duration) string { return fmt.Sprintf("%.1f s", t.Seconds()) }

@@ -1,0 +1,108 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// An update tells a broker what the controller has decided. With ZooKeeper the controller pushes it, and with
+// KRaft the broker fetches it. The faults of this file hit only that request, so both designs meet the same fault.
+//
+// A partition would not do. In KRaft, clients reach the controller through the brokers, so a controller that
+// is cut off from them has nothing to decide.
+
+// The names of the faults that hit updates.
+const (
+	DropUpdates    = "drop-updates"
+	DropAllUpdates = "drop-all-updates"
+	ReorderUpdates = "reorder-updates"
+)
+
+// updateFault describes one of these faults.
+type updateFault struct {
+	name  string
+	drops bool // rather than keeps some until it ends
+	all   bool // it hits every broker
+}
+
+func updateFaults() (faults []Fault) {
+	for _, u := range []updateFault{
+		{name: DropUpdates, drops: true},
+		{name: DropAllUpdates, drops: true, all: true},
+		{name: ReorderUpdates},
+	} {
+		f := Fault{name: u.name, available: updatesNeeded, plan: u.plan, action: action{name: u.name, family: Network, onRequest: true}}
+		if !u.all {
+			f.takes = oneNode
+		}
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+var errNoUpdates = errors.New("no controller sends updates to brokers; only Kafka and its models have them")
+
+func updatesNeeded(s systems.Shape) error {
+	switch {
+	case s.Updates.By == "":
+		return errNoUpdates
+	case s.Updates.WhyHidden != "":
+		return errors.New(s.Updates.WhyHidden)
+	}
+	return leaderNeeded(connectionsNeeded)(s)
+}
+
+// plan aims at the node that is the controller now. The updates of a successor pass.
+func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	can := systems.AbilitiesOf(c)
+	catch := systems.LinkAbilitiesOf(c.Links()).CatchMessages
+	if can.Updates == nil || catch == nil {
+		return Disruption{}, errNoUpdates
+	}
+	controller, err := a.leader(ctx)
+	if err != nil {
+		return Disruption{}, err
+	}
+	brokers := without(systems.NodesOf(c, systems.Broker), controller)
+	if !u.all {
+		brokers = a.one(brokers)
+	}
+	if len(brokers) == 0 {
+		return Disruption{}, errNoTarget
+	}
+	by := can.Updates().By
+	var set traps
+	return Disruption{
+		Targets: brokers,
+		What:    u.describe(by, controller, brokers),
+		Begin: func(context.Context) (err error) {
+			for _, broker := range brokers {
+				l := link{controller, broker}
+				if by == systems.ByFetch {
+					l = link{broker, controller}
+				}
+				what := systems.Catch{Pattern: can.UpdatePattern(controller, broker), Drop: u.drops}
+				err = cmp.Or(err, set.add(catch(l.from, l.to, what)))
+			}
+			return err
+		},
+		NoEffect: func() string { return set.unlessSprung("no update was seen on the link") },
+		End:      set.release,
+	}, nil
+}
+
+func (u updateFault) describe(by systems.UpdateMethod, controller string, brokers []string) string {
+	requests := fmt.Sprintf("pushes of %s to %s", controller, english.List(brokers))
+	if by == systems.ByFetch {
+		requests = fmt.Sprintf("fetches of %s from %s", english.List(brokers), controller)
+	}
+	if u.drops {
+		return "the " + requests + " are lost"
+	}
+	return "some " + requests + " are held, to arrive after later ones"
+}

@@ -1,0 +1,68 @@
+package toys
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/toys/sim"
+)
+
+// Confirm says whether the family's moment came in a trial of the workload leadership. It returns nil for storm, which has none.
+func (f Family) Confirm(o *Outcome) *runs.Trouble {
+	trouble, ok := troubles.Named(f.Name)
+	if !ok {
+		return nil
+	}
+	faults := troubles.FaultsIn(o.Events)
+	brokers := brokersIn(o.Events)
+	for _, span := range troubles.Spans(o.Events) {
+		if i := slices.IndexFunc(o.Faults, func(f sim.Fault) bool { return f.String() == span.What }); i >= 0 {
+			faults = append(faults, effectsOf(o.Faults[i], span, brokers)...)
+		}
+	}
+	return new(trouble.Confirm(o.Events, faults, ""))
+}
+
+// resendAfter is how long the nodes of both toys wait for the answer to a request that was lost.
+const resendAfter = 2 * time.Second
+
+// effectsOf returns what a fault of a family did, unless troubles.FaultsIn knows that.
+func effectsOf(f sim.Fault, span histories.FaultSpan, brokers []string) (faults []troubles.Fault) {
+	from := time.Duration(span.From)
+	to := time.Duration(span.To)
+	add := func(effect troubles.Effect, nodes []string, until time.Duration) {
+		for _, node := range nodes {
+			faults = append(faults, troubles.Fault{Effect: effect, Node: node, From: from, To: until})
+		}
+	}
+	// The targets of a fault that hits a message are its sender and its receiver.
+	hitBrokers := slices.DeleteFunc(slices.Clone(span.Targets), func(node string) bool { return !slices.Contains(brokers, node) })
+	switch f.Kind {
+	case "lose-message":
+		add(troubles.UpdatesLost, hitBrokers, from+resendAfter)
+	case "delay-message":
+		add(troubles.UpdatesHeld, hitBrokers, from+f.Amount)
+	case "cut-one-way": // from the controller
+		add(troubles.UpdatesLost, protocol.Names(f.Peers), to)
+	case "hold-link": // to the store
+		add(troubles.CannotCommit, span.Targets, to)
+	case "pause-node":
+		add(troubles.CannotCommit, span.Targets, to)
+		add(troubles.UpdatesLost, brokers, to)
+	}
+	return faults
+}
+
+// brokersIn lists the brokers that clients have asked.
+func brokersIn(events []histories.Event) (brokers []string) {
+	for i := range events {
+		if e := &events[i]; e.Type == histories.Invoke && e.Path == string(protocol.ReadBroker) && !slices.Contains(brokers, e.Node) {
+			brokers = append(brokers, e.Node)
+		}
+	}
+	return brokers
+}
