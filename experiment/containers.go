@@ -21,7 +21,7 @@ const (
 )
 
 // flagged says which settings were given, where the value alone does not show that.
-type flagged struct{ compose, profiles, envFiles, pods, timeout, faults, workload bool }
+type flagged struct{ compose, profiles, envFiles, pods, timeout, faults, workload, clients, spares bool }
 
 // Adopts reports whether the nodes are containers that the user names with Compose, Containers or Pods.
 func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" || x.Pods != "" }

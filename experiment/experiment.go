@@ -27,8 +27,8 @@ type Experiment struct {
 	Load, Settle time.Duration
 	// StopOnViolation ends Load soon after clients saw a broken promise.
 	StopOnViolation bool
-	// Read, Rate, Keys and Timeout apply to registers: the read paths, separated by
-	// commas, or all; operations per second over all clients; the number of
+	// Read has the read paths, separated by commas, or all. Rate, Keys and Timeout
+	// apply to registers: operations per second over all clients; the number of
 	// registers; and how long a client waits for an answer. Think applies to other
 	// workloads: the mean time between two operations of a client.
 	Read           string
@@ -198,7 +198,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		{Name: "fault-rest", To: &x.Healthy, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long the cluster is left alone before and after each fault (default: " + d.Usual.Healthy.String() + ", or less if its failovers are quick)"},
 		{Name: "faults-at-once", To: &x.FaultsAtOnce, Places: ours, Beside: "faults", Usage: "how many faults may overlap"},
-		{Name: "spare-clients", To: &x.SpareClients, Places: ours,
+		{Name: "spare-clients", To: &x.SpareClients, Given: &x.flagged.spares, Places: ours,
 			Usage: "extra clients for each node and read path, which work only during a leader election"},
 		{Name: "schedule", Usual: true, To: &x.Schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + ScheduleFile + " of a run"},
 	}
@@ -240,6 +240,9 @@ func (x *Experiment) effective() map[string]string {
 			continue
 		}
 		if s.To == &x.Trouble && x.Place != systems.Simulator && !x.hasRealTrouble() {
+			continue
+		}
+		if s.To == &x.Read && x.Read == "all" && x.hasBrokers() { // as in their runs from before they had this setting
 			continue
 		}
 		if (s.To == &x.RestartWithin && x.RestartWithin == 0) || (s.To == &x.Require && x.Require == "") {

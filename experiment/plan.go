@@ -65,8 +65,8 @@ func (x Experiment) planSettings() plan.Settings {
 // planned returns the experiment with what a plan of it has decided, as run.json has that.
 func (x Experiment) planned(p *plan.Plan) Experiment {
 	s := p.Recorded()
+	x = x.forTrouble()
 	x.Place = p.Site.Kind
-	x.Workload = s.Workload
 	x.Load = s.Load
 	x.Faults = s.Faults
 	x.Schedule = s.Schedule

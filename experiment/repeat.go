@@ -18,7 +18,7 @@ func Repeat(info runs.Info) (x Experiment, err error) {
 	}
 	x = New(s)
 	for _, setting := range x.Settings() {
-		if text, ok := info.Settings[setting.Name]; ok && text != setting.String() {
+		if text, ok := info.Settings[setting.Name]; ok && (text != setting.String() || (setting.Given != nil && info.Trouble != nil)) { // a trouble has other defaults
 			if err := setting.Set(text); err != nil {
 				return x, fmt.Errorf("%s %q: %w", setting.Name, text, err)
 			}

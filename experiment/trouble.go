@@ -13,7 +13,7 @@ import (
 // troubleSettings returns the setting trouble, if a system has a controller and brokers. faults is its setting
 // of that name, and says where nodes can be broken.
 func (x *Experiment) troubleSettings(d systems.Description, faults systems.Setting) []systems.Setting {
-	if x.System.Shape(d.Places[0]).Updates.By == "" {
+	if !x.hasBrokers() {
 		return nil
 	}
 	s := systems.Setting{
@@ -28,26 +28,50 @@ func (x *Experiment) troubleSettings(d systems.Description, faults systems.Setti
 	return []systems.Setting{s}
 }
 
+// hasBrokers reports whether the system is Kafka or one of its models.
+func (x *Experiment) hasBrokers() bool {
+	return slices.ContainsFunc(x.System.Describe().Workloads, movesLeaders)
+}
+
+func movesLeaders(w systems.Workload) bool { return w.Name == toys.Leadership }
+
 // hasRealTrouble reports whether a trouble is to be brought about on real nodes.
 func (x *Experiment) hasRealTrouble() bool {
 	_, ok := troubles.Named(x.Trouble)
 	return ok && (x.Place == systems.Processes || x.Place == systems.Containers || x.Adopts())
 }
 
-// forTrouble returns the experiment with the workload and the guards that its trouble needs on real nodes.
+// The clients of a trouble on real nodes. Each copy is read equally often in every system, however many paths it has.
+const (
+	troubleMovers  = 3
+	readersPerCopy = 5
+	usualBrokers   = 3 // of Kafka
+)
+
+// forTrouble returns the experiment with the cluster and the clients that its trouble needs on real nodes. It changes
+// only settings that have their defaults.
 func (x Experiment) forTrouble() Experiment {
-	if !x.hasRealTrouble() {
+	d := x.System.Describe()
+	moving := slices.IndexFunc(d.Workloads, movesLeaders)
+	if !x.hasRealTrouble() || moving < 0 {
 		return x
 	}
-	d := x.System.Describe()
-	movesLeaders := slices.ContainsFunc(d.Workloads, func(w systems.Workload) bool { return w.Name == toys.Leadership })
-	if movesLeaders && !x.flagged.workload && x.Workload == d.Workloads[0].Name {
+	usual := New(x.System)
+	if !x.flagged.workload && x.Workload == usual.Workload {
 		x.Workload = toys.Leadership
 	}
+	// Spare clients move every partition right after a failover, which repairs a divergence before anybody has seen it.
+	if !x.flagged.spares && x.SpareClients == usual.SpareClients && x.Trouble != troubles.CutOffLeader {
+		x.SpareClients = 0
+	}
 	if toy, ok := x.System.(*toys.System); ok {
-		unguarded := *toy // the caller may use its system again, without the trouble
-		unguarded.Cluster.Off = simulator.GuardsOffUnder(x.Trouble, toy.Simulated())
-		x.System = &unguarded
+		toy = toy.WithUsualBrokers(usualBrokers)
+		toy.Cluster.Off = simulator.GuardsOffUnder(x.Trouble, toy.Simulated())
+		x.System = toy
+	}
+	if !x.flagged.clients && x.Clients == usual.Clients {
+		brokers := max(usualBrokers, x.System.Shape(x.Place).Roles.Brokers)
+		x.Clients = troubleMovers + readersPerCopy*brokers*len(d.Workloads[moving].Paths)
 	}
 	return x
 }

@@ -15,7 +15,7 @@ func (x *Experiment) workloadSettings(name string) []systems.Setting {
 	case load.Logs:
 		return logSettings(x)
 	}
-	return brokerSettings(x)
+	return append(pathSettings(x), brokerSettings(x)...)
 }
 
 func workloadTexts(names []string) (texts []string) {
@@ -25,16 +25,21 @@ func workloadTexts(names []string) (texts []string) {
 	return texts
 }
 
-func keySettings(x *Experiment) []systems.Setting {
+func pathSettings(x *Experiment) []systems.Setting {
 	return []systems.Setting{
 		{Name: "read", To: &x.Read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(x.System.Describe().Workloads[0].Paths)},
 		{Name: "require", To: &x.Require, Usage: "consistency `level` to require of the read paths, such as sequential (default: the promise of each)"},
+	}
+}
+
+func keySettings(x *Experiment) []systems.Setting {
+	return append(pathSettings(x), []systems.Setting{
 		{Name: "rate", To: &x.Rate, Usage: "operations per second of all clients together"},
 		{Name: "clients", To: &x.Clients, Usage: "writers for each node, and readers for each node and path"},
 		{Name: "keys", To: &x.Keys, Usage: "number of registers, folders or logs, or of lists that transactions use at a time"},
 		{Name: "op-timeout", To: &x.Timeout, Given: &x.flagged.timeout, Usage: "how long a client waits for an answer"},
 		{Name: "write-once", To: &x.WriteOnce, Usage: "write the registers in turn, so that with enough --keys no write hides the loss of another"},
-	}
+	}...)
 }
 
 func pathTexts(paths []systems.Path) string {
@@ -53,7 +58,7 @@ func logSettings(x *Experiment) []systems.Setting {
 
 func brokerSettings(x *Experiment) []systems.Setting {
 	return []systems.Setting{
-		{Name: "clients", To: &x.Clients, Usage: "number of clients"},
+		{Name: "clients", To: &x.Clients, Given: &x.flagged.clients, Usage: "number of clients"},
 		{Name: "think", To: &x.Think, Usage: "average pause between two operations of a client"},
 	}
 }

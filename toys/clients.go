@@ -17,6 +17,9 @@ func (t *Trial) addClients(k *Cluster, heal time.Duration) error {
 		Brokers: k.Brokers, Controllers: k.Controllers, Partitions: k.Partitions, Paths: k.Paths,
 		Clients: t.Clients, Think: t.Think, From: t.Warmup, Until: heal, Final: heal + t.Settle,
 	}
+	if t.ReadPaths != nil {
+		o.Paths = t.ReadPaths
+	}
 	working, last := leadership.NewClients, leadership.NewFinalClients
 	switch t.Workload {
 	case "", Leadership:

@@ -31,14 +31,17 @@ type System struct {
 	// processes.ParseNodes.
 	Nodes string
 
-	about string
-	store bool // its state is in ZooKeeper
+	about        string
+	store        bool // its state is in ZooKeeper
+	brokersGiven bool
 }
+
+const usualBrokers = 5
 
 var _ systems.System = (*System)(nil)
 
 func newSystem(system, about string, store bool) *System {
-	return &System{Cluster: processes.Settings{System: system, Controllers: 3, Brokers: 5, Partitions: 12}.WithDefaults(), Acks: "all", about: about, store: store}
+	return &System{Cluster: processes.Settings{System: system, Controllers: 3, Brokers: usualBrokers, Partitions: 12}.WithDefaults(), Acks: "all", about: about, store: store}
 }
 
 // NewPush returns the control plane that works like Kafka's with ZooKeeper.
@@ -76,7 +79,8 @@ same history, byte for byte. --faults chooses faults as for any other system,
 and --trouble a prepared mix of them. Without either, the trouble is storm.
 
 With --on local, each node is a process. With --on docker, it is a container.
-Every trouble but storm works there too, and push has a real ZooKeeper.
+There, push has a real ZooKeeper. Every trouble but storm works there too, by
+default with three brokers, as in "stalemate run kafka-zk".
 
 With --on connect, clients use nodes that you started with "stalemate lab node".
 Set --partitions to the number of partitions of their topic t. No faults are
@@ -117,7 +121,7 @@ func (t *System) Settings() []systems.Setting {
 	all := []systems.Setting{
 		{Name: "nodes", Flag: "addr", Group: systems.GroupConnection, Usual: true, To: &t.Nodes, Usage: "names and addresses of the nodes, such as c1=host:9001,b1=host:9092,…", Places: []systems.Place{systems.Connected}},
 		{Name: "controllers", Group: systems.GroupCluster, To: &t.Cluster.Controllers, Usage: "number of controllers", Places: ours},
-		{Name: "brokers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &t.Cluster.Brokers, Usage: "number of brokers", Places: ours},
+		{Name: "brokers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &t.Cluster.Brokers, Given: &t.brokersGiven, Usage: "number of brokers", Places: ours},
 		{Name: "partitions", Group: systems.GroupCluster, To: &t.Cluster.Partitions, Usage: "number of partitions of the topic"},
 		{Name: "session-timeout", Group: systems.GroupCluster, To: &t.Cluster.SessionTimeout, Places: []systems.Place{systems.Processes, systems.Containers},
 			Usage: "time without a heartbeat after which a node is considered dead"},
@@ -132,6 +136,15 @@ func (t *System) Settings() []systems.Setting {
 		all = append(all, zookeeper.ImageSetting(&t.Image))
 	}
 	return all
+}
+
+// WithUsualBrokers returns a copy that has so many brokers, unless their number was set.
+func (t *System) WithUsualBrokers(n int) *System {
+	other := *t
+	if !t.brokersGiven && t.Cluster.Brokers == usualBrokers {
+		other.Cluster.Brokers = n
+	}
+	return &other
 }
 
 // Bear sets the silence after which a session expires.

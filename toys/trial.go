@@ -32,6 +32,8 @@ type Trial struct {
 	// Clients and Think are as in leadership.Options.
 	Clients int
 	Think   time.Duration
+	// ReadPaths, if not nil, are the only paths on which clients ask who leads.
+	ReadPaths []protocol.ReadPath
 }
 
 // Outcome is the result of a trial.

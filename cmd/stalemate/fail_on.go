@@ -83,7 +83,7 @@ func (v *conditionsValue) Set(list string) (err error) {
 	return err
 }
 
-// limitValue is the flag --max-overlap or --max-outage. It refuses 0, which a user may mean as a limit and not as none.
+// limitValue is a flag such as --max-overlap. It refuses 0, which a user may mean as a limit and not as none.
 type limitValue time.Duration
 
 func (v *limitValue) Type() string { return "duration" }

@@ -102,6 +102,8 @@ func flagError(c *cobra.Command, err error) error {
 	switch {
 	case errors.As(err, &unknown) && slices.Contains(containerFlags, unknown.GetSpecifiedName()):
 		return fmt.Errorf("no flag --%s here; %s", unknown.GetSpecifiedName(), containersHint(unknown.GetSpecifiedName()+" …"))
+	case errors.As(err, &unknown) && unknown.GetSpecifiedName() == "trouble":
+		return errors.New("no flag --trouble here; it works with compare, and with run of push, kraft and Kafka, as in: stalemate run push --trouble write-then-crash --on local")
 	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() == "":
 		return fmt.Errorf("no flag --%s; %s", unknown.GetSpecifiedName(), similarFlag(c, unknown.GetSpecifiedName()))
 	case errors.As(err, &invalid):

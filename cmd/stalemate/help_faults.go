@@ -83,7 +83,9 @@ func faultsOf(s systems.System) string {
 		faults = append(faults, slices.DeleteFunc(simulated, func(f nemesis.Fault) bool {
 			return slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
 		})...)
-		notes = append(notes, "The simulator also has prepared mixes of faults, which --trouble chooses.")
+	}
+	if shapes[0].Updates.By != "" {
+		notes = append(notes, "--trouble aims some of these faults at one way to diverge; see docs/troubles.md.")
 	}
 	notes = append(notes, `These are the faults of `+d.Name+` with its default settings. "stalemate help faults" also lists those that need other settings.`)
 	return listFaults(faults, d.Faults) + "\n\n" + strings.Join(notes, "\n\n")

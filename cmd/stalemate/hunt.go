@@ -86,7 +86,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	adopts := canAdopt(x.System) || x.Adopts()
 	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
 		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, huntable)) ||
-			slices.Contains([]string{"addr", "faults", "schedule", "time", "seed", "stop-on-violation"}, s.Name)
+			slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
 	})
 	f := c.Flags()
 	bindSettings(f, d.Places, settings)

@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // tolerated lists, by command, the flags that a release accepted where they have no effect.
@@ -62,4 +64,16 @@ func tolerate(c *cobra.Command) error {
 // warnIgnored says that a flag has no effect.
 func warnIgnored(c *cobra.Command, flag, why string) {
 	_ = complain(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
+}
+
+// warnOfTimesBesideTrouble names the flags for random faults, if a trouble's schedule takes the place of those.
+func warnOfTimesBesideTrouble(c *cobra.Command, x experiment.Experiment) {
+	if _, ok := troubles.Named(x.Trouble); !ok || x.Place == systems.Simulator || c.Flags().Changed("faults") {
+		return
+	}
+	for _, name := range []string{"fault-every", "fault-for", "faults-at-once", "delay"} {
+		if c.Flags().Changed(name) {
+			warnIgnored(c, name, "a trouble has its own faults and times; edit the "+experiment.ScheduleFile+" of its run, and add --schedule")
+		}
+	}
 }

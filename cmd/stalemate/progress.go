@@ -20,6 +20,8 @@ type progress struct {
 	terminal       bool
 	width          func() int // of the terminal
 	withoutClients bool
+	// mayEndEarly is set if the length of the run is only a limit.
+	mayEndEarly bool
 
 	mu      sync.Mutex
 	current string // the fault in force
@@ -87,10 +89,13 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	rate := float64(c.OK-p.completed) / (elapsed - p.last).Seconds()
 	p.last, p.completed = elapsed, c.OK
 	var b strings.Builder
-	if p.withoutClients {
+	if p.withoutClients || p.mayEndEarly {
 		fmt.Fprintf(&b, "%3.0fs of at most %.0fs", elapsed.Seconds(), length.Seconds())
 	} else {
-		fmt.Fprintf(&b, "%3.0fs of %.0fs  %4.0f ops/s", elapsed.Seconds(), length.Seconds(), rate)
+		fmt.Fprintf(&b, "%3.0fs of %.0fs", elapsed.Seconds(), length.Seconds())
+	}
+	if !p.withoutClients {
+		fmt.Fprintf(&b, "  %4.0f ops/s", rate)
 	}
 	if n := c.Failed + c.Unknown; n > 0 {
 		fmt.Fprintf(&b, "  %d unsuccessful", n)

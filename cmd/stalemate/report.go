@@ -150,7 +150,8 @@ func newReport() *cobra.Command {
 		Long: `report writes the result of a check to a file, for people or for other tools.
 
 For a run, it uses the stored verdict and what was required of the run. If there
-is no verdict, or flags require something else, it checks the run first.
+is no verdict, or --fail-on or --policy require something else, it checks the
+run first. For other options, such as --require, use "stalemate check --report".
 For a history, it takes the same options as "stalemate check". "-" reads standard
 input. The formats and their files are:
 

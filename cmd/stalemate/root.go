@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -43,7 +44,7 @@ Its promise is the consistency level that it is expected to keep.
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		// For all commands.
-		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+		PersistentPreRunE: func(c *cobra.Command, args []string) error {
 			if c.Name() == cobra.ShellCompRequestCmd {
 				complete(c.Root())
 				c.Root().SetOut(inert.Raw(c.OutOrStdout())) // shells split the answer at tabs
@@ -53,6 +54,9 @@ Its promise is the consistency level that it is expected to keep.
 			}
 			if leavesFiles(c) {
 				outlivePipes()
+			}
+			if err := errors.Join(refuseMisplacedNames(c, args), confineToSimulator(c)); err != nil {
+				return err
 			}
 			if err := tolerate(c); err != nil {
 				return err

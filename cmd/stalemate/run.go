@@ -11,11 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -166,6 +168,7 @@ func isExperiment(name string) bool {
 // experiment.
 func newRunOf(x *experiment.Experiment) *cobra.Command {
 	var asJSON bool
+	var maxStaleness limitValue
 	d := x.System.Describe()
 	c := &cobra.Command{
 		Use: d.Name, Short: d.About, Long: cmp.Or(d.Long, d.About+".") + readPaths(d.Workloads[0].Paths, x.Keys), Example: d.Example,
@@ -175,6 +178,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 				return err
 			}
 			simulateGivenFaults(c.Flags(), x)
+			warnOfTimesBesideTrouble(c, *x)
 			if slices.ContainsFunc(containerFlags, c.Flags().Changed) {
 				x.UseContainerDefaults(c.Flags().Changed)
 			}
@@ -187,7 +191,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if goOn, err := allowRunInPods(c, x); !goOn {
 				return err
 			}
-			o, err := judgeOptions(c, checker.Options{})
+			o, err := judgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})
 			if err != nil {
 				return err
 			}
@@ -215,7 +219,8 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit for the whole check of the history (default: 5m)")
 	f.StringVar((*string)(&x.Engine), "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
-	inGroup(f, groupCheck, "timeout", "engine")
+	f.Var(&maxStaleness, "max-staleness", "maximum staleness of a read, such as 500ms")
+	inGroup(f, groupCheck, "max-staleness", "timeout", "engine")
 	inGroup(f, groupOutput, "store", "name", "json")
 	return c
 }
@@ -241,6 +246,7 @@ func readPaths(paths []systems.Path, keys int) string {
 // interrupt.
 func conduct(ctx context.Context, report *progress, x experiment.Experiment) (experiment.Result, error) {
 	report.withoutClients = x.Workload == systems.ElectionWorkload
+	_, report.mayEndEarly = troubles.Named(x.Trouble)
 	guard := newGuard(report)
 	defer guard.release()
 	return experiment.Run(ctx, x, experiment.Watch{

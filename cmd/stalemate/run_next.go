@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -51,6 +52,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	load := x.Load
 	x.Faults = fault
 	x.Schedule = ""
+	x.Trouble = ""
 	x.SimulateFaults = x.Place == systems.Simulator
 	x.FitLoad()
 	if fault == "" || x.Check() != nil {
@@ -60,6 +62,18 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 		added = append(added, "--time", max(2*load, x.Load, d.Usual.Load).String())
 	}
 	return changedCommand(c, leftOut, added)
+}
+
+// nextCommand returns the command that is worth trying after a run, or "".
+func nextCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
+	trouble, ok := troubles.Named(x.Trouble)
+	switch {
+	case !ok || info.Trouble == nil:
+		return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, v))
+	case v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard):
+		return changedCommand(c, []string{"name", "report", "guards-off", "guards-on"}, []string{"--guards-on", trouble.Guard})
+	}
+	return ""
 }
 
 // reorderingCommand returns the command with which late pushes are overtaken, if a run's controller waited for
@@ -76,9 +90,9 @@ func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) st
 	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (late / 2).String()})
 }
 
-// changedCommand returns the command of a run without some flags, and with some more words.
+// changedCommand returns a command without some flags, and with some more words.
 func changedCommand(c *cobra.Command, leftOut, added []string) string {
-	words := []string{"stalemate", "run", shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
+	words := []string{c.Parent().CommandPath(), shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(leftOut, meant(f).Name) {
 			words = append(words, flagWords(f)...)

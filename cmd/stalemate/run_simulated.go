@@ -1,11 +1,15 @@
 package main
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -40,4 +44,17 @@ func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
 	if !set.Changed("trouble") {
 		x.Trouble = ""
 	}
+}
+
+// confineToSimulator says where --trouble has an effect, if a run names one that only the simulator has.
+func confineToSimulator(c *cobra.Command) error {
+	f := c.Flags().Lookup("trouble")
+	if f == nil || !f.Changed || c.Parent().Name() != "run" || !slices.Contains([]string{"storm", "none"}, f.Value.String()) {
+		return nil
+	}
+	if annotation(c.Flags().Lookup("faults"), realDefault) == "" {
+		return fmt.Errorf("--trouble %s works only in the simulator; use --faults, or one of %s", f.Value, strings.Join(troubles.Names(), ", "))
+	}
+	onlyWith(c.Flags(), "--on sim", "faults", f.Name)
+	return nil
 }

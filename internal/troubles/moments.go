@@ -74,21 +74,32 @@ func (r *record) overtakenUpdate(f Fault) string {
 	return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, seconds(f.To), r.describe(c))
 }
 
+// replacedDuringChange looks only at the oldest request that waited, since a controller works on one at a time.
 func (r *record) replacedDuringChange(f Fault) string {
 	next, replaced := r.successor(f)
 	if f.Effect != CannotCommit || !replaced || f.To == never {
 		return ""
 	}
-	// A request that was sent later may have been waiting for the successor instead.
-	earliest := time.Duration(next.Began.Earliest)
-	latest := time.Duration(next.Began.Latest)
-	if !slices.ContainsFunc(r.requests, func(q request) bool {
-		return q.sent < earliest && q.answered >= latest && r.controllerAt(q.sent) == f.Node
-	}) {
+	takeover := time.Duration(next.Began.Earliest)
+	oldest := move{request: request{sent: never}}
+	for _, m := range r.moves {
+		if f.From-longestChange <= m.sent && m.sent < min(takeover, oldest.sent) && m.answered >= takeover {
+			oldest = m
+		}
+	}
+	outdates := func(m move) bool {
+		return m.granted && m.partition == oldest.partition && m.sent > takeover && m.answered < f.To
+	}
+	if oldest.target == 0 || oldest.target == r.leaderAt(oldest.partition, oldest.sent) || slices.ContainsFunc(r.moves, outdates) {
 		return ""
 	}
-	return fmt.Sprintf("a request for a change was waiting when %s replaced %s at %s, and %[2]s came back at %[4]s", next.Node, f.Node, seconds(latest), seconds(f.To))
+	return fmt.Sprintf("a request to move the leader of %s was waiting when %s replaced %s at %s, and %[3]s came back at %[5]s",
+		r.nameOf(oldest.partition), next.Node, f.Node, seconds(time.Duration(next.Began.Latest)), seconds(f.To))
 }
+
+// longestChange is how long before a fault a request may have been sent, to count as held up by it. A request
+// that never got an answer stays open until the history ends, and must not count for a later fault.
+const longestChange = 250 * time.Millisecond
 
 func (r *record) zombie(f Fault) string {
 	next, replaced := r.successor(f)

@@ -15,13 +15,13 @@ const never = time.Duration(math.MaxInt64)
 
 // record is what a history of the workload leadership shows about changes, brokers and controllers.
 type record struct {
-	faults   []Fault
-	terms    []histories.Term // of the controllers
-	changes  []change         // in the order in which they became known
-	requests []request        // for changes
-	brokers  []string
-	answers  map[source][]answer
-	nameOf   func(partition string) string
+	faults  []Fault
+	terms   []histories.Term // of the controllers
+	changes []change         // in the order in which they became known
+	moves   []move           // in the order of their answers
+	brokers []string
+	answers map[source][]answer
+	nameOf  func(partition string) string
 }
 
 // change gives a partition a leader epoch of at least epoch. It was committed by the time known.
@@ -29,9 +29,18 @@ type change struct {
 	partition string
 	epoch     int64
 	known     time.Duration
+	leader    int32
 }
 
 type request struct{ sent, answered time.Duration }
+
+// move is a client's request for a change.
+type move struct {
+	request
+	partition string
+	target    int32 // the broker that it asks to elect; 0 for a reassignment
+	granted   bool
+}
 
 // source is where answers about a partition come from.
 type source struct{ broker, partition string }
@@ -70,24 +79,27 @@ func newRecord(events []histories.Event) *record {
 	return r
 }
 
-// add takes an operation with its completion. It returns the epoch that the operation has shown to be committed, or 0.
+// add takes an operation with its completion. It returns the epoch that the operation has shown to be committed, or -1.
 func (r *record) add(op pending, end *histories.Event) (committed int64) {
 	partition, _ := op.invoke.Key.AsString()
 	times := request{time.Duration(op.invoke.Time), time.Duration(end.Time)}
 	text, _ := end.Value.AsString()
-	_, epoch, hasEpoch := leadership.ParseText(text)
+	leader, epoch, hasEpoch := leadership.ParseText(text)
 	hasEpoch = hasEpoch && end.Type == histories.OK
-	action := leadership.RequestOf(op.invoke)
-	if action != "" {
-		r.requests = append(r.requests, times)
+	target, isMove := leadership.Elects(op.invoke)
+	accepted := end.Error == leadership.Accepted
+	if isMove {
+		r.moves = append(r.moves, move{times, partition, target, hasEpoch || accepted})
 	}
+	committed = -1
 	switch path := protocol.ReadPath(op.invoke.Path); {
 	case op.invoke.F == "write" && hasEpoch:
 		committed = int64(epoch)
-	case action == leadership.Elect && end.Error == leadership.Accepted:
+	case target != 0 && accepted:
 		// Kafka answers an election once it is committed, but names no epoch. In a cluster whose log we cannot
 		// read, this is the only trace of a change that no broker has.
 		committed = op.newest + 1
+		leader = target
 	case op.invoke.F == "read" && path.OfBroker():
 		at := source{op.invoke.Node, partition}
 		if !slices.Contains(r.brokers, at.broker) {
@@ -97,8 +109,8 @@ func (r *record) add(op pending, end *histories.Event) (committed int64) {
 			r.answers[at] = append(r.answers[at], answer{times, int64(epoch), path == protocol.ReadBroker})
 		}
 	}
-	if committed > 0 {
-		r.changes = append(r.changes, change{partition, committed, times.answered})
+	if committed >= 0 {
+		r.changes = append(r.changes, change{partition, committed, times.answered, leader})
 	}
 	return committed
 }
@@ -111,6 +123,16 @@ func (r *record) changesBetween(from, to time.Duration) (found []change) {
 		}
 	}
 	return found
+}
+
+// leaderAt returns the broker that was last known to lead a partition.
+func (r *record) leaderAt(partition string, t time.Duration) (leader int32) {
+	for _, c := range r.changes {
+		if c.partition == partition && c.known <= t {
+			leader = c.leader
+		}
+	}
+	return leader
 }
 
 // had reports whether a broker had returned a change, or a later one of its partition, by some time.

@@ -6,62 +6,103 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Both designs get the same schedules. They differ only in where a controller commits, so LOSE-QUORUM stands for
-// the fault that cuts it off from ZooKeeper, or from the other controllers. PATIENCE is the limit of a wait.
-const (
-	// A commit and its push are less than a millisecond apart, which no kill could hit. So the updates are lost first.
-	writeThenCrash = `
-at 2s for 1.5s drop-all-updates
-at 2.5s for 5s await write
-at 3s for 2s kill-leader
-at 3s for PATIENCE await failover
-`
-	// The next change of a partition repairs what a broker has missed, often before a client has asked. So this
-	// trouble and the next get three rounds.
-	lostPush = `
-at 2s for 1s drop-updates
-at 4s for 1s drop-updates
-at 6s for 1s drop-updates
-`
-	reorderedPush = `
-at 2s for 1.5s reorder-updates
-at 4s for 1.5s reorder-updates
-at 6s for 1.5s reorder-updates
-`
-	// The old controller comes back as soon as it is replaced. It gives up its change once the successor has
+// line is one of a schedule. Its time counts from the beginning of a round.
+type line struct {
+	at, length time.Duration
+	fault      string
+	awaits     nemesis.State // instead of a fault
+}
+
+// loseQuorum stands for the fault that keeps the controller from committing. It is all that differs between the
+// two designs: one commits to ZooKeeper, and the other to a majority of the controllers.
+const loseQuorum = "lose-quorum"
+
+const ms = time.Millisecond
+
+// One round of each trouble. A schedule's clock stands while it awaits a state, and faults stay in force.
+var (
+	// A commit and its push may be less than a millisecond apart, which no kill could hit. So the updates are lost first.
+	writeThenCrash = []line{
+		{length: 1500 * ms, fault: nemesis.DropAllUpdates},
+		{at: 500 * ms, awaits: nemesis.Written},
+		{at: 1000 * ms, length: 2000 * ms, fault: "kill-leader"},
+		{at: 1000 * ms, awaits: nemesis.FailedOver},
+	}
+	lostPush      = threeTimes(nemesis.DropUpdates)
+	reorderedPush = threeTimes(nemesis.ReorderUpdates)
+	// The old controller comes back as soon as it is replaced, since it gives up its change once the successor has
 	// changed the same partition.
-	failoverSkew = `
-at 2s for 100ms LOSE-QUORUM
-at 2s for PATIENCE await election
-at 4s for PATIENCE await recovery
-`
-	// The controller repeats a lost push until it learns that it was replaced. Its pushes get through before that.
-	zombieController = `
-at 2s for 2.5s drop-updates
-at 2.5s for 5s await write
-at 3s for 3.5s LOSE-QUORUM
-at 3s for PATIENCE await failover
-`
-	cutOffLeader = `
-at 2s for 2s isolate-leader
-at 2s for PATIENCE await failover
-`
+	failoverSkew = []line{
+		{length: 100 * ms, fault: loseQuorum},
+		{awaits: nemesis.Elected},
+	}
+	// A controller repeats a lost push until it learns that it was replaced. So its pushes get through first.
+	zombieController = []line{
+		{length: 2500 * ms, fault: nemesis.DropUpdates},
+		{at: 500 * ms, awaits: nemesis.Written},
+		{at: 1000 * ms, length: 3500 * ms, fault: loseQuorum},
+		{at: 1000 * ms, awaits: nemesis.FailedOver},
+	}
+	cutOffLeader = []line{
+		{length: 2000 * ms, fault: "isolate-leader"},
+		{awaits: nemesis.FailedOver},
+	}
+)
+
+// threeTimes repeats a fault whose effect is brief: the next change of a partition repairs it, often before a client has asked.
+func threeTimes(fault string) (round []line) {
+	for i := range time.Duration(3) {
+		round = append(round, line{at: i * 2000 * ms, length: 1500 * ms, fault: fault})
+	}
+	return round
+}
+
+const (
+	// MostRounds is how often a schedule aims at its moment.
+	MostRounds = 5
+	// rest is how long the cluster is left alone before a round, and after it.
+	rest = time.Second
 )
 
 // Schedule returns the faults of the trouble as nemesis.ParseScript reads them, or why a cluster cannot have the trouble.
 // patience is how long the cluster may take to replace its controller.
-func (t Trouble) Schedule(shape systems.Shape, patience time.Duration) (string, error) {
+//
+// It has as many rounds as fit into a run of some length, and at least one. Each ends with a recovery, at which a
+// run leaves out the rest if the moment has come.
+func (t Trouble) Schedule(shape systems.Shape, patience, length time.Duration) (string, error) {
 	if err := t.possible(shape); err != nil {
 		return "", err
 	}
-	loseQuorum := "lose-store-leader"
-	if shape.Updates.By == systems.ByFetch {
-		loseQuorum = "lose-controllers-leader"
+	var period time.Duration
+	for _, l := range t.round {
+		period = max(period, rest+l.at+l.length+rest)
 	}
-	return strings.NewReplacer("LOSE-QUORUM", loseQuorum, "PATIENCE", patience.String()).Replace(strings.TrimSpace(t.schedule)), nil
+	var text strings.Builder
+	write := func(from time.Duration, l line) {
+		switch {
+		case l.awaits != "":
+			l.fault = l.awaits.Await()
+			l.length = patience
+		case l.fault == loseQuorum && shape.Updates.By == systems.ByPush:
+			l.fault = "lose-store-leader"
+		case l.fault == loseQuorum:
+			l.fault = "lose-controllers-leader"
+		}
+		fmt.Fprintf(&text, "at %v for %v %s\n", from+l.at, l.length, l.fault)
+	}
+	write(rest, line{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first
+	for round := range min(MostRounds, max(1, (length-2*rest)/period)) {
+		from := rest + round*period
+		for _, l := range t.round {
+			write(from+rest, l)
+		}
+		write(from+period, line{awaits: nemesis.Recovered})
+	}
+	return text.String(), nil
 }
 
 func (t Trouble) possible(shape systems.Shape) error {

@@ -18,7 +18,7 @@ type Trouble struct {
 	// Guard is Kafka's protection against it, which it switches off in the model push. It is empty if there is none.
 	Guard string
 
-	schedule      string // see Schedule
+	round         []line // see Schedule
 	needsFailover bool
 	// needsSeparateRoles says why KRaft's controllers must not be brokers too, or is empty.
 	needsSeparateRoles string
@@ -43,7 +43,7 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft the change is in the log, and each broker fetches it from the successor before any later one.",
 		Moment:        "the controller dies after it has committed a change that no broker has",
 		Guard:         "resend-on-failover",
-		schedule:      writeThenCrash, needsFailover: true, find: (*record).crashAfterWrite,
+		round:         writeThenCrash, needsFailover: true, find: (*record).crashAfterWrite,
 		needsSeparateRoles: "a change is committed only once other brokers have fetched it",
 	},
 	{
@@ -52,22 +52,22 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft a broker whose fetch is lost asks again from the same offset, so it cannot skip a change.",
 		Moment:        "a broker's update is lost, and it lacks a change that was committed",
 		Guard:         "resend-until-answered",
-		schedule:      lostPush, find: (*record).lostUpdate,
+		round:         lostPush, find: (*record).lostUpdate,
 	},
 	{
 		Name:          ReorderedPush,
 		WithZooKeeper: "A push arrives after newer ones and sets a broker back, since nothing protects the cache from which a broker answers clients.",
 		WithKRaft:     "In KRaft a broker takes only the answer to its latest fetch, so a late one changes nothing.",
 		Moment:        "a broker's update is held until the broker has a later change",
-		schedule:      reorderedPush, find: (*record).overtakenUpdate,
+		round:         reorderedPush, find: (*record).overtakenUpdate,
 	},
 	{
 		Name:          FailoverSkew,
 		WithZooKeeper: "A controller is replaced during a change and may finish it after its successor has read ZooKeeper, so no broker gets that change unless the write is stopped.",
 		WithKRaft:     "In KRaft a replaced controller finds no majority, so its change is never committed.",
-		Moment:        "the controller is replaced while a request for a change waits, and then comes back",
+		Moment:        "the controller is replaced while a change waits, and comes back in time to finish it",
 		Guard:         "controller-epoch-check",
-		schedule:      failoverSkew, needsFailover: true, find: (*record).replacedDuringChange,
+		round:         failoverSkew, needsFailover: true, find: (*record).replacedDuringChange,
 	},
 	{
 		Name:          ZombieController,
@@ -75,7 +75,7 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft an old controller cannot push anything, and a broker fetches only what follows its own offset.",
 		Moment:        "a replaced controller can reach a broker again, which already has a change of the successor",
 		Guard:         "controller-epoch-gate",
-		schedule:      zombieController, needsFailover: true, find: (*record).zombie,
+		round:         zombieController, needsFailover: true, find: (*record).zombie,
 		needsSeparateRoles: "a controller that is cut off from its quorum cannot reach those brokers either",
 	},
 	{
@@ -83,7 +83,7 @@ var all = []Trouble{
 		WithZooKeeper: "The controller is cut off from all nodes but not from clients, and answers them from memory while its successor makes changes.",
 		WithKRaft:     "In KRaft a node that is cut off falls behind too: one log removes divergence, not lag.",
 		Moment:        "a successor commits a change while the old controller is cut off",
-		schedule:      cutOffLeader, needsFailover: true, find: (*record).replacedWhileCutOff,
+		round:         cutOffLeader, needsFailover: true, find: (*record).replacedWhileCutOff,
 	},
 }
 

@@ -1,6 +1,7 @@
 package leadership
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,15 +22,13 @@ func Move(p protocol.Partition, do Action, target int32) histories.Event {
 	}}
 }
 
-// RequestOf returns the action that Move has put into an event, or "" for any other event.
-func RequestOf(e *histories.Event) Action {
-	for _, f := range e.Extra {
-		if text, _ := f.Value.AsString(); f.Name == "request" {
-			action, _, _ := strings.Cut(text, " ")
-			return Action(action)
-		}
+// Elects reports whether Move has made an event. If that asks for an election, it also returns the broker, and else 0.
+func Elects(e *histories.Event) (target int32, isMove bool) {
+	target = int32(wanted(e))
+	if target != 0 && slices.Contains(e.Extra, Move(protocol.Partition{}, Elect, target).Extra[0]) {
+		return target, true
 	}
-	return ""
+	return 0, target != 0
 }
 
 // Text returns Value as a string.

@@ -181,9 +181,9 @@ func faultSentence(f *recorded.Fault, node string) string {
 	case verb != "" && len(f.Targets) == 1:
 		return fmt.Sprintf("%s %s %s.", nodeAsSubject(f.Targets[0]), verb, when)
 	case len(f.Targets) > 0 && f.Unnamed():
-		return fmt.Sprintf("A fault hit %s %s.", strings.Join(f.Targets, " and "), when)
+		return fmt.Sprintf("A fault hit %s %s.", english.List(f.Targets), when)
 	case len(f.Targets) > 0:
-		return fmt.Sprintf("The fault %s hit %s %s.", f.Name, strings.Join(f.Targets, " and "), when)
+		return fmt.Sprintf("The fault %s hit %s %s.", f.Name, english.List(f.Targets), when)
 	case f.Unnamed():
 		return "A fault began " + when + "."
 	}

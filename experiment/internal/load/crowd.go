@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,13 +20,19 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-func checkBrokers(s *Spec) (err error) {
+func checkBrokers(s *Spec) error {
 	if s.Clients < 1 {
 		return fmt.Errorf("--clients %d: expected at least 1", s.Clients)
 	}
-	s.Paths = s.Offer.Paths
-	if s.Promises != nil {
-		s.Paths, err = systems.ParsePaths(s.Read, s.Offer.Paths)
+	s.Read = cmp.Or(s.Read, "all")
+	return checkPaths(s)
+}
+
+// checkMixed refuses to leave one of the two parts without its reads.
+func checkMixed(s *Spec) error {
+	err := checkBrokers(s)
+	if err == nil && s.Promises == nil && (len(s.Paths) < 2 || !s.Reads(protocol.FetchPath)) {
+		return fmt.Errorf("--read %s: the workload mixed needs %s and another path; use --workload leadership or data", s.Read, protocol.FetchPath)
 	}
 	return err
 }
@@ -77,8 +84,8 @@ func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
 	if err == nil && t.IsForRun {
 		err = folder.KeepTopic(e.Run, t.Partitions[0].Topic)
 	}
-	if e.Promises != nil && moving {
-		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return e.Promises[string(path)] == "" })
+	if moving {
+		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return !e.Reads(string(path)) })
 	}
 	var produced atomic.Int64
 	return &crowd{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{

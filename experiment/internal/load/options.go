@@ -84,6 +84,11 @@ func (o Options) withPromises(w systems.Workload) systems.Workload {
 // Check returns what is wrong with the settings, and sets Paths.
 func (s *Spec) Check() error { return Named(s.Workload).check(s) }
 
+// Reads reports whether a path is among those that are tested.
+func (s *Spec) Reads(path string) bool {
+	return slices.ContainsFunc(s.Paths, func(p systems.Path) bool { return p.Name == path })
+}
+
 // CheckedAs returns the model that checks the history. That of a queue depends on what it promises.
 func (s *Spec) CheckedAs() string {
 	isAboutMessages := func(path systems.Path) bool {

@@ -79,7 +79,7 @@ func kinds() []Kind {
 		{"log", "send messages to logs, poll them", Logs, checkLogs, history, beginLogs},
 		{"leadership", "move leaders, ask who leads", Partitions, checkBrokers, folder.CreateClients, beginLeadership},
 		{"data", "produce, fetch", Partitions, checkBrokers, history, beginData},
-		{"mixed", "leadership and data, each on half of the partitions", Partitions, checkBrokers, folder.CreateClients, beginMixed},
+		{"mixed", "leadership and data, each on half of the partitions", Partitions, checkMixed, folder.CreateClients, beginMixed},
 		{systems.ElectionWorkload, "see which instances lead", Roles, checkElection, history, beginElection},
 	}
 }

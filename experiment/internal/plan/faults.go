@@ -45,7 +45,7 @@ func (p *Plan) DrawFaults() error {
 	if p.Schedule != "" {
 		return p.readSchedule()
 	}
-	if p.playsTroubleAt(p.Site) {
+	if p.PlaysTrouble() {
 		return p.scheduleTrouble()
 	}
 	faults, err := p.AskedFaults()

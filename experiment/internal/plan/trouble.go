@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // realTroubleAt returns the trouble that is to be brought about on real nodes, if there is one.
@@ -19,7 +20,9 @@ func (s Settings) realTroubleAt(site Site) (troubles.Trouble, bool) {
 // RealTrouble returns the trouble that is to be brought about on real nodes, if there is one.
 func (p *Plan) RealTrouble() (troubles.Trouble, bool) { return p.realTroubleAt(p.Site) }
 
-// playsTroubleAt reports whether the faults are those of that trouble. The user's own take their place.
+// PlaysTrouble reports whether the faults are those of that trouble. The user's own take their place.
+func (p *Plan) PlaysTrouble() bool { return p.playsTroubleAt(p.Site) }
+
 func (s Settings) playsTroubleAt(site Site) bool {
 	_, ok := s.realTroubleAt(site)
 	return ok && s.Schedule == "" && !s.FaultsChosen
@@ -27,8 +30,13 @@ func (s Settings) playsTroubleAt(site Site) bool {
 
 // checkTrouble refuses a trouble whose moment the clients could not reveal.
 func (p *Plan) checkTrouble() error {
-	if _, ok := p.RealTrouble(); ok && p.Work.CheckedAs() != checker.Leadership.String() {
+	_, ok := p.RealTrouble()
+	switch {
+	case !ok:
+	case p.Work.CheckedAs() != checker.Leadership.String():
 		return fmt.Errorf("--trouble %s needs clients that move the leaders of Kafka's partitions, which those of --workload %s do not", p.Trouble, p.Workload)
+	case !p.Work.Reads(string(protocol.ReadBroker)):
+		return fmt.Errorf("--trouble %s needs the path %s in --read, whose answers show whether its moment came", p.Trouble, protocol.ReadBroker)
 	}
 	return nil
 }
@@ -36,7 +44,7 @@ func (p *Plan) checkTrouble() error {
 // scheduleTrouble makes the schedule of the trouble that of the plan.
 func (p *Plan) scheduleTrouble() error {
 	t, _ := p.RealTrouble()
-	text, err := t.Schedule(p.Site.Shape, max(p.DeposeWithin, DeposeLimit(p.Usual(p.Site.System))))
+	text, err := t.Schedule(p.Site.Shape, max(p.DeposeWithin, DeposeLimit(p.Usual(p.Site.System))), p.Load)
 	if err == nil {
 		_, refused := nemesis.ParseSteps([]byte(text), t.Name, p.NemesisSettings())
 		err = errors.Unwrap(refused) // without the number of a line that the user has not written

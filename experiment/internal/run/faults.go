@@ -31,7 +31,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.watch.Enough,
+		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.await,
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {

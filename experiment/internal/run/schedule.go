@@ -49,5 +49,9 @@ func (p *playedSchedule) close() error {
 	if p.steps == nil {
 		return nil
 	}
-	return errors.Join(p.file.Close(), p.r.run.WriteFile(folder.ScheduleFile, []byte("# The faults of this run. --schedule plays them again.\n"+p.steps.String())))
+	head := "# The faults of this run. --schedule plays them again.\n"
+	if trouble, ok := p.r.RealTrouble(); ok {
+		head += "# Keep --trouble " + trouble.Name + ", which sets up the cluster and confirms the moment.\n"
+	}
+	return errors.Join(p.file.Close(), p.r.run.WriteFile(folder.ScheduleFile, []byte(head+p.steps.String())))
 }

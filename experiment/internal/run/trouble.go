@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
 // confirmTrouble records whether the moment of the run's trouble came, if it has one. The history must be complete.
@@ -29,4 +30,24 @@ func (r *recording) confirmTrouble() error {
 		return err
 	}
 	return folder.KeepTrouble(r.run, new(trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)))
+}
+
+// enough returns what tells the nemesis to leave out the rest of a schedule. A trouble needs no further round once its
+// moment has come. What the system committed is read only at the end, so until then the changes that clients saw count.
+func (r *recording) enough() func() bool {
+	if !r.PlaysTrouble() {
+		return r.watch.Enough
+	}
+	trouble, _ := r.RealTrouble()
+	return func() bool {
+		seen, err := folder.SeenByClients(r.run)
+		if err != nil { // which the end of the run reports
+			return true
+		}
+		came := trouble.Confirm(leadership.SoFar(seen), troubles.FaultsIn(seen), "").MomentCame
+		if !came {
+			r.watch.say("the faults have missed the moment of %s; trying again", trouble.Name)
+		}
+		return came
+	}
 }

@@ -64,6 +64,11 @@ func newTrial(p *plan.Plan, player *simfaults.Player) toys.Trial {
 		Warmup: warmup, Load: p.Load, Settle: p.Settle, Clients: p.Clients, Think: p.Think,
 	}
 	t.Seed = uint64(p.Seed)
+	for _, path := range t.Paths() {
+		if p.Work.Reads(string(path)) {
+			t.ReadPaths = append(t.ReadPaths, path)
+		}
+	}
 	trouble := troubleNamed(p.Trouble)
 	t.Schedule = func(k *toys.Cluster) []sim.Fault {
 		player.Start(k)
