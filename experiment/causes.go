@@ -13,10 +13,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/toys/scenarios"
 )
 
 // explainAnomalies gives the anomalies of a run the causes that the traces of its nodes show.
 func explainAnomalies(ctx context.Context, run *runs.Run, v *checker.Verdict) error {
+	if run.Info.Settings[scenarios.Setting] != "" {
+		return nil // no experiment repeats it, so the causes are those of its stored verdict
+	}
 	if run.Info.Deployment == string(systems.Simulator) {
 		return explainSimulated(ctx, run, v)
 	}

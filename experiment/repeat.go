@@ -3,7 +3,7 @@ package experiment
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/simfaults"
+	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"

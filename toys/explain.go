@@ -38,27 +38,31 @@ func CauseOf(a *checker.Anomaly) string {
 // anomaly, finds the newest change that the node should have known, and follows the way of
 // that change to the node in the trace.
 func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change) {
+	explainPaths(system, v, trace, truth, killsIn(trace, v.Tested))
+}
+
+func explainPaths(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change, kills []kill) {
 	for i := range v.Anomalies {
-		v.Anomalies[i].Cause = cause(system, &v.Anomalies[i], trace, truth)
+		v.Anomalies[i].Cause = cause(system, &v.Anomalies[i], trace, truth, kills)
 	}
 	for _, p := range v.Paths {
-		Explain(system, p, trace, truth)
+		explainPaths(system, p, trace, truth, kills)
 	}
 }
 
 // cause explains the last stale read in the witness of an anomaly.
-func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protocol.Change) string {
+func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protocol.Change, kills []kill) string {
 	for _, w := range slices.Backward(a.Witness) {
 		if w.F != "read" || w.CallMS == nil || w.Version == nil {
 			continue
 		}
-		at := time.Duration(*w.CallMS * float64(time.Millisecond))
+		at := milliseconds(*w.CallMS)
 		if late := latePush(&w, trace); late != "" {
 			return late
 		}
 		for _, c := range slices.Backward(truth) {
 			if c.Partition.String() == w.Key && c.At <= at && int64(c.Epoch) > *w.Version {
-				return explainRead(system, node.ID(w.Node), w.Key, c, at, trace)
+				return explainRead(system, node.ID(w.Node), w.Key, c, at, trace, kills)
 			}
 		}
 	}
@@ -67,7 +71,7 @@ func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protoco
 
 // explainRead returns why a node did not know the change missed when it returned an older
 // epoch, at the time until.
-func explainRead(system string, at node.ID, key string, missed protocol.Change, until time.Duration, trace []sim.Entry) string {
+func explainRead(system string, at node.ID, key string, missed protocol.Change, until time.Duration, trace []sim.Entry, kills []kill) string {
 	if system == "kraft" {
 		return CauseLag + ": the record had not reached " + string(at) + " yet, which returned an older one"
 	}
@@ -79,6 +83,7 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 	}
 	var lost, sent bool
 	var sender, newest, writer node.ID
+	var queued *sim.Entry // the last push that contains the change
 	dropped, refused := "", ""
 	pushes := map[uint64]bool{} // those that contain the change
 	for i := range trace {
@@ -92,7 +97,9 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 			lost = true
 		case e.Kind != sim.Noted:
 		case t.What == "push-queued" && t.Peer == at && t.Key == key && t.Epoch >= missed.Epoch && t.Why == "UpdateMetadata":
-			pushes[t.ID], sender = true, e.Node
+			pushes[t.ID] = true
+			sender = e.Node
+			queued = e
 		case t.What == "push-sent" && pushes[t.ID] && t.Peer == at:
 			sent = true
 		case t.What == "push-dropped" && pushes[t.ID] && t.Peer == at:
@@ -105,6 +112,8 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 			refused = t.Why
 		}
 	}
+	killed := queued != nil && killedSince(queued, until, kills)
+	lost = lost || (sent && attemptLost(queued, until, killed, trace))
 	switch {
 	case !sent && writer != "" && newest != "" && writer != newest:
 		return CauseSnapshot + ": " + string(newest) + " had read the state before the write of its predecessor " + string(writer) +
@@ -113,6 +122,8 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 		return CauseNeverSent + ": the push to " + string(at) + " was queued and dropped: " + dropped
 	case len(pushes) > 0 && !sent && succeeded(sender, until, trace):
 		return CauseNeverSent + ": " + string(sender) + " queued the push for " + string(at) + ", and was replaced before it sent it"
+	case !sent && killed:
+		return CauseNeverSent + ": " + string(sender) + " queued the push for " + string(at) + ", and was killed before it sent it"
 	case len(pushes) > 0 && !sent:
 		return CauseNeverSent + ": the push waits in the queue of " + string(sender) + " for " + string(at)
 	case len(pushes) == 0:
@@ -121,6 +132,8 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 		return CauseIgnored
 	case refused != "":
 		return CauseRejected + ": " + refused
+	case lost && killed && dropped == "":
+		return CauseLost + ": " + string(sender) + " was killed before its push had reached " + string(at)
 	case lost:
 		return CauseLost + ": the push from " + string(sender) + " did not reach " + string(at)
 	}
@@ -239,7 +252,7 @@ func dataCause(a *checker.Anomaly, truth []protocol.Change) string {
 		if w.F != "read" || w.CallMS == nil {
 			continue
 		}
-		at := time.Duration(*w.CallMS * float64(time.Millisecond))
+		at := milliseconds(*w.CallMS)
 		for _, c := range slices.Backward(truth) {
 			if c.Partition.String() != w.Key || c.At > at {
 				continue

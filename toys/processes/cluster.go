@@ -32,6 +32,8 @@ type Options struct {
 	// for all in-sync replicas.
 	Acks string
 	// Proxied is as in places.Layout.
+	//
+	// Deprecated: Only Intercept needs it.
 	Proxied bool
 	// Program and Args are the command that runs a node. The node's role and --config FILE
 	// are added. Default is this program with the argument "node", which containers always

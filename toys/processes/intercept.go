@@ -37,6 +37,8 @@ type interceptor struct{ judge func(Envelope) links.Fate }
 // is called. It does not see requests of clients and requests to the store. If there are
 // several interceptors, the first one that does not let a request pass decides. They are
 // never called concurrently.
+//
+// Deprecated: Use the faults of package nemesis, such as drop-updates, which need no proxies.
 func (c *Cluster) Intercept(judge func(Envelope) links.Fate) (remove func()) {
 	i := &interceptor{judge}
 	c.intercept.replace(func(l []*interceptor) []*interceptor { return append(l, i) })

@@ -1,5 +1,7 @@
 // Package scenarios contains the named divergences. Each is a short text file that is
-// replayed in a simulated cluster with constant delays, and printed step by step.
+// replayed in a simulated cluster with constant delays or on real nodes, and printed step by step.
+// Package nemesis plans the faults in both. The acts of a scenario have the same faults, requests
+// and pauses, whatever their system; TestActsAreFair holds them to that.
 //
 // This package serves the stalemate command, and is not meant to be imported.
 //
@@ -13,7 +15,8 @@
 //	off GUARD...           switches guards off; comes before all other steps
 //	on GUARD...            switches extra guards on; comes before all other steps
 //	say TEXT               prints a text, over one or several lines
-//	fault FAULT            starts a fault, in the format of package sim
+//	fault FAULT            starts a fault: a line of a schedule without "at TIME". The
+//	                       simulator also plays the notation of package sim
 //	elect P B [at C]       a client asks the active controller, or C, to make
 //	                       broker B lead partition P, and waits for the answer
 //	ask P [B...]           asks every broker, or those, who leads P
@@ -33,7 +36,7 @@
 //	final P... or T        asks every broker for the partitions or the topic once
 //	                       more; an old answer now means that the broker is stuck
 //	expect PATH VERDICT [KIND...]   the expected verdict on a read path, and the
-//	                       expected kinds of anomalies
+//	                       expected kinds of anomalies; the first one's proof is shown
 //	cause TEXT             the expected beginning of the first anomaly's cause
 //
 // All steps of a cluster are about leaders (elect, ask, leader, quorum), about data

@@ -3,7 +3,6 @@ package scenarios
 import (
 	"fmt"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -13,20 +12,26 @@ import (
 )
 
 // lanes draws a space-time diagram: each node has a column, and time increases from top to
-// bottom.
+// bottom. Its times are those of the history, and so of the proofs.
 type lanes struct {
 	stage stage
 	from  int // index of the next entry of the trace
-	start time.Duration
 	nodes []node.ID
 	heads bool
+	// failed has the pushes that were drawn as failed. Their further attempts are left out.
+	failed map[pushID]bool
+}
+
+type pushID struct {
+	from, to node.ID
+	number   uint64
 }
 
 const laneWidth = 11
 
 func newLanes(s stage) (lanes, error) {
 	trace, err := s.trace()
-	return lanes{stage: s, from: len(trace), start: s.now(), nodes: s.nodes()}, err
+	return lanes{stage: s, from: len(trace), nodes: s.nodes(), failed: map[pushID]bool{}}, err
 }
 
 // flush draws what was traced since the last call.
@@ -45,7 +50,7 @@ func (l *lanes) flush(out *strings.Builder) error {
 			l.heads = true
 			l.row(out, "", func(id node.ID) string { return string(id) })
 		}
-		l.row(out, fmt.Sprintf("%.3fs", (e.At-l.start).Seconds()), func(id node.ID) string {
+		l.row(out, fmt.Sprintf("%.3fs", e.At.Seconds()), func(id node.ID) string {
 			if id == e.Node {
 				return cell
 			}
@@ -88,11 +93,6 @@ func (l *lanes) cell(e *sim.Entry) string {
 		return "PAUSED"
 	case sim.Resumed:
 		return "resumes"
-	case sim.Lost:
-		if kind := kindOf(e); kind == "UpdateMetadata" {
-			return "to " + string(e.To) + " LOST"
-		}
-		return ""
 	case sim.Noted:
 	default:
 		return ""
@@ -112,6 +112,12 @@ func (l *lanes) cell(e *sim.Entry) string {
 		if t.Why == "UpdateMetadata" {
 			return state()
 		}
+	case "push-unanswered", "push-dropped":
+		id := pushID{e.Node, t.Peer, t.ID}
+		if strings.HasPrefix(t.Why, "UpdateMetadata") && !l.failed[id] {
+			l.failed[id] = true
+			return "MISSES " + string(t.Peer)
+		}
 	case "push-refused":
 		if strings.HasPrefix(t.Why, "UpdateMetadata") {
 			return "rejects " + string(t.Peer)
@@ -124,13 +130,6 @@ func (l *lanes) cell(e *sim.Entry) string {
 		return state()
 	case "fenced":
 		return "fences " + string(t.Peer)
-	}
-	return ""
-}
-
-func kindOf(e *sim.Entry) string {
-	if k, ok := e.Message.(interface{ Kind() string }); ok && !e.Answer {
-		return k.Kind()
 	}
 	return ""
 }

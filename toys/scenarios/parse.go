@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/sim"
 )
@@ -68,7 +69,10 @@ type Step struct {
 	Broker     int32
 	Value      int64
 	Span       time.Duration
-	Fault      sim.Fault
+	// Fault is set if package sim can read the fault. It is played only if no schedule could have it.
+	Fault sim.Fault
+
+	scheduled *nemesis.Step
 }
 
 // Error is an error in a scenario's file.
@@ -213,8 +217,7 @@ func (s *Step) complete() (err error) {
 	case "say", "cause":
 		return count(1, 1000)
 	case "fault":
-		s.Fault, err = sim.ParseFault("at 0s " + s.Text)
-		return err
+		return s.parseFault()
 	case "run":
 		if err := count(1, 1); err != nil {
 			return err

@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/processes"
 	"github.com/stalemate-io/stalemate/workloads/data"
@@ -26,40 +25,13 @@ const (
 	partitionCount  = 2
 )
 
+// seed is that of every act.
+const seed = 1
+
 func (a *Act) settings() processes.Settings {
 	return processes.Settings{
 		System: a.System, Controllers: controllerCount, Brokers: brokerCount, Partitions: partitionCount, Off: a.Off, On: a.On,
 	}
-}
-
-// Play replays a scenario in a simulated cluster and writes its story to w. It returns an
-// error if an expectation of the scenario is not met.
-func (s *Scenario) Play(ctx context.Context, w io.Writer) error {
-	return s.play(ctx, w, func(_ int, a *Act) (stage, error) { return simulate(a) })
-}
-
-// PlayFor replays a scenario with real processes. It skips the rest of an act at the first
-// fault that only the simulator can inject, and says so in the story.
-func (l *Local) PlayFor(ctx context.Context, s *Scenario, w io.Writer) error {
-	return s.play(ctx, w, func(number int, a *Act) (stage, error) { return l.start(ctx, number, a) })
-}
-
-func (s *Scenario) play(ctx context.Context, w io.Writer, on func(number int, a *Act) (stage, error)) error {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n", s.Name)
-	wrap(&b, "", s.About)
-	var failed error
-	for i := range s.Acts {
-		p := &player{act: &s.Acts[i], out: &b}
-		err := p.play(ctx, func() (stage, error) { return on(i+1, p.act) })
-		if err != nil && failed == nil {
-			failed = fmt.Errorf("scenario %s: %w", s.Name, err)
-		}
-	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
-		return err
-	}
-	return failed
 }
 
 type player struct {
@@ -69,19 +41,14 @@ type player struct {
 	first   node.ID // the controller that was active at the start
 	rec     leadership.Recording
 	lanes   lanes
+	info    runs.Info
+	events  []histories.Event // the whole history, once there is a verdict
 	verdict *checker.Verdict
 	path    string // of the last read; used if the verdict has no separate paths
 }
 
 func (p *player) play(ctx context.Context, on func() (stage, error)) (err error) {
-	fmt.Fprintf(p.out, "\n-- %s", p.act.System)
-	if len(p.act.Off) > 0 {
-		fmt.Fprintf(p.out, " without %s", strings.Join(p.act.Off, ", "))
-	}
-	if len(p.act.On) > 0 {
-		fmt.Fprintf(p.out, " with %s", strings.Join(p.act.On, ", "))
-	}
-	fmt.Fprint(p.out, " --\n")
+	fmt.Fprintf(p.out, "\n-- %s --\n", p.act.title())
 	if p.stage, err = on(); err != nil {
 		return err
 	}
@@ -114,7 +81,7 @@ func (p *player) step(ctx context.Context, s Step) error {
 		wrap(p.out, "", s.Text)
 	case "fault":
 		fmt.Fprintf(p.out, "  ! %s\n", s.Text)
-		return p.stage.fault(s.Fault)
+		return p.stage.fault(s)
 	case "run":
 		if err := p.stage.wait(s.Span); err != nil {
 			return err
@@ -302,95 +269,5 @@ func (p *player) fetch(s Step) error {
 		return err
 	}
 	fmt.Fprintf(p.out, "  ? a client fetches the latest of %s at %s: %s\n", q, from, text)
-	return nil
-}
-
-// expect compares the verdict with the expected one. The first call checks the history.
-func (p *player) expect(ctx context.Context, s Step) error {
-	if p.verdict == nil {
-		if err := p.judge(ctx); err != nil {
-			return err
-		}
-	}
-	if s.Verb == "cause" {
-		for _, v := range p.paths() {
-			for _, a := range v.Anomalies {
-				if strings.HasPrefix(a.Cause, s.Text) {
-					return nil
-				}
-			}
-		}
-		return fmt.Errorf("expected an anomaly with the cause %q, found none", s.Text)
-	}
-	v := p.paths()[s.Words[0]]
-	if v == nil {
-		return fmt.Errorf("no read used the path %s", s.Words[0])
-	}
-	fmt.Fprintf(p.out, "\n  verdict on path %s: %s", s.Words[0], strings.ReplaceAll(string(v.Verdict), "-", " "))
-	found := slices.DeleteFunc(slices.Clone(s.Words[2:]), func(kind string) bool { return v.AnomalyCounts[checker.Kind(kind)] == 0 })
-	if len(found) > 0 {
-		fmt.Fprintf(p.out, " (%s)", strings.Join(found, ", "))
-	}
-	fmt.Fprintln(p.out)
-	for _, a := range v.Anomalies {
-		if !a.Kind.Divergent() && a.Kind != checker.KindStale {
-			continue // consequences of stale reads
-		}
-		wrap(p.out, "    ", fmt.Sprintf("%s (%s): %s. Cause: %s.", a.Kind.Title(), a.Kind, a.Text, a.Cause))
-		break
-	}
-	if string(v.Verdict) != s.Words[1] {
-		return fmt.Errorf("path %s is %s, expected %s", s.Words[0], v.Verdict, s.Words[1])
-	}
-	for _, kind := range s.Words[2:] {
-		if v.AnomalyCounts[checker.Kind(kind)] == 0 {
-			return fmt.Errorf("expected the anomaly %s on the path %s, found %v", kind, s.Words[0], v.AnomalyCounts)
-		}
-	}
-	return nil
-}
-
-func (p *player) paths() map[string]*checker.Verdict {
-	if len(p.verdict.Paths) > 0 {
-		return p.verdict.Paths
-	}
-	return map[string]*checker.Verdict{p.path: p.verdict}
-}
-
-func (p *player) judge(ctx context.Context) error {
-	events, err := p.stage.end()
-	if err != nil {
-		return err
-	}
-	trace, err := p.stage.trace()
-	if err != nil {
-		return err
-	}
-	var truth []protocol.Change
-	if p.act.Subject != ofTopics {
-		if truth, _, err = p.stage.truth(); err != nil {
-			return err
-		}
-	}
-	switch p.act.Subject {
-	case ofTopics:
-		if p.verdict, err = toys.JudgeTopics(ctx, p.act.System, events); err != nil {
-			return err
-		}
-		toys.ExplainTopics(p.act.System, p.verdict, trace)
-	case ofData:
-		if p.verdict, err = toys.JudgeData(ctx, events); err != nil {
-			return err
-		}
-		toys.ExplainData(p.verdict, truth)
-	default:
-		if p.verdict, err = toys.Judge(ctx, p.act.System, leadership.Merge(events, truth)); err != nil {
-			return err
-		}
-		toys.Explain(p.act.System, p.verdict, trace, truth)
-	}
-	for path := range p.paths() {
-		slices.SortStableFunc(p.paths()[path].Anomalies, func(a, b checker.Anomaly) int { return a.Kind.Graver(b.Kind) })
-	}
 	return nil
 }

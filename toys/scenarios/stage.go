@@ -21,7 +21,8 @@ type stage interface {
 	wait(time.Duration) error
 	// call sends a request of the client, and returns after it has called done.
 	call(to node.ID, m node.Message, timeout time.Duration, done func(node.Message, error)) error
-	fault(sim.Fault) error
+	// fault returns when the fault of a step is in force.
+	fault(Step) error
 	recording() leadership.Recording
 	record(histories.Event)
 	// trace returns everything that happened so far. Later calls may only add entries at
@@ -30,7 +31,7 @@ type stage interface {
 	// truth returns the leaders that were committed so far. ok is false if they are known
 	// only after end.
 	truth() (changes []protocol.Change, ok bool, err error)
-	// end stops the cluster and returns the client's history.
+	// end heals all faults, stops the cluster and returns the client's history.
 	end() ([]histories.Event, error)
 	close() error
 }

@@ -5,13 +5,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"path/filepath"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys"
@@ -26,50 +28,64 @@ import (
 type Local struct {
 	Dir        string
 	Containers bool
+	// Starting, if not nil, is called with the title of an act before its cluster is launched. The result is
+	// called when the launch has succeeded or failed.
+	Starting func(title string) (done func())
 	// Started, if not nil, is called with each cluster while it runs.
 	Started func(*processes.Cluster)
 }
 
-// start starts the cluster of an act. number is the act's position, from 1.
-func (l *Local) start(ctx context.Context, number int, a *Act) (s *real, err error) {
-	s = &real{ctx: ctx}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, s.close())
-		}
-	}()
-	s.system, err = processes.Launch(ctx, processes.Options{
-		Settings:   a.settings(),
-		Dir:        filepath.Join(l.Dir, strconv.Itoa(number)+"-"+a.System),
-		Containers: l.Containers, Proxied: true,
-	})
+// place returns where the nodes run. l is nil for the simulator.
+func (l *Local) place() systems.Place {
+	switch {
+	case l == nil:
+		return systems.Simulator
+	case l.Containers:
+		return systems.Containers
+	}
+	return systems.Processes
+}
+
+func (l *Local) launch(ctx context.Context, dir string, a *Act) (*processes.Cluster, error) {
+	if l.Starting != nil {
+		done := l.Starting(a.title())
+		defer done()
+	}
+	return processes.Launch(places.WithHardware(ctx, a.hardware()), processes.Options{Settings: a.settings(), Dir: dir, Containers: l.Containers})
+}
+
+// start starts the cluster of an act in a folder.
+func (l *Local) start(ctx context.Context, dir string, a *Act) (stage, error) {
+	cluster, err := l.launch(ctx, dir, a)
 	if err != nil {
-		return s, err
+		return nil, err
 	}
 	if l.Started != nil {
-		l.Started(s.system)
+		l.Started(cluster)
 	}
-	s.started = clock.ThisMoment()
+	s := &real{ctx: ctx, started: clock.ThisMoment()}
+	s.system = &watchedCluster{Cluster: cluster, now: s.now}
 	s.recorder = histories.NewRecorderAt(&s.saw, func() int64 { return int64(s.now()) })
-	s.breaker = newBreaker(s.system, s.recorder.Note, s.started.Mono)
+	n := &nemesis.Nemesis{Cluster: s.system, Rand: targetRand(), Note: s.recorder.Note}
+	s.beginFault, s.endFaults = n.Stepwise(ctx)
 	s.client = s.system.Client("x1")
 	return s, nil
 }
 
 // real is a cluster of processes or containers.
 type real struct {
-	ctx      context.Context
-	system   *processes.Cluster
-	breaker  *breaker
-	client   protocol.Caller
-	recorder *histories.Recorder
-	saw      bytes.Buffer
-	started  clock.Moment
-	told     []sim.Entry
-	seen     map[node.ID]int // how many lines of each node's trace are in told
-	done     int             // how many of the breaker's entries are in told
-	ended    bool
-	failure  error
+	ctx        context.Context
+	system     *watchedCluster
+	beginFault func(nemesis.Step) error
+	endFaults  func() error
+	client     protocol.Caller
+	recorder   *histories.Recorder
+	saw        bytes.Buffer
+	started    clock.Moment
+	told       []sim.Entry
+	seen       map[node.ID]int // how many lines of each node's trace are in told
+	ended      bool
+	failure    error
 }
 
 func (s *real) nodes() (ids []node.ID) {
@@ -100,7 +116,13 @@ func (s *real) call(to node.ID, m node.Message, timeout time.Duration, done func
 	return context.Cause(s.ctx)
 }
 
-func (s *real) fault(f sim.Fault) error { return s.breaker.Inject(f) }
+func (s *real) fault(step Step) error {
+	if step.scheduled == nil {
+		return fmt.Errorf("fault %q: %w", step.Text, errOnlySimulated)
+	}
+	return s.beginFault(*step.scheduled)
+}
+
 func (s *real) recording() leadership.Recording {
 	return leadership.Record(s.recorder.Client(), func(histories.Type) {})
 }
@@ -116,9 +138,7 @@ func (s *real) trace() ([]sim.Entry, error) {
 	if s.seen == nil {
 		s.seen = map[node.ID]int{}
 	}
-	entries := s.breaker.Entries()
-	fresh := slices.Clone(entries[s.done:])
-	s.done = len(entries)
+	fresh := s.system.takeEntries()
 	count := map[node.ID]int{}
 	for _, e := range toys.Notes(lines, s.started.Mono) {
 		if count[e.Node]++; count[e.Node] > s.seen[e.Node] {
@@ -143,7 +163,7 @@ func (s *real) truth() ([]protocol.Change, bool, error) {
 // end kills the processes, so that nothing changes any more.
 func (s *real) end() ([]histories.Event, error) {
 	s.ended = true
-	err := errors.Join(s.failure, s.system.Died(), s.system.Close(), s.breaker.Close(), s.recorder.Close())
+	err := errors.Join(s.failure, s.system.Died(), s.endFaults(), s.system.Close(), s.recorder.Close())
 	if err != nil {
 		return nil, err
 	}
@@ -156,15 +176,6 @@ func (s *real) end() ([]histories.Event, error) {
 }
 
 func (s *real) close() error {
-	var errs []error
-	if s.breaker != nil {
-		_ = s.breaker.Close() // end reports errors; here the cluster may be gone already
-	}
-	if s.client != nil {
-		errs = append(errs, s.client.Close())
-	}
-	if s.system != nil {
-		errs = append(errs, s.system.Close())
-	}
-	return errors.Join(errs...)
+	_ = s.endFaults() // end reports errors; here the cluster may be gone already
+	return errors.Join(s.client.Close(), s.system.Close())
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -20,7 +21,7 @@ type simulated struct {
 
 // simulate boots the cluster of an act, and waits until every broker knows both partitions.
 func simulate(a *Act) (stage, error) {
-	k, err := toys.New(toys.Config{Settings: a.settings(), Steady: true, Trace: true, Seed: 1})
+	k, err := toys.New(toys.Config{Settings: a.settings(), Steady: true, Trace: true, Seed: seed})
 	if err != nil {
 		return nil, err
 	}
@@ -62,9 +63,14 @@ func (s *simulated) call(to node.ID, m node.Message, timeout time.Duration, done
 	return nil
 }
 
-func (s *simulated) fault(f sim.Fault) error {
-	f.At = s.now()
-	if err := s.cluster.Schedule([]sim.Fault{f}, 0); err != nil {
+func (s *simulated) fault(step Step) (err error) {
+	if step.scheduled != nil {
+		err = simfaults.Begin(s.cluster, *step.scheduled, targetRand())
+	} else {
+		step.Fault.At = s.now()
+		err = s.cluster.Schedule([]sim.Fault{step.Fault}, 0)
+	}
+	if err != nil {
 		return err
 	}
 	return s.wait(time.Microsecond)
@@ -79,6 +85,9 @@ func (s *simulated) truth() ([]protocol.Change, bool, error) {
 	return changes, true, err
 }
 
-func (s *simulated) end() ([]histories.Event, error) { return s.cluster.History(), nil }
+func (s *simulated) end() ([]histories.Event, error) {
+	s.cluster.Heal()
+	return s.cluster.History(), nil
+}
 
 func (s *simulated) close() error { return nil }

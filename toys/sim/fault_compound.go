@@ -8,7 +8,7 @@ import (
 
 // Inject begins several faults now, which the history records as the one fault whole. They last
 // until end or Heal is called, whatever their times are. A part that selects a message must be a
-// delay-message.
+// delay-message, DropRequests or KeepRequests.
 //
 // The traits of whole decide what becomes of the unsynced writes of a node that is killed: a power
 // loss drops them all, and any other kill keeps them all.
@@ -24,6 +24,9 @@ func (w *World) Inject(whole histories.Fault, parts []Fault) (end func()) {
 			switch part.Kind {
 			case "delay-message":
 				undos = append(undos, w.delayNext(part, a))
+				continue
+			case DropRequests, KeepRequests:
+				undos = append(undos, w.setTrap(part, a))
 				continue
 			case "kill-node":
 				settleDisks(hosts, whole.Traits)
@@ -73,13 +76,18 @@ func settleDisks(hosts []*host, traits histories.Traits) {
 	}
 }
 
+// selects reports whether a message is one of the requests that a part is about.
+func (w *World) selects(part Fault, e *Envelope) bool {
+	return !e.Answer && e.Kind() == part.Message && w.among(e.From, part.Nodes) && w.among(e.To, part.Peers)
+}
+
 // delayNext delays the next message that a part selects. Until there is one, the whole fault has
 // no effect.
 func (w *World) delayNext(part Fault, whole *active) (cancel func()) {
 	whole.fault.NoEffect = "no " + part.Message + " was sent meanwhile"
 	done := false
 	return w.Intercept(func(e *Envelope, fate *Fate) {
-		if done || e.Answer || e.Kind() != part.Message || !w.among(e.From, part.Nodes) || !w.among(e.To, part.Peers) {
+		if done || !w.selects(part, e) {
 			return
 		}
 		done = true

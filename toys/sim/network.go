@@ -97,6 +97,9 @@ func (w *World) transmit(l *link, it *item, last *time.Duration) {
 	case l.cut > 0:
 		w.drop(it, "the link is cut")
 		return
+	case fate.trap != nil:
+		fate.trap.catch(w, it)
+		return
 	case l.chance(l.loss):
 		w.drop(it, "chance")
 		return
@@ -294,6 +297,8 @@ type Fate struct {
 	Lose   bool          // the message never arrives
 	Delay  time.Duration // added to the delay of the message, which may then be overtaken
 	Copies int           // how many copies arrive in addition
+
+	trap *trap // that takes the message
 }
 
 type interceptor struct {

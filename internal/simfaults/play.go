@@ -1,7 +1,6 @@
 package simfaults
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -69,7 +68,7 @@ func (p *Player) beginWindows(windows []nemesis.Window) {
 		p.playWindows(windows[1:], 0)
 		return
 	}
-	whole, parts, err := p.planFault(w.Fault)
+	whole, heal, err := inject(k, w.Fault, w.Fault.Plan, p.Rand)
 	if errors.Is(err, nemesis.ErrNoLeader) {
 		p.playWindows(windows, k.Now()+poll)
 		return
@@ -78,30 +77,12 @@ func (p *Player) beginWindows(windows []nemesis.Window) {
 		p.Err = errors.Join(p.Err, fmt.Errorf("%s: %w", w.Fault.Name(), err))
 		return
 	}
-	f := &inForce{Player: p, whole: whole, begun: k.Now(), planned: k.Now() + length, later: windows[1:]}
-	f.heal = k.Inject(whole, parts)
+	f := &inForce{Player: p, whole: whole, heal: heal, begun: k.Now(), planned: k.Now() + length, later: windows[1:]}
 	if whole.Deposes {
 		f.awaitSuccessor()
 	} else {
 		k.At(f.planned, f.end)
 	}
-}
-
-// planFault chooses the targets of a fault, and returns what the simulator has to do to them.
-func (p *Player) planFault(f nemesis.Fault) (whole histories.Fault, parts []sim.Fault, err error) {
-	// No leader can be elected while virtual time stands still, so the fault must not wait for one.
-	over, cancel := context.WithCancel(context.Background())
-	cancel()
-	c := &cluster{of: p.cluster}
-	d, err := f.Plan(over, c, p.Rand)
-	if err != nil {
-		return whole, nil, err
-	}
-	if err := d.Begin(context.Background()); err != nil {
-		return whole, nil, err
-	}
-	whole = histories.Fault{Name: f.Name(), Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: f.Traits(), Declared: true}
-	return whole, c.requestedParts(), nil
 }
 
 // inForce is a fault that has begun.

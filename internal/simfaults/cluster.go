@@ -13,19 +13,29 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/toys/kraft/raft"
 	"github.com/stalemate-io/stalemate/toys/node"
+	"github.com/stalemate-io/stalemate/toys/push"
 	"github.com/stalemate-io/stalemate/toys/sim"
 )
 
 // playable are the actions for which the simulator has an exact counterpart.
 var playable = []string{
-	"isolate", "lose-store", "lose-peers", "cut-one-way", "halves", "bridge", "slow-link", "late-push",
+	"isolate", "lose-store", "lose-peers", loseControllers, "cut-one-way", "halves", "bridge", "slow-link", "late-push",
 	"pause", "kill", "power-loss", "slow-disk", "clock-ahead", "clock-slow", "clock-fast",
+	nemesis.DropUpdates, nemesis.DropAllUpdates, nemesis.ReorderUpdates,
 }
 
-// Playable reports whether the simulator can play a fault, given a cluster that can have it.
+// loseControllers is played only by Begin. In a run, released versions play the trouble storm in its place, and
+// their seeds keep their histories.
+const loseControllers = "lose-controllers"
+
+// Playable reports whether a simulated run can play a fault, given a cluster that can have it.
+func Playable(f nemesis.Fault) bool { return canInject(f) && f.Action() != loseControllers }
+
+// canInject reports whether the simulator has a counterpart of a fault.
 // The simulated store elects no leader and needs no majority, so its servers are no targets.
-func Playable(f nemesis.Fault) bool {
+func canInject(f nemesis.Fault) bool {
 	return slices.Contains(playable, f.Action()) && f.Role() != systems.Store && f.Target() != nemesis.AtKeyLeader
 }
 
@@ -42,6 +52,8 @@ var (
 	_ systems.Dependent   = (*cluster)(nil)
 	_ systems.Specialized = (*cluster)(nil)
 	_ systems.Pushing     = (*cluster)(nil)
+	_ systems.Updating    = (*cluster)(nil)
+	_ systems.Catching    = (*cluster)(nil)
 	_ systems.Machines    = (*cluster)(nil)
 )
 
@@ -105,6 +117,24 @@ func (c *cluster) Delay(from, to string, d time.Duration) error {
 
 func (c *cluster) HoldPush(to string, d time.Duration) error {
 	return c.requestFault(sim.Fault{Kind: "delay-message", Message: "UpdateMetadata", Nth: 1, Amount: d, Nodes: c.of.Controllers, Peers: toIDs(to)})
+}
+
+func (c *cluster) Updates() systems.Updates { return c.of.Config.Updates() }
+
+// UpdatePattern has the kind of the request, since simulated messages have no bytes.
+func (c *cluster) UpdatePattern(_, _ string) systems.Pattern {
+	if c.Updates().By == systems.ByPush {
+		return systems.Pattern{Bytes: []byte(new(push.UpdateMetadataRequest).Kind())}
+	}
+	return systems.Pattern{Bytes: []byte(new(raft.FetchRequest).Kind())}
+}
+
+func (c *cluster) CatchMessages(from, to string, what systems.Catch) (caught func() int, release func(), err error) {
+	kind := sim.KeepRequests
+	if what.Drop {
+		kind = sim.DropRequests
+	}
+	return nil, nil, c.requestFault(sim.Fault{Kind: kind, Message: string(what.Bytes), Nodes: toIDs(from), Peers: toIDs(to)})
 }
 
 func (c *cluster) Links() systems.Links                 { return c }

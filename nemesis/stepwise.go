@@ -1,0 +1,64 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Stepwise takes the place of Run for a caller that decides when each fault begins, such as between two
+// requests of a client.
+//
+// begin ignores the time and the event of a step, and returns when its fault is in force. That lasts as long as the
+// step says. end heals what is left, and returns what Run would. They must not be called at the same time.
+func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end func() error) {
+	ctx, stop := context.WithCancel(ctx)
+	p := &player{Nemesis: n, start: time.Now(), stop: stop, beginning: make(chan struct{}, 1)}
+	var healers sync.WaitGroup
+	end = func() error {
+		stop()
+		healers.Wait()
+		return errors.Join(p.errs...)
+	}
+	begin = func(step Step) error {
+		if step.awaits != "" {
+			return errNoFault
+		}
+		f, err := p.begin(ctx, step, "")
+		if err != nil {
+			return err
+		}
+		healers.Go(func() {
+			sleepUntil(ctx, f.begun.Add(cmp.Or(step.length, longestTime)))
+			p.end(ctx, f)()
+		})
+		if f.failed {
+			return end()
+		}
+		return nil
+	}
+	return begin, end
+}
+
+var errNoFault = errors.New("the step awaits a state, and has no fault")
+
+// Plan is like that of the step's fault, with the nodes and the amount that the step names.
+func (s Step) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (_ Disruption, err error) {
+	if s.awaits != "" {
+		return Disruption{}, errNoFault
+	}
+	a := aim{rng: rng, amount: cmp.Or(s.amount, s.fault.action.amount)}
+	a.leader = func(ctx context.Context) (string, error) { return leader(ctx, c) }
+	if a.nodes, err = resolve(ctx, c, s.nodes, a.leader); err != nil {
+		return Disruption{}, err
+	}
+	if err := cmp.Or(s.fault.checkCount(len(a.nodes), systems.ShapeOf(c)), s.fault.checkNamed(c, a.nodes)); err != nil {
+		return Disruption{}, err
+	}
+	return s.fault.plan(ctx, c, a)
+}
