@@ -11,6 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
+// addedToKafka keeps the help on guards from crediting Kafka with what only the toys have.
+const addedToKafka = `The models add to Kafka: the read paths leader and quorum, the guard
+quorum-confirm, the optional guards, and the refusal of a produce with another
+leader epoch. Kafka has no linearizable read of who leads, not even with KRaft.
+Timeouts differ too: a push times out after 2 s, and in Kafka after 30 s.`
+
 // newGuards returns the command that shows what each guard of the toy systems
 // prevents.
 func newGuards() *cobra.Command {
@@ -23,7 +29,7 @@ func newGuards() *cobra.Command {
 command switches one guard off, and searches for a seed with which clients see
 the difference. Then it runs the same faults with all guards on.
 
-` + exitCodes(map[int]string{exitHolds: "every guard made a difference, and prevented what it should", exitViolated: "at least one did not"}),
+` + addedToKafka + "\n\n" + exitCodes(map[int]string{exitHolds: "every guard made a difference, and prevented what it should", exitViolated: "at least one did not"}),
 		Example: `  stalemate lab guards
   stalemate lab guards quorum-confirm --all-on 10000`,
 		RunE: func(c *cobra.Command, names []string) error {

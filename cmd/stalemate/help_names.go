@@ -95,7 +95,9 @@ names and words below. Case and all but letters and digits do not count.` +
 
 func listGuards() string {
 	return `--guards-off and --guards-on switch protections of the simulated control planes.
-"stalemate lab guards" shows what they prevent.` + section("Guards of push", withMeanings(push.GuardNames(), guardMeanings)) +
+"stalemate lab guards" shows what they prevent.
+
+` + addedToKafka + section("Guards of push", withMeanings(push.GuardNames(), guardMeanings)) +
 		section("Guards of kraft", withMeanings(kraft.GuardNames(), guardMeanings)) +
 		section("Optional guards of kraft", withMeanings(kraft.ExtraGuardNames(), guardMeanings))
 }

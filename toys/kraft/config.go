@@ -46,7 +46,7 @@ type Config struct {
 	// brokers before it creates the topics. Default 5 s.
 	TopicWait time.Duration
 	// MinISR is the number of in-sync replicas that a produce with acks=all needs. Default
-	// 2.
+	// 2; Kafka's is 1.
 	MinISR int
 	// Guards are the safety rules that are on.
 	Guards Guards

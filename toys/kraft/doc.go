@@ -41,8 +41,18 @@
 //
 // Missing are dynamic quorums, the append linger, controlled shutdown, eligible leader
 // replicas and transactions. As in Kafka, the durability of a partition depends on its
-// replicas, and brokers do not flush (with the guard data-flush they do). The log's call
-// timeout is half of Kafka's.
+// replicas, and brokers do not flush (with the guard data-flush they do).
+//
+// # What the model adds to Kafka
+//
+//   - The paths leader and quorum, and so the guard quorum-confirm. Kafka's clients ask only
+//     brokers, and no read waits for a majority: KRaft has no linearizable read of who leads.
+//   - A leader refuses a produce with another leader epoch. Kafka's request has no such field.
+//   - The three extra guards below.
+//
+// Failovers may take other times than in Kafka. A call of the log times out after 1 s, not 2 s,
+// and is repeated after 50 ms, not 20 ms. A candidate that was refused pauses for a random time,
+// where Kafka's waits out its election timeout. MinISR is 2, not 1.
 //
 // # What each guard prevents
 //

@@ -8,7 +8,7 @@ import (
 )
 
 // Guards are the safety rules, each of which can be switched off. In Kafka all are on
-// except SelfFencing, DataFlush and TieBreak, which Kafka does not have.
+// except QuorumConfirm, SelfFencing, DataFlush and TieBreak, which Kafka does not have.
 type Guards struct {
 	// The rules of the metadata log; package raft describes them.
 	PreVote, CheckQuorum, VoteDurability, FsyncBeforeAck, Truncation, OwnEpochCommit, QuorumConfirm bool
@@ -32,7 +32,7 @@ type Guards struct {
 	TieBreak bool
 }
 
-// AllGuards returns guards with all rules on that Kafka has.
+// AllGuards returns guards with all rules on that Kafka has, and QuorumConfirm.
 func AllGuards() Guards {
 	return Guards{
 		PreVote: true, CheckQuorum: true, VoteDurability: true, FsyncBeforeAck: true,

@@ -60,6 +60,12 @@
 //
 // The scenarios in testdata show each of these; go test runs them.
 //
+// # What the model adds to Kafka
+//
+// The path leader reads the controller's memory, which Kafka's clients cannot. A leader refuses
+// a produce with another leader epoch, while Kafka's request has no such field. A push times
+// out after 2 s, not 30 s.
+//
 // # What is missing
 //
 // Topic ids, deletions that wait for replicas, rack awareness, log directories, listeners

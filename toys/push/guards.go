@@ -47,7 +47,8 @@ type Guards struct {
 	// live replica if none is in sync, and acknowledged records may be lost.
 	ISROnlyElection bool
 	// FetchLeaderEpoch makes leaders compare the leader epoch in fetch and produce requests
-	// with their own (KIP-320). Off: an old leader serves clients and followers that
+	// with their own. Kafka does so only for a fetch (KIP-320): its produce has no epoch.
+	// Off: an old leader serves clients and followers that
 	// already know a newer epoch, and a new leader those with an older one.
 	FetchLeaderEpoch bool
 	// EpochTruncation makes a new follower truncate its log where it diverges from the

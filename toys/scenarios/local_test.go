@@ -28,27 +28,28 @@ func must(t *testing.T, err error) {
 }
 
 // short is always replayed with real processes. A message is lost, and a controller crashes
-// between the store's answer and its first push.
+// before a push gets through.
 const short = `
 system push
 off resend-until-answered
-fault lose-message UpdateMetadata #1 @controller -> b3
+fault for 2s drop-updates b3
 elect t-0 2
-run 300ms
+run 3s
 elect t-1 1
-run 300ms
+run 1s
 ask t-1
 final t-0
 expect broker divergent
 cause lost
 
 system push
-fault kill-node @controller on @controller store-write t-0 #1
+fault drop-all-updates
 elect t-0 2
-run 300ms
+run 1s
+fault kill-leader
 ask t-0
 expect broker ordered-lag
-cause never sent
+cause lost
 `
 
 func TestProcessesBehaveLikeTheSimulator(t *testing.T) {
@@ -96,19 +97,12 @@ func holdAgainstSimulator(t *testing.T, containers bool) {
 				t.Fatalf("found no verdict to compare in:\n%s", simulated.String())
 			}
 			want, got := told(simulated.String()), told(real.String())
-			for i := range got {
-				if strings.HasSuffix(got[i], leftOut) && i < len(want) {
-					want[i] = got[i]
-				}
-			}
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("the real thing tells something else (-simulated +real):\n%s\n%s", d, real.String())
 			}
 		})
 	}
 }
-
-const leftOut = "left out"
 
 var (
 	anAct    = regexp.MustCompile(`(?m)^-- (.*) --$`)
@@ -125,10 +119,6 @@ func told(story string) (lines []string) {
 			end = acts[i+1][0]
 		}
 		line, text := story[at[2]:at[3]], story[at[1]:end]
-		if strings.Contains(text, "The rest is skipped") {
-			lines = append(lines, line+" "+leftOut)
-			continue
-		}
 		for _, v := range aVerdict.FindAllStringSubmatch(text, -1) {
 			line += "; " + v[1]
 		}
@@ -147,13 +137,11 @@ func TestVerdictsInAStory(t *testing.T) {
     fork: text. Cause: never
     sent: the push waits.
 -- kraft --
-  (The rest is skipped: so it is.)
--- kraft --
   verdict on path leader: ordered lag
 
   verdict on path quorum: linearizable
 `
-	want := []string{"push without a-guard; broker: divergent (fork, stuck); never sent", "kraft left out", "kraft; leader: ordered lag; quorum: linearizable"}
+	want := []string{"push without a-guard; broker: divergent (fork, stuck); never sent", "kraft; leader: ordered lag; quorum: linearizable"}
 	if d := cmp.Diff(want, told(story)); d != "" {
 		t.Error(d)
 	}

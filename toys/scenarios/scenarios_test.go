@@ -64,6 +64,12 @@ func TestUnmetExpectation(t *testing.T) {
 	}
 }
 
+func TestTheSimulatorStillPlaysItsOwnNotation(t *testing.T) {
+	s, err := Parse("own", "system push\nfault kill-node @controller on @controller store-write t-0 #1\nelect t-0 2\nask t-0\nexpect broker ordered-lag\n")
+	must(t, err)
+	must(t, s.Play(t.Context(), new(strings.Builder)))
+}
+
 func TestParse(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"a file needs a cluster", "about nothing\n", "f:1: expected a line such as: system push"},
@@ -74,7 +80,8 @@ func TestParse(t *testing.T) {
 		{"partitions are t-0 and t-1", "system push\nask t-2\n", `f:2: partition "t-2"; expected t-0 or t-1`},
 		{"brokers have numbers", "system push\nelect t-0 4\n", `f:2: broker "4"; expected 1 to 3`},
 		{"durations must be positive", "system push\n\nrun 0s\n", "f:3: run 0s; expected a duration"},
-		{"faults are those of the simulator", "system push\nfault melt-node c1\n", "f:2: "},
+		{"a fault waits for no event", "system push\nfault kill-leader on * election\n", "f:2: a fault begins after the step before it"},
+		{"faults are those of schedules", "system push\nfault melt-node c1\n", "f:2: "},
 		{"verdicts have names", "system push\nexpect broker fine\n", `f:2: verdict "fine"`},
 		{"values are integers", "system push\nproduce t-0 b1 x\n", `f:2: value "x"; expected an integer`},
 		{"only brokers serve data", "system push\nfetch t-0 c1\n", `f:2: broker "c1"; expected b1, b2 or b3`},

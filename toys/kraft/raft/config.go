@@ -24,10 +24,11 @@ type Config struct {
 	// RequestTimeout is how long a replica waits for an answer. Default 1 s, half of
 	// Kafka's, so that a follower can fetch again before FetchTimeout if a message is lost.
 	RequestTimeout time.Duration
-	// RetryBackoff is the pause before a request is repeated. Default 50 ms.
+	// RetryBackoff is the pause before a request is repeated. Default 50 ms; Kafka's is 20 ms.
 	RetryBackoff time.Duration
 	// MaxElectionBackoff limits the random pause after a lost election. The pause grows
-	// exponentially with the elections lost in a row. Default 1 s.
+	// exponentially with the elections lost in a row. Default 1 s. Kafka waits out the
+	// election timeout instead.
 	MaxElectionBackoff time.Duration
 	// MaxFetchBatches limits the batches in the answer to one fetch. Default 64.
 	MaxFetchBatches int

@@ -1,5 +1,6 @@
 // Package raft is the pull-based Raft of Kafka's metadata log (KIP-595), with
-// pre-vote (KIP-996), check-quorum (KAFKA-15489) and snapshots (KIP-630).
+// pre-vote (KIP-996), check-quorum (KAFKA-15489) and snapshots (KIP-630). It adds reads
+// that a majority confirms, which Kafka does not have.
 //
 // This package serves the stalemate command, and is not meant to be imported.
 //
