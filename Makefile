@@ -222,6 +222,13 @@ detection: build
 	$(GET) java,zookeeper,etcd
 	$(GO) run ./cmd/internal/dev/detection $(DETECTION)
 
+# docs/results/troubles.md: each trouble on the models and on real Kafka. About 50 minutes. Only the runs
+# that docs/results/troubles.jsonl lacks are done. TROUBLES="-only kafka-zk" does a part.
+.PHONY: troubles
+troubles: build kafka
+	$(GET) java,zookeeper
+	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/troubles $(TROUBLES)
+
 # docs/results/hunt-bench.md: how soon a hunt finds planted bugs, and its false alarms. Up to six
 # hours. Only missing tries are done. HUNT="-only ^given/ -seeds 1" does a part.
 .PHONY: hunt-bench
@@ -436,4 +443,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-released-examples, kafka-wordings, test-versions, track-record, detection, elections, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-released-examples, kafka-wordings, test-versions, track-record, detection, troubles, elections, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"

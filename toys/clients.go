@@ -33,12 +33,15 @@ func (t *Trial) addClients(k *Cluster, heal time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return join(k.World, o.Final, append(clients, last(o, record)...))
+	final := last(o, record)
+	if len(final) > 0 { // only brokers are read once more
+		k.At(o.Final, func() { k.Record(leadership.FinalReads()) })
+	}
+	return join(k.World, append(clients, final...))
 }
 
-// join adds clients to a world and marks when the final reads begin.
-func join(w *sim.World, final time.Duration, clients []protocol.Client) error {
-	w.At(final, func() { w.Record(leadership.FinalReads()) })
+// join adds clients to a world.
+func join(w *sim.World, clients []protocol.Client) error {
 	for _, c := range clients {
 		if err := w.AddClient(node.Client(c)); err != nil {
 			return err

@@ -35,8 +35,9 @@ var (
 	lostPush      = threeTimes(nemesis.DropUpdates)
 	reorderedPush = threeTimes(nemesis.ReorderUpdates)
 	// The old controller comes back as soon as it is replaced, since it gives up its change once the successor has
-	// changed the same partition.
+	// changed the same partition. A cut in the middle of a change might only lose the answer to a write that is committed.
 	failoverSkew = []line{
+		{awaits: nemesis.Written},
 		{length: 100 * ms, fault: loseQuorum},
 		{awaits: nemesis.Elected},
 	}

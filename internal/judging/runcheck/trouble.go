@@ -14,7 +14,7 @@ func addTrouble(info *runs.Info, v *checker.Verdict) {
 		return
 	}
 	v.Tested.Trouble = new(checker.TestedTrouble(*t))
-	text := t.Name + " was not tested: " + t.Text
+	text := "the trouble " + t.Name + " was not tested: " + t.Text
 	switch {
 	case t.MomentCame:
 	case info.Deployment == string(systems.Simulator):

@@ -1,0 +1,125 @@
+// Command troubles plays each trouble on the models and on real Kafka, and writes the tables of
+// docs/results/troubles.md and of the README.
+//
+//	go run ./cmd/internal/dev/troubles [-runs 3] [-only kafka-zk]
+//
+// Each run is a line of docs/results/troubles.jsonl. Only the runs that are missing there are done.
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
+)
+
+const resultsFile = "docs/results/troubles.jsonl"
+
+// tables has what is written into each document.
+var tables = map[string]func([]result) string{"docs/results/troubles.md": wholeTable, "README.md": shortTable}
+
+// result is what one run has shown.
+type result struct {
+	Run        string        `json:"run"` // the words after "stalemate run", without the seed
+	Seed       int           `json:"seed"`
+	MomentCame bool          `json:"moment_came"`
+	Broker     checker.Class `json:"broker"`
+	WorstLagMS int           `json:"worst_lag_ms"` // on the path broker
+	Role       checker.Class `json:"role,omitempty"`
+}
+
+func main() {
+	runs := flag.Int("runs", 3, "runs for each cell")
+	only := flag.String("only", "", "do only runs whose command contains this")
+	flag.Parse()
+	measure.Main("troubles", func(ctx context.Context) error { return update(ctx, *runs, *only) })
+}
+
+func update(ctx context.Context, runs int, only string) error {
+	done, err := readResults(resultsFile)
+	if err != nil {
+		return err
+	}
+	var jobs []measure.Job[result]
+	for seed := 1; seed <= runs; seed++ {
+		for _, run := range allRuns() {
+			if strings.Contains(run, only) && !slices.ContainsFunc(done, func(r result) bool { return r.Run == run && r.Seed == seed }) {
+				jobs = append(jobs, measure.Job[result]{Name: fmt.Sprint(run, " --seed ", seed), Do: func(ctx context.Context) (result, error) { return play(ctx, run, seed) }})
+			}
+		}
+	}
+	file, err := os.OpenFile(resultsFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
+	if err != nil {
+		return err
+	}
+	err = measure.All(ctx, jobs, 1, func(_ string, r result) error {
+		done = append(done, r)
+		return json.NewEncoder(file).Encode(r)
+	})
+	return errors.Join(err, file.Close(), writeTables(done))
+}
+
+func play(ctx context.Context, run string, seed int) (result, error) {
+	var out bytes.Buffer
+	c := exec.Command("bin/stalemate", strings.Fields(fmt.Sprintf("run %s --seed %d --store store/troubles --policy none --json", run, seed))...)
+	c.Stdout = &out
+	if err := measure.Run(ctx, c); err != nil {
+		return result{}, err
+	}
+	v, err := checker.ParseVerdict(out.Bytes(), run)
+	if err != nil {
+		return result{}, err
+	}
+	broker := v.Paths["broker"]
+	if broker == nil || v.Tested.Trouble == nil {
+		return result{}, errors.New("the run did not reach its end")
+	}
+	r := result{Run: run, Seed: seed, MomentCame: v.Tested.Trouble.MomentCame, Broker: broker.Verdict, WorstLagMS: int(broker.StalenessMS.Max)}
+	if role := v.Paths["role"]; role != nil {
+		r.Role = role.Verdict
+	}
+	return r, nil
+}
+
+func readResults(file string) (all []result, err error) {
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for line := range bytes.Lines(text) {
+		var r result
+		if err := json.Unmarshal(line, &r); err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", file, len(all)+1, err)
+		}
+		all = append(all, r)
+	}
+	return all, err
+}
+
+func writeTables(results []result) error {
+	for file, table := range tables {
+		old, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		text, err := generated.Replace(string(old), "troubles", table(results))
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+			return err
+		}
+	}
+	return nil
+}

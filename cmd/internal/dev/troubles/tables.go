@@ -1,0 +1,143 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+)
+
+// subject is a system in a place.
+type subject struct{ title, system, place string }
+
+var (
+	push       = subject{"push, processes", "push", "local"}
+	kraft      = subject{"kraft, processes", "kraft", "local"}
+	kafkaZK    = subject{"kafka-zk", "kafka-zk", "local"}
+	kafkaKRaft = subject{"kafka-kraft", "kafka-kraft", "local"}
+	subjects   = []subject{{"push, simulated", "push", "sim"}, push, kafkaZK, {"kraft, simulated", "kraft", "sim"}, kraft, kafkaKRaft}
+)
+
+// run returns result.Run for a cell, or "" if the subject cannot run without a guard.
+func (s subject) run(t troubles.Trouble, guarded bool) string {
+	run := s.system + " --on " + s.place + " --trouble " + t.Name
+	switchable := s.system == push.system && t.Guard != ""
+	switch {
+	case guarded && switchable:
+		return run + " --guards-on " + t.Guard
+	case guarded || switchable:
+		return run
+	}
+	return ""
+}
+
+func allRuns() (runs []string) {
+	for _, t := range troubles.All() {
+		for _, s := range subjects {
+			runs = append(runs, s.run(t, true), s.run(t, false))
+		}
+	}
+	return slices.DeleteFunc(runs, func(run string) bool { return run == "" })
+}
+
+// cell sums up the results of one command.
+type cell struct {
+	runs, moments, worstLagMS, roleForks int
+	classes                              map[checker.Class]int
+}
+
+func cellOf(results []result, run string) cell {
+	c := cell{classes: map[checker.Class]int{}}
+	for _, r := range results {
+		if r.Run != run {
+			continue
+		}
+		c.runs++
+		c.classes[r.Broker]++
+		c.worstLagMS = max(c.worstLagMS, r.WorstLagMS)
+		if r.MomentCame {
+			c.moments++
+		}
+		if r.Role == checker.ClassDivergent {
+			c.roleForks++
+		}
+	}
+	return c
+}
+
+// verdict returns the worst that was decided.
+func (c cell) verdict() string {
+	switch {
+	case c.runs == 0:
+		return "-"
+	case c.classes[checker.ClassDivergent] > 0:
+		return "**divergent**"
+	case c.classes[checker.ClassOrderedLag] > 0:
+		return "lag"
+	case c.classes[checker.ClassLinearizable] > 0:
+		return "linearizable"
+	}
+	return "undecided"
+}
+
+func (c cell) String() string {
+	text := c.verdict()
+	if c.runs == 0 {
+		return text
+	}
+	if n := c.classes[checker.ClassDivergent]; n > 0 {
+		text += fmt.Sprint(" in ", n)
+	}
+	lag := fmt.Sprintf("%.1f s", float64(c.worstLagMS)/1000)
+	if c.worstLagMS < 100 {
+		lag = "under 0.1 s"
+	}
+	text += fmt.Sprintf(", %s, %d/%d", lag, c.moments, c.runs)
+	if c.roleForks > 0 {
+		text += fmt.Sprint("; `role` divergent in ", c.roleForks)
+	}
+	return text
+}
+
+func row(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
+
+func head(titles ...string) string {
+	return row(titles...) + strings.Repeat("|---", len(titles)) + "|\n"
+}
+
+func wholeTable(results []result) string {
+	titles := []string{"trouble"}
+	for _, s := range subjects {
+		titles = append(titles, s.title)
+	}
+	text := head(titles...)
+	add := func(title string, t troubles.Trouble, guarded bool) {
+		cells := []string{title}
+		for _, s := range subjects {
+			cells = append(cells, cellOf(results, s.run(t, guarded)).String())
+		}
+		text += row(cells...)
+	}
+	for _, t := range troubles.All() {
+		add("`"+t.Name+"`", t, true)
+		if t.Guard != "" {
+			add("… without its guard", t, false)
+		}
+	}
+	return text
+}
+
+// shortTable has only the verdicts of real nodes.
+func shortTable(results []result) string {
+	text := head("trouble", "push without its guard", "push", "Kafka with ZooKeeper", "kraft", "Kafka with KRaft")
+	for _, t := range troubles.All() {
+		cells := []string{"`" + t.Name + "`", cellOf(results, push.run(t, false)).verdict()}
+		for _, s := range []subject{push, kafkaZK, kraft, kafkaKRaft} {
+			cells = append(cells, cellOf(results, s.run(t, true)).verdict())
+		}
+		text += row(cells...)
+	}
+	return text
+}
