@@ -53,7 +53,7 @@ $(BIN):
 
 demo: build
 	$(GET) java,zookeeper
-	$(BIN) demo
+	$(BIN) demo --report html=store/troubles.html
 
 # Compares all real systems under the same faults: under four minutes with Kafka.
 compare: build

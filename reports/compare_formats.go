@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/junit"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 
 // CompareJUnit writes many runs as test results: a suite for each kind of trouble,
@@ -32,9 +34,13 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 			if a.Counts() == checker.Holds && a.Allowed > 0 {
 				excuse = a.Excused
 			}
-			add(answeredCase(a.Trouble, a.System+" "+name, a.Counts(), excuse, "violated", junit.Result{
+			system := a.System
+			if c.Simulated == 0 { // only with real nodes is a system judged both with and without a guard
+				system = a.column()
+			}
+			add(answeredCase(a.Trouble, system+" "+name, a.Counts(), excuse, "violated", junit.Result{
 				Message: a.tally() + " runs",
-				Text:    clean(fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", a.From, a.System, a.Trouble, name, a.tally(), a.worst())),
+				Text:    clean(fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", a.From, grid.Subject(a.System, a.GuardOff), a.Trouble, name, a.tally(), a.worst())),
 			}))
 		}
 		rows = nil
@@ -74,63 +80,58 @@ func anomalyRuns(r CompareRow) string {
 	return strings.Join(out, ", ")
 }
 
-// CompareMarkdown writes many runs as a job summary: a table for each kind of
-// trouble, after the requests of the policy, if there is one.
+// CompareMarkdown writes many runs as a job summary: the result and its reasons, the table of troubles by systems and their
+// stories, the requirements, and the read paths.
 func CompareMarkdown(w io.Writer, c *Comparison) error {
-	rows, ruling := c.Rows, c.Ruling
 	m := &markdown{room: MaxMarkdown - roomForEnd}
-	broken := 0
-	for _, r := range rows {
-		if r.Broken > 0 {
-			broken++
-		}
+	o := c.Opening()
+	m.part("## stalemate" + cmp.Or(prefixed(" compare: ", inline(o.Answer)), ": troubles by systems") + "\n\n")
+	m.reservations(o.Reasons)
+	m.paragraphs(o.Gaps...)
+	g := grid.Of(c.Troubles)
+	m.troubleTable(g)
+	for _, r := range g.Rows {
+		m.troubleStories(r)
 	}
-	answer := "every promise held"
-	if broken > 0 {
-		answer = fmt.Sprintf("%d of %d rows broke a promise", broken, len(rows))
+	if c.Ruling != nil {
+		m.part("## Requirements\n\n")
+		m.table(c.Ruling.table())
 	}
-	if ruling != nil {
-		answer = "policy " + inline(ruling.Policy) + ": " + answerWord(ruling.Answer)
+	if len(c.Rows) > 0 {
+		m.part("## All read paths\n\n")
 	}
-	switch {
-	case len(c.Failed) > 0 && len(rows) == 0:
-		answer = "ERROR, every run failed"
-	case len(c.Failed) > 0:
-		answer = fmt.Sprintf("ERROR, %d of the runs failed; in the others, %s", len(c.Failed), answer)
+	for _, paths := range c.PathTables() {
+		m.part("### " + inline(paths.Title) + "\n\n")
+		m.table(paths.Table)
 	}
-	m.part("## stalemate compare: " + answer + "\n\n")
-	for _, line := range c.missing() {
-		m.part(inline(line) + "\n\n")
-	}
-	if ruling != nil {
-		m.table(ruling.table())
-		for i := range ruling.Answers {
-			if worst := ruling.Answers[i].worst(); worst != "" {
-				m.part("- " + inline(fmt.Sprintf("%s under %s, %s", ruling.Answers[i].System, ruling.Answers[i].Trouble, worst)) + "\n")
-			}
-		}
-		for _, note := range ruling.Notes {
-			m.part("- " + inline(note) + "\n")
-		}
-		m.part("\n")
-	}
+	return m.write(w, "tables", "The JSON report contains everything.")
+}
+
+// CompareTable has the rows of one kind of trouble.
+type CompareTable struct {
+	Title string
+	Table *Table
+}
+
+// PathTables returns the rows as a table for each kind of trouble.
+func (c *Comparison) PathTables() (all []CompareTable) {
+	rows := c.Rows
 	for i := 0; i < len(rows); {
 		n := i
 		for n < len(rows) && rows[n].Trouble == rows[i].Trouble {
 			n++
 		}
-		m.part("### " + inline(rows[i].Trouble) + "\n\n")
 		t := NewTable("system", "path", "promise", "", "linear", "lag", "diverge", "undecided", "stale", "worst ms", "behind", "never", "anomalies")
 		for _, r := range rows[i:n] {
 			word := "held"
 			if r.Broken > 0 {
 				word = "BROKEN"
 			}
-			t.Row(r.System, r.Path, r.promise(), word, fmt.Sprint(r.Linearizable), fmt.Sprint(r.OrderedLag), fmt.Sprint(r.Divergent), fmt.Sprint(r.Undecided),
+			t.Row(grid.Column(r.System, len(r.Off) > 0), r.Path, r.promise(), word, fmt.Sprint(r.Linearizable), fmt.Sprint(r.OrderedLag), fmt.Sprint(r.Divergent), fmt.Sprint(r.Undecided),
 				r.stale(), fmt.Sprintf("%.0f", r.LagWorstMS), fmt.Sprintf("%.0f", r.BehindMax), fmt.Sprint(r.NeverConverged), anomalyRuns(r))
 		}
-		m.table(t)
+		all = append(all, CompareTable{rows[i].Trouble, t})
 		i = n
 	}
-	return m.write(w, "tables", "The JSON report contains everything.")
+	return all
 }

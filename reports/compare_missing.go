@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/stalemate-io/stalemate/internal/junit"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 
 // CompareMissing is what a comparison has no result for, and why.
@@ -13,13 +14,17 @@ type CompareMissing struct {
 	// Seed is that of a run that failed; nil for a system that was skipped.
 	Seed  *uint64 `json:"seed,omitempty"`
 	Error string  `json:"error"`
+	// Trouble is set if only that is missing, and WithoutGuard if it had switched off a guard.
+	Trouble      string `json:"trouble,omitempty"`
+	WithoutGuard bool   `json:"without_guard,omitempty"`
 }
 
 func (m CompareMissing) name() string {
+	name := grid.Column(m.System, m.WithoutGuard) + prefixed(" under ", m.Trouble)
 	if m.Seed == nil {
-		return m.System
+		return name
 	}
-	return fmt.Sprintf("%s, seed %d", m.System, *m.Seed)
+	return fmt.Sprintf("%s, seed %d", name, *m.Seed)
 }
 
 // missing returns a sentence for each run that failed and each system that was skipped,

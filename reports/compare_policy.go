@@ -7,11 +7,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 
 // CompareRuling is the result of comparing many runs with a policy.
 type CompareRuling struct {
-	// Policy is the name of the file.
+	// Policy is the name of the file; empty if only flags require something.
 	Policy string `json:"policy"`
 	// Answer is violated if a run violated a request, and undecided if a run is undecided
 	// and none violated one.
@@ -41,6 +42,10 @@ type CompareAnswer struct {
 	Why  string `json:"why,omitempty"`
 	// Excused says why violations are allowed.
 	Excused string `json:"excused,omitempty"`
+	// About is as in a policy.Finding.
+	About checker.About `json:"about,omitempty"`
+	// GuardOff is the guard that the trouble had switched off, if any.
+	GuardOff string `json:"guard_off,omitempty"`
 }
 
 // Add adds the result of the run with a seed.
@@ -110,7 +115,7 @@ func (r *CompareRuling) table() *Table {
 	t := NewTable("trouble", "system", "asked", "by", "", "runs")
 	for i := range r.Answers {
 		a := &r.Answers[i]
-		t.Row(a.Trouble, a.System, a.name(), from(a.From), a.word(), a.tally())
+		t.Row(a.Trouble, a.column(), a.name(), from(a.From), a.word(), a.tally())
 	}
 	return t
 }
@@ -127,7 +132,7 @@ func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
 	for i := range r.Answers {
 		a := &r.Answers[i]
 		if worst := a.worst(); worst != "" {
-			p.wrap("  ", 4, fmt.Sprintf("%s under %s, %s: %s", a.System, a.Trouble, a.name(), worst))
+			p.wrap("  ", 4, fmt.Sprintf("%s under %s, %s: %s", a.column(), a.Trouble, a.name(), worst))
 		}
 		if a.Excused != "" {
 			excuses = append(excuses, a.Excused)
@@ -145,3 +150,6 @@ func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
 func (a *CompareAnswer) name() string {
 	return (&checker.Requirement{Path: a.Path, Asked: a.Asked}).Name()
 }
+
+// column returns the system as the table of troubles names it.
+func (a *CompareAnswer) column() string { return grid.Column(a.System, a.GuardOff != "") }

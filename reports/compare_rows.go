@@ -22,8 +22,10 @@ type Comparison struct {
 	Skipped []CompareMissing `json:"skipped_systems,omitempty"`
 	// Notes name the faults that a run did not get, or that had no effect.
 	Notes []string `json:"notes,omitempty"`
-	// Ruling is the result for a policy, nil if there is none.
+	// Ruling is the result for a policy and other requirements, nil if there are none.
 	Ruling *CompareRuling `json:"policy,omitempty"`
+	// Troubles has the cells of the table of troubles by systems. Unlike Rows, it also has push with the guard that a trouble switches off.
+	Troubles []CompareCell `json:"troubles,omitempty"`
 }
 
 // CompareRow is the result for one read path of one system over many runs under one kind

@@ -29,7 +29,7 @@ func (s Survey) result(all []finding) *reports.Comparison {
 			key := family.Name + " " + system + " " + path
 			row := rows[key]
 			if row == nil {
-				row = &reports.CompareRow{Trouble: family.Name, System: system, Path: path, Promise: Promises(system)[path], Off: family.OffIn(system)}
+				row = &reports.CompareRow{Trouble: family.Name, System: system, Path: path, Promise: Promises(system)[path], Off: family.With(s.On[system]).OffIn(system)}
 				rows[key] = row
 				order = append(order, key)
 			}

@@ -32,6 +32,14 @@ type Survey struct {
 	// Progress, if not nil, is called after each run. It is never called concurrently.
 	Progress             func(done, of int)
 	Warmup, Load, Settle time.Duration
+	// On has the guards to switch on, by system. No family switches these off.
+	On map[string][]string
+}
+
+// With returns a family that leaves some guards on.
+func (f Family) With(guards []string) Family {
+	f.Off = slices.DeleteFunc(slices.Clone(f.Off), func(guard string) bool { return slices.Contains(guards, guard) })
+	return f
 }
 
 type task struct {
@@ -91,7 +99,8 @@ func (s Survey) one(ctx context.Context, t task) finding {
 		Warmup: s.Warmup, Load: s.Load, Settle: s.Settle,
 		Schedule: func(k *Cluster) []sim.Fault { return family.Schedule(k, s.Warmup, s.Warmup+s.Load) },
 	}
-	r.Off = family.OffIn(r.System)
+	r.On = s.On[r.System]
+	r.Off = family.With(r.On).OffIn(r.System)
 	o, err := r.Run(ctx)
 	if err != nil {
 		return finding{task: t, err: err}

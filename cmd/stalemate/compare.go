@@ -18,7 +18,7 @@ import (
 
 // newCompare returns the command that compares systems under the same trouble.
 func newCompare() *cobra.Command {
-	s := toys.Survey{Systems: processes.Systems(), Warmup: 6 * time.Second}
+	s := simulatedComparison{Survey: toys.Survey{Systems: processes.Systems(), Warmup: 6 * time.Second}}
 	var only []string
 	var asJSON bool
 	var on string
@@ -27,7 +27,7 @@ func newCompare() *cobra.Command {
 		Use:   "compare",
 		Short: "Compare systems under the same faults",
 		Long: `compare runs several systems with the same clients, seeds and faults. It checks
-every read path of every run, and prints one table.
+every read path of every run, and prints the results as tables.
 
 By default, it simulates two small models of Kafka's control plane: push and
 kraft. The same flags then give the same table on any machine.
@@ -41,7 +41,13 @@ others go on. Without --systems, these are compared:
 --on local skips those that are not installed. --on docker pulls missing images,
 but Kafka's only if --systems names it.
 
-The columns of the table:
+--trouble plays ways in which Kafka's metadata can diverge. With real nodes, it
+takes the place of --faults, and compares push, kraft and, if installed, both
+modes of Kafka. If a trouble switches off a guard of push, push also runs with
+all guards. The last table has each trouble on each system. --report html adds
+their stories, and their pictures side by side.
+
+The columns of the tables of read paths:
   linear      runs in which every read returned the newest value
   lag         runs with stale reads that a single order explains
   diverge     runs that no single order explains, or where a node stayed wrong
@@ -56,13 +62,24 @@ The lines below a row count the runs with each kind of anomaly. Columns that do
 not fit the terminal are left out. --json has them all.
 
 ` + exitCodes(map[int]string{
-			exitHolds: "every run met the policy, or there is no policy", exitViolated: "a run violated the policy",
-			exitUndecided: "a run is undecided", exitFailed: "a run failed",
+			exitHolds: "every run met the policy and --fail-on, or there is neither", exitViolated: "a run violated them",
+			exitUndecided: "a run is undecided, or a real one missed the moment of its trouble", exitFailed: "a run failed",
 		}),
+		Example: `  stalemate compare --seeds 10 --report html=troubles.html
+
+  # With a real ZooKeeper, push fails without its guard.
+  stalemate compare --on local --trouble write-then-crash --fail-on divergence`,
 		Args: arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			defer collectLess()()
+			if err := checkGuards(s.guardsOn); err != nil {
+				return err
+			}
 			if on != "sim" {
+				if err := real.chooseTroubles(cmd, only); err != nil {
+					return err
+				}
+				real.guardsOn = s.guardsOn
 				real.on, real.seeds, real.first = on, 1, int64(s.First)
 				if cmd.Flags().Changed("seeds") {
 					real.seeds = s.Seeds
@@ -80,39 +97,15 @@ not fit the terminal are left out. --json has them all.
 				return err
 			}
 			s.Families = families
-			if s.Seeds < 1 {
-				return fmt.Errorf("--seeds %d: expected at least 1", s.Seeds)
-			}
-			for _, system := range s.Systems {
-				if !slices.Contains(processes.Systems(), system) {
-					return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
-				}
-			}
-			asked, err := newCompared(cmd)
-			if err != nil {
-				return err
-			}
-			s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
-				asked.addSimulated(cmd.Context(), family, system, seed, o)
-			}
-			start := time.Now()
-			r, err := s.Run(cmd.Context())
-			if err != nil {
-				return &exitError{exitFailed, err}
-			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "%.0f simulated seconds per second\n", r.Simulated/time.Since(start).Seconds())
-			r.Ruling = asked.ruling(r.Rows)
-			if err := printComparison(cmd.OutOrStdout(), r, families, asJSON); err != nil {
-				return &exitError{exitFailed, err}
-			}
-			return finishComparison(cmd, r, asJSON)
+			return s.run(cmd, asJSON)
 		},
 	}
 	f := c.Flags()
 	choose(f, &on, "on", "where to run: sim (the simulator), local (processes on this machine) or docker (containers)", "sim", "local", "docker")
 	f.IntVar(&s.Seeds, "seeds", 20, "runs of each system, for each kind of --trouble (default: 20 simulated, 1 real)")
 	f.Uint64Var(&s.First, "first-seed", 1, "seed of the first run")
-	f.StringSliceVar(&only, "trouble", nil, "faults to simulate, with --on sim: "+familyNames()+" (default: all)")
+	f.StringSliceVar(&only, "trouble", nil, "troubles to play, or all: "+familyNames()+"; storm is only simulated (default: all with --on sim)")
+	f.StringSliceVar(&s.guardsOn, "guards-on", nil, `protections of push or kraft to switch on, whatever the trouble; see "stalemate lab guards"`)
 	f.StringSliceVar(&s.Systems, "systems", s.Systems, "systems to compare, separated by commas (default: all that can run)")
 	f.DurationVar(&s.Load, "time", 20*time.Second, "how long clients run, with --on sim")
 	formerly(f, "time", "load", f.Lookup("time").Value)
@@ -120,7 +113,7 @@ not fit the terminal are left out. --json has them all.
 	f.IntVar(&s.Workers, "workers", 0, "simulated runs at a time (default: one for each core)")
 	f.BoolVar(&asJSON, "json", false, "print the table as JSON")
 	f.Lookup("seeds").DefValue, f.Lookup("systems").DefValue = "0", "[]" // the texts have the defaults
-	inGroup(f, systems.GroupCluster, "on", "systems", "workers")
+	inGroup(f, systems.GroupCluster, "on", "systems", "guards-on", "workers")
 	inGroup(f, systems.GroupLoad, "time", "settle", "seeds", "first-seed")
 	usual(f, "time")
 	inGroup(f, systems.GroupFaults, "trouble")
@@ -140,11 +133,11 @@ func familyNames() (names string) {
 }
 
 func familiesNamed(names []string) ([]toys.Family, error) {
-	if len(names) == 0 {
-		return toys.Families(), nil
-	}
 	var out []toys.Family
 	for _, name := range names {
+		if name == "all" {
+			continue
+		}
 		n := len(out)
 		for _, f := range toys.Families() {
 			if f.Name == name {
@@ -155,30 +148,23 @@ func familiesNamed(names []string) ([]toys.Family, error) {
 			return nil, fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, strings.Split(familyNames(), ", ")))
 		}
 	}
+	if len(names) == 0 || slices.Contains(names, "all") {
+		return toys.Families(), nil
+	}
 	return out, nil
 }
 
-func printComparison(w io.Writer, r *reports.Comparison, families []toys.Family, asJSON bool) error {
-	if asJSON {
-		return printJSON(w, r)
-	}
-	titles := map[string]string{}
-	for _, f := range families {
-		titles[f.Name] = f.Name + ": " + f.About
-		for _, off := range f.Off {
-			titles[f.Name] += " (push without " + off + ")"
+// printRows prints the read paths under each trouble, below its title and the guards that were off.
+func printRows(w io.Writer, rows []reports.CompareRow, title func(trouble string) string) error {
+	without := map[string]string{}
+	for _, r := range rows {
+		if len(r.Off) > 0 {
+			without[r.Trouble] = " (" + r.System + " without " + strings.Join(r.Off, ", ") + ")"
 		}
 	}
-	rows := slices.Clone(r.Rows)
-	for i := range rows {
-		rows[i].Trouble = titles[rows[i].Trouble]
+	rows = slices.Clone(rows)
+	for i, r := range rows {
+		rows[i].Trouble = title(r.Trouble) + without[r.Trouble]
 	}
-	if err := reports.Compare(w, rows, textStyle(w)); err != nil {
-		return err
-	}
-	fmt.Fprintf(w, "\nSeeds: %d from %d on. Simulated: %.0f seconds.\n", r.Seeds, r.First, r.Simulated)
-	for _, i := range r.Invariants {
-		fmt.Fprintln(w, "invariant broken:", i)
-	}
-	return nil
+	return reports.Compare(w, rows, textStyle(w))
 }

@@ -5,56 +5,70 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// compared compares every run of a comparison with a policy. Without one nothing is
-// required: a comparison shows what systems do, and most of them promise less than
-// the requirements that would apply.
+// compared compares every run of a comparison with a policy and the conditions of flags. Without them not even the promises
+// are required: a comparison shows what systems do.
 type compared struct {
-	policy *policy.Policy
-	asked  map[request]*reports.CompareAnswer
-	notes  map[string]bool
-	// required is the policy as the runs keep it.
-	required *runs.Required
+	options judge.Options
+	asked   map[request]*reports.CompareAnswer
+	notes   map[string]bool
 }
 
-// request is a policy's request for one read path under one kind of trouble.
-type request struct{ trouble, system, path, asked, from string }
+// contender is a system under one kind of trouble.
+type contender struct{ trouble, system, guardOff string }
+
+func (t troubleRun) contender() contender {
+	return contender{t.Trouble, t.system(), strings.Join(t.off, ",")}
+}
+
+// request is a requirement for one read path of a contender.
+type request struct {
+	contender
+	path, asked, from string
+}
 
 // newCompared reads the policy of the command.
 func newCompared(c *cobra.Command) (*compared, error) {
 	o, err := judgeOptions(c, checker.Options{})
-	return &compared{o.Policy, map[request]*reports.CompareAnswer{}, map[string]bool{}, o.Required()}, err
+	return &compared{o, map[request]*reports.CompareAnswer{}, map[string]bool{}}, err
 }
 
-// addRun judges one run of a real system.
-func (c *compared) addRun(ctx context.Context, trouble, system string, seed uint64, r experiment.Result) {
-	if c.policy != nil {
-		c.add(trouble, system, seed, judge.Rule(ctx, judge.OfRun(r.Run), r.Verdict, judge.Options{Policy: c.policy, Now: now()}).Ruling)
+func (c *compared) requiresSomething() bool {
+	return c.options.Policy != nil || len(c.options.FailOn) > 0 || c.options.MaxOverlap > 0
+}
+
+// addMoment requires that a real run has brought about its trouble.
+func (c *compared) addMoment(t troubleRun, v *checker.Verdict) {
+	f := policy.Finding{Asked: "the moment comes", About: checker.AboutRun, From: "--trouble", Answer: checker.Holds}
+	if m := cmp.Or(momentOf(v), &checker.TestedTrouble{Text: "the run ended too soon"}); !m.MomentCame {
+		f.Answer = checker.Undecided
+		f.Why = m.Text
 	}
+	c.add(t.contender(), uint64(t.Seed), &policy.Ruling{Findings: []policy.Finding{f}})
 }
 
 // addSimulated judges one simulation.
-func (c *compared) addSimulated(ctx context.Context, trouble, system string, seed uint64, outcome *toys.Outcome) {
-	if c.policy != nil {
-		s := judge.Subject{Events: outcome.Events, Simulated: system}
-		o := judge.Options{Check: checker.Options{Model: checker.Leadership}, Policy: c.policy, Now: now()}
-		c.add(trouble, system, seed, judge.Rule(ctx, s, outcome.Verdict, o).Ruling)
+func (c *compared) addSimulated(ctx context.Context, t troubleRun, outcome *toys.Outcome) {
+	if c.requiresSomething() {
+		s := judge.Subject{Events: outcome.Events, Simulated: t.system()}
+		o := c.options
+		o.Check.Model = checker.Leadership
+		c.add(t.contender(), uint64(t.Seed), judge.Rule(ctx, s, outcome.Verdict, o).Ruling)
 	}
 }
 
 // add counts the ruling on one run. The order of runs does not matter.
-func (c *compared) add(trouble, system string, seed uint64, ruling *policy.Ruling) {
+func (c *compared) add(who contender, seed uint64, ruling *policy.Ruling) {
 	for _, note := range ruling.Notes {
 		c.notes[note] = true
 	}
@@ -63,23 +77,25 @@ func (c *compared) add(trouble, system string, seed uint64, ruling *policy.Rulin
 		if f.Level == checker.None && f.Answer != checker.Undecided {
 			continue // nothing is required of it, except a run that is not in doubt
 		}
-		at := request{trouble, system, f.Path, f.Asked, f.From}
+		at := request{who, f.Path, f.Asked, f.From}
 		a := c.asked[at]
 		if a == nil {
-			a = &reports.CompareAnswer{Trouble: trouble, System: system, Path: f.Path, Asked: f.Asked, From: f.From}
+			a = &reports.CompareAnswer{Trouble: who.trouble, System: who.system, GuardOff: who.guardOff, Path: f.Path, Asked: f.Asked, About: f.About, From: f.From}
 			c.asked[at] = a
 		}
 		a.Add(seed, f)
 	}
 }
 
-// ruling returns the summary, in the order of the table's rows; nil if there is no
-// policy.
+// ruling returns the summary, in the order of the table's rows; nil if nothing was required.
 func (c *compared) ruling(rows []reports.CompareRow) *reports.CompareRuling {
-	if c.policy == nil {
+	if !c.requiresSomething() && len(c.asked) == 0 {
 		return nil
 	}
-	r := &reports.CompareRuling{Policy: c.policy.Name, Answer: checker.Holds, Notes: slices.Sorted(maps.Keys(c.notes))}
+	r := &reports.CompareRuling{Answer: checker.Holds, Notes: slices.Sorted(maps.Keys(c.notes))}
+	if p := c.options.Policy; p != nil {
+		r.Policy = p.Name
+	}
 	for _, a := range c.asked {
 		r.Answers = append(r.Answers, *a)
 		if n := a.Counts(); policy.Worse(n, r.Answer) {
@@ -90,7 +106,8 @@ func (c *compared) ruling(rows []reports.CompareRow) *reports.CompareRuling {
 		return slices.IndexFunc(rows, func(r reports.CompareRow) bool { return r.Trouble == a.Trouble && r.System == a.System })
 	}
 	slices.SortFunc(r.Answers, func(a, b reports.CompareAnswer) int {
-		return cmp.Or(cmp.Compare(row(&a), row(&b)), cmp.Compare(a.Path, b.Path), cmp.Compare(a.Asked, b.Asked), cmp.Compare(a.From, b.From))
+		return cmp.Or(cmp.Compare(row(&a), row(&b)), cmp.Compare(a.GuardOff, b.GuardOff),
+			cmp.Compare(a.Path, b.Path), cmp.Compare(a.Asked, b.Asked), cmp.Compare(a.From, b.From))
 	})
 	return r
 }

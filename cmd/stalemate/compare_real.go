@@ -15,10 +15,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/toys"
 )
 
 // Settings that are the same for all systems of a comparison: a fault lasts longer
@@ -38,7 +40,7 @@ const (
 )
 
 // realComparison runs systems as processes or in containers, one after the other,
-// under the same schedule of faults.
+// under the same schedule of faults, or under the same troubles.
 type realComparison struct {
 	on      string
 	systems []string // empty for all that can run here
@@ -46,7 +48,11 @@ type realComparison struct {
 	seeds   int
 	faults  string
 	store   string
+	// troubles, if there are any, take the place of faults.
+	troubles []string
+	guardsOn []string
 
+	table   troubleTable
 	asked   *compared
 	report  *progress
 	skipped []reports.CompareMissing
@@ -59,7 +65,6 @@ func (l *realComparison) bind(f *pflag.FlagSet) {
 	inGroup(f, groupOutput, "store")
 	onlyWith(f, "--on local or --on docker", "trouble", "faults")
 	onlyWith(f, "--on local or --on docker", "", "store")
-	onlyWith(f, "--on sim", "faults", "trouble")
 	onlyWith(f, "--on sim", "", "time", "settle", "workers")
 }
 
@@ -68,7 +73,12 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 	if l.seeds < 1 {
 		return fmt.Errorf("--seeds %d: expected at least 1", l.seeds)
 	}
-	all, err := l.experiments(c.Context())
+	l.table.program = c.Root().Name()
+	plan := l.planFaults
+	if len(l.troubles) > 0 {
+		plan = l.planTroubles
+	}
+	all, err := plan(c.Context())
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
@@ -76,16 +86,16 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 		return err
 	}
 	began := time.Now()
-	result := l.survey(c.Context(), all)
+	result := l.survey(c, all)
 	if err := l.print(c.OutOrStdout(), result, time.Since(began), asJSON); err != nil {
 		return &exitError{exitFailed, err}
 	}
 	return finishComparison(c, result, asJSON)
 }
 
-// experiments returns the experiment on each system. They do not differ in anything
+// planFaults returns the experiment on each system. They do not differ in anything
 // else.
-func (l *realComparison) experiments(ctx context.Context) (all []experiment.Experiment, err error) {
+func (l *realComparison) planFaults(ctx context.Context) (all []plannedRun, err error) {
 	faults, err := nemesis.Parse(l.faults, nemesis.Settings{})
 	if err != nil {
 		return nil, err
@@ -96,6 +106,7 @@ func (l *realComparison) experiments(ctx context.Context) (all []experiment.Expe
 	chosen, err := l.chosen(ctx)
 	for _, s := range chosen {
 		s.Bear(comparedPatience)
+		switchOn(s, l.guardsOn)
 		x := experiment.New(s)
 		x.Workload = cmp.Or(s.Describe().Workloads[0].Extends, x.Workload) // more clients could mean more faults
 		x.Name, x.Store, x.Place = "compare-"+s.Describe().Name, l.store, systems.Place(l.on)
@@ -103,7 +114,7 @@ func (l *realComparison) experiments(ctx context.Context) (all []experiment.Expe
 		x.Load, x.Settle = time.Duration(len(faults))*x.FaultEvery, comparedSettle
 		switch refused := x.Check(); {
 		case refused == nil:
-			all = append(all, x)
+			all = append(all, plannedRun{troubleRun: troubleRun{Experiment: x}})
 		case len(l.systems) == 0:
 			l.skip(s.Describe().Name, refused)
 		default:
@@ -145,49 +156,66 @@ func (l *realComparison) chosen(ctx context.Context) (chosen []systems.System, e
 	}
 	for _, name := range names {
 		s := experiment.Named(name)
-		if len(l.systems) == 0 {
-			if err := s.Find(ctx, systems.Place(l.on)); err != nil {
-				l.skip(name, err)
-				continue
-			}
-		} else if !slices.Contains(l.systems, name) {
-			continue
+		if slices.Contains(l.systems, name) || (len(l.systems) == 0 && l.isUsual(ctx, s)) {
+			chosen = append(chosen, s)
 		}
-		chosen = append(chosen, s)
 	}
 	return chosen, nil
 }
 
+// isUsual reports whether a system is compared without being named.
+func (l *realComparison) isUsual(ctx context.Context, s systems.System) bool {
+	place := systems.Place(l.on)
+	if len(l.troubles) > 0 {
+		if _, isModel := s.(*toys.System); isModel {
+			return true // a pipeline must not pass because ZooKeeper is missing
+		}
+		if s.Shape(place).Updates.By == "" {
+			return false
+		}
+	}
+	err := s.Find(ctx, place)
+	if err != nil {
+		l.skip(s.Describe().Name, err)
+	}
+	return err == nil
+}
+
 // survey runs every system with every seed. It goes on after a run that fails, and returns
 // what it has if it is interrupted.
-func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment) *reports.Comparison {
+func (l *realComparison) survey(c *cobra.Command, all []plannedRun) *reports.Comparison {
+	ctx := c.Context()
 	result := &reports.Comparison{Seeds: l.seeds, First: uint64(l.first), Skipped: l.skipped}
 	rows := make([][]reports.CompareRow, len(all))
 	for n := range l.seeds * len(all) {
 		i := n % len(all)
-		x, d := all[i], all[i].System.Describe()
+		x := all[i]
 		x.Seed = l.first + int64(n/len(all))
-		x.Required = l.asked.required
-		r, err := conduct(ctx, l.report, x)
+		x.Required = l.asked.options.Required()
+		r, err := conduct(ctx, l.report, x.Experiment)
 		interrupted := ctx.Err() != nil
 		if interrupted {
 			err = errors.New("interrupted; no further run was started")
 		}
 		if err == nil {
-			l.asked.addRun(ctx, l.faults, d.Name, uint64(x.Seed), r)
-			rows[i] = l.add(rows[i], d, r, x.Seed)
-			for _, gap := range l.gaps(r.Verdict.Tested) {
-				result.Notes = append(result.Notes, fmt.Sprintf("%s, seed %d: %s", d.Name, x.Seed, gap))
+			result.Notes = append(result.Notes, l.judge(c, x.troubleRun, r)...)
+			if !x.isGuardedTwin {
+				rows[i] = l.add(rows[i], x.troubleRun, r)
 			}
 			continue
 		}
-		l.report.say("%s failed: %v", d.Name, err)
-		result.Failed = append(result.Failed, reports.CompareMissing{System: d.Name, Seed: new(uint64(x.Seed)), Error: err.Error()})
+		l.report.say("%s failed: %v", x.system(), err)
+		failed := reports.CompareMissing{System: x.system(), WithoutGuard: len(x.off) > 0, Seed: new(uint64(x.Seed)), Error: err.Error()}
+		if len(l.troubles) > 0 {
+			failed.Trouble = x.Trouble
+		}
+		result.Failed = append(result.Failed, failed)
 		if interrupted {
 			break
 		}
 	}
 	result.Rows = slices.Concat(rows...)
+	result.Troubles = l.table.cells()
 	result.Ruling = l.asked.ruling(result.Rows)
 	if r := result.Ruling; r != nil && r.Answer == checker.Holds && len(result.Failed) > 0 {
 		r.Answer, r.Notes = checker.Undecided, append(r.Notes, "runs that failed could not be judged")
@@ -195,12 +223,38 @@ func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment
 	return result
 }
 
+// contender returns what a run counts for.
+func (l *realComparison) contender(t troubleRun) contender {
+	if len(l.troubles) > 0 {
+		return t.contender()
+	}
+	return contender{trouble: l.faults, system: t.system()}
+}
+
+// judge compares a run with what is required. That of a trouble also gets its place in the table, and its own page.
+func (l *realComparison) judge(c *cobra.Command, t troubleRun, r experiment.Result) (notes []string) {
+	ruled := judge.Rule(c.Context(), judge.OfRun(r.Run), r.Verdict, l.asked.options)
+	if l.asked.requiresSomething() {
+		l.asked.add(l.contender(t), uint64(t.Seed), ruled.Ruling)
+	}
+	if len(l.troubles) > 0 {
+		l.asked.addMoment(t, r.Verdict)
+		l.table.add(t, r)
+		leavePage(c, reportedRun(ruled), true)
+		return nil
+	}
+	for _, gap := range l.gaps(r.Verdict.Tested) {
+		notes = append(notes, fmt.Sprintf("%s, seed %d: %s", t.system(), t.Seed, gap))
+	}
+	return notes
+}
+
 // gaps says where a run fell short of the faults in the table's header.
 func (l *realComparison) gaps(tested *checker.Tested) (gaps []string) {
 	if tested == nil {
 		return nil
 	}
-	faults, _ := nemesis.Parse(l.faults, nemesis.Settings{}) // experiments has checked them
+	faults, _ := nemesis.Parse(l.faults, nemesis.Settings{}) // planFaults has checked them
 	for _, f := range faults {
 		switch i := slices.IndexFunc(tested.Faults, func(t checker.TestedFault) bool { return t.Name == f.Name() }); {
 		case i < 0:
@@ -213,8 +267,14 @@ func (l *realComparison) gaps(tested *checker.Tested) (gaps []string) {
 }
 
 // add adds a run to the rows of its system.
-func (l *realComparison) add(rows []reports.CompareRow, d systems.Description, r experiment.Result, seed int64) []reports.CompareRow {
+func (l *realComparison) add(rows []reports.CompareRow, t troubleRun, r experiment.Result) []reports.CompareRow {
+	d := t.System.Describe()
 	paths := d.Workloads[0].Paths
+	for _, w := range d.Workloads {
+		if len(l.troubles) > 0 && w.Name == toys.Leadership {
+			paths = w.Paths
+		}
+	}
 	for _, path := range paths {
 		p := comparedVerdict(r.Verdict, path.Name, len(paths) == 1)
 		if p == nil {
@@ -223,9 +283,9 @@ func (l *realComparison) add(rows []reports.CompareRow, d systems.Description, r
 		i := slices.IndexFunc(rows, func(r reports.CompareRow) bool { return r.Path == path.Name })
 		if i < 0 {
 			i = len(rows)
-			rows = append(rows, reports.CompareRow{Trouble: l.faults, System: d.Name, Path: path.Name, Promise: p.Promise})
+			rows = append(rows, reports.CompareRow{Trouble: l.contender(t).trouble, System: d.Name, Off: t.off, Path: path.Name, Promise: p.Promise})
 		}
-		rows[i].Add(uint64(seed), p)
+		rows[i].Add(uint64(t.Seed), p)
 		rows[i].AddOffsets(r.OffsetsBehind)
 	}
 	return rows
@@ -252,11 +312,13 @@ func (l *realComparison) print(w io.Writer, r *reports.Comparison, took time.Dur
 	if asJSON {
 		return printJSON(w, r)
 	}
-	rows := slices.Clone(r.Rows)
-	for i := range rows {
-		rows[i].Trouble = strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
+	title := func(trouble string) string {
+		if len(l.troubles) > 0 {
+			return trouble
+		}
+		return strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
 	}
-	if err := reports.Compare(w, rows, textStyle(w)); err != nil {
+	if err := printRows(w, r.Rows, title); err != nil {
 		return err
 	}
 	if err := reports.CompareErrors(w, r, textStyle(w)); err != nil {

@@ -23,6 +23,11 @@ func TestComparisonsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"a system that is none", []string{"--on=local", "--systems=consul"}, `no system "consul" --on local: expected zookeeper, `},
 		{"a fault that is none", []string{"--on=local", "--faults=flood"}, `"flood"`},
 		{"no fault at all", []string{"--on=local", "--faults=none"}, "at least one fault"},
+		{"a trouble that is none", []string{"--on=local", "--trouble=lost-posh"}, "did you mean lost-push?"},
+		{"a trouble that no system can have", []string{"--on=local", "--trouble=lost-push", "--systems=etcd"}, "etcd: "},
+		{"a guard that is none", []string{"--guards-on=luck"}, `has a guard "luck"`},
+		{"storm is only a warning, as in releases", []string{"--on=local", "--trouble=storm", "--seeds=0"}, "warning: --trouble storm has no effect"},
+		{"so is a trouble beside faults", []string{"--on=local", "--trouble=lost-push", "--faults=none"}, "warning: --trouble has no effect"},
 		{"no run at all", []string{"--on=local", "--seeds=0"}, "expected at least 1"},
 	}
 	for _, test := range tests {
@@ -56,9 +61,9 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 		"quorum": verdict(checker.ClassOrderedLag, checker.Linearizable, checker.Violated, 2, 40),
 		"broker": verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 0, 0),
 	}}
-	kraft := experiment.Named("kraft").Describe()
-	rows := l.add(nil, kraft, experiment.Result{Verdict: one, OffsetsBehind: map[string]int64{"broker": 5}}, 7)
-	rows = l.add(rows, kraft, experiment.Result{Verdict: two, OffsetsBehind: map[string]int64{"broker": 2}}, 8)
+	kraft := troubleRun{Experiment: experiment.New(experiment.Named("kraft"))}
+	rows := l.add(nil, kraft, experiment.Result{Verdict: one, OffsetsBehind: map[string]int64{"broker": 5}})
+	rows = l.add(rows, kraft, experiment.Result{Verdict: two, OffsetsBehind: map[string]int64{"broker": 2}})
 	var b strings.Builder
 	if err := l.print(&b, &reports.Comparison{Seeds: 2, First: 7, Rows: rows}, 100*time.Second, false); err != nil {
 		t.Fatal(err)
@@ -86,7 +91,7 @@ func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
 		if len(paths) > 1 {
 			v.Paths = map[string]*checker.Verdict{paths[0].Name: {Reads: 7}}
 		}
-		rows := (&realComparison{}).add(nil, d, experiment.Result{Verdict: v}, 1)
+		rows := (&realComparison{}).add(nil, troubleRun{Experiment: experiment.New(system)}, experiment.Result{Verdict: v})
 		if len(rows) != 1 || rows[0].Path != paths[0].Name || rows[0].Reads != 7 {
 			t.Errorf("%s: %+v", d.Name, rows)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -32,12 +33,15 @@ func TestAComparisonIsReported(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if _, paths, found := bytes.Cut(text, []byte("## All read paths")); found {
+			text = paths
+		}
 		// The summary has the heads of its table as well.
 		if n := strings.Count(string(text), row); n != len(r.Rows) && n != len(r.Rows)+1 {
 			t.Errorf("%s has %d rows, expected %d:\n%s", name, n, len(r.Rows), text)
 		}
 	}
-	if out, code := stalemate(t, "", "compare", "--report", "sarif=x"); code != exitUsage || !strings.Contains(out, "expected json, junit or markdown") {
+	if out, code := stalemate(t, "", "compare", "--report", "sarif=x"); code != exitUsage || !strings.Contains(out, "expected html, json, junit or markdown") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -30,10 +31,12 @@ func newDemo() *cobra.Command {
 		Short: "Show when stale-leader reads occur in ZooKeeper, push and kraft",
 		Long: `demo runs prepared experiments, called scenes, and explains what they show.
 
-The default scene is stale-leaders, which takes about a minute. It partitions the
-leader of three systems from the other nodes: a real ZooKeeper, and our own two
-models of Kafka's control plane. A table then shows which nodes served stale
-reads, for how long, and which way to read avoids them.
+The default scene is stale-leaders, which takes about 80 seconds. It partitions
+the leader of three systems from the other nodes: a real ZooKeeper, and our own
+two models of Kafka's control plane. A table shows which nodes served stale
+reads, for how long, and which way to read avoids them. Then a late push makes a
+broker diverge, on a real ZooKeeper. The last table has this and five simulated
+troubles, and --report writes it as a page with their stories.
 
 The other scenes are:
 
@@ -49,7 +52,7 @@ The other scenes are:
 Each experiment is saved as a run below --store, so you can check it again:
 
   stalemate check store/demo-zookeeper/latest`,
-		Example: `  stalemate demo
+		Example: `  stalemate demo --report html=troubles.html
 
   # With ZooKeeper a broker goes back to an old leader. With KRaft it only lags.
   stalemate doctor --get kafka
@@ -58,12 +61,14 @@ Each experiment is saved as a run below --store, so you can check it again:
 		Args:      cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, names []string) error {
 			d := demo{c: c, store: store, seed: seed, place: systems.Place(on), report: newProgress(c.ErrOrStderr())}
+			d.table.program = os.Args[0]
 			return d.run(c.Context(), names)
 		},
 	}
 	c.Flags().StringVar(&on, "on", "local", "where to run: local (processes on this machine) or docker (containers)")
 	c.Flags().StringVar(&store, "store", "store", "folder in which runs are kept")
 	c.Flags().Int64Var(&seed, "seed", 1, "seed for operations, keys, and the times and targets of faults; without it, divergence has a seed for each row")
+	c.Flags().Var(&reportTargets{}, "report", "page of the troubles to write, such as html=troubles.html; repeatable; formats: html, markdown")
 	return c
 }
 
@@ -75,7 +80,26 @@ type demo struct {
 	place  systems.Place
 	report *progress
 
+	mu      sync.Mutex // for the rest, while runs overlap
 	missing []string
+	notes   []string
+	table   troubleTable
+}
+
+// miss records why the demo fails.
+func (d *demo) miss(text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.missing = append(d.missing, text)
+}
+
+// note records what a reader of the table of troubles should know.
+func (d *demo) note(text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !slices.Contains(d.notes, text) {
+		d.notes = append(d.notes, text)
+	}
 }
 
 // sceneNames lists the names of scenes, and then the default one.
@@ -105,6 +129,9 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		names = []string{leadersScene}
 	}
+	if err := d.checkReports(names); err != nil {
+		return &exitError{exitUsage, err}
+	}
 	for i, name := range names {
 		var err error
 		switch name {
@@ -123,14 +150,17 @@ func (d *demo) run(ctx context.Context, names []string) error {
 			return &exitError{exitFailed, fmt.Errorf("scene %s: %w", name, err)}
 		}
 	}
-	if len(d.missing) > 0 {
-		return &exitError{exitViolated, errors.New("the demo did not show what it should: " + strings.Join(d.missing, "; "))}
-	}
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)
 	}
 	d.print("\nTo see these runs in a browser: %s\n", look)
+	if err := d.showTroubles(); err != nil {
+		return err
+	}
+	if len(d.missing) > 0 {
+		return &exitError{exitViolated, errors.New("the demo did not show what it should: " + strings.Join(d.missing, "; "))}
+	}
 	return nil
 }
 
@@ -153,28 +183,51 @@ func (d *demo) play(ctx context.Context, number int, s scene) error {
 }
 
 // untilShown plays rounds until one lacks nothing of what it should show: leaders and times differ
-// with each seed.
+// with each seed. A run that began and failed is repeated too, since a busy machine can cause that.
 func (d *demo) untilShown(title string, rounds int, play func(round int) (lacks string, err error)) (err error) {
 	var lacks string
 	for round := range rounds {
-		if lacks, err = play(round); err != nil || lacks == "" {
+		lacks, err = play(round)
+		switch {
+		case errors.Is(err, errRunFailed) && round+1 < rounds:
+			d.report.say("%s: %v", title, err)
+		case err != nil || lacks == "":
 			return err
+		default:
+			d.report.say("in this run, %s", lacks)
 		}
-		d.report.say("in this run, %s", lacks)
 	}
-	d.missing = append(d.missing, title+": "+lacks)
+	d.miss(title + ": " + lacks)
 	return nil
 }
 
+var errRunFailed = errors.New("the run failed")
+
 // record runs an experiment with the seed of a round, and judges it.
 func (d *demo) record(ctx context.Context, x experiment.Experiment, round int) (experiment.Result, error) {
-	x.Store, x.Seed = d.store, d.seed+int64(round)
-	r, err := conduct(ctx, d.report, x)
+	x.Seed = d.seed + int64(round)
+	return d.conduct(ctx, x, d.report)
+}
+
+// conduct runs an experiment, and keeps it with its page.
+func (d *demo) conduct(ctx context.Context, x experiment.Experiment, report *progress) (experiment.Result, error) {
+	x.Store = d.store
+	r, err := conduct(ctx, report, x)
 	d.leavePage(ctx, r)
-	if err == nil && ctx.Err() != nil {
+	switch {
+	case ctx.Err() != nil:
 		err = errors.New("interrupted")
+	case err != nil && r.Run != nil && len(r.Run.Info.Crashes) == 0:
+		err = fmt.Errorf("%w: %w", errRunFailed, err)
 	}
 	return r, err
+}
+
+// requireFresh fails the demo if a run proves that a path is not linearizable. No later try makes up for that.
+func (d *demo) requireFresh(title string, r experiment.Result, path string) {
+	if p := r.Verdict.Paths[path]; p != nil && p.Levels[checker.Linearizable] == checker.Violated {
+		d.miss(fmt.Sprintf("%s: path %s is not linearizable; see %s", title, path, r.Run.Dir))
+	}
 }
 
 // leavePage writes report.html to the folder of a run that has a verdict. The demo has no policy.
@@ -187,6 +240,9 @@ func (d *demo) leavePage(ctx context.Context, r experiment.Result) {
 }
 
 func (d *demo) print(format string, a ...any) { fmt.Fprintf(d.c.OutOrStdout(), format, a...) }
+
+// tell prints a paragraph.
+func (d *demo) tell(text string) { d.print("%s", reports.Wrap(text, textStyle(d.c.OutOrStdout()))) }
 
 // table returns a table with a row for each read path.
 func table(v *checker.Verdict) string {

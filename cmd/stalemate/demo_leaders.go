@@ -27,21 +27,20 @@ type act struct {
 	experiment.Experiment
 	title string
 	// paths are those in the table. A deposed leader must serve stale reads on the path
-	// deposed, the path fresh must be linearizable, and a node must go back to an older value on
-	// the path regresses. Each may be empty.
-	paths                     []string
-	deposed, fresh, regresses string
-	// certain is true if what the act shows does not depend on luck, so that it gets only one round.
-	certain bool
+	// deposed, and the path fresh, if there is one, must be linearizable.
+	paths          []string
+	deposed, fresh string
 
 	verdict *checker.Verdict
 }
 
 // actRounds is how often an act is tried: a leader may step down before its successor writes.
-const actRounds = 3
+const actRounds = 6
 
-// acts returns the runs of the scene: three real systems under one fault, and the two control
-// planes under one that only the simulator repeats at will.
+// actMoments is at how many different moments these rounds begin their fault.
+const actMoments = 3
+
+// acts returns the runs of the scene: three real systems under one fault.
 func acts(place systems.Place) []*act {
 	cutOff := func(s systems.System, after, lasts, load time.Duration) experiment.Experiment {
 		x := experiment.New(s)
@@ -54,11 +53,6 @@ func acts(place systems.Place) []*act {
 		s.Bear(3 * time.Second)
 		x := cutOff(s, 2*time.Second, 6*time.Second, 11*time.Second)
 		x.Think, x.Timeout, x.Settle = 50*time.Millisecond, 250*time.Millisecond, 3*time.Second
-		return x
-	}
-	late := func(s *toys.System) experiment.Experiment {
-		x := experiment.New(s)
-		x.Name, x.Trouble = "demo-"+s.Describe().Name+"-late", "reordered-push"
 		return x
 	}
 	// After a split vote, the leader would resign before it has a successor.
@@ -74,13 +68,11 @@ func acts(place systems.Place) []*act {
 	return []*act{
 		{Experiment: zk, title: "ZooKeeper", paths: reads, deposed: zookeeper.PathSync, fresh: zookeeper.PathCheck},
 		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, deposed: "leader"},
-		{Experiment: toy(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, deposed: "leader", fresh: "quorum", certain: true},
-		{Experiment: late(toys.NewPush()), title: "push*", paths: []string{"broker"}},
-		{Experiment: late(toys.NewKraft()), title: "kraft*", paths: []string{"broker"}, fresh: "quorum"},
+		{Experiment: toy(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, deposed: "leader", fresh: "quorum"},
 	}
 }
 
-// playLeaders shows when deposed leaders serve stale reads.
+// playLeaders shows when deposed leaders serve stale reads, and then how brokers diverge.
 func (d *demo) playLeaders(ctx context.Context) error {
 	style, all := textStyle(d.c.OutOrStdout()), acts(d.place)
 	d.print("%s", reports.Wrap("Three systems meet the same fault: their leader is cut off from the other nodes, but not from clients. "+
@@ -91,12 +83,10 @@ func (d *demo) playLeaders(ctx context.Context) error {
 		if err := d.perform(ctx, a); err != nil {
 			return fmt.Errorf("%s: %w", a.title, err)
 		}
-		if a.Place != systems.Simulator {
-			d.print("\n%s\n", reports.Wrap(a.story(), style))
-		}
+		d.print("\n%s\n", reports.Wrap(a.story(), style))
 	}
-	d.print("\n%s\n%s", actTable(all, " * Simulated: messages arrive late."), reports.Wrap(moral(all), style))
-	return nil
+	d.print("\n%s\n%s\n", actTable(all), reports.Wrap(moral(all), style))
+	return d.playModels(ctx)
 }
 
 // playKraft plays only the act of kraft, which needs no server.
@@ -106,42 +96,41 @@ func (d *demo) playKraft(ctx context.Context) error {
 	if err := d.perform(ctx, a); err != nil {
 		return err
 	}
-	d.print("\n%s\n%s", reports.Wrap(a.story(), textStyle(d.c.OutOrStdout())), actTable([]*act{a}, ""))
+	d.print("\n%s\n%s", reports.Wrap(a.story(), textStyle(d.c.OutOrStdout())), actTable([]*act{a}))
 	return nil
 }
 
 // perform runs an act until it has shown what it should. A stale read on the fresh path is
 // never tried away.
 func (d *demo) perform(ctx context.Context, a *act) error {
-	rounds := actRounds
-	if a.certain {
-		rounds = 1
-	}
-	return d.untilShown(a.title, rounds, func(round int) (string, error) {
+	return d.untilShown(a.title, actRounds, func(round int) (string, error) {
 		// In a period without slack, the fault begins after exactly Healthy. Each round tries an
 		// earlier moment.
 		x := a.Experiment
-		x.Healthy -= x.Healthy * time.Duration(round) / actRounds
+		x.Healthy -= x.Healthy * time.Duration(round%actMoments) / actMoments
 		x.FaultEvery = x.FaultFor + 2*x.Healthy
 		r, err := d.record(ctx, x, round)
 		if err != nil {
 			return "", err
 		}
-		a.verdict = r.Verdict
-		if p := a.verdict.Paths[a.fresh]; a.fresh != "" && (p == nil || p.Verdict != checker.ClassLinearizable) {
-			d.missing = append(d.missing, fmt.Sprintf("%s: path %s was not shown to be linearizable; see %s", a.title, a.fresh, r.Run.Dir))
-		}
-		return a.lacks(), nil
+		return d.review(a, r), nil
 	})
+}
+
+// review makes a try the act's result, and returns what it lacks.
+func (d *demo) review(a *act, r experiment.Result) (lacks string) {
+	a.verdict = r.Verdict
+	d.requireFresh(a.title, r, a.fresh)
+	return a.lacks()
 }
 
 // lacks returns what the act's run should have shown and did not, or "".
 func (a *act) lacks() string {
-	switch {
-	case a.deposed != "" && a.deposedEpisode() == nil:
+	switch fresh := a.verdict.Paths[a.fresh]; {
+	case a.deposedEpisode() == nil:
 		return "no deposed leader served a stale read on path " + a.deposed
-	case a.regresses != "" && a.regress() == nil:
-		return "no node went back to an older value on path " + a.regresses
+	case a.fresh != "" && (fresh == nil || fresh.Verdict == checker.ClassUndecided):
+		return "path " + a.fresh + " was not shown to be linearizable"
 	}
 	return ""
 }
@@ -155,7 +144,7 @@ func (a *act) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
 }
 
 func (a *act) deposedEpisode() *checker.Episode {
-	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && (a.deposed == "" || e.Path == a.deposed) })
+	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && e.Path == a.deposed })
 }
 
 // story tells what the deposed leader did.
@@ -172,7 +161,7 @@ func (a *act) story() string {
 }
 
 // actTable returns the worst episode of each read path.
-func actTable(all []*act, footnote string) string {
+func actTable(all []*act) string {
 	t := reports.NewTable("system", "path", "verdict", "stale on", "from s", "to s", "reads", "oldest ms")
 	for _, a := range all {
 		title := a.title
@@ -192,26 +181,19 @@ func actTable(all []*act, footnote string) string {
 			title = ""
 		}
 	}
-	return t.String() + "Each row has the worst episode of its path." + footnote + "\n"
+	return t.String() + "Each row has the worst episode of its path.\n"
 }
 
-// moral says which paths avoided stale reads, and which systems diverged.
-func moral(all []*act) string {
-	var fresh, diverged []string
+// moral says which paths avoided stale reads.
+func moral(all []*act) (text string) {
+	var fresh []string
 	for _, a := range all {
-		if p := a.verdict.Paths[a.fresh]; p != nil && p.Verdict == checker.ClassLinearizable && a.Place != systems.Simulator {
+		if p := a.verdict.Paths[a.fresh]; p != nil && p.Verdict == checker.ClassLinearizable {
 			fresh = append(fresh, a.title+"'s "+a.fresh)
 		}
-		if name := a.System.Describe().Name; a.verdict.Verdict == checker.ClassDivergent && !slices.Contains(diverged, name) {
-			diverged = append(diverged, name)
-		}
 	}
-	text := ""
 	if len(fresh) > 0 {
 		text = "Reads that ask a majority were never stale: " + strings.Join(fresh, " and ") + ". "
 	}
-	if slices.Equal(diverged, []string{"push"}) {
-		text += "Only push diverged: one ordered log removes divergence, not lag."
-	}
-	return text
+	return text + "The paths leader and quorum are additions of our models: real KRaft has no linearizable read."
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
@@ -203,13 +204,13 @@ func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := readVerdict(t, "testdata/stored/b33a7ff/zookeeper")
-	c := &compared{policy: p, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{}}
-	c.add("storm", "zookeeper", 1, p.Judge(v, "zookeeper", now()))
+	c := &compared{options: judge.Options{Policy: p}, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{}}
+	c.add(contender{trouble: "storm", system: "zookeeper"}, 1, p.Judge(v, "zookeeper", now()))
 	if got := c.ruling(nil).Answer; got != checker.Holds {
 		t.Errorf("without a doubt the answer is %s", got)
 	}
 	v.Doubt(checker.CodeRunFailed, "the run failed")
-	c.add("storm", "zookeeper", 2, p.Judge(v, "zookeeper", now()))
+	c.add(contender{trouble: "storm", system: "zookeeper"}, 2, p.Judge(v, "zookeeper", now()))
 	if got := c.ruling(nil).Answer; got != checker.Undecided {
 		t.Errorf("with a doubt the answer is %s", got)
 	}

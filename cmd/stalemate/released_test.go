@@ -114,7 +114,6 @@ func TestReleasedCommandLinesAreAccepted(t *testing.T) {
 		"run kafka-zk --faults none --fault-every 3s",
 		"compare --faults kill",
 		"compare --store x",
-		"compare --on local --trouble storm",
 		"compare --on local --load 9s",
 	} {
 		words := strings.Fields(line)

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -82,6 +83,9 @@ func makeRunDir(parent string, start time.Time) (string, error) {
 	return "", fmt.Errorf("%s: expected a free name for the run's folder, found runs at every millisecond", parent)
 }
 
+// linking keeps the runs of one process from using the same temporary link at once.
+var linking sync.Mutex
+
 // link points a symbolic link to a target atomically, so that readers see the old one or
 // the new one. An existing file that is not a link is left alone.
 func link(target, path string) error {
@@ -95,6 +99,8 @@ func link(target, path string) error {
 		_ = os.Symlink(target, path)
 		return nil
 	}
+	linking.Lock()
+	defer linking.Unlock()
 	next := fmt.Sprintf("%s.%d.tmp", path, os.Getpid())
 	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -46,7 +46,7 @@ var (
 
 func drawCopies(e *checker.Episode, v *checker.Verdict) string {
 	f := &copiesFigure{Copies: e.Copies}
-	f.layOutColumns()
+	f.layOutColumns(narrowestColumn, figureRight)
 	f.chooseTints()
 	title := e.Summary()
 	if e.Divergence.IsTold() {
@@ -60,7 +60,13 @@ func drawCopies(e *checker.Episode, v *checker.Verdict) string {
 	} else if cmp.Or(v.Paths[e.Path], v).Verdict == checker.ClassOrderedLag {
 		y = f.drawParagraph(y+2, storyStyle, "This is only lag: one order of the changes explains all answers on this path.")
 	}
-	y = f.drawMoments(y + 16)
+	y = f.drawTable(y + 16)
+	y = f.drawLegend(y + 22)
+	return f.document(math.Round(f.right())+figureMargin, y+14, e.Text)
+}
+
+func (f *copiesFigure) drawTable(top float64) float64 {
+	y := f.drawMoments(top)
 	for lanes := f.Lanes; len(lanes) > 0; {
 		n := 1
 		for n < len(lanes) && isSameCopy(lanes[0], lanes[n]) {
@@ -69,8 +75,7 @@ func drawCopies(e *checker.Episode, v *checker.Verdict) string {
 		y = f.drawCopy(lanes[:n], y)
 		lanes = lanes[n:]
 	}
-	y = f.drawLegend(y + 22)
-	return f.document(math.Round(f.right())+figureMargin, y+14, e.Text)
+	return y
 }
 
 func isSameCopy(a, b divergence.Lane) bool {
@@ -86,9 +91,10 @@ func (f *copiesFigure) roomOf(moment int) float64 {
 	return f.edges[moment+1] - f.edges[moment] - 2*cellGap
 }
 
-func (f *copiesFigure) layOutColumns() {
+// layOutColumns makes the columns reach at least to right.
+func (f *copiesFigure) layOutColumns(narrowest, right float64) {
 	var names, keys float64
-	widths := slices.Repeat([]float64{narrowestColumn}, len(f.Moments))
+	widths := slices.Repeat([]float64{narrowest}, len(f.Moments))
 	for _, lane := range f.Lanes {
 		names = max(names, nameStyle.estimatedWidth(lane.Name), smallStyle.estimatedWidth(lane.Part))
 		keys = max(keys, plainStyle.estimatedWidth(lane.Key))
@@ -100,7 +106,7 @@ func (f *copiesFigure) layOutColumns() {
 	}
 	f.keysLeft = figureMargin + cellGap + min(names, widestName) + 8
 	f.edges = []float64{f.keysLeft + min(keys, widestName) + 8}
-	spare := figureRight - f.edges[0]
+	spare := right - f.edges[0]
 	for _, width := range widths {
 		spare -= width
 	}

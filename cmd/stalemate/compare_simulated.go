@@ -1,0 +1,159 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/toys/processes"
+)
+
+// simulatedComparison runs the models in the simulator, and keeps no run.
+type simulatedComparison struct {
+	toys.Survey
+	guardsOn []string
+	table    troubleTable
+}
+
+func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
+	if s.Seeds < 1 {
+		return fmt.Errorf("--seeds %d: expected at least 1", s.Seeds)
+	}
+	s.On = map[string][]string{}
+	for _, system := range s.Systems {
+		if !slices.Contains(processes.Systems(), system) {
+			return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
+		}
+		s.On[system] = guardsOf(system, s.guardsOn)
+	}
+	asked, err := newCompared(c)
+	if err != nil {
+		return err
+	}
+	s.table.program = c.Root().Name()
+	for _, f := range s.Families { // the order of the cells must not depend on which run ends first
+		for _, system := range s.Systems {
+			for _, t := range s.runsOf(f.Name, system, s.First) {
+				s.table.cellOf(t)
+			}
+		}
+	}
+	s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
+		t := s.runsOf(family, system, seed)[0]
+		s.count(t, o)
+		asked.addSimulated(c.Context(), t, o)
+	}
+	start := time.Now()
+	r, err := s.Run(c.Context())
+	if err != nil {
+		return &exitError{exitFailed, err}
+	}
+	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", r.Simulated/time.Since(start).Seconds())
+	if err := s.addGuarded(c.Context()); err != nil {
+		return &exitError{exitFailed, err}
+	}
+	r.Ruling = asked.ruling(r.Rows)
+	r.Troubles = s.table.cells()
+	if err := s.print(c.OutOrStdout(), r, asJSON); err != nil {
+		return &exitError{exitFailed, err}
+	}
+	if slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil }) {
+		if err := s.addStories(c.Context(), r.Troubles); err != nil {
+			fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
+		}
+	}
+	return finishComparison(c, r, asJSON)
+}
+
+// runsOf is troubleRuns with the times of the survey.
+func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []troubleRun {
+	all := troubleRuns(trouble, system, systems.Simulator, int64(seed), s.guardsOn)
+	for i := range all {
+		all[i].Load = s.Load
+		all[i].Settle = s.Settle
+	}
+	return all
+}
+
+// count confirms the moment of a trial, and adds it to the table.
+func (s *simulatedComparison) count(t troubleRun, o *toys.Outcome) {
+	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
+	v := *o.Verdict
+	v.Tested = &checker.Tested{Trouble: (*checker.TestedTrouble)(family.Confirm(o))}
+	s.table.add(t, experiment.Result{Verdict: &v})
+}
+
+// addGuarded simulates with all guards what has run without one. These runs are only in the table of troubles: pipelines rely on
+// the rows and the ruling that the same flags have always given.
+func (s *simulatedComparison) addGuarded(ctx context.Context) error {
+	for _, system := range s.Systems {
+		guarded := s.Survey
+		guarded.Systems = []string{system}
+		guarded.Families = nil
+		for _, f := range s.Families {
+			if off := f.With(s.guardsOn).OffIn(system); len(off) > 0 {
+				guarded.Families = append(guarded.Families, f.With(off))
+			}
+		}
+		guarded.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
+			s.count(s.runsOf(family, system, seed)[1], o)
+		}
+		if _, err := guarded.Run(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addStories repeats each example as its command would, since a survey keeps no traces from which to tell causes.
+func (s *simulatedComparison) addStories(ctx context.Context, cells []reports.CompareCell) error {
+	store, err := os.MkdirTemp("", "stalemate-compare-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(store)
+	for _, c := range cells {
+		all := s.runsOf(c.Trouble, c.System, uint64(c.Example.Seed))
+		t := all[slices.IndexFunc(all, func(t troubleRun) bool { return slices.Equal(t.off, c.Off) })]
+		t.Store = store
+		r, err := experiment.Run(ctx, t.Experiment, experiment.Watch{})
+		if err := cmp.Or(ctx.Err(), err); err != nil {
+			return err
+		}
+		c.Example.Episode = brokersEpisode(r.Verdict)
+	}
+	return nil
+}
+
+func (s *simulatedComparison) print(w io.Writer, r *reports.Comparison, asJSON bool) error {
+	if asJSON {
+		return printJSON(w, r)
+	}
+	titles := map[string]string{}
+	for _, f := range s.Families {
+		titles[f.Name] = f.Name
+		if slices.Equal(f.With(s.guardsOn).Off, f.Off) { // About tells what happens without the guard
+			titles[f.Name] += ": " + f.About
+		}
+	}
+	if err := printRows(w, r.Rows, func(trouble string) string { return titles[trouble] }); err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "\nSeeds: %d from %d on. Simulated: %.0f seconds.\n", r.Seeds, r.First, r.Simulated)
+	for _, i := range r.Invariants {
+		fmt.Fprintln(w, "invariant broken:", i)
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// brokerPath is the read path that the table of troubles is about: Kafka and both models have it.
+const brokerPath = string(protocol.ReadBroker)
+
+// troubleTable collects runs for the table of troubles by systems, in any order.
+type troubleTable struct {
+	program string // as commands call it
+	tallies []*troubleTally
+}
+
+// troubleTally is a cell with all its runs.
+type troubleTally struct {
+	reports.CompareCell
+	runs []reports.CompareRun
+}
+
+// cellOf returns the cell of a run, which it adds if necessary.
+func (b *troubleTable) cellOf(t troubleRun) *troubleTally {
+	system := t.system()
+	for _, c := range b.tallies {
+		if c.Trouble == t.Trouble && c.System == system && c.Place == t.Place && slices.Equal(c.Off, t.off) {
+			return c
+		}
+	}
+	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.off, Verdicts: map[checker.Class]int{}}}
+	b.tallies = append(b.tallies, c)
+	return c
+}
+
+// add counts a run. Only one that has a folder keeps its story, since there may be thousands of the others.
+func (b *troubleTable) add(t troubleRun, r experiment.Result) {
+	run := reports.CompareRun{Seed: t.Seed, Verdict: brokersClass(t.Place, r.Verdict), Moment: momentOf(r.Verdict), Command: t.command(b.program)}
+	if r.Run != nil {
+		run.Dir = r.Run.Dir
+		run.Episode = brokersEpisode(r.Verdict)
+	}
+	c := b.cellOf(t)
+	c.runs = append(c.runs, run)
+	c.Runs++
+	c.Verdicts[run.Verdict]++
+	if momentCame(run.Moment) {
+		c.Moments++
+	}
+	if p := comparedVerdict(r.Verdict, brokerPath, false); p != nil {
+		c.LagWorstMS = max(c.LagWorstMS, p.StalenessMS.Max)
+	}
+}
+
+// cells returns the cells with their examples. The cells of a trouble show the same seed, unless that would hide a divergence.
+func (b *troubleTable) cells() (all []reports.CompareCell) {
+	for _, c := range b.tallies {
+		merits := b.seedMerits(c.Trouble)
+		if len(c.runs) > 0 {
+			c.Example = new(slices.MaxFunc(c.runs, func(x, y reports.CompareRun) int {
+				return cmp.Or(divergenceMerit(x)-divergenceMerit(y), merits[x.Seed]-merits[y.Seed], cmp.Compare(y.Seed, x.Seed))
+			}))
+		}
+		all = append(all, c.CompareCell)
+	}
+	return all
+}
+
+// seedMerits says how well each seed shows a trouble.
+func (b *troubleTable) seedMerits(trouble string) map[int64]int {
+	merits := map[int64]int{}
+	for _, c := range b.tallies {
+		if c.Trouble != trouble {
+			continue
+		}
+		for _, run := range c.runs {
+			merits[run.Seed] += divergenceMerit(run)
+			if momentCame(run.Moment) {
+				merits[run.Seed]++
+			}
+		}
+	}
+	return merits
+}
+
+// divergenceMerit outweighs the moments of all systems.
+func divergenceMerit(run reports.CompareRun) int {
+	if run.Verdict == checker.ClassDivergent {
+		return 100
+	}
+	return 0
+}
+
+func momentOf(v *checker.Verdict) *checker.TestedTrouble {
+	if v.Tested == nil {
+		return nil
+	}
+	return v.Tested.Trouble
+}
+
+func momentCame(m *checker.TestedTrouble) bool { return m != nil && m.MomentCame }
+
+// brokersClass returns the verdict on what brokers answered. A real run that missed its moment can only show a divergence.
+func brokersClass(place systems.Place, v *checker.Verdict) checker.Class {
+	p := comparedVerdict(v, brokerPath, false)
+	isTested := place == systems.Simulator || momentCame(momentOf(v))
+	if p == nil || (!isTested && p.Verdict != checker.ClassDivergent) {
+		return checker.ClassUndecided
+	}
+	return p.Verdict
+}
+
+// brokersEpisode returns the episode that shows best what brokers did, or nil.
+func brokersEpisode(v *checker.Verdict) *checker.Episode {
+	all := slices.DeleteFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool { return e.Path != brokerPath })
+	if len(all) == 0 {
+		return nil
+	}
+	merit := func(e checker.Episode) (n int) {
+		if e.Diverges() {
+			n += 2
+		}
+		if e.Copies != nil {
+			n++
+		}
+		return n
+	}
+	return new(slices.MaxFunc(all, func(a, b checker.Episode) int { return merit(a) - merit(b) }))
+}

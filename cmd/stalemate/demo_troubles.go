@@ -1,0 +1,214 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/toys/processes"
+)
+
+// The scenes that only play troubles: all of them in the simulator, and one on real Kafka.
+const (
+	divergenceScene = "divergence"
+	kafkaScene      = "kafka"
+)
+
+// divergenceLoad is how long clients work in a simulated run.
+const divergenceLoad = 12 * time.Second
+
+// divergenceSeeds are seeds with which each trouble hits at a bad moment.
+var divergenceSeeds = map[string]int64{
+	troubles.WriteThenCrash: 1, troubles.LostPush: 3, troubles.ReorderedPush: 11,
+	troubles.FailoverSkew: 11, troubles.ZombieController: 11, troubles.CutOffLeader: 1,
+}
+
+const chosenSeedsNote = `The simulated runs have seeds that were chosen to show their troubles. "stalemate compare" counts how often each one diverges.`
+
+// simulatedRuns returns the runs of a trouble on both models.
+func simulatedRuns(trouble string, seed int64) (all []troubleRun) {
+	for _, system := range processes.Systems() {
+		for _, t := range troubleRuns(trouble, system, systems.Simulator, seed, nil) {
+			if trouble != troubles.CutOffLeader { // whose fault may come later
+				t.Load = divergenceLoad
+			}
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// playDivergence simulates each trouble.
+func (d *demo) playDivergence(ctx context.Context) error {
+	d.tell("How does Kafka's metadata diverge with ZooKeeper, and why not with KRaft? Two small models are simulated. " +
+		"In push, a controller writes each change to ZooKeeper, and then pushes it to each broker. In kraft, brokers fetch one replicated log. " +
+		"A guard is a protection that Kafka has. If one prevents a trouble, push runs both without it and with it.")
+	for _, trouble := range troubles.All() {
+		seed := d.seed
+		if !d.c.Flags().Changed("seed") {
+			seed = divergenceSeeds[trouble.Name]
+			d.note(chosenSeedsNote)
+		}
+		d.print("\n")
+		d.tell(trouble.Name + ": " + trouble.WithZooKeeper + " " + trouble.WithKRaft)
+		for _, t := range simulatedRuns(trouble.Name, seed) {
+			d.print("  %s\n", t.command(d.table.program))
+			if err := d.playTrouble(ctx, t, newProgress(io.Discard)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// playModels plays reordered-push on real nodes of both models. They mostly wait, so the other troubles are simulated meanwhile.
+func (d *demo) playModels(ctx context.Context) error {
+	d.tell("Now some updates reach a broker after later ones. push has a real ZooKeeper and all of Kafka's protections, called guards. " +
+		"kraft meets the same trouble. Five other troubles are simulated meanwhile. This takes half a minute.")
+	d.note(chosenSeedsNote)
+	group, ctx := errgroup.WithContext(ctx)
+	for _, system := range processes.Systems() {
+		group.Go(func() error {
+			return d.playTrouble(ctx, newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil), newProgress(io.Discard))
+		})
+	}
+	group.Go(func() error {
+		for _, name := range slices.DeleteFunc(troubles.Names(), func(name string) bool { return name == troubles.ReorderedPush }) {
+			for _, t := range simulatedRuns(name, divergenceSeeds[name]) {
+				if err := d.playTrouble(ctx, t, newProgress(io.Discard)); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+	return group.Wait()
+}
+
+// playKafka plays reordered-push on both modes of real Kafka.
+func (d *demo) playKafka(ctx context.Context) error {
+	var all []troubleRun
+	for _, system := range []string{"kafka-zk", "kafka-kraft"} {
+		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
+		t.Name = "demo-" + system
+		if err := t.System.Find(ctx, t.Place); err != nil {
+			return err
+		}
+		all = append(all, t)
+	}
+	d.tell("Real Kafka meets the same trouble in both modes: some updates from the controller reach a broker after later ones. " +
+		"Clients move the leaders of partitions, and ask each broker who leads. This takes about two minutes.")
+	for _, t := range all {
+		if err := d.playTrouble(ctx, t, d.report); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// playTrouble repeats a real run until it shows what it should, and adds the last try to the table. A divergence that
+// should not be there is never tried away.
+func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) error {
+	if t.Name == "" {
+		t.Name = "demo-" + t.title()
+	}
+	rounds := actRounds
+	if t.Place == systems.Simulator {
+		rounds = 1
+	}
+	var r experiment.Result
+	tries := 0
+	err := d.untilShown(t.title(), rounds, func(int) (lacks string, err error) {
+		tries++
+		if r, err = d.conduct(ctx, t.Experiment, report); err != nil {
+			return "", err
+		}
+		if r.Verdict.Verdict == checker.ClassDivergent && !t.shouldDiverge() {
+			d.miss(fmt.Sprintf("%s: it diverged; see %s", t.title(), r.Run.Dir))
+			return "", nil
+		}
+		d.requireFresh(t.title(), r, string(protocol.ReadQuorum))
+		return t.lacks(r.Verdict), nil
+	})
+	if err != nil {
+		return fmt.Errorf("%s: %w", t.title(), err)
+	}
+	if tries > 1 {
+		d.note(fmt.Sprintf("%s under %s took %d tries. The table has the last.", t.system(), t.Trouble, tries))
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.table.add(t, r)
+	if e := brokersEpisode(r.Verdict); e != nil && t.Place != systems.Simulator {
+		d.report.end()
+		d.print("\n")
+		d.tell(t.system() + ": " + e.Text)
+	}
+	return nil
+}
+
+// shouldDiverge reports whether no guard stands between the trouble and the brokers.
+func (t troubleRun) shouldDiverge() bool {
+	isPushed := t.System.Shape(t.Place).Updates.By != systems.ByFetch
+	return len(t.off) > 0 || (isPushed && t.Trouble == troubles.ReorderedPush)
+}
+
+// lacks returns what the run should have shown and did not, or "".
+func (t troubleRun) lacks(v *checker.Verdict) string {
+	class := brokersClass(t.Place, v)
+	if class == checker.ClassUndecided || (class == checker.ClassDivergent) != t.shouldDiverge() {
+		return fmt.Sprintf("the verdict on the brokers of %s is %s, with seed %d", t.system(), reports.ClassWord(class), t.Seed)
+	}
+	return ""
+}
+
+// checkReports refuses reports that the scenes cannot give.
+func (d *demo) checkReports(scenes []string) error {
+	if t, refused := pageFormats.refuse(d.c); refused {
+		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.format, t.file)
+	}
+	hasTroubles := func(scene string) bool {
+		return scene == leadersScene || scene == divergenceScene || scene == kafkaScene
+	}
+	if len(reportsOf(d.c)) > 0 && !slices.ContainsFunc(scenes, hasTroubles) {
+		return errors.New("--report needs one of the scenes stale-leaders, divergence and kafka; the others leave report.html in the folder of each run")
+	}
+	return nil
+}
+
+// showTroubles prints the table of the troubles that were played, and writes the reports.
+func (d *demo) showTroubles() error {
+	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
+	for _, text := range d.missing {
+		r.Notes = append(r.Notes, "The demo did not show what it should: "+text)
+	}
+	out := d.c.OutOrStdout()
+	for _, text := range d.notes {
+		d.print("\n")
+		d.tell(text)
+	}
+	if err := reports.CompareTroubles(out, r, textStyle(out)); err != nil {
+		return &exitError{exitFailed, err}
+	}
+	if err := pageFormats.finish(d.c, r, exitHolds); err != nil {
+		return err
+	}
+	for _, t := range reportsOf(d.c) {
+		d.print("\nThe story of each trouble is in %s\n", t.file)
+	}
+	if len(r.Troubles) > 0 && len(reportsOf(d.c)) == 0 {
+		d.print("\nFor a page with the pictures of each trouble, add --report html=troubles.html\n")
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package reports
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
+)
+
+// CompareOpening is what the reports on a comparison begin with.
+type CompareOpening struct {
+	// Answer is the result in a clause. It is empty if nothing was judged, as in the demo.
+	Answer string
+	// Reasons explains each requirement that was not met, the broken ones first.
+	Reasons []string
+	// Gaps says what there is no result for, and has the notes.
+	Gaps []string
+}
+
+// Opening words the result.
+func (c *Comparison) Opening() CompareOpening {
+	o := CompareOpening{Answer: c.answer(), Gaps: c.missing()}
+	switch {
+	case len(c.Failed) > 0 && len(c.Rows) == 0:
+		o.Answer = "ERROR, every run failed"
+	case len(c.Failed) > 0:
+		o.Answer = fmt.Sprintf("ERROR, %d of the runs failed; in the others, %s", len(c.Failed), o.Answer)
+	}
+	for _, a := range c.unmet() {
+		o.Reasons = append(o.Reasons, c.reason(a))
+	}
+	if c.Ruling != nil {
+		o.Gaps = append(o.Gaps, c.Ruling.Notes...)
+	}
+	return o
+}
+
+func (c *Comparison) answer() string {
+	broken := 0
+	but := ""
+	for _, r := range c.Rows {
+		if r.Broken > 0 {
+			broken++
+		}
+		if r.Divergent > 0 {
+			but = ", but some runs diverged"
+		}
+	}
+	switch unmet := c.unmet(); {
+	case c.Ruling != nil && c.Ruling.Policy != "":
+		return "policy " + c.Ruling.Policy + ": " + answerWord(c.Ruling.Answer)
+	case len(unmet) > 0:
+		return Result(c.Ruling.Answer) + ", " + unmet[0].clause()
+	case broken > 0:
+		return fmt.Sprintf("%d of %d rows broke a promise", broken, len(c.Rows))
+	case c.Ruling != nil:
+		return "every requirement held" + but
+	case len(c.Rows) == 0:
+		return ""
+	}
+	return "every promise held" + but
+}
+
+func (c *Comparison) unmet() (unmet []CompareAnswer) {
+	if c.Ruling == nil {
+		return nil
+	}
+	for _, answer := range []checker.Answer{checker.Violated, checker.Undecided} {
+		for _, a := range c.Ruling.Answers {
+			if a.Counts() == answer {
+				unmet = append(unmet, a)
+			}
+		}
+	}
+	return unmet
+}
+
+// clause says who did not meet a requirement.
+func (a *CompareAnswer) clause() string {
+	verb := "is not shown to meet"
+	if a.Broken > 0 {
+		verb = "breaks"
+	}
+	return fmt.Sprintf("%s %s “%s” under %s", grid.Subject(a.System, a.GuardOff), verb, a.name(), a.Trouble)
+}
+
+// reason explains a requirement that was not met. For a divergence it tells the run that the reports show.
+func (c *Comparison) reason(a CompareAnswer) string {
+	text := fmt.Sprintf("%s (required by %s; %s). With ", a.clause(), from(a.From), a.tally())
+	for _, cell := range c.Troubles {
+		isOfAnswer := cell.Trouble == a.Trouble && cell.System == a.System && strings.Join(cell.Off, ",") == a.GuardOff
+		if !isOfAnswer || a.About != checker.AboutDivergence || cell.Example == nil {
+			continue
+		}
+		if s := grid.StoryOf(&cell); s.Episode != nil && s.Episode.Divergence.IsTold() {
+			return text + fmt.Sprintf("seed %d, %s.", s.Seed, s.Episode.Divergence.Summary) + prefixed(" ", s.Cause)
+		}
+	}
+	return text + sentenceEnd(a.worst())
+}

@@ -1,0 +1,93 @@
+package reports
+
+import (
+	"io"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
+)
+
+// CompareCell is what the brokers of one system answered under one trouble, over all runs.
+type CompareCell = grid.Cell
+
+// CompareRun is one of those runs.
+type CompareRun = grid.Run
+
+// CompareTroubles writes the table of troubles by systems, if a comparison has one.
+func CompareTroubles(w io.Writer, c *Comparison, o TextOptions) error {
+	if len(c.Troubles) == 0 {
+		return nil
+	}
+	g := grid.Of(c.Troubles)
+	colors := map[string]string{}
+	t := NewTable(append([]string{"trouble"}, g.Columns...)...)
+	t.Color = func(cell string) string { return colors[cell] }
+	for _, r := range g.Rows {
+		verdicts := []string{r.Trouble}
+		figures := []string{"  " + r.Where()}
+		for _, e := range r.Entries {
+			verdicts = append(verdicts, e.Verdict())
+			figures = append(figures, e.Figures())
+			colors[e.Verdict()] = wordColor(ClassWord(e.Class()))
+		}
+		t.Row(verdicts...)
+		t.Row(figures...)
+	}
+	p := newPrinter(o)
+	for _, text := range []string{grid.Moral + " " + g.Findings(), grid.Legend} {
+		p.WriteByte('\n')
+		p.wrap("", 0, text)
+	}
+	p.WriteByte('\n')
+	p.table(t)
+	return p.flush(w)
+}
+
+func (m *markdown) troubleTable(g grid.Grid) {
+	if len(g.Rows) == 0 {
+		return
+	}
+	var b strings.Builder
+	b.WriteString("| trouble ")
+	for _, head := range g.Columns {
+		b.WriteString("| " + inline(head) + " ")
+	}
+	b.WriteString("|\n" + strings.Repeat("|---", 1+len(g.Columns)) + "|\n")
+	for _, r := range g.Rows {
+		b.WriteString("| " + inline(r.Trouble) + "<br>" + r.Where() + " ")
+		for _, e := range r.Entries {
+			verdict := e.Verdict()
+			if e.Class() == checker.ClassDivergent {
+				verdict = "**" + verdict + "**"
+			}
+			b.WriteString("| " + strings.Join(withoutEmpty(verdict, inline(e.Figures()), inline(e.Guards())), "<br>") + " ")
+		}
+		b.WriteString("|\n")
+	}
+	m.part(b.String() + "\n")
+	m.paragraphs(grid.Legend, grid.Moral+prefixed(" ", g.Findings()))
+	m.reservations(g.Glossary())
+}
+
+func (m *markdown) troubleStories(r grid.Row) {
+	m.part("### " + inline(r.Trouble) + " (" + r.Where() + ")\n\n")
+	m.paragraphs(strings.Join(r.Sentences(), " "))
+	for _, s := range append(r.Stories(), r.FurtherStories()...) {
+		m.part("#### " + inline(s.Subject+": "+s.Word) + "\n\n")
+		m.paragraphs(s.Text, s.Cause, s.MomentText)
+		if s.Copies != nil && s.Verdict == checker.ClassDivergent {
+			m.copies(s.Copies)
+		}
+		m.part("To repeat it: " + code(s.Command) + "\n\n")
+		if s.Dir != "" {
+			m.part("The run is in " + code(s.Dir) + ".\n\n")
+		}
+	}
+}
+
+func (m *markdown) paragraphs(texts ...string) {
+	for _, text := range withoutEmpty(texts...) {
+		m.part(inline(text) + "\n\n")
+	}
+}

@@ -1,0 +1,50 @@
+package html
+
+import (
+	"bytes"
+	_ "embed"
+	"html/template"
+	"io"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/cells"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
+)
+
+var (
+	//go:embed assets/compare.tmpl
+	compareText string
+	//go:embed assets/compare.css
+	compareStyle string
+)
+
+// comparePage is what compare.tmpl shows.
+type comparePage struct {
+	reports.CompareOpening
+	grid.Grid
+	Style                      template.CSS
+	Legend, Moral, Explanation string
+	Marks                      map[divergence.Mark]string
+	Paths                      []reports.CompareTable
+}
+
+// WriteComparison writes one page with the table of troubles by systems, and the pictures of each trouble side by side.
+// The page has no script, and loads nothing.
+func WriteComparison(w io.Writer, c *reports.Comparison) error {
+	t, err := template.New("compare").Funcs(template.FuncMap{"strips": drawStrips}).Parse(compareText)
+	if err != nil {
+		return err
+	}
+	p := comparePage{
+		CompareOpening: c.Opening(), Grid: grid.Of(c.Troubles), Style: template.CSS(style + compareStyle),
+		Legend: grid.Legend, Moral: grid.Moral, Explanation: cells.Explanation, Marks: cells.Meanings, Paths: c.PathTables(),
+	}
+	var out bytes.Buffer
+	if err := t.Execute(&out, p); err != nil {
+		return err
+	}
+	_, err = w.Write(inert.HTML(out.Bytes()))
+	return err
+}

@@ -1,0 +1,119 @@
+// Package grid arranges and words the table of troubles by systems, so that the terminal, Markdown and HTML say the same.
+package grid
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Cell is what the brokers of one system answered under one trouble, over all runs.
+type Cell struct {
+	Trouble string        `json:"trouble"`
+	System  string        `json:"system"`
+	Place   systems.Place `json:"on"`
+	Off     []string      `json:"guards_off,omitempty"`
+	// Refused says why the system cannot have the trouble.
+	Refused string `json:"refused,omitempty"`
+	// Runs counts those with a verdict, and Moments those of them in which the trouble's moment came.
+	Runs       int                   `json:"runs"`
+	Moments    int                   `json:"moments"`
+	Verdicts   map[checker.Class]int `json:"verdicts,omitempty"`
+	LagWorstMS float64               `json:"lag_worst_ms"`
+	// Example is the run that reports tell. It is nil if there is no run.
+	Example *Run `json:"example,omitempty"`
+}
+
+// Run is one run of a cell.
+type Run struct {
+	Seed    int64         `json:"seed"`
+	Verdict checker.Class `json:"verdict"`
+	// Moment is nil if the trouble has none.
+	Moment *checker.TestedTrouble `json:"moment,omitempty"`
+	// Command repeats the run, and Dir is its folder if it was kept.
+	Command string `json:"command"`
+	Dir     string `json:"run,omitempty"`
+	// Episode is the worst of the brokers, or nil.
+	Episode *checker.Episode `json:"-"`
+}
+
+// Column returns the head of the column of a system.
+func Column(system string, withoutGuard bool) string {
+	if withoutGuard {
+		return system + " without guard"
+	}
+	return system
+}
+
+// Subject is like Column, but names the guard that is off, if one is.
+func Subject(system, guardOff string) string {
+	if guardOff != "" {
+		return system + " without its guard " + guardOff
+	}
+	return system
+}
+
+// Entry words a cell. Its Cell is nil where nothing was to be run.
+type Entry struct{ *Cell }
+
+// Class returns the worst verdict of the runs, or "".
+func (e Entry) Class() checker.Class {
+	for _, class := range []checker.Class{checker.ClassDivergent, checker.ClassUndecided, checker.ClassOrderedLag, checker.ClassLinearizable} {
+		if e.Cell != nil && e.Verdicts[class] > 0 {
+			return class
+		}
+	}
+	return ""
+}
+
+func classWord(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
+
+// Verdict returns the worst verdict, and how many runs had it.
+func (e Entry) Verdict() string {
+	switch {
+	case e.Cell == nil:
+		return "-"
+	case e.Refused != "":
+		return "refused"
+	case e.Runs == 0:
+		return "no result"
+	case e.Runs == 1:
+		return classWord(e.Class())
+	}
+	return fmt.Sprintf("%s %d/%d", classWord(e.Class()), e.Verdicts[e.Class()], e.Runs)
+}
+
+// Figures returns the worst lag, and how often the moment came.
+func (e Entry) Figures() string {
+	if e.Cell == nil || e.Runs == 0 {
+		return ""
+	}
+	if _, hasMoment := troubles.Named(e.Trouble); !hasMoment {
+		return lagText(e.LagWorstMS)
+	}
+	return fmt.Sprintf("%s, moment %d/%d", lagText(e.LagWorstMS), e.Moments, e.Runs)
+}
+
+func lagText(ms float64) string {
+	switch {
+	case ms > 0 && ms < 1:
+		return "<1 ms"
+	case ms < 100:
+		return fmt.Sprintf("%.0f ms", ms)
+	case ms < 9950:
+		return fmt.Sprintf("%.1f s", ms/1000)
+	}
+	return fmt.Sprintf("%.0f s", ms/1000)
+}
+
+// Guards names those that were off, if any were.
+func (e Entry) Guards() string {
+	if e.Cell == nil || len(e.Off) == 0 {
+		return ""
+	}
+	return english.List(e.Off) + " off"
+}

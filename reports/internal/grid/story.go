@@ -1,0 +1,80 @@
+package grid
+
+import (
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+)
+
+// Story tells the example of a cell.
+type Story struct {
+	Run
+	// Subject is the system with its guards, and Word the verdict.
+	Subject, Word string
+	// Text says what happened. Cause and MomentText are a sentence each, or empty.
+	Text, Cause, MomentText string
+	// Copies is nil if there is nothing to draw.
+	Copies *divergence.Copies
+}
+
+// StoryOf tells the example of a cell that has one.
+func StoryOf(c *Cell) Story {
+	s := Story{Run: *c.Example, Subject: Subject(c.System, strings.Join(c.Off, ",")), Word: classWord(c.Example.Verdict)}
+	if c.System == push && len(c.Off) == 0 {
+		s.Subject = guardedPush
+	}
+	if s.Verdict == checker.ClassLinearizable {
+		s.Text = "No broker gave a stale answer."
+	}
+	if e := s.Episode; e != nil {
+		s.Text = e.Text
+		s.Copies = e.Copies
+		if e.Proof != nil && e.Proof.Cause != "" {
+			s.Cause = sentence("Cause: " + e.Proof.Cause)
+		}
+	}
+	switch m := s.Moment; {
+	case m == nil:
+	case m.MomentCame:
+		s.MomentText = sentence("The moment came: " + m.Text)
+	default:
+		s.MomentText = sentence("The trouble was not tested: " + m.Text)
+	}
+	return s
+}
+
+func sentence(clause string) string { return strings.TrimSuffix(clause, ".") + "." }
+
+// Sentences says what the row's trouble does to each design.
+func (r Row) Sentences() []string {
+	if t, ok := troubles.Named(r.Trouble); ok {
+		return []string{t.WithZooKeeper, t.WithKRaft}
+	}
+	return []string{"Faults of all kinds hit at random, and aim at no moment."}
+}
+
+// Stories returns those that stand side by side. Of two runs of push, it has the one without the guard.
+func (r Row) Stories() []Story { return r.stories(false) }
+
+// FurtherStories returns the others.
+func (r Row) FurtherStories() []Story { return r.stories(true) }
+
+func (r Row) stories(further bool) (all []Story) {
+	for _, e := range r.Entries {
+		if e.Cell != nil && e.Example != nil && r.hasUnguardedTwin(e.Cell) == further {
+			all = append(all, StoryOf(e.Cell))
+		}
+	}
+	return all
+}
+
+func (r Row) hasUnguardedTwin(c *Cell) bool {
+	for _, e := range r.Entries {
+		if e.Cell != nil && e.System == c.System && len(e.Off) > len(c.Off) && e.Example != nil {
+			return true
+		}
+	}
+	return false
+}
