@@ -150,6 +150,7 @@ func (d *demo) run(ctx context.Context, names []string) error {
 			return &exitError{exitFailed, fmt.Errorf("scene %s: %w", name, err)}
 		}
 	}
+	d.tellRealTroubles()
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)

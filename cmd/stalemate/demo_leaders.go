@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/reports"
@@ -79,14 +81,23 @@ func (d *demo) playLeaders(ctx context.Context) error {
 		"ZooKeeper is the real one. push is a controller that keeps metadata in ZooKeeper and pushes it to brokers, as Kafka's did. "+
 		"kraft keeps it in one replicated log, as Kafka does now.", style))
 	d.print("\n")
-	for _, a := range all {
-		if err := d.perform(ctx, a); err != nil {
-			return fmt.Errorf("%s: %w", a.title, err)
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error {
+		for n, a := range all {
+			if n == len(all)-1 { // the last act has no JVM, and leaves the processors idle
+				d.startModels(ctx, group)
+			}
+			if err := d.perform(ctx, a); err != nil {
+				return fmt.Errorf("%s: %w", a.title, err)
+			}
+			d.print("\n%s\n", reports.Wrap(a.story(), style))
 		}
-		d.print("\n%s\n", reports.Wrap(a.story(), style))
-	}
-	d.print("\n%s\n%s\n", actTable(all), reports.Wrap(moral(all), style))
-	return d.playModels(ctx)
+		d.print("\n%s\n%s\n", actTable(all), reports.Wrap(moral(all), style))
+		d.tell("Next, some updates reach a broker after later ones. push has a real ZooKeeper and all of Kafka's protections, called guards. " +
+			"kraft meets the same trouble, and five other troubles are simulated. This takes up to half a minute.")
+		return nil
+	})
+	return group.Wait()
 }
 
 // playKraft plays only the act of kraft, which needs no server.

@@ -72,12 +72,9 @@ func (d *demo) playDivergence(ctx context.Context) error {
 	return nil
 }
 
-// playModels plays reordered-push on real nodes of both models. They mostly wait, so the other troubles are simulated meanwhile.
-func (d *demo) playModels(ctx context.Context) error {
-	d.tell("Now some updates reach a broker after later ones. push has a real ZooKeeper and all of Kafka's protections, called guards. " +
-		"kraft meets the same trouble. Five other troubles are simulated meanwhile. This takes half a minute.")
+// startModels plays reordered-push on real nodes of both models, and simulates the other troubles, without printing their progress.
+func (d *demo) startModels(ctx context.Context, group *errgroup.Group) {
 	d.note(chosenSeedsNote)
-	group, ctx := errgroup.WithContext(ctx)
 	for _, system := range processes.Systems() {
 		group.Go(func() error {
 			return d.playTrouble(ctx, newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil), newProgress(io.Discard))
@@ -93,7 +90,6 @@ func (d *demo) playModels(ctx context.Context) error {
 		}
 		return nil
 	})
-	return group.Wait()
 }
 
 // playKafka plays reordered-push on both modes of real Kafka.
@@ -150,11 +146,6 @@ func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.table.add(t, r)
-	if e := brokersEpisode(r.Verdict); e != nil && t.Place != systems.Simulator {
-		d.report.end()
-		d.print("\n")
-		d.tell(t.system() + ": " + e.Text)
-	}
 	return nil
 }
 
@@ -187,6 +178,16 @@ func (d *demo) checkReports(scenes []string) error {
 	return nil
 }
 
+// tellRealTroubles prints what the brokers did in each run of a trouble on real nodes.
+func (d *demo) tellRealTroubles() {
+	for _, c := range d.table.cells() {
+		if e := c.Example.Episode; e != nil && c.Place != systems.Simulator {
+			d.print("\n")
+			d.tell(c.System + ": " + e.Text)
+		}
+	}
+}
+
 // showTroubles prints the table of the troubles that were played, and writes the reports.
 func (d *demo) showTroubles() error {
 	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
@@ -205,7 +206,7 @@ func (d *demo) showTroubles() error {
 		return err
 	}
 	for _, t := range reportsOf(d.c) {
-		d.print("\nThe story of each trouble is in %s\n", t.file)
+		d.print("\nThe page with the story of each trouble: %s\n", t.file)
 	}
 	if len(r.Troubles) > 0 && len(reportsOf(d.c)) == 0 {
 		d.print("\nFor a page with the pictures of each trouble, add --report html=troubles.html\n")

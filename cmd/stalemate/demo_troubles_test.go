@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
@@ -101,6 +103,21 @@ func TestOnlyAViolationInAReplacedTryFailsTheDemo(t *testing.T) {
 		})
 		if err != nil || (len(d.missing) > 0) != test.fails {
 			t.Errorf("%s: %v, %q", rule, err, d.missing)
+		}
+	}
+}
+
+func TestTheRealTroublesOfTheDemoCanBePlayed(t *testing.T) {
+	t.Parallel()
+	for place, names := range map[systems.Place][]string{systems.Processes: {"push", "kraft", "kafka-zk", "kafka-kraft"}, systems.Containers: {"push", "kraft"}} {
+		for _, name := range names {
+			run := newTroubleRun(troubles.ReorderedPush, name, place, 1, nil)
+			if err := run.Check(); err != nil && runtime.GOOS == "linux" {
+				t.Errorf("%s --on %s: %v", name, place, err)
+			}
+			if run.shouldDiverge() == strings.HasSuffix(name, "kraft") {
+				t.Errorf("the wrong verdict is expected of %s", name)
+			}
 		}
 	}
 }

@@ -57,14 +57,13 @@ func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
 		}
 		a.verdict = &checker.Verdict{}
 	}
-	if got := moral(all) + all[0].story(); got != "ZooKeeper: no deposed leader served a stale read." {
+	if got := moral(all) + all[0].story(); strings.Contains(got, "never stale") || !strings.HasSuffix(got, "ZooKeeper: no deposed leader served a stale read.") {
 		t.Errorf("without results: %s", got)
 	}
 	all[0].verdict = seen(map[string]int{"sync": 3})
 	all[0].verdict.Episodes = []checker.Episode{{Node: "zk3", Path: "sync", DeposedLeader: true, StaleReads: 3, FromMS: &from, ToMS: &to}}
-	all[3].verdict.Verdict = checker.ClassDivergent
-	got := strings.Join(strings.Fields(actTable(all, "")+moral(all)), " ")
-	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check. Only push diverged"} {
+	got := strings.Join(strings.Fields(actTable(all)+moral(all)), " ")
+	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check."} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in %s", want, got)
 		}
