@@ -31,7 +31,7 @@ func newDemo() *cobra.Command {
 		Short: "Show when stale-leader reads occur in ZooKeeper, push and kraft",
 		Long: `demo runs prepared experiments, called scenes, and explains what they show.
 
-The default scene is stale-leaders, which takes about 80 seconds. It partitions
+The default scene is stale-leaders, which takes about 70 seconds. It partitions
 the leader of three systems from the other nodes: a real ZooKeeper, and our own
 two models of Kafka's control plane. A table shows which nodes served stale
 reads, for how long, and which way to read avoids them. Then a late push makes a

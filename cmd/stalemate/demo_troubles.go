@@ -76,9 +76,11 @@ func (d *demo) playDivergence(ctx context.Context) error {
 func (d *demo) startModels(ctx context.Context, group *errgroup.Group) {
 	d.note(chosenSeedsNote)
 	for _, system := range processes.Systems() {
-		group.Go(func() error {
-			return d.playTrouble(ctx, newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil), newProgress(io.Discard))
-		})
+		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
+		d.mu.Lock()
+		d.table.cellOf(t) // so that push is told first, whichever ends first
+		d.mu.Unlock()
+		group.Go(func() error { return d.playTrouble(ctx, t, newProgress(io.Discard)) })
 	}
 	group.Go(func() error {
 		for _, name := range slices.DeleteFunc(troubles.Names(), func(name string) bool { return name == troubles.ReorderedPush }) {

@@ -45,6 +45,6 @@ func WriteComparison(w io.Writer, c *reports.Comparison) error {
 	if err := t.Execute(&out, p); err != nil {
 		return err
 	}
-	_, err = w.Write(inert.HTML(out.Bytes()))
+	_, err = io.WriteString(w, inert.Lines(out.String()))
 	return err
 }

@@ -58,7 +58,7 @@ func (s textStyle) cutToWidth(text string, width float64) string {
 	return string(runes[:max(0, int(float64(len(runes))*width/s.estimatedWidth(text))-1)]) + "…"
 }
 
-// wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must.
+// wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must: at best after a hyphen.
 func (s textStyle) wrap(text string, width float64) (lines []string) {
 	perLine := max(1, int(width/s.estimatedWidth("x")))
 	for utf8.RuneCountInString(text) > perLine {
@@ -68,6 +68,9 @@ func (s textStyle) wrap(text string, width float64) (lines []string) {
 		end := strings.LastIndex(head, " (")
 		if end <= 0 || strings.Contains(head[end:], ") ") {
 			end = strings.LastIndex(head, " ")
+		}
+		if end <= 0 {
+			end = strings.LastIndex(string(runes[:perLine]), "-") + 1
 		}
 		if end <= 0 {
 			end = len(string(runes[:perLine]))
