@@ -31,7 +31,7 @@ const divergenceLoad = 12 * time.Second
 // divergenceSeeds are seeds with which each trouble hits at a bad moment.
 var divergenceSeeds = map[string]int64{
 	troubles.WriteThenCrash: 1, troubles.LostPush: 3, troubles.ReorderedPush: 11,
-	troubles.FailoverSkew: 11, troubles.ZombieController: 11, troubles.CutOffLeader: 1,
+	troubles.FailoverSkew: 11, troubles.ZombieController: 17, troubles.CutOffLeader: 1,
 }
 
 const chosenSeedsNote = `The simulated runs have seeds that were chosen to show their troubles. "stalemate compare" counts how often each one diverges.`
@@ -106,7 +106,7 @@ func (d *demo) playKafka(ctx context.Context) error {
 		all = append(all, t)
 	}
 	d.tell("Real Kafka meets the same trouble in both modes: some updates from the controller reach a broker after later ones. " +
-		"Clients move the leaders of partitions, and ask each broker who leads. This takes about two minutes.")
+		"Clients move the leaders of partitions, and ask each broker who leads. This takes over a minute.")
 	for _, t := range all {
 		if err := d.playTrouble(ctx, t, d.report); err != nil {
 			return err
