@@ -82,7 +82,7 @@ var guideScenes = map[string]map[string]guideScene{
 	"containers": {
 		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader": {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml":                             {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
-		"stalemate run kafka --compose docker-compose.yml --faults late-push":          {composed("testdata/guides/kafka-compose.yml"), "", `took effect: late-push`},
+		"stalemate run kafka --compose docker-compose.yml --trouble reordered-push":    {composed("testdata/guides/kafka-compose.yml"), "", `took effect: reorder-updates`},
 		"stalemate run etcd --containers e1,e2,e3 --faults pause-leader":               {etcdContainers, "--time 10s", anyVerdict},
 		"stalemate run zookeeper --on docker --faults kill,pause,isolate-leader":       {says: anyVerdict},
 	},

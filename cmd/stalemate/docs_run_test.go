@@ -18,9 +18,11 @@ import (
 // that are not run, with the reason.
 var notRun = map[string]map[string]string{
 	"README.md": {
-		"make demo":                    "needs ZooKeeper, and a minute",
-		"make test":                    "runs this test",
-		"go install ./cmd/stalemate":   "the test builds the program itself",
+		"make demo":                             "needs ZooKeeper, and a minute",
+		"make test":                             "runs this test",
+		"go install ./cmd/stalemate":            "the test builds the program itself",
+		"stalemate doctor --get java,zookeeper": "make test has done that",
+		"stalemate compare --on local --systems push,kraft --trouble write-then-crash --fail-on divergence --report markdown=summary.md": "needs ZooKeeper; TestWriteThenCrashOnRealZooKeeper plays the trouble",
 		"stalemate doctor --get kafka": "downloads Kafka",
 	},
 	"docs/tutorial.md": {
@@ -34,6 +36,7 @@ var notRun = map[string]map[string]string{
 		"stalemate run experiment.yaml": "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
 	},
 	"docs/check-a-history.md": {},
+	"docs/troubles.md":        {},
 	"docs/ci.md":              {},
 	"toys/tutorial.md": {
 		"stalemate serve": "runs until it is stopped",
@@ -44,9 +47,9 @@ var notRun = map[string]map[string]string{
 // shows what is printed for this run.
 var kept = map[string]string{
 	"stalemate run kafka-kraft": pictured,
-	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2": "testdata/tutorial/zookeeper/20261226T060101.015Z",
-	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                 "testdata/tutorial/zookeeper/20261229T124918.778Z",
-	"stalemate run examples/raft/raft.yaml --read local --faults isolate-leader --time 15s --rate 100 --keys 2":                                "testdata/tutorial/raft/20261226T015317.319Z",
+	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
+	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
+	"stalemate run examples/raft/raft.yaml --read local --faults isolate-leader --time 15s --rate 100 --keys 2":                                                              "testdata/tutorial/raft/20261226T015317.319Z",
 }
 
 // pictured is the run in the picture of the README.

@@ -29,6 +29,9 @@ var tolerated = map[string]string{
 // tolerate warns of the tolerated flags that have no effect, and keeps effective from
 // refusing them. A word that names no fault is an error even there.
 func tolerate(c *cobra.Command) error {
+	if err := confineToSimulator(c); err != nil {
+		return err
+	}
 	set := c.Flags()
 	if limit, err := set.GetDuration(maxOutageFlag); err == nil && limit == 0 && set.Changed(maxOutageFlag) {
 		warnIgnored(c, maxOutageFlag, "0s means no limit")

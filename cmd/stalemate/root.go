@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -55,7 +54,7 @@ Its promise is the consistency level that it is expected to keep.
 			if leavesFiles(c) {
 				outlivePipes()
 			}
-			if err := errors.Join(refuseMisplacedNames(c, args), confineToSimulator(c)); err != nil {
+			if err := refuseMisplacedNames(c, args); err != nil {
 				return err
 			}
 			if err := tolerate(c); err != nil {

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// verdictOfRun runs the words after "stalemate run", and expects an exit code.
+func verdictOfRun(t *testing.T, line string, want int, more ...string) (v *checker.Verdict, dir string) {
+	t.Helper()
+	store := runtest.Store(t)
+	out, said, code := outcome(t, program(t, slices.Concat(strings.Fields("run "+line), more, []string{"--store", store})...))
+	dir = filepath.Join(store, "latest")
+	text, err := os.ReadFile(filepath.Join(dir, runs.VerdictFile))
+	if err != nil || code != want {
+		t.Fatalf("%s: exit code %d, want %d; %v\n%s%s", line, code, want, err, said, out)
+	}
+	if v, err = checker.ParseVerdict(text, runs.VerdictFile); err != nil {
+		t.Fatal(err)
+	}
+	return v, dir
+}
+
+func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
+	t.Parallel()
+	scale.Slow(t)
+	needZooKeeper(t)
+	// With many partitions, clients do not repair all that the brokers have missed before they see some of it.
+	v, _ := verdictOfRun(t, "push --on local --trouble write-then-crash --partitions 24 --fail-on divergence --depose-within 2m", exitViolated)
+	if !v.Tested.Trouble.MomentCame || !v.Warns(checker.CodeGuardsOff) || v.Paths["broker"].Verdict != checker.ClassDivergent {
+		t.Errorf("the path broker is %s, with %+v and %q", v.Paths["broker"].Verdict, v.Tested.Trouble, v.Warnings)
+	}
+}
+
+func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("starts real processes; left out with -short")
+	}
+	const kraft = "kraft --on local --settle 1m --fail-on divergence "
+	v, dir := verdictOfRun(t, kraft+"--trouble lost-push --depose-within 2m", exitHolds)
+	if !v.Tested.Trouble.MomentCame || v.Paths["broker"].Verdict != checker.ClassOrderedLag {
+		t.Errorf("the path broker is %s, with %+v", v.Paths["broker"].Verdict, v.Tested.Trouble)
+	}
+	// That schedule kills nobody.
+	v, dir = verdictOfRun(t, kraft+"--trouble write-then-crash", exitUndecided, "--schedule", filepath.Join(dir, runs.ScheduleFile))
+	if v.Tested.Trouble.MomentCame || len(v.Tested.Faults) == 0 || !v.Warns(checker.CodeMomentMissed) {
+		t.Errorf("got %+v and %q", v.Tested.Trouble, v.Warnings)
+	}
+	if out, code := stalemate(t, "", "check", dir, "--require", "none"); code != exitUndecided {
+		t.Errorf("a later check has exit code %d: %s", code, out)
+	}
+}
+
+func TestKafkaOnRealServersDivergesOnlyWithZooKeeper(t *testing.T) {
+	if os.Getenv("STALEMATE_KAFKA") == "" {
+		t.Skip("needs Kafka: make test-kafka")
+	}
+	verdictOfRun(t, "kafka-kraft --read broker --fail-on divergence --trouble "+troubles.WriteThenCrash, exitHolds)
+	verdictOfRun(t, "kafka-zk --read broker --fail-on divergence --trouble "+troubles.ReorderedPush, exitViolated)
+}
+
+func TestASeedThatMissesItsMomentKeepsItsExitCode(t *testing.T) {
+	t.Parallel()
+	v, _ := verdictOfRun(t, "push --trouble zombie-controller", exitHolds)
+	if v.Tested.Trouble.MomentCame || !v.Warns(checker.CodeMomentMissed) {
+		t.Errorf("got %+v and %q", v.Tested.Trouble, v.Warnings)
+	}
+}
+
+func TestToysTakeTheFlagsOfOtherSystems(t *testing.T) {
+	t.Parallel()
+	const lost = " --trouble lost-push --time 6s "
+	verdictOfRun(t, "kraft"+lost+"--require linearizable", exitViolated)
+	verdictOfRun(t, "kraft"+lost+"--require linearizable --read quorum", exitHolds)
+	verdictOfRun(t, "kraft"+lost+"--max-staleness 1m", exitHolds)
+	v, dir := verdictOfRun(t, "kraft"+lost+"--read broker,quorum --max-staleness 100ms", exitViolated)
+	if v.Paths["leader"] != nil || v.Paths["quorum"] == nil || v.Warns(checker.CodeCausesUnchecked) {
+		t.Errorf("got the paths %v and %q", slices.Collect(maps.Keys(v.Paths)), v.Warnings)
+	}
+	if out, code := stalemate(t, "", "check", dir); code != exitViolated {
+		t.Errorf("the run has not kept its limit: %s", out)
+	}
+}
+
+func TestATroubleInTheWrongPlaceGetsTheRightCommand(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"run push --on local --faults write-then-crash":                "use: stalemate run push --on local --trouble write-then-crash",
+		"run kraft --on local --schedule lost-push":                    "use: stalemate run kraft --on local --trouble lost-push",
+		"run kafka-zk --trouble isolate-leader":                        "use: stalemate run kafka-zk --faults isolate-leader",
+		"run push --trouble resend-on-failover":                        "use: stalemate run push --guards-off resend-on-failover",
+		"run push --trouble ghost-topic":                               "use: stalemate lab scenario ghost-topic",
+		"compare --on local --faults lost-push":                        "use: stalemate compare --on local --trouble lost-push",
+		"lab scenario cut-off-leader":                                  "use: stalemate run push --trouble cut-off-leader",
+		"run zookeeper --trouble lost-push":                            "stalemate run push --trouble",
+		"run kafka-zk --trouble storm":                                 "only in the simulator",
+		"run kafka-zk --trouble lostpush":                              "did you mean lost-push?",
+		"run kafka-zk --trouble lost-push --workload log":              "needs clients that move the leaders",
+		"run kraft --on local --trouble lost-push --read quorum":       "needs the path broker",
+		"run kraft --on local --trouble failover-skew --controllers 1": "the cluster has 1",
+	} {
+		_, said, code := outcome(t, program(t, strings.Fields(line)...))
+		if code != exitUsage || !strings.Contains(strings.Join(strings.Fields(said), " "), want) {
+			t.Errorf("%s: exit code %d: %s", line, code, said)
+		}
+	}
+}
