@@ -23,7 +23,7 @@ var tolerated = map[string]string{
 	"run zookeeper":   "faults fault-for fault-every delay servers tick-time sync-limit",
 	"run kafka-zk":    "fault-for fault-every",
 	"run kafka-kraft": "fault-for fault-every",
-	"compare":         "faults trouble store load settle workers",
+	"compare":         "faults store load settle workers",
 }
 
 // tolerate warns of the tolerated flags that have no effect, and keeps effective from

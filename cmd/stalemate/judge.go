@@ -41,7 +41,7 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 		final.ExitCode = exitFailed // as for every run that fails
 		r.Unkept = errors.Join(failed, runcheck.Keep(run, r.Verdict))
 	}
-	r.next = nextCommand(c, x, &run.Info, v)
+	r.next = commandToTryNext(c, x, &run.Info, v)
 	f := checkFlags{json: asJSON}
 	if err := f.print(c, r, false, runStyle(c)); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}

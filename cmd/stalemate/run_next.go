@@ -64,8 +64,8 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	return changedCommand(c, leftOut, added)
 }
 
-// nextCommand returns the command that is worth trying after a run, or "".
-func nextCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
+// commandToTryNext returns the command that is worth trying after a run, or "".
+func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
 	trouble, ok := troubles.Named(x.Trouble)
 	switch {
 	case !ok || info.Trouble == nil:

@@ -63,15 +63,19 @@ func (r *record) lostUpdate(f Fault) string {
 	return ""
 }
 
+// overtakenUpdate needs two changes of one partition. If only the retry of a held update overtakes it, its arrival changes nothing.
 func (r *record) overtakenUpdate(f Fault) string {
 	if f.Effect != UpdatesHeld {
 		return ""
 	}
-	c, ok := r.lastGained(f.Node, f.From, f.To)
-	if !ok {
-		return ""
+	changes := r.changesBetween(f.From, f.To)
+	for i, c := range changes {
+		isOutdated := func(earlier change) bool { return earlier.partition == c.partition && earlier.epoch < c.epoch }
+		if slices.ContainsFunc(changes[:i], isOutdated) && r.had(f.Node, c, f.To) {
+			return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, seconds(f.To), r.describe(c))
+		}
 	}
-	return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, seconds(f.To), r.describe(c))
+	return ""
 }
 
 // replacedDuringChange looks only at the oldest request that waited, since a controller works on one at a time.

@@ -99,8 +99,8 @@ func TestAMomentNeedsEachOfItsFacts(t *testing.T) {
 			map[string]fact{"the update had arrived": says("b2", cache, 2, 4)},
 		},
 		{
-			ReorderedPush, "an update for b2 was held until 6.0 s, when it already had epoch 2 of t-0",
-			[]fact{fault(UpdatesHeld, "b2", 2, 6), commits(2, 3), says("b2", cache, 2, 5)},
+			ReorderedPush, "an update for b2 was held until 6.0 s, when it already had epoch 3 of t-0",
+			[]fact{fault(UpdatesHeld, "b2", 2, 6), commits(2, 3), commits(3, 4), says("b2", cache, 3, 5)},
 			nil,
 		},
 		{
