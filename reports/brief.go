@@ -144,8 +144,8 @@ func outcomesText(o checker.Outcomes, what string) string {
 	return text
 }
 
-// effectiveFaults says how many faults took effect, and names them. If they are many, it leaves out
-// their nodes.
+// effectiveFaults says how many faults took effect, and names them. It leaves out their nodes if they are
+// many, or if the moment of a trouble names those that matter.
 func effectiveFaults(t *checker.Tested) string {
 	if len(t.Faults) == 0 {
 		return "none"
@@ -157,7 +157,7 @@ func effectiveFaults(t *checker.Tested) string {
 			hits = append(hits, f.Name+prefixed(" ", strings.Join(f.Targets, " ")))
 		}
 	}
-	if hits = namesWithCounts(hits); len(hits) > shownHits {
+	if hits = namesWithCounts(hits); len(hits) > shownHits || momentText(t) != "" {
 		hits = namesWithCounts(kinds)
 	}
 	return fmt.Sprintf("%d of %d took effect%s", len(kinds), len(t.Faults), prefixed(": ", strings.Join(hits, ", ")))

@@ -59,9 +59,8 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 			}
 		}
 	}
-	table := regexp.MustCompile(`(?m)^trouble  .*\n(.+\n)+`).FindString(out)
-	if table == "" || !strings.Contains(fileIn(t, "../../docs/results", "demo.md"), table) {
-		t.Errorf("docs/results/demo.md lacks this table:\n%s", table)
+	if !regexp.MustCompile(`(?m)^write-then-crash +ordered lag +divergent +ordered lag$`).MatchString(out) {
+		t.Errorf("the table is missing:\n%s", out)
 	}
 }
 

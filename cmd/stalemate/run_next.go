@@ -66,14 +66,11 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 
 // commandToTryNext returns the command that is worth trying after a run, or "".
 func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
-	trouble, ok := troubles.Named(x.Trouble)
-	switch {
-	case !ok || info.Trouble == nil:
-		return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, v))
-	case v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard):
+	trouble, _ := troubles.Named(x.Trouble)
+	if v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard) {
 		return changedCommand(c, []string{"name", "report", "guards-off", "guards-on"}, []string{"--guards-on", trouble.Guard})
 	}
-	return ""
+	return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, v))
 }
 
 // reorderingCommand returns the command with which late pushes are overtaken, if a run's controller waited for
@@ -92,7 +89,11 @@ func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) st
 
 // changedCommand returns a command without some flags, and with some more words.
 func changedCommand(c *cobra.Command, leftOut, added []string) string {
-	words := []string{c.Parent().CommandPath(), shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
+	parent := "stalemate run"
+	if c.HasParent() {
+		parent = c.Parent().CommandPath()
+	}
+	words := []string{parent, shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(leftOut, meant(f).Name) {
 			words = append(words, flagWords(f)...)

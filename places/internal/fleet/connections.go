@@ -47,12 +47,12 @@ func (l *Links) Hold(from, to string) (held func() int, release func(), err erro
 
 // HoldMessage implements systems.Intercepting.
 func (l *Links) HoldMessage(from, to string, p systems.Pattern, d time.Duration) (held func() int, cancel func(), err error) {
-	return l.hold(from, to, &helper.Message{Catch: systems.Catch{Pattern: p}, Delay: d})
+	return l.hold(from, to, &helper.Message{Pattern: p, Delay: d})
 }
 
 // CatchMessages implements systems.Catching.
 func (l *Links) CatchMessages(from, to string, c systems.Catch) (caught func() int, release func(), err error) {
-	return l.hold(from, to, &helper.Message{Catch: c})
+	return l.hold(from, to, &helper.Message{Pattern: c.Pattern, Drop: c.Drop})
 }
 
 func (l *Links) hold(from, to string, m *helper.Message) (held func() int, release func(), err error) {

@@ -79,8 +79,10 @@ type Peer struct {
 
 // Message is a message to hold back, and for how long. Without a delay it is caught until its release.
 type Message struct {
-	systems.Catch
+	systems.Pattern
 	Delay time.Duration
+	// Drop is that of systems.Catch.
+	Drop bool
 }
 
 // Counts say how much traffic the faults on a link have met.

@@ -12,6 +12,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/stalemate-io/stalemate/places/links"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // self is the container in its mesh. No container can have this name.
@@ -157,7 +158,7 @@ func (s *shaper) hold(name string, m *Message) error {
 	if m != nil {
 		hold = func(from, to string) (func() int, func(), error) {
 			if m.Delay == 0 {
-				return s.mesh.CatchMessages(from, to, m.Catch)
+				return s.mesh.CatchMessages(from, to, systems.Catch{Pattern: m.Pattern, Drop: m.Drop})
 			}
 			return s.mesh.HoldMessage(from, to, m.Pattern, m.Delay)
 		}
