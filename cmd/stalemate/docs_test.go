@@ -333,12 +333,8 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 
 func TestDocumentsNameTargetsOfMakeThatThereAre(t *testing.T) {
 	t.Parallel()
-	makefile, err := os.ReadFile("../../Makefile")
-	if err != nil {
-		t.Fatal(err)
-	}
 	targets := map[string]bool{}
-	for _, m := range target.FindAllStringSubmatch(string(makefile), -1) {
+	for _, m := range target.FindAllStringSubmatch(makefiles(t), -1) {
 		targets[m[1]] = true
 	}
 	for _, d := range documents(t) {
@@ -355,11 +351,7 @@ func TestDocumentsNameTargetsOfMakeThatThereAre(t *testing.T) {
 // go test passes if -run matches nothing, so a renamed test would silently leave its target.
 func TestTargetsOfMakeSelectTestsThatExist(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../Makefile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	commands := regexp.MustCompile(`(?:-C (\S+).*?)?-run '?([\w|]+).*?((?: \./\S+)+)\n`).FindAllStringSubmatch(string(text), -1)
+	commands := regexp.MustCompile(`(?:-C (\S+).*?)?-run '?([\w|]+).*?((?: \./\S+)+)\n`).FindAllStringSubmatch(makefiles(t), -1)
 	if len(commands) == 0 {
 		t.Fatal("found no go test with -run")
 	}

@@ -1,0 +1,18 @@
+##@ Releases
+
+release: TAG = $(shell git describe --tags --exact-match 2>/dev/null)
+release: completions ## build archives, packages, checksums and SBOMs into dist; it publishes nothing
+	$(GO) run $(GORELEASER) release --clean --skip docker $(if $(TAG),--skip publish,--snapshot)
+
+release-check: ## install and run each of those packages on an empty root
+	scripts/release-check
+
+publish: TAG = $(shell git describe --tags --exact-match)
+publish: completions ## publish a tag's release and container image, with its section of CHANGELOG.md
+	awk -v from='## [$(TAG:v%=%)]' '/^## /{on = index($$0, from) == 1; next} on' CHANGELOG.md >bin/notes.md
+	@grep -q . bin/notes.md || { echo "CHANGELOG.md has no section [$(TAG:v%=%)]"; exit 1; }
+	$(GO) run $(GORELEASER) release --clean --release-notes bin/notes.md
+
+completions: build ## write the completions for shells into bin
+	mkdir -p bin/completions
+	for shell in bash zsh fish; do $(BIN) completion $$shell >bin/completions/stalemate.$$shell || exit 1; done

@@ -1,0 +1,60 @@
+# The variables that the targets share.
+
+GO ?= go
+BIN := bin/stalemate
+GOTESTSUM := bin/gotestsum
+# What go test reported to make test, and the tests that it skipped, each with its reason.
+TEST_EVENTS := bin/test.json
+SKIPPED := bin/skipped.txt
+# Gets the missing software of real servers.
+GET := $(BIN) doctor --get
+
+# These have targets of their own. They build the seeded runtime, which compiles the standard library again.
+IN_PROCESS := ./experiment/inprocess
+TOOLS := ./cmd/internal/dev/...
+# Tests start in the order of their packages. The slowest come first, so that no processor is idle while they end.
+SLOWEST := ./cmd/stalemate ./systems/zookeeper ./experiment
+# Only make test SLOW=1 tests these: other stores than ZooKeeper and Kafka, containers, disks and searches for bugs.
+FURTHER := ./systems/etcd ./systems/own/... ./systems/postgres ./systems/redis ./systems/nats ./places/docker ./places/kubernetes \
+  ./places/internal/disk ./places/internal/fleet ./internal/hunt ./toys/explore ./workloads/canary
+TESTED = $(SLOWEST) $(if $(SLOW),$(FURTHER)) \
+  $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST) $(FURTHER)),$(shell $(GO) list ./...))
+
+# Property tests use a fixed seed, so they give the same result everywhere. make fuzz uses
+# another seed each time.
+export RAPID_SEED ?= 1
+
+# A plain go test tries 2 % of the random cases and skips the slow tests. A target tries all, unless it says otherwise.
+TARGET_SCALE = 100
+export STALEMATE_SCALE ?= $(TARGET_SCALE)
+
+test unit: TARGET_SCALE = $(if $(SLOW),10,2)
+test-in-process test-tools test-next-go: TARGET_SCALE = 10
+
+# Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a fifth of the time.
+test unit compat: export CGO_ENABLED = 0
+test test-long test-in-process test-tools examples platforms: export GOGC = 400
+compat: export GOGC = 200
+
+STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+ACTIONLINT := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
+GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.10.0
+
+# What precedes the line of a target in make help.
+HELP_MARK := \#\#
+
+# The recipe of make test. Many tests wait for servers, so more of them run at once than there are processors.
+define run-tests
+@$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
+  $(GO) test -json -vet=off -p 6 -parallel 8 -timeout 20m $(TESTED); \
+status=$$?; \
+$(GOTESTSUM) --format none --hide-summary failed,errors --raw-command -- cat $(TEST_EVENTS) >$(SKIPPED); \
+echo "$(SKIPPED) says why each test was skipped.$(if $(SLOW),, make test SLOW=1 adds the slow tests and the other stores.) make test-long runs the rest."; \
+exit $$status
+endef
+
+$(BIN): build
+
+$(GOTESTSUM):
+	GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install gotest.tools/gotestsum@v1.13.0

@@ -1,0 +1,80 @@
+##@ Longer tests and checks
+
+test-long test-browser test-tools test-answers examples platforms lint-go lint-workflows: export CGO_ENABLED = 0
+
+test-long: servers ## all that make test skips; run it after you change a check, and before a release
+	$(GO) test -vet=all -tags browser -timeout 90m ./...
+	$(MAKE) --no-print-directory examples platforms
+
+test-browser: ## the reports in Chromium
+	scripts/ensure-chromium
+	$(GO) test -vet=off -tags browser -run Browser ./reports/html ./reports/serve
+
+test-tools: ## the programs for development, and that the pages of results are up to date
+	$(GO) test -vet=off -timeout 40m $(TOOLS)
+
+# It builds the releases from their commits. The last two get the corpus and 10,000 generated files, and the three before only the corpus.
+test-answers: ## that files keep the right answers of releases; run it after you change a reader: 30 minutes
+	$(GO) run ./cmd/internal/dev/answers 14a66d66 d1c24cfc
+	$(GO) run ./cmd/internal/dev/answers -files 0 f523b8e7 6310ccad 986379e9
+
+examples: build ## the experiments in examples whose tools are installed
+	scripts/test-examples
+
+test-examples: build ## all examples and the commands of the guides, after installing what they need
+	scripts/test-examples --install
+
+# The tests of these packages mostly compute, and are shortened. All others mostly wait for real servers.
+COMPUTED := . ./cmd/stalemate ./cmd/internal/diff ./cmd/internal/notify ./cmd/internal/zkcompare ./experiment/internal/... \
+  ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./workloads/leadership \
+  ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/scenarios ./toys/sim $(IN_PROCESS) $(TOOLS)
+race: build ## all tests with the race detector, which needs a C compiler
+	$(GO) test -race -timeout 20m $(filter-out $(shell $(GO) list $(COMPUTED)),$(shell $(GO) list ./...))
+	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED)
+
+# Those of a release.
+PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+platforms: ## that the program and its tests compile on all other platforms
+	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
+
+# How long each fuzz target runs, how many of their cases the checker's random tests try, in percent,
+# and how often each property is tried.
+FUZZTIME ?= 30s
+FUZZ_SCALE ?= 2000
+RAPID_CHECKS ?= 1000
+fuzz: export RAPID_SEED = 0
+fuzz: ## the random tests with new seeds, and each fuzz target for FUZZTIME
+	$(GO) test -timeout 30m $$(grep -rl --include=*_test.go pgregory.net/rapid . | xargs -n 1 dirname | sort -u) -rapid.checks $(RAPID_CHECKS)
+	STALEMATE_SCALE=$(FUZZ_SCALE) $(GO) test -timeout 2h ./checker/...
+	@for package in $$($(GO) list ./...); do \
+	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
+	    echo "$$package $$target"; \
+	    $(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) $$package || exit 1; \
+	  done; \
+	done
+
+PART ?= 1/1
+mutants: ## the tests of the checks; FILES=checker/logs or PART=2/8 does a part
+	$(GO) run ./cmd/internal/dev/mutants -part $(PART) $(FILES)
+
+# Add each new minor release of Kafka to scripts/kafka-sources.
+kafka-wordings: ## the reader of Kafka's logs against Kafka's source; it needs Maven
+	scripts/kafka-sources bin/kafka-sources
+	KAFKA_SOURCES=$(CURDIR)/bin/kafka-sources $(GO) test -count=1 -run Wording ./histories/kafkalogs
+
+lint-go: ## gofmt, go vet, staticcheck, and our rules on style and imports
+	@unformatted=$$(gofmt -l *.go cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
+	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
+	$(GO) vet -tags browser ./...
+	$(GO) run $(STATICCHECK) -tags browser ./...
+	$(GO) run ./cmd/internal/dev/compat style
+	$(GO) run ./cmd/internal/dev/compat layers
+
+lint-workflows: ## actionlint on the workflows, and on those in examples
+	$(GO) run $(ACTIONLINT)
+	$(GO) run $(ACTIONLINT) examples/hunt/github.yml examples/kubernetes/github.yml
+	sed -n '/^name: consistency/,/^```/p' examples/pipelines/README.md | sed '$$d' | $(GO) run $(ACTIONLINT) -
+	sed -n '/^name: troubles/,/^```/p' examples/pipelines/README.md | sed '$$d' | $(GO) run $(ACTIONLINT) -
+
+vulnerabilities: ## look for known vulnerabilities in what the code calls; it needs the internet
+	$(GO) run $(GOVULNCHECK) ./...
