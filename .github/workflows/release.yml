@@ -6,8 +6,11 @@ permissions:
   contents: write
   packages: write
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
   release:
-    runs-on: ubuntu-latest
+    needs: test
+    runs-on: ubuntu-24.04 # 26.04 has no qemu-user-static
     steps:
       - uses: actions/checkout@v5
         with:

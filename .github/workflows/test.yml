@@ -1,6 +1,7 @@
 name: test
 on:
   pull_request:
+  workflow_call: # before a release
   push:
     branches: [main]
 permissions:
@@ -33,8 +34,17 @@ jobs:
         with:
           go-version: 1.26.x
       - run: make race
-  release:
+  vulnerabilities:
     runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+          check-latest: true # a runner's cached Go may lack fixes of the standard library
+      - run: make vulnerabilities
+  release:
+    runs-on: ubuntu-24.04 # 26.04 has no qemu-user-static
     steps:
       - uses: actions/checkout@v5
         with:
