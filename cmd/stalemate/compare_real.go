@@ -241,7 +241,7 @@ func (l *realComparison) judge(c *cobra.Command, t troubleRun, r experiment.Resu
 		l.asked.addMoment(t, r.Verdict)
 		l.table.add(t, r)
 		leavePage(c, reportedRun(ruled), true)
-		return nil
+		return divergenceBesideTable(t, r)
 	}
 	for _, gap := range l.gaps(r.Verdict.Tested) {
 		notes = append(notes, fmt.Sprintf("%s, seed %d: %s", t.system(), t.Seed, gap))

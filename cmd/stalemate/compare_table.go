@@ -2,6 +2,8 @@ package main
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -132,4 +134,18 @@ func brokersEpisode(v *checker.Verdict) *checker.Episode {
 		return n
 	}
 	return new(slices.MaxFunc(all, func(a, b checker.Episode) int { return merit(a) - merit(b) }))
+}
+
+// divergenceBesideTable returns a note if a run diverged only where the table does not look, as in the roles of Kafka's brokers.
+func divergenceBesideTable(t troubleRun, r experiment.Result) (notes []string) {
+	if brokersClass(t.Place, r.Verdict) == checker.ClassDivergent {
+		return nil
+	}
+	for _, path := range slices.Sorted(maps.Keys(r.Verdict.Paths)) {
+		if r.Verdict.Paths[path].Verdict == checker.ClassDivergent {
+			notes = append(notes, fmt.Sprintf("%s under %s, seed %d: the table has only the path %s, but the path %s diverged; see %s",
+				t.system(), t.Trouble, t.Seed, brokerPath, path, r.Run.Dir))
+		}
+	}
+	return notes
 }

@@ -59,6 +59,9 @@ const (
 	flagUsual = "usual"
 )
 
+// flagRare is the annotation of one of the commonFlags in a command where it is seldom used.
+const flagRare = "rare"
+
 // inGroup puts flags under a heading of the help page. They are listed there in the order in
 // which they were defined.
 func inGroup(set *pflag.FlagSet, group systems.Group, names ...string) {
@@ -110,7 +113,7 @@ func flagSections(c *cobra.Command) string {
 	var common []*pflag.Flag
 	var others []string
 	for _, f := range flags {
-		if slices.Contains(commonFlags, f.Name) {
+		if slices.Contains(commonFlags, f.Name) && annotation(f, flagRare) == "" {
 			common = append(common, f)
 		} else {
 			others = append(others, "--"+f.Name)

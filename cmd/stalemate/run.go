@@ -220,6 +220,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	f.StringVar((*string)(&x.Engine), "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
 	f.Var(&maxStaleness, "max-staleness", "maximum staleness of a read, such as 500ms")
+	annotate(f.Lookup("max-staleness"), flagRare, "true")
 	inGroup(f, groupCheck, "max-staleness", "timeout", "engine")
 	inGroup(f, groupOutput, "store", "name", "json")
 	return c

@@ -104,7 +104,7 @@ func (c cell) String() string {
 func row(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
 func head(titles ...string) string {
-	return row(titles...) + strings.Repeat("|---", len(titles)) + "|\n"
+	return "\n" + row(titles...) + strings.Repeat("|---", len(titles)) + "|\n"
 }
 
 func wholeTable(results []result) string {

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+func TestThePagesShowTheStoredResults(t *testing.T) {
+	t.Chdir("../../../..")
+	results, err := readResults(resultsFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, run := range allRuns() {
+		if n := cellOf(results, run).runs; n < 3 {
+			t.Errorf("%s has %d runs", run, n)
+		}
+	}
+	for file, table := range tables {
+		if text, err := os.ReadFile(file); err != nil || !strings.Contains(string(text), table(results)) {
+			t.Errorf("%s is out of date, and make troubles writes it: %v", file, err)
+		}
+	}
+}
+
+func TestACellHasTheWorstOfItsRuns(t *testing.T) {
+	got := cellOf([]result{
+		{Run: "a", Broker: checker.ClassOrderedLag, WorstLagMS: 2500, MomentCame: true, Role: checker.ClassDivergent},
+		{Run: "a", Broker: checker.ClassDivergent, WorstLagMS: 300, MomentCame: true},
+		{Run: "a", Broker: checker.ClassUndecided},
+		{Run: "b", Broker: checker.ClassDivergent, WorstLagMS: 9000},
+	}, "a").String()
+	if want := "**divergent** in 1, 2.5 s, 2/3; `role` divergent in 1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
