@@ -41,7 +41,7 @@ func (g Grid) Findings() string {
 	if len(clauses) == 0 {
 		return ""
 	}
-	return "In what the brokers' caches answered here, " + strings.Join(clauses, "; ") + "."
+	return "Going by the brokers' caches, " + strings.Join(clauses, "; ") + "."
 }
 
 // Glossary explains the table to a reader who knows only Kafka.
