@@ -1,6 +1,8 @@
 package experiment
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -13,6 +15,9 @@ func (x *Experiment) workloadSettings(name string) []systems.Setting {
 	case load.Roles:
 		return nil
 	case load.Logs:
+		if x.hasBrokers() {
+			return append(pathSettings(x), logSettings(x)...)
+		}
 		return logSettings(x)
 	}
 	return append(pathSettings(x), brokerSettings(x)...)
@@ -26,8 +31,13 @@ func workloadTexts(names []string) (texts []string) {
 }
 
 func pathSettings(x *Experiment) []systems.Setting {
+	workloads := x.System.Describe().Workloads
+	paths := workloads[0].Paths
+	if i := slices.IndexFunc(workloads, movesLeaders); i >= 0 && len(paths) == 1 { // which leaves nothing to choose
+		paths = workloads[i].Paths
+	}
 	return []systems.Setting{
-		{Name: "read", To: &x.Read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(x.System.Describe().Workloads[0].Paths)},
+		{Name: "read", To: &x.Read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(paths)},
 		{Name: "require", To: &x.Require, Usage: "consistency `level` to require of the read paths, such as sequential (default: the promise of each)"},
 	}
 }

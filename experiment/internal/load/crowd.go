@@ -87,6 +87,9 @@ func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
 	if moving {
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return !e.Reads(string(path)) })
 	}
+	if err == nil && moving && len(t.Paths) == 0 && e.Promises == nil && !e.Reads(string(protocol.ReadBroker)) { // clients would fall back on the path broker
+		err = errors.Join(fmt.Errorf("--read %s: these brokers answer only on the path %s", e.Read, protocol.ReadBroker), e.remove(e.Cluster.Running, true))
+	}
 	var produced atomic.Int64
 	return &crowd{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: e.Clients, Think: e.Think,
