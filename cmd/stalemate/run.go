@@ -221,6 +221,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
 	f.Var(&maxStaleness, "max-staleness", "maximum staleness of a read, such as 500ms")
 	annotate(f.Lookup("max-staleness"), flagRare, "true")
+	if f.Lookup("trouble") != nil { // whose runs are judged with --fail-on
+		annotate(f.Lookup("require"), flagRare, "true")
+	}
 	inGroup(f, groupCheck, "max-staleness", "timeout", "engine")
 	inGroup(f, groupOutput, "store", "name", "json")
 	return c
