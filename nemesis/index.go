@@ -38,7 +38,7 @@ var descriptions = map[string]string{
 	"late-push":   "delays an update from Kafka's controller, so that later ones overtake it; between processes of kafka-zk, that needs --push-timeout 3s",
 
 	"drop-updates":     "loses the updates from Kafka's controller to one broker: its pushes, or in KRaft the broker's fetches",
-	"drop-all-updates": "the same for all brokers",
+	"drop-all-updates": "loses the updates from Kafka's controller to all brokers",
 	"reorder-updates":  "holds a few of the updates to one broker until it ends, and lets later ones pass",
 
 	"reset-connections": "resets its connections with the other servers, twice a second",

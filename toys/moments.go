@@ -27,7 +27,7 @@ func (f Family) Confirm(o *Outcome) *runs.Trouble {
 	return new(trouble.Confirm(o.Events, faults, ""))
 }
 
-// resendAfter is how long the nodes of both toys wait for the answer to a request that was lost.
+// resendAfter is the longest that a node of either toy waits for the answer to a request that was lost.
 const resendAfter = 2 * time.Second
 
 // effectsOf returns what a fault of a family did, unless troubles.FaultsIn knows that.

@@ -221,7 +221,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
 	f.Var(&maxStaleness, "max-staleness", "maximum staleness of a read, such as 500ms")
 	annotate(f.Lookup("max-staleness"), flagRare, "true")
-	if f.Lookup("trouble") != nil { // whose runs are judged with --fail-on
+	if f.Lookup("trouble") != nil { // the help of such a command shows --fail-on instead
 		annotate(f.Lookup("require"), flagRare, "true")
 	}
 	inGroup(f, groupCheck, "max-staleness", "timeout", "engine")

@@ -13,7 +13,8 @@ import (
 // Confirm looks for the trouble's moment in a complete history, which had some faults. topic is left out of the
 // names of its partitions, unless it is empty.
 //
-// Only what clients saw counts. So a moment that Confirm finds has come, but one that no read revealed is missed.
+// Only what clients saw counts. So a moment that no read revealed is missed. Clients also cannot see which update
+// was held, or why a controller made no change, so the moments of reordered-push and failover-skew are inferred.
 func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string) runs.Trouble {
 	r := newRecord(events)
 	r.faults = faults
