@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of
@@ -133,7 +134,7 @@ func answerWord(a checker.Answer) string {
 
 // ClassWord returns the name of a class in a readable form.
 func ClassWord(c checker.Class) string {
-	return strings.ReplaceAll(string(c), "-", " ")
+	return grid.ClassWord(c)
 }
 
 // subjectOf returns what the model of a verdict is about.

@@ -67,7 +67,7 @@ func refuseMisplacedNames(c *cobra.Command, args []string) error {
 		return nil
 	}
 	kinds := nameKinds()
-	for _, expected := range append(nameKinds(), scheduleKind) {
+	for _, expected := range slices.Concat(kinds, []nameKind{scheduleKind}) {
 		for _, name := range expected.given(c, args) {
 			if expected.has(name) {
 				continue

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys/processes"
 	"github.com/stalemate-io/stalemate/toys/scenarios"
@@ -143,22 +144,6 @@ func playReal(c *cobra.Command, s *scenarios.Scenario, o scenarios.Options, cont
 
 // sayStarting says that a cluster is starting, and repeats that until done is called.
 func sayStarting(report *progress, title string) (done func()) {
-	const every = 10 * time.Second
 	report.say("starting %s", title)
-	over := make(chan struct{})
-	var speaker sync.WaitGroup
-	speaker.Go(func() {
-		for waited := every; ; waited += every {
-			select {
-			case <-time.After(every):
-				report.say("still waiting for its nodes after %v", waited)
-			case <-over:
-				return
-			}
-		}
-	})
-	return func() {
-		close(over)
-		speaker.Wait()
-	}
+	return sleep.Every(10*time.Second, func(waited time.Duration) { report.say("still waiting for its nodes after %v", waited) })
 }

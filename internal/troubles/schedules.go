@@ -63,8 +63,8 @@ func threeTimes(fault string) (round []line) {
 }
 
 const (
-	// MostRounds is how often a schedule aims at its moment.
-	MostRounds = 5
+	// mostRounds is how often a schedule aims at its moment.
+	mostRounds = 5
 	// rest is how long the cluster is left alone before a round, and after it.
 	rest = time.Second
 )
@@ -96,7 +96,7 @@ func (t Trouble) Schedule(shape systems.Shape, patience, length time.Duration) (
 		fmt.Fprintf(&text, "at %v for %v %s\n", from+l.at, l.length, l.fault)
 	}
 	write(rest, line{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first
-	for round := range min(MostRounds, max(1, (length-2*rest)/period)) {
+	for round := range min(mostRounds, max(1, (length-2*rest)/period)) {
 		from := rest + round*period
 		for _, l := range t.round {
 			write(from+rest, l)

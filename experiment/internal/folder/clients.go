@@ -45,14 +45,22 @@ func CompleteHistory(run *runs.Run, truth []protocol.Change) (events []histories
 }
 
 // SeenByClients returns what the clients of a run saw.
-func SeenByClients(run *runs.Run) (events []histories.Event, err error) {
-	saw, err := os.Open(run.Path(ClientsFile))
+func SeenByClients(run *runs.Run) ([]histories.Event, error) {
+	return readFile(run.Path(ClientsFile), readClients)
+}
+
+// Events returns the events of a run's history.
+func Events(run *runs.Run) ([]histories.Event, error) {
+	return readFile(run.Path(runs.HistoryFile), readEvents)
+}
+
+func readFile(path string, read func(io.Reader) ([]histories.Event, histories.Summary, error)) ([]histories.Event, error) {
+	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, saw.Close()) }()
-	events, _, err = readClients(saw)
-	return events, err
+	events, _, err := read(file)
+	return events, errors.Join(err, file.Close())
 }
 
 // ObservedChanges returns the changes that the clients of a run saw, see
@@ -131,13 +139,18 @@ func complete(saw io.Reader, truth []protocol.Change, history io.Writer) ([]hist
 }
 
 // readClients reads what clients saw.
-func readClients(saw io.Reader) (events []histories.Event, summary histories.Summary, err error) {
-	summary, err = histories.ReadEvents(saw, histories.ReadOptions{Format: histories.JSONL}, func(e *histories.Event) error {
-		events = append(events, *e)
-		return nil
-	})
+func readClients(saw io.Reader) ([]histories.Event, histories.Summary, error) {
+	events, summary, err := readEvents(saw)
 	if err != nil {
 		err = fmt.Errorf("what clients saw: %w", err)
 	}
+	return events, summary, err
+}
+
+func readEvents(r io.Reader) (events []histories.Event, summary histories.Summary, err error) {
+	summary, err = histories.ReadEvents(r, histories.ReadOptions{Format: histories.JSONL}, func(e *histories.Event) error {
+		events = append(events, *e)
+		return nil
+	})
 	return events, summary, err
 }

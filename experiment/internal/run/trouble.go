@@ -1,13 +1,8 @@
 package run
 
 import (
-	"errors"
-	"os"
-
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/troubles"
-	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -17,16 +12,8 @@ func (r *recording) confirmTrouble() error {
 	if !ok {
 		return nil
 	}
-	file, err := os.Open(r.run.Path(runs.HistoryFile))
+	events, err := folder.Events(r.run)
 	if err != nil {
-		return err
-	}
-	var events []histories.Event
-	_, err = histories.ReadEvents(file, histories.ReadOptions{Format: histories.JSONL}, func(e *histories.Event) error {
-		events = append(events, *e)
-		return nil
-	})
-	if err := errors.Join(err, file.Close()); err != nil {
 		return err
 	}
 	return folder.KeepTrouble(r.run, new(trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)))

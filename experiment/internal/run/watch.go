@@ -3,9 +3,9 @@ package run
 import (
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -33,17 +33,5 @@ const stillEvery = 5 * time.Second
 // sayWhileBusy says what is being done, and repeats that until done is called.
 func (w *Watch) sayWhileBusy(what string) (done func()) {
 	w.say("%s", what)
-	var wait sync.WaitGroup
-	ended := make(chan struct{})
-	wait.Go(func() {
-		for elapsed := stillEvery; ; elapsed += stillEvery {
-			select {
-			case <-time.After(stillEvery):
-				w.say("still %s (%v)", what, elapsed)
-			case <-ended:
-				return
-			}
-		}
-	})
-	return func() { close(ended); wait.Wait() }
+	return sleep.Every(stillEvery, func(elapsed time.Duration) { w.say("still %s (%v)", what, elapsed) })
 }

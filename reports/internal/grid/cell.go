@@ -70,7 +70,8 @@ func (e Entry) Class() checker.Class {
 	return ""
 }
 
-func classWord(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
+// ClassWord returns the name of a class in a readable form.
+func ClassWord(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
 
 // Verdict returns the worst verdict, and how many runs had it.
 func (e Entry) Verdict() string {
@@ -82,9 +83,9 @@ func (e Entry) Verdict() string {
 	case e.Runs == 0:
 		return "no result"
 	case e.Runs == 1:
-		return classWord(e.Class())
+		return ClassWord(e.Class())
 	}
-	return fmt.Sprintf("%s %d/%d", classWord(e.Class()), e.Verdicts[e.Class()], e.Runs)
+	return fmt.Sprintf("%s %d/%d", ClassWord(e.Class()), e.Verdicts[e.Class()], e.Runs)
 }
 
 // Figures returns the worst lag, and how often the moment came.

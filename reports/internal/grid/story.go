@@ -21,7 +21,7 @@ type Story struct {
 
 // StoryOf tells the example of a cell that has one.
 func StoryOf(c *Cell) Story {
-	s := Story{Run: *c.Example, Subject: Subject(c.System, strings.Join(c.Off, ",")), Word: classWord(c.Example.Verdict)}
+	s := Story{Run: *c.Example, Subject: Subject(c.System, strings.Join(c.Off, ",")), Word: ClassWord(c.Example.Verdict)}
 	if c.System == push && len(c.Off) == 0 {
 		s.Subject = guardedPush
 	}
