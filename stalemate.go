@@ -34,6 +34,8 @@ type Options struct {
 	MaxOverlap time.Duration
 	// FailOn has further conditions, separated by commas: stale-leader, divergence, lost-writes or untested.
 	FailOn string
+	// ByWork lets an instance of an election keep its role beside another, as long as it does no work.
+	ByWork bool
 	// Timeout limits the check. The default is five minutes.
 	Timeout time.Duration
 	// Policy is a file with requirements, or "none". The default is stalemate.yaml in the working
@@ -72,6 +74,7 @@ func (o Options) forJudging() (judge.Options, error) {
 	required.Check = check
 	required.MaxOutage = o.MaxOutage
 	required.MaxOverlap = o.MaxOverlap
+	required.ByWork = o.ByWork
 	required.Now = time.Now()
 	return required, nil
 }

@@ -44,6 +44,9 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	if h.Instances() != nil {
 		return checkElection(h, o)
 	}
+	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
+		return nil, errNoInstances
+	}
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	o.account = &sharedAccount{h: h}

@@ -65,9 +65,9 @@ func conclude(f findings) *Verdict {
 func (v *Verdict) concludeElection() {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Kept, v.Reason, _ = v.JudgeLeaders(AboutOneLeader, 0)
-	if moved, why, _ := v.JudgeLeaders(AboutUntested, 0); moved != Holds && v.Kept == Holds {
+	if v.Election.Changes == 0 && v.Kept == Holds {
 		v.Kept = Undecided
-		v.Reason = why
+		_, v.Reason, _ = v.JudgeLeaders(AboutUntested, 0)
 	}
 	switch {
 	case len(v.Episodes) > 0:
@@ -319,7 +319,7 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 		Levels: map[Level]Answer{v.Promise: Undecided}, Anomalies: []Anomaly{},
 	}
 	if e := v.Election; e != nil {
-		w.Election = &Election{Instances: e.Instances, Changes: e.Changes, Work: e.Work, Tenures: e.Tenures, Takeovers: []Takeover{}}
+		w.Election = &Election{Instances: e.Instances, Changes: e.Changes, Tests: e.Tests, Work: e.Work, Tenures: e.Tenures, Takeovers: []Takeover{}}
 	}
 	for level := range v.Levels {
 		w.Levels[level] = Undecided

@@ -20,6 +20,12 @@ type (
 	Takeover = leaders.Takeover
 	// Fencing says whether a resource could have refused an old leader's work.
 	Fencing = leaders.Fencing
+	// Cut is what ended an overlap before the instances did.
+	Cut = leaders.Cut
+	// Crowd describes an overlap in which more than two instances took part.
+	Crowd = leaders.Crowd
+	// DoubleWork is the part of an overlap up to the old leader's last work.
+	DoubleWork = leaders.DoubleWork
 )
 
 // The values of Fencing.
@@ -28,8 +34,18 @@ const (
 	Fenced = leaders.Fenced
 	// Unfenced means that some of it had no token, or none that was lower.
 	Unfenced = leaders.Unfenced
-	// MaybeFenced means that the new leader showed no token, or that it is open which of the two was the new one.
+	// MaybeFenced means that one of the two showed no token, or that it is open which of the two was the new one.
 	MaybeFenced = leaders.MaybeFenced
+)
+
+// The values of Cut.
+const (
+	// CutByHeal is the end of the fault that had caused the overlap.
+	CutByHeal = leaders.CutByHeal
+	// CutByFault is a kill or a pause of one of the instances.
+	CutByFault = leaders.CutByFault
+	// CutByEnd is the end of the history.
+	CutByEnd = leaders.CutByEnd
 )
 
 // shortestVacancy is the shortest time without a leader that a verdict lists.
@@ -58,11 +74,41 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	v.concludeElection()
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfHistory(h)
-	if !settled(h) {
-		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
-	}
+	v.warnOfElection(h, measured)
 	return v, nil
 }
+
+// shortestElection is the length below which a history probably counts its time in another unit than it seems to.
+const shortestElection = int64(10 * time.Millisecond)
+
+func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.MeasuredElection) {
+	// A history may well end during a failover, or just after its instances were shut down.
+	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > leaders.LongestElection
+	if !settled(h) {
+		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
+	} else if isLeftVacant {
+		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(ms(measured.FinalVacancy))+"; look in their logs for why")
+	}
+	if measured.Changes > 0 && measured.Length < shortestElection {
+		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), giveTimeUnit))
+	}
+}
+
+const (
+	giveTimeUnit  = "if its times are not nanoseconds, give their unit with --time-unit"
+	uncheckedWork = "the events works were not checked, since a history with operations is no election; check it once more without its operations"
+)
+
+// warnOfUncheckedWork looks at a history with operations.
+func (v *Verdict) warnOfUncheckedWork(h *histories.History) {
+	if len(h.Operations) > 0 && len(h.Work()) > 0 {
+		v.Warn(CodeUncheckedWork, uncheckedWork)
+	}
+}
+
+// errNoInstances is for a history that has roles and no operations.
+var errNoInstances = fmt.Errorf("%w: it has no operations. To check it as an election, list the instances in an event such as "+
+	`{"time":0,"process":"cluster","type":"info","f":"members","value":["a1","a2"],"role":"instance"}`, ErrNothingChecked)
 
 func checkableElection(h *histories.History, o Options) error {
 	if o.Model != (Model{}) || (o.Promise != "" && o.Promise != None) || o.MaxStaleness > 0 || len(o.Paths) > 0 {
@@ -96,14 +142,27 @@ func outageOfVacancy(vacancy leaders.Vacancy) Outage {
 	return o
 }
 
-func (v *Verdict) judgeElection(about About, limit time.Duration) leaders.Answer {
-	found := leaders.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder}
+// JudgeWork is like JudgeLeaders. In an election it counts only double work, and not a role that an instance keeps
+// without working.
+func (v *Verdict) JudgeWork(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
+	if v.Election == nil {
+		return v.JudgeLeaders(about, limit)
+	}
+	answer := v.judgeElection(about, limit, true)
+	return Answer(answer.Result), answer.Why, answer.Assumes
+}
+
+func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) leaders.Answer {
+	found := leaders.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder, ByWork: byWork}
 	switch about {
 	case AboutStaleLeader:
 		return found.NoOverlap()
 	case AboutUntested:
 		return found.Tested()
 	case AboutOverlap:
+		if v.Warns(CodeBriefElection) && len(v.Episodes) > 0 && int64(limit) >= shortestElection {
+			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + giveTimeUnit}
+		}
 		return found.OverlapWithin(limit)
 	}
 	return found.OneLeader()

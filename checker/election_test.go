@@ -115,7 +115,6 @@ func TestElections(t *testing.T) {
 type drawnInstance struct {
 	name, fault    string
 	leads, seen    bool
-	tenure         int
 	lastSeen       int64
 	hasUnseenState bool
 }
@@ -129,7 +128,6 @@ func (in *drawnInstance) step(r *electionRecorder, rng *rand.Rand) {
 	case in.fault != "" || in.hasUnseenState:
 	case chance < 1 || (in.leads && chance < 4):
 		in.leads = !in.leads
-		in.tenure++
 		in.hasUnseenState = true
 	case chance == 99:
 		in.fault = []string{"pause", "kill"}[rng.IntN(2)]
@@ -168,27 +166,29 @@ func TestTheBoundsOfAnElectionHoldItsTruth(t *testing.T) {
 		r := newElectionRecorder()
 		all := []*drawnInstance{{name: "a", leads: true}, {name: "b"}, {name: "c"}}
 		all[0].look(r, true)
-		together := map[[2]drawnInstance]float64{}
-		var overlap, vacant, vacancy float64
+		var together, unbroken, overlap, vacant, vacancy float64
 		for r.now = 1; r.now < length; r.now++ {
-			var acting []drawnInstance
+			acting := 0
 			for _, in := range all {
 				in.step(r, rng)
 				if rng.IntN(lookEvery) == 0 {
 					in.look(r, lookEvery == 1)
 				}
 				if in.leads && in.fault == "" {
-					acting = append(acting, drawnInstance{name: in.name, tenure: in.tenure})
+					acting++
 				}
 			}
 			vacant++
-			for i, one := range acting {
+			unbroken++
+			if acting > 0 {
 				vacant = 0
-				for _, other := range acting[:i] {
-					together[[2]drawnInstance{one, other}]++
-					overlap = max(overlap, together[[2]drawnInstance{one, other}])
-				}
 			}
+			if acting > 1 {
+				together++
+			} else {
+				unbroken = 0
+			}
+			overlap = max(overlap, unbroken)
 			vacancy = max(vacancy, vacant)
 		}
 		for _, in := range all {
@@ -202,8 +202,8 @@ func TestTheBoundsOfAnElectionHoldItsTruth(t *testing.T) {
 			most = max(most, c.MostOverlapMS)
 		}
 		outage := v.LongestOutage
-		isOutside := least > overlap || most < overlap || outage.MS > vacancy || outage.MostMS < vacancy
-		isLoose := lookEvery == 1 && (least < overlap-1 || most > overlap || outage.MS < vacancy)
+		isOutside := least > together || most < overlap || outage.MS > vacancy || outage.MostMS < vacancy
+		isLoose := lookEvery == 1 && (least < overlap-1 || most > together || outage.MS < vacancy)
 		if isOutside || isLoose || (v.Kept == Violated && overlap == 0) {
 			t.Fatalf("seed %d: an overlap of %v was measured as %v to %v, and an outage of %v as %+v: %s", seed, overlap, least, most, vacancy, outage, v.Reason)
 		}

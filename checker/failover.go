@@ -112,7 +112,10 @@ func (v *Verdict) NamesLeaders() bool {
 // WhyUntested says why a history with leaders could not have shown a stale-leader read. It is empty if it
 // could.
 func (v *Verdict) WhyUntested() string {
-	if v.Election != nil && v.Election.Changes > 0 {
+	if e := v.Election; e != nil && e.Changes > 0 {
+		if e.Tests != nil && *e.Tests == 0 {
+			return "no living leader was replaced"
+		}
 		return ""
 	}
 	changes := len(v.Failovers)

@@ -33,13 +33,16 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	var answer leaders.Answer
 	switch found := v.leaderFindings(); {
 	case v.Election != nil:
-		answer = v.judgeElection(about, limit)
+		answer = v.judgeElection(about, limit, false)
 	case about == AboutStaleLeader:
 		answer = found.NoStaleLeader()
 	case about == AboutUntested:
 		answer = found.Tested()
 	case about == AboutOverlap:
 		answer = found.OverlapWithin(limit)
+	}
+	if Answer(answer.Result) == Holds && about != AboutUntested && v.Warns(CodeUncheckedWork) {
+		return Undecided, uncheckedWork, 0
 	}
 	return Answer(answer.Result), answer.Why, answer.Assumes
 }

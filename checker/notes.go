@@ -48,6 +48,8 @@ const (
 	CodeUnknownNodes    Code = "unknown-nodes"
 	CodePathUntested    Code = "path-untested"
 	CodePromiseUntested Code = "promise-untested"
+	CodeBriefElection   Code = "brief-election"
+	CodeUncheckedWork   Code = "unchecked-work"
 )
 
 // The codes of what only a run knows. Those of the first group are doubts.
@@ -111,6 +113,7 @@ func (v *Verdict) warnOfHistory(h *histories.History) {
 	for _, n := range former.Notes(h.Warnings, h.Notes) { // a caller may have added warnings without a code
 		v.Warn(n.Code, n.Text)
 	}
+	v.warnOfUncheckedWork(h)
 }
 
 // addCodes completes a stored verdict, which may be nil, if it is from a release that had no codes.

@@ -12,6 +12,8 @@ type Requirement struct {
 	About About  `json:"about"`
 	// Limit is set if it limits a time.
 	Limit time.Duration `json:"limit_ns,omitempty"`
+	// ByWork is set if only double work counts in an election.
+	ByWork bool `json:"by_work,omitempty"`
 	// From is the file and line of the policy, the flag, or "promise".
 	From   string `json:"from"`
 	Status Status `json:"status"`

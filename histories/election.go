@@ -4,8 +4,9 @@ package histories
 const InstanceRole = "instance"
 
 const (
-	fWorks     = "works"
-	fieldToken = "token"
+	fWorks      = "works"
+	fieldToken  = "token"
+	fieldExited = "exited"
 )
 
 // Instances returns the instances of an election, or nil if the history is none. An election is a history without
@@ -14,12 +15,23 @@ func (h *History) Instances() (instances []string) {
 	if len(h.Operations) > 0 {
 		return nil
 	}
+	listed := map[string]bool{} // each file of a merged history may list them
 	for _, g := range h.Groups() {
-		if g.Role == InstanceRole {
-			instances = append(instances, g.Nodes...)
+		for _, node := range g.Nodes {
+			if g.Role == InstanceRole && !listed[node] {
+				listed[node] = true
+				instances = append(instances, node)
+			}
 		}
 	}
 	return instances
+}
+
+// Exits is like Resigns for an instance that lost its role because its process ended.
+func Exits(node string, earliest int64) Event {
+	e := Resigns(node, earliest)
+	e.Extra = append(e.Extra, Field{fieldExited, Bool(true)})
+	return e
 }
 
 // Work is something that an instance did as leader.

@@ -40,7 +40,7 @@ func FaultSpans(events []Event) []FaultSpan {
 		stops = stops || events[i].F == "stop"
 		named = named || (name != "" && name != lexicon.UnnamedFault && !lexicon.HealsAny(events[i].F))
 	}
-	p := spanPairing{live: map[string][]*liveSpan{}}
+	p := spanPairing{live: map[string][]*liveSpan{}, electedAt: map[string]int32{}}
 	for i := range events {
 		e := &events[i]
 		name, ends := lexicon.FaultMoment(e.F)
@@ -51,6 +51,8 @@ func FaultSpans(events []Event) []FaultSpan {
 		switch {
 		case len(p.live[name]) == 0 && (lexicon.HealsAny(e.F) || (e.F == "stop" && !starts)):
 			p.healUnnamed(e)
+		case e.F == fLeads:
+			p.electedAt[e.Node] = int32(e.Index)
 		case name == "":
 		case ends:
 			p.stopFault(faultOf(name, e), e)
@@ -68,6 +70,15 @@ func FaultSpans(events []Event) []FaultSpan {
 type spanPairing struct {
 	all  []*liveSpan
 	live map[string][]*liveSpan // by name: those that further events may belong to
+	// electedAt has the position of each node's last event "leads".
+	electedAt map[string]int32
+}
+
+// isOutlived reports whether a node was elected after a fault had killed or paused it. A supervisor has then restarted
+// it, and the next kill is another fault, not the second record of this one. A fault that describes itself is always
+// recorded twice.
+func (p *spanPairing) isOutlived(s *liveSpan) bool {
+	return s.What == "" && s.Traits.Any(Kills|Pauses) && len(s.Targets) == 1 && p.electedAt[s.Targets[0]] > s.Start
 }
 
 type liveSpan struct {
@@ -82,6 +93,8 @@ func (s *liveSpan) describedBy(f Fault) bool {
 		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.targetsWithin(f.Targets)))
 }
 
+func (s *liveSpan) hits(node string) bool { return slices.Contains(s.Targets, node) }
+
 // targetsWithin reports whether all targets are among the nodes.
 func (s *liveSpan) targetsWithin(nodes []string) bool {
 	return !slices.ContainsFunc(s.Targets, func(t string) bool { return !slices.Contains(nodes, t) })
@@ -91,7 +104,7 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 	// If a fault begins again, its earlier end was recorded only once.
 	live := slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
 	i := slices.IndexFunc(live, func(s *liveSpan) bool {
-		return s.describedBy(f) && (s.starts == 1 || (f.What == "" && len(s.Targets) == 0))
+		return s.describedBy(f) && (s.starts == 1 || (f.What == "" && len(s.Targets) == 0)) && !p.isOutlived(s)
 	})
 	if i < 0 {
 		s := &liveSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
@@ -166,6 +179,9 @@ func endedBy(f Fault, live []*liveSpan) (ended []*liveSpan) {
 		return live[i : i+1]
 	}
 	for _, s := range live {
+		if s.stops > 0 && len(f.Targets) > 0 && len(s.Targets) > 0 && !slices.ContainsFunc(f.Targets, s.hits) {
+			continue // the end of another fault is not the second record of its own
+		}
 		if s.healed = append(s.healed, f.Targets...); len(f.Targets) == 0 || s.targetsWithin(s.healed) {
 			ended = append(ended, s)
 		}

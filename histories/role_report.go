@@ -12,6 +12,8 @@ type RoleReport struct {
 	Dated bool
 	// Repeated is set for an event "leads" that counts as a claim.
 	Repeated bool
+	// Exited is set for a resignation that was the end of the node's process: see Exits.
+	Exited bool
 }
 
 // RoleReportKind is what a node did.
@@ -43,6 +45,7 @@ func roleReportOf(e *Event) (r RoleReport, ok bool) {
 	}
 	r = RoleReport{Kind: kind, Node: e.Node, Key: e.Key, Epoch: e.numberField(fieldEpoch)}
 	r.At, r.Dated = e.moment()
+	r.Exited = e.extraField(fieldExited) == Bool(true)
 	return r, true
 }
 

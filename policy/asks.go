@@ -19,6 +19,7 @@ type ask struct {
 	limit        time.Duration
 	line         int
 	from         string
+	byWork       bool
 }
 
 // text returns what is asked, in words.
@@ -136,6 +137,8 @@ type Flags struct {
 	MaxOverlap time.Duration
 	// FailOn has some of the Conditions.
 	FailOn []checker.About
+	// ByWork makes all requirements on the overlaps of an election count only double work.
+	ByWork bool
 }
 
 // asks returns what the flags require of a whole history with a verdict.

@@ -1,6 +1,11 @@
 package policy
 
-import "github.com/stalemate-io/stalemate/checker"
+import (
+	"cmp"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
+)
 
 // noReads says why a requirement about reads does not apply.
 const noReads = "an election has no reads or writes"
@@ -8,13 +13,13 @@ const noReads = "an election has no reads or writes"
 // electionTexts has the conditions that mean something else for an election.
 var electionTexts = map[checker.About]string{
 	checker.AboutStaleLeader: "no overlap of leaders",
-	checker.AboutUntested:    "a change of leader",
+	checker.AboutUntested:    "a living leader replaced",
 }
 
 // electionPromises adds what is required of every election, unless one of the given requirements replaces it.
 func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
 	if !has(given, checker.AboutOverlap) {
-		j.add(ask{about: checker.AboutOneLeader, from: Promise}.measure("", v))
+		j.add(ask{about: checker.AboutOneLeader, from: Promise, byWork: j.Flags.ByWork}.measure("", v))
 	}
 	if has(given, checker.AboutUntested) {
 		return
@@ -24,6 +29,42 @@ func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
 		moved.Answer = checker.Undecided
 	}
 	j.add(moved)
+}
+
+// measureElection answers a requirement on the leaders of an election.
+func (f *Finding) measureElection(byWork bool) {
+	v := f.Verdict
+	f.Asked = cmp.Or(electionTexts[f.About], f.Asked)
+	judge := v.JudgeLeaders
+	if byWork && f.About != checker.AboutUntested {
+		f.ByWork = true
+		f.Asked += ", by work"
+		judge = v.JudgeWork
+	}
+	f.Answer, f.Why, f.Assumes = judge(f.About, f.Limit)
+	if f.About != checker.AboutUntested || f.From != Promise {
+		return
+	}
+	// The promise asks for less than the condition, so that a run which only kills leaders can pass.
+	f.Asked = "a change of leader"
+	if v.Election.Changes > 0 {
+		f.conclude(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")
+	}
+}
+
+// isBrokenBy reports whether an overlap violates a requirement on overlaps.
+func (f *Finding) isBrokenBy(t checker.Takeover) bool {
+	if f.ByWork {
+		t = t.ByWork()
+	}
+	switch f.About {
+	case checker.AboutOverlap:
+		return t.OverlapMS > float64(f.Limit)/1e6
+	case checker.AboutOneLeader:
+		return t.IsUnsafe()
+	default:
+		return f.About == checker.AboutStaleLeader && t.Overlapped
+	}
 }
 
 // isAboutData reports whether only operations can answer a requirement.

@@ -15,7 +15,7 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	if basis != v {
 		final.Reason = byLogPrefix + basis.Reason
 	}
-	if limit := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.About == checker.AboutOverlap }); limit >= 0 && v.Election != nil {
+	if limit := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.About == checker.AboutOverlap || f.ByWork }); limit >= 0 && v.Election != nil {
 		final.Reason = r.Findings[limit].Why
 	}
 	if f := r.Deciding(v); f != nil {
@@ -35,7 +35,7 @@ func (r *Ruling) assumptions(v *checker.Verdict) (all checker.Assumptions) {
 	for i := range r.Findings {
 		all |= r.Findings[i].Assumes
 	}
-	if incident := v.IncidentBy(r.IncidentRank); incident != nil && incident.DeposedLeader {
+	if incident := r.Incident(v); incident != nil && incident.DeposedLeader {
 		all |= incident.Assumes
 	}
 	return all
@@ -48,7 +48,7 @@ func (r *Ruling) Requirements() []checker.Requirement {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		all = append(all, checker.Requirement{
-			Path: f.Path, Asked: f.Asked, About: f.About, Limit: f.Limit, From: f.From,
+			Path: f.Path, Asked: f.Asked, About: f.About, Limit: f.Limit, ByWork: f.ByWork, From: f.From,
 			Status: cmp.Or(statuses[f.Answer], checker.StatusNotChecked), Answer: f.Counts(), Why: cmp.Or(f.Excused, f.Why), Assumes: f.Assumes,
 		})
 	}
@@ -149,6 +149,24 @@ func (r *Ruling) answerOn(path string) checker.Answer {
 	return answer
 }
 
+// Incident returns the incident that reports tell, or nil. In an election that is an overlap which breaks the deciding
+// requirement, if one does: a long overlap without work does not explain a failure by work.
+func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
+	incident := v.IncidentBy(r.IncidentRank)
+	if v.Election == nil || incident == nil || r.Answer != checker.Violated {
+		return incident
+	}
+	deciding := r.Deciding(v)
+	i := slices.IndexFunc(v.Episodes, func(e checker.Episode) bool { return deciding.Concerns(&e) })
+	switch {
+	case i <= 0:
+		return incident
+	case v.Incident != nil && v.Incident.Node == v.Episodes[i].Node && v.Incident.FirstEvent == v.Episodes[i].FirstEvent:
+		return v.Incident // which may have quotes
+	}
+	return &checker.Incident{Episode: v.Episodes[i]}
+}
+
 // IncidentRank is like answerOn, for choosing the incident. A path also counts as violated if it breaks a
 // requirement that adds to the promises, unless some path breaks a promise.
 func (r *Ruling) IncidentRank(path string) checker.Answer {
@@ -175,8 +193,8 @@ func (f *Finding) blames(path string) bool {
 
 // Concerns reports whether an episode is of the kind that a finding is about.
 func (f *Finding) Concerns(e *checker.Episode) bool {
-	if e.Takeover != nil && f.About == checker.AboutOverlap && f.Answer == checker.Violated {
-		return e.Takeover.OverlapMS > float64(f.Limit)/1e6
+	if e.Takeover != nil && f.Answer == checker.Violated {
+		return f.isBrokenBy(*e.Takeover)
 	}
 	switch f.About {
 	case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:

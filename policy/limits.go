@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -39,7 +38,7 @@ func OutageRequirement(limit time.Duration) checker.Requirement {
 // requirements, and for a path that the verdict does not have. For the path together it takes the staleness
 // that the single paths show.
 func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
-	a := ask{about: r.About, limit: r.Limit}
+	a := ask{about: r.About, limit: r.Limit, from: r.From, byWork: r.ByWork}
 	if r.About.IsStaleness() && r.Path != "" && r.Path != checker.Together && !slices.Equal(v.ReadPaths, []string{r.Path}) {
 		v = v.Paths[r.Path]
 	}
@@ -62,9 +61,10 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 		f.conclude(f.Outage.Kept, f.Outage.Reason)
 	case checker.AboutStaleLeader, checker.AboutUntested, checker.AboutOverlap, checker.AboutOneLeader:
 		if v.Election != nil {
-			f.Asked = cmp.Or(electionTexts[a.about], f.Asked)
+			f.measureElection(a.byWork)
+		} else {
+			f.Answer, f.Why, f.Assumes = v.JudgeLeaders(a.about, a.limit)
 		}
-		f.Answer, f.Why, f.Assumes = v.JudgeLeaders(a.about, a.limit)
 		f.heedDoubts()
 	default:
 		f.conclude(conditions[a.about].check(v))

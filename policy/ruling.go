@@ -38,6 +38,8 @@ type Finding struct {
 	About checker.About `json:"about,omitempty"`
 	// Limit is set if it limits a time.
 	Limit time.Duration `json:"limit_ns,omitempty"`
+	// ByWork is as in Flags.
+	ByWork bool `json:"by_work,omitempty"`
 	// Level is set if the requirement is a level.
 	Level checker.Level `json:"level,omitempty"`
 	// From is the source of the requirement: the file and line, a flag, or Promise.
@@ -143,6 +145,9 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 	} else {
 		j.parts(v)
 	}
+	if r.Flags.ByWork && v.Election == nil {
+		j.note("--by-work has no effect, since this is no election")
+	}
 	if v.WithLog != nil {
 		j.log(v)
 	}
@@ -156,6 +161,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		case a.about == checker.AboutUntested && r.OneOfMany:
 			j.skip(a, checker.StatusNotChecked, "it applies to all runs together")
 		default:
+			a.byWork = r.Flags.ByWork
 			j.add(a.measure("", v))
 		}
 	}

@@ -22,7 +22,7 @@ func ByPromises(name string, v *checker.Verdict) *Judged {
 func (j *Judged) Final() checker.Final { return j.Ruling.Final(j.Verdict) }
 
 // Incident returns the incident that the reports begin with, or nil.
-func (j *Judged) Incident() *checker.Incident { return j.Verdict.IncidentBy(j.Ruling.IncidentRank) }
+func (j *Judged) Incident() *checker.Incident { return j.Ruling.Incident(j.Verdict) }
 
 // Episodes returns the episodes in the order in which reports show them. The first is the incident's.
 func (j *Judged) Episodes() []checker.Episode { return j.Verdict.RankedEpisodes(j.Ruling.IncidentRank) }

@@ -3,7 +3,9 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -20,15 +22,62 @@ func (h *headline) forElection() {
 	if !h.decidedBy(checker.AboutOutages) {
 		h.addSentence(h.outageSentence())
 	}
-	isLimited := slices.ContainsFunc(h.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
 	switch {
-	case h.final.Answer == checker.Holds && len(v.Episodes) > 0 && !isLimited:
-		h.allowed = "That is safe only if each resource checks the token. To fail on it, use --fail-on stale-leader."
-	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader) && v.Episodes[0].Takeover.Fencing == "":
-		h.allowed = "If that is acceptable, allow it with --max-overlap. If a leader's work has a fencing token, show it with works."
+	case h.final.Answer == checker.Holds:
+		h.allowed = h.electionCaveat()
+	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader):
+		h.allowed = h.overlapAdvice()
 	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && v.Levels[checker.None] == checker.Holds:
-		h.addSentence("A fault at the leader has to outlast its lease: see --faults, --depose-within and --time")
+		h.addSentence("A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time")
 	}
+}
+
+func (j *Judged) isByWork() bool {
+	return slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.ByWork })
+}
+
+// electionCaveat says what a pass rests on, or returns "".
+func (j *Judged) electionCaveat() string {
+	v := j.Verdict
+	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
+	switch {
+	case !isLimited && j.needsExcuse():
+		return "That is safe only if each resource checks the token. To fail on it, use --fail-on stale-leader."
+	case j.isByWork() && len(v.Episodes) > 0:
+		return "It was judged by work alone. That is safe only if works shows all that a leader does."
+	case v.WhyUntested() != "":
+		return "But no living leader was replaced, and a dead one cannot overlap. To fail on that, use --fail-on untested."
+	}
+	return ""
+}
+
+// needsExcuse reports whether an election can pass only by its tokens, or by a limit on overlaps.
+func (j *Judged) needsExcuse() bool {
+	return !meets(j.Verdict, checker.Requirement{About: checker.AboutStaleLeader, ByWork: j.isByWork()})
+}
+
+func meets(v *checker.Verdict, r checker.Requirement) bool {
+	return policy.Measure(r, v) == checker.Holds
+}
+
+// overlapAdvice names a setting only if this very election would pass with it.
+func (j *Judged) overlapAdvice() string {
+	v := j.Verdict
+	var advice []string
+	switch {
+	case meets(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
+		return "If an old leader may keep its role as long as it does no work, add --by-work."
+	case meets(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
+		advice = append(advice, "If that is acceptable, allow it with --max-overlap.")
+	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.CutBy == checker.CutByHeal }):
+		advice = append(advice, "The old leader went on for as long as the fault did. It has to stop by itself when it cannot reach its store.")
+	}
+	if v.Election.Work == 0 {
+		advice = append(advice, "No work was recorded, so the old leader may only have kept its role. Show a leader's work with works, and its fencing token if it has one.")
+	} else if v.Episodes[0].Takeover.Fencing == "" {
+		advice = append(advice, "If a leader's work has a fencing token, show it with works.")
+	}
+	return strings.Join(advice, " ")
 }
 
 // electionClause says why an election has its result. It begins with the verb.
@@ -37,10 +86,18 @@ func (j *Judged) electionClause() string {
 	f := j.Ruling.Deciding(v)
 	ofRun := slices.IndexFunc(v.Doubts, func(n checker.Note) bool { return n.Code != checker.CodeNotDecided })
 	switch {
+	case f == nil && j.isByWork() && !j.needsExcuse():
+		return "had no double work: " + j.Final().Reason
+	case f == nil && len(v.Episodes) == 0 && j.needsExcuse():
+		return "may have had two leaders at once: " + j.Final().Reason
 	case f == nil && len(v.Episodes) == 0:
 		return "had one leader at a time: " + j.Final().Reason
 	case f == nil, f.About == checker.AboutOneLeader && f.Answer == checker.Violated:
-		return "had two leaders at once: " + j.Final().Reason
+		atOnce := "two"
+		if crowd := j.Incident().Takeover.Crowd; crowd != nil && crowd.AtOnce > 2 {
+			atOnce = strconv.Itoa(crowd.AtOnce)
+		}
+		return "had " + atOnce + " leaders at once: " + j.Final().Reason
 	case f.Answer == checker.Undecided && ofRun >= 0:
 		return "is undecided: " + v.Doubts[ofRun].Text
 	case f.Answer == checker.Undecided && f.From == policy.Promise:
@@ -54,8 +111,11 @@ func (p *printer) election(j *Judged) {
 	v := j.Verdict
 	p.failovers(v)
 	if !p.Brief {
-		for _, e := range v.Episodes[min(1, len(v.Episodes)):] {
-			p.printParagraphs([]string{e.Text})
+		told := j.Incident()
+		for _, e := range v.Episodes {
+			if e.Node != told.Node || e.FirstEvent != told.FirstEvent {
+				p.printParagraphs([]string{e.Text})
+			}
 		}
 		p.quotes(j)
 		p.faults(v)
@@ -82,13 +142,13 @@ func ElectionTested(e *checker.Election) string {
 }
 
 func takeoverTable(e *checker.Election, limit int) *Table {
-	t := NewTable("old", "new", "fault", "at s", "failover", "overlap", "tokens")
+	t := NewTable("old", "new", "fault", "at s", "failover", "overlap", "work", "tokens")
 	for i, c := range e.Takeovers {
 		if i == limit {
 			t.Row(fmt.Sprintf("and %d more", len(e.Takeovers)-i))
 			break
 		}
-		t.Row(c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), string(c.Fencing))
+		t.Row(c.Old, c.New, cmp.Or(c.Fault, "-"), secondsToHundredths(&c.AtMS), secondsToHundredths(c.FailoverMS), takeoverOverlapCell(c), takeoverWorkCell(c), string(c.Fencing))
 	}
 	t.dropEmptyColumns()
 	return t
@@ -99,6 +159,8 @@ func takeoverOverlapCell(c checker.Takeover) string {
 	switch {
 	case c.MarginMS != nil:
 		return "none (margin " + secondsToHundredths(c.MarginMS) + ")"
+	case c.CutShort && !c.Overlapped:
+		return "unknown"
 	case c.CutShort:
 		return least + " or more"
 	case c.Overlapped && c.MostOverlapMS == c.OverlapMS:
@@ -111,10 +173,23 @@ func takeoverOverlapCell(c checker.Takeover) string {
 	return "none"
 }
 
+func takeoverWorkCell(c checker.Takeover) string {
+	switch {
+	case c.IsDoubleWork():
+		return "both"
+	case c.IsKeptRole():
+		return "new only"
+	}
+	return ""
+}
+
 func takeoverNotes(e *checker.Election) []string {
 	notes := []string{"A failover lasts from the fault to the takeover."}
 	if slices.ContainsFunc(e.Takeovers, func(c checker.Takeover) bool { return c.MarginMS != nil }) {
 		notes = append(notes, "The margin is how long before that the old leader had stopped.")
+	}
+	if slices.ContainsFunc(e.Takeovers, func(c checker.Takeover) bool { return c.Crowd != nil }) {
+		notes = append(notes, "An overlap of three or more stands in the row of each pair.")
 	}
 	return []string{strings.Join(notes, " ")}
 }

@@ -11,6 +11,7 @@ type Required struct {
 	MaxOutage    time.Duration `json:"max_outage_ns,omitempty"`
 	MaxOverlap   time.Duration `json:"max_overlap_ns,omitempty"`
 	FailOn       []string      `json:"fail_on,omitempty"`
+	ByWork       bool          `json:"by_work,omitempty"`
 	// Policy is the name of the policy file, and PolicyText its content. The name is "none" if a policy
 	// was declined.
 	Policy     string `json:"policy,omitempty"`

@@ -18,15 +18,17 @@ import (
 // The flags that add to the promises or the policy, in every command that judges.
 const (
 	failOnFlag     = "fail-on"
+	byWorkFlag     = "by-work"
 	maxOutageFlag  = "max-outage"
 	maxOverlapFlag = "max-overlap"
 )
 
-// offerConditions adds --fail-on and --max-overlap to some flags of a command.
+// offerConditions adds --fail-on, --max-overlap and --by-work to some flags of a command.
 func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(&conditionsValue{}, failOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
 	f.Var(new(limitValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s")
-	inGroup(f, groupCheck, failOnFlag, maxOverlapFlag)
+	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work")
+	inGroup(f, groupCheck, failOnFlag, maxOverlapFlag, byWorkFlag)
 	var names []string
 	for _, about := range policy.Conditions() {
 		names = append(names, string(about))
@@ -42,7 +44,7 @@ func offerOutageLimit(f *pflag.FlagSet) {
 	inGroup(f, groupCheck, maxOutageFlag)
 }
 
-// conditionsOf returns the values of the two flags, or zeros if the command does not have them.
+// conditionsOf returns the values of the first two, or zeros if the command does not have them.
 func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Duration) {
 	if c.Flags().Lookup(failOnFlag) == nil {
 		return nil, 0
@@ -50,7 +52,7 @@ func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Dur
 	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*limitValue))
 }
 
-// conditionWords returns the two flags and --policy as they follow a command, as far as they are set.
+// conditionWords returns these flags and --policy as they follow a command, as far as they are set.
 func conditionWords(o judge.Options) (text string) {
 	if name := o.NamedPolicy(); name != "" {
 		text += " --policy " + shell.Word(name)
@@ -60,6 +62,9 @@ func conditionWords(o judge.Options) (text string) {
 	}
 	if o.MaxOverlap > 0 {
 		text += " --" + maxOverlapFlag + " " + o.MaxOverlap.String()
+	}
+	if o.ByWork {
+		text += " --" + byWorkFlag
 	}
 	return text
 }

@@ -57,6 +57,7 @@ func judgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err
 	o.Check = check
 	o.FailOn, o.MaxOverlap = conditionsOf(c)
 	o.MaxOutage, _ = c.Flags().GetDuration(maxOutageFlag) // 0 if it is missing or empty
+	o.ByWork, _ = c.Flags().GetBool(byWorkFlag)
 	o.Now = now()
 	return o, err
 }

@@ -45,6 +45,9 @@ func (f *Finding) requiringFlags(dir string) (flags []Flag) {
 	if r.MaxOverlap > 0 {
 		flags = append(flags, Flag{Name: "max-overlap", Value: r.MaxOverlap.String()})
 	}
+	if r.ByWork {
+		flags = append(flags, Flag{Name: "by-work", Value: "true"})
+	}
 	if r.MaxOutage > 0 {
 		flags = append(flags, Flag{Name: "max-outage", Value: r.MaxOutage.String()})
 	}

@@ -54,9 +54,18 @@
 // # Elections
 //
 // The history of an application's election has no operations, so the role itself counts. An instance acts as leader
-// while it has the role and is not paused, and whenever it records work. A kill ends the role. Two instances overlap
-// for as long as both act as leader. Work after a resignation makes an overlap last until then, as a late answer
-// does in a store. The files election*.go give each overlap a lower and an upper bound.
+// while it has the role and is not paused, and whenever it records work. A kill ends the role. An overlap lasts for as
+// long as two or more instances act as leader.
+//
+// election_tenures.go and election_work.go find when each instance surely acted, and when it may have.
+// election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper bound. Only
+// tokens and work are compared pair by pair. These thresholds decide answers:
+//
+//	blurMS      1 s     an overlap that was not seen may be this long in a pass
+//	wakeTime    100 ms  a woken leader may take this long to resign
+//	Reaction    100 ms  work may come this long before the election to which it belongs
+//	quietTime           work has stopped after twice the usual time between two pieces
+//	mostRivals  8       with more leaders beside one, tokens excuse nothing
 //
 // # Where things are
 //

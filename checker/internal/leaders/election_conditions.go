@@ -2,7 +2,6 @@ package leaders
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -16,29 +15,37 @@ const blurMS = 1000
 type ElectionFindings struct {
 	*Election
 	Recorder Recorder
+	// ByWork makes only double work count, and not a role that an instance merely keeps.
+	ByWork bool
 }
 
-// longest returns the takeover with the longest overlap among those that fit, or nil.
-func (f ElectionFindings) longest(fits func(Takeover) bool) *Takeover {
-	fitting := slices.DeleteFunc(slices.Clone(f.Takeovers), func(t Takeover) bool { return !fits(t) })
-	if len(fitting) == 0 {
-		return nil
+// longest returns the takeover with the longest overlap that counts, among those that fit. It may return nil.
+func (f ElectionFindings) longest(fits func(Takeover) bool) (longest *Takeover) {
+	for _, t := range f.Takeovers {
+		if f.ByWork {
+			t = t.ByWork()
+		}
+		if fits(t) && (longest == nil || longerFirst(t, *longest) < 0) {
+			longest = new(t)
+		}
 	}
-	return new(slices.MinFunc(fitting, longerFirst))
+	return longest
+}
+
+func (f ElectionFindings) byRole() ElectionFindings {
+	f.ByWork = false
+	return f
 }
 
 // OneLeader checks that no two instances acted as leader at once, unless the old one's work was fenced.
 func (f ElectionFindings) OneLeader() Answer {
-	if t := f.longest(Takeover.isUnsafe); t != nil {
+	if t := f.longest(Takeover.IsUnsafe); t != nil {
 		return Violated(t.Summary(), f.Assumes)
 	}
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
-		return undecided(t.Summary()+", and their tokens do not show that the old one could be refused", "let a leader work as soon as it is elected, and run again")
+		return undecided(t.Summary()+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
-	if t := f.longest(func(t Takeover) bool { return t.MostOverlapMS > blurMS && t.Fencing != Fenced }); t != nil {
-		return f.open(t)
-	}
-	return f.holds(", but all the old leader's work had a lower token")
+	return f.unlessOpen(blurMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
 }
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
@@ -46,7 +53,7 @@ func (f ElectionFindings) NoOverlap() Answer {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
 		return Violated(t.Summary(), f.Assumes)
 	}
-	return f.OverlapWithin(blurMS * time.Millisecond)
+	return f.unlessOpen(blurMS, func(Takeover) bool { return false }, "")
 }
 
 // OverlapWithin checks that no overlap was longer than a limit, whatever the tokens.
@@ -55,43 +62,100 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
 	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
 		return Violated(t.Summary(), f.Assumes)
 	}
-	if t := f.longest(func(t Takeover) bool { return t.CutShort }); t != nil {
-		return undecided(t.Summary()+", until the fault or the run ended", "make the faults last longer, as --fault-for does")
-	}
-	if t := f.longest(func(t Takeover) bool { return t.MostOverlapMS > limitMS }); t != nil {
-		return f.open(t)
-	}
-	return f.holds(", which is within the limit")
+	return f.unlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }
 
-// Tested checks that the lead moved.
+func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostOverlapMS > limitMS }
+
+// unlessOpen answers a condition that nothing is known to violate. It holds if each takeover is excused, or leaves no
+// room for an overlap above a limit. excuse follows an overlap in the answer.
+func (f ElectionFindings) unlessOpen(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
+	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
+	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
+		return undecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
+	}
+	switch t := f.longest(func(t Takeover) bool { return t.mayExceed(limitMS) && !isExcused(t) }); {
+	case t == nil:
+		return f.holds(excuse)
+	case t.CutShort && t.Overlapped:
+		return Answer{Result: "undecided", Why: t.Summary() + ". " + t.whyUnbounded()}
+	case t.CutShort && f.ByWork && t.DoubleWork != nil:
+		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", "let a leader work more often")
+	default:
+		return f.open(t)
+	}
+}
+
+// Tested checks that a living leader was replaced.
 func (f ElectionFindings) Tested() Answer {
 	switch {
 	case len(f.Tenures) == 0:
 		return Violated("no instance ever led, so nothing was tested", fact)
 	case f.Changes == 0:
 		return Violated("the lead never moved, so nothing was tested", fact)
+	case f.Tests == nil:
+		return undecided("the release that made this verdict did not tell living leaders from dead ones", "check its history again")
+	case *f.Tests == 0:
+		return Violated("no living leader was replaced: the lead moved only when a leader or its store was dead, and a dead leader cannot overlap", fact)
 	}
-	return holds(words.Plural(f.Changes, "change")+" of leader", fact)
+	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), fact)
 }
 
 // holds says how close the instances came to breaking a condition. excuse follows an overlap.
 func (f ElectionFindings) holds(excuse string) Answer {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
-	switch t := f.longest(func(t Takeover) bool { return t.Overlapped || t.MostOverlapMS > 0 }); {
-	case t == nil:
-		return holds("no two instances acted as leader at once"+changes, f.Assumes)
-	case t.Overlapped:
+	t := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
+	ofRoles := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
+	switch {
+	case t != nil && t.Overlapped:
 		return holds(t.Summary()+excuse, f.Assumes)
-	default:
+	case t != nil && t.mayExceed(blurMS):
+		return holds(t.possibility()+excuse, f.Assumes)
+	case ofRoles != nil && ofRoles.IsKeptRole():
+		return holds(ofRoles.Summary(), f.Assumes)
+	case ofRoles != nil:
+		return holds(ofRoles.Summary()+", but no double work was seen", f.Assumes)
+	case t != nil:
 		return holds(fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, lengthText(t.MostOverlapMS)), f.Assumes)
+	case f.ByWork:
+		return holds("no instance worked beside its successor"+changes, f.Assumes)
 	}
+	return holds("no two instances acted as leader at once"+changes, f.Assumes)
 }
 
 func (f ElectionFindings) open(t *Takeover) Answer {
-	why := fmt.Sprintf("%s may both have acted as leader for up to %s, after the takeover at %.1f s", t.both(), lengthText(t.MostOverlapMS), t.AtMS/1000)
-	if f.Recorder == UsersRecorder {
-		return undecided(why, recordResignations+", and record the event claims while a node leads")
+	switch {
+	case f.Recorder == UsersRecorder && t.CutShort:
+		return undecided(t.possibility(), recordResignations+", and go on recording after the last takeover")
+	case f.Recorder == UsersRecorder:
+		return undecided(t.possibility(), "record each election and resignation, and the event claims while a node leads")
+	case t.CutShort:
+		return undecided(t.possibility(), tellRoleAtOnce)
 	}
-	return undecided(why, "let each instance tell its role at once, also while it is cut off, or allow that with --max-overlap")
+	return undecided(t.possibility(), tellRoleAtOnce+", or allow that with --max-overlap")
+}
+
+const (
+	tellRoleAtOnce = "let each instance tell its role at once, also while it is cut off"
+	workAtOnce     = "let a leader work as soon as it is elected"
+)
+
+func (t *Takeover) tokenRemedy() string {
+	if t.OldToken != nil && t.NewToken != nil {
+		return "see that each leader gets a higher token than all before it, and shows it with all its work"
+	}
+	return workAtOnce + ", and run again"
+}
+
+// whyUnbounded explains an overlap that was cut short, in sentences without the last full stop.
+func (t *Takeover) whyUnbounded() string {
+	switch t.CutBy {
+	case CutByHeal:
+		return "That went on until the fault ended, so no limit can excuse it: a leader has to stop by itself when it cannot reach its store"
+	case CutByFault:
+		return "A kill or a pause ended that, so it could have lasted longer. Leave more time between the faults"
+	case CutByEnd:
+		return "That went on until the history ended, so no limit can excuse it"
+	}
+	return "That went on until the fault or the run ended" // earlier releases did not record which
 }

@@ -2,151 +2,207 @@ package leaders
 
 import (
 	"cmp"
+	"maps"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Fencing says whether a resource could have refused the old leader's work by its tokens.
-type Fencing string
-
-// Package checker explains these.
-const (
-	Fenced      Fencing = "fenced"
-	Unfenced    Fencing = "unfenced"
-	MaybeFenced Fencing = "unknown"
-)
-
-// tenurePair is two tenures of different instances, and the faults that may have ended the older one.
-type tenurePair struct {
-	old, next *instanceTenure
-	faults    []*recorded.Fault
+// meeting is a pair of tenures that a verdict lists, with the contests in which they met.
+type meeting struct {
+	tenurePair
+	// isChange is set if no leader was elected between the two.
+	isChange       bool
+	sure, possible []*contest
+	// faults may have ended the older tenure.
+	faults []*recorded.Fault
 }
 
-// compare measures the pair. Unless it has overlapped, only the Takeover of the result means anything.
-func (p tenurePair) compare(hasTokens bool) Overlap {
-	old, next := p.old, p.next
-	o := Overlap{
-		Takeover:   Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)},
-		FirstEvent: next.began.Position, LastEvent: max(old.lastPosition, next.began.Position), Faults: p.faults,
+// meetingsOf sweeps twice: over the times in which instances surely acted as leader, and over those in which they may
+// have. It returns the meetings in the order of their takeovers.
+func meetingsOf(tenures []*instanceTenure, end int64) []*meeting {
+	all := map[tenurePair]*meeting{}
+	meet := func(p tenurePair) *meeting {
+		if all[p] == nil {
+			all[p] = &meeting{tenurePair: p}
+		}
+		return all[p]
 	}
-	if len(p.faults) == 1 {
-		o.Fault = p.faults[0].Name
-		o.FailoverMS = new(words.MS(next.began.Latest - p.faults[0].From))
-	}
-	if margin := next.began.Earliest - old.reach(); margin >= 0 {
-		o.MarginMS = new(words.MS(margin))
-		return o
-	}
-	oldUntil, oldActed := actedUntil(old, next)
-	nextUntil, nextActed := actedUntil(next, old)
-	o.To = max(next.began.Latest, min(oldUntil.from, nextUntil.from))
-	sure := between(next.began.Latest, o.To).without(old.maybePaused).without(next.maybePaused)
-	possible := between(max(old.began.Earliest, next.began.Earliest), min(oldUntil.to, nextUntil.to))
-	o.Overlapped = len(sure) > 0 || oldActed || nextActed
-	o.OverlapMS = words.MS(sure.length())
-	o.MostOverlapMS = max(o.OverlapMS, words.MS(possible.without(old.surelyPaused).without(next.surelyPaused).length()))
-	if hasTokens && (o.Overlapped || o.MostOverlapMS > 0) {
-		p.compareTokens(&o.Takeover)
-	}
-	if !o.Overlapped {
-		return o
-	}
-	o.From = o.To
-	if len(sure) > 0 {
-		o.From = sure[0].from
-		o.To = sure[len(sure)-1].to
-	}
-	for _, w := range p.oldWork() {
-		if w.at.Earliest > next.began.Latest && w.at.Latest < next.heldUntil {
-			o.Work++
+	sure, moments := newActivity(tenures, (*instanceTenure).surelyActed).sweep(newActivity(tenures, (*instanceTenure).loneActs))
+	for _, c := range sure {
+		for _, p := range c.pairs {
+			meet(p).sure = appendOnce(meet(p).sure, c)
 		}
 	}
-	o.CutShort = (old.isOpen && next.isOpen) || p.healedAtEnd(o.To) != nil
-	o.Text = p.tell(&o)
-	return o
+	for _, c := range moments {
+		if m := meet(c.pairs[0]); m.sure == nil {
+			m.sure = []*contest{c}
+		}
+	}
+	possible, _ := newActivity(tenures, func(t *instanceTenure) spans { return t.mayHaveActed(end) }).sweep(nil)
+	for _, c := range possible {
+		for _, p := range c.pairs {
+			meet(p).possible = appendOnce(meet(p).possible, c)
+		}
+	}
+	var previous *instanceTenure
+	for _, t := range tenures {
+		if t.isUnelected {
+			continue
+		}
+		if previous != nil && previous.instance != t.instance {
+			meet(tenurePair{previous, t}).isChange = true
+		}
+		previous = t
+	}
+	return slices.SortedFunc(maps.Values(all), func(a, b *meeting) int { return cmp.Or(a.next.rank-b.next.rank, a.old.rank-b.old.rank) })
 }
 
-// actedUntil returns bounds on when an instance stopped acting as leader beside another, and whether any of its acts
-// surely met the other's tenure. Work after a resignation counts only if it did.
-func actedUntil(t, other *instanceTenure) (until span, acted bool) {
-	act, acted := t.lastActBeside(other)
-	return span{max(t.heldUntil, act.from), max(t.endedBy, act.to)}, acted
+func appendOnce(all []*contest, c *contest) []*contest {
+	if len(all) > 0 && all[len(all)-1] == c {
+		return all
+	}
+	return append(all, c)
 }
 
-// healedAtEnd returns the fault, if any, whose end may be why an overlap ended. A pause only lets one begin.
-func (p tenurePair) healedAtEnd(overlapEnd int64) *recorded.Fault {
-	for _, f := range p.faults {
-		if !f.Kills() && !f.Traits.Any(histories.Pauses) && f.To != histories.OpenTime && overlapEnd >= healingFrom(f)-recorded.Reaction {
+// sureSpan is for a meeting with contests that are sure. It returns the time from the first to the last.
+func (m *meeting) sureSpan() span { return span{m.sure[0].from, m.sure[len(m.sure)-1].to} }
+
+// takeover measures a meeting in a history that ends at some time.
+func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
+	old, next := m.old, m.next
+	t := Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)}
+	if len(m.faults) == 1 {
+		t.Fault = m.faults[0].Name
+		t.FailoverMS = new(words.MS(next.began.Latest - m.faults[0].From))
+	}
+	if margin := next.began.Earliest - old.reach(); margin >= 0 && m.sure == nil && m.possible == nil {
+		t.MarginMS = new(words.MS(margin))
+	}
+	if m.sure == nil && m.possible == nil {
+		return t
+	}
+	t.Overlapped = m.sure != nil
+	t.OverlapMS = lengthUntil(m.sure, end)
+	t.MostOverlapMS = max(t.OverlapMS, lengthUntil(m.possible, end))
+	var cutAt int64
+	t.CutBy, cutAt = m.cutShortBy(end)
+	t.CutShort = t.CutBy != ""
+	for _, s := range m.oldWorkBesideNext() {
+		if t.Overlapped && m.isSurelyBesideNext(s) {
+			t.Work++
+		}
+	}
+	lacksPairs := slices.ContainsFunc(m.possible, func(c *contest) bool { return c.lacksPairs })
+	if len(old.work) > 0 && len(next.work) > 0 && (!lacksPairs || t.Work > 0) {
+		t.DoubleWork = m.doubleWork(&t, cutAt)
+	}
+	if hasTokens {
+		m.compareTokens(&t)
+	}
+	if t.Fencing == Fenced && lacksPairs {
+		t.Fencing = MaybeFenced
+	}
+	return t
+}
+
+// lengthUntil returns the milliseconds that some contests had lasted at a time. Those of one meeting add up, since a
+// pause of either leader settles nothing.
+func lengthUntil(contests []*contest, at int64) float64 {
+	var length int64
+	for _, c := range contests {
+		length += max(0, min(at, c.to)-c.from)
+	}
+	return words.MS(length)
+}
+
+// cutShortBy returns what ended the overlap before the instances did, if anything, and when.
+func (m *meeting) cutShortBy(end int64) (_ Cut, at int64) {
+	seenToEnd := min(m.old.seenToStopAt(), m.next.seenToStopAt())
+	if len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && seenToEnd > end {
+		return CutByEnd, end
+	}
+	if m.sure == nil {
+		return "", 0
+	}
+	if f := m.healedAtEnd(); f != nil {
+		return CutByHeal, healingFrom(f)
+	}
+	if unseen := (span{m.sureSpan().to, seenToEnd}); m.old.isStoppedIn(unseen) || m.next.isStoppedIn(unseen) {
+		return CutByFault, unseen.from
+	}
+	return "", 0
+}
+
+// healedAtEnd returns the fault, if any, whose end may be why an overlap ended. The end of a pause only lets one begin.
+func (m *meeting) healedAtEnd() *recorded.Fault {
+	until := m.old.heldUntil + recorded.Reaction
+	if m.old.surelyDisturbed > 0 { // the heal may have come between two pieces of work
+		until = m.old.surelyDisturbed + m.old.quietTime/2
+	}
+	until = max(m.sure[0].from, min(until, m.next.lastedUntil()+recorded.Reaction))
+	for _, f := range m.faults {
+		if !stopsProcess(f) && f.To != histories.OpenTime && until >= healingFrom(f) {
 			return f
 		}
 	}
 	return nil
 }
 
-// oldWork returns what the old leader may have done during the tenure of the next.
-func (p tenurePair) oldWork() []sign {
-	work := p.old.work
-	work = work[sort.Search(len(work), func(i int) bool { return work[i].at.Latest >= p.next.began.Earliest }):]
-	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > p.next.reach() })]
+// oldWorkBesideNext returns what the old leader may have done during the tenure of the next.
+func (p tenurePair) oldWorkBesideNext() []sign {
+	return p.old.workAround(span{p.next.began.Earliest, p.next.reach()})
 }
 
-// compareTokens sets the tokens of a takeover. A resource refuses a token that is lower than one that it has seen.
-func (p tenurePair) compareTokens(t *Takeover) {
-	beside := p.oldWork()
-	oldTokens := tokensOf(beside)
-	lacksToken := len(oldTokens) < len(beside)
-	if len(beside) == 0 { // it was only by luck that it did no work, so its last token counts
-		oldTokens = tokensOf(p.old.work)
-		oldTokens = oldTokens[max(0, len(oldTokens)-1):]
-	}
-	if len(oldTokens) > 0 {
-		t.OldToken = new(slices.Max(oldTokens))
-	}
-	if tokens := tokensOf(p.next.work); len(tokens) > 0 {
-		t.NewToken = new(slices.Min(tokens))
-	}
-	switch {
-	case p.hasLowerTokensLater() && p.next.reach() < p.old.heldUntil:
-		t.Fencing = Fenced
-	case p.hasLowerTokensLater() && p.old.wasKilled:
-		t.Fencing = MaybeFenced
-	case lacksToken, t.OldToken != nil && t.NewToken != nil && *t.OldToken >= *t.NewToken:
-		t.Fencing = Unfenced
-	case t.NewToken == nil && len(beside) > 0:
-		t.Fencing = MaybeFenced
-	default:
-		t.Fencing = Fenced
-	}
+func (p tenurePair) isSurelyBesideNext(work sign) bool {
+	return p.old.awakePartOf(work.window()).from > p.next.began.Latest && work.at.Latest < p.next.lastedUntil()
 }
 
-// hasLowerTokensLater reports whether all work of the later tenure has lower tokens than any of the earlier one.
-// Either the tokens do not grow, or an instance learned of its election only when it had been replaced. In the second
-// case it is the one that gives up.
-func (p tenurePair) hasLowerTokensLater() bool {
-	late, early := tokensOf(p.next.work), tokensOf(p.old.work)
-	return len(late) > 0 && len(late) == len(p.next.work) && len(early) > 0 && slices.Max(late) < slices.Min(early)
-}
-
-func tokensOf(work []sign) (tokens []int64) {
-	for _, w := range work {
-		if token, known := w.token.Get(); known {
-			tokens = append(tokens, token)
-		}
+// doubleWork measures the overlap of two tenures that have both worked, up to the last work of the old one.
+func (m *meeting) doubleWork(t *Takeover, cutAt int64) *DoubleWork {
+	if m.next.isUnelected { // then its own work is what should not have been done
+		return &DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
 	}
-	return tokens
+	last := m.old.awakePartOf(m.old.work[len(m.old.work)-1].window())
+	d := &DoubleWork{Seen: t.Overlapped && (t.Work > 0 || last.from > m.next.work[0].at.Latest)}
+	if d.Seen {
+		d.LengthMS = lengthUntil(m.sure, last.from)
+	}
+	if last.to > m.next.began.Earliest {
+		d.MostMS = max(d.LengthMS, lengthUntil(m.possible, last.to))
+	}
+	// An old leader with a job for each minute proves nothing by resting for ten seconds.
+	rested := between(last.to, cutAt).without(m.old.maybePaused).length()
+	d.CutShort = t.CutShort && rested < m.old.quietTime
+	return d
 }
 
-// isUnsafe reports whether two leaders surely acted at once, and no token excuses that.
-func (t Takeover) isUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
+// crowd returns the instances of the contests that are sure, or nil if there are only two.
+func (m *meeting) crowd() *Crowd {
+	crowd := &Crowd{Nodes: []string{m.old.name, m.next.name}}
+	for _, c := range m.sure {
+		crowd.AtOnce = max(crowd.AtOnce, c.atOnce)
+		crowd.Nodes = withNames(crowd.Nodes, c.names...)
+	}
+	if len(crowd.Nodes) == 2 {
+		return nil
+	}
+	slices.Sort(crowd.Nodes)
+	return crowd
+}
+
+// IsUnsafe reports whether two leaders surely acted at once, and no token excuses that.
+func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
 
 func worseFirst(a, b Takeover) int {
-	return cmp.Or(recorded.TrueFirst(a.isUnsafe(), b.isUnsafe()), longerFirst(a, b))
+	return cmp.Or(recorded.TrueFirst(a.IsUnsafe(), b.IsUnsafe()), recorded.TrueFirst(a.Fencing != Fenced, b.Fencing != Fenced), longerFirst(a, b))
 }
 
 func longerFirst(a, b Takeover) int {
-	return cmp.Or(cmp.Compare(b.OverlapMS, a.OverlapMS), recorded.TrueFirst(a.Overlapped, b.Overlapped), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS))
+	return cmp.Or(
+		cmp.Compare(b.OverlapMS, a.OverlapMS), recorded.TrueFirst(a.Overlapped, b.Overlapped),
+		recorded.TrueFirst(a.IsDoubleWork(), b.IsDoubleWork()), cmp.Compare(b.MostOverlapMS, a.MostOverlapMS),
+	)
 }

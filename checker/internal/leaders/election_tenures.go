@@ -3,170 +3,254 @@ package leaders
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// instance is a node of an election.
-type instance struct {
-	name  string
-	signs []sign
-	// deaths are the times by which faults had ended its process, in order.
-	deaths                    []span
-	maybePaused, surelyPaused spans
-}
-
-// A sign is an event about the role of an instance, or about its work.
-type sign struct {
-	at                     histories.Moment
-	resigns, works, polled bool
-	token                  histories.Version
-}
+// wakeTime is how long a leader that wakes from a pause may take to resign. Even the most careful one has to be
+// scheduled first. Its work counts at once.
+const wakeTime = int64(100 * time.Millisecond)
 
 // instanceTenure is a tenure in an election. It is simpler than that of a store, since no operation has to be
 // explained, and no role outlasts its process.
 type instanceTenure struct {
 	*instance
-	began histories.Moment
-	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy.
+	// rank is its place among all tenures, by when they were seen to begin. earlier is the instance's tenure before it.
+	rank    int
+	earlier *instanceTenure
+	// noticedAt is began.Latest without the error of the clocks.
+	began     histories.Moment
+	noticedAt int64
+	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy. That is
+	// histories.OpenTime if nothing ends the role.
 	heldUntil, endedBy int64
-	// acts are times at some moment of which it acted as leader, in the order of their ends. Like work, they include
-	// work that came after the resignation.
+	// acts are times at some moment of which it acted as leader.
 	acts []span
-	work []sign
-	// isOpen is set until it ends. isUnelected is set if it consists of work alone.
-	isOpen, isUnelected bool
-	wasKilled           bool
-	// isPolled is set if the recorder says how long it has lasted, so that silence shows nothing.
+	tenureWork
+
+	// isUnelected is set if nothing shows when it got the role: it consists of work, of a resignation, or of both.
+	isUnelected bool
+	// wasKilled is set if a fault ended its process while it had the role, and hasExited if anything did.
+	wasKilled, hasExited bool
+	hasResigned          bool
+	// isLast is set if its process lives, and is not elected again, until the history ends.
+	isLast bool
+	// isPolled is set if only signs show how long it has lasted, and silence does not.
 	isPolled     bool
 	lastPosition int32
+	assumes      Assumptions
 }
 
-// instances returns those that ever acted as leader.
-func (a *Account) instances() map[string]*instance {
-	all := map[string]*instance{}
-	add := func(name string, s sign) {
-		if all[name] == nil {
-			all[name] = &instance{name: name}
+func (t *instanceTenure) isOpen() bool { return t != nil && t.endedBy == histories.OpenTime }
+
+// tenureFinder goes through the signs of an instance.
+type tenureFinder struct {
+	*instance
+	// record is the time that the history covers. If it hasResignations, an instance has the role until the history
+	// says otherwise.
+	record          span
+	hasResignations bool
+
+	all []*instanceTenure
+	// present is the last tenure of the process that runs, or nil. deathsPassed counts the processes before it.
+	present      *instanceTenure
+	deathsPassed int
+	hasShownRole bool
+	// isAnnouncing is set while the present tenure has begun with work, and its election is still to come.
+	isAnnouncing bool
+}
+
+func (f *tenureFinder) find() []*instanceTenure {
+	announced := announcements(f.signs)
+	for i, s := range f.signs {
+		f.passDeathsBefore(s)
+		switch s.kind {
+		case isElected, claimsRole:
+			f.takeRole(s)
+		case resignsRole:
+			f.takeResignation(s)
+		case doesWork:
+			f.takeWork(s, announced[i])
 		}
-		s.at.Latest += int64(a.h.ClockError)
-		all[name].signs = append(all[name].signs, s)
+		f.hasShownRole = f.hasShownRole || s.kind != doesWork
 	}
-	for _, r := range a.h.RoleReports() {
-		add(r.Node, sign{at: r.At, resigns: r.Kind == histories.ResignationReport, polled: r.Dated || r.Kind == histories.ClaimReport})
+	f.passDeathsBefore(sign{at: histories.Moment{Earliest: histories.OpenTime}})
+	if f.present != nil {
+		f.present.isLast = true
+		f.endUnseen(span{f.record.to, histories.OpenTime})
 	}
-	for _, w := range a.h.Work() {
-		add(w.Node, sign{at: w.At, works: true, token: w.Token})
-	}
-	for _, in := range all {
-		slices.SortFunc(in.signs, func(a, b sign) int {
-			return cmp.Or(cmp.Compare(a.at.Latest, b.at.Latest), cmp.Compare(a.at.Position, b.at.Position))
-		})
-		in.noteFaults(a.faults)
+	return f.all
+}
+
+// announcement is the sign by which an instance says that it leads, with the token of its next work.
+type announcement struct {
+	sign
+	nextToken histories.Version
+}
+
+// announcements returns for each piece of work the announcement that came at about its time, or nil. One thread may
+// begin to work just before another prints that it leads, and a poller learns that only when it asks.
+func announcements(signs []sign) []*announcement {
+	all := make([]*announcement, len(signs))
+	var next *announcement
+	var nextToken histories.Version
+	for i, s := range slices.Backward(signs) {
+		switch s.kind {
+		case resignsRole:
+			next = nil
+			nextToken = histories.Version{}
+		case isElected, claimsRole:
+			next = &announcement{s, nextToken}
+		case doesWork:
+			nextToken = cmp.Or(s.token, nextToken)
+			if next != nil && next.at.Earliest <= s.noticed+recorded.Reaction {
+				all[i] = next
+			}
+		}
 	}
 	return all
 }
 
-func (in *instance) noteFaults(faults []recorded.Fault) {
-	var maybePaused, surelyPaused []span
-	for i := range faults {
-		switch f := &faults[i]; {
-		case !f.Acted() || !f.Hits(in.name):
-		case f.Kills():
-			in.deaths = append(in.deaths, span{f.From, f.From + f.Beginning})
-		case f.Traits.Any(histories.Pauses):
-			maybePaused = append(maybePaused, span{f.From, f.To})
-			surelyPaused = append(surelyPaused, span{f.From + f.Beginning, healingFrom(f)})
-		}
-	}
-	slices.SortFunc(in.deaths, func(a, b span) int { return cmp.Compare(a.to, b.to) })
-	in.maybePaused = union(maybePaused)
-	in.surelyPaused = union(surelyPaused)
+// leavesOut reports whether its token shows that some work belongs to the tenure before, which may be nil.
+func (a *announcement) leavesOut(work sign, before *instanceTenure) bool {
+	hasOtherToken := !lacksToken(work) && a.nextToken != histories.Version{} && a.nextToken != work.token
+	return hasOtherToken && before != nil && len(before.work) > 0 && before.work[len(before.work)-1].token == work.token
 }
 
-// tenures returns those of an instance in a history that ends at some time. If the recorder notes each
-// resignation as it happens, an instance has the role until the history says otherwise.
-func (in *instance) tenures(end int64, notesResignations bool) (all []*instanceTenure) {
-	var t *instanceTenure // the last one of the present process
-	endProcess := func(death span) {
-		if t != nil && t.isOpen {
-			t.endedBy = death.to
-			t.isOpen = death.from >= end
-			t.wasKilled = !t.isOpen
-			if notesResignations && !t.isPolled {
-				t.heldUntil = max(t.heldUntil, death.from)
-			}
-		}
-		t = nil
-	}
-	deaths := in.deaths
-	dieBefore := func(at int64) {
-		for ; len(deaths) > 0 && deaths[0].to < at; deaths = deaths[1:] {
-			// Kubernetes may have restarted a process before the kill is known to be complete.
-			if t != nil && t.began.Latest <= deaths[0].from {
-				endProcess(deaths[0])
-			}
-		}
-	}
-	for i, s := range in.signs {
-		dieBefore(s.at.Earliest)
-		hasRole := t != nil && t.isOpen
+// passDeathsBefore ends the processes that had surely died before a sign. An election during a kill is taken for
+// that of the next process: Kubernetes may have started one before the kill is known to be complete.
+func (f *tenureFinder) passDeathsBefore(s sign) {
+	for ; f.deathsPassed < len(f.deaths); f.deathsPassed++ {
+		death := f.deaths[f.deathsPassed]
+		t := f.present
+		mayBeLater := t != nil && t.noticedAt > death.from
+		isElectedAgain := s.kind == isElected && s.noticed > death.from && t.isOpen() && !mayBeLater
 		switch {
-		case hasRole:
-		case s.resigns:
-			continue
-		case !s.works || announcesRole(s, in.signs[i+1:]):
-			t = &instanceTenure{instance: in, began: s.at, isOpen: true}
-			all = append(all, t)
-		case t == nil:
-			t = &instanceTenure{instance: in, began: s.at, endedBy: s.at.Latest, isUnelected: true}
-			all = append(all, t)
-		}
-		t.add(s)
-		if s.resigns && len(deaths) > 0 && t.began.Latest <= deaths[0].from {
-			t.endedBy = min(t.endedBy, deaths[0].to)
-			t.wasKilled = deaths[0].from <= s.at.Latest
+		case death.to >= s.at.Earliest && !isElectedAgain:
+			return
+		case mayBeLater:
+			t.isPolled = true // it may have died, so its silence shows nothing
+		case t != nil:
+			t.wasKilled = t.wasKilled || t.isOpen()
+			f.endUnseen(death)
+			f.present = nil
 		}
 	}
-	dieBefore(histories.OpenTime)
-	endProcess(span{end, end})
-	return all
 }
 
-// announcesRole reports whether an instance is seen with the role right after some work. One thread may begin to work
-// just before another prints that it leads.
-func announcesRole(work sign, later []sign) bool {
-	for _, s := range later {
-		if s.at.Earliest > work.at.Latest+recorded.Reaction {
-			return false
-		}
-		if !s.works {
-			return !s.resigns
-		}
+// endUnseen ends the present role, if there is one, at some moment of a span and without a resignation.
+func (f *tenureFinder) endUnseen(at span) {
+	t := f.present
+	if !t.isOpen() {
+		return
 	}
-	return false
+	t.endedBy = at.to
+	if f.hasResignations && !t.isPolled {
+		t.heldUntil = max(t.heldUntil, at.from)
+		t.assumes |= timelyResignation
+	}
 }
 
-func (t *instanceTenure) add(s sign) {
-	act := span{s.at.Earliest, s.at.Latest}
-	// A question to a paused instance is answered when it wakes.
-	if pause, found := t.surelyPaused.around(span{act.from, act.from}); found && pause.to <= act.to {
-		act.from = pause.to
+func (f *tenureFinder) begin(s sign) *instanceTenure {
+	f.present = &instanceTenure{instance: f.instance, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
+	if len(f.all) > 0 {
+		f.present.earlier = f.all[len(f.all)-1]
 	}
+	f.all = append(f.all, f.present)
+	return f.present
+}
+
+func (f *tenureFinder) takeRole(s sign) {
+	if s.isNewTerm && !f.isAnnouncing {
+		f.endUnseen(s.window())
+	}
+	f.isAnnouncing = false
+	if !f.present.isOpen() {
+		f.begin(s)
+		if s.kind == claimsRole { // its election may have been long before
+			f.present.assumes |= allTakeovers
+		}
+	}
+	f.present.isPolled = f.present.isPolled || s.isDated || s.kind == claimsRole
+	f.present.addAct(s)
+}
+
+func (f *tenureFinder) takeWork(s sign, announced *announcement) {
+	t := f.present
+	switch {
+	case t.isOpen():
+	case announced != nil && !announced.leavesOut(s, t):
+		t = f.begin(s)
+		t.began.Earliest = min(s.at.Earliest, announced.at.Earliest)
+		f.isAnnouncing = true
+	case t == nil:
+		t = f.begin(s)
+		t.isUnelected = true
+		t.endedBy = s.at.Earliest
+		t.assumes |= allTakeovers
+	}
+	t.addAct(s)
+	t.addWork(s, t.isOpen())
+}
+
+func (f *tenureFinder) takeResignation(s sign) {
+	t := f.present
+	if !t.isOpen() {
+		f.takeResignationWithoutRole(s)
+		return
+	}
+	if pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - wakeTime}); hasJustWoken && !s.isDated {
+		t.heldUntil = max(t.heldUntil, pause.from)
+	} else {
+		t.addAct(s)
+	}
+	if !s.isDated {
+		t.assumes |= timelyResignation
+	}
+	t.hasResigned = true
+	t.hasExited = s.isExit
+	t.endedBy = s.at.Latest
+	if later := f.deaths[f.deathsPassed:]; len(later) > 0 && t.noticedAt <= later[0].from {
+		t.endedBy = min(t.endedBy, later[0].to)
+		t.wasKilled = later[0].from <= s.at.Latest
+	}
+}
+
+// takeResignationWithoutRole handles a resignation that follows no election. If it is the instance's first word on
+// its role, the history may have begun while the instance led. Any later one is taken for a repetition.
+func (f *tenureFinder) takeResignationWithoutRole(s sign) {
+	t := f.present
+	if f.hasShownRole || f.deathsPassed > 0 {
+		if t != nil {
+			t.assumes |= allTakeovers
+		}
+		return
+	}
+	if t == nil {
+		t = f.begin(s)
+		t.isUnelected = true
+	}
+	t.began.Earliest = min(t.began.Earliest, f.record.from)
+	t.endedBy = s.at.Latest
+}
+
+func (t *instanceTenure) addAct(s sign) {
+	act := t.awakePartOf(s.window())
 	t.acts = append(t.acts, act)
 	t.lastPosition = s.at.Position
-	t.isPolled = t.isPolled || s.polled
-	if s.works {
-		t.work = append(t.work, s)
-	}
-	if t.isOpen {
+	if t.isOpen() {
 		t.heldUntil = max(t.heldUntil, act.from)
 	}
-	if s.resigns {
-		t.endedBy = s.at.Latest
-		t.isOpen = false
+}
+
+// awakePartOf narrows the time of a sign. A question to a paused instance is answered when it wakes.
+func (in *instance) awakePartOf(act span) span {
+	if pause, found := in.surelyPaused.around(span{act.from, act.from}); found && pause.to <= act.to {
+		act.from = pause.to
 	}
+	return act
 }
 
 // surelyLed returns when the instance surely had the role and was awake.
@@ -176,26 +260,4 @@ func (t *instanceTenure) surelyLed() spans {
 
 func (t *instanceTenure) mayHaveLed() spans {
 	return between(t.began.Earliest, t.endedBy).without(t.surelyPaused)
-}
-
-// reach returns a time after which the instance neither had the role nor worked.
-func (t *instanceTenure) reach() int64 {
-	if len(t.work) == 0 {
-		return t.endedBy
-	}
-	return max(t.endedBy, t.work[len(t.work)-1].at.Latest)
-}
-
-// lastActBeside returns the last act during which another instance surely led.
-func (t *instanceTenure) lastActBeside(other *instanceTenure) (_ span, found bool) {
-	led := other.surelyLed()
-	for _, act := range slices.Backward(t.acts[:len(t.acts)-len(spans(t.acts).endingAfter(other.heldUntil))]) {
-		if act.to < other.began.Latest {
-			break
-		}
-		if _, found := led.around(act); found {
-			return act, true
-		}
-	}
-	return span{}, false
 }

@@ -12,19 +12,29 @@ import (
 const toldFaults = 3
 
 // tell returns the story of an overlap.
-func (p tenurePair) tell(o *Overlap) string {
+func (m *meeting) tell(o *Overlap) string {
 	var sentences []string
-	for _, f := range p.faults[max(0, len(p.faults)-toldFaults):] {
+	for _, f := range m.faults[max(0, len(m.faults)-toldFaults):] {
 		sentences = append(sentences, faultSentence(f))
 	}
 	began := "took over"
-	if p.next.isUnelected {
+	if m.next.isUnelected {
 		began = "worked as leader, without having said that it leads,"
+	} else if m.next.keepsEarlierToken() {
+		began = "came back as leader, with the token of its last term,"
+	}
+	outcome := ": two leaders " + o.lengthText()
+	if o.Crowd != nil {
+		outcome = fmt.Sprintf(". From %s to %s, %s", timeText(o.From), timeText(o.To), o.Summary())
 	}
 	sentences = append(sentences,
-		fmt.Sprintf("%s %s at %s.", words.Node(o.New), began, timeText(p.next.began.Latest)),
-		fmt.Sprintf("%s %s: two leaders %s.", words.Node(o.Old), p.oldLeaderClause(o), o.lengthText()))
+		fmt.Sprintf("%s %s at %s.", words.Node(o.New), began, timeText(m.next.began.Latest)),
+		fmt.Sprintf("%s %s%s.", words.Node(o.Old), m.oldLeaderClause(o), outcome))
 	return strings.Join(sentences, " ") + words.Prefixed(" ", o.workSentence())
+}
+
+func (t *instanceTenure) keepsEarlierToken() bool {
+	return t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil && *t.earlier.tokens.highest == *t.tokens.first
 }
 
 func faultSentence(f *recorded.Fault) string {
@@ -34,27 +44,28 @@ func faultSentence(f *recorded.Fault) string {
 	return fmt.Sprintf("The fault %s began at %s.", f.Title(), timeText(f.From))
 }
 
-func (p tenurePair) oldLeaderClause(o *Overlap) string {
-	old := p.old
+func (m *meeting) oldLeaderClause(o *Overlap) string {
+	old := m.old
+	end := max(o.From, min(o.To, old.lastedUntil(), m.next.lastedUntil())) // others may have gone on
 	woke := ""
-	if pause, found := old.maybePaused.around(span{p.next.began.Latest, p.next.began.Latest}); found {
-		woke = "woke at " + timeText(min(pause.to, o.From)) + ", and "
+	if pause, found := old.maybePaused.around(span{m.next.began.Latest, m.next.began.Latest}); found {
+		woke = "woke at " + timeText(min(pause.to, end)) + ", and "
 	}
 	switch {
 	case old.isUnelected:
-		return "worked as leader at " + timeText(o.To) + ", without having said that it leads"
-	case old.endedBy < o.To:
-		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(o.To))
-	case old.isOpen && p.next.isOpen:
+		return "worked as leader at " + timeText(end) + ", without having said that it leads"
+	case old.endedBy < end:
+		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(max(end, old.surelyDisturbed)))
+	case old.isOpen() && m.next.isOpen() && !m.next.keepsEarlierToken():
 		return woke + "never gave up the lead"
-	case old.heldUntil > o.To+recorded.Reaction:
-		return woke + "went on as leader beside it until " + timeText(o.To)
-	case timeText(o.From) == timeText(o.To):
+	case old.heldUntil > end+recorded.Reaction:
+		return woke + "went on as leader beside it until " + timeText(end)
+	case timeText(o.From) == timeText(end):
 		return woke + "still acted as leader"
 	}
-	until := woke + "went on as leader until " + timeText(o.To)
-	if f := p.healedAtEnd(o.To); f != nil {
-		return until + ", after the fault had ended at " + timeText(min(healingFrom(f), o.To))
+	until := woke + "went on as leader until " + timeText(end)
+	if f := m.healedAtEnd(); f != nil {
+		return until + ", after the fault had ended at " + timeText(min(healingFrom(f), end))
 	}
 	return until
 }
@@ -76,17 +87,46 @@ func (t *Takeover) workSentence() string {
 		return fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
 	case t.Fencing == Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
 		return fmt.Sprintf("%s with token %d, and %s had %d, so no resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
+	case t.Fencing == Unfenced && t.NewToken == nil && t.DoubleWork != nil:
+		return "The work of " + next + " had no token."
 	case t.Fencing == Unfenced:
-		return "Some of the old leader's work had no token."
+		return "Some of their work had no token."
 	case t.Work > 0:
 		return did + "."
+	case t.IsKeptRole():
+		return old + " did no work in that time."
 	}
 	return ""
 }
 
 // Summary says in a clause what happened in an overlap.
 func (t *Takeover) Summary() string {
+	switch {
+	case t.Crowd != nil && t.Crowd.AtOnce > 2:
+		return fmt.Sprintf("two or more of %s acted as leader %s, up to %d of them at once%s", words.Nodes(t.Crowd.Nodes), t.lengthText(), t.Crowd.AtOnce, t.crowdWorkClause())
+	case t.Crowd != nil:
+		return fmt.Sprintf("two of %s acted as leader %s%s", words.Nodes(t.Crowd.Nodes), t.lengthText(), t.crowdWorkClause())
+	case t.IsKeptRole():
+		return fmt.Sprintf("%s kept the role beside %s %s, without doing any work", words.Node(t.Old), words.Node(t.New), t.lengthText())
+	case t.IsDoubleWork():
+		return fmt.Sprintf("%s both acted as leader %s, and both worked", t.both(), t.lengthText())
+	}
 	return fmt.Sprintf("%s both acted as leader %s", t.both(), t.lengthText())
+}
+
+func (t *Takeover) crowdWorkClause() string {
+	if t.IsDoubleWork() {
+		return ", and " + t.both() + " both worked"
+	}
+	return ""
+}
+
+// possibility says in a clause what the history leaves open.
+func (t *Takeover) possibility() string {
+	if t.CutShort {
+		return fmt.Sprintf("%s may both have acted as leader from %.1f s on, and beyond the end of the history", t.both(), t.AtMS/1000)
+	}
+	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %.1f s", t.both(), lengthText(t.MostOverlapMS), t.AtMS/1000)
 }
 
 func (t *Takeover) both() string { return words.Node(t.Old) + " and " + words.Node(t.New) }

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -121,8 +122,17 @@ func between(old, new *checker.Verdict, o Options) []Change {
 	d.log(old, new)
 	d.lost(old.Lost, new.Lost)
 	d.limits(old, new)
+	d.overlaps(old, new)
 	d.requiredLevels(old, new)
 	return d.changes
+}
+
+// overlaps tells if only one of two elections had an overlap. Whether that is worse is up to the requirements.
+func (d *pair) overlaps(old, new *checker.Verdict) {
+	count := func(v *checker.Verdict) int { return len(v.Episodes) + v.MoreEpisodes }
+	if old.Election != nil && new.Election != nil && (count(old) == 0) != (count(new) == 0) {
+		d.add("", "overlaps of leaders", strconv.Itoa(count(old)), strconv.Itoa(count(new)), Unpromised)
+	}
 }
 
 // paths returns the verdicts of all read paths, or the whole under the empty

@@ -32,9 +32,10 @@ type Options struct {
 	Policy *policy.Policy
 	// MaxOutage, if positive, limits the length of every outage, in addition to the policy.
 	MaxOutage time.Duration
-	// MaxOverlap and FailOn are as in policy.Flags, and OneOfMany as in policy.Request.
+	// MaxOverlap, FailOn and ByWork are as in policy.Flags, and OneOfMany as in policy.Request.
 	MaxOverlap time.Duration
 	FailOn     []checker.About
+	ByWork     bool
 	OneOfMany  bool
 	// Now decides which allowances of the policy have expired.
 	Now time.Time
@@ -122,7 +123,7 @@ func (r *Result) rule(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{
 		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
-		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn},
+		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
 	withhold(r.Ruling, withoutDoubts, r.Verdict, r.doubts())
@@ -140,7 +141,7 @@ const ExitFailed = 3
 // its promise.
 func (r *Result) chooseIncident() {
 	v := r.Verdict
-	chosen := v.IncidentBy(r.Ruling.IncidentRank)
+	chosen := r.Ruling.Incident(v)
 	if chosen == v.Incident {
 		return
 	}

@@ -19,6 +19,7 @@ func (o *Options) Required() *runs.Required {
 	}
 	r := &runs.Required{
 		Require: string(o.Check.Promise), MaxStaleness: o.Check.MaxStaleness, MaxOutage: o.MaxOutage, MaxOverlap: o.MaxOverlap, Trial: o.OneOfMany,
+		ByWork: o.ByWork,
 	}
 	for _, about := range o.FailOn {
 		r.FailOn = append(r.FailOn, string(about))
@@ -41,7 +42,7 @@ func (o Options) requiring(r *runs.Required) (_ Options, err error) {
 		r = &runs.Required{}
 	}
 	o = Options{
-		Check: o.Check, MaxOutage: r.MaxOutage, MaxOverlap: r.MaxOverlap, OneOfMany: r.Trial, Now: r.At,
+		Check: o.Check, MaxOutage: r.MaxOutage, MaxOverlap: r.MaxOverlap, ByWork: r.ByWork, OneOfMany: r.Trial, Now: r.At,
 		policyText: r.PolicyText, policyDeclined: r.Policy == NoPolicy,
 	}
 	o.Check.Promise = ""
@@ -85,12 +86,12 @@ func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 // givesRequirements reports whether the user has named a requirement. A policy that merely lies in the
 // working directory does not count.
 func (o *Options) givesRequirements() bool {
-	return o.NamedPolicy() != "" || o.Check.Promise != "" || max(o.Check.MaxStaleness, o.MaxOutage, o.MaxOverlap) > 0 || len(o.FailOn) > 0
+	return o.NamedPolicy() != "" || o.Check.Promise != "" || max(o.Check.MaxStaleness, o.MaxOutage, o.MaxOverlap) > 0 || len(o.FailOn) > 0 || o.ByWork
 }
 
 // requiresTheSame reports whether two options have the same requirements.
 func (o *Options) requiresTheSame(other *Options) bool {
-	sameConditions := slices.Equal(slices.Sorted(slices.Values(o.FailOn)), slices.Sorted(slices.Values(other.FailOn)))
+	sameConditions := o.ByWork == other.ByWork && slices.Equal(slices.Sorted(slices.Values(o.FailOn)), slices.Sorted(slices.Values(other.FailOn)))
 	sameLimits := o.Check.MaxStaleness == other.Check.MaxStaleness && o.MaxOutage == other.MaxOutage && o.MaxOverlap == other.MaxOverlap
 	return sameConditions && sameLimits && o.Check.Promise == other.Check.Promise && o.OneOfMany == other.OneOfMany && o.hasTheSamePolicy(other)
 }

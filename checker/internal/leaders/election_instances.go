@@ -1,0 +1,140 @@
+package leaders
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// instance is a node of an election, with all that the history says about it.
+type instance struct {
+	name  string
+	signs []sign
+	// faults are those that hit it, in the order in which they began.
+	faults []*recorded.Fault
+	// deaths are the times in which faults ended its process, in order.
+	deaths                    []span
+	maybePaused, surelyPaused spans
+}
+
+// signKind is what an instance did.
+type signKind int
+
+const (
+	isElected signKind = iota
+	claimsRole
+	resignsRole
+	doesWork
+)
+
+// A sign is an event about the role of an instance, or about its work.
+type sign struct {
+	kind signKind
+	// at includes the error of the clocks, and noticed is the time of the event without it.
+	at      histories.Moment
+	noticed int64
+	// isDated is set if the event has the field earliest.
+	isDated bool
+	// isNewTerm is set for an election that ends the instance's last tenure, even if no resignation did.
+	isNewTerm bool
+	isExit    bool
+	token     histories.Version
+}
+
+func (s sign) window() span { return span{s.at.Earliest, s.at.Latest} }
+
+// instances returns those that have any sign, by name.
+func (a *Account) instances() map[string]*instance {
+	all := map[string]*instance{}
+	add := func(name string, s sign) {
+		if all[name] == nil {
+			all[name] = &instance{name: name}
+		}
+		s.noticed = s.at.Latest
+		s.at.Latest += int64(a.h.ClockError)
+		all[name].signs = append(all[name].signs, s)
+	}
+	kinds := map[histories.RoleReportKind]signKind{histories.ElectionReport: isElected, histories.ClaimReport: claimsRole, histories.ResignationReport: resignsRole}
+	for _, r := range a.h.RoleReports() {
+		// A recorder that notes resignations would have noted one, so only an epoch makes its second "leads" new.
+		isNewTerm := r.Kind == histories.ElectionReport && (!a.hasResignations || r.Epoch != histories.Version{})
+		add(r.Node, sign{kind: kinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited})
+	}
+	for _, w := range a.h.Work() {
+		add(w.Node, sign{kind: doesWork, at: w.At, token: w.Token})
+	}
+	for i := range a.faults {
+		for _, name := range a.faults[i].Targets {
+			if in := all[name]; in != nil && a.faults[i].Acted() {
+				in.faults = append(in.faults, &a.faults[i])
+			}
+		}
+	}
+	for _, in := range all {
+		slices.SortFunc(in.signs, func(a, b sign) int { return noticedFirst(a.at, b.at) })
+		in.findDeathsAndPauses(int64(a.h.ClockError))
+	}
+	return all
+}
+
+func noticedFirst(a, b histories.Moment) int {
+	return cmp.Or(cmp.Compare(a.Latest, b.Latest), cmp.Compare(a.Position, b.Position))
+}
+
+func (in *instance) findDeathsAndPauses(clockError int64) {
+	var maybePaused, surelyPaused []span
+	for _, f := range in.faults {
+		inForce := f.From + f.Beginning + clockError
+		if f.Kills() {
+			in.deaths = append(in.deaths, span{f.From, inForce})
+			continue
+		}
+		if !f.Traits.Any(histories.Pauses) {
+			continue
+		}
+		end := min(f.To, histories.OpenTime-clockError) + clockError
+		if awake, found := in.signOfLifeIn(f, inForce); found { // it may have woken at any time before that
+			end = min(end, awake.at.Latest)
+		} else {
+			surelyPaused = append(surelyPaused, span{inForce, healingFrom(f)})
+		}
+		maybePaused = append(maybePaused, span{f.From, end})
+	}
+	slices.SortFunc(in.deaths, func(a, b span) int { return cmp.Compare(a.to, b.to) })
+	in.maybePaused = union(maybePaused)
+	in.surelyPaused = union(surelyPaused)
+}
+
+// signOfLifeIn returns the first sign that an instance gave while the history says that it was paused. The end of the
+// pause is then missing, or the pause missed a process.
+func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ sign, found bool) {
+	for _, s := range in.signs[sort.Search(len(in.signs), func(i int) bool { return in.signs[i].at.Latest > inForce }):] {
+		if s.at.Latest >= healingFrom(pause)-recorded.Reaction {
+			break
+		}
+		// A recorder may write the role of an instance that does not answer, but it does not invent work.
+		isOwn := s.kind == doesWork || pause.To == histories.OpenTime
+		if isOwn && s.at.Earliest > inForce+recorded.Reaction {
+			return s, true
+		}
+	}
+	return sign{}, false
+}
+
+// isStoppedIn reports whether a fault began to kill or pause the instance in some time.
+func (in *instance) isStoppedIn(s span) bool {
+	for _, f := range in.faults[sort.Search(len(in.faults), func(i int) bool { return in.faults[i].From+in.faults[i].Beginning >= s.from }):] {
+		if f.From > s.to {
+			break
+		}
+		if stopsProcess(f) {
+			return true
+		}
+	}
+	return false
+}
+
+func stopsProcess(f *recorded.Fault) bool { return f.Kills() || f.Traits.Any(histories.Pauses) }

@@ -1,0 +1,151 @@
+package leaders
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Overlap is a time in which instances surely acted as leader at once, with the worst of its takeovers.
+type Overlap struct {
+	Takeover
+	From, To              int64
+	FirstEvent, LastEvent int32
+	Faults                []*recorded.Fault
+	Text                  string
+}
+
+// Vacancy is a time in which surely no instance acted as leader.
+type Vacancy struct {
+	From, To int64
+	Faults   []*recorded.Fault
+}
+
+// MeasuredElection is an election, with what its episodes and outages are made from.
+type MeasuredElection struct {
+	Election
+	// Overlaps has the worst first.
+	Overlaps  []Overlap
+	Vacancies []Vacancy
+	// LongestVacancy is what the history shows, and LongestPossibleVacancy what it leaves open.
+	LongestVacancy, LongestPossibleVacancy int64
+	// FinalVacancy is for how long no instance had led at the end, and Length is that of the history.
+	FinalVacancy, Length int64
+}
+
+// MeasureElection measures an election, whose events must have times.
+func (a *Account) MeasureElection() *MeasuredElection {
+	m := &MeasuredElection{Election: Election{Instances: a.h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
+	record := span{histories.OpenTime, 0}
+	for i := range a.h.Faults {
+		record.from = min(record.from, a.h.Faults[i].Time)
+		record.to = max(record.to, a.h.Faults[i].Time)
+	}
+	m.Length = record.to - record.from
+	tenures := a.instanceTenures(record)
+	for _, t := range tenures {
+		m.addTenure(t)
+	}
+	m.Assumes = a.toName(m.Assumes)
+	faults := a.electionFaults(m.Instances)
+	m.addTakeovers(tenures, faults, record.to+int64(a.h.ClockError))
+	m.addVacancies(tenures, faults, record.to)
+	return m
+}
+
+// instanceTenures returns those of all instances, in the order in which they were seen to begin.
+func (a *Account) instanceTenures(record span) (all []*instanceTenure) {
+	for _, in := range a.instances() {
+		finder := tenureFinder{instance: in, record: record, hasResignations: a.hasResignations}
+		all = append(all, finder.find()...)
+	}
+	slices.SortFunc(all, func(a, b *instanceTenure) int { return noticedFirst(a.began, b.began) })
+	for i, t := range all {
+		t.rank = i
+		t.measureQuietTime()
+	}
+	findDisturbances(all)
+	return all
+}
+
+func (m *MeasuredElection) addTenure(t *instanceTenure) {
+	m.Work += len(t.work)
+	m.Assumes |= t.assumes
+	if t.isUnelected {
+		return
+	}
+	for _, s := range between(t.began.Latest, max(t.began.Latest+1, t.heldUntil)).without(t.surelyPaused) {
+		m.Tenures = append(m.Tenures, Tenure{t.name, words.MS(s.from), words.MS(s.to)})
+	}
+}
+
+// addTakeovers adds one for each meeting, and the overlaps among them.
+func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
+	hasTokens := noteLaterTokens(tenures)
+	worst := worstOverlaps{places: map[span]int{}}
+	for _, met := range meetingsOf(tenures, end) {
+		met.faults = faults.before(met.tenurePair)
+		t := met.takeover(end, hasTokens)
+		if met.isChange {
+			m.Changes++
+		}
+		if met.isChange && met.replacesLivingLeader() {
+			*m.Tests++
+		}
+		if t.Overlapped {
+			t.Crowd = met.crowd()
+			worst.add(met, t)
+		}
+		m.Takeovers = append(m.Takeovers, t)
+	}
+	m.Overlaps = worst.overlaps
+	slices.SortStableFunc(m.Overlaps, func(a, b Overlap) int { return worseFirst(a.Takeover, b.Takeover) })
+}
+
+// worstOverlaps keeps one overlap for all the takeovers that share a time.
+type worstOverlaps struct {
+	overlaps []Overlap
+	places   map[span]int
+}
+
+func (w *worstOverlaps) add(m *meeting, t Takeover) {
+	during := m.sureSpan()
+	place, isListed := w.places[during]
+	if isListed && worseFirst(t, w.overlaps[place].Takeover) >= 0 {
+		return
+	}
+	began := m.next.began.Position
+	o := Overlap{Takeover: t, From: during.from, To: during.to, FirstEvent: began, LastEvent: max(m.old.lastPosition, began), Faults: m.faults}
+	o.Text = m.tell(&o)
+	if isListed {
+		w.overlaps[place] = o
+		return
+	}
+	w.places[during] = len(w.overlaps)
+	w.overlaps = append(w.overlaps, o)
+}
+
+// addVacancies looks at the time from the first election on. A paused leader is none.
+func (m *MeasuredElection) addVacancies(tenures []*instanceTenure, faults electionFaults, end int64) {
+	if len(tenures) == 0 {
+		return
+	}
+	var surely, maybe []span
+	for _, t := range tenures {
+		surely = append(surely, t.surelyLed()...)
+		maybe = append(maybe, t.mayHaveLed()...)
+	}
+	whole := between(tenures[0].began.Latest, end)
+	vacant := whole.without(union(maybe))
+	m.LongestVacancy = vacant.longest()
+	m.LongestPossibleVacancy = whole.without(union(surely)).longest()
+	for _, s := range vacant {
+		m.Vacancies = append(m.Vacancies, Vacancy{From: s.from, To: s.to, Faults: inForceDuring(faults.all, s)})
+	}
+	if last := slices.MaxFunc(tenures, func(a, b *instanceTenure) int { return cmp.Compare(a.endedBy, b.endedBy) }); last.endedBy < end {
+		m.FinalVacancy = end - last.endedBy
+	}
+}

@@ -1,0 +1,108 @@
+package leaders
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Fencing says whether a resource could have refused the old leader's work by its tokens.
+type Fencing string
+
+// Package checker explains these.
+const (
+	Fenced      Fencing = "fenced"
+	Unfenced    Fencing = "unfenced"
+	MaybeFenced Fencing = "unknown"
+)
+
+// tenureTokens sums up the tokens of a tenure. Each pointer is nil if there is no such token.
+type tenureTokens struct {
+	first, lowest, highest *int64
+	// highestAt has, for each piece of work, the highest token up to it.
+	highestAt []*int64
+	lacksSome bool
+	// lowestLater is the lowest token of all tenures that began after this one.
+	lowestLater *int64
+}
+
+func (t *tenureTokens) add(version histories.Version) {
+	token, known := version.Get()
+	switch {
+	case !known:
+		t.lacksSome = true
+	case t.first == nil:
+		t.first = new(token)
+		t.lowest = t.first
+		t.highest = t.first
+	case token < *t.lowest:
+		t.lowest = new(token)
+	case token > *t.highest:
+		t.highest = new(token)
+	}
+	t.highestAt = append(t.highestAt, t.highest)
+}
+
+// highestOfFirst returns the highest token of the first pieces of work. If they have none, it was only by luck that
+// the leader did not use its token earlier, so its first one counts.
+func (t *tenureTokens) highestOfFirst(pieces int) *int64 {
+	if pieces == 0 || t.highestAt[pieces-1] == nil {
+		return t.first
+	}
+	return t.highestAt[pieces-1]
+}
+
+// noteLaterTokens sets lowestLater, and reports whether any tenure has a token.
+func noteLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
+	var lowest *int64
+	for _, t := range slices.Backward(tenures) {
+		t.tokens.lowestLater = lowest
+		if own := t.tokens.lowest; own != nil && (lowest == nil || *own < *lowest) {
+			lowest = own
+		}
+	}
+	return lowest != nil
+}
+
+func lacksToken(s sign) bool { return s.token == histories.Version{} }
+
+// compareTokens sets the tokens of a takeover. A resource refuses a token that is lower than one that it has seen.
+func (p tenurePair) compareTokens(t *Takeover) {
+	old, next := p.old, p.next
+	beside := p.oldWorkBesideNext()
+	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(beside))
+	t.NewToken = next.tokens.lowest
+	hasBoth := t.OldToken != nil && t.NewToken != nil
+	switch {
+	case hasBoth && !next.tokens.lacksSome && *next.tokens.highest < *old.tokens.lowest:
+		t.Fencing = p.fencingOfLowerSuccessor()
+	case slices.ContainsFunc(beside, func(s sign) bool { return lacksToken(s) && p.isSurelyBesideNext(s) }):
+		t.Fencing = Unfenced
+	case t.NewToken == nil && len(next.work) > 0:
+		t.Fencing = Unfenced
+	case !hasBoth:
+		t.Fencing = MaybeFenced
+	case *old.tokens.highestOfFirst(old.countNoticedBefore(max(next.began.Earliest, next.lastedUntil()))) >= *t.NewToken:
+		t.Fencing = Unfenced
+	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(beside, lacksToken): // in work that may have been outside the overlap
+		t.Fencing = MaybeFenced
+	default:
+		t.Fencing = Fenced
+	}
+}
+
+// fencingOfLowerSuccessor judges a pair in which the later tenure has only lower tokens than the earlier one. Either
+// the tokens do not grow, or an instance learned of its election only when it had been replaced. In the second case it
+// is the one that gives up, and the leaders after it have higher tokens again.
+func (p tenurePair) fencingOfLowerSuccessor() Fencing {
+	old, next := p.old, p.next
+	staysLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
+	switch {
+	case next.reach() < old.heldUntil && (next.hasResigned || next.isUnelected) && !next.wasKilled && !staysLow:
+		return Fenced
+	case next.began.Earliest < old.began.Latest: // it may have been the earlier one
+	case !old.wasKilled && (next.isOpen() || old.endedBy <= next.lastedUntil()):
+		return Unfenced
+	}
+	return MaybeFenced
+}

@@ -1,0 +1,154 @@
+package leaders
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Work is stray if the instance does it without the role. Each piece is an act as leader. It also makes the tenure
+// last until then, if it disturbs another instance:
+//
+//	1 s a resigns; 2 s b leads; 5 s a works                   two leaders from 2 s to 5 s
+//	1 s a resigns; 2 s b leads; 4 s b resigns; 5 s a works    no overlap
+//	1 s a resigns; 2 s a works; 3 s b works; 4 s a works      an overlap, although neither has the role
+
+// tenureWork is the work of a tenure.
+type tenureWork struct {
+	// work is in order. The pieces from firstStray on are stray.
+	work       []sign
+	firstStray int
+	// The last stray piece that surely disturbed another instance was not before surelyDisturbed, and none did so after
+	// mayHaveDisturbed. Each is 0 if there is no such piece.
+	surelyDisturbed, mayHaveDisturbed int64
+	// quietTime is how long the instance has to be without work before that shows that it has stopped.
+	quietTime int64
+	tokens    tenureTokens
+}
+
+func (w *tenureWork) addWork(s sign, hasRole bool) {
+	w.work = append(w.work, s)
+	w.tokens.add(s.token)
+	if hasRole {
+		w.firstStray++
+	}
+}
+
+func (w *tenureWork) strayWork() []sign { return w.work[w.firstStray:] }
+
+// countNoticedBefore returns the number of pieces that were surely done before a time.
+func (w *tenureWork) countNoticedBefore(at int64) int {
+	return sort.Search(len(w.work), func(i int) bool { return w.work[i].at.Latest >= at })
+}
+
+// workAround returns the pieces that may have been done in some time.
+func (w *tenureWork) workAround(s span) []sign {
+	work := w.work[w.countNoticedBefore(s.from):]
+	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
+}
+
+// measureQuietTime sets it to twice the usual time between two pieces. A stray piece that came after a longer wait
+// shows that the next may take as long.
+func (t *instanceTenure) measureQuietTime() {
+	awakeBetween := func(from, to int64) int64 { return between(from, to).without(t.maybePaused).length() }
+	var gaps []int64
+	for i := 1; i < len(t.work); i++ {
+		gaps = append(gaps, awakeBetween(t.work[i-1].noticed, t.work[i].noticed))
+	}
+	wait := recorded.Reaction
+	if len(gaps) > 0 {
+		slices.Sort(gaps)
+		wait = max(wait, gaps[(len(gaps)-1)/2])
+	}
+	since := t.endedBy
+	for _, s := range t.strayWork() {
+		wait = max(wait, awakeBetween(since, s.at.Latest))
+		since = s.at.Latest
+	}
+	t.quietTime = 2 * wait
+}
+
+// findDisturbances looks at all stray work.
+func findDisturbances(tenures []*instanceTenure) {
+	if !slices.ContainsFunc(tenures, func(t *instanceTenure) bool { return len(t.strayWork()) > 0 }) {
+		return
+	}
+	surelyLed := newActivity(tenures, (*instanceTenure).surelyLed)
+	mayHaveLed := newActivity(tenures, (*instanceTenure).mayHaveLed)
+	strayed := newActivity(tenures, func(t *instanceTenure) (all spans) {
+		for _, s := range t.strayWork() {
+			all = append(all, s.window())
+		}
+		return all
+	})
+	for _, t := range tenures {
+		for i, s := range t.strayWork() {
+			at := t.awakePartOf(s.window())
+			isSure := surelyLed.hasOtherThroughout(t, at)
+			isPossible := mayHaveLed.hasOtherDuring(t, at)
+			if i > 0 {
+				before := t.strayWork()[i-1].window()
+				inner, outer := span{before.to, at.from}, span{before.from, at.to}
+				isSure = isSure || (strayed.hasOtherWithin(t, inner) && !mayHaveLed.hasOtherDuring(t, outer))
+				isPossible = isPossible || (strayed.hasOtherDuring(t, outer) && !surelyLed.hasOtherDuring(t, inner))
+			}
+			if isSure {
+				t.surelyDisturbed = max(t.surelyDisturbed, at.from)
+			}
+			if isPossible {
+				t.mayHaveDisturbed = at.to
+			}
+		}
+	}
+}
+
+// lastedUntil returns a time up to which the tenure surely lasted.
+func (t *instanceTenure) lastedUntil() int64 { return max(t.heldUntil, t.surelyDisturbed) }
+
+// surelyActed returns when the instance surely acted as leader. It also did at some moment of each of its acts.
+func (t *instanceTenure) surelyActed() spans {
+	return between(t.began.Latest, t.lastedUntil()).without(t.maybePaused)
+}
+
+// loneActs returns the acts that surelyActed does not cover.
+func (t *instanceTenure) loneActs() (lone spans) {
+	acted := t.surelyActed()
+	for _, act := range t.acts {
+		if _, isCovered := acted.around(act); !isCovered {
+			lone = append(lone, act)
+		}
+	}
+	return lone
+}
+
+// mayHaveActed returns when the instance may have acted as leader, also after the end of the history.
+func (t *instanceTenure) mayHaveActed(end int64) spans {
+	until := max(t.endedBy, t.mayHaveDisturbed)
+	if t.isLast && t.seenToStopAt() > end {
+		until = histories.OpenTime
+	}
+	all := between(t.began.Earliest, until).without(t.surelyPaused)
+	for _, s := range t.strayWork() {
+		at := t.awakePartOf(s.window())
+		all = append(all, span{min(at.from, at.to-1), at.to})
+	}
+	return union(all)
+}
+
+// seenToStopAt returns from when the history can show that the tenure is over.
+func (t *instanceTenure) seenToStopAt() int64 {
+	if t.mayHaveDisturbed == 0 {
+		return t.endedBy
+	}
+	return max(t.endedBy, t.mayHaveDisturbed+t.quietTime)
+}
+
+// reach returns a time after which the instance neither had the role nor worked.
+func (t *instanceTenure) reach() int64 {
+	if len(t.work) == 0 {
+		return t.endedBy
+	}
+	return max(t.endedBy, t.work[len(t.work)-1].at.Latest)
+}

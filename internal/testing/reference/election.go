@@ -1,0 +1,145 @@
+package reference
+
+import (
+	"iter"
+	"slices"
+)
+
+// This file lists every course of events that fits the record of a small election. election_course.go applies the
+// definitions to one course. Time goes in steps. Each instance acts only in its own step of a round, so no two
+// instances ever do something at the same moment.
+
+const (
+	// ElectionStepMS is the length of a step.
+	ElectionStepMS = 150
+	// ElectionRound is the number of steps in a round.
+	ElectionRound = 4
+
+	instanceCount = 3
+)
+
+// deed is what an instance does, or what is done to it. It is also the function of the event.
+type deed string
+
+const (
+	leads   deed = "leads"
+	claims  deed = "claims"
+	works   deed = "works"
+	resigns deed = "resigns"
+	sleeps  deed = "start-pause"
+	wakes   deed = "stop-pause"
+	dies    deed = "start-kill"
+	returns deed = "stop-kill"
+)
+
+// happening is a deed that was done in one of the steps from earliest to latest, by the instance's own clock.
+type happening struct {
+	deed             deed
+	earliest, latest int
+	token            int // 0 for none
+	// isMissing is set if the record has no line for it.
+	isMissing bool
+}
+
+// Election is the record of an election.
+type Election struct {
+	// happenings has those of each instance, in their true order.
+	happenings [instanceCount][]happening
+	end        int
+	isPolled   bool
+	// ClockError is the number of steps by which the clock of an instance may be behind.
+	ClockError int
+}
+
+// Courses yields what is true of each course of events that fits the record.
+func (e Election) Courses() iter.Seq[ElectionTruth] {
+	return func(yield func(ElectionTruth) bool) {
+		ofA, ofB, ofC := e.livesOf(0), e.livesOf(1), e.livesOf(2)
+		for _, a := range ofA {
+			for _, b := range ofB {
+				for _, c := range ofC {
+					if !yield(truthOfCourse(slices.Concat(a, b, c), e.end+e.ClockError)) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+func (e Election) countCourses() int {
+	return len(e.livesOf(0)) * len(e.livesOf(1)) * len(e.livesOf(2))
+}
+
+// livesOf returns the reigns of an instance, for each choice of its clock and of the steps of its happenings.
+func (e Election) livesOf(instance int) (lives [][]reign) {
+	all := e.happenings[instance]
+	var choose func(steps []int, behind int)
+	choose = func(steps []int, behind int) {
+		if len(steps) == len(all) {
+			lives = append(lives, e.reignsOf(instance, steps))
+			return
+		}
+		next := all[len(steps)]
+		for step := next.earliest + behind; step <= next.latest+behind; step += ElectionRound {
+			if len(steps) == 0 || step > steps[len(steps)-1] {
+				choose(append(slices.Clip(steps), step), behind)
+			}
+		}
+	}
+	for behind := 0; behind <= e.ClockError; behind += ElectionRound {
+		choose(nil, behind)
+	}
+	return lives
+}
+
+// reignsOf plays the happenings of an instance at some steps.
+func (e Election) reignsOf(instance int, steps []int) (all []reign) {
+	var asleep, attacked stepSet
+	isNewProcess := true
+	for i, h := range e.happenings[instance] {
+		step := steps[i]
+		if h.deed == leads || (h.deed == works && isNewProcess) {
+			all = append(all, reign{instance: instance, began: step, noticed: e.firstNoticed(instance, i)})
+			isNewProcess = false
+		}
+		present := new(reign)
+		if !isNewProcess {
+			present = &all[len(all)-1]
+		}
+		switch h.deed {
+		case leads:
+			present.role = stepsFrom(step)
+		case works:
+			present.work = append(present.work, piece{step, h.token})
+		case resigns:
+			present.endsUnseen = h.isMissing
+			present.role &^= stepsFrom(step)
+		case dies:
+			present.wasKilled = present.role.has(step)
+			present.role &^= stepsFrom(step)
+			attacked |= oneStep(step)
+			isNewProcess = true
+		case sleeps:
+			asleep |= stepsFrom(step)
+			attacked |= oneStep(step)
+		case wakes:
+			asleep &^= stepsFrom(step)
+		case claims, returns:
+		}
+	}
+	for i := range all {
+		all[i].asleep = asleep
+		all[i].attacked = attacked
+	}
+	return all
+}
+
+// firstNoticed returns when a happening or any later one of its instance was recorded.
+func (e Election) firstNoticed(instance, happening int) int {
+	first := e.end
+	for _, h := range e.happenings[instance][happening:] {
+		first = min(first, h.latest)
+	}
+	return first
+}

@@ -1,0 +1,215 @@
+package reference
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// mostCourses keeps a drawn election small enough to enumerate.
+const mostCourses = 400
+
+// DrawElection draws what three instances do, and how well that is recorded.
+func DrawElection(rng *rand.Rand) Election {
+	for {
+		e := drawDeeds(rng)
+		switch rng.IntN(6) {
+		case 0, 1:
+			e.blur(rng)
+		case 2:
+			e.loseResignations()
+		case 3:
+			e.loseFirstElection()
+		}
+		if e.isPolled || !e.hasResignation() {
+			e.allowSilentEnds()
+		}
+		if rng.IntN(6) == 0 {
+			e.ClockError = ElectionRound
+		}
+		if count := e.countCourses(); count > 0 && count <= mostCourses {
+			return e
+		}
+	}
+}
+
+// player is the true state of an instance.
+type player struct {
+	hasRole, isPaused, isDead bool
+	token                     int
+}
+
+func drawDeeds(rng *rand.Rand) (e Election) {
+	rounds := 5 + rng.IntN(9)
+	e.end = rounds*ElectionRound - 1
+	hasTokens := rng.IntN(3) > 0
+	rudeness := []int{3, 15, 40}[rng.IntN(3)]
+	var players [instanceCount]player
+	elections := 0
+	for round := range rounds {
+		for i := range players {
+			p := &players[i]
+			isTaken := slices.ContainsFunc(players[:], func(other player) bool { return other.hasRole && !other.isPaused })
+			step := round*ElectionRound + i
+			h := happening{deed: p.play(rng, isTaken, rudeness), earliest: step, latest: step}
+			if h.deed == leads {
+				elections++
+				p.token = []int{elections, elections, elections, elections, 1}[rng.IntN(5)]
+			}
+			if h.deed == works && hasTokens && rng.IntN(12) > 0 {
+				h.token = p.token
+			}
+			if h.deed != "" {
+				e.happenings[i] = append(e.happenings[i], h)
+			}
+		}
+	}
+	return e
+}
+
+// play does a deed, or none. rudeness is the chance in percent that the instance ignores another leader.
+func (p *player) play(rng *rand.Rand, isTaken bool, rudeness int) deed {
+	switch chance := rng.IntN(100); {
+	case (p.isDead || p.isPaused) && chance < 50:
+	case p.isDead:
+		p.isDead = false
+		return returns
+	case p.isPaused:
+		p.isPaused = false
+		return wakes
+	case chance < 1 || (p.hasRole && chance < 5):
+		*p = player{isDead: true, token: p.token}
+		return dies
+	case chance < 2 || (p.hasRole && chance < 13):
+		p.isPaused = true
+		return sleeps
+	case p.hasRole && chance < 38:
+		p.hasRole = false
+		return resigns
+	case p.hasRole && chance < 90, !p.hasRole && rng.IntN(300) < rudeness:
+		return works
+	case p.hasRole:
+		return claims
+	case (!isTaken && chance < 60) || rng.IntN(100) < rudeness:
+		p.hasRole = true
+		return leads
+	}
+	return ""
+}
+
+// blur makes the record that of a poller. No happening is blurred over its neighbour, except that an election may be
+// noticed only with the work that follows it.
+func (e *Election) blur(rng *rand.Rand) {
+	e.isPolled = true
+	for _, all := range e.happenings {
+		after := -1
+		for i := range all {
+			h := &all[i]
+			before := e.end
+			if i+1 < len(all) {
+				before = all[i+1].earliest
+			}
+			if h.deed == leads && i+1 < len(all) && all[i+1].deed == works {
+				before++
+			}
+			for h.earliest-ElectionRound > after && rng.IntN(3) == 0 {
+				h.earliest -= ElectionRound
+			}
+			for h.latest+ElectionRound < before && rng.IntN(3) == 0 {
+				h.latest += ElectionRound
+			}
+			after = h.latest
+		}
+	}
+}
+
+// loseResignations makes the record that of somebody who sees no resignations. Work is then a sign of the role.
+func (e *Election) loseResignations() {
+	for i, all := range e.happenings {
+		e.happenings[i] = slices.DeleteFunc(all, func(h happening) bool { return h.deed == resigns })
+	}
+}
+
+// loseFirstElection takes away the first line of an instance, if the next one shows that it is missing.
+func (e *Election) loseFirstElection() {
+	for i, all := range e.happenings {
+		if len(all) > 1 && all[0].deed == leads && all[1].deed == resigns {
+			all[0] = happening{deed: leads, earliest: i, latest: all[1].latest, isMissing: true}
+			return
+		}
+	}
+}
+
+// hasResignation reports whether the record has both ends of some role.
+func (e *Election) hasResignation() bool {
+	for _, all := range e.happenings {
+		for i, h := range all {
+			if h.deed == resigns && !h.isMissing && !all[i-1].isMissing {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// allowSilentEnds lets a role end unseen, at any time between its last sign and the next election or the end.
+func (e *Election) allowSilentEnds() {
+	for instance, all := range e.happenings {
+		for i, h := range slices.Backward(all) {
+			isLast := i+1 == len(all)
+			if !hasRoleAfter(all[:i+1]) || (!isLast && all[i+1].deed != leads) {
+				continue
+			}
+			end := happening{deed: resigns, earliest: h.earliest, latest: e.end + 2*ElectionRound, isMissing: true}
+			e.happenings[instance] = slices.Insert(slices.Clone(e.happenings[instance]), i+1, end)
+		}
+	}
+}
+
+func hasRoleAfter(all []happening) (hasRole bool) {
+	for _, h := range all {
+		hasRole = h.deed == leads || (hasRole && h.deed != resigns && h.deed != dies)
+	}
+	return hasRole
+}
+
+// Story returns the record in the notation of package script.
+func (e Election) Story(withTokens bool) string {
+	lines := []string{"0s members a b c role=instance"}
+	for i, all := range e.happenings {
+		// Backwards, so that work comes before an election that is noticed in the same step.
+		for _, h := range slices.Backward(all) {
+			if !withTokens {
+				h.token = 0
+			}
+			lines = append(lines, e.linesOf(h, "abc"[i:i+1])...)
+		}
+	}
+	return strings.Join(append(lines, fmt.Sprintf("%dms final-reads settled=true", e.end*ElectionStepMS)), "; ")
+}
+
+func (e Election) linesOf(h happening, node string) []string {
+	earliest, latest := h.earliest*ElectionStepMS, h.latest*ElectionStepMS
+	line := fmt.Sprintf("%dms %s %s", latest, node, h.deed)
+	switch {
+	case h.isMissing, h.deed == claims && !e.isPolled && e.hasResignation():
+		return nil
+	case slices.Contains([]deed{sleeps, wakes, dies, returns}, h.deed):
+		return []string{fmt.Sprintf("%dms %s %s", earliest, h.deed, node), fmt.Sprintf("%dms %s %s", latest, h.deed, node)}
+	case h.deed == leads:
+		line += fmt.Sprint(" epoch=", h.latest)
+	case h.token > 0:
+		line += fmt.Sprint(" token=", h.token)
+	}
+	if e.isPolled {
+		line += fmt.Sprintf(" earliest=%dms", earliest)
+	}
+	return []string{line}
+}
+
+// IsExact reports whether the record leaves nothing open.
+func (e Election) IsExact() bool {
+	lacksLine := slices.ContainsFunc(slices.Concat(e.happenings[:]...), func(h happening) bool { return h.isMissing })
+	return !e.isPolled && !lacksLine && e.ClockError == 0 && e.hasResignation()
+}
