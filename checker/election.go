@@ -64,7 +64,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 		LongestOutage: &LongestOutage{MS: ms(measured.LongestVacancy), MostMS: ms(measured.LongestPossibleVacancy)},
 	}
 	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
-		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.Assumes))
+		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
 	for _, vacancy := range measured.Vacancies {
 		if vacancy.To-vacancy.From >= shortestVacancy {

@@ -62,6 +62,7 @@ const (
 	CodeScheduleUnplayed Code = "schedule-unplayed"
 	CodeFaultLeaked      Code = "fault-leaked"
 	CodeNoFault          Code = "no-fault"
+	CodeProxiedCut       Code = "proxied-cut"
 	CodeDoubtfulAnswers  Code = "doubtful-answers"
 	CodeMomentMissed     Code = "moment-missed" // only a warning in the simulator
 	CodeTmpfsEmptied     Code = "tmpfs-emptied" // only a warning in a run that passes

@@ -108,6 +108,13 @@ func (p planned) BrokerLeads() bool { return p.brokerLeads }
 
 func (p planned) StoreLeader(ctx context.Context) (string, error) { return p.Leader(ctx) }
 
+func (p planned) StoreName() string {
+	if p.file == nil {
+		return ""
+	}
+	return p.file.StoreName()
+}
+
 // Leader is not known before the cluster runs.
 func (p planned) Leader(context.Context) (string, error) { return "LEADER", nil }
 

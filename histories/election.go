@@ -6,8 +6,16 @@ const InstanceRole = "instance"
 const (
 	fWorks      = "works"
 	fieldToken  = "token"
+	fieldLate   = "late_ns"
 	fieldExited = "exited"
 )
+
+// applicationLogHint ends the error about a text without events.
+const applicationLogHint = `If it is an application's log, write an event for each line about the lead, as in
+  {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"members","value":["a","b"],"role":"instance"}
+  {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"leads","node":"a"}
+  {"time":"2026-03-02T10:01:30Z","process":"cluster","type":"info","f":"resigns","node":"a"}
+See histories/README.md#histories-of-elections`
 
 // Instances returns the instances of an election, or nil if the history is none. An election is a history without
 // operations that lists members with the InstanceRole.
@@ -31,6 +39,14 @@ func (h *History) Instances() (instances []string) {
 func Exits(node string, earliest int64) Event {
 	e := Resigns(node, earliest)
 	e.Extra = append(e.Extra, Field{fieldExited, Bool(true)})
+	return e
+}
+
+// NoticedLate adds to an event of an election that it happened at least some nanoseconds before its time.
+func NoticedLate(e Event, by int64) Event {
+	if by > 0 {
+		e.Extra = append(e.Extra, Field{fieldLate, Int(by)})
+	}
 	return e
 }
 

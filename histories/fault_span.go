@@ -100,9 +100,14 @@ func (s *liveSpan) targetsWithin(nodes []string) bool {
 	return !slices.ContainsFunc(s.Targets, func(t string) bool { return !slices.Contains(nodes, t) })
 }
 
+// mostUnderWay is how many faults of one name may begin between the two records of another. Without a limit, faults
+// whose ends are not recorded would take quadratic time.
+const mostUnderWay = 64
+
 func (p *spanPairing) startFault(f Fault, e *Event) {
 	// If a fault begins again, its earlier end was recorded only once.
-	live := slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
+	older := max(0, len(p.live[f.Name])-mostUnderWay)
+	live := slices.DeleteFunc(p.live[f.Name][older:], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
 	i := slices.IndexFunc(live, func(s *liveSpan) bool {
 		return s.describedBy(f) && (s.starts == 1 || (f.What == "" && len(s.Targets) == 0)) && !p.isOutlived(s)
 	})
@@ -132,7 +137,7 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 		s.To, s.Stop = e.Time, int32(e.Index)
 		live = slices.Delete(live, i, i+1)
 	}
-	p.live[f.Name] = live
+	p.live[f.Name] = append(p.live[f.Name][:older], live...)
 }
 
 func (p *spanPairing) stopFault(f Fault, e *Event) {

@@ -195,7 +195,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 	if summary.Events == 0 {
 		message := fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)
 		if summary.Format == Text {
-			message += "; a table with unusual names of columns needs a mapping"
+			message += "; a table with unusual names of columns needs a mapping. " + applicationLogHint
 		}
 		return summary, &InputError{Message: message}
 	}

@@ -55,6 +55,8 @@ func (e *Event) moment() (_ Moment, dated bool) {
 	earliest, dated := e.extraField(fieldEarliest).AsInt()
 	if dated {
 		at.Earliest = min(max(earliest, 0), e.Time)
+		late, _ := e.extraField(fieldLate).AsInt()
+		at.Latest = max(at.Earliest, e.Time-max(late, 0))
 	}
 	return at, dated
 }

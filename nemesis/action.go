@@ -24,6 +24,8 @@ type action struct {
 	alone bool
 	// onRequest is true if it breaks what servers may assume, or needs further settings.
 	onRequest bool
+	// expiresLeases is true of ExpireStandbys.
+	expiresLeases bool
 	// besideStore is true if it separates a node from the store, or from all but the store.
 	besideStore bool
 	// cutsFrom is the role from whose nodes it separates a node, if it is only one.
@@ -94,7 +96,7 @@ func (a action) at(targets []target) (faults []Fault) {
 			}
 			d := a.strike(c, hit{nodes, who, aim.amount, aim.rng})
 			d.Deposes = f.deposes
-			if a.deposes && t.role == systems.Store && t.plain == AtLeader {
+			if a.deposes && t.role == systems.Store && t.plain == AtLeader && len(systems.NodesOf(c, systems.Store)) > 2 { // fewer can elect no successor
 				d.replaced = storeReplaced(c, nodes[0])
 			}
 			return d, nil

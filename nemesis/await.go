@@ -70,6 +70,9 @@ func (s Script) Patience() (sum time.Duration) {
 		} else if step.on != nil {
 			sum += step.on.within
 		}
+		if step.fault.action.expiresLeases {
+			sum += step.length + 2*reconnectTime
+		}
 	}
 	return sum
 }

@@ -41,6 +41,8 @@ var descriptions = map[string]string{
 	"drop-all-updates": "loses the updates from Kafka's controller to all brokers",
 	"reorder-updates":  "holds a few of the updates to one broker until it ends, and lets later ones pass",
 
+	ExpireStandbys: "in an election, cuts off the waiting instances for longer than a lease, and then kills the leader",
+
 	"reset-connections": "resets its connections with the other servers, twice a second",
 	"hold-connections":  "delivers what it sends next only after it has reconnected and gone on",
 

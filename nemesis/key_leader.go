@@ -104,13 +104,15 @@ func (s Settings) withKeyLeaders(faults []Fault) []Fault {
 // turns returns the order in which faults are used once each. Those at the leader of a key come first,
 // since a short run that has time for one fault tests most with such a one.
 func turns(faults []Fault, rng *rand.Rand) []int {
-	var first, rest []int
+	var first, rest, last []int
 	for _, i := range rng.Perm(len(faults)) {
 		if faults[i].target == AtKeyLeader {
 			first = append(first, i)
+		} else if faults[i].action.expiresLeases { // whose length follows from the others
+			last = append(last, i)
 		} else {
 			rest = append(rest, i)
 		}
 	}
-	return append(first, rest...)
+	return slices.Concat(first, rest, last)
 }

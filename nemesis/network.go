@@ -39,7 +39,7 @@ func networkFaults(s Settings) []Fault {
 // BreaksLinks reports whether an action cuts or slows links between nodes.
 func BreaksLinks(name string) bool {
 	return slices.ContainsFunc(append(networkActions(), roleLinkActions()...), func(a action) bool { return a.name == name }) ||
-		slices.Contains(names(append(networkFaults(Settings{}), updateFaults()...)), name)
+		slices.Contains(names(append(networkFaults(Settings{}), updateFaults()...)), name) || name == ExpireStandbys
 }
 
 // directions are the amounts of cut-one-way.
@@ -77,7 +77,8 @@ func loseStore(c systems.Cluster, h hit) Disruption {
 
 // withStoreName names the store from which instances are cut off, if it has a name. rest follows that name.
 func (d Disruption) withStoreName(c systems.Cluster, h hit, rest string) Disruption {
-	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && len(without(h.nodes, c.Nodes()...)) == 0 {
+	hitsOnlyInstances := len(without(h.nodes, systems.NodesOf(c, systems.Store)...)) == len(h.nodes)
+	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && hitsOnlyInstances {
 		d.cutFrom = name()
 		d.What = h.is("cut off from " + d.cutFrom + rest)
 	}

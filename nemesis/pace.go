@@ -60,6 +60,8 @@ func (s *Succession) failover(f Fault) (longest time.Duration) {
 // length returns how long a fault is expected to last.
 func (s *Succession) length(f Fault) time.Duration {
 	switch failover := s.failover(f); {
+	case f.action.expiresLeases:
+		return s.beyondLease()
 	case failover == 0:
 		return s.Pace.For
 	case f.deposes:
@@ -77,16 +79,17 @@ func (p *player) paced(ctx context.Context) iter.Seq[Window] {
 		for first, some := true, true; some; {
 			some = false
 			for _, i := range turns(s.Pace.Faults, p.Rand) {
-				f := s.Pace.Faults[i]
-				if !first && start+s.length(f) > s.End {
-					continue
+				for _, f := range s.withLeaseProbe(s.Pace.Faults[i]) {
+					if !first && start+s.length(f) > s.End {
+						continue
+					}
+					if !yield(Window{f, start, start + s.length(f)}) || !p.rest(ctx, f) {
+						return
+					}
+					first = false
+					some = !s.Pace.Once
+					start = time.Since(p.start)
 				}
-				if !yield(Window{f, start, start + s.length(f)}) || !p.rest(ctx, f) {
-					return
-				}
-				first = false
-				some = !s.Pace.Once
-				start = time.Since(p.start)
 			}
 		}
 	}

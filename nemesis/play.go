@@ -49,7 +49,12 @@ func (p *player) playScript(ctx context.Context) {
 				if !due {
 					p.miss(step, errors.New("the run ended while it was in force"))
 				}
-				wait.Go(p.end(ctx, f))
+				if step.fault.action.expiresLeases { // its further steps come before the next line
+					p.end(ctx, f)()
+					origin = time.Now().Add(-m.at)
+				} else {
+					wait.Go(p.end(ctx, f))
+				}
 			}
 		case step.awaits != "":
 			if due {

@@ -60,7 +60,9 @@ type injected struct {
 	ended    time.Time     // when healing began; guarded by mu, like disturbed
 	// disturbed is true if another fault was in force while it was being healed.
 	disturbed bool
-	healed    chan struct{} // closed when it is no longer live
+	// isPartOfOther is true if another fault has brought it about, whose step repeats both.
+	isPartOfOther bool
+	healed        chan struct{} // closed when it is no longer live
 }
 
 var errRunEnded = errors.New("the run ended before it")
@@ -190,7 +192,7 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 	if p.Script == nil || f.step.length == 0 {
 		f.step.length = max(1, f.ended.Sub(f.begun))
 	}
-	if p.Played != nil {
+	if p.Played != nil && !f.isPartOfOther {
 		p.Played(f.step)
 	}
 	if f.restarts != nil && len(f.restarts()) > 0 {
@@ -198,6 +200,9 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 		p.watch()
 	}
 	return func() {
+		if f.step.fault.action.expiresLeases {
+			defer p.killLeaderAfter(ctx, f)
+		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.healingLimit(f.Disruption))
 		defer cancel()
 		err := f.record.End(p.Note, func() error { return p.undo(ctx, f) })

@@ -47,6 +47,8 @@ type Command struct {
 	Data string
 	// OwnClock is for a program that follows ClockVariable, and so needs no libfaketime.
 	OwnClock bool
+	// Terminal is as in local.Command. It is only for a process.
+	Terminal bool
 }
 
 // contained returns the command in the form for a container.
@@ -147,7 +149,7 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 // process and container return the node's command in the form for each.
 func (n *Node) process() (local.Command, error) {
 	c := n.command
-	return n.machine.process(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot, Starter: n.starter})
+	return n.machine.process(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot, Starter: n.starter, Terminal: c.Terminal})
 }
 
 func (n *Node) container(ctx context.Context) (docker.Command, error) {

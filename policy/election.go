@@ -19,7 +19,7 @@ var electionTexts = map[checker.About]string{
 // electionPromises adds what is required of every election, unless one of the given requirements replaces it.
 func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
 	if !has(given, checker.AboutOverlap) {
-		j.add(ask{about: checker.AboutOneLeader, from: Promise, byWork: j.Flags.ByWork}.measure("", v))
+		j.add(ask{about: checker.AboutOneLeader, from: Promise, byWork: j.isByWork()}.measure("", v))
 	}
 	if has(given, checker.AboutUntested) {
 		return
@@ -30,6 +30,8 @@ func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
 	}
 	j.add(moved)
 }
+
+func (j *judge) isByWork() bool { return j.Flags.ByWork || (j.policy != nil && j.policy.ByWork) }
 
 // measureElection answers a requirement on the leaders of an election.
 func (f *Finding) measureElection(byWork bool) {

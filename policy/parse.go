@@ -77,17 +77,13 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 			}
 			return nil
 		},
-		"require":     func(n *yaml.Node) error { return p.require(n, out) },
-		"allow":       func(n *yaml.Node) error { return p.allow(n, out) },
-		"max-outage":  func(n *yaml.Node) error { return p.limits(n, &out.MaxOutage) },
-		"max-overlap": func(n *yaml.Node) error { return p.limits(n, &out.MaxOverlap) },
-		"fail-on":     func(n *yaml.Node) error { return p.failOn(n, out) },
-		"strict-input": func(n *yaml.Node) error {
-			if n.Tag != "!!bool" || n.Decode(&out.StrictInput) != nil {
-				return p.fail(n, "expected true or false, found %s", kindWord(n))
-			}
-			return nil
-		},
+		"require":      func(n *yaml.Node) error { return p.require(n, out) },
+		"allow":        func(n *yaml.Node) error { return p.allow(n, out) },
+		"max-outage":   func(n *yaml.Node) error { return p.limits(n, &out.MaxOutage) },
+		"max-overlap":  func(n *yaml.Node) error { return p.limits(n, &out.MaxOverlap) },
+		"fail-on":      func(n *yaml.Node) error { return p.failOn(n, out) },
+		"by-work":      func(n *yaml.Node) error { return p.truth(n, &out.ByWork) },
+		"strict-input": func(n *yaml.Node) error { return p.truth(n, &out.StrictInput) },
 		"retries": func(n *yaml.Node) (err error) {
 			if out.Retries, err = strconv.Atoi(n.Value); err != nil || out.Retries < 0 || out.Retries > MaxRetries {
 				return p.fail(n, "expected a number of retries from 0 to %d, found %q", MaxRetries, n.Value)
@@ -102,6 +98,13 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 		return nil, p.fail(root, "expected the field version: 1")
 	}
 	return out, nil
+}
+
+func (p *parser) truth(n *yaml.Node, to *bool) error {
+	if n.Tag != "!!bool" || n.Decode(to) != nil {
+		return p.fail(n, "expected true or false, found %s", kindWord(n))
+	}
+	return nil
 }
 
 // root returns the single mapping that makes up a file.

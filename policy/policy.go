@@ -28,6 +28,8 @@ type Policy struct {
 	MaxOutage map[string]OutageLimit
 	// MaxOverlap limits the overlap of every failover, by system.
 	MaxOverlap map[string]Limit
+	// ByWork is as in Flags.
+	ByWork bool
 	// FailOn lists what fails a history besides the requirements.
 	FailOn []Condition
 	// Allow lists the known anomalies.

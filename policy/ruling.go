@@ -161,7 +161,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		case a.about == checker.AboutUntested && r.OneOfMany:
 			j.skip(a, checker.StatusNotChecked, "it applies to all runs together")
 		default:
-			a.byWork = r.Flags.ByWork
+			a.byWork = j.isByWork()
 			j.add(a.measure("", v))
 		}
 	}

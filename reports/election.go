@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -24,7 +25,7 @@ func (h *headline) forElection() {
 	}
 	switch {
 	case h.final.Answer == checker.Holds:
-		h.allowed = h.electionCaveat()
+		h.allowed = strings.TrimSpace(h.electionCaveat() + " " + h.electionGap())
 	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader):
 		h.allowed = h.overlapAdvice()
 	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && v.Levels[checker.None] == checker.Holds:
@@ -45,10 +46,34 @@ func (j *Judged) electionCaveat() string {
 		return "That is safe only if each resource checks the token. To fail on it, use --fail-on stale-leader."
 	case j.isByWork() && len(v.Episodes) > 0:
 		return "It was judged by work alone. That is safe only if works shows all that a leader does."
-	case v.WhyUntested() != "":
-		return "But no living leader was replaced, and a dead one cannot overlap. To fail on that, use --fail-on untested."
 	}
 	return ""
+}
+
+// electionGap says what a pass has not tested, or returns "".
+func (j *Judged) electionGap() string {
+	v := j.Verdict
+	var gaps []string
+	if v.WhyUntested() != "" {
+		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. To fail on that, use --fail-on untested.")
+	}
+	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {
+		gaps = append(gaps, "The waiting instances were not tested: none took over after its own lease had expired. The fault expire-standbys tests that.")
+	}
+	return strings.Join(gaps, " ")
+}
+
+// testsStandby reports whether a fault kept the next leader away while it waited, for longer than its takeover took.
+func testsStandby(f checker.TestedFault, e *checker.Election) bool {
+	if f.AimedAtLeader || f.Leaked || f.ToMS == nil || !f.Traits.Any(histories.Cuts|histories.Pauses) {
+		return false
+	}
+	next := slices.IndexFunc(e.Takeovers, func(t checker.Takeover) bool { return t.AtMS > *f.FromMS })
+	if next < 0 {
+		return false
+	}
+	t := e.Takeovers[next]
+	return slices.Contains(f.Targets, t.New) && (t.FailoverMS == nil || *t.FailoverMS < *f.ToMS-*f.FromMS)
 }
 
 // needsExcuse reports whether an election can pass only by its tokens, or by a limit on overlaps.

@@ -67,6 +67,8 @@ type Info struct {
 	BrokenInvariant string `json:"broken_invariant,omitempty"`
 	// Tmpfs has the folders of each container that a kill empties, and that may hold its data.
 	Tmpfs map[string][]string `json:"tmpfs,omitempty"`
+	// Proxied is as in systems.Shape.
+	Proxied bool `json:"proxied,omitempty"`
 	// GuardsOff are the protections of a toy that were switched off, by a setting or by the trouble.
 	// Earlier releases did not write it.
 	GuardsOff []string `json:"guards_off,omitempty"`

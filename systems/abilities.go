@@ -55,19 +55,20 @@ type ClusterAbilities struct {
 
 	// Who leads, and when.
 
-	Leadership   func() Leadership                                                           // Governed
-	RoleSigns    func(ctx context.Context, node string) []RoleSign                           // Contending
-	LeaderOnly   func() histories.LeaderOnly                                                 // Restricted
-	Claim        func(ctx context.Context, node string) (epoch int64, leads bool, err error) // Claiming
-	Reign        func(context.Context) (leader string, epoch int64, err error)               // Reigning
-	LongestReign func(key histories.Value, node string) time.Duration                        // Dating
-	NoteFaults   func(inForce bool)                                                          // Dating
-	Elects       func() bool                                                                 // Electing
-	Tick         func(context.Context) time.Duration                                         // Ticking
-	NodesOf      func(NodeRole) []string                                                     // Specialized
-	StoreLeader  func(context.Context) (string, error)                                       // Specialized
-	BrokerLeads  func() bool                                                                 // Unsharded
-	Aliases      func() map[string]string                                                    // Aliased
+	Leadership    func() Leadership                                                           // Governed
+	RoleSigns     func(ctx context.Context, node string) []RoleSign                           // Contending
+	DoubtfulSigns func() string                                                               // SignDoubting
+	LeaderOnly    func() histories.LeaderOnly                                                 // Restricted
+	Claim         func(ctx context.Context, node string) (epoch int64, leads bool, err error) // Claiming
+	Reign         func(context.Context) (leader string, epoch int64, err error)               // Reigning
+	LongestReign  func(key histories.Value, node string) time.Duration                        // Dating
+	NoteFaults    func(inForce bool)                                                          // Dating
+	Elects        func() bool                                                                 // Electing
+	Tick          func(context.Context) time.Duration                                         // Ticking
+	NodesOf       func(NodeRole) []string                                                     // Specialized
+	StoreLeader   func(context.Context) (string, error)                                       // Specialized
+	BrokerLeads   func() bool                                                                 // Unsharded
+	Aliases       func() map[string]string                                                    // Aliased
 
 	// What can be broken.
 

@@ -144,6 +144,12 @@ type Contending interface {
 	RoleSigns(ctx context.Context, node string) []RoleSign
 }
 
+// SignDoubting is a Contending cluster that notices if its signs are wrong.
+type SignDoubting interface {
+	// DoubtfulSigns says why the signs so far show neither a pass nor a failure, and what to change. It may return "".
+	DoubtfulSigns() string
+}
+
 // Governed is a Cluster that can both name its leader and ask each node for its own role, or in which
 // the settings decide what can be asked.
 type Governed interface {
@@ -559,6 +565,9 @@ func (can *ClusterAbilities) addWorkloads(c Cluster) {
 func (can *ClusterAbilities) addLeaders(c Cluster) {
 	if has, ok := c.(Contending); ok {
 		can.RoleSigns = has.RoleSigns
+	}
+	if has, ok := c.(SignDoubting); ok {
+		can.DoubtfulSigns = has.DoubtfulSigns
 	}
 	if has, ok := c.(Governed); ok {
 		can.Leadership = has.Leadership

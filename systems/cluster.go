@@ -99,6 +99,10 @@ type Shape struct {
 	Pods bool
 	// Updates is zero unless the cluster is Updating.
 	Updates Updates
+	// Election says that the nodes are the instances of an application: see ElectionWorkload.
+	Election bool
+	// Proxied says that the nodes of an experiment file are cut off by proxies, which keep their connections open.
+	Proxied bool
 }
 
 // Comeback describes how a pod would come back if it ended now.

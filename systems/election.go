@@ -16,6 +16,10 @@ type RoleSign struct {
 	Since time.Time
 	// Token is the fencing token of work, if it has one.
 	Token histories.Version
+	// Until, unless it is zero, takes the place of now.
+	Until time.Time
+	// Exited is set if the instance is Following because its process has ended.
+	Exited bool
 }
 
 // RoleSignKind is what an instance did.
@@ -36,6 +40,14 @@ type Instances struct {
 	// Ended is called when the process of an instance has ended. Its log then has all lines of that process, and none
 	// of the next.
 	Ended func(name string)
+	// Printed, if not nil, gets each line of an instance. The engine received the line between two times of this
+	// machine's clock.
+	Printed func(name, line string, from, to time.Time)
+	// Asked, if not nil, is called before the place asks for the lines that it lacks, and for all further ones. answered
+	// is called when that stream ends, with whether it had all lines up to the question.
+	Asked func(name string) (answered func(isComplete bool))
+	// StartWithin is for how long instances that the place starts may keep exiting, as they do without their store.
+	StartWithin time.Duration
 	// APIServer, if not empty, is a name under which the API server of Kubernetes gets links from the pods.
 	APIServer string
 }

@@ -133,6 +133,9 @@ func printPolicy(out io.Writer, p *policy.Policy) {
 	for _, system := range slices.Sorted(maps.Keys(p.MaxOverlap)) {
 		fmt.Fprintf(out, "\nThe overlap of a failover may last %v (system %s).\n", p.MaxOverlap[system].Limit, system)
 	}
+	if p.ByWork {
+		fmt.Fprintln(out, "\nAn election is judged by work alone.")
+	}
 	conditions := map[string]conditionsValue{}
 	for _, c := range p.FailOn {
 		conditions[c.System] = append(conditions[c.System], c.About)

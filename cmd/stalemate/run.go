@@ -118,6 +118,9 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	if x.Pods == "" { // for which newRunOf has added it
 		f.Bool("dry-run", false, "print the planned faults and their commands without running them")
 	}
+	if of.IsElection() {
+		f.Lookup("time").Usage = "repeat the faults for this long; without this flag, the run ends when each has been injected once"
+	}
 	inGroup(f, systems.GroupCluster, "try")
 	inGroup(f, systems.GroupFaults, "dry-run")
 	run := c.RunE

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
+	"github.com/stalemate-io/stalemate/places/internal/stamped"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -290,10 +291,11 @@ func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, ru
 // clock may be another than ours, as in a virtual machine.
 func (a *Adopted) followOutputs(ctx context.Context) error {
 	since := a.began
-	if info, err := a.engine.api.Info(ctx, client.InfoOptions{}); err == nil {
-		if now, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
-			since = now.Add(-time.Since(a.began))
-		}
+	asked := time.Now()
+	info, _ := a.engine.api.Info(ctx, client.InfoOptions{}) // an error leaves no time to parse
+	showed, unknownClock := time.Parse(time.RFC3339Nano, info.Info.SystemTime)
+	if unknownClock == nil {
+		since = showed.Add(-time.Since(a.began))
 	}
 	for _, name := range a.cluster.Members() {
 		c := a.all[name]
@@ -303,7 +305,11 @@ func (a *Adopted) followOutputs(ctx context.Context) error {
 			after = a.endOfEarlierProcess(c)
 			ended = func() { instances.Ended(name) }
 		}
-		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, after, a.Log(name), ended)
+		instance := stamped.NewInstance(name, a.choice.Instances)
+		if unknownClock == nil {
+			instance.SetClock(showed, asked)
+		}
+		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, after, a.Log(name), ended, instance)
 		if err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func (a *Adopted) takeContainers(p *project) error {
 	of := map[string][]string{}
 	for _, service := range p.services() {
 		for _, c := range p.own[service] {
-			name := p.nameIn(service, c)
+			name := a.nameOf(p, service, c)
 			of[service] = append(of[service], name)
 			likely := a.choice.Services == nil && (exposes(c, a.choice.Port) || (slices.Contains(p.needs.Servers, service) && !isDone(c)))
 			found := &adoptee{name: name, id: c.ID, likely: likely, seen: c}
@@ -96,7 +96,7 @@ func (a *Adopted) takeContainers(p *project) error {
 	if len(a.all) == 0 {
 		return fmt.Errorf("no service of %s runs; start the nodes, or name them with --services", a.choice.Compose)
 	}
-	return nil
+	return a.checkInstances(of)
 }
 
 // nameIn returns what a container is called in a run: like its service, unless that has several.

@@ -64,6 +64,9 @@ func (e *Engine) findProject(ctx context.Context, c Choice) (*project, error) {
 	}
 	p.Name = p.config.Name
 	if err := p.checkServices(ctx, c.Services); err != nil {
+		if c.Instances.Names != nil {
+			return nil, fmt.Errorf("%w. Under instances, name services; one with replicas stands for all its containers", err)
+		}
 		return nil, err
 	}
 	for name, s := range p.config.Services {

@@ -135,6 +135,9 @@ func (a *Adopted) startServices(ctx context.Context, p *project) error {
 	if failed != nil {
 		return cmp.Or(a.unmet(ctx, p, plan.start, p.awaitedBy(plan.start)), failed)
 	}
+	if err := a.awaitInstances(ctx, p); err != nil {
+		return err
+	}
 	waited := p.needs.Core
 	if len(waited) == 0 {
 		waited = p.needs.All

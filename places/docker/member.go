@@ -136,7 +136,7 @@ func (m *Member) create(ctx context.Context, c Command) error {
 		return fmt.Errorf("the container of %s: %w", h.node, c.explainMounts(err))
 	}
 	m.id, m.command = made.ID, c
-	m.output, err = s.engine.followOutput(m.id, false, time.Time{}, c.Log, nil)
+	m.output, err = s.engine.followOutput(m.id, false, time.Time{}, c.Log, nil, nil)
 	return err
 }
 

@@ -22,7 +22,8 @@ type output struct {
 	tty    bool
 	file   *os.File
 	// ended, if not nil, is called when the file has all lines of a process.
-	ended func()
+	ended    func()
+	instance *stamped.Instance
 	// stdout and stderr are when the engine received the last line of each stream that the file has.
 	stdout, stderr time.Time
 
@@ -34,7 +35,7 @@ type output struct {
 const restartPoll = 50 * time.Millisecond
 
 // followOutput copies what a container prints after a time of the engine's clock, until Close.
-func (e *Engine) followOutput(id string, tty bool, after time.Time, path string, ended func()) (*output, error) {
+func (e *Engine) followOutput(id string, tty bool, after time.Time, path string, ended func(), instance *stamped.Instance) (*output, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
@@ -43,25 +44,38 @@ func (e *Engine) followOutput(id string, tty bool, after time.Time, path string,
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	o := &output{engine: e, id: id, tty: tty, file: file, stdout: after, stderr: after, stop: stop, ended: ended}
+	o := &output{engine: e, id: id, tty: tty, file: file, stdout: after, stderr: after, stop: stop, ended: ended, instance: instance}
 	o.running.Go(func() { o.follow(ctx) })
 	return o, nil
 }
 
-// follow asks once for the output of each start, since the engine ends its answer with the process.
+// follow asks for the output of each start, since the engine ends its answer with the process. It asks again if an
+// answer ends earlier.
 func (o *output) follow(ctx context.Context) {
-	followed := ""
-	for ctx.Err() == nil {
-		if now, err := o.engine.inspect(ctx, o.id); err == nil && now.State.StartedAt != followed {
-			followed = now.State.StartedAt
-			err := o.copy(ctx, true) // Close fetches what is missing, and reports the error
-			if err == nil && ctx.Err() == nil && o.ended != nil {
-				o.ended()
-			}
+	// finished is the start of the last process whose lines the file has.
+	finished := ""
+	for ; ctx.Err() == nil; sleep.For(ctx, restartPoll) {
+		before, err := o.engine.inspect(ctx, o.id)
+		if err != nil || before.State.StartedAt == finished {
 			continue
 		}
-		sleep.For(ctx, restartPoll)
+		if o.followProcess(ctx, before.State.StartedAt) && o.ended != nil {
+			o.ended()
+		}
+		finished = before.State.StartedAt
 	}
+}
+
+// followProcess copies lines until the process with some start has ended, and reports whether ctx allowed that.
+func (o *output) followProcess(ctx context.Context, startedAt string) bool {
+	for ; ctx.Err() == nil; sleep.For(ctx, restartPoll) {
+		_ = o.instance.Stream(func() error { return o.copy(ctx, true) }) // Close fetches what is missing, and reports the error
+		now, err := o.engine.inspect(ctx, o.id)
+		if err == nil && (!now.State.Running || now.State.Restarting || now.State.StartedAt != startedAt) {
+			return true
+		}
+	}
+	return false
 }
 
 // copy appends the lines that the file lacks.
@@ -79,9 +93,9 @@ func (o *output) copy(ctx context.Context, follow bool) error {
 		return err
 	}
 	defer r.Close()
-	stdout := stamped.NewWriter(o.file, &o.stdout)
+	stdout := stamped.NewWriter(o.file, &o.stdout, o.instance)
 	if !o.tty {
-		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(o.file, &o.stderr), r)
+		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(o.file, &o.stderr, o.instance), r)
 		return err
 	}
 	return stdout.CopyLines(r)

@@ -21,6 +21,7 @@ type output struct {
 	last           time.Time
 	// reported is the last container whose end an instance has been told of.
 	reported string
+	instance *stamped.Instance
 }
 
 func (n *node) newOutput() (*output, error) {
@@ -36,6 +37,9 @@ func (n *node) newOutput() (*output, error) {
 func (o *output) follow(ctx context.Context) {
 	for ; ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		if id := o.pod().statusOf(o.server.Name).ContainerID; id == "" || (id == o.container && o.running() == "") {
+			if id != "" && o.isInstance() && o.reported != id { // its last stream may have ended before it did
+				o.catchUp(ctx)
+			}
 			o.reportEnd()
 			continue
 		}
@@ -61,19 +65,19 @@ func (o *output) catchUp(ctx context.Context, flags ...string) {
 	if now.Metadata.UID != o.uid { // it may be on a machine with another clock
 		o.uid = now.Metadata.UID
 		o.last = time.Time{}
+		o.instance = stamped.NewInstance(o.name, o.adoption.Instances)
 	}
 	if s.ContainerID != o.container {
 		if s.LastState.Terminated != nil && (o.container != "" || !o.isInstance()) {
-			o.copy(ctx, now, "--previous")
+			_ = o.copy(ctx, now, "--previous") // that log may be gone
 		}
 		o.reportEnd()
 	}
 	o.container = s.ContainerID
-	o.copy(ctx, now, flags...)
+	_ = o.instance.Stream(func() error { return o.copy(ctx, now, flags...) }) // the next call asks for the same lines
 }
 
-// copy ignores errors, since the log of a container may be gone, and the next call asks for the same lines.
-func (o *output) copy(ctx context.Context, of pod, flags ...string) {
+func (o *output) copy(ctx context.Context, of pod, flags ...string) error {
 	since := fmt.Sprint("--since=", time.Since(o.began).Round(time.Second)+time.Second)
 	if o.isInstance() { // it may have been elected long ago
 		since = "--tail=-1"
@@ -82,7 +86,7 @@ func (o *output) copy(ctx context.Context, of pod, flags ...string) {
 		since = "--since-time=" + o.last.Format(time.RFC3339)
 	}
 	args := append([]string{"logs", of.Metadata.Name, "--container=" + o.server.Name, "--timestamps", since}, flags...)
-	_ = o.pods.kubectl.stream(ctx, nil, stamped.NewWriter(o.file, &o.last).CopyLines, args...)
+	return o.pods.kubectl.stream(ctx, nil, stamped.NewWriter(o.file, &o.last, o.instance).CopyLines, args...)
 }
 
 // close copies the rest. follow must have returned.

@@ -114,6 +114,9 @@ func (m *Member) setPaused(paused bool, how func(*Process) error) error {
 func (m *Member) Asleep() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.process != nil && m.process.isEnding.Load() { // it no longer runs, but its last lines may be on their way
+		<-m.process.Done()
+	}
 	switch {
 	case !m.alive():
 		return ErrStopped
@@ -148,7 +151,7 @@ func (m *Member) died() error {
 	p := m.process
 	if m.death == nil {
 		line := crash.Line(logEnd(p.log, p.logged, crash.Bytes), crash.Status(p.Err()))
-		m.death = &DiedError{Node: m.Name, Exit: p.Err(), Log: m.Command.Log, Tail: p.Tail(crash.TailLines), Line: line}
+		m.death = &DiedError{Node: m.Name, Exit: p.Err(), Log: m.Command.Log, Tail: p.Tail(crash.TailLines), Line: line, LeftOrphans: p.leftOrphans}
 	}
 	return m.death
 }
@@ -184,6 +187,8 @@ type DiedError struct {
 	Tail string // the last lines of the log
 	// Line says why it ended: the panic or fatal line of this process, or else its signal or last line.
 	Line string
+	// LeftOrphans is set if processes that the node had started outlived it, and were killed.
+	LeftOrphans bool
 }
 
 func (e *DiedError) Error() string {

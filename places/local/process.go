@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -43,6 +44,8 @@ type Command struct {
 	Litter []string
 	// Starter, if set, starts the command in place of its method Start. It may change the command first.
 	Starter func(*exec.Cmd) error
+	// Terminal sends the output to Log through a terminal, to which most programs write each line at once.
+	Terminal bool
 }
 
 // Process is a running command, the leader of a new process group: signals go to the
@@ -54,6 +57,10 @@ type Process struct {
 	logged int64 // the size of the log before the process began
 	mark   mark
 	done   chan struct{}
+	// isEnding is set from the end of the process on. What it has left behind may take a while to end too.
+	isEnding atomic.Bool
+	// awaitOutput returns when the log has all that the process has printed.
+	awaitOutput func()
 
 	// mu is held while a signal is sent and while the process is reaped, so that no
 	// signal can reach an unrelated process that was given the same id.
@@ -62,6 +69,8 @@ type Process struct {
 	err    error
 	// outside are the processes in other groups that the last signal reached.
 	outside []int
+	// leftOrphans is set if processes that it had started still ran when it ended. Only Linux tells.
+	leftOrphans bool
 }
 
 // Start runs c.
@@ -83,6 +92,14 @@ func start(c Command, m mark) (*Process, error) {
 		if info, err := log.Stat(); err == nil {
 			logged = info.Size()
 		}
+	}
+	awaitOutput := func() {}
+	if c.Terminal {
+		var err error
+		if log, awaitOutput, err = openTerminal(c.Log); err != nil {
+			return nil, fmt.Errorf("terminal of %s: %w", c.Path, err)
+		}
+		defer log.Close()
 	}
 
 	cmd := exec.Command(c.Path, c.Args...)
@@ -114,7 +131,7 @@ func start(c Command, m mark) (*Process, error) {
 		}
 	}
 
-	p := &Process{cmd: cmd, log: c.Log, logged: logged, mark: m, done: make(chan struct{})}
+	p := &Process{cmd: cmd, log: c.Log, logged: logged, mark: m, done: make(chan struct{}), awaitOutput: awaitOutput}
 	started := make(chan error)
 	go p.supervise(started, c)
 	if err := <-started; err != nil {
@@ -149,6 +166,7 @@ func (p *Process) supervise(started chan<- error, c Command) {
 	}
 	started <- nil
 	p.reap()
+	p.awaitOutput()
 	for _, path := range c.Litter {
 		_ = os.Remove(fmt.Sprint(path, p.Pid()))
 	}

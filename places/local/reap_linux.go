@@ -2,6 +2,7 @@ package local
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,9 +26,11 @@ func (p *Process) reap() {
 			break
 		}
 	}
+	p.isEnding.Store(true)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.exited = true
+	p.leftOrphans = p.mark != 0 && slices.ContainsFunc(possibleOrphans(), func(pid int) bool { return isOrphanOf(pid, p.Pid(), p.mark) && !hasEnded(pid) })
 	_ = unix.Kill(-p.Pid(), signalKill)
 	// A process may start another just before it is killed.
 	for range killRounds {

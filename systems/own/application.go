@@ -22,6 +22,9 @@ type application struct {
 	command  string
 	store    store
 	patterns rolePatterns
+	// logFile, unless it is empty, has the lines of an instance in place of its output.
+	logFile     string
+	hasTerminal bool
 }
 
 // applicationKeys make a file that of an application.
@@ -120,16 +123,18 @@ func (f *file) checkApplication() error {
 		return f.fail(f.line[ofClients], "%s has no effect without client and reads", ofClients)
 	case f.role != nil && f.firstKey("leads", "resigns") != "":
 		return f.fail(f.line["role"], "expected role, or leads and resigns; found both")
-	case f.role == nil && (f.patterns.leads == "" || f.patterns.resigns == ""):
-		return f.fail(f.line[pattern], "expected role, or two patterns for what an instance prints, such as\n  leads: became leader\n  resigns: lost leadership")
+	case f.role == nil && f.patterns.leads == "":
+		return f.fail(f.line[pattern], "expected role, or patterns for what an instance prints, such as\n  leads: became leader\n  resigns: lost leadership")
 	case f.role != nil && (f.role.byClient() || f.role.namesKey):
 		return f.fail(f.line["role"], "role: without a client, expected a command or a request, and no ${key}")
 	case f.foreign && pattern != "":
 		return f.fail(f.line[pattern], "%s needs the output of the instances, which nodes at addresses do not give; use role", pattern)
+	case len(f.members()) < 2 && f.compose.unresolved != nil:
+		return f.fail(f.line["instances"], "the replicas of its service cannot be counted: %v", f.compose.unresolved)
 	case len(f.members()) < 2 && (f.pods == nil || f.foundPods != nil):
 		return f.fail(f.line["instances"], "expected at least two instances, found %d", len(f.members()))
 	}
-	return f.checkStore()
+	return cmp.Or(f.checkLineSource(), f.checkStore())
 }
 
 // needsPort reports whether anything connects to the instances.

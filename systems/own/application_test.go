@@ -35,7 +35,12 @@ func TestFilesOfApplications(t *testing.T) {
 		patterns + "instances: [a, a]\ncommand: app":         "a is named twice",
 		patterns + "instances: [a, ../b]\ncommand: app":      "letters, digits",
 		patterns + "instances: [a]\ncommand: app":            "at least two instances",
-		started + "leads: up":                                "expected role, or two patterns",
+		"instances: 2\ncommand: app\nleads: up":              "pause-leader,kill-leader.",
+		patterns + started + "log-file: app.log":             "x.yaml:5: log-file: each instance needs a file of its own",
+		patterns + started + "log-file: ${dir}/${day}.log":   "x.yaml:5: log-file: ${day} is not known",
+		patterns + started + "terminal: maybe":               "x.yaml:5: terminal: expected true or false",
+		patterns + "pods: deployment/a\nterminal: true":      "tty: true",
+		started + "resigns: down":                            "expected role, or patterns",
 		started + "leads: up (term":                          "x.yaml:3: error parsing regexp",
 		started + "leads: up|":                               "matches even an empty line",
 		"compose: c.yml\ninstances: [a, b]\nrole: GET /":     "expected ports",
@@ -67,7 +72,7 @@ func TestWhatALineShows(t *testing.T) {
 		"ran 0x1f":        {{Kind: systems.Working, Token: histories.At(31)}},
 		"ran as leader":   {{Kind: systems.Leading}, {Kind: systems.Working}},
 	} {
-		if got := patterns.of("a1").signs(line, time.Time{}); !slices.Equal(got, want) {
+		if got := patterns.of("a1").signs(line, time.Time{}, time.Time{}); !slices.Equal(got, want) {
 			t.Errorf("%s: expected %v, found %v", line, want, got)
 		}
 	}

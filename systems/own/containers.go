@@ -1,6 +1,8 @@
 package own
 
 import (
+	"cmp"
+	"context"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +16,8 @@ import (
 type project struct {
 	name                      string
 	files, profiles, envFiles []string
+	// unresolved says why its replicas are not known, or is nil.
+	unresolved error
 }
 
 // checkProject returns an error if the file describes a project without naming its files.
@@ -37,12 +41,48 @@ func (s *System) Choice() (c docker.Choice, ok bool) {
 	} else if files := s.beside(s.compose.files); files != nil {
 		c.Compose = files[0]
 		c.MoreFiles = files[1:]
-		c.Services = s.names()
+		c.Services = s.services()
 		c.Project = s.compose.name
 		c.Profiles = s.compose.profiles
 		c.EnvFiles = s.beside(s.compose.envFiles)
 	}
 	return c, s.contained() && s.pods == nil
+}
+
+// findReplicas replaces each service among the instances that has several containers by those. If Compose fails, the
+// run says so later.
+func (s *System) findReplicas() {
+	choice, _ := s.Choice()
+	if choice.Compose == "" || !s.isElection() {
+		return
+	}
+	replicas, err := choice.Replicas(context.Background())
+	s.compose.unresolved = err
+	for _, service := range s.members() {
+		names := replicas[service]
+		if names == nil {
+			continue
+		}
+		i := slices.Index(s.names(), service)
+		var nodes []node
+		for _, name := range names {
+			nodes = append(nodes, node{name: name, service: service, line: s.nodes[i].line})
+		}
+		s.nodes = slices.Replace(s.nodes, i, i+1, nodes...)
+		if listed := slices.Index(s.instances, service); listed >= 0 {
+			s.instances = slices.Replace(slices.Clone(s.instances), listed, listed+1, names...)
+		}
+	}
+}
+
+// services lists those that the nodes belong to.
+func (f *file) services() (services []string) {
+	for i, n := range f.nodes {
+		if n.service == "" || i == 0 || n.service != f.nodes[i-1].service {
+			services = append(services, cmp.Or(n.service, n.name))
+		}
+	}
+	return services
 }
 
 // beside resolves paths that are relative to the file.

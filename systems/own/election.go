@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/systems"
@@ -25,20 +23,29 @@ func (f *file) newContenders(dir string) contenders {
 	if !f.isElection() {
 		return nil
 	}
-	var late delays
-	if f.pods != nil {
-		late = podDelays
-	} else if f.contained() {
-		late = containerDelays
-	}
 	all := contenders{}
+	shards := newShardWatch()
 	for _, name := range f.members() {
-		all[name] = &contender{name: name, instance: instance{
-			patterns: f.patterns.of(name), delays: late, readAt: time.Now(), matched: map[systems.RoleSignKind]bool{},
-			output: serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)},
+		all[name] = &contender{instance: instance{
+			name: name, patterns: f.patterns.of(name), delays: f.delays(), shards: shards, completeUntil: time.Now(), matched: map[systems.RoleSignKind]bool{},
 		}}
+		if !f.contained() {
+			all[name].output = &serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)}
+		}
 	}
 	return all
+}
+
+func (f *file) delays() delays {
+	switch {
+	case f.pods != nil:
+		return podDelays
+	case f.contained():
+		return containerDelays
+	case f.hasTerminal && f.logFile == "":
+		return terminalDelays
+	}
+	return processDelays
 }
 
 // RoleSigns implements systems.Contending.
@@ -55,7 +62,8 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 			c.leadership.roles.begin(node)(systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading})
 		}
 	}
-	if c.leadership.roles.leads(node) && len(c.where(c.leadership.roles.leads)) > 1 {
+	leads := func(node string) bool { return c.leadership.roles.leads(node) && !c.killed.after(asked)(node) }
+	if leads(node) && len(c.where(leads)) > 1 {
 		c.hadTwoLeaders.Store(true)
 	}
 	if c.role == nil || isDown {
@@ -99,6 +107,9 @@ func (c *cluster) awaitElection(ctx context.Context) error {
 		}
 		return nil
 	})
+	for _, in := range c.contenders {
+		in.beginRun()
+	}
 	switch {
 	case err == nil || trouble == nil || ctx.Err() != nil || limited.Err() == nil:
 		return err
@@ -134,7 +145,7 @@ func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
 		return c.members()[0], c.fail(c.line["role"], "role: %v", err)
 	}
 	return c.members()[0], c.fail(c.line["leads"], "no instance leads: expected a line that matches leads and not resigns. "+
-		"Check the patterns, and that the program flushes each line to standard output or error")
+		"Check the patterns, and name the program's log with log-file if it does not print its lines. %s", c.flushRemedy())
 }
 
 // showElection prints what each instance takes itself for.
@@ -152,42 +163,7 @@ func (c *cluster) showElection(w io.Writer) {
 	for _, warning := range c.workWarnings() {
 		fmt.Fprintln(w, "warning:", warning)
 	}
-}
-
-func (all contenders) some(test func(*contender) bool) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(all)), test)
-}
-
-func (all contenders) haveMatched(kind systems.RoleSignKind) bool {
-	return all.some(func(in *contender) bool { return in.hasMatched(kind) })
-}
-
-// electionWarnings names the patterns that may be wrong, and the instances that have exited.
-func (c *cluster) electionWarnings() (all []string) {
-	var exits []string
-	for _, node := range slices.Sorted(maps.Keys(c.contenders)) {
-		if c.contenders[node].exits.Load() > 0 {
-			exits = append(exits, node)
-		}
+	if doubt := c.DoubtfulSigns(); doubt != "" {
+		fmt.Fprintln(w, "warning:", doubt)
 	}
-	if exits != nil {
-		all = append(all, english.List(exits)+" exited and had to be started again. An exit counts as giving up the lead")
-	}
-	if c.patterns.resigns != "" && !c.contenders.haveMatched(systems.Following) && c.hadTwoLeaders.Load() {
-		all = append(all, c.fail(c.line["resigns"], "no line matched resigns. Either no instance ever gave up the lead, or the pattern is wrong").Error())
-	}
-	return append(all, c.workWarnings()...)
-}
-
-func (c *cluster) workWarnings() []string {
-	var text string
-	switch {
-	case c.patterns.works != "" && !c.contenders.haveMatched(systems.Working):
-		text = "no line matched works"
-	case c.contenders.some((*contender).hasLackedToken):
-		text = "the group in works did not always match a number, so some work has no token"
-	default:
-		return nil
-	}
-	return []string{c.fail(c.line["works"], "%s", text).Error()}
 }

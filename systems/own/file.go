@@ -63,6 +63,7 @@ type node struct {
 	name    string
 	command string // for a process
 	address string // for a node that runs elsewhere
+	service string // for one of several containers of a service
 	line    int
 }
 
@@ -164,6 +165,8 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"leads":       func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.leads) },
 	"resigns":     func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.resigns) },
 	"works":       (*file).readWorks,
+	"terminal":    (*file).readTerminal,
+	"log-file":    func(f *file, n *yaml.Node) error { return f.scalar(n, "the path of an instance's log", &f.logFile) },
 	"role":        (*file).readRole,
 	"leader-only": func(f *file, n *yaml.Node) error { return f.words(n, "a read path", &f.leaderOnly) },
 	"roles":       (*file).readRoles,

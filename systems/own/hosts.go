@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -36,8 +34,7 @@ func (s *System) AdoptionIn(dir string) systems.Adoption {
 			return cmp.Or(err, c.connectStore(ctx))
 		})
 	}
-	instances := systems.Instances{Names: slices.Sorted(maps.Keys(contenders)), Ended: contenders.containerEnded, APIServer: s.store.outside}
-	return systems.Adoption{Port: portNumber(s.ports[0]), Connect: connect, Instances: instances}
+	return systems.Adoption{Port: portNumber(s.ports[0]), Connect: connect, Instances: contenders.forPlace(&s.file)}
 }
 
 // findHostsAndConnect lets Start work outside an experiment, where no place brings the hosts.

@@ -8,7 +8,9 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
@@ -136,8 +138,12 @@ func (c *cluster) install(ctx context.Context) error {
 			return err
 		}
 		process := places.Command{Path: shell, Args: []string{"-c", command}, Dir: in, Data: data}
-		if c.contenders[n.name] != nil { // Python would keep its lines back, since they go to a file
-			process.Env = append(os.Environ(), "PYTHONUNBUFFERED=1")
+		if in := c.contenders[n.name]; in != nil {
+			process.Env = append(os.Environ(), "PYTHONUNBUFFERED=1") // Python would keep its lines back, since they go to a file
+			process.Terminal = c.hasTerminal
+			if err := c.followLogFile(in, data); err != nil {
+				return err
+			}
 		}
 		if err := c.Members[n.name].Install(ctx, nil, process); err != nil {
 			return err
@@ -152,12 +158,18 @@ func portOf(address string) int {
 	return n
 }
 
-// hasToListen reports whether a node gets clients, or is a helper whose command names its first port.
+// hasToListen reports whether a node gets clients, or is a helper that uses its first port.
 func (f *file) hasToListen(name string) bool {
 	if !slices.Contains(f.helpers(), name) {
 		return !f.isElection()
 	}
-	return slices.ContainsFunc(f.nodes, func(n node) bool { return n.name == name && uses(n.command, f.ports[0]) })
+	isAtStorePort := slices.Contains(f.store.nodes, name) && slices.ContainsFunc([]string{storeName, "store.urls", "store.port"}, f.nodesUse)
+	command := f.nodes[slices.Index(f.names(), name)].command
+	if !f.ownAddresses() {
+		return uses(command, f.ports[0])
+	}
+	numbers := strings.FieldsFunc(command, func(r rune) bool { return !unicode.IsDigit(r) })
+	return isAtStorePort || uses(command, f.ports[0]) || (slices.Contains(f.store.nodes, name) && slices.Contains(numbers, f.ports[0]))
 }
 
 // awaitNode waits until a node that was restarted listens and is ready.

@@ -53,8 +53,8 @@ func roleText(v histories.Value) string {
 	return v.String()
 }
 
-// textOf returns the role in a reply to the request, as parseRole takes it.
-func (q *roleQuestion) textOf(r *reply) string {
+// textOf returns the role in a node's reply to the request, as parseRole takes it.
+func (q *roleQuestion) textOf(r *reply, node string) string {
 	succeeded := r.status/100 == 2
 	word := roleText(r.part(q.value))
 	switch {
@@ -62,6 +62,11 @@ func (q *roleQuestion) textOf(r *reply) string {
 		word = followerWords[0]
 	case q.followerStatus != 0 && succeeded:
 		word = leaderWords[0]
+	case q.leaderWord == "" || word == "":
+	case strings.EqualFold(strings.Trim(word, `"`), strings.ReplaceAll(q.leaderWord, ownName, node)):
+		word = leaderWords[0]
+	case succeeded || q.value != "": // the text of an error is no role
+		word = followerWords[0]
 	}
 	if _, err := parseRole(word); word == "" || (err != nil && !succeeded) {
 		return ""

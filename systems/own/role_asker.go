@@ -43,6 +43,9 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 	}
 	if a.OwnRole, a.misread = parseRole(text); a.misread != nil {
 		_, a.misread = parseRole(r.masks().hide(text))
+		if a.misread != nil && r.role.request != "" {
+			a.misread = fmt.Errorf("%w; if a leader has a word of its own, name it, as in role: {request: GET /status, value: .state, leader: ACTIVE}", a.misread)
+		}
 	}
 	if !a.Leads && r.sleepers.after(asked)(node) { // the question may have taken its silence for a no
 		a.OwnRole = systems.OwnRole{}
@@ -82,7 +85,7 @@ func (r *registers) askRoleByClient(ctx context.Context, node, key string) (text
 	case err != nil:
 		return "", words, err
 	case a.reply != nil:
-		return r.role.textOf(a.reply), words, nil
+		return r.role.textOf(a.reply, node), words, nil
 	case a.Type != "ok":
 		return "", words, r.outcome(operation{F: roleFunction}, a, nil).Err
 	case a.Node != "" && a.Node != node:

@@ -41,10 +41,14 @@ func withName(pattern, expression string) string {
 
 // Phrases implements systems.Phrasing, so that reports quote the lines.
 func (s *System) Phrases() systems.Phrases {
-	if s.patterns.leads == "" || s.patterns.resigns == "" {
+	if s.patterns.leads == "" {
 		return systems.Phrases{}
 	}
-	return systems.Phrases{TakeOver: []string{phraseOf(s.patterns.leads)}, StepDown: []string{phraseOf(s.patterns.resigns)}}
+	phrases := systems.Phrases{TakeOver: []string{phraseOf(s.patterns.leads)}}
+	if s.patterns.resigns != "" {
+		phrases.StepDown = []string{phraseOf(s.patterns.resigns)}
+	}
+	return phrases
 }
 
 // phraseOf returns a pattern without its groups, which in a phrase would name a partition.
@@ -76,18 +80,18 @@ func (p rolePatterns) of(instance string) lineMatcher {
 	return m
 }
 
-// signs returns what a line shows that was printed after some time. If it matches both patterns, as "not leader"
+// signs returns what a line shows that was printed between two times. If it matches both patterns, as "not leader"
 // does with "leader", it is a resignation.
-func (m lineMatcher) signs(line string, since time.Time) (signs []systems.RoleSign) {
+func (m lineMatcher) signs(line string, since, until time.Time) (signs []systems.RoleSign) {
 	matches := func(kind systems.RoleSignKind) bool { return m[kind] != nil && m[kind].MatchString(line) }
 	if matches(systems.Following) {
-		return []systems.RoleSign{{Kind: systems.Following, Since: since}}
+		return []systems.RoleSign{{Kind: systems.Following, Since: since, Until: until}}
 	}
 	if matches(systems.Leading) {
-		signs = append(signs, systems.RoleSign{Kind: systems.Leading, Since: since})
+		signs = append(signs, systems.RoleSign{Kind: systems.Leading, Since: since, Until: until})
 	}
 	if matches(systems.Working) {
-		signs = append(signs, systems.RoleSign{Kind: systems.Working, Since: since, Token: tokenIn(m[systems.Working], line)})
+		signs = append(signs, systems.RoleSign{Kind: systems.Working, Since: since, Until: until, Token: tokenIn(m[systems.Working], line)})
 	}
 	return signs
 }

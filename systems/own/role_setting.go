@@ -20,7 +20,9 @@ type roleQuestion struct {
 	value, term string
 	// followerStatus, unless it is 0, is the status with which a follower answers the request.
 	followerStatus int
-	namesKey       bool
+	// leaderWord, unless it is empty, is the value that only a leader has. It may contain ownName.
+	leaderWord string
+	namesKey   bool
 }
 
 func (q *roleQuestion) byClient() bool { return q.command == "" && q.request == "" }
@@ -74,6 +76,8 @@ func (f *file) readRoleRequest(n *yaml.Node) error {
 			return f.place(value, &q.value)
 		case "term":
 			return f.place(value, &q.term)
+		case "leader":
+			return f.scalar(value, "the value that a leader has", &q.leaderWord)
 		case "follower-status":
 			q.followerStatus, _ = strconv.Atoi(value.Value)
 			if q.followerStatus < 300 || q.followerStatus > 599 {
@@ -84,13 +88,15 @@ func (f *file) readRoleRequest(n *yaml.Node) error {
 		if slices.Contains(systems.NodeRoles(), systems.NodeRole(key.Value)) {
 			return f.fail(key.Line, "role says how to ask a node whether it leads; did you mean roles?")
 		}
-		return f.fail(key.Line, "role has no key %q; %s", key.Value, suggest.Among(key.Value, []string{"request", "value", "term", "follower-status"}))
+		return f.fail(key.Line, "role has no key %q; %s", key.Value, suggest.Among(key.Value, []string{"request", "value", "leader", "term", "follower-status"}))
 	})
 	switch {
 	case err != nil:
 		return err
 	case q.request == "":
 		return f.fail(f.line["role"], "role: expected a request, such as request: GET /status")
+	case q.leaderWord != "" && q.followerStatus != 0:
+		return f.fail(f.line["role"], "role: expected leader or follower-status, found both")
 	case q.value != "" && q.followerStatus != 0:
 		return f.fail(f.line["role"], "role: expected value or follower-status, found both")
 	}

@@ -96,7 +96,7 @@ func TestRolesInReplies(t *testing.T) {
 		{roleQuestion{followerStatus: 503}, 503, "no", "follower"},
 		{roleQuestion{followerStatus: 503}, 502, "no", "unknown"},
 	} {
-		role, err := parseRole(test.question.textOf(newReply(operation{}, &http.Response{StatusCode: test.status}, []byte(test.body))))
+		role, err := parseRole(test.question.textOf(newReply(operation{}, &http.Response{StatusCode: test.status}, []byte(test.body)), "n1"))
 		if got := (roleAnswer{OwnRole: role}).takenAs(); got != test.want || err != nil {
 			t.Errorf("%d %s is taken as %s (%v), expected %s", test.status, test.body, got, err, test.want)
 		}

@@ -102,4 +102,4 @@ func (c *cluster) StoreLeader(ctx context.Context) (string, error) {
 }
 
 // StoreName implements systems.StoreNaming.
-func (c *cluster) StoreName() string { return c.store.name() }
+func (f *file) StoreName() string { return f.store.name() }

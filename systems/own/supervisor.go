@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -25,15 +26,25 @@ const (
 // contender is an instance of an election, and its process.
 type contender struct {
 	instance
-	name string
 
 	// changing is held while the process is started, killed or paused.
 	changing sync.Mutex
 	// hasExited is set from when the process has ended by itself until it runs again.
 	hasExited atomic.Bool
 	exits     atomic.Int64
+	// leftOrphans is set if other processes of the instance still ran at such an exit.
+	leftOrphans atomic.Bool
 	// isKilled is set until the place has shown the end of a container that a fault kills.
 	isKilled atomic.Bool
+}
+
+// forPlace returns what a place needs to know about containers or pods.
+func (all contenders) forPlace(f *file) systems.Instances {
+	return systems.Instances{
+		Names: slices.Sorted(maps.Keys(all)), APIServer: f.store.outside, StartWithin: f.startLimit(), Ended: all.containerEnded,
+		Printed: func(name, line string, from, to time.Time) { all[name].takeStamped(line, from, to) },
+		Asked:   func(name string) func(bool) { return all[name].noteStream() },
+	}
 }
 
 // containerEnded is systems.Instances.Ended.
@@ -112,6 +123,9 @@ func (c *cluster) lookForExit(in *contender) bool {
 	if process := c.Members[in.name]; process != nil && process.Died() != nil {
 		in.noteEnd()
 		in.noteExit()
+		if died, ok := errors.AsType[*local.DiedError](process.Died()); ok && died.LeftOrphans {
+			in.leftOrphans.Store(true)
+		}
 	}
 	return in.hasExited.Load()
 }
@@ -129,18 +143,19 @@ func (c *cluster) whileRunning(ctx context.Context, in *contender, do func() err
 			in.hasExited.Store(false)
 		}
 		err := do()
-		if err == nil || !sleep.For(ctx, in.delays.exit) || !c.lookForExit(in) {
+		if err == nil || !sleep.For(ctx, in.delays.silence) || !c.lookForExit(in) {
 			return err
 		}
 	}
 }
 
 func (c *cluster) killInstance(ctx context.Context, in *contender) error {
-	in.noteKill()
+	in.noteKill(time.Now())
 	in.isKilled.Store(true)
 	err := c.hosts().Kill(ctx, in.name)
 	if err != nil {
 		in.isKilled.Store(false)
+		in.noteKill(time.Time{})
 	}
 	return err
 }

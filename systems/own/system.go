@@ -32,7 +32,9 @@ func Read(path string) (*System, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &System{*f}, nil
+	s := &System{*f}
+	s.findReplicas()
+	return s, nil
 }
 
 // Nodes lists the names of the nodes.
@@ -223,6 +225,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 		shape.Nodes = enoughNodes
 	}
 	shape.FixedLeader = !s.sharded() && slices.Contains(s.members(), s.leader)
+	shape.Election = s.isElection()
 	s.addRoles(&shape)
 	switch {
 	case s.contained():
@@ -232,6 +235,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 	case s.namesPeer(s.setup) && !local.TellsDiallers:
 		shape.WhyUnbreakable = "setup gives each node one address for all its peers, and only Linux shows which of them connects; put the addresses into the commands of the nodes, or use compose"
 	case s.namesPeer(s.setup) || s.nodesNamePeers() || s.namesStore():
+		shape.Proxied = true
 		shape.Links = systems.CutAndSlowed
 	case len(s.nodes) > 1:
 		shape.WhyUnbreakable = fmt.Sprintf("the nodes in %s share 127.0.0.1. Give each its own address: in their commands, write ${ip} for the address to listen on, and ${%s.ip} for that of %[2]s. "+

@@ -267,14 +267,12 @@ func (q *originFinder) ofLag(r *WrongRead, last observedRead, node *nodeAnswers,
 	if old := q.stillFollowed(r, node); old != "" {
 		o.Sources = append(o.Sources, old)
 	}
-	found := slices.DeleteFunc(o.Candidates(q.faults), func(f *recorded.Fault) bool { return q.endedUnrecorded(f, r) })
-	if q.registers && slices.ContainsFunc(found, func(f *recorded.Fault) bool { return f.Stop < missed.Invoked }) {
+	if q.registers && len(q.faults) > 0 && q.faults[0].Start < missed.Invoked {
 		if write := q.writeOf(read, r.Missed, o.good); write != nil {
 			o.good = write.Invoked
-			return slices.DeleteFunc(o.Candidates(q.faults), func(f *recorded.Fault) bool { return q.endedUnrecorded(f, r) })
 		}
 	}
-	return found
+	return slices.DeleteFunc(o.Candidates(q.faults), func(f *recorded.Fault) bool { return q.endedUnrecorded(f, r) })
 }
 
 // endedUnrecorded reports whether a partition without an end must have healed before a read: the node

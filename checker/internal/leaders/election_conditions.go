@@ -32,6 +32,13 @@ func (f ElectionFindings) longest(fits func(Takeover) bool) (longest *Takeover) 
 	return longest
 }
 
+func (f ElectionFindings) violatedBy(t *Takeover) Answer {
+	return Violated(t.Summary(), ofOverlap(f.Assumes))
+}
+
+// ofOverlap returns the assumptions that an overlap needs. A missing election could only add to it.
+func ofOverlap(all Assumptions) Assumptions { return all &^ allTakeovers }
+
 func (f ElectionFindings) byRole() ElectionFindings {
 	f.ByWork = false
 	return f
@@ -40,7 +47,7 @@ func (f ElectionFindings) byRole() ElectionFindings {
 // OneLeader checks that no two instances acted as leader at once, unless the old one's work was fenced.
 func (f ElectionFindings) OneLeader() Answer {
 	if t := f.longest(Takeover.IsUnsafe); t != nil {
-		return Violated(t.Summary(), f.Assumes)
+		return f.violatedBy(t)
 	}
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
 		return undecided(t.Summary()+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
@@ -51,7 +58,7 @@ func (f ElectionFindings) OneLeader() Answer {
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
 func (f ElectionFindings) NoOverlap() Answer {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
-		return Violated(t.Summary(), f.Assumes)
+		return f.violatedBy(t)
 	}
 	return f.unlessOpen(blurMS, func(Takeover) bool { return false }, "")
 }
@@ -60,7 +67,7 @@ func (f ElectionFindings) NoOverlap() Answer {
 func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
 	limitMS := words.MS(int64(limit))
 	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
-		return Violated(t.Summary(), f.Assumes)
+		return f.violatedBy(t)
 	}
 	return f.unlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }

@@ -75,3 +75,16 @@ func (m *meeting) replacesLivingLeader() bool {
 	// nobody while it is dead.
 	return slices.ContainsFunc(m.faults, func(f *recorded.Fault) bool { return !f.Kills() })
 }
+
+// faultWhileWaiting returns the last fault before a tenure, if that cut off or paused the instance while it had no role.
+func (t *instanceTenure) faultWhileWaiting() *recorded.Fault {
+	before := inForceDuring(t.faults, span{0, t.began.Earliest})
+	if len(before) == 0 {
+		return nil
+	}
+	f := before[len(before)-1]
+	if f.Kills() || f.Effect() == "" || f.To > t.began.Latest || (t.earlier != nil && t.earlier.endedBy > f.From) {
+		return nil
+	}
+	return f
+}

@@ -73,8 +73,15 @@ func (a *Account) instances() map[string]*instance {
 			}
 		}
 	}
+	// Signs keep the order in which they were recorded, however late each of them was.
+	times := make(map[int32]int64, len(a.h.Faults))
+	for i := range a.h.Faults {
+		times[int32(a.h.Faults[i].Index)] = a.h.Faults[i].Time
+	}
 	for _, in := range all {
-		slices.SortFunc(in.signs, func(a, b sign) int { return noticedFirst(a.at, b.at) })
+		slices.SortFunc(in.signs, func(a, b sign) int {
+			return cmp.Or(cmp.Compare(times[a.at.Position], times[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
+		})
 		in.findDeathsAndPauses(int64(a.h.ClockError))
 	}
 	return all

@@ -28,8 +28,9 @@ type Vacancy struct {
 type MeasuredElection struct {
 	Election
 	// Overlaps has the worst first.
-	Overlaps  []Overlap
-	Vacancies []Vacancy
+	Overlaps       []Overlap
+	OverlapsAssume Assumptions
+	Vacancies      []Vacancy
 	// LongestVacancy is what the history shows, and LongestPossibleVacancy what it leaves open.
 	LongestVacancy, LongestPossibleVacancy int64
 	// FinalVacancy is for how long no instance had led at the end, and Length is that of the history.
@@ -50,6 +51,7 @@ func (a *Account) MeasureElection() *MeasuredElection {
 		m.addTenure(t)
 	}
 	m.Assumes = a.toName(m.Assumes)
+	m.OverlapsAssume = ofOverlap(m.Assumes)
 	faults := a.electionFaults(m.Instances)
 	m.addTakeovers(tenures, faults, record.to+int64(a.h.ClockError))
 	m.addVacancies(tenures, faults, record.to)
@@ -85,7 +87,7 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 // addTakeovers adds one for each meeting, and the overlaps among them.
 func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
 	hasTokens := noteLaterTokens(tenures)
-	worst := worstOverlaps{places: map[span]int{}}
+	worst := worstOverlaps{places: map[int64]int{}}
 	for _, met := range meetingsOf(tenures, end) {
 		met.faults = faults.before(met.tenurePair)
 		t := met.takeover(end, hasTokens)
@@ -105,15 +107,15 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 	slices.SortStableFunc(m.Overlaps, func(a, b Overlap) int { return worseFirst(a.Takeover, b.Takeover) })
 }
 
-// worstOverlaps keeps one overlap for all the takeovers that share a time.
+// worstOverlaps keeps one overlap for all the takeovers whose overlaps end together.
 type worstOverlaps struct {
 	overlaps []Overlap
-	places   map[span]int
+	places   map[int64]int
 }
 
 func (w *worstOverlaps) add(m *meeting, t Takeover) {
 	during := m.sureSpan()
-	place, isListed := w.places[during]
+	place, isListed := w.places[during.to]
 	if isListed && worseFirst(t, w.overlaps[place].Takeover) >= 0 {
 		return
 	}
@@ -124,7 +126,7 @@ func (w *worstOverlaps) add(m *meeting, t Takeover) {
 		w.overlaps[place] = o
 		return
 	}
-	w.places[during] = len(w.overlaps)
+	w.places[during.to] = len(w.overlaps)
 	w.overlaps = append(w.overlaps, o)
 }
 

@@ -189,7 +189,9 @@ func (f *tenureFinder) takeWork(s sign, announced *announcement) {
 		t = f.begin(s)
 		t.isUnelected = true
 		t.endedBy = s.at.Earliest
-		t.assumes |= allTakeovers
+		if s.at.Earliest == s.noticed { // a recorder that dates its events keeps looking, and would have seen an election
+			t.assumes |= allTakeovers
+		}
 	}
 	t.addAct(s)
 	t.addWork(s, t.isOpen())

@@ -17,6 +17,11 @@ func (m *meeting) tell(o *Overlap) string {
 	for _, f := range m.faults[max(0, len(m.faults)-toldFaults):] {
 		sentences = append(sentences, faultSentence(f))
 	}
+	for _, t := range []*instanceTenure{m.old, m.next} {
+		if f := t.faultWhileWaiting(); f != nil && len(m.faults) == 0 {
+			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
+		}
+	}
 	began := "took over"
 	if m.next.isUnelected {
 		began = "worked as leader, without having said that it leads,"
@@ -25,7 +30,7 @@ func (m *meeting) tell(o *Overlap) string {
 	}
 	outcome := ": two leaders " + o.lengthText()
 	if o.Crowd != nil {
-		outcome = fmt.Sprintf(". From %s to %s, %s", timeText(o.From), timeText(o.To), o.Summary())
+		outcome = fmt.Sprintf(". From %s to %s, two or more of %s acted as leader", timeText(o.From), timeText(o.To), words.Nodes(o.Crowd.Nodes))
 	}
 	sentences = append(sentences,
 		fmt.Sprintf("%s %s at %s.", words.Node(o.New), began, timeText(m.next.began.Latest)),

@@ -13,18 +13,31 @@ import (
 // Fault is one fault in the system.
 type Fault struct {
 	histories.FaultSpan
-	Reach int32 // the last Stop of this fault and those before it
+	Reach int32 // the last Stop of this fault and those before it, but see mostRepeats
 }
 
 // Faults returns the faults of a history, in the order in which they began.
 func Faults(h *histories.History) (faults []Fault) {
-	var reach int32
-	for _, s := range h.FaultSpans() {
-		reach = max(reach, s.Stop)
-		faults = append(faults, Fault{s, reach})
+	endless := map[string][]int{} // by title
+	for i, s := range h.FaultSpans() {
+		faults = append(faults, Fault{s, s.Stop})
+		if s.Stop != histories.Open {
+			continue
+		}
+		title := faults[i].Title()
+		if like := endless[title]; len(like) >= mostRepeats {
+			faults[like[len(like)-mostRepeats]].Reach = s.Start
+		}
+		endless[title] = append(endless[title], i)
+	}
+	for i := 1; i < len(faults); i++ {
+		faults[i].Reach = max(faults[i].Reach, faults[i-1].Reach)
 	}
 	return faults
 }
+
+// mostRepeats is how often a fault without an end has to begin again before searches skip it. Its repeats stand for it.
+const mostRepeats = 8
 
 // String describes the fault: pause-leader zk3, 8.000 s - 11.500 s.
 func (f *Fault) String() string { return f.Title() + words.Prefixed(", ", f.Times()) }

@@ -8,6 +8,8 @@ require (
 	go.etcd.io/etcd/server/v3 v3.7.5
 )
 
+require github.com/creack/pty v1.1.24 // indirect
+
 require (
 	example.com/in-process v0.0.0
 	github.com/anishathalye/porcupine v1.3.1 // indirect
@@ -44,7 +46,7 @@ require (
 	github.com/vishvananda/netns v0.0.5 // indirect
 	github.com/xiang90/probing v0.0.0-20221125231312-a49e3df8f510 // indirect
 	go.etcd.io/bbolt v1.5.1 // indirect
-	go.etcd.io/etcd/api/v3 v3.7.5 // indirect
+	go.etcd.io/etcd/api/v3 v3.7.5
 	go.etcd.io/etcd/client/pkg/v3 v3.7.5 // indirect
 	go.etcd.io/etcd/pkg/v3 v3.7.5 // indirect
 	go.etcd.io/raft/v3 v3.7.0 // indirect

@@ -60,6 +60,10 @@ func (e election) Final(_ context.Context, settled bool) error {
 	return nil
 }
 
-func (election) Counts() workloads.Counts                            { return workloads.Counts{} }
-func (election) Close() error                                        { return nil }
-func (election) Committed(context.Context) (map[string]int64, error) { return nil, nil }
+func (election) Counts() workloads.Counts { return workloads.Counts{} }
+func (election) Close() error             { return nil }
+
+// Committed notes in run.json if the signs of the instances cannot be trusted, so that every check of the run knows it.
+func (e election) Committed(context.Context) (map[string]int64, error) {
+	return nil, e.keepDoubtfulAnswers(e.Cluster.Can.DoubtfulSigns)
+}

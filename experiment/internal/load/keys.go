@@ -180,13 +180,12 @@ func (k *onKeys) Final(ctx context.Context, settled bool) error {
 
 func (k *onKeys) Close() error {
 	err := k.clients.Close()
-	return errors.Join(err, k.keepDoubtfulAnswers(), k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
+	return errors.Join(err, k.keepDoubtfulAnswers(systems.DataAbilitiesOf(k.keys).DoubtfulAnswers), k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
 }
 
-// keepDoubtfulAnswers notes in run.json if answers looked like errors, so that every check of the
-// run knows it.
-func (k *onKeys) keepDoubtfulAnswers() error {
-	describe := systems.DataAbilitiesOf(k.keys).DoubtfulAnswers
+// keepDoubtfulAnswers notes in run.json if answers may have been misread, so that every check of the
+// run knows it. describe may be nil.
+func (e *Env) keepDoubtfulAnswers(describe func() string) error {
 	if describe == nil {
 		return nil
 	}
@@ -194,7 +193,7 @@ func (k *onKeys) keepDoubtfulAnswers() error {
 	if text == "" {
 		return nil
 	}
-	return folder.Warn(k.Run, folder.Notes(checker.CodeDoubtfulAnswers, text))
+	return folder.Warn(e.Run, folder.Notes(checker.CodeDoubtfulAnswers, text))
 }
 
 // Committed keeps the system's own log with the run, if it is available. Without it

@@ -129,7 +129,7 @@ func (p *Plan) useSchedule(text []byte, name string) (err error) {
 // faults that a rehearsal lists.
 func (p *Plan) keepPace(given Settings, faults []nemesis.Fault) {
 	if given.FaultFor != 0 || given.FaultEvery != 0 || given.FaultsAtOnce > 1 || p.Site.Remote ||
-		!slices.ContainsFunc(faults, nemesis.Fault.Deposes) {
+		!slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Deposes() || f.ExpiresLeases() }) {
 		return
 	}
 	p.Pace = &nemesis.Pace{Faults: faults, For: p.FaultFor, Rest: p.FaultEvery - p.FaultFor, Once: p.UntilPlayed}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -63,7 +64,11 @@ func fitElection(s Settings, in Place, site Site) Settings {
 		return s
 	}
 	faults, _ := p.AskedFaults() // the plan has checked them
-	s.Load = time.Duration(len(faults))*(p.DeposeWithin+p.FaultEvery) + scheduleSlack
+	failovers := len(faults)
+	if slices.ContainsFunc(faults, nemesis.Fault.ExpiresLeases) {
+		failovers += 3 // it measures a lease, outlasts it, and kills the leader
+	}
+	s.Load = time.Duration(failovers)*(p.DeposeWithin+p.FaultEvery) + scheduleSlack
 	s.UntilPlayed = true
 	return s
 }

@@ -1,6 +1,7 @@
 package roles
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -34,6 +35,8 @@ type Election struct {
 	// leaders are the instances that have the role, the newest last. changed is when that list last changed.
 	leaders []string
 	changed time.Time
+	// showsWork is set once any instance has worked.
+	showsWork bool
 }
 
 // contender is what an instance has shown.
@@ -42,6 +45,19 @@ type contender struct {
 	led, followed, recorded int64
 	// heard is when it last showed its role.
 	heard time.Time
+	// worked is when it last did, and workGap the time before that. isStray is set if it did not have the role then.
+	worked  time.Time
+	workGap time.Duration
+	isStray bool
+	// hasWorked is set if it has done so since its election.
+	hasWorked bool
+	// until is a time by which it had done all that it has shown.
+	until time.Time
+}
+
+// worksOn reports whether the instance works without the role, as far as can be told yet.
+func (c *contender) worksOn() bool {
+	return c.isStray && time.Since(c.worked) < max(time.Second, 3*c.workGap)
 }
 
 // Follow records roles until end is called.
@@ -81,19 +97,39 @@ func (e *Election) take(name string, signs []systems.RoleSign) {
 	c := e.contenders[name]
 	for _, s := range signs {
 		since := max(0, e.Now()-int64(time.Since(s.Since)))
+		if until := cmp.Or(s.Until, time.Now()); until.After(c.until) {
+			c.until = until
+		}
 		switch s.Kind {
 		case systems.Working:
-			e.Note(histories.Works(name, s.Token, since))
+			e.takeWork(name, s.Token, since)
 		case systems.Leading:
 			e.takeLeading(name, since)
 		case systems.Following:
-			e.takeFollowing(name, since)
+			e.takeFollowing(name, since, s.Exited)
 		}
 		c.heard = time.Now()
 	}
 	if slices.Contains(e.leaders, name) && (len(signs) == 0 || c.led-c.recorded >= claimEvery) {
 		e.recordClaim(name)
 	}
+}
+
+// note records an event of an instance, with how late it is.
+func (e *Election) note(event histories.Event) {
+	e.Note(histories.NoticedLate(event, int64(time.Since(e.contenders[event.Node].until).Truncate(lookEvery))))
+}
+
+func (e *Election) takeWork(name string, token histories.Version, since int64) {
+	c := e.contenders[name]
+	if !c.worked.IsZero() {
+		c.workGap = time.Since(c.worked)
+	}
+	c.worked = time.Now()
+	c.hasWorked = true
+	c.isStray = !slices.Contains(e.leaders, name)
+	e.showsWork = true
+	e.note(histories.Works(name, token, since))
 }
 
 func (e *Election) takeLeading(name string, since int64) {
@@ -103,24 +139,30 @@ func (e *Election) takeLeading(name string, since int64) {
 		e.leaders = append(e.leaders, name)
 		e.changed = time.Now()
 		c.recorded = c.led
-		e.Note(histories.Leads(name, histories.Version{}, c.followed))
+		c.hasWorked = false
+		c.isStray = false
+		e.note(histories.Leads(name, histories.Version{}, c.followed))
 	}
 }
 
-func (e *Election) takeFollowing(name string, since int64) {
+func (e *Election) takeFollowing(name string, since int64, hasExited bool) {
 	c := e.contenders[name]
 	c.followed = max(c.followed, since)
 	if i := slices.Index(e.leaders, name); i >= 0 {
 		e.leaders = slices.Delete(e.leaders, i, i+1)
 		e.changed = time.Now()
-		e.Note(histories.Resigns(name, c.led))
+		resigns := histories.Resigns
+		if hasExited {
+			resigns = histories.Exits
+		}
+		e.note(resigns(name, c.led))
 	}
 }
 
 func (e *Election) recordClaim(name string) {
 	if c := e.contenders[name]; c.led > c.recorded {
 		c.recorded = c.led
-		e.Note(histories.Claims(name, c.led))
+		e.note(histories.Claims(name, c.led))
 	}
 }
 
@@ -145,19 +187,26 @@ func (e *Election) Replaced(old string) bool {
 	if len(e.leaders) == 0 || e.leaders[len(e.leaders)-1] == old {
 		return false
 	}
-	return !slices.Contains(e.leaders, old) || e.isSilent(old) || time.Since(e.changed) > longestLinger
+	goesOn := slices.Contains(e.leaders, old) || (e.contenders[old] != nil && e.contenders[old].worksOn())
+	return !goesOn || e.isSilent(old) || time.Since(e.changed) > longestLinger
 }
 
-// Steady returns for how long the same instances have led. It is 0 while there is none, and while one of several
-// still has time to give up.
+// Steady returns for how long the same instances have led. It is 0 while there is none, and for up to
+// longestLinger while the last change of leader has yet to show its outcome.
 func (e *Election) Steady() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	steady := time.Since(e.changed)
-	if len(e.leaders) == 0 || (len(e.leaders) > 1 && steady < longestLinger) {
+	if len(e.leaders) == 0 || (e.isUnresolved() && steady < longestLinger) {
 		return 0
 	}
 	return steady
+}
+
+// isUnresolved reports whether an old leader goes on, or the only one has yet to show its work and its token.
+func (e *Election) isUnresolved() bool {
+	worksOn := func(name string) bool { return e.contenders[name].worksOn() }
+	return len(e.leaders) > 1 || slices.ContainsFunc(e.Instances, worksOn) || (e.showsWork && !e.contenders[e.leaders[0]].hasWorked)
 }
 
 // AwaitWrite implements nemesis.Writes. A store has recovered when it acknowledges a write, and an application when

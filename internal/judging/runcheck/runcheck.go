@@ -104,7 +104,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
 		v.Unwarn(checker.CodeTryLoad) // a file's remark, such as one on slow programs, has its own remedy
 	}
-	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), stoppedNodeAnswers(info, h, v.Tested), untested(info, recorded, v.Tested)) {
+	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), stoppedNodeAnswers(info, h, v.Tested), proxiedCut(info, v), untested(info, recorded, v.Tested)) {
 		v.Doubt(n.Code, n.Text)
 	}
 	addTrouble(info, v)

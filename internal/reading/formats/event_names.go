@@ -32,13 +32,13 @@ var (
 		"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm,
 		"cut-from": textForm,
 	}
-	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm}
+	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm, "late_ns": integerForm, "exited": flagForm}
 
 	namedEvents = map[string]eventFields{
 		"leads":         roleFields,
 		"claims":        roleFields,
 		"resigns":       roleFields,
-		"works":         {"token": integerForm, earliestField: integerForm},
+		"works":         {"token": integerForm, earliestField: integerForm, "late_ns": integerForm},
 		membersEvent:    {"role": textForm},
 		"leader-only":   {"writes": flagForm},
 		guaranteesEvent: {},

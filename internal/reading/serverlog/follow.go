@@ -200,7 +200,8 @@ func (f *Follower) poll(now time.Duration) {
 // colours matches what a server prints to colour its lines.
 var colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-func withoutColours(text string) string {
+// WithoutColours returns a line without the codes that colour it on a terminal.
+func WithoutColours(text string) string {
 	if !strings.Contains(text, "\x1b") {
 		return text
 	}
@@ -208,7 +209,7 @@ func withoutColours(text string) string {
 }
 
 func (f *Follower) write(node string, at time.Duration, text string) {
-	text = withoutColours(text)
+	text = WithoutColours(text)
 	if f.options.Mask != nil {
 		text = f.options.Mask(text)
 	}

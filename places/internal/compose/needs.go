@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -66,9 +67,10 @@ func (c *Config) where(meets func(service string) bool) []string {
 	return slices.DeleteFunc(c.Names(), func(name string) bool { return c.Services[name].scaledToZero() || !meets(name) })
 }
 
-func (s *Service) scaledToZero() bool {
-	return (s.Scale != nil && *s.Scale == 0) || (s.Deploy.Replicas != nil && *s.Deploy.Replicas == 0)
-}
+// Replicas returns how many containers the service has.
+func (s *Service) Replicas() int { return *cmp.Or(s.Scale, s.Deploy.Replicas, new(1)) }
+
+func (s *Service) scaledToZero() bool { return s.Replicas() == 0 }
 
 // closure returns services with all that they depend on, or name as hosts. A bare word may as well be
 // a user or a database, so it names only one of the likely hosts.

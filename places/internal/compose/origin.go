@@ -15,6 +15,7 @@ const (
 	HashLabel    = "com.docker.compose.config-hash"
 	FilesLabel   = "com.docker.compose.project.config_files"
 	DirLabel     = "com.docker.compose.project.working_dir"
+	NumberLabel  = "com.docker.compose.container-number"
 	OneOffLabel  = "com.docker.compose.oneoff"
 	envLabel     = "com.docker.compose.project.environment_file"
 )

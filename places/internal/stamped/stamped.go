@@ -12,14 +12,17 @@ import (
 
 // Writer takes messages that begin with a time, one in each Write.
 type Writer struct {
-	to    io.Writer
-	after time.Time
-	last  *time.Time
+	to       io.Writer
+	after    time.Time
+	last     *time.Time
+	instance *Instance
 }
 
 // NewWriter returns a writer that passes on the text of the messages after *last, and keeps the time of
-// the latest one there.
-func NewWriter(to io.Writer, last *time.Time) *Writer { return &Writer{to, *last, last} }
+// the latest one there. It also tells instance of them, unless that is nil.
+func NewWriter(to io.Writer, last *time.Time, instance *Instance) *Writer {
+	return &Writer{to, *last, last, instance}
+}
 
 func (w *Writer) Write(message []byte) (int, error) {
 	stamp, text, _ := bytes.Cut(message, []byte(" "))
@@ -29,6 +32,7 @@ func (w *Writer) Write(message []byte) (int, error) {
 		text = message
 	case at.After(w.after):
 		*w.last = at
+		w.instance.take(string(text), at)
 	default:
 		return len(message), nil
 	}

@@ -12,3 +12,6 @@ command: python3 scheduler.py ${node} ${store}
 leads: became leader
 resigns: lost leadership
 works: ran a job with token (\d+)
+
+# The first four are the default. expire-standbys tests the instances that wait for the lead.
+faults: [isolate-leader, pause-leader, kill-leader, kill-store-leader, expire-standbys]

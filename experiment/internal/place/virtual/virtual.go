@@ -124,6 +124,7 @@ func (s *Store) Shape(systems.Place) systems.Shape {
 	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable, Terminable: s.Seeded}
 	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
 	if s.IsElection {
+		shape.Election = true
 		shape.Nodes = len(s.Nodes)
 		shape.Servers = len(s.Controllers)
 		shape.Roles.Stores = len(s.Controllers)

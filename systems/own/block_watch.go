@@ -1,0 +1,88 @@
+package own
+
+import "time"
+
+// Most languages keep what a program prints to a file or a pipe until a buffer is full. A line about the role may then
+// wait for minutes. Such output comes in bursts of about the size of the buffer. A stack trace may happen to have that
+// size too, but then most other output does not.
+
+const (
+	// blockSize divides the size of the usual buffers.
+	blockSize = 4096
+	// burstGap is the longest time between two lines of one burst.
+	burstGap = 2 * time.Millisecond
+)
+
+// burst is lines that arrived together.
+type burst struct {
+	size, longestLine int
+	last              time.Time
+	tellsRole         bool
+}
+
+// isBlock reports whether the burst has the size of some buffers. It has whole lines, so it may differ by a line.
+func (b burst) isBlock() bool {
+	blocks := (b.size + blockSize/2) / blockSize
+	difference := b.size - blocks*blockSize
+	return blocks > 0 && max(difference, -difference) <= min(blocks*b.longestLine, blockSize/4)
+}
+
+type burstSum struct {
+	count, size int
+	tellsRole   bool
+}
+
+// blockWatch finds out whether the output of an instance is buffered.
+type blockWatch struct {
+	present burst
+	// These have the earlier bursts, by whether they were blocks.
+	inBlocks, outside burstSum
+}
+
+func (w *blockWatch) add(size int, arrival time.Time, tellsRole bool) {
+	if arrival.Sub(w.present.last) > burstGap {
+		w.endBurst()
+	}
+	w.present.size += size
+	w.present.longestLine = max(w.present.longestLine, size)
+	w.present.last = arrival
+	w.present.tellsRole = w.present.tellsRole || tellsRole
+}
+
+func (w *blockWatch) endBurst() {
+	if w.present.size == 0 {
+		return
+	}
+	sum := &w.outside
+	if w.present.isBlock() {
+		sum = &w.inBlocks
+	}
+	sum.size += w.present.size
+	sum.count++
+	sum.tellsRole = sum.tellsRole || w.present.tellsRole
+	w.present = burst{}
+}
+
+// endProcess forgets the last burst unless it is a block, since a process empties its buffer when it exits.
+func (w *blockWatch) endProcess() {
+	if !w.present.isBlock() {
+		w.present = burst{}
+	}
+	w.endBurst()
+}
+
+// isBuffered reports whether lines about the role came in blocks, and either none came otherwise or little output did. The first
+// is for a program whose standard error, which is seldom buffered, has most of the lines. The second is for an engine
+// that now and then takes so long over a block that it looks like two bursts.
+func (w *blockWatch) isBuffered() bool {
+	w.endBurst()
+	if !w.inBlocks.tellsRole {
+		return false
+	}
+	isMost := w.inBlocks.size > w.outside.size
+	isRepeated := w.inBlocks.count > 2
+	if !w.outside.tellsRole {
+		return isMost || isRepeated
+	}
+	return isMost && isRepeated && w.inBlocks.count > w.outside.count/2
+}
