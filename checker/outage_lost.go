@@ -38,10 +38,15 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Ve
 		named, complete = namedLosses(h, log, o, v)
 	}
 	roles := Model{o.modelOf(v)}.rolesIn(h)
+	endless := map[string]bool{} // by title
 	for _, f := range recorded.Faults(h) {
 		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !cutsOffMinority(&f, h))) {
 			continue
 		}
+		if endless[f.Title()] { // an earlier one without an end has all its writes
+			continue
+		}
+		endless[f.Title()] = f.Stop == histories.Open
 		writes := acknowledgedWrites(&f, h, roles)
 		inDoubt := !complete && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
 		losing := map[int16]bool{} // a node that lost a write cannot have passed on its later ones

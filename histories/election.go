@@ -10,13 +10,6 @@ const (
 	fieldExited = "exited"
 )
 
-// applicationLogHint ends the error about a text without events.
-const applicationLogHint = `If it is an application's log, write an event for each line about the lead, as in
-  {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"members","value":["a","b"],"role":"instance"}
-  {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"leads","node":"a"}
-  {"time":"2026-03-02T10:01:30Z","process":"cluster","type":"info","f":"resigns","node":"a"}
-See histories/README.md#histories-of-elections`
-
 // Instances returns the instances of an election, or nil if the history is none. An election is a history without
 // operations that lists members with the InstanceRole.
 func (h *History) Instances() (instances []string) {

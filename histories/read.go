@@ -8,6 +8,8 @@ import (
 	"os"
 	"slices"
 	"sync"
+
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // ReadOptions supply what a source does not specify itself.
@@ -195,7 +197,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 	if summary.Events == 0 {
 		message := fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)
 		if summary.Format == Text {
-			message += "; a table with unusual names of columns needs a mapping. " + applicationLogHint
+			message += "; a table with unusual names of columns needs a mapping. " + lexicon.ApplicationLogHint
 		}
 		return summary, &InputError{Message: message}
 	}

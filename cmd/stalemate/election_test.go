@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,7 +24,7 @@ func TestEveryReportTellsTheOverlapOfAnElection(t *testing.T) {
 		}
 	}
 	checkLeaders(t, "", curatorElection+" --strict-input", exitViolated, "had two leaders at once", story)
-	checkLeaders(t, "", curatorElection+" --max-overlap 1m", exitUndecided, "until the fault or the run ended")
+	checkLeaders(t, "", curatorElection+" --max-overlap 1m", exitUndecided, "until the fault ended, so no limit can excuse it")
 	checkLeaders(t, "", curatorElection+" --require linearizable", exitFailed, "it is an election")
 }
 
@@ -56,16 +55,8 @@ func TestRequirementsOnAnElection(t *testing.T) {
 // electionCommand returns a command on an experiment with testdata/elections/instance.py, which is given two secrets.
 func electionCommand(t *testing.T, command, lines, flags string) *exec.Cmd {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip(err)
-	}
-	file := filepath.Join(t.TempDir(), "app.yaml")
-	script, err := filepath.Abs("testdata/elections/instance.py")
-	text := "instances: 2\ncommand: python3 '" + script + "' ${dir}/../terms ${PW} --password hunter2b\nresigns: lost\n" + lines
-	if err := errors.Join(err, os.WriteFile(file, []byte(text), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	c := program(t, append([]string{command, file}, strings.Fields(flags)...)...)
+	const instances = "instances: 2\ncommand: python3 SCRIPTS/instance.py ${dir}/../terms ${PW} --password hunter2b\nresigns: lost\n"
+	c := experimentCommand(t, command, instances+lines, flags)
 	c.Env = append(c.Environ(), "PW=hunter2a")
 	return c
 }

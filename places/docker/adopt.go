@@ -273,6 +273,9 @@ func (a *Adopted) died(c *adoptee) error {
 		died.Exit = errors.New("the engine has started it again")
 	}
 	printed := a.engine.printed(ctx, c.id, now.Config.Tty, life[0], life[1])
+	if printed == "" && !now.State.Running { // some engines note the start only after the lines of a short life
+		printed = a.engine.printed(ctx, c.id, now.Config.Tty, "", "")
+	}
 	died.Line = crash.Line(printed, now.State.ExitCode)
 	died.Tail = crash.Tail(printed, crash.TailLines)
 	return died

@@ -62,10 +62,10 @@ func (q *roleQuestion) textOf(r *reply, node string) string {
 		word = followerWords[0]
 	case q.followerStatus != 0 && succeeded:
 		word = leaderWords[0]
-	case q.leaderWord == "" || word == "":
+	case q.leaderWord == "":
 	case strings.EqualFold(strings.Trim(word, `"`), strings.ReplaceAll(q.leaderWord, ownName, node)):
 		word = leaderWords[0]
-	case succeeded || q.value != "": // the text of an error is no role
+	case succeeded || (q.value != "" && word != ""): // the text of an error is no role
 		word = followerWords[0]
 	}
 	if _, err := parseRole(word); word == "" || (err != nil && !succeeded) {

@@ -23,8 +23,8 @@ var (
 	wordPattern = regexp.MustCompile(`[\pL\pN]+(?:[-_.:/][\pL\pN]+)*`)
 	// timePattern matches a word that is a date or a time of day, as in 2026-03-02, 10:00:01, 1772445601.5 or klog's I0302.
 	timePattern = regexp.MustCompile(`\d:\d\d|\d{4}[-/]\d\d|^\d{10}|^[IWE]\d{4}$`)
-	// shardPattern matches words that say outright what they name.
-	shardPattern = regexp.MustCompile(`(?i)^\S*(shard|partition)`)
+	// shardPattern matches a phrase that says outright what it names.
+	shardPattern = regexp.MustCompile(`(?i)\b(shard|partition)(_?id)?[\W_]*[\pL\pN]+([-_.]\d+)?$`)
 )
 
 // mostLabels limits what is kept of an instance that keeps saying that it leads.
@@ -124,7 +124,7 @@ func (w *shardWatch) shards() (two []label, areLikely bool) {
 	defer w.mu.Unlock()
 	hasMoved := func(l label) bool { return len(w.ledBy[l.word]) > 1 }
 	for _, pair := range w.rivals {
-		isCalledShard := shardPattern.MatchString(pair[0].phrase) || shardPattern.MatchString(pair[0].word)
+		isCalledShard := shardPattern.MatchString(pair[0].phrase)
 		wasHandedOver := slices.ContainsFunc(pair[:], func(l label) bool { return hasMoved(l) && w.resigned[l.word] })
 		areNames := !strings.ContainsAny(pair[0].word+pair[1].word, "0123456789")
 		switch {

@@ -32,8 +32,16 @@ func (f ElectionFindings) longest(fits func(Takeover) bool) (longest *Takeover) 
 	return longest
 }
 
+// summary describes an overlap that longest has returned.
+func (f ElectionFindings) summary(t *Takeover) string {
+	if f.ByWork {
+		return t.both() + " did double work " + t.lengthText()
+	}
+	return t.Summary()
+}
+
 func (f ElectionFindings) violatedBy(t *Takeover) Answer {
-	return Violated(t.Summary(), ofOverlap(f.Assumes))
+	return Violated(f.summary(t), ofOverlap(f.Assumes))
 }
 
 // ofOverlap returns the assumptions that an overlap needs. A missing election could only add to it.
@@ -50,7 +58,7 @@ func (f ElectionFindings) OneLeader() Answer {
 		return f.violatedBy(t)
 	}
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
-		return undecided(t.Summary()+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
+		return undecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
 	return f.unlessOpen(blurMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
 }
@@ -85,7 +93,7 @@ func (f ElectionFindings) unlessOpen(limitMS float64, isExcused func(Takeover) b
 	case t == nil:
 		return f.holds(excuse)
 	case t.CutShort && t.Overlapped:
-		return Answer{Result: "undecided", Why: t.Summary() + ". " + t.whyUnbounded()}
+		return Answer{Result: "undecided", Why: f.summary(t) + ". " + t.whyUnbounded()}
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
 		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", "let a leader work more often")
 	default:
@@ -115,7 +123,7 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	ofRoles := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
 	switch {
 	case t != nil && t.Overlapped:
-		return holds(t.Summary()+excuse, f.Assumes)
+		return holds(f.summary(t)+excuse, f.Assumes)
 	case t != nil && t.mayExceed(blurMS):
 		return holds(t.possibility()+excuse, f.Assumes)
 	case ofRoles != nil && ofRoles.IsKeptRole():

@@ -176,6 +176,12 @@ func (m *meeting) doubleWork(t *Takeover, cutAt int64) *DoubleWork {
 	// An old leader with a job for each minute proves nothing by resting for ten seconds.
 	rested := between(last.to, cutAt).without(m.old.maybePaused).length()
 	d.CutShort = t.CutShort && rested < m.old.quietTime
+	if m.hasLowerSuccessor() { // then it may be the later one that was replaced
+		reversed := tenurePair{m.next, m.old}
+		d.Seen = d.Seen || (t.Overlapped && slices.ContainsFunc(reversed.oldWorkBesideNext(), reversed.isSurelyBesideNext))
+		d.MostMS = t.MostOverlapMS
+		d.CutShort = t.CutShort
+	}
 	return d
 }
 

@@ -88,6 +88,8 @@ func (t *Takeover) workSentence() string {
 	switch {
 	case t.Fencing == Fenced && hasBoth && *t.NewToken < *t.OldToken:
 		return fmt.Sprintf("%s had token %d, and %s had %d. So %[1]s was the old leader, and a resource could refuse it.", next, *t.NewToken, old, *t.OldToken)
+	case t.Fencing == Unfenced && hasBoth && *t.NewToken < *t.OldToken && t.Work == 0 && t.IsDoubleWork():
+		return fmt.Sprintf("%s worked with token %d, although %s had shown %d.", next, *t.NewToken, old, *t.OldToken)
 	case t.Fencing == Fenced && hasBoth:
 		return fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
 	case t.Fencing == Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
@@ -115,6 +117,8 @@ func (t *Takeover) Summary() string {
 		return fmt.Sprintf("%s kept the role beside %s %s, without doing any work", words.Node(t.Old), words.Node(t.New), t.lengthText())
 	case t.IsDoubleWork():
 		return fmt.Sprintf("%s both acted as leader %s, and both worked", t.both(), t.lengthText())
+	case t.Work > 0:
+		return fmt.Sprintf("%s both acted as leader %s, and %s went on working", t.both(), t.lengthText(), words.Node(t.Old))
 	}
 	return fmt.Sprintf("%s both acted as leader %s", t.both(), t.lengthText())
 }

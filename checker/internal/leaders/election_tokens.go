@@ -74,7 +74,7 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	t.NewToken = next.tokens.lowest
 	hasBoth := t.OldToken != nil && t.NewToken != nil
 	switch {
-	case hasBoth && !next.tokens.lacksSome && *next.tokens.highest < *old.tokens.lowest:
+	case p.hasLowerSuccessor():
 		t.Fencing = p.fencingOfLowerSuccessor()
 	case slices.ContainsFunc(beside, func(s sign) bool { return lacksToken(s) && p.isSurelyBesideNext(s) }):
 		t.Fencing = Unfenced
@@ -91,7 +91,13 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	}
 }
 
-// fencingOfLowerSuccessor judges a pair in which the later tenure has only lower tokens than the earlier one. Either
+// hasLowerSuccessor reports whether the later tenure has only lower tokens than the earlier one.
+func (p tenurePair) hasLowerSuccessor() bool {
+	old, next := &p.old.tokens, &p.next.tokens
+	return old.lowest != nil && next.highest != nil && !next.lacksSome && *next.highest < *old.lowest
+}
+
+// fencingOfLowerSuccessor judges such a pair. Either
 // the tokens do not grow, or an instance learned of its election only when it had been replaced. In the second case it
 // is the one that gives up, and the leaders after it have higher tokens again.
 func (p tenurePair) fencingOfLowerSuccessor() Fencing {

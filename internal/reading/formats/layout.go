@@ -345,6 +345,8 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME", some(s.names))
 		if list := cmp.Or(only(s.names, func(name string) bool { return s.some(name, isListOfObjects) })...); list != "" {
 			err = fmt.Errorf("%w; if %s has the records, set %s", err, list, fieldFlag("list", list))
+		} else if slices.ContainsFunc(s.names, lexicon.IsMessageField) {
+			err = fmt.Errorf("%w. %s", err, lexicon.ApplicationLogHint)
 		}
 	default:
 		err = l.eventFields(s, kind)

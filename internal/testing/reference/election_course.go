@@ -112,6 +112,9 @@ func (t *ElectionTruth) addPair(old, next reign, contested stepSet) {
 		t.Unfenced = true
 		t.LongestUnfenced = max(t.LongestUnfenced, together.count())
 	}
+	if !next.lacksToken() && next.token() < old.token() && next.workSteps()&old.lasts != 0 { // by its token, next is the replaced one
+		t.DoubleWork = true
+	}
 	for _, p := range old.work {
 		if len(next.work) > 0 && (next.lasts.has(p.step) || p.step > next.work[0].step || next.role == 0) {
 			t.DoubleWork = true
@@ -127,13 +130,16 @@ func isFenced(old, next reign) bool {
 		return false
 	}
 	if nextToken < oldToken { // then next must have learned of its election late, and be seen to give up first
-		lacksToken := slices.ContainsFunc(next.work, func(p piece) bool { return p.token == 0 })
-		return !lacksToken && !next.wasKilled && !next.endsUnseen && next.role|next.workSteps() < old.role && !next.role.has(lastStep)
+		return !next.lacksToken() && !next.wasKilled && !next.endsUnseen && next.role|next.workSteps() < old.role && !next.role.has(lastStep)
 	}
 	return oldToken < nextToken && !slices.ContainsFunc(old.work, func(p piece) bool { return p.token == 0 && next.lasts.has(p.step) })
 }
 
 const lastStep = 63
+
+func (r reign) lacksToken() bool {
+	return slices.ContainsFunc(r.work, func(p piece) bool { return p.token == 0 })
+}
 
 // token returns the one token that a drawn reign has, or 0.
 func (r reign) token() (token int) {

@@ -71,8 +71,8 @@ func (in *Instance) take(line string, stamp time.Time) {
 	}
 	in.hasFreshLine = in.hasFreshLine || (!in.asked.IsZero() && now.Sub(in.asked) > backlogTime)
 	least := in.leastOffset // if that is not known, the clocks are taken to agree until a line shows otherwise
-	if in.hasFreshLine && !in.knowsLeast {
-		least = max(least, in.mostOffset-longestDelay)
+	if isBehind := in.hasFreshLine && in.mostOffset > longestDelay; !in.knowsLeast && (isBehind || in.mostOffset < 0) {
+		least = in.mostOffset - longestDelay
 	}
 	in.of.Printed(in.name, line, now.Add(min(least, in.mostOffset)-age), now.Add(in.mostOffset-age))
 }
