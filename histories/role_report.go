@@ -52,13 +52,19 @@ func roleReportOf(e *Event) (r RoleReport, ok bool) {
 // moment returns when the thing happened that an event reports, and whether the event has the field "earliest".
 func (e *Event) moment() (_ Moment, dated bool) {
 	at := Moment{e.Time, e.Time, int32(e.Index)}
-	earliest, dated := e.extraField(fieldEarliest).AsInt()
+	earliest, dated := integer(e.extraField(fieldEarliest))
 	if dated {
 		at.Earliest = min(max(earliest, 0), e.Time)
-		late, _ := e.extraField(fieldLate).AsInt()
+		late, _ := integer(e.extraField(fieldLate))
 		at.Latest = max(at.Earliest, e.Time-max(late, 0))
 	}
 	return at, dated
+}
+
+// IsWholeNumber reports whether a field such as epoch or earliest can have the value. 7, 7.0 and "7" are the same there.
+func (v Value) IsWholeNumber() bool {
+	_, ok := integer(v)
+	return ok
 }
 
 // numberField returns an additional field that is an integer, if the event has it.

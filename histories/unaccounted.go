@@ -122,7 +122,7 @@ func convertUnixTimes(h *History) {
 	}
 	for _, e := range h.Faults {
 		for i, f := range e.Extra {
-			if t, ok := f.Value.AsInt(); ok && f.Name == fieldEarliest && t > first/2 && t <= e.Time {
+			if t, ok := integer(f.Value); ok && f.Name == fieldEarliest && t > first/2 && t <= e.Time {
 				e.Extra[i].Value = Int((t - first) * int64(unit))
 			}
 		}

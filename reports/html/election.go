@@ -15,8 +15,9 @@ type electionFigure struct {
 }
 
 const (
-	instanceHeight = 34
-	mostInstances  = 12
+	instanceHeight    = 34
+	mostInstances     = 12
+	mostSharedTenures = 200
 )
 
 // drawElection draws the time around an incident, or the whole run if that is nil.
@@ -31,6 +32,9 @@ func drawElection(e *checker.Election, incident *checker.Incident, line *checker
 		f.nodes = []string{incident.Node, incident.Successor.Node}
 		title = incident.Summary()
 		story = incident.Text
+		if crowd := incident.Takeover.Crowd; crowd != nil { // whose summary is too long for a title
+			title = "Up to " + strconv.Itoa(crowd.AtOnce) + " instances acted as leader at once"
+		}
 		top = momentsY + 24 + leaderHeight
 	}
 	for _, node := range e.Instances {
@@ -45,7 +49,7 @@ func drawElection(e *checker.Election, incident *checker.Incident, line *checker
 		f.drawInstance(node, top+float64(i)*instanceHeight)
 	}
 	if incident != nil {
-		f.labelAt(f.x(f.From)+5, f.x(f.To), top-6, textStyle{size: 12.5, color: lagTextColor, bold: true}, "two leaders")
+		f.labelAt(f.x(f.From)+5, f.x(f.To), top-6, textStyle{size: 12.5, color: lagTextColor, bold: true}, f.overlapName())
 		f.drawMoments(momentsY, bottom)
 	}
 	f.drawKey(bottom + 44)
@@ -69,7 +73,9 @@ func (f *electionFigure) drawInstance(node string, y float64) {
 			f.band(t.FromMS*1000, t.ToMS*1000, barY, barHeight, leaderColor)
 		}
 	}
-	if f.incident != nil && slices.Contains(f.nodes[:2], node) {
+	if f.isCrowded() {
+		f.drawSharedTenures(node, barY, barHeight)
+	} else if f.incident != nil && slices.Contains(f.nodes[:2], node) {
 		f.band(f.From, f.To, barY, barHeight, lagColor)
 	}
 	drawn := 0.0
@@ -78,6 +84,31 @@ func (f *electionFigure) drawInstance(node string, y float64) {
 		if w.Node == node && at >= f.ViewFrom && at <= f.ViewTo && f.x(at) > drawn+5 {
 			drawn = f.x(at)
 			f.mark(freshMark, drawn, barY+barHeight+4)
+		}
+	}
+}
+
+func (f *electionFigure) isCrowded() bool {
+	return f.incident != nil && f.incident.Takeover.Crowd != nil
+}
+
+func (f *electionFigure) overlapName() string {
+	if f.isCrowded() {
+		return "two or more leaders"
+	}
+	return "two leaders"
+}
+
+// drawSharedTenures marks when a node had the role beside another. In an overlap of three, none need take part all along.
+func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
+	tenures := slices.DeleteFunc(slices.Clone(f.election.Tenures), func(t checker.Tenure) bool { return t.ToMS*1000 < f.From || t.FromMS*1000 > f.To })
+	tenures = tenures[:min(len(tenures), mostSharedTenures)]
+	for _, own := range tenures {
+		for _, other := range tenures {
+			from, to := max(own.FromMS, other.FromMS), min(own.ToMS, other.ToMS)
+			if own.Node == node && other.Node != node && from < to {
+				f.band(from*1000, to*1000, y, height, lagColor)
+			}
 		}
 	}
 }
@@ -91,7 +122,7 @@ func (f *electionFigure) drawKey(y float64) {
 	}
 	entry(leaderColor, "acts as leader")
 	if f.incident != nil {
-		entry(lagColor, "two leaders")
+		entry(lagColor, f.overlapName())
 	}
 	if len(f.line.Faults) > 0 {
 		entry(faultColor, "fault on the instance")

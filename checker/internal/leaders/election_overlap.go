@@ -121,7 +121,7 @@ func lengthUntil(contests []*contest, at int64) float64 {
 // cutShortBy returns what ended the overlap before the instances did, if anything, and when.
 func (m *meeting) cutShortBy(end int64) (_ Cut, at int64) {
 	seenToEnd := min(m.old.seenToStopAt(), m.next.seenToStopAt())
-	if len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && seenToEnd > end {
+	if len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && (m.sure != nil || seenToEnd > end) {
 		return CutByEnd, end
 	}
 	if m.sure == nil {

@@ -23,7 +23,7 @@ type valueForm struct {
 
 var (
 	flagForm    = valueForm{"true or false", isBool}
-	integerForm = valueForm{"an integer", func(v histories.Value) bool { return v.Kind() == histories.IntKind }}
+	integerForm = valueForm{"an integer", histories.Value.IsWholeNumber}
 	textForm    = valueForm{"text", func(v histories.Value) bool { _, ok := v.Name(); return ok }}
 	listForm    = valueForm{"a list", func(v histories.Value) bool { _, ok := v.Elements(); return ok }}
 	freeForm    = valueForm{"a value", func(histories.Value) bool { return true }}
