@@ -72,7 +72,7 @@ func TestStandbysThatLostTheirPlacesTakeTheLead(t *testing.T) {
 	scale.Slow(t)
 	t.Parallel()
 	c := electionRun(t, queued, "--schedule schedule.txt")
-	if err := os.WriteFile(filepath.Join(c.Dir, "schedule.txt"), []byte("at 1s for 3s expire-standbys\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(c.Dir, "schedule.txt"), []byte("at 1s for 4s expire-standbys\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	expectWithoutSecrets(t, c, exitViolated, "leaders at once", "took effect: expire-standbys", "kill-leader")

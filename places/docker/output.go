@@ -68,10 +68,15 @@ func (o *output) follow(ctx context.Context) {
 
 // followProcess copies lines until the process with some start has ended, and reports whether ctx allowed that.
 func (o *output) followProcess(ctx context.Context, startedAt string) bool {
-	for ; ctx.Err() == nil; sleep.For(ctx, restartPoll) {
-		_ = o.instance.Stream(func() error { return o.copy(ctx, true) }) // Close fetches what is missing, and reports the error
+	hasEnded := func() bool {
 		now, err := o.engine.inspect(ctx, o.id)
-		if err == nil && (!now.State.Running || now.State.Restarting || now.State.StartedAt != startedAt) {
+		return err == nil && (!now.State.Running || now.State.Restarting || now.State.StartedAt != startedAt)
+	}
+	for ctx.Err() == nil {
+		_ = o.instance.Stream(func() error { return o.copy(ctx, true) }) // Close fetches what is missing, and reports the error
+		// The engine may end the stream before it shows the end. Without a second look, the next stream could be that of
+		// a process which a restart policy has begun meanwhile.
+		if hasEnded() || (sleep.For(ctx, restartPoll) && hasEnded()) {
 			return true
 		}
 	}
