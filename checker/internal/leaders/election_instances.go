@@ -143,5 +143,3 @@ func (in *instance) isStoppedIn(s span) bool {
 	}
 	return false
 }
-
-func stopsProcess(f *recorded.Fault) bool { return f.Kills() || f.Traits.Any(histories.Pauses) }

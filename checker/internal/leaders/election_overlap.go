@@ -78,10 +78,10 @@ func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
 		t.Fault = m.faults[0].Name
 		t.FailoverMS = new(words.MS(next.began.Latest - m.faults[0].From))
 	}
-	if margin := next.began.Earliest - old.reach(); margin >= 0 && m.sure == nil && m.possible == nil {
-		t.MarginMS = new(words.MS(margin))
-	}
 	if m.sure == nil && m.possible == nil {
+		if margin := next.began.Earliest - old.reach(); margin >= 0 {
+			t.MarginMS = new(words.MS(margin))
+		}
 		return t
 	}
 	t.Overlapped = m.sure != nil

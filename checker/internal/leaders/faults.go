@@ -42,6 +42,8 @@ func (a *Account) faultThatEnded(t *Term) *recorded.Fault {
 // takesOut reports whether a fault kills, pauses or cuts off its targets.
 func takesOut(f *recorded.Fault) bool { return f.Acted() && !f.Leaked && f.Verb() != "" }
 
+func stopsProcess(f *recorded.Fault) bool { return f.Kills() || f.Traits.Any(histories.Pauses) }
+
 // feltAt returns the time from which the targets of a fault surely felt it.
 func feltAt(f *recorded.Fault) int64 { return f.From + f.Beginning + recorded.Reaction }
 
@@ -89,7 +91,7 @@ func (a *Account) killAt(n *node, position int32) *recorded.Fault {
 func (a *Account) interruption(n *node, op *histories.Operation) *recorded.Fault {
 	return a.firstFault(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
 		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
-		return wasSentBefore && f.Hits(n.name) && (f.Kills() || f.Traits.Any(histories.Pauses))
+		return wasSentBefore && f.Hits(n.name) && stopsProcess(f)
 	})
 }
 

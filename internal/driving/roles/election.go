@@ -45,11 +45,11 @@ type contender struct {
 	led, followed, recorded int64
 	// heard is when it last showed its role.
 	heard time.Time
-	// worked is when it last did, and workGap the time before that. isStray is set if it did not have the role then.
+	// worked is when it last worked, and workGap the time since the work before. isStray is set if it had no role then.
 	worked  time.Time
 	workGap time.Duration
 	isStray bool
-	// hasWorked is set if it has done so since its election.
+	// hasWorked is set if it has worked since its election.
 	hasWorked bool
 	// until is a time by which it had done all that it has shown.
 	until time.Time
