@@ -26,7 +26,7 @@ func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowe
 
 // apartFrom returns the same question for transactions.
 func (c *check) apartFrom(promise Level) isolation.Apart {
-	a := isolation.Apart{Level: isolation.Level(promise)}
+	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
 	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
 		a.Final = final
 	}

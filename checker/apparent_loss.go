@@ -11,11 +11,11 @@ import (
 )
 
 // apparentLossWarning returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
-func apparentLossWarning(h *histories.History, d *descriptor, v *Verdict) string {
+func apparentLossWarning(h *histories.History, d *descriptor, o *Options, v *Verdict) string {
 	if v.Lost != nil || !d.object.Register || d.leaders {
 		return ""
 	}
-	loss := findApparentLoss(h, v)
+	loss := findApparentLoss(h, d, o, v)
 	lost := loss.Writes
 	if len(lost) == 0 {
 		return ""
@@ -40,11 +40,11 @@ func apparentLossWarning(h *histories.History, d *descriptor, v *Verdict) string
 }
 
 // findApparentLoss returns the writes to registers that appear to be lost, by what a verdict has found.
-func findApparentLoss(h *histories.History, v *Verdict) incident.ApparentLoss {
+func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdict) incident.ApparentLoss {
 	var brokePromise func(path string) bool
 	if wentBack := v.Levels[Linearizable] != Holds && (v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds); wentBack {
 		brokePromise = func(path string) bool { return cmp.Or(v.Paths[path], v).Kept == Violated }
 	}
-	account := func() *leaders.Account { return Model{}.accountOf(h, &Options{}) }
-	return incident.FindApparentLoss(h, account, v.episodesWithoutStory(), brokePromise)
+	account := func() *leaders.Account { return o.accountOf(h, Model{d}) }
+	return incident.FindApparentLoss(h, o.indexOf(h, Model{d}), account, v.episodesWithoutStory(), brokePromise)
 }

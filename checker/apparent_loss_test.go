@@ -28,7 +28,7 @@ func TestWritesThatAppearToBeLost(t *testing.T) {
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			h := script.History(t, "default process=0 key=k every=0s lasts=0s", test.steps)
-			got := apparentLossWarning(h, Register.d, &Verdict{Kept: Violated, Model: "register"})
+			got := apparentLossWarning(h, Register.d, &Options{}, &Verdict{Kept: Violated, Model: "register"})
 			if !strings.HasPrefix(got, test.want) || (got == "") != (test.want == "") {
 				t.Error(got)
 			}
@@ -46,7 +46,7 @@ func TestOnlyPathsThatWentBackAppearToLoseWrites(t *testing.T) {
 		{Holds, Holds, Violated, false}, {Holds, Violated, Violated, true}, {Violated, Holds, Violated, true}, {Violated, Violated, Holds, false},
 	} {
 		v := &Verdict{Kept: Violated, Levels: map[Level]Answer{OrderedLag: c.lag, MonotonicReads: c.monotonic}, Paths: map[string]*Verdict{"p": {Kept: c.path}}}
-		if got := apparentLossWarning(scripted(t, script), Register.d, v); (got != "") != c.warns {
+		if got := apparentLossWarning(scripted(t, script), Register.d, &Options{}, v); (got != "") != c.warns {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

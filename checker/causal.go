@@ -87,7 +87,7 @@ func (c *check) addUnaskedFlaw(v *Verdict, flaw *causal.Flaw, imply func()) (rea
 func (c *check) addCausalOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
 	imply := func() { applyImplications(v.Levels) }
 	decide := func(level causal.Level, stop causal.Stop) causal.Result {
-		result := causal.CheckTransactions(c.h, level, stop)
+		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
 		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds { // which that check takes for granted
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")

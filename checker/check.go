@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -50,6 +51,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	o.account = &sharedAccount{h: h}
+	o.index = &sharedIndex{h: h}
 	o.losses = &narrate.Losses{}
 	log := LastLists(h)
 	if log == nil {
@@ -75,7 +77,9 @@ func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		v.warnOfUnwritten(h, o)
 	} else if err == nil {
 		gatherEpisodes(h, v)
-		o.losses = nil // hints check with other options
+		// Hints check with other options.
+		o.losses = nil
+		o.index = nil
 		addHints(ctx, h, o, v)
 	}
 	v.setHolds()
@@ -249,7 +253,7 @@ func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, 
 // judge runs all checks on one read path.
 func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 	v := order.NewView(c.h, path)
-	j := &judgement{check: c, view: &v, readPath: path, answers: map[Level]Answer{None: Holds}}
+	j := &judgement{check: c, view: &v, readPath: path, pathIndex: onPath(c.index(), path), answers: map[Level]Answer{None: Holds}}
 	var found sync.WaitGroup
 	if c.spec.Model.Register && c.versions {
 		// The order of versions is needed whatever the search finds, so both run at once.
@@ -291,23 +295,26 @@ func (c *check) searched() model.Spec {
 // judgement collects the results of all checks on one path.
 type judgement struct {
 	*check
-	view     *order.View
-	readPath int16
-	linear   linear.Result
-	answers  map[Level]Answer
-	reason   string // why something is undecided
+	view      *order.View
+	readPath  int16
+	pathIndex *written.Index
+	linear    linear.Result
+	answers   map[Level]Answer
+	reason    string // why something is undecided
 	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
 	lacksClientOrder bool
 	// valuesFitTurns is set if searchInTurns has succeeded.
 	valuesFitTurns bool
 
-	order     *order.Result
-	stale     order.Staleness
-	sessions  order.Sessions
-	set       *setResult
-	flaws     []objectFlaw
-	stuck     []order.Stuck
-	tooStale  []order.StaleRead
+	order    *order.Result
+	stale    order.Staleness
+	sessions order.Sessions
+	set      *setResult
+	flaws    []objectFlaw
+	stuck    []order.Stuck
+	tooStale []order.StaleRead
+	// fitsBound is set if a search has shown that no read was too stale.
+	fitsBound bool
 	boundOpen string // why it is not known whether a read was too stale
 }
 
@@ -327,7 +334,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	}
 	found := false
 	for _, f := range j.linear.Failures {
-		found = j.order.MeasureByValue(f.Key) || found
+		found = j.order.MeasureByValue(j.pathIndex, f.Key) || found
 	}
 	if found {
 		j.stale = order.MeasureStaleness(j.order)

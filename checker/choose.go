@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -147,7 +148,7 @@ func newSpec(h *histories.History, o *Options) (*descriptor, model.Spec, error) 
 	if err != nil {
 		return nil, model.Spec{}, err
 	}
-	if o.MaxStaleness > 0 && !m.IsRegister() {
+	if o.MaxStaleness > 0 && !m.IsRegister() && !m.d.hasStaleValues {
 		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
 	return m.d, specOf(h, m.d.object, o), nil
@@ -165,7 +166,40 @@ func specOf(h *histories.History, object *model.Model, o *Options) model.Spec {
 			s.Initial[int32(k)] = h.Data.Pack(v)
 		}
 	}
+	s.InitialOfSteps = initialOfSteps(h, o)
+	if object == model.Registers && s.InitialOfSteps != nil { // its state is one map of all keys
+		var pairs []histories.Pair
+		for key, value := range s.InitialOfSteps {
+			pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[key]), Value: h.Data.Unpack(value)})
+		}
+		s.Fallback = h.Data.Pack(histories.Map(pairs...))
+	}
 	return s
+}
+
+// initialOfSteps returns the initial values of the keys of transactions, unless they are nil. A default that is a map
+// gives each key its own value.
+func initialOfSteps(h *histories.History, o *Options) map[int32]histories.Datum {
+	if len(h.Data.StepKeys()) == 0 || (o.Default.IsNil() && len(o.Initial) == 0) {
+		return nil
+	}
+	byKey := map[histories.Value]histories.Value{}
+	pairs, isMap := o.Default.Pairs()
+	for _, p := range pairs {
+		byKey[p.Key] = p.Value
+	}
+	maps.Copy(byKey, o.Initial)
+	initial := map[int32]histories.Datum{}
+	for k, key := range h.Data.StepKeys() {
+		value, isGiven := byKey[h.Data.Unpack(key)]
+		if !isGiven && !isMap {
+			value = o.Default
+		}
+		if !value.IsNil() {
+			initial[int32(k)] = h.Data.Pack(value)
+		}
+	}
+	return initial
 }
 
 // modelOf returns the model of a verdict that was made with these options.

@@ -42,7 +42,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	if j.set != nil {
 		v.Elements = &j.set.Elements
 	}
-	x := &explainer{h: j.h, faults: j.faults, order: j.order, gone: j.options.lost}
+	x := &explainer{h: j.h, faults: j.faults, order: j.order, index: j.pathIndex, gone: j.options.lost}
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
 	x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
@@ -62,10 +62,11 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
-	if j.stale.Measured || j.answers[Linearizable] == Holds {
+	isMeasured := j.stale.Measured || j.answers[Linearizable] == Holds
+	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}
-	return j.withStaleAtOldLeaders(j.stale.Stale, j.readPath)
+	return j.withStaleAtOldLeaders(j.stale.Stale, j.readPath, isMeasured)
 }
 
 // safely runs a step that a verdict does not depend on: a bug in an explanation or a
@@ -102,6 +103,8 @@ func (j *judgement) bound() Answer {
 		return ""
 	case len(j.tooStale) > 0:
 		return Violated
+	case j.fitsBound:
+		return Holds
 	case !j.stale.Measured || j.stale.NoOrder != "" || j.boundOpen != "":
 		return Undecided
 	}
@@ -135,21 +138,21 @@ func (j *judgement) explain(v *Verdict, x *explainer) {
 			show(kind, len(flaws), len(flaws), func(i int) Anomaly { return x.flaw(&flaws[i], kind) })
 		}
 		show(KindStuck, len(j.stuck), len(j.stuck), func(i int) Anomaly { return x.stale(&j.stuck[i].StaleRead, KindStuck, j.stuck[i].Proof...) })
-		worst := worstByNode(j.h, j.tooStale)
-		show(KindTooStale, len(j.tooStale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindTooStale) })
-		for _, l := range sessionGuarantees {
-			var flaws []order.SessionFlaw
-			for _, f := range j.sessions.Flaws {
-				if Level(f.Level) == l {
-					flaws = append(flaws, f)
-				}
-			}
-			show(Kind(l), len(flaws), len(flaws), func(i int) Anomaly { return x.session(&flaws[i]) })
-		}
-		worst = worstByNode(j.h, j.stale.Stale)
-		show(KindStale, len(j.stale.Stale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindStale) })
 	}
 	j.explainObjects(v)
+	worst := worstByNode(j.h, j.tooStale)
+	show(KindTooStale, len(j.tooStale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindTooStale) })
+	for _, l := range sessionGuarantees {
+		var flaws []order.SessionFlaw
+		for _, f := range j.sessions.Flaws {
+			if Level(f.Level) == l {
+				flaws = append(flaws, f)
+			}
+		}
+		show(Kind(l), len(flaws), len(flaws), func(i int) Anomaly { return x.session(&flaws[i]) })
+	}
+	worst = worstByNode(j.h, j.stale.Stale)
+	show(KindStale, len(j.stale.Stale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindStale) })
 	failures := j.linear.Failures
 	atHand := len(failures)
 	if len(v.Anomalies) > 0 {

@@ -33,9 +33,9 @@ func (d *descriptor) narratedData(h *histories.History) narrate.Data {
 	switch kind := d.valueKind(); {
 	case d.leaders:
 		return narrate.Leaderships
-	case kind == written.Set:
+	case kind == written.Sets:
 		return narrate.Sets
-	case kind == written.Counter:
+	case kind == written.Counters:
 		return narrate.Counters
 	case kind == written.Opaque, d.firstState != nil: // its initial value is one for all keys together
 		return 0

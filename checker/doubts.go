@@ -21,12 +21,16 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		return
 	}
 	d := o.modelOf(v)
-	if text := apparentLossWarning(h, d, v); text != "" {
+	if text := apparentLossWarning(h, d, &o, v); text != "" {
 		v.Warn(CodeMaybeLost, text)
 	}
+	v.LossOpen = leavesLossOpen(h, o.indexOf(h, Model{d}), v.CompletedByLog())
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
 	if failed := safely(func() { v.setFailovers(h, o.accountOf(h, Model{d})) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
+	}
+	if d.leaders {
+		v.warnOfDeposedController(h)
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys

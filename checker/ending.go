@@ -3,12 +3,11 @@ package checker
 import (
 	"context"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -17,9 +16,10 @@ import (
 // ending_unread.go for nodes that may be stuck, and ending_unseen.go for writes that may be lost.
 type ending struct {
 	*check
-	final int32
-	keys  []keyAccesses
-	work  int // see mostEndingWork
+	final  int32
+	writes *written.Index
+	keys   []keyAccesses
+	work   int // see mostEndingWork
 }
 
 // keyAccesses has the successful reads of a key, and its changes that did not fail, in order of invocation.
@@ -32,6 +32,7 @@ type keyAccesses struct {
 // keyAccess is an operation, and what it wrote to a key or read there.
 type keyAccess struct {
 	op    int32
+	at    recorded.NodeAndPath
 	state keyState
 }
 
@@ -53,6 +54,7 @@ func newEnding(h *histories.History, d *descriptor, o Options, v *Verdict) *endi
 	if e.model, e.spec, err = newSpec(e.h, &o); err != nil {
 		return e
 	}
+	e.writes = e.index()
 	e.faults = recorded.Faults(h)
 	if e.hasSteps() {
 		e.addSteps()
@@ -87,9 +89,9 @@ func (e *ending) addOperations() {
 		switch {
 		case op.Outcome == histories.Failed:
 		case op.F != histories.Read && acts[op.F] != model.ActRead:
-			k.changes = append(k.changes, keyAccess{int32(i), keyState{value: order.Written(op)}})
+			k.changes = append(k.changes, keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{value: model.Written(op)}})
 		case op.Outcome == histories.Happened && !model.SkipsRead(&e.spec, op, model.ActRead):
-			k.reads = append(k.reads, keyAccess{int32(i), keyState{value: op.Result}})
+			k.reads = append(k.reads, keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{value: op.Result}})
 		}
 	}
 }
@@ -104,7 +106,7 @@ func (e *ending) addSteps() {
 		for n, to := stepsOf(e.h, op); n < to && op.Outcome != histories.Failed; n++ {
 			s := e.h.Data.Step(n)
 			k := &e.keys[s.Key]
-			access := keyAccess{int32(i), keyState{s.Value, s.Prefix}}
+			access := keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{s.Value, s.Prefix}}
 			if s.Changes() {
 				k.changes = append(k.changes, access)
 			} else if answered {
@@ -169,19 +171,15 @@ func (e *ending) firstAbsent(k *keyAccesses, read keyAccess) int32 {
 
 // firstNewer is missedBy for registers.
 func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
-	written := int32(-1)
-	for _, change := range k.changes {
-		if change.state == read.state && !e.operation(read).Precedes(e.operation(change)) {
-			written = max(written, e.operation(change).Completed)
-		}
+	key := written.Key(k.index)
+	if e.hasSteps() {
+		key = ^key
 	}
-	newer := sort.Search(len(k.changes), func(i int) bool { return e.operation(k.changes[i]).Invoked > written })
-	for _, change := range k.changes[newer:] {
-		if e.wasDue(change, read) {
-			return change.op
-		}
+	missed := e.writes.Register(key).MissedAcknowledgement(written.Entry{Operation: e.operation(read), Datum: read.state.value})
+	if missed == nil {
+		return noOp
 	}
-	return noOp
+	return recorded.IndexOf(e.h, missed)
 }
 
 // mostEndingWork limits the searches of fitsChanges. Each counts as the changes of its key.

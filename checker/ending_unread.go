@@ -80,17 +80,19 @@ func someOf(names []string) string {
 // path of leaders, only the last node counts.
 func (e *ending) lastReadsBeforeFinal(k *keyAccesses, ofLeaders []bool) (reads []keyAccess) {
 	seen := map[recorded.NodeAndPath]bool{}
-	for _, read := range slices.Backward(k.reads) {
-		op := e.operation(read)
-		at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
-		if ofLeaders[op.Path] {
+	var previous recorded.NodeAndPath
+	for n, read := range slices.Backward(k.reads) {
+		at := read.at
+		if ofLeaders[at.Path] {
 			at.Node = 0
 		}
-		if seen[at] {
+		isRepeated := n < len(k.reads)-1 && at == previous
+		previous = at
+		if isRepeated || seen[at] {
 			continue
 		}
 		seen[at] = true
-		if op.Invoked <= e.final {
+		if e.operation(read).Invoked <= e.final {
 			reads = append(reads, read)
 		}
 	}

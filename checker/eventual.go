@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -20,8 +21,12 @@ func (j *judgement) judgeEventual() string {
 	doubt := ""
 	broken := ""
 	readAt := j.lastReadsOfNodes()
+	needsEveryNode := sync.OnceValue(j.needsEveryNode)
 	for key, ops := range j.view.Keys {
 		reads, changes, missing := j.finalReadsAndChanges(ops, readAt)
+		if missing != "" && len(reads) > 0 && !needsEveryNode() {
+			missing = ""
+		}
 		answer := Holds
 		why := ""
 		var proof []int32

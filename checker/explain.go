@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
@@ -20,6 +21,7 @@ type explainer struct {
 	h      *histories.History
 	faults []recorded.Fault
 	order  *order.Result
+	index  *written.Index
 	// wrong, if it is set, returns the stale and contradictory reads.
 	wrong func() []incident.WrongRead
 	gone  []int32 // lost writes, see Options
@@ -205,6 +207,9 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	var b strings.Builder
 	b.WriteString(x.text(s.Op))
 	known := fmt.Sprintf(", though %s had been", short(h.Data.Unpack(order.WroteOrSaw(&x.h.Operations[s.Missed]))))
+	if h.Functions[missed.F] == functions.Delete.Name() {
+		known = ", though a delete had been"
+	}
 	if missed.F == histories.Read {
 		known += " read"
 	} else {
@@ -224,19 +229,45 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	}
 	if len(proof) > 0 {
 		b.WriteString("; in every order of the writes, this or another final read is stale")
-	} else {
+	} else if x.order != nil {
 		proof = x.order.ProofOfOrder(s.Op, s.Missed)
 	}
 	b.WriteString(x.during(s.Op, s.Missed))
 	proof, others := lastFew(proof, s.Op)
 	b.WriteString(others)
-	ops := append([]int32{s.Op, s.Missed}, proof...)
+	ops := slices.Concat([]int32{s.Op, s.Missed}, proof, x.sightingOf(read, missed))
 	for _, i := range []int32{s.Op, s.Missed} {
-		if write := x.order.Writer(i); write != noOp {
+		if write := x.writerOf(i); write != noOp {
 			ops = append(ops, write)
 		}
 	}
 	return Anomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
+}
+
+// sightingOf returns the read which shows that the first write of a stale value came before the missed one, if the value
+// itself does not name its write, and no acknowledgement shows that.
+func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
+	values := x.index.Register(written.Key(read.Key))
+	if x.order != nil && !values.IsRepeated(read.Result) {
+		return nil
+	}
+	v := values.ValueOf(read.Result)
+	if v.Shown == nil || v.Write.Precedes(missed) {
+		return nil
+	}
+	return []int32{recorded.IndexOf(x.h, v.Write), recorded.IndexOf(x.h, v.Shown)}
+}
+
+// writerOf returns the write whose value an operation has, or noOp.
+func (x *explainer) writerOf(i int32) int32 {
+	if x.order != nil {
+		return x.order.Writer(i)
+	}
+	read := &x.h.Operations[i]
+	if write := x.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, read.Completed); write != nil && read.F == histories.Read {
+		return recorded.IndexOf(x.h, write)
+	}
+	return noOp
 }
 
 // flaw describes a violation of one order.
@@ -308,7 +339,7 @@ func (x *explainer) failedWrites(f *order.Flaw) (failed []int32) {
 	read := &x.h.Operations[f.Ops[len(f.Ops)-1]]
 	for j := 0; j < len(x.h.Operations) && f.Why == "" && len(failed) < maxListed; j++ {
 		w := &x.h.Operations[j]
-		if w.Outcome == histories.Failed && w.Key == read.Key && (w.F == histories.Write || w.F == histories.CAS) && order.Written(w) == read.Result {
+		if w.Outcome == histories.Failed && w.Key == read.Key && (w.F == histories.Write || w.F == histories.CAS) && model.Written(w) == read.Result {
 			failed = append(failed, int32(j))
 		}
 	}
@@ -330,7 +361,7 @@ func (x *explainer) phantom(f *order.Flaw, failed []int32) string {
 	op := &x.h.Operations[i]
 	for j := range x.h.Operations {
 		w := &x.h.Operations[j]
-		if a, b := x.h.Data.Unpack(order.Written(w)), x.h.Data.Unpack(op.Result); order.Writes(w) && w.Key == op.Key && a != b && a.String() == b.String() {
+		if a, b := x.h.Data.Unpack(model.Written(w)), x.h.Data.Unpack(op.Result); order.Writes(w) && w.Key == op.Key && a != b && a.String() == b.String() {
 			return fmt.Sprintf("%s, a value that was never written: it is a %s, and the write of the %s %s is another value", x.text(i), b.Kind(), a.Kind(), a)
 		}
 	}

@@ -73,7 +73,8 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 	wrong := map[int32]leaders.WrongReads{}
 	for _, e := range v.Episodes {
 		if e.DeposedLeader {
-			wrong[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key}
+			age := int64(*cmp.Or(e.StalenessMS, new(0.0)) * 1e6)
+			wrong[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key, StaleFor: age}
 		} else if e.Open != nil {
 			wrong[int32(e.LastEvent)] = leaders.WrongReads{}
 		}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -78,7 +78,7 @@ func newHolding(h *histories.History, log *histories.Log) *holding {
 func (x *holding) holds(op *histories.Operation) (writes, held bool) {
 	switch op.F {
 	case histories.Write, histories.CAS:
-		return true, x.held[keyedDatum{op.Key, order.Written(op)}]
+		return true, x.held[keyedDatum{op.Key, model.Written(op)}]
 	case histories.Txn:
 		for n, to := stepsOf(x.h, op); n < to; n++ {
 			if s := x.h.Data.Step(n); s.Changes() {

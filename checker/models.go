@@ -21,18 +21,18 @@ var (
 	VersionedRegister = Model{objects(model.VersionedRegister, register)}
 	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, causal: true, end: endOfRegister})}
 	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
-	Counter           = Model{objects(model.Counter, descriptor{values: written.Counter, growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{values: written.Counter, end: endOfCounter})})}
-	Set               = Model{objects(model.Set, descriptor{values: written.Set, growth: setGrowth{}, collects: true, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
+	Counter           = Model{objects(model.Counter, descriptor{values: written.Counters, growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{values: written.Counters, end: endOfCounter})})}
+	Set               = Model{objects(model.Set, descriptor{values: written.Sets, growth: setGrowth{}, collects: true, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
 	Queue             = Model{objects(model.Queue, descriptor{unordered: objects(model.UnorderedQueue, descriptor{})})}
 	UnorderedQueue    = Model{objects(model.UnorderedQueue, descriptor{})}
 	PriorityQueue     = Model{objects(model.PriorityQueue, descriptor{})}
 	Stack             = Model{objects(model.Stack, descriptor{})}
 	// KeyValue is the value of a key that can be read, written, deleted and appended to:
 	// strings to strings, and elements to lists. A cas works as on a register.
-	KeyValue = Model{objects(model.KeyValue, descriptor{values: written.Register, mayBeZero: true})}
+	KeyValue = Model{objects(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true})}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{objects(model.Registers, descriptor{values: written.Register, firstState: firstOfSteps, causal: true})}
+	Registers = Model{objects(model.Registers, descriptor{values: written.Registers, firstState: firstOfSteps, causal: true})}
 	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
 	// returns a token, an integer greater than all before, so that a store can reject
 	// earlier holders of the lock. To check whether two clients ever held it at once, use
@@ -94,6 +94,8 @@ type descriptor struct {
 	users bool
 	// leaders is set if the values of a register are leaders.
 	leaders bool
+	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
+	hasStaleValues bool
 	// growth is set if an object may only grow, which decides its weaker levels without a search.
 	growth growth
 	// causal lets the model be checked against Sequential and the causal levels.
@@ -131,7 +133,7 @@ func collecting(d *descriptor) *descriptor {
 
 // withOffsets marks a model whose polls return single messages of a log.
 func withOffsets(d *descriptor) *descriptor {
-	d.values = written.Register
+	d.values = written.Registers
 	return d
 }
 
@@ -156,3 +158,6 @@ func checkedAsWhole(name string, of Subject, judge func(*check, context.Context,
 		functions: functions.Names(has...), judgeWhole: judge, searched: searched,
 	}
 }
+
+// hasRegistersInSteps reports whether transactions read and write registers, which may have initial values.
+func (d *descriptor) hasRegistersInSteps() bool { return d.subject == OfTransactions && !d.collects }

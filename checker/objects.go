@@ -41,6 +41,9 @@ func (j *judgement) judgeObject(ctx context.Context) {
 			j.answers[OrderedLag] = Violated
 		}
 	}
+	if j.model.hasStaleValues {
+		j.measureByValue(ctx)
+	}
 	if j.model.invariant != nil {
 		j.model.invariant(j, ctx)
 	}

@@ -48,5 +48,6 @@ type Options struct {
 	logged  bool    // the system's own log may contradict the history
 	lost    []int32 // the invocations of writes that count as failed because they were lost, in order
 	account *sharedAccount
+	index   *sharedIndex
 	losses  *narrate.Losses // gets the lost writes, unless it is nil
 }

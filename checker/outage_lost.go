@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
@@ -94,7 +93,7 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 			return f.Hits(h.Nodes[op.Node])
 		case roles.Reads(op) && !f.Hits(h.Nodes[op.Node]):
 			last := writes[len(writes)-1]
-			if op.Key == last.Key && op.Result == order.Written(last) {
+			if op.Key == last.Key && op.Result == model.Written(last) {
 				return true
 			}
 		}
@@ -117,8 +116,8 @@ func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict
 		lost = addsInNoFinalRead(h)
 		complete = true
 	case spec.Model.Register && !d.leaders:
-		lost = slices.Collect(maps.Keys(findRolledBack(h, &spec).lost))
-		for write := range findApparentLoss(h, v).Writes {
+		lost = slices.Collect(maps.Keys(findRolledBack(h, o.indexOf(h, Model{d})).lost))
+		for write := range findApparentLoss(h, d, &o, v).Writes {
 			invoked[write.Invoked] = true
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -124,7 +124,7 @@ func newLogIndex(h *histories.History, log *histories.Log) *logIndex {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.F == histories.Write || op.F == histories.CAS {
-			at := keyedDatum{op.Key, order.Written(op)}
+			at := keyedDatum{op.Key, model.Written(op)}
 			x.writers[at] = append(x.writers[at], int32(i))
 		}
 		if op.Version != histories.UnknownVersion {
@@ -136,7 +136,7 @@ func newLogIndex(h *histories.History, log *histories.Log) *logIndex {
 
 // resolve settles a write of unknown outcome.
 func (x *logIndex) resolve(r *resolution, op *histories.Operation) {
-	at := keyedDatum{op.Key, order.Written(op)}
+	at := keyedDatum{op.Key, model.Written(op)}
 	entries := x.byValue[at]
 	switch {
 	case len(entries) == 0 && x.log.Complete:
@@ -179,7 +179,7 @@ func (x *logIndex) transaction(r *resolution, op *histories.Operation, all, cert
 // compare checks a write whose outcome its client knows against the log.
 func (x *logIndex) compare(r *resolution, i int32) {
 	op := &x.h.Operations[i]
-	at := keyedDatum{op.Key, order.Written(op)}
+	at := keyedDatum{op.Key, model.Written(op)}
 	entries := x.byValue[at]
 	happened := op.Outcome == histories.Happened
 	switch {

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -26,7 +27,7 @@ func (c *check) nameRolledBack(v *Verdict) {
 			}
 		}
 	case c.spec.Model.Register:
-		if r := findRolledBack(c.h, &c.spec); len(r.lost) > 0 {
+		if r := findRolledBack(c.h, c.index()); len(r.lost) > 0 {
 			lost = Lost{len(r.lost), r.acknowledged}
 			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
 			if losses := c.options.losses; losses != nil {
@@ -57,7 +58,7 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 	}
 	return fmt.Sprintf(
 		"the first lost write is that of %s, acknowledged in event %d; the read in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
-		h.Data.Unpack(order.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
+		h.Data.Unpack(model.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
 }
 
 // rollbackFinder finds writes to registers that were rolled back. An old value alone may be lag, a cache,
@@ -72,37 +73,23 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 //     returned a later write of its own.
 type rollbackFinder struct {
 	h            *histories.History
-	writes       [][]int32        // the acknowledged ones, by key
-	reads        []int32          // of values whose write is known
-	lifetimes    []*valueLifetime // of these reads and of the writes, by index into History.Operations
+	writes       [][]int32                // the acknowledged ones, by key
+	reads        []int32                  // of values whose write is known
+	values       []*written.Value         // of these reads and of the writes, by index into History.Operations
+	lastSwaps    map[*written.Value]int32 // when the last compare-and-set that succeeded on a value began
 	acknowledged int
 	lost         map[int32]int32      // for each write, a read that shows its loss
 	disruptions  [][]histories.Moment // by node
 }
 
-// valueLifetime is what became of one value of a register. Its numbers are positions.
-type valueLifetime struct {
-	write       *histories.Operation // nil for the initial value
-	began       int32
-	effectiveBy int32 // by when it had certainly taken effect
-	// When the last read of it began, and the last one at another node than the write's.
-	lastRead, lastReadElsewhere int32
-	lastSwap                    int32 // when the last compare-and-set that succeeded on it began
-}
-
-func findRolledBack(h *histories.History, s *model.Spec) *rollbackFinder {
-	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
+func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
+	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Value]int32{}}
 	if len(h.Faults) == 0 {
 		return r
 	}
-	r.lifetimes = make([]*valueLifetime, len(h.Operations))
-	for key, ops := range order.NewView(h, order.EveryPath).Keys {
-		r.followValues(s, int32(key), ops)
-	}
-	for i, f := range r.lifetimes {
-		if f != nil && h.Operations[i].F == histories.Read {
-			r.reads = append(r.reads, int32(i))
-		}
+	r.values = make([]*written.Value, len(h.Operations))
+	for i := range int32(len(h.Operations)) {
+		r.addOperation(index, i)
 	}
 	r.findDisruptions()
 	r.findLostAtNextLeader()
@@ -111,55 +98,22 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbackFinder {
 	return r
 }
 
-// followValues sets the lifetimes of the operations on a key. If a value repeats, its reads get none.
-func (r *rollbackFinder) followValues(s *model.Spec, key int32, ops []int32) {
-	values := []histories.Datum{s.Start(key)}
-	var writes []int32
-	for _, i := range ops {
-		if op := &r.h.Operations[i]; order.Writes(op) {
-			values = append(values, order.Written(op))
-			writes = append(writes, i)
-		}
-	}
-	placeOf := model.FirstPlaces(values)
-	lifetimes := make([]valueLifetime, len(values))
-	lifetimes[0] = valueLifetime{began: -1, effectiveBy: -1}
-	repeats := false
-	for n, i := range writes {
-		op := &r.h.Operations[i]
-		place := int32(n + 1)
-		repeats = repeats || placeOf(values[place]) != place
-		lifetimes[place] = valueLifetime{write: op, began: op.Invoked, effectiveBy: op.Completed}
-		r.lifetimes[i] = &lifetimes[place]
-		if op.Outcome == histories.Happened {
-			r.acknowledged++
-			r.writes[key] = append(r.writes[key], i)
-		}
-	}
-	if repeats {
+// addOperation looks up the value of a successful operation. It leaves out the reads of keys whose values repeat.
+func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
+	op := &r.h.Operations[i]
+	if op.Outcome != histories.Happened {
 		return
 	}
-	for _, i := range ops {
-		op := &r.h.Operations[i]
-		if op.F == histories.CAS && op.Outcome == histories.Happened {
-			if place := placeOf(op.Argument); place >= 0 {
-				lifetimes[place].lastSwap = op.Invoked
-			}
-		}
-		if op.F != histories.Read || model.SkipsRead(s, op, model.ActRead) {
-			continue
-		}
-		place := placeOf(op.Result)
-		if place < 0 {
-			continue
-		}
-		f := &lifetimes[place]
-		r.lifetimes[i] = f
-		f.effectiveBy = min(f.effectiveBy, max(f.began, op.Completed))
-		f.lastRead = op.Invoked
-		if f.write != nil && f.write.Node != op.Node {
-			f.lastReadElsewhere = op.Invoked
-		}
+	register := index.Register(written.Key(op.Key))
+	r.values[i] = register.ValueOf(order.WroteOrSaw(op))
+	if op.F == histories.CAS {
+		r.lastSwaps[register.ValueOf(op.Argument)] = op.Invoked
+	}
+	if order.Writes(op) {
+		r.acknowledged++
+		r.writes[op.Key] = append(r.writes[op.Key], i)
+	} else if !register.HasRepeats() && index.IsInformative(op) && register.Explains(written.Entry{Operation: op, Datum: op.Result}) {
+		r.reads = append(r.reads, i)
 	}
 }
 
@@ -213,29 +167,26 @@ func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (
 	proof, known := p[at]
 	stillValid := known && r.keptStateBetween(proof, op)
 	if stillValid && r.h.Operations[proof].Precedes(op) {
-		position = max(0, r.lifetimeOf(proof).began)
+		position = max(0, r.values[proof].Begun)
 	}
-	if counts && (!stillValid || r.lifetimeOf(read).began > r.lifetimeOf(proof).began) {
+	if counts && (!stillValid || r.values[read].Begun > r.values[proof].Begun) {
 		p[at] = read
 	}
 	return position
 }
 
-// lifetimeOf returns the lifetime of the value that an operation wrote or read.
-func (r *rollbackFinder) lifetimeOf(i int32) *valueLifetime { return r.lifetimes[i] }
-
 // markLost records the writes that are certainly newer than what a read returned, and were
 // acknowledged before a position. It goes backwards, and stops at one that survived, which may
 // have overwritten the earlier ones.
-func (r *rollbackFinder) markLost(read, before int32, survived func(*valueLifetime) bool) {
-	all, known := r.writes[r.h.Operations[read].Key], r.lifetimeOf(read).effectiveBy
+func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Value) bool) {
+	all, known := r.writes[r.h.Operations[read].Key], r.values[read].Known
 	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
 	for _, write := range slices.Backward(all[:n]) {
-		f := r.lifetimeOf(write)
-		if _, done := r.lost[write]; done || f.began <= known || survived(f) {
+		f := r.values[write]
+		if _, done := r.lost[write]; done || f.Begun <= known || survived(f) {
 			return
 		}
-		if f.write.Completed < before {
+		if f.Write.Completed < before {
 			r.lost[write] = read
 		}
 	}
@@ -260,11 +211,11 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 	proofs := newestReads{}         // reads of the leader's own latest write
 	shown := map[nodeAndKey]int32{} // when the newest write began that was returned, on any path
 	for _, i := range r.reads {
-		op, f := &r.h.Operations[i], r.lifetimeOf(i)
+		op, f := &r.h.Operations[i], r.values[i]
 		at := nodeAndKey{op.Node, op.Key}
 		newest := shown[at]
-		if f.began > newest {
-			shown[at] = f.began
+		if f.Begun > newest {
+			shown[at] = f.Begun
 		}
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
 			clear(proofs)
@@ -272,11 +223,11 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		if now == 0 || cached[op.Path] || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		readsOwnWrite := f.write != nil && f.write.Node == op.Node
-		neverShowedNewer := newest == 0 || newest <= f.effectiveBy
+		readsOwnWrite := f.Write != nil && f.Write.Node == op.Node
+		neverShowedNewer := newest == 0 || newest <= f.Known
 		if passed := r.appliedBefore(proofs, i, readsOwnWrite); passed > 0 && neverShowedNewer {
-			r.markLost(i, passed, func(f *valueLifetime) bool {
-				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.lastReadElsewhere > op.Invoked
+			r.markLost(i, passed, func(f *written.Value) bool {
+				return r.h.Nodes[f.Write.Node] != terms[now-1].Node || f.LastReadElsewhere > op.Invoked
 			})
 		}
 	}
@@ -313,9 +264,9 @@ func (r *rollbackFinder) findLostAfterFault() {
 			reg.passed = map[recorded.NodeAndPath]int32{}
 		}
 		if last, known := reg.last[at]; known && r.h.Operations[last].Precedes(op) {
-			had := r.lifetimeOf(last)
-			undidOwnWrite := r.lifetimeOf(i).effectiveBy < had.began && had.write.Node == op.Node
-			meanwhile := func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.began < f.Stop }
+			had := r.values[last]
+			undidOwnWrite := r.values[i].Known < had.Begun && had.Write.Node == op.Node
+			meanwhile := func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.Begun < f.Stop }
 			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
 				reg.back = op.Invoked
 			}
@@ -334,14 +285,14 @@ func (r *rollbackFinder) findLostAfterFault() {
 			all = all && r.h.Operations[read].Invoked >= reg.back
 		}
 		if all {
-			r.markLost(newest, min(reg.back, max(passed, r.lifetimeOf(newest).lastSwap)), func(f *valueLifetime) bool { return f.lastRead > op.Invoked })
+			r.markLost(newest, min(reg.back, max(passed, r.lastSwaps[r.values[newest]])), func(f *written.Value) bool { return f.LastRead > op.Invoked })
 		}
 	}
 }
 
 // maybeNewerRead returns the one of two reads whose value may be the newer.
 func (r *rollbackFinder) maybeNewerRead(a, b int32) int32 {
-	if cmp.Or(cmp.Compare(r.lifetimeOf(a).effectiveBy, r.lifetimeOf(b).effectiveBy), cmp.Compare(b, a)) > 0 {
+	if cmp.Or(cmp.Compare(r.values[a].Known, r.values[b].Known), cmp.Compare(b, a)) > 0 {
 		return a
 	}
 	return b
@@ -371,6 +322,6 @@ func (r *rollbackFinder) findLostAtFinalReads() {
 		}
 	}
 	for _, read := range newest {
-		r.markLost(read, final+1, func(*valueLifetime) bool { return false })
+		r.markLost(read, final+1, func(*written.Value) bool { return false })
 	}
 }

@@ -21,11 +21,11 @@ func (r *rollbackFinder) pathsBehindTheirNodes() []bool {
 		op := &r.h.Operations[i]
 		at := nodeAndKey{op.Node, op.Key}
 		earlier, known := newest[at]
-		if !known || !r.keptStateBetween(earlier, op) || r.lifetimeOf(i).began > r.lifetimeOf(earlier).began {
+		if !known || !r.keptStateBetween(earlier, op) || r.values[i].Begun > r.values[earlier].Begun {
 			newest[at] = i
 			continue
 		}
-		if other := &r.h.Operations[earlier]; other.Path != op.Path && other.Precedes(op) && r.lifetimeOf(i).effectiveBy < r.lifetimeOf(earlier).began {
+		if other := &r.h.Operations[earlier]; other.Path != op.Path && other.Precedes(op) && r.values[i].Known < r.values[earlier].Begun {
 			behind[op.Path] = true
 		}
 	}

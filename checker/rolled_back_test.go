@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -152,7 +153,7 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for write := range findRolledBack(h, &s).lost {
+		for write := range findRolledBack(h, written.NewIndex(h, Register.rolesIn(h), written.Registers, s)).lost {
 			found++
 			if value, _ := h.Data.Unpack(h.Operations[write].Argument).AsInt(); !discarded[value] {
 				t.Fatalf("seed %d: %d was kept: %s", seed, value, strings.Join(steps, "; "))

@@ -79,6 +79,9 @@ func TestConvergenceOfRegisters(t *testing.T) {
 		{"write 1; 1: read 1; final-reads", o, "undecided"},
 		{"write 1; 1: read 1; final-reads; 2: read 1", o, "holds"}, // clients may leave
 		{"write 1; b read 1; final-reads; a read 1", o, "undecided"},
+		{"a write 1; final-reads; a read 1; b read nil fail", o, "holds"},
+		{"a write 1; b read nil; final-reads; a read 1; b read nil fail", o, "undecided"},
+		{"a leads; a write 1; b leads; b write 2; final-reads; b read 2", o, "holds"},
 		// Without the event, the last read of each client counts, unless it went on under another number.
 		{"1: read nil; write 1; 2: read 1", o, "undecided"},
 		{"1: read nil; 1: write 2 info; write 1; 2: read 1", o, "holds"},

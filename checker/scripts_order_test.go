@@ -110,7 +110,7 @@ func TestReadsThatAreStaleByTheirValues(t *testing.T) {
 	} {
 		found := orderOf(t, script)
 		before := len(order.MeasureStaleness(found).Stale)
-		more := found.MeasureByValue(0)
+		more := found.MeasureByValue(checkOf(t, script, Options{}).index(), 0)
 		if got := len(order.MeasureStaleness(found).Stale); got != want || more != (got > before) {
 			t.Errorf("%s: %d stale reads, then %v and %d, want %d", script, before, more, got, want)
 		}

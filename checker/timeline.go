@@ -4,6 +4,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -102,8 +103,9 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if len(paths) < 2 || tooManyPaths(h, paths) {
 		paths = []int16{order.EveryPath}
 	}
+	index := o.indexOf(h, Register)
 	for _, p := range paths {
-		t.measure(h, &s, p)
+		t.measure(h, &s, onPath(index, p), p)
 	}
 	return t, nil
 }
@@ -129,7 +131,7 @@ func (t *Timeline) place(h *histories.History, s *model.Spec) {
 
 // measure records what the reads of one path missed and contradict, as in the verdict on
 // that path.
-func (t *Timeline) measure(h *histories.History, s *model.Spec, path int16) {
+func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.Index, path int16) {
 	v := order.NewView(h, path)
 	found := order.Find(&v, s, histories.Open)
 	for _, f := range found.Flaws {
@@ -143,7 +145,7 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, path int16) {
 		t.Broken[last] = Kind(f.Kind)
 	}
 	for key := range v.Keys {
-		found.MeasureByValue(int32(key))
+		found.MeasureByValue(index, int32(key))
 	}
 	for _, r := range order.MeasureStaleness(found).Stale {
 		t.Seen[r.Op].Missed, t.Seen[r.Op].Lag, t.Seen[r.Op].Behind = r.Missed, r.Lag, r.Behind

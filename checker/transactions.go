@@ -87,7 +87,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		}
 	}
 	if !found.Measured {
-		stale = c.withStaleAtOldLeaders(nil, order.EveryPath)
+		stale = c.withStaleAtOldLeaders(nil, order.EveryPath, false)
 	}
 	// A lost write breaks linearizability too, but perhaps by a cycle that is allowed.
 	if !c.partial && !c.allows(KindLostCommit) && (v.Levels[Linearizable] != Holds || len(c.options.Allowed) > 0) {

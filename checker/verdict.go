@@ -149,6 +149,8 @@ type Verdict struct {
 	// MayHide is set if the anomalies that were found may hide other kinds; see
 	// Options.Allowed.
 	MayHide bool `json:"may_hide,omitempty"`
+	// LossOpen is set if some paths lack a write, and the linearizable ones did not read its key after that.
+	LossOpen bool `json:"loss_open,omitempty"`
 	// BoundUndecided is set if it is not known whether Options.MaxStaleness was kept.
 	BoundUndecided bool `json:"bound_undecided,omitempty"`
 	// Advice suggests what to do about broken promises, written by people who know the

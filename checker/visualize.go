@@ -72,7 +72,7 @@ func withWriters(h *histories.History, operations []int32) []int32 {
 	}
 	for _, i := range operations {
 		if op := &h.Operations[i]; order.Writes(op) {
-			delete(missing, cell{op.Key, order.Written(op)})
+			delete(missing, cell{op.Key, model.Written(op)})
 		}
 	}
 	out := slices.Clone(operations)
@@ -81,7 +81,7 @@ func withWriters(h *histories.History, operations []int32) []int32 {
 		if len(missing) == 0 {
 			break
 		}
-		if at := (cell{op.Key, order.Written(op)}); order.Writes(op) && missing[at] {
+		if at := (cell{op.Key, model.Written(op)}); order.Writes(op) && missing[at] {
 			out = append(out, int32(i))
 			delete(missing, at)
 		}

@@ -18,7 +18,7 @@ import (
 
 // wholeHistory judges a history whose keys cannot be checked separately.
 func (c *check) wholeHistory(ctx context.Context) (*Verdict, error) {
-	if c.options.Default != histories.Nil || len(c.options.Initial) > 0 {
+	if (c.options.Default != histories.Nil || len(c.options.Initial) > 0) && !c.model.hasRegistersInSteps() {
 		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
 	}
 	if e := c.options.Engine; e != "" && e != EngineAuto && e != EngineFast {

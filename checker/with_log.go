@@ -52,6 +52,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	o.logged = true
 	o.losses = &narrate.Losses{ByLog: true}
 	o.account = &sharedAccount{h: h}
+	o.index = &sharedIndex{h: h}
 	v, err := checkSeen(ctx, h, o)
 	if err != nil {
 		return nil, err

@@ -237,6 +237,9 @@ func (b *Builder) invoke(e *Event, d *draft, c *client, position int32, line int
 	return nil
 }
 
+// fewKeys is how many keys are compared sooner than one is hashed.
+const fewKeys = 8
+
 // key returns the number of a key. Either all operations have one or none.
 func (b *Builder) key(k Value, position int32, line int) (int32, error) {
 	if b.operations.n == 0 {
@@ -251,6 +254,11 @@ func (b *Builder) key(k Value, position int32, line int) (int32, error) {
 	}
 	if b.keyless && len(b.keys) == 1 {
 		return 0, nil
+	}
+	if len(b.keys) <= fewKeys {
+		if i := slices.Index(b.keys, k); i >= 0 {
+			return int32(i), nil
+		}
 	}
 	i, ok := b.keyIndex[k]
 	if !ok {

@@ -47,6 +47,7 @@ func (c *chunks) reserve(n int) {
 		return
 	}
 	all := make([]Operation, 0, max(n, c.n))
+	preferHugePages(all)
 	for i, chunk := range c.full {
 		all = append(all, chunk...)
 		c.full[i] = nil

@@ -34,7 +34,7 @@ func (a ask) text() string {
 	case checker.AboutOutages:
 		return "outage at most " + a.limit.String()
 	case checker.AboutOverlap:
-		return "overlap at most " + a.limit.String()
+		return conditions[a.about].text + a.limit.String()
 	}
 	return conditions[a.about].text
 }

@@ -2,10 +2,11 @@ package policy
 
 import (
 	"fmt"
-	"maps"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
@@ -32,74 +33,92 @@ func ParseCondition(name string) (checker.About, error) {
 	return "", fmt.Errorf("unknown condition %q; %s", name, suggest.Among(name, Conditions()))
 }
 
-// conditions has what each requires, and its check. That answers Holds only if the verdict would have shown the opposite.
-// Verdict.JudgeLeaders checks those about leaders.
-var conditions = map[checker.About]struct {
-	text  string
-	check func(*checker.Verdict) (_ checker.Answer, why string)
-}{
-	checker.AboutStaleLeader: {"no stale-leader reads", nil},
-	checker.AboutDivergence:  {"no divergence", noDivergence},
-	checker.AboutLostWrites:  {"no lost writes", noLostWrites},
-	checker.AboutOneLeader:   {"one leader at a time", nil},
-	checker.AboutUntested:    {"a test of stale-leader reads", nil},
+// condition is all that differs between the requirements on a whole history. Each check answers Holds only if the
+// record would have shown the opposite.
+type condition struct {
+	// text says what is required, and electionText replaces it for an election. A limit may follow.
+	text, electionText string
+	// ofData checks the reads and writes of a history, and so does not apply to an election. If it is nil, the condition
+	// is about leaders, and Verdict.JudgeLeaders checks it for both.
+	ofData func(*checker.Verdict) (_ checker.Answer, why string)
+	// concerns reports whether an episode of a store is about the condition.
+	concerns func(*checker.Episode, checker.Answer) bool
+	// overlapBreaks reports whether an overlap in an election breaks it.
+	overlapBreaks func(t checker.Takeover, limit time.Duration) bool
+	// logsBreak reports whether a finding in servers' logs breaks it. ofLogs gives the answer if none does. Both are nil if
+	// logs say nothing about it.
+	logsBreak func(found forensics.Finding, limit time.Duration) bool
+	ofLogs    func(*forensics.Report) (_ checker.Answer, why string)
 }
 
-// pathVerdicts returns the verdicts of the paths, or the whole verdict if it has none.
-func pathVerdicts(v *checker.Verdict) []*checker.Verdict {
-	if len(v.Paths) == 0 {
-		return []*checker.Verdict{v}
-	}
-	return slices.Collect(maps.Values(v.Paths))
+var conditions = map[checker.About]condition{
+	checker.AboutStaleLeader: {
+		text:          "no stale-leader reads",
+		electionText:  "no overlap of leaders",
+		concerns:      isOfOldLeader,
+		overlapBreaks: func(t checker.Takeover, _ time.Duration) bool { return t.Overlapped },
+		logsBreak: func(found forensics.Finding, _ time.Duration) bool {
+			return found.Kind == forensics.Deposed || found.Kind == forensics.StaleLeader
+		},
+		ofLogs: leftOpen("these files do not show that a node still led after another had taken over, and they contain no reads that could rule it out"),
+	},
+	checker.AboutOverlap: {
+		text:          "overlap at most ",
+		concerns:      isOfOldLeader,
+		overlapBreaks: func(t checker.Takeover, limit time.Duration) bool { return exceeds(&t.OverlapMS, limit) },
+		logsBreak: func(found forensics.Finding, limit time.Duration) bool {
+			return found.DeposedLeader != nil && exceeds(found.DeposedLeader.OverlapMS, limit)
+		},
+		ofLogs: leftOpen("these files show no longer overlap, but not every overlap leaves a trace in them"),
+	},
+	checker.AboutOneLeader: {
+		text:          "one leader at a time",
+		concerns:      func(*checker.Episode, checker.Answer) bool { return true },
+		overlapBreaks: func(t checker.Takeover, _ time.Duration) bool { return t.IsUnsafe() },
+	},
+	checker.AboutUntested: {
+		text:         "a test of stale-leader reads",
+		electionText: "a living leader replaced",
+	},
+	checker.AboutDivergence: {
+		text:      "no divergence",
+		ofData:    noDivergence,
+		concerns:  isMoreThanLag,
+		logsBreak: func(found forensics.Finding, _ time.Duration) bool { return found.Kind.Divergence() },
+		ofLogs:    noDivergenceInLogs,
+	},
+	checker.AboutLostWrites: {
+		text:      "no lost writes",
+		ofData:    noLostWrites,
+		concerns:  isMoreThanLag,
+		logsBreak: func(found forensics.Finding, _ time.Duration) bool { return found.Kind == forensics.LostRecords },
+		ofLogs:    leftOpen("these files show no loss of committed records, but do not say which writes were acknowledged"),
+	},
 }
 
-func noDivergence(v *checker.Verdict) (checker.Answer, string) {
-	for _, of := range []*checker.Verdict{v, v.CompletedByLog()} {
-		for _, name := range paths(of) {
-			if path := of.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
-				return checker.Violated, "path " + name + ": " + path.Reason
-			}
-		}
-		if of.Verdict == checker.ClassDivergent || of.LostText() != "" {
-			return checker.Violated, of.Reason
-		}
-	}
-	kept, why := noLostWrites(v)
-	switch logged := v.CompletedByLog(); {
-	case v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0:
-		return checker.Violated, logContradicts
-	case kept == checker.Violated, kept == checker.Undecided && appearsToLose(v):
-		return kept, why
-	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
-		return checker.Undecided, "the history does not show whether one order explains it"
-	}
-	return checker.Holds, "one order explains all reads"
+func isOfOldLeader(e *checker.Episode, answer checker.Answer) bool {
+	return e.DeposedLeader || (e.Open != nil && answer == checker.Undecided)
 }
 
-func appearsToLose(v *checker.Verdict) bool {
-	return slices.ContainsFunc(append(pathVerdicts(v), v), func(p *checker.Verdict) bool { return p.Warns(checker.CodeMaybeLost) })
+func isMoreThanLag(e *checker.Episode, _ checker.Answer) bool {
+	return e.Diverges() || e.Kind == checker.EpisodeRolledBack
 }
 
-func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
-	logged := v.CompletedByLog()
-	isLinearizable := func(p *checker.Verdict) bool { return p.Levels[checker.Linearizable] == checker.Holds }
-	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
-	case v.LostText() != "":
-		return checker.Violated, v.LostText()
-	case lost == 1:
-		return checker.Violated, "an acknowledged write is lost"
-	case lost > 1:
-		return checker.Violated, fmt.Sprintf("at least %d acknowledged writes are lost", lost)
-	case v.Lost != nil:
-		return checker.Holds, "the system's own log has every acknowledged write"
-	case appearsToLose(v):
-		return checker.Undecided, "acknowledged writes appear to be lost, which the history does not prove"
-	case logged.Levels[checker.AtLeastOnce] == checker.Holds:
-		return checker.Holds, "every acknowledged message was delivered"
-	case logged.Levels[checker.AtLeastOnce] != "":
-		return checker.Undecided, "not every acknowledged message is shown to have been delivered"
-	case logged.Levels[checker.OrderedLag] == checker.Holds, logged.Verdict == checker.ClassOrderedLag, slices.ContainsFunc(pathVerdicts(logged), isLinearizable):
-		return checker.Holds, "no read shows a loss"
+func exceeds(ms *float64, limit time.Duration) bool { return ms != nil && *ms > float64(limit)/1e6 }
+
+func leftOpen(why string) func(*forensics.Report) (checker.Answer, string) {
+	return func(*forensics.Report) (checker.Answer, string) { return checker.Undecided, why }
+}
+
+// measureCondition answers a finding about one of the conditions.
+func (f *Finding) measureCondition(byWork bool) {
+	switch c := conditions[f.About]; {
+	case c.ofData != nil:
+		f.conclude(c.ofData(f.Verdict))
+	case f.Verdict.Election != nil:
+		f.measureElection(byWork)
+	default:
+		f.Answer, f.Why, f.Assumes = f.Verdict.JudgeLeaders(f.About, f.Limit)
 	}
-	return checker.Undecided, "the history breaks the order of writes, and does not show whether any is lost"
+	f.heedDoubts()
 }

@@ -10,12 +10,6 @@ import (
 // noReads says why a requirement about reads does not apply.
 const noReads = "an election has no reads or writes"
 
-// electionTexts has the conditions that mean something else for an election.
-var electionTexts = map[checker.About]string{
-	checker.AboutStaleLeader: "no overlap of leaders",
-	checker.AboutUntested:    "a living leader replaced",
-}
-
 // electionPromises adds what is required of every election, unless one of the given requirements replaces it.
 func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
 	if !has(given, checker.AboutOverlap) {
@@ -36,7 +30,7 @@ func (j *judge) isByWork() bool { return j.Flags.ByWork || (j.policy != nil && j
 // measureElection answers a requirement on the leaders of an election.
 func (f *Finding) measureElection(byWork bool) {
 	v := f.Verdict
-	f.Asked = cmp.Or(electionTexts[f.About], f.Asked)
+	f.Asked = cmp.Or(conditions[f.About].electionText, f.Asked)
 	judge := v.JudgeLeaders
 	if byWork && f.About != checker.AboutUntested {
 		f.ByWork = true
@@ -59,17 +53,11 @@ func (f *Finding) isBrokenBy(t checker.Takeover) bool {
 	if f.ByWork {
 		t = t.ByWork()
 	}
-	switch f.About {
-	case checker.AboutOverlap:
-		return t.OverlapMS > float64(f.Limit)/1e6
-	case checker.AboutOneLeader:
-		return t.IsUnsafe()
-	default:
-		return f.About == checker.AboutStaleLeader && t.Overlapped
-	}
+	breaks := conditions[f.About].overlapBreaks
+	return breaks != nil && breaks(t, f.Limit)
 }
 
 // isAboutData reports whether only operations can answer a requirement.
 func (a ask) isAboutData() bool {
-	return a.path != "" || a.about == checker.AboutDivergence || a.about == checker.AboutLostWrites
+	return a.path != "" || conditions[a.about].ofData != nil
 }

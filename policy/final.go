@@ -179,16 +179,14 @@ func (r *Ruling) IncidentRank(path string) checker.Answer {
 
 // blames reports whether the reads over a path show what a condition or a limit on overlaps is about.
 func (f *Finding) blames(path string) bool {
-	switch f.About {
-	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites:
-		showsIt := func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) }
-		return slices.ContainsFunc(f.Verdict.Episodes, showsIt) || slices.ContainsFunc(f.Verdict.OtherDivergences, showsIt)
-	case checker.AboutOverlap:
-		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool {
-			return c.Path == path && c.OverlapMS != nil && *c.OverlapMS > float64(f.Limit)/1e6
-		})
+	if f.About == checker.AboutOverlap { // an overlap needs no stale read, and so no episode
+		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool { return c.Path == path && exceeds(c.OverlapMS, f.Limit) })
 	}
-	return false
+	if conditions[f.About].concerns == nil {
+		return false
+	}
+	showsIt := func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) }
+	return slices.ContainsFunc(f.Verdict.Episodes, showsIt) || slices.ContainsFunc(f.Verdict.OtherDivergences, showsIt)
 }
 
 // Concerns reports whether an episode is of the kind that a finding is about.
@@ -196,13 +194,11 @@ func (f *Finding) Concerns(e *checker.Episode) bool {
 	if e.Takeover != nil && f.Answer == checker.Violated {
 		return f.isBrokenBy(*e.Takeover)
 	}
-	switch f.About {
-	case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:
+	if c, isCondition := conditions[f.About]; isCondition {
+		return c.concerns != nil && c.concerns(e, f.Answer)
+	}
+	if f.About == checker.AboutOutages || f.About == checker.AboutEntry {
 		return false
-	case checker.AboutStaleLeader, checker.AboutOverlap:
-		return e.DeposedLeader || (e.Open != nil && f.Answer == checker.Undecided)
-	case checker.AboutDivergence, checker.AboutLostWrites:
-		return e.Diverges() || e.Kind == checker.EpisodeRolledBack
 	}
 	return f.Path == "" || e.Path == f.Path
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // What a run showed meets the policy that is made from it, whatever its paths are called.
@@ -28,5 +29,27 @@ func TestAFirstPolicyIsMetByItsRun(t *testing.T) {
 	}
 	if r := p.Judge(v, "on", time.Now()); r.Answer != checker.Holds {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestAFirstPolicyRequiresOnlyWhatItsRunCouldHaveBroken(t *testing.T) {
+	const goesBack = "0: a write 1 version=1; 0: a write 2 version=2; 1: b read 2 version=2; 2: b read 1 version=1"
+	for story, want := range map[string]checker.Level{
+		goesBack:                             checker.None,
+		goesBack + "; 2: b read 2 version=2": checker.MonotonicReads,
+		goesBack + "; 0: a read 2 version=2": checker.ReadYourWrites,
+	} {
+		h := script.History(t, story)
+		v, err := checker.Check(h, checker.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := Parse(File, []byte(FirstWithHistory(v, h, "store")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.Require["store"][Every].Level; got != want {
+			t.Errorf("%s: got %s, want %s", story, got, want)
+		}
 	}
 }

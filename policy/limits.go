@@ -59,16 +59,8 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 	case checker.AboutOutages:
 		f.Outage = v.LimitOutages(a.limit)
 		f.conclude(f.Outage.Kept, f.Outage.Reason)
-	case checker.AboutStaleLeader, checker.AboutUntested, checker.AboutOverlap, checker.AboutOneLeader:
-		if v.Election != nil {
-			f.measureElection(a.byWork)
-		} else {
-			f.Answer, f.Why, f.Assumes = v.JudgeLeaders(a.about, a.limit)
-		}
-		f.heedDoubts()
 	default:
-		f.conclude(conditions[a.about].check(v))
-		f.heedDoubts()
+		f.measureCondition(a.byWork)
 	}
 	return f
 }

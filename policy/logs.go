@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -26,15 +27,16 @@ func AskedOfLogs(k forensics.Kind) string {
 // nil. The requirement is always that one order of changes explains the logs: they
 // contain no reads and no times, so levels and limits on staleness do not apply. A policy
 // may allow a kind of divergence. A check that had nothing to compare was not required,
-// and gives no finding. A condition that logs cannot show, such as stale-leader, is undecided.
+// and gives no finding. A condition that logs cannot prove, such as stale-leader, is undecided
+// unless they break it.
 func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 	j := newJudge(p, Request{System: Logs, Now: now})
 	for _, a := range p.asks() {
 		switch {
 		case a.system != Logs && a.system != Every:
 			j.skip(a, checker.StatusOtherSystem, "these are logs of Kafka")
-		case a.about == checker.AboutDivergence:
-			j.add(onDivergence(a, r))
+		case conditions[a.about].ofLogs != nil:
+			j.add(a.measureLogs(r))
 		case a.path != "" && a.system == Every: // as for any path that was not read
 			j.skip(a, checker.StatusNotChecked, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
 		default:
@@ -64,16 +66,32 @@ func beyondLogs(a ask) Finding {
 	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.from, Answer: checker.Undecided, Why: why}
 }
 
-// onDivergence checks the condition divergence, which no allowance excuses.
-func onDivergence(a ask, r *forensics.Report) Finding {
-	f := Finding{Asked: a.text(), About: a.about, From: a.from, Answer: checker.Holds, Why: r.Because}
-	switch r.Verdict {
-	case forensics.Divergent:
-		f.Answer = checker.Violated
-	case forensics.Undecided:
-		f.Answer = checker.Undecided
+// measureLogs checks a condition, which no allowance excuses.
+func (a ask) measureLogs(r *forensics.Report) Finding {
+	f := Finding{Asked: a.text(), About: a.about, Limit: a.limit, From: a.from}
+	f.conclude(conditions[a.about].ofLogs(r))
+	if i := slices.IndexFunc(r.Findings, f.IsBrokenInLogs); i >= 0 && f.Answer != checker.Violated {
+		f.conclude(checker.Violated, r.Findings[i].Text)
 	}
 	return f
+}
+
+// IsBrokenInLogs reports whether something that logs show is against the requirement of a finding.
+func (f *Finding) IsBrokenInLogs(found forensics.Finding) bool {
+	if breaks := conditions[f.About].logsBreak; breaks != nil {
+		return breaks(found, f.Limit)
+	}
+	return slices.Contains(f.Kinds, checker.Kind(found.Kind))
+}
+
+func noDivergenceInLogs(r *forensics.Report) (checker.Answer, string) {
+	switch r.Verdict {
+	case forensics.Divergent:
+		return checker.Violated, r.Reason
+	case forensics.Undecided:
+		return checker.Undecided, r.Reason
+	}
+	return checker.Holds, r.Reason
 }
 
 // onKind checks that there is no finding of a kind. Answers that differ but have no

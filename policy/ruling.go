@@ -72,8 +72,8 @@ func (f *Finding) Name() string {
 
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
 func (f *Finding) Added() bool {
-	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || f.About == checker.AboutInvariant ||
-		f.About == checker.AboutOneLeader || slices.Contains(Conditions(), f.About)
+	_, isCondition := conditions[f.About]
+	return isCondition || f.Outage != nil || f.About == checker.AboutEntry || f.About == checker.AboutInvariant
 }
 
 // Counts is the answer with excuses taken into account.
@@ -123,7 +123,10 @@ type Request struct {
 	System  string
 	Now     time.Time
 	Recheck Recheck
-	Flags   Flags
+	// KeepsStaleness checks the reads of some paths again, and reports whether they are shown to keep a limit. It is asked if
+	// a verdict has only lower bounds, as with deletes.
+	KeepsStaleness func(paths []string, limit time.Duration) bool
+	Flags          Flags
 	// KnownPaths has the read paths of well-known systems. It tells a misspelt name from one that this
 	// history just does not have.
 	KnownPaths map[string][]string

@@ -169,7 +169,7 @@ func newHeadline(j *Judged, brief bool) *headline {
 		h.failOrDoubt()
 	}
 	for _, n := range former.Notes(v.Warnings, v.Notes) {
-		if n.Code == checker.CodeMaybeLost {
+		if IsInOpening(n) && n.Code != checker.CodeAssumed {
 			h.addSentence(asSentence(n.Text))
 		}
 	}
@@ -179,7 +179,7 @@ func newHeadline(j *Judged, brief bool) *headline {
 
 // IsInOpening reports whether the opening of every report has a warning.
 func IsInOpening(n checker.Note) bool {
-	return n.Code == checker.CodeMaybeLost || n.Code == checker.CodeAssumed
+	return n.Code == checker.CodeMaybeLost || n.Code == checker.CodeDeposedController || n.Code == checker.CodeAssumed
 }
 
 // assumptionSentences returns a sentence for each thing that a pass assumes about its files.

@@ -343,7 +343,9 @@ func warningNotes(v *checker.Verdict) []checker.Note {
 	if v.Warns(checker.CodeMaybeLost) { // the opening has it
 		all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeMaybeLost })
 	}
-	all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeAssumed })
+	all = slices.DeleteFunc(all, func(n checker.Note) bool {
+		return n.Code == checker.CodeAssumed || n.Code == checker.CodeDeposedController
+	})
 	return distinct(all)
 }
 

@@ -128,6 +128,9 @@ type DataAbilities struct {
 	Growth        func(writesPerSecond float64) string                         // Growing
 	Remarks       func() []string                                              // Remarking
 	Remove        func(context.Context) error                                  // Removable
+	// Forwards reports whether another node than the one that is asked may answer reads of a path. Such a read counts for
+	// no node, unless its Outcome names one.
+	Forwards func(path string) bool
 	// DoubtfulAnswers describes the answers that looked like errors and were taken for values, or returns "".
 	DoubtfulAnswers func() string
 }

@@ -675,6 +675,9 @@ func DataAbilitiesOf(data interface{ Nodes() []string }) (can DataAbilities) {
 	if has, ok := data.(Removable); ok {
 		can.Remove = has.Remove
 	}
+	if has, ok := data.(interface{ Forwards(path string) bool }); ok {
+		can.Forwards = has.Forwards
+	}
 	if has, ok := data.(interface{ DoubtfulAnswers() string }); ok {
 		can.DoubtfulAnswers = has.DoubtfulAnswers
 	}
@@ -683,6 +686,9 @@ func DataAbilitiesOf(data interface{ Nodes() []string }) (can DataAbilities) {
 
 // LinkAbilitiesOf returns the abilities of some links, which may be nil.
 func LinkAbilitiesOf(l Links) (can LinkAbilities) {
+	if wrapper, ok := l.(interface{ Unwrap() Links }); ok {
+		l = wrapper.Unwrap()
+	}
 	_, can.CutOnly = l.(CutOnly)
 	if has, ok := l.(Simultaneous); ok {
 		can.Together = has.Together

@@ -16,6 +16,8 @@ import (
 type Leadership struct {
 	// Leaders names the rightful leaders. It must not go back to one that is deposed, unless the epoch shows that.
 	Leaders func(context.Context) ([]Leader, error)
+	// Changed, if not nil, receives when Leaders has a new answer. That is then asked at once, so that a short reign is not missed.
+	Changed <-chan struct{}
 	// LongestReign is that of Dating, for the answers of Leaders.
 	LongestReign func(key histories.Value, node string) time.Duration
 	// Roles asks one of Nodes what it takes itself for. The answer must be the node's own. It is called

@@ -107,7 +107,7 @@ injected. What the cluster committed is known only from its answers to clients.`
 		Failover:      deposedControllers[t.Cluster.System],
 		KeyFailover:   deposedBroker,
 		MetadataStore: store,
-		Guarantees:    append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
+		Guarantees:    lexicon.OfKafka(),
 		Usual: systems.Usual{
 			Clients: 20, Load: 20 * time.Second, Settle: 12 * time.Second,
 			Faults: "kill,pause,cut", FaultFor: 2 * time.Second, Healthy: time.Second, Takeover: 2 * t.Cluster.WithDefaults().SessionTimeout,

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"hash/fnv"
 	"math/rand/v2"
@@ -26,6 +27,8 @@ type Load struct {
 	Tally  *Tally
 	// Answered records the Value of every outcome, also for operations that write.
 	Answered bool
+	// Forwards is that of systems.DataAbilities. It may be nil.
+	Forwards func(path string) bool
 	// Eager makes each agent send one operation at the start. At a low rate, some agents might
 	// otherwise wait for longer than a short run lasts.
 	Eager bool
@@ -154,6 +157,9 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 		s.recorded, s.identity = s.load.Recorder.Client(), id
 	}
 	event := invocation(op, s.node)
+	if reads && s.load.Forwards != nil && s.load.Forwards(op.Path) {
+		event.Node = ""
+	}
 	event.Extra = append(event.Extra, marks...)
 	acked := s.load.Tally.acked(op.Key)
 	pending := s.recorded.Invoke(event)
@@ -165,6 +171,8 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 	}
 	if outcome.Type == histories.OK {
 		done.Version = outcome.Version
+	} else {
+		done.Node = cmp.Or(done.Node, s.node)
 	}
 	if outcome.Err != nil {
 		done.Error = outcome.Err.Error()

@@ -2,13 +2,13 @@ package workloads
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -93,33 +93,10 @@ func (o Options) ReadingAgents(nodes []string, next func(path string) func(*rand
 	return agents
 }
 
-// askAgain is how long AwaitAgreement waits between two rounds of queries.
-const askAgain = 50 * time.Millisecond
-
 // AwaitAgreement calls agree until it finds no difference between the nodes, or returns
 // the last difference when the time is up.
 func (o Options) AwaitAgreement(ctx context.Context, agree func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, o.Settle)
-	defer cancel()
-	deadline, _ := ctx.Deadline() // a connection may notice it before ctx does
-	var err error
-	for {
-		now := agree(ctx)
-		if now == nil {
-			return nil
-		}
-		if err == nil || (ctx.Err() == nil && time.Now().Before(deadline)) { // otherwise it was only interrupted
-			err = now
-		}
-		select {
-		case <-time.After(askAgain):
-		case <-ctx.Done():
-			if errors.Is(ctx.Err(), context.Canceled) {
-				return fmt.Errorf("interrupted before all nodes agreed: %w", err)
-			}
-			return fmt.Errorf("the nodes still disagree after %v: %w", o.Settle, err)
-		}
-	}
+	return settle.FirstAgreement(ctx, o.Settle, agree)
 }
 
 // Final marks the operations after FinalReads.

@@ -175,6 +175,7 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 		a.look(&facts[i])
 	}
 	a.elections(facts)
+	a.deposedControllers(facts)
 	a.uncleanElections(facts, unclean)
 	a.logs(facts)
 	a.forks()

@@ -11,7 +11,8 @@ import (
 )
 
 // DeposedLeader is a broker that led a partition past the offset at which its successor began. It then
-// truncated its log to that offset, or its lines end while it still leads.
+// truncated its log to that offset, or its lines end while it still leads. It may also be a controller of KRaft that
+// stayed active after its successor was elected.
 type DeposedLeader struct {
 	Broker int32 `json:"broker"`
 	// Successor is the broker that took over, if the logs name it.

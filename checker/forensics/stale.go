@@ -2,6 +2,7 @@ package forensics
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
@@ -13,6 +14,10 @@ type failedISRChanges struct {
 	// end is the broker's next line that shows it with a newer state.
 	end *kafkalogs.Fact
 }
+
+// untilISRShrinks is how long a leader that has lost contact may take to miss its followers: one and a half times the default
+// of replica.lag.time.max.ms.
+const untilISRShrinks = 45 * time.Second
 
 // staleLeaders reports the leaders that acted on a state that had been replaced. The refusal
 // is a safeguard, so this is no divergence. The broker is behind unless it got a newer state.
@@ -78,7 +83,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		if own {
 			from, _ := timeOf(l.first)
 			to, _ := timeOf(l.last)
-			why = a.timelines[broker].causeOf(from, to)
+			why = a.timelines[broker].causeOf(from.Add(-untilISRShrinks), to)
 		}
 		a.findings = append(a.findings, newFinding(kind, l.first.Partition, summary, append(lines, why...)...).withDetails("%s%s", text, why))
 		a.unmatched = "a leader acted on a state that had been replaced, and these lines do not show who led meanwhile"

@@ -49,6 +49,11 @@ func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) 
 		a.unmatched = `the servers' data could not be compared; that takes the lines "Zxid" and "Node count" of srvr from each`
 	}
 	troubles := a.certainTroubles(rounds, late)
+	if len(troubles) == 0 {
+		a.tellOfQuietLeader(rounds)
+	} else if troubles[0].Kind >= fourletter.NoLeader { // two ensembles may differ in any way
+		a.emptyLeader(of(kafkalogs.Counted))
+	}
 	a.roles(answers, troubles)
 	a.serversThatGoBack(servers)
 	if a.report.Doubts == nil { // otherwise different zxids may be worse than lag
@@ -138,7 +143,7 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 // laggingServers reports the last round in which the servers were at different writes.
 func (a *analysis) laggingServers(rounds []round) {
 	byZxid := func(x, y *kafkalogs.Fact) int { return cmp.Compare(x.Server.Zxid, y.Server.Zxid) }
-	for _, r := range slices.Backward(rounds) {
+	for n, r := range slices.Backward(rounds) {
 		r = slices.DeleteFunc(slices.Clone(r), func(f *kafkalogs.Fact) bool {
 			return f.Server.Zxid == fourletter.Unknown || (f.Server.Mode == fourletter.Leader && uint32(f.Server.Zxid) == 0)
 		})
@@ -149,9 +154,30 @@ func (a *analysis) laggingServers(rounds []round) {
 		oldest, newest := r[0], r[len(r)-1]
 		summary := fmt.Sprintf("%s was at zxid %#x, and %s at %#x", a.servers[oldest.Server], oldest.Server.Zxid, a.servers[newest.Server], newest.Server.Zxid)
 		a.compared(Behind)
+		if before := a.sameAnswerWhileBehind(oldest, rounds[:n]); before != nil {
+			summary = fmt.Sprintf("%s looks stuck: it stayed at zxid %#x while %s reached %#x", a.servers[oldest.Server], oldest.Server.Zxid, a.servers[newest.Server], newest.Server.Zxid)
+			a.findings = append(a.findings, newFinding(Behind, "", summary, before, oldest, newest).
+				withDetails("; it still lacks what others had a round earlier, so its clients read old data"))
+			return
+		}
 		a.findings = append(a.findings, newFinding(Behind, "", summary, oldest, newest).withDetails("; that is lag, or they were asked at different times"))
 		return
 	}
+}
+
+// sameAnswerWhileBehind returns an earlier answer of a server with the same zxid, from a round in which another server was
+// ahead already. It returns nil if there is none.
+func (a *analysis) sameAnswerWhileBehind(last *kafkalogs.Fact, earlier []round) *kafkalogs.Fact {
+	isSame := func(f *kafkalogs.Fact) bool {
+		return a.servers[f.Server] == a.servers[last.Server] && f.Server.Zxid == last.Server.Zxid
+	}
+	isAhead := func(f *kafkalogs.Fact) bool { return f.Server.Zxid > last.Server.Zxid && uint32(f.Server.Zxid) != 0 }
+	for _, r := range earlier {
+		if i := slices.IndexFunc(r, isSame); i >= 0 && slices.ContainsFunc(r, isAhead) {
+			return r[i]
+		}
+	}
+	return nil
 }
 
 // leaveUncompared lists the servers of some facts as not checked, unless they gave one of the better answers.

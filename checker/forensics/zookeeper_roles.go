@@ -2,6 +2,7 @@ package forensics
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -76,6 +77,9 @@ func (a *analysis) troublesOf(rounds []round) (all []fourletter.Trouble) {
 	hasLeader := slices.ContainsFunc(rounds, func(r round) bool { return len(r.leaders()) > 0 })
 	told := map[string]bool{}
 	for _, r := range rounds {
+		if !hasLeader && fourletter.QuietLeader(a.rolesOf(r)) != "" {
+			continue
+		}
 		mayLackLeader := hasLeader && len(r) < max(len(rounds[0]), len(rounds[len(rounds)-1]))
 		for _, t := range fourletter.Troubles(a.rolesOf(r)) {
 			if !told[t.Text] && (t.Kind != fourletter.NoLeader || !mayLackLeader) {
@@ -127,6 +131,34 @@ func (a *analysis) roles(answers []*kafkalogs.Fact, troubles []fourletter.Troubl
 	a.doubtUntoldRoles(roles)
 	if roles != nil {
 		a.notChecked("any server but %s; one that was left out may lead too", some(fourletter.Servers(roles)))
+	}
+}
+
+// emptyLeader reports a leader with far less data than a follower last had. The others will copy its data, which is graver
+// than any server that is down.
+func (a *analysis) emptyLeader(counts []*kafkalogs.Fact) {
+	last := a.lastOfEachServer(counts)
+	for _, leader := range round(last).leaders() {
+		i := slices.IndexFunc(last, func(f *kafkalogs.Fact) bool {
+			return f.Server.Mode == fourletter.Follower && f.Server.Znodes > 2*leader.Server.Znodes+fewZnodes
+		})
+		if i < 0 {
+			continue
+		}
+		summary := fmt.Sprintf("%s leads with only %d znodes, where %s had %d", a.servers[leader.Server], leader.Server.Znodes, a.servers[last[i].Server], last[i].Server.Znodes)
+		a.findings = append(a.findings, newFinding(Roles, "", summary, leader, last[i]).
+			withDetails("; unless so many were deleted or created in between, it was elected without its data"))
+		a.doubt("%s", summary)
+		return
+	}
+}
+
+func (a *analysis) tellOfQuietLeader(rounds []round) {
+	for _, r := range rounds {
+		if server := fourletter.QuietLeader(a.rolesOf(r)); server != "" {
+			a.reserve("%s; if the ensemble has more servers, add their output of srvr", fourletter.DescribeQuietLeader(server))
+			return
+		}
 	}
 }
 

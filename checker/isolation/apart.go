@@ -32,6 +32,8 @@ type Apart struct {
 	// Final, if positive, is the position at which the system had settled. If the order of writes to
 	// registers is not known, Lag holds only by an order in which no later read is stale.
 	Final int32
+	// Initial has the registers that do not begin with nil, by index into Data.StepKeys.
+	Initial map[int32]histories.Datum
 }
 
 // Check is like the function Check, without the allowed anomalies.

@@ -314,14 +314,14 @@ func (j *registerJoiner) read(key int32, steps []place) error {
 		if j.values.number(step.Value) < len(j.writes) {
 			return j.twice(key, step.Value, steps)
 		}
-		if step.Value == nilDatum {
-			return fmt.Errorf("event %d: expected a value to be written to %v, found nil, which is what was there before", j.Operations[p.op].Invoked, j.Data.Unpack(j.Data.StepKeys()[key]))
+		if step.Value == j.leave.Initial[key] {
+			return fmt.Errorf("event %d: expected a value to be written to %v, found %v, which is what was there before", j.Operations[p.op].Invoked, j.Data.Unpack(j.Data.StepKeys()[key]), j.Data.Unpack(step.Value))
 		}
 		j.writes = append(j.writes, p)
 	}
 	for _, p := range steps {
 		step := j.Data.Step(p.step)
-		if step.Changes() || step.Value == nilDatum {
+		if step.Changes() || step.Value == j.leave.Initial[key] {
 			continue // of the initial value, state 0
 		}
 		j.at[p.step] = silent
@@ -369,7 +369,7 @@ func (j *registerJoiner) numberStates(key int32, steps []place) {
 		if step.Changes() || j.Operations[p.op].Outcome != histories.Happened {
 			continue
 		}
-		if step.Value == nilDatum {
+		if step.Value == j.leave.Initial[key] {
 			if v, ok := j.Data.StepVersion(p.step).Get(); ok && (initial.op == nobody || v > number(j.Data.StepVersion(initial.step))) {
 				initial = p
 			}

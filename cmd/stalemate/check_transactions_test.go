@@ -76,7 +76,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), []string{"--model", "rw-register"}, exitUsage, []string{"found 1 written to x by the transactions"}},
 		{misordered, []string{"--require", "serializable"}, exitViolated, []string{"divergent", "weakest broken: read-uncommitted", "misordered-appends"}},
 		{onlyReads, nil, exitViolated, []string{"divergent", "model rw-register"}},
-		{onlyReads, []string{"--initial", `{"x" 1}`}, exitHolds, []string{"model registers"}},
+		{onlyReads, []string{"--initial", `{"x" 1}`}, exitHolds, []string{"model rw-register"}},
 		{twice, nil, exitUsage, []string{"found 1 appended to x by the transactions at event 0 and at event 2"}},
 		{strings.ReplaceAll(longFork, "append", "add"), []string{"--model", "list-append"}, exitUsage, []string{"expected a list of steps [:append key element]"}},
 	} {

@@ -72,7 +72,11 @@ cluster,leads,,,b,,3000,3000,info
 2,get,x,1,b,cache,6000,6010,ok
 `
 		for _, when := range []string{"2500,2510", "5500,5510", "7000,7010"} {
-			checkLeaders(t, rows+"3,get,x,"+db+",b,db,"+when+",ok\n", "- --field path=path --fail-on lost-writes", code, "no lost writes")
+			want := code
+			if code == exitHolds && when < "6000" { // the write may have been lost since
+				want = exitUndecided
+			}
+			checkLeaders(t, rows+"3,get,x,"+db+",b,db,"+when+",ok\n", "- --field path=path --fail-on lost-writes", want, "no lost writes")
 		}
 	}
 }

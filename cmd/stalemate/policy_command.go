@@ -44,7 +44,8 @@ fail. Edit it as needed.`,
 			if err != nil {
 				return err
 			}
-			text := policy.First(stored.Verdict, stored.Subject.System())
+			h, _ := stored.Subject.Run.History() // a run may be kept without it
+			text := policy.FirstWithHistory(stored.Verdict, h, stored.Subject.System())
 			p, err := policy.Parse(policy.File, []byte(text))
 			if err != nil {
 				return err

@@ -62,7 +62,7 @@ func (f *dataComparison) open(ctx context.Context) (*zkcompare.Watch, error) {
 		return nil, err
 	}
 	e := zkcompare.Ensemble{
-		Servers: servers.Servers(), Send: servers.Send,
+		Servers: servers.Servers(), QuietLeader: servers.QuietLeader(), Send: servers.Send,
 		Open: func(ctx context.Context, server string) (zkcompare.Session, error) { return servers.Open(ctx, server) },
 	}
 	subtree := f.subtree

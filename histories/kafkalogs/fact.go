@@ -164,7 +164,8 @@ type Fact struct {
 	// HighWatermark is the offset below which the broker knew the partition's records to be committed, or -1.
 	HighWatermark int64
 	// PreviousEpoch is the leader epoch that a broker names as the one before a Role, or Unknown. It is -1 after a
-	// restart. Followers of some versions repeat the new epoch instead.
+	// restart. Followers of some versions repeat the new epoch instead. In Following and Resigned, it is the epoch in which
+	// the node has led the quorum until this line.
 	PreviousEpoch int32
 	// Partition is topic-number, empty if the fact is not about one.
 	Partition string

@@ -54,7 +54,26 @@ func replayedRecord(s speaker, v []string, f *Fact) bool {
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-func resigned(s speaker, _ []string, f *Fact) bool {
+// leftQuorumLead reads a transition of Raft from the state Leader to any other.
+func leftQuorumLead(s speaker, v []string, f *Fact) bool {
+	f.Kind = Resigned
+	epoch, _ := field(v[1], "epoch")
+	f.PreviousEpoch = number(epoch)
+	return s.id != Unknown && f.PreviousEpoch != Unknown
+}
+
+// epochLed returns the epoch in which a node has led until a message, or Unknown.
+func epochLed(message string) int32 {
+	if _, state, found := strings.Cut(message, " from Leader("); found {
+		epoch, _ := field(state, "epoch")
+		return number(epoch)
+	}
+	_, rest, _ := strings.Cut(message, "e were the leader at epoch ")
+	return number(leadingDigits(rest))
+}
+
+func resigned(s speaker, v []string, f *Fact) bool {
+	f.PreviousEpoch = epochLed(v[0])
 	f.Kind = Resigned
 	return s.id != Unknown
 }

@@ -219,6 +219,7 @@ var rules = []rule{
 
 	// Whether a broker is registered, with ZooKeeper and with KRaft.
 	{"session expired.*", sessionExpired},
+	{"zK expired; shut down all controller components*", controllerSessionExpired}, // up to 0.10
 	{"re-registering broker info in ZK for broker *", registersAgain},
 	{"client session timed out, have not heard from server *", zooKeeperSilent},
 	{"error while creating ephemeral at /brokers/ids/*", func(_ speaker, v []string, f *Fact) bool {
@@ -280,8 +281,10 @@ var rules = []rule{
 	}},
 	{"completed transition to FollowerState(*", func(_ speaker, v []string, f *Fact) bool {
 		epoch, _ := field(v[0], "epoch")
+		f.PreviousEpoch = epochLed(v[0])
 		return following(epoch, f)
 	}},
+	{"completed transition to * from Leader(*", leftQuorumLead},
 	{"in the new epoch *, the leader is *", func(_ speaker, v []string, f *Fact) bool { return following(v[0], f) }},
 	{"renouncing the leadership *", resigned},
 	{"* Renouncing leadership and reverting *", resigned},

@@ -1,5 +1,7 @@
 package kafkalogs
 
+import "strings"
+
 // A broker registers with ZooKeeper or with KRaft's controller, and then keeps in contact. Otherwise the
 // controller takes it for dead, gives its partitions to other brokers, and cannot tell it so.
 
@@ -20,6 +22,11 @@ func sessionExpired(s speaker, _ []string, f *Fact) bool {
 	f.Kind = Disconnected
 	f.Why = "its session with ZooKeeper expired"
 	return s.name == "ZooKeeperClient" || s.name == "ZooKeeperClient Kafka server" // the authorizer has another session
+}
+
+func controllerSessionExpired(s speaker, _ []string, f *Fact) bool {
+	broker, isListener := strings.CutPrefix(s.name, "SessionExpirationListener on ")
+	return isListener && registersAgain(s, []string{broker}, f)
 }
 
 func heartbeatFailed(s speaker, _ []string, f *Fact) bool {

@@ -22,12 +22,16 @@ type statuses struct {
 	unanswered []Fact
 	// failures are the errors of programs that could not reach a server, and refusals of the command.
 	failures []Fact
+	// localHeading is the last heading if that is localhost:2181, and local has the answers below such headings. Every server
+	// calls itself so. The name counts only beside other names.
+	localHeading string
+	local        []*openAnswer
 }
 
 type openAnswer struct {
-	server string
-	status fourletter.Status
-	fields []fourletter.Field
+	server, localName string
+	status            fourletter.Status
+	fields            []fourletter.Field
 	// last is its line with the mode, or else its last one.
 	last Fact
 	// counted is set once it has a number of znodes.
@@ -132,7 +136,8 @@ func (all *statuses) answerFor(prefix string, field fourletter.Field, value stri
 		if all.heading != nil && all.heading.Server.Name != prefix && stem(all.heading.Server.Name) == stem(prefix) {
 			all.leaveHeadingUnanswered()
 		}
-		a = &openAnswer{server: cmp.Or(prefix, all.takeHeading()), status: fourletter.NewStatus()}
+		a = &openAnswer{server: cmp.Or(prefix, all.takeHeading()), localName: all.localHeading, status: fourletter.NewStatus()}
+		all.localHeading = ""
 		all.open[prefix] = a
 	}
 	a.fields = append(a.fields, field)
@@ -153,6 +158,9 @@ func (all *statuses) end(prefix string) {
 		a.last.Kind = logfact.Asked
 		a.last.Server = cmp.Or(a.counted, serverOf(a.server, a.status))
 		all.ended = append(all.ended, a.last)
+		if a.server == "" && a.localName != "" {
+			all.local = append(all.local, a)
+		}
 	}
 }
 
@@ -218,7 +226,11 @@ func (all *statuses) lineBetweenAnswers(text string, blank *Fact) {
 		return
 	}
 	name := m[1] + strings.ReplaceAll(m[2], " ", ":")
-	if !host().MatchString(name) || name == "localhost:2181" || name == "127.0.0.1:2181" { // every server calls itself so
+	if name == "localhost:2181" || name == "127.0.0.1:2181" {
+		all.localHeading = name
+		return
+	}
+	if !host().MatchString(name) {
 		return
 	}
 	all.leaveHeadingUnanswered()
@@ -239,6 +251,11 @@ func (all *statuses) finish(lines int) []Fact {
 		all.end(prefix)
 	}
 	all.leaveHeadingUnanswered()
+	if slices.ContainsFunc(all.ended, func(f Fact) bool { return f.Server.Name != "" }) {
+		for _, a := range all.local {
+			a.last.Server.Name = a.localName
+		}
+	}
 	facts := all.ended
 	for _, f := range all.unanswered {
 		namedAlike := func(g Fact) bool { return stem(g.Server.Name) == stem(f.Server.Name) }

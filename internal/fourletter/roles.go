@@ -111,6 +111,32 @@ func Troubles(roles []Role) []Trouble {
 	return all
 }
 
+// QuietLeader returns the server that leads without serving clients, or "". With leaderServes=no, a leader answers just as a
+// server without a quorum does. But followers serve only while they have a leader. So if all other servers of an ensemble
+// follow in one epoch, the remaining one leads.
+func QuietLeader(roles []Role) (server string) {
+	var followers []Role
+	for _, r := range roles {
+		switch {
+		case r.Mode == NotServing && server == "":
+			server = r.Server
+		case r.Mode == Follower && r.Zxid != Unknown && (followers == nil || r.Epoch() == followers[0].Epoch()):
+			followers = append(followers, r)
+		case r.Mode != Observer:
+			return ""
+		}
+	}
+	if len(followers) == 0 || len(followers)%2 == 1 { // an ensemble has an odd number of voters
+		return ""
+	}
+	return server
+}
+
+// DescribeQuietLeader says what QuietLeader assumes.
+func DescribeQuietLeader(server string) string {
+	return "only " + server + " does not serve, and all others follow, so it is taken for a leader with leaderServes=no, and was not checked"
+}
+
 // troublesOfLeaders compares the leaders with all members of the ensemble, of which they are the first.
 func troublesOfLeaders(leaders, members []Role) (all []Trouble) {
 	if leaders == nil {

@@ -27,3 +27,14 @@ func OfConsensus() []string {
 // OfReplication lists those that are true of a primary with replicas. A primary copies nothing from other nodes. But
 // it may restart as a primary, and accept writes on its own.
 func OfReplication() []string { return []string{UpToDateFollows, Isolation} }
+
+// OfKafka lists those that are true of leaders that a controller appoints. A node that starts waits for its roles. But the
+// controller does not ask a broker first, so it may appoint one that is cut off or dead.
+func OfKafka() []string { return []string{UpToDateFollows, ReturnsFollowing} }
+
+// Polled is the field of the event "members" which says that the recorder only asked from time to time who leads. A short
+// term may then be missing.
+const Polled = "polled"
+
+// Again is the field of an event "final-reads" that replaces the one before it.
+const Again = "again"

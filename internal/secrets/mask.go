@@ -1,11 +1,9 @@
 package secrets
 
 import (
-	"cmp"
 	"html"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,8 +26,14 @@ func (m Mask) Hide(text string) string {
 	return m.replacer.Replace(text)
 }
 
-// Of returns the mask for all secrets of a text, such as an experiment file.
-func Of(text string) Mask { return maskOf(append(written(text), variables(text)...)) }
+// Of returns the mask for all secrets of some texts, such as an experiment file.
+func Of(texts ...string) Mask {
+	var all []secret
+	for _, text := range texts {
+		all = slices.Concat(all, written(text), variables(text))
+	}
+	return maskOf(all)
+}
 
 // OfVariables returns the mask for those that a text names, and OfLiterals for those that are written in it.
 func OfVariables(text string) Mask { return maskOf(variables(text)) }
@@ -49,36 +53,9 @@ func variables(text string) (all []secret) {
 }
 
 func written(text string) (all []secret) {
-	for _, l := range literalsIn(comments.ReplaceAllString(text, "")) {
-		all = append(all, secret{referenceTo(l.key, l.value), l.value})
-	}
-	return all
-}
-
-// literalValue is a value with or without quotes. It is no variable, flag, path or regular expression.
-const literalValue = `(?:"([^"$\n(\\][^"\n]*)"|'([^'$\n(\\][^'\n]*)'|([\w!@%+~][^\s"',;&)}\]]*))`
-
-var (
-	comments = regexp.MustCompile(`(?m)(?:^|\s)# .*`)
-	// literalForms have a key, which may be empty, and then the value in one of the other groups.
-	literalForms = []*regexp.Regexp{
-		regexp.MustCompile(`(?i)([\w.-]*` + secretWords + `)["']?(?:=|[ \t]+=[ \t]*|:[ \t]*)` + literalValue),
-		regexp.MustCompile(`(?i)--([\w.-]*` + secretWords + `)[ \t]+` + literalValue),
-		regexp.MustCompile(`(Bearer) ` + literalValue),
-		regexp.MustCompile(`()(?:://|^)[^\s/:@=]*:([^\s/$][^\s/]*)@`),
-		regexp.MustCompile(`()\bon (?:\S+ )*?>([^\s$/&]\S*)`), // a user of Redis
-		regexp.MustCompile(`()\buser[= ](?:\S+ )+?>([^\s$/&]\S*)`),
-	}
-)
-
-type literal struct{ key, value string }
-
-// literalsIn finds the secrets that are written out in a text.
-func literalsIn(text string) (all []literal) {
-	for _, form := range literalForms {
-		for _, found := range form.FindAllStringSubmatch(text, -1) {
-			all = append(all, literal{cmp.Or(found[1], "password"), cmp.Or(found[2:]...)})
-		}
+	for _, l := range literalsInFile(text) {
+		ref := referenceTo(l.key, strings.ReplaceAll(l.value, "$$", "$"))
+		all = append(all, secret{ref, l.value}, secret{ref, strings.ReplaceAll(l.value, "$$", "$")}, secret{ref, l.asTyped})
 	}
 	return all
 }
@@ -100,6 +77,7 @@ func maskOf(all []secret) Mask {
 			for _, form := range []string{
 				v, url.QueryEscape(v), url.PathEscape(v), (&url.URL{Path: v}).EscapedPath(), html.EscapeString(v),
 				quoted, strings.ReplaceAll(quoted, "/", `\/`), htmlInJSON.Replace(quoted),
+				strings.ReplaceAll(v, "'", "''"), strings.ReplaceAll(v, "'", `'\''`), // in YAML, and for a shell
 			} {
 				references[form] = s.reference
 			}
@@ -109,6 +87,9 @@ func maskOf(all []secret) Mask {
 		return Mask{}
 	}
 	var pairs []string
+	for _, s := range all { // so that masking twice changes nothing
+		pairs = append(pairs, s.reference, s.reference)
+	}
 	for _, form := range slices.Backward(slices.Sorted(maps.Keys(references))) { // a value before its prefixes
 		pairs = append(pairs, form, references[form])
 	}

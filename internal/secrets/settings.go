@@ -16,13 +16,17 @@ import (
 )
 
 // secretWords end the keys of secrets.
-const secretWords = `(?:pass(?:word|wd|phrase)?|_pwd|secret|token|masterauth|superdigest|(?:api|access|secret|private|master|keystore)[._-]?key)`
+const secretWords = `(?:pass(?:word|wd|phrase)?|_pwd|secret|token|masterauth|primaryauth|superdigest|(?:api|access|secret|private|master|keystore)[._-]?key)`
 
 var (
 	reference = regexp.MustCompile(`\$\{([A-Za-z_]\w*)\}`)
 	secretKey = regexp.MustCompile(`(?i)(?:` + secretWords + `|(?:jaas|oauthbearer)\.config|user\.info|\.key\.pem)\s*$`)
+	// notSecret matches words that only end like a key of a secret.
+	notSecret = regexp.MustCompile(`(?i)(?:by|com|over|sur|under)pass\s*$`)
 	notInName = regexp.MustCompile(`\W`)
 )
+
+func isSecretKey(key string) bool { return secretKey.MatchString(key) && !notSecret.MatchString(key) }
 
 // concealed has the secrets that this process has given names, by those names. A hunt passes its settings to its
 // trials in their stored form, and needs the values back.
@@ -60,7 +64,7 @@ func Conceal(settings string) string {
 	lines := strings.Split(settings, "\n")
 	for i, line := range lines {
 		key, value, _ := strings.Cut(line, "=")
-		if len(literalsIn(line)) > 0 || (secretKey.MatchString(key) && value != "" && !HasReference(value)) {
+		if len(literalsIn(line)) > 0 || (isSecretKey(key) && value != "" && !HasReference(value)) {
 			lines[i] = key + "=" + referenceTo(key, Expand(value))
 		}
 	}
@@ -99,7 +103,7 @@ func Expand(text string) string {
 func CheckSet(setting string) error {
 	key, value, _ := strings.Cut(setting, "=")
 	for _, ref := range reference.FindAllStringSubmatch(value, -1) {
-		if _, ok := lookUp(ref[1]); !ok && (secretKey.MatchString(key) || ref[0] == value || len(literalsIn(strings.ReplaceAll(setting, ref[0], "x"))) > 0) {
+		if _, ok := lookUp(ref[1]); !ok && (isSecretKey(key) || ref[0] == value || len(literalsIn(strings.ReplaceAll(setting, ref[0], "x"))) > 0) {
 			return fmt.Errorf("the environment has no variable %s", ref[1])
 		}
 	}

@@ -1,4 +1,5 @@
-// Package yamltabs reads YAML that is indented with tabs, which the standard forbids.
+// Package yamltabs reads YAML that is indented with tabs, which the standard forbids. It also finds characters that
+// only look like spaces.
 package yamltabs
 
 import (
@@ -9,8 +10,11 @@ import (
 )
 
 // Expand replaces the tabs in the indentation of an otherwise invalid text by spaces. It
-// returns an error, in the form of the YAML parser's, if the width of a tab matters.
+// returns an error, in the form of the YAML parser's, if the width of a tab matters, or as RefuseOddSpaces does.
 func Expand(text []byte) ([]byte, error) {
+	if err := RefuseOddSpaces(text); err != nil {
+		return nil, err
+	}
 	result, first := expand(text, 2)
 	if first == 0 || meaning(text) != nil {
 		return text, nil

@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
@@ -140,30 +140,9 @@ func (c *cluster) serves(ctx context.Context, name string) error {
 // Leader names the member that says that it leads, or the one of the highest term if
 // several do: a leader that is cut off does not notice for a while that it was replaced.
 func (c *cluster) Leader(ctx context.Context) (string, error) {
-	type answer struct {
-		name  string
-		term  int64
-		leads bool
-	}
-	answers := make(chan answer)
-	for _, name := range c.Nodes() {
-		go func() {
-			ctx, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			term, leads, err := c.Claim(ctx, name)
-			answers <- answer{name, term, leads && err == nil}
-		}()
-	}
-	var best answer
-	for range c.Nodes() {
-		if a := <-answers; a.leads && a.term > best.term {
-			best = a
-		}
-	}
-	if best.name == "" {
-		return "", errors.New("no member reports that it is the leader")
-	}
-	return best.name, nil
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return new(roles.Claimants).AskAll(ctx, c.Nodes(), c.Claim)
 }
 
 // Start restarts a killed member on its data and returns once it serves.

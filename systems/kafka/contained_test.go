@@ -18,7 +18,7 @@ func TestNodesInContainersAreToldOfEachOtherByTheirAddressAndClientsByThePublish
 		store := []string{"3001@10.0.0.9:9093"}
 		text := brokerProperties(o, p, store)
 		if mode == KRaft {
-			lacks(t, controllerProperties(o, containedPlace("c1", "10.0.0.9", ""), store),
+			lacks(t, controllerProperties(o, "4.3.1", containedPlace("c1", "10.0.0.9", ""), store),
 				"node.id=3001\n", "listeners=CONTROLLER://0.0.0.0:9093\n", "advertised.listeners=CONTROLLER://10.0.0.9:9093\n",
 				"controller.quorum.voters=3001@10.0.0.9:9093\n", "log.dirs=/data/data\n")
 			lacks(t, text, "controller.quorum.voters=3001@10.0.0.9:9093\n")

@@ -101,7 +101,7 @@ leads your existing topics, use "stalemate watch kafka".`,
 		Workloads:   []systems.Workload{inForce.messaging(), leaders, data, mixed},
 		Failover:    controller,
 		KeyFailover: partition,
-		Guarantees:  append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
+		Guarantees:  lexicon.OfKafka(),
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 12 * time.Second, Healthy: 3 * time.Second, // by default, a broker's session lasts 9 s

@@ -25,7 +25,7 @@ func (c *Cluster) format(ctx context.Context, voters []string) (map[string]strin
 	defer os.RemoveAll(dir)
 	p := c.at[c.options.ControllerIDs()[0]]
 	p.home = "."
-	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, p, voters)), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, c.installation.Version, p, voters)), 0o600); err != nil {
 		return nil, err
 	}
 	tool := c.installation.tool(c.options.Image, "kafka.tools.StorageTool", "format", "--cluster-id="+c.id, "--config", propertiesFile)

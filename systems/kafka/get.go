@@ -29,7 +29,7 @@ var releaseVersion = regexp.MustCompile(`^\d+(\.\d+)+$`)
 func Get(ctx context.Context, mode Mode, say func(string)) error {
 	release := releases[mode]
 	version := cmp.Or(os.Getenv(release.variable), release.version)
-	if !releaseVersion.MatchString(version) || !has(version, mode) {
+	if !releaseVersion.MatchString(version) || !has(version, mode) || usualMode(version) != mode {
 		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", release.variable, version, mode, release.version)
 	}
 	if _, err := GetVersion(ctx, mode, version, say); err != nil {
@@ -64,7 +64,7 @@ func GetVersion(ctx context.Context, mode Mode, version string, say func(string)
 	err = packages.GetJars(ctx, java.Java, libs, []packages.Artifact{
 		{Group: "org.apache.kafka", Name: "kafka_2.13", Version: version},
 		{Group: "org.apache.kafka", Name: "kafka-tools", Version: version},
-		releases[mode].logging,
+		releases[usualMode(version)].logging,
 	}, say)
 	if err != nil {
 		return "", fmt.Errorf("getting Kafka %s: %w", version, err)

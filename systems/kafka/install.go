@@ -117,7 +117,7 @@ func (c *Cluster) storeAddresses() (addresses []string, err error) {
 func (c *Cluster) files(id protocol.ID, p place, store []string) map[string]string {
 	files := map[string]string{propertiesFile: brokerProperties(c.options, p, store), loggingFile: log4j1}
 	if id[0] == 'c' {
-		files[propertiesFile] = controllerProperties(c.options, p, store)
+		files[propertiesFile] = controllerProperties(c.options, c.installation.Version, p, store)
 	}
 	if numbersOf(c.installation.Version)[0] >= 4 {
 		files[loggingFile] = log4j2

@@ -63,7 +63,7 @@ func Find(ctx context.Context, mode Mode, home, java string) (Installation, erro
 		looked = "in " + filepath.Join(cache, "stalemate") + "; KAFKA_HOME is not set"
 	}
 	for _, dir := range folders {
-		if version := versionIn(dir); version != "" && has(version, mode) && newer(version, in.Version) {
+		if version := versionIn(dir); version != "" && has(version, mode) && (home != "" || usualMode(version) == mode) && newer(version, in.Version) {
 			in.Libs, in.Version = dir, version
 		}
 	}
@@ -85,11 +85,18 @@ func versionIn(dir string) string {
 	return ""
 }
 
-// has reports whether a version supports the mode: ZooKeeper was removed in 4.0 (KIP-833),
-// and KRaft is expected to behave as in that release or later ones.
+// has reports whether a version supports the mode. KRaft is fit for production from 3.3 on, and ZooKeeper was removed in
+// 4.0 (KIP-833).
 func has(version string, mode Mode) bool {
-	major := numbersOf(version)[0]
-	return mode == ZooKeeper && major == 3 || mode == KRaft && major >= 4
+	return mode == ZooKeeper && numbersOf(version)[0] == 3 || mode == KRaft && !newer("3.3", version)
+}
+
+// usualMode returns the mode for which a version is taken unless the user names that version.
+func usualMode(version string) Mode {
+	if numbersOf(version)[0] < 4 {
+		return ZooKeeper
+	}
+	return KRaft
 }
 
 func newer(a, b string) bool { return b == "" || slices.Compare(numbersOf(a), numbersOf(b)) > 0 }

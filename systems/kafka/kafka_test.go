@@ -67,7 +67,7 @@ func TestNobodyIsAdvertisedPastItsProxy(t *testing.T) {
 	for _, mode := range []Mode{ZooKeeper, KRaft} {
 		o, err := Options{Mode: mode, Dir: "x"}.withDefaults()
 		must(t, err)
-		for name, text := range map[string]string{"broker": brokerProperties(o, p, nil), "controller": controllerProperties(o, p, nil)} {
+		for name, text := range map[string]string{"broker": brokerProperties(o, p, nil), "controller": controllerProperties(o, "4.3.1", p, nil)} {
 			told := ""
 			for line := range strings.Lines(text) {
 				if addresses, is := strings.CutPrefix(line, "advertised.listeners="); is {

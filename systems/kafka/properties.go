@@ -71,13 +71,16 @@ func brokerProperties(o Options, p place, store []string) string {
 }
 
 // controllerProperties returns the configuration of a controller of the quorum.
-func controllerProperties(o Options, p place, voters []string) string {
+func controllerProperties(o Options, version string, p place, voters []string) string {
 	var b strings.Builder
 	b.WriteString(shared)
 	fmt.Fprintf(&b, "process.roles=controller\nnode.id=%d\nlog.dirs=%s\n", p.number, p.data())
 	// The leader of the quorum tells all nodes its advertised address (KIP-853), and that
 	// must not bypass its proxy.
-	fmt.Fprintf(&b, "listeners=CONTROLLER://%s\nadvertised.listeners=CONTROLLER://%s\n", p.internal, p.inside)
+	fmt.Fprintf(&b, "listeners=CONTROLLER://%s\n", p.internal)
+	if !newer("3.9", version) { // earlier controllers refuse the setting
+		fmt.Fprintf(&b, "advertised.listeners=CONTROLLER://%s\n", p.inside)
+	}
 	b.WriteString("controller.listener.names=CONTROLLER\n")
 	fmt.Fprintf(&b, "broker.session.timeout.ms=%d\n", o.SessionTimeout.Milliseconds())
 	b.WriteString(quorum(o, voters))

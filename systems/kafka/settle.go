@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -82,15 +84,23 @@ func followLog(ctx context.Context, at map[protocol.ID]string, access *Access) e
 		if err != nil {
 			return fmt.Errorf("%s does not reach the controller: %w", b.to, err)
 		}
+		return b.awaitOffset(ctx, end-1)
+	})
+}
+
+// awaitOffset waits a moment for a broker to apply the metadata log up to an offset. A broker of Kafka 3 learns that a record
+// is committed only with the next record, so it is always behind the newest high watermark.
+func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
+	const tries, pause = 10, 100 * time.Millisecond
+	for try := 1; ; try++ {
 		r, err := b.versions(ctx)
-		if err != nil {
+		if err != nil || r.FinalizedFeaturesEpoch == protocol.NoOffset || r.FinalizedFeaturesEpoch >= offset {
 			return err
 		}
-		if applied := r.FinalizedFeaturesEpoch; applied != protocol.NoOffset && applied < end-1 {
-			return fmt.Errorf("%s has applied the metadata log up to offset %d of %d", b.to, applied, end-1)
+		if try == tries || !sleep.For(ctx, pause) {
+			return fmt.Errorf("%s has applied the metadata log up to offset %d of %d", b.to, r.FinalizedFeaturesEpoch, offset)
 		}
-		return nil
-	})
+	}
 }
 
 // quorum returns the state of the metadata log. The broker asks the controller for it.

@@ -122,7 +122,7 @@ To test an existing cluster, use "stalemate run kafka".`,
 		Failover:      controller,
 		KeyFailover:   partition,
 		MetadataStore: store,
-		Guarantees:    append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
+		Guarantees:    lexicon.OfKafka(),
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second,
 			Settle: 35 * time.Second, // Kafka waits 30s for a push to be answered
@@ -252,8 +252,12 @@ func (c *Cluster) Topic(context.Context, string, int, bool) (systems.Topic, erro
 	if c.watched == nil {
 		c.watched = c.watch()
 	}
+	paths := Paths()
+	if newer("3.7", c.installation.Version) { // see roleVersion
+		paths = []protocol.ReadPath{protocol.ReadBroker}
+	}
 	return systems.Topic{
-		Brokers: o.BrokerIDs(), Controllers: o.BrokerIDs(), Partitions: o.TopicPartitions(), Paths: Paths(),
+		Brokers: o.BrokerIDs(), Controllers: o.BrokerIDs(), Partitions: o.TopicPartitions(), Paths: paths,
 		Leaders: c.watched.Leaders, Leadership: c.watched.leadershipOf,
 	}, nil
 }

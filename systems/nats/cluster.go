@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
@@ -35,6 +36,8 @@ type cluster struct {
 	direct    bool
 	versions  map[string]string
 	keys      *registers // of the latest run
+	cuts      cuts
+	claimants roles.Claimants
 }
 
 // Each server listens for clients and for the other servers.

@@ -23,6 +23,9 @@ func (c *cluster) Leadership() systems.Leadership {
 	}
 	return systems.Leadership{Nodes: c.Nodes(), Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
 		role, err := askers[node].ask(ctx)
+		if err == nil {
+			c.claimants.Tell(node, role, time.Now())
+		}
 		return []systems.OwnRole{role}, err
 	}}
 }

@@ -136,7 +136,7 @@ func (r *registers) Open(ctx context.Context, node, path string) (systems.Client
 		conn.Close()
 		return nil, fmt.Errorf("%s: %w", node, err)
 	}
-	return &client{registers: r, conn: conn, kv: kv}, nil
+	return &client{registers: r, node: node, conn: conn, kv: kv}, nil
 }
 
 // bind returns the bucket. A request that meets no leader is never answered, so it is repeated.
@@ -260,6 +260,7 @@ func number(text []byte) (histories.Value, error) {
 // client is connected to one server, or reads from a cache.
 type client struct {
 	*registers
+	node  string
 	conn  *nats.Conn
 	kv    jetstream.KeyValue
 	cache *cache
@@ -277,6 +278,15 @@ func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
 
 // Invoke does op once.
 func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	sent := time.Now()
+	o := c.send(ctx, op)
+	if o.Type == histories.OK && op.F == "read" && c.cache == nil {
+		o.Node = c.answerer(c.node, op.Path, sent)
+	}
+	return o
+}
+
+func (c *client) send(ctx context.Context, op systems.Op) systems.Outcome {
 	switch {
 	case c.cache != nil && op.F == "read":
 		return c.cache.read(op.Key)

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
@@ -97,13 +98,14 @@ longer than in other systems.`,
   # The same with TLS and a credentials file.
   stalemate run nats --on connect --addr nats1:4222 --tls-ca ca.pem --creds alice.creds`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "cas-register", Paths: paths}},
+		Workloads: []systems.Workload{{Name: "register", Model: "cas-register", Paths: paths, LeaderOnly: histories.LeaderOnly{Paths: []string{pathLeader}}}},
 		Choices: []systems.Choice{
 			systems.OneOf("servers", "3", "5"),
 			systems.OneOf("keys", "3", "20", "100"),
 		},
-		Failover:   deposedLeader,
-		Guarantees: lexicon.OfConsensus(),
+		Failover: deposedLeader,
+		// A fresh answer through an old leader may be its successor's, and does not show that it has given up.
+		Guarantees: []string{lexicon.ReturnsFollowing, lexicon.Isolation, lexicon.RightfulWrites},
 		Usual: systems.Usual{
 			Clients: 1, Timeout: 2 * time.Second, Load: 45 * time.Second, Settle: time.Minute, Faults: "none", AnySeed: true,
 			FaultFor: 14 * time.Second, Healthy: 10 * time.Second,

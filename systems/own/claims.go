@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,14 +11,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // A claim is a node that takes itself for the leader.
 type claim struct {
-	node     string
-	epoch    int64 // 0 if the command printed none
-	numbered bool  // it printed one
+	node  string
+	epoch int64 // -1 if the command printed none
 }
 
 // parseClaims reads what a command printed: names of nodes, each perhaps followed by its epoch.
@@ -31,10 +30,9 @@ func parseClaims(out string, nodes []string) (claims []claim, err error) {
 			switch {
 			case named && err == nil:
 				claims[len(claims)-1].epoch = epoch
-				claims[len(claims)-1].numbered = epoch >= 0
 				named = false
 			case slices.Contains(nodes, word):
-				claims = append(claims, claim{node: word})
+				claims = append(claims, claim{node: word, epoch: -1})
 				named = true
 			default:
 				return nil, fmt.Errorf("expected the name of a node, found %q", strings.TrimSpace(line))
@@ -51,68 +49,58 @@ func parseClaims(out string, nodes []string) (claims []claim, err error) {
 // no fault is in force.
 const claimGrace = time.Second
 
-// claimants finds the newest of the nodes that claim one leadership. That is the one with the highest
-// epoch, or else the one that began to claim last:
-//
-//	printed   leader
-//	n1        n1
-//	n1 n2     n2       n1 is cut off, and has not noticed
-//	n1        none     n2 may only have answered late
-//	n2        n2
-//	n1 n2     n1       n1 had resigned, so this claim is new
-type claimants struct {
+// printedClaims follows the claimants that a command prints.
+type printedClaims struct {
+	roles.Claimants
+	terms roles.Terms
+
 	mu        sync.Mutex
-	since     map[string]time.Time // when each began to claim
-	leader    claim
+	leader    systems.Leader
 	confirmed time.Time         // when the last question was asked that named the leader
 	shared    histories.Version // an epoch in which two nodes have led, so that it tells nothing
 }
 
 // current returns the leader. It must be called with the lock held.
-func (c *claimants) current() systems.Leader {
-	if !c.leader.numbered || histories.At(c.leader.epoch) == c.shared {
-		return systems.Leader{Node: c.leader.node}
+func (c *printedClaims) current() systems.Leader {
+	if c.leader.Epoch == c.shared {
+		return systems.Leader{Node: c.leader.Node}
 	}
-	return systems.Leader{Node: c.leader.node, Epoch: histories.At(c.leader.epoch)}
+	return c.leader
 }
 
-// leaderSince returns when the leader began to claim.
-func (c *claimants) leaderSince() time.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.since[c.leader.node]
-}
-
-// newest takes the answer to a question that was asked at some time. A node that is asleep cannot
-// answer, and may wake up with its old claim.
-func (c *claimants) newest(claims []claim, asked time.Time, duringFault bool, asleep func(node string) bool) (systems.Leader, error) {
+// newest takes the answer to a question that was asked at some time.
+//
+// A node that is not printed may follow, or may just not have answered. It counts as silent if it is asleep, since it may
+// wake up with its old claim. So does the newest claimant, during a fault and for claimGrace.
+func (c *printedClaims) newest(claims []claim, asked time.Time, duringFault bool, asleep func(node string) bool) (systems.Leader, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if asked.Before(c.confirmed) { // a later question has overtaken it
 		return c.current(), nil
 	}
-	if c.since == nil {
-		c.since = map[string]time.Time{}
+	isPrinted := map[string]bool{}
+	for _, one := range slices.SortedStableFunc(slices.Values(claims), func(a, b claim) int { return cmp.Compare(b.epoch, a.epoch) }) {
+		if !isPrinted[one.node] {
+			c.Tell(one.node, systems.OwnRole{Known: true, Leads: true, Epoch: c.terms.Epoch(one.epoch)}, asked)
+		}
+		isPrinted[one.node] = true
 	}
-	for _, one := range claims {
-		if c.since[one.node].IsZero() {
-			c.since[one.node] = asked
+	for !isPrinted[c.Newest().Node] {
+		if duringFault || asked.Sub(c.confirmed) < claimGrace {
+			return systems.Leader{}, fmt.Errorf("only %s claims to lead, which %s has replaced", claims[0].node, c.Newest().Node)
+		}
+		c.Tell(c.Newest().Node, systems.OwnRole{Known: true}, asked)
+	}
+	for _, one := range c.All() {
+		if !isPrinted[one.Node] {
+			c.Tell(one.Node, systems.OwnRole{Known: !asleep(one.Node)}, asked)
 		}
 	}
-	byAge := func(a, b claim) int {
-		return cmp.Or(cmp.Compare(a.epoch, b.epoch), c.since[a.node].Compare(c.since[b.node]))
+	newest := c.Newest().Leader
+	if newest.Node != c.leader.Node && newest.Epoch == c.leader.Epoch {
+		c.shared = newest.Epoch
 	}
-	best := slices.MaxFunc(claims, byAge)
-	if best.node != c.leader.node && byAge(best, c.leader) < 0 && (duringFault || asked.Sub(c.confirmed) < claimGrace) {
-		return systems.Leader{}, fmt.Errorf("only %s claims to lead, which %s has replaced", best.node, c.leader.node)
-	}
-	maps.DeleteFunc(c.since, func(node string, _ time.Time) bool {
-		return !asleep(node) && !slices.ContainsFunc(claims, func(one claim) bool { return one.node == node })
-	})
-	if c.leader.numbered && best.node != c.leader.node && best.epoch == c.leader.epoch {
-		c.shared = histories.At(best.epoch)
-	}
-	c.leader = best
+	c.leader = newest
 	c.confirmed = asked
 	return c.current(), nil
 }

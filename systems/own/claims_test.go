@@ -16,7 +16,7 @@ func TestTheNewestClaimantLeads(t *testing.T) {
 		{"epochs", "n1 9\r\nn2 10\r\n|n2 10|n1 9\nn2 10|n1 11\nn2 10", "", "n2 n2 n2 n1"},
 		{"one at a time", "n1|n2|n1", "", "n1 n2 n1"},
 	} {
-		var known claimants
+		var known printedClaims
 		var got []string
 		now := time.Now()
 		for out := range strings.SplitSeq(c.printed, "|") {

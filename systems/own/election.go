@@ -59,10 +59,10 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 	signs := in.signs(asked)
 	for _, sign := range signs {
 		if sign.Kind != systems.Working {
-			c.leadership.roles.begin(node)(systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading})
+			c.leadership.roles.Tell(node, systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading}, time.Now())
 		}
 	}
-	leads := func(node string) bool { return c.leadership.roles.leads(node) && !c.killed.after(asked)(node) }
+	leads := func(node string) bool { return c.leadership.roles.Has(node) && !c.killed.after(asked)(node) }
 	if leads(node) && len(c.where(leads)) > 1 {
 		c.hadTwoLeaders.Store(true)
 	}
@@ -137,7 +137,7 @@ func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
 			return node, err
 		}
 	}
-	_, err := c.leadership.roles.newest()
+	_, err := c.leadership.roles.Leader()
 	switch {
 	case err == nil:
 		return "", nil
@@ -152,7 +152,7 @@ func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
 func (c *cluster) showElection(w io.Writer) {
 	for _, node := range c.members() {
 		role := "follows"
-		if c.leadership.roles.leads(node) {
+		if c.leadership.roles.Has(node) {
 			role = "leads"
 		}
 		if c.contenders[node].hasMatched(systems.Working) {

@@ -111,7 +111,7 @@ func (c *cluster) keyLeaderByCommand(ctx context.Context, key string, known *lea
 func (r *registers) askForKeyRole(ctx context.Context, node, key string) systems.OwnRole {
 	book := &r.keyLeaders.asking(key).roles
 	role := r.noteRole(ctx, node, key, book)
-	if leader, err := book.newest(); err == nil && r.keyLeader == "" {
+	if leader, err := book.Leader(); err == nil && r.keyLeader == "" {
 		r.keyLeaders.set(key, leader.Node)
 	}
 	return role

@@ -44,7 +44,7 @@ func (c *cluster) findLeader(ctx context.Context) (systems.Leader, error) {
 	s := c.writeScout.Load()
 	switch {
 	case c.isElection():
-		return c.leadership.roles.newest()
+		return c.leadership.roles.Leader()
 	case slices.Contains(c.Nodes(), c.leader):
 		return systems.Leader{Node: c.leader}, nil
 	case c.leader == "" && c.asksClusterRoles():
@@ -64,7 +64,7 @@ func (c *cluster) leaderByTerms(ctx context.Context, s *scout) (systems.Leader, 
 	asked := time.Now()
 	named, err := c.leaderByCommand(ctx)
 	writer, since := s.newest()
-	if writer != named.Node && since.After(c.leadership.claimants.leaderSince()) && asked.Sub(since) > claimGrace {
+	if writer != named.Node && since.After(c.leadership.claimants.Newest().Since) && asked.Sub(since) > claimGrace {
 		return c.leaderByWrites(s)
 	}
 	return named, err
@@ -103,7 +103,7 @@ func (c *cluster) findsTerms(ctx context.Context) bool {
 	defer cancel()
 	for range tries {
 		if claims, err := c.askForClaims(ctx, c.leader, c.clientValues("", "", c.address, c.proxy)); err == nil {
-			return claims[0].numbered
+			return claims[0].epoch > 0
 		}
 	}
 	return false
@@ -111,7 +111,7 @@ func (c *cluster) findsTerms(ctx context.Context) bool {
 
 // leadership is what is known about the leaders of the cluster, or of one key.
 type leadership struct {
-	claimants claimants
+	claimants printedClaims
 	takeovers takeovers
 	roles     roleBook
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/secrets"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // masks hide the secrets of a text.
@@ -42,6 +43,20 @@ func hideIn(mask secrets.Mask, v histories.Value) histories.Value {
 	return v
 }
 
+// hideInOutcome returns an outcome as it may be recorded.
+func (s masks) hideInOutcome(op operation, o systems.Outcome) systems.Outcome {
+	if s.all.IsZero() {
+		return o
+	}
+	if op.F != "txn" { // whose steps have to match those of its request
+		o.Value = hideIn(s.ofValues, o.Value)
+	}
+	if o.Err != nil {
+		o.Err = hiddenError{o.Err, s.hide(o.Err.Error())}
+	}
+	return o
+}
+
 // hiddenError is an error with another text.
 type hiddenError struct {
 	error
@@ -51,7 +66,8 @@ type hiddenError struct {
 func (e hiddenError) Error() string { return e.text }
 func (e hiddenError) Unwrap() error { return e.error }
 
-// discreet is a conn that reports no secrets.
+// discreet is a conn whose errors and transcripts have no secrets. Values stay as they are until they are understood, since a
+// role such as primary may be the value of a variable too.
 type discreet struct {
 	conn
 	masks
@@ -67,10 +83,6 @@ func (s masks) guard(c conn) conn {
 func (d discreet) ask(ctx context.Context, op operation) (answer, error) {
 	a, err := d.conn.ask(ctx, op)
 	a.Error = hideIn(d.all, a.Error)
-	// The steps of a transaction have to match those of its request, and a cas may answer false.
-	if op.F != "cas" && (op.F != "txn" || a.Value.Kind() != histories.ListKind) {
-		a.Value = hideIn(d.ofValues, a.Value)
-	}
 	if err != nil {
 		err = hiddenError{err, d.hide(err.Error())}
 	}

@@ -2,6 +2,7 @@ package own
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"html"
 	"net/http"
@@ -38,7 +39,7 @@ func TestSecretsAreNeitherShownNorRecorded(t *testing.T) {
 			for _, f := range []string{"read", "write"} {
 				op := operation{F: f, Key: "k", Value: histories.Int(1)}
 				a, err := c.ask(t.Context(), op)
-				o := wordsOf("register").outcome(op, a, err)
+				o := s.masks().hideInOutcome(op, wordsOf("register").outcome(op, a, err))
 				asked, answered := c.last()
 				recorded := fmt.Sprint(o.Value, o.Err)
 				if strings.Contains(asked+answered+recorded, "hunter") || !strings.Contains(recorded, "${TOKEN}") {
@@ -55,5 +56,23 @@ func TestNumbersThatWereReadAreNoSecrets(t *testing.T) {
 	read := histories.List(histories.Int(8080), histories.String("18080"))
 	if got := hideIn(secretsOf("${PORT}").ofValues, read); got != read {
 		t.Errorf("%v became %v", read, got)
+	}
+}
+
+func TestARoleIsUnderstoodAlthoughAVariableHasItsWord(t *testing.T) {
+	t.Setenv("READ_FROM", "primary")
+	s, err := read(t, aNode+aRead+`role: client
+client: |
+  read line; echo "$$line" | sed 's/invoke/ok/; s/}$$/,"value":"primary"}/'; read line # ${READ_FROM}
+`)
+	must(t, err)
+	must(t, s.Connect([]string{"127.0.0.1:1"})) // which the client never asks
+	keys := &registers{cluster: &cluster{file: &s.file, dir: t.TempDir()}, words: wordsOf("register")}
+	c, err := keys.roleConn(s.Nodes()[0])
+	must(t, err)
+	a, err := c.ask(t.Context(), operation{F: roleFunction})
+	must(t, errors.Join(err, c.Close()))
+	if role, err := parseRole(roleText(a.Value)); !role.Leads {
+		t.Errorf("%v: %v", a.Value, err)
 	}
 }

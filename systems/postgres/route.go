@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -203,25 +204,9 @@ const timeline = `select case when pg_is_in_recovery() then 0
 // Leader asks every server. If two believe that they are the primary, the one that was
 // promoted later is right.
 func (d *directory) Leader(ctx context.Context) (string, error) {
-	leader, newest := "", int64(0)
-	errs := []error{errors.New("no server reports that it is the primary")}
-	var mu sync.Mutex
-	var wait sync.WaitGroup
+	var names []string
 	for _, s := range d.servers {
-		wait.Go(func() {
-			line, err := d.ask(ctx, s.name, timeline)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", s.name, err))
-			} else if line > newest {
-				leader, newest = s.name, line
-			}
-		})
+		names = append(names, s.name)
 	}
-	wait.Wait()
-	if leader == "" {
-		return "", errors.Join(errs...)
-	}
-	return leader, nil
+	return new(roles.Claimants).AskAll(ctx, names, d.Claim)
 }

@@ -99,9 +99,15 @@ func (s *Session) connect(timeout time.Duration, events func(zk.Event)) error {
 	return nil
 }
 
+// roundTripsOfTLS is how many times as long as TCP a handshake may take, with some room for a slow server.
+const roundTripsOfTLS = 5
+
 // dial opens the next socket and closes the previous one, which the library leaves
 // open when it learns that its session expired.
 func (s *Session) dial(network, address string, timeout time.Duration) (net.Conn, error) {
+	if s.access.For(address) != nil { // the library allows one second, which is meant for TCP alone
+		timeout *= roundTripsOfTLS
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	socket, err := s.access.Dial(ctx, network, address)

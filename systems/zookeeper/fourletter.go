@@ -33,8 +33,8 @@ const (
 	mntrTimeout = 10 * time.Second
 )
 
-// ErrNotServing is the answer of a server that runs and has no leader.
-var ErrNotServing = errors.New("the server runs but is not serving: it has no leader")
+// ErrNotServing is the answer of a server that runs and has no leader, or that leads with leaderServes=no.
+var ErrNotServing = errors.New("the server runs but is not serving: it has no leader, or it leads with leaderServes=no, which works only with --on connect")
 
 // errNotAllowed is the answer of a server that does not report its status.
 var errNotAllowed = errors.New("the server does not allow the command srvr: want 4lw.commands.whitelist=srvr in its configuration")

@@ -7,9 +7,10 @@ import (
 
 // Inspector asks single servers of an ensemble that somebody else runs.
 type Inspector struct {
-	addresses []string
-	access    login
-	root      string
+	addresses   []string
+	access      login
+	root        string
+	quietLeader string
 }
 
 // Inspect returns an Inspector for the Addresses of the system, once a server lets clients in.
@@ -18,8 +19,11 @@ func (s *System) Inspect(ctx context.Context) (*Inspector, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Inspector{addresses: r.Nodes(), access: r.access, root: r.path}, nil
+	return &Inspector{addresses: r.Nodes(), access: r.access, root: r.path, quietLeader: r.quietLeader}, nil
 }
+
+// QuietLeader returns the address of a leader with leaderServes=no, which Servers leaves out, or "".
+func (i *Inspector) QuietLeader() string { return i.quietLeader }
 
 // Servers returns the client addresses.
 func (i *Inspector) Servers() []string { return slices.Clone(i.addresses) }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -85,4 +86,15 @@ func (r *Remote) refusalOfReadOnly(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// leaveOutQuietLeader takes a leader with leaderServes=no from the nodes, since no client can reach it, and returns it
+// or "". It asks twice, because any leader looks so for a moment after its election.
+func (r *Remote) leaveOutQuietLeader(ctx context.Context) string {
+	leader := r.Roles(ctx).quietLeader()
+	if leader == "" || !sleep.For(ctx, time.Second) || r.Roles(ctx).quietLeader() != leader {
+		return ""
+	}
+	r.Foreign = slices.DeleteFunc(r.Foreign, func(address string) bool { return address == leader })
+	return leader
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/fourletter"
 )
 
 // Role is what a server reported about itself, or why it did not answer.
@@ -38,6 +40,19 @@ func (r Roles) Leader() (string, bool) {
 		}
 	}
 	return leader, leader != ""
+}
+
+// quietLeader is like fourletter.QuietLeader.
+func (r Roles) quietLeader() string {
+	var all []fourletter.Role
+	for name, role := range r {
+		status := fourletter.Status{Version: role.Version, Mode: role.Mode, Zxid: int64(role.Zxid)}
+		if errors.Is(role.Err, ErrNotServing) {
+			status.Mode = fourletter.NotServing
+		}
+		all = append(all, fourletter.RoleOf(name, status))
+	}
+	return fourletter.QuietLeader(all)
 }
 
 // AllServe reports whether every server answers clients and exactly one leads.

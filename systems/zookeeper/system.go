@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/fourletter"
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -233,11 +234,12 @@ func (s *System) connect(ctx context.Context) (*running, error) {
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := awaitLogin(ctx, access, addresses)
+	quietLeader := r.leaveOutQuietLeader(ctx)
+	chosen, err := awaitLogin(ctx, access, r.Nodes())
 	if err != nil {
 		return nil, cmp.Or(r.refusalOfReadOnly(ctx), err)
 	}
-	return &running{ensemble: r, access: chosen, path: path}, nil
+	return &running{ensemble: r, access: chosen, path: path, quietLeader: quietLeader}, nil
 }
 
 // ensemble has the methods that all ensembles share, whoever runs them.
@@ -260,6 +262,18 @@ type running struct {
 	// For servers that somebody else runs.
 	access login
 	path   string
+	// quietLeader is the address of a leader that serves no clients, and so is no node.
+	quietLeader string
+}
+
+var _ systems.Warner = (*running)(nil)
+
+// Warnings names a leader that was left out.
+func (r *running) Warnings() []string {
+	if r.quietLeader == "" {
+		return nil
+	}
+	return []string{fourletter.DescribeQuietLeader(r.quietLeader)}
 }
 
 func (r *running) Died() error {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -32,6 +33,7 @@ type Workload struct {
 	lists   *lists
 
 	agents, finals, spares []workloads.Agent
+	agreement              settle.Agreement
 }
 
 // New returns a workload that records into rec.
@@ -40,6 +42,7 @@ func New(system System, rec *histories.Recorder, o workloads.Options) (*Workload
 		return nil, err
 	}
 	w := &Workload{system: system, options: o, lists: newLists(o.Keys)}
+	w.agreement = settle.Agreement{Look: w.agree, Limit: o.Settle}
 	w.load = workloads.Load{Recorder: rec, Rate: o.Rate, Seed: o.Seed, Timeout: o.Timeout, Values: w.lists.fill, Tally: &w.tally}
 	return w, nil
 }
@@ -106,10 +109,10 @@ func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) { w.load.Run(
 
 // Settle reads the newest lists on every node until all agree, or returns the remaining
 // difference when the time is up.
-func (w *Workload) Settle(ctx context.Context) error { return w.options.AwaitAgreement(ctx, w.agree) }
+func (w *Workload) Settle(ctx context.Context) error { return w.agreement.Await(ctx) }
 
-// agree queries every node once and returns the difference.
-func (w *Workload) agree(ctx context.Context) error {
+// agree queries every node once and returns the common state, or the difference.
+func (w *Workload) agree(ctx context.Context) (string, error) {
 	reads := w.lists.reads(max(0, w.lists.count-2*w.options.Keys))
 	seen := map[histories.Value]histories.Value{} // the answer of the first node, by list
 	first := w.finals[0]
@@ -119,7 +122,7 @@ func (w *Workload) agree(ctx context.Context) error {
 			o := f.Client.Invoke(ctx, systems.Op{F: "txn", Value: txn, Path: f.Path})
 			cancel()
 			if o.Type != histories.OK {
-				return fmt.Errorf("%s on %s: %w", f.Path, f.Node, o.Err)
+				return "", fmt.Errorf("%s on %s: %w", f.Path, f.Node, o.Err)
 			}
 			steps, _ := o.Value.AsTransaction()
 			for _, s := range steps {
@@ -127,12 +130,12 @@ func (w *Workload) agree(ctx context.Context) error {
 					seen[s.Key] = s.Value
 				}
 				if a, b := seen[s.Key], s.Value; a != b {
-					return fmt.Errorf("%s of %s gives %s on %s, %s gives %s on %s", first.Path, s.Key, size(a), first.Node, f.Path, size(b), f.Node)
+					return "", fmt.Errorf("%s of %s gives %s on %s, %s gives %s on %s", first.Path, s.Key, size(a), first.Node, f.Path, size(b), f.Node)
 				}
 			}
 		}
 	}
-	return nil
+	return fmt.Sprint(seen), nil
 }
 
 // size describes a list briefly.
@@ -147,7 +150,13 @@ func size(list histories.Value) string {
 // Final reads every list on every node and records these as the run's last transactions.
 // settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
-	w.load.Recorder.Note(workloads.FinalReads(settled))
+	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.readFinally(ctx, settled, fields) })
+}
+
+func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histories.Field) {
+	event := workloads.FinalReads(settled)
+	event.Extra = append(event.Extra, fields...)
+	w.load.Recorder.Note(event)
 	var wait sync.WaitGroup
 	for _, f := range w.finals {
 		wait.Go(func() {

@@ -48,7 +48,13 @@ func (w *Workload) finalReaders() []workloads.Agent { return slices.Concat(w.fin
 // Final reads every register on every node and path, and records these as the run's last
 // operations. settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
-	w.load.Recorder.Note(workloads.FinalReads(settled))
+	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.readFinally(ctx, settled, fields) })
+}
+
+func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histories.Field) {
+	event := workloads.FinalReads(settled)
+	event.Extra = append(event.Extra, fields...)
+	w.load.Recorder.Note(event)
 	var wait sync.WaitGroup
 	for _, reader := range w.finalReaders() {
 		wait.Go(func() {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -50,8 +51,9 @@ type Workload struct {
 	// requires nothing that only a healthy system can do, such as opening a session.
 	finals []workloads.Agent
 	// borrowed are readers of the load, which do the same on the remaining paths.
-	borrowed []workloads.Agent
-	spares   []workloads.Agent
+	borrowed  []workloads.Agent
+	spares    []workloads.Agent
+	agreement settle.Agreement
 }
 
 // New returns a workload that records into rec.
@@ -61,6 +63,7 @@ func New(system System, rec *histories.Recorder, o Options) (*Workload, error) {
 	}
 	o.turns = new(atomic.Int64)
 	w := &Workload{system: system, options: o, kind: kinds[o.Model]}
+	w.agreement = settle.Agreement{Look: w.agree, Limit: o.Settle}
 	w.load = workloads.Load{
 		Recorder: rec,
 		Rate:     o.Rate,
@@ -68,6 +71,7 @@ func New(system System, rec *histories.Recorder, o Options) (*Workload, error) {
 		Timeout:  o.Timeout,
 		Values:   func(systems.Op) histories.Value { return w.kind.value(w.value.Add(1) - 1) },
 		Tally:    &w.tally,
+		Forwards: systems.DataAbilitiesOf(system).Forwards,
 	}
 	return w, nil
 }
@@ -84,7 +88,10 @@ func (w *Workload) Setup(ctx context.Context) error {
 	if err := w.open(ctx); err != nil {
 		return err
 	}
-	err := w.Settle(ctx)
+	err := w.options.AwaitAgreement(ctx, func(ctx context.Context) error {
+		_, difference := w.agree(ctx)
+		return difference
+	})
 	w.borrowReaders()
 	if err != nil && !w.agreeOnAnotherPath(ctx) {
 		return fmt.Errorf("the nodes disagree before any fault: %w", err)

@@ -19,10 +19,10 @@ import (
 var errTolerable = errors.New("some reads are refused, or differ on a path that promises nothing")
 
 // Settle reads every register on every node and path until all return the same version, or the
-// same value if there are no versions. If the time is up, it returns the remaining
+// same value if there are no versions, and that has lasted. If the time is up, it returns the remaining
 // difference.
 func (w *Workload) Settle(ctx context.Context) error {
-	err := w.options.AwaitAgreement(ctx, w.agree)
+	err := w.agreement.Await(ctx)
 	if errors.Is(err, errTolerable) {
 		return ctx.Err()
 	}
@@ -61,11 +61,11 @@ type view struct {
 	failure, refusal error
 }
 
-// agree queries every node once and returns the difference. Elements that can only be
+// agree queries every node once and returns the common state, or the difference. Elements that can only be
 // removed are removed, until nothing is left.
-func (w *Workload) agree(ctx context.Context) error {
+func (w *Workload) agree(ctx context.Context) (string, error) {
 	if w.kind.consumes {
-		return w.drain(ctx)
+		return "", w.drain(ctx)
 	}
 	views := w.lookEverywhere(ctx)
 	var failures []error
@@ -86,7 +86,7 @@ func (w *Workload) agree(ctx context.Context) error {
 			tolerated = errTolerable
 		}
 	}
-	return cmp.Or(errors.Join(failures...), firstDifference, tolerated)
+	return fmt.Sprint(views[0].states), cmp.Or(errors.Join(failures...), firstDifference, tolerated)
 }
 
 // agreeOnAnotherPath reports whether all nodes answer, and agree on the path of some borrowed readers. The

@@ -36,8 +36,8 @@ type Result struct {
 }
 
 // CheckTransactions decides ReadAtomic or the causal levels, for transactions that are read atomic apart from their sessions.
-func CheckTransactions(h *histories.History, level Level, stop Stop) (r Result) {
-	d := joinTransactions(h)
+func CheckTransactions(h *histories.History, spec *model.Spec, level Level, stop Stop) (r Result) {
+	d := joinTransactions(h, spec.InitialOfSteps)
 	if level == ReadAtomic {
 		r = checkReadAtomic(d, stop)
 	} else {
@@ -47,7 +47,7 @@ func CheckTransactions(h *histories.History, level Level, stop Stop) (r Result) 
 		r.Held = None
 		r.Flaw.Breaks = min(level, Causal)
 	}
-	return r.ifConfirmed(h, nil)
+	return r.ifConfirmed(h, spec)
 }
 
 // CheckRegisters decides a level, and the weaker ones, for reads, writes and compare-and-sets.

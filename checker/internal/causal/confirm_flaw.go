@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -36,7 +35,7 @@ func accessesOf(h *histories.History, i int32, visit func(access)) {
 		visit(access{op: i, key: op.Key, values: []histories.Datum{op.Argument}, version: noVersion})
 		fallthrough
 	case op.F == histories.Write:
-		visit(access{op: i, key: op.Key, isWrite: true, values: []histories.Datum{order.Written(op)}, version: op.Version})
+		visit(access{op: i, key: op.Key, isWrite: true, values: []histories.Datum{model.Written(op)}, version: op.Version})
 	}
 	from, to, isAnswered := h.Data.Steps(op.Result)
 	if !isAnswered {
@@ -64,9 +63,10 @@ func accessesOf(h *histories.History, i int32, visit func(access)) {
 
 // A proof is the operations of a flaw, with what the whole history says about their keys.
 type proof struct {
-	h    *histories.History
-	spec *model.Spec // nil for transactions
-	ops  []int32
+	h              *histories.History
+	spec           *model.Spec
+	ofTransactions bool
+	ops            []int32
 	// own has the accesses of ops, and all those of the history to the same keys.
 	own, all []access
 }
@@ -77,7 +77,7 @@ func confirmFlaw(h *histories.History, spec *model.Spec, f *Flaw) bool {
 	if len(f.Ops) > mostOperations {
 		return true
 	}
-	p := &proof{h: h, spec: spec, ops: f.Ops}
+	p := &proof{h: h, spec: spec, ofTransactions: len(h.Data.StepKeys()) > 0, ops: f.Ops}
 	keys := map[int32]bool{}
 	for _, i := range f.Ops {
 		accessesOf(h, i, func(a access) {
@@ -138,15 +138,15 @@ func (p *proof) versionOf(write access) int64 {
 
 // possibleWriters returns the operations that can have written the value which a read returned. none is the initial value.
 func (p *proof) possibleWriters(read access) (ops []int32) {
-	initial := model.NilDatum
-	if p.spec != nil {
+	initial := p.spec.InitialOfSteps[read.key]
+	if !p.ofTransactions {
 		initial = p.spec.Start(read.key)
 	}
 	if read.values[0] == initial {
 		ops = append(ops, none)
 	}
 	for _, a := range p.all {
-		if a.isWrite && a.key == read.key && a.values[0] == read.values[0] && (a.op != read.op || p.spec == nil) {
+		if a.isWrite && a.key == read.key && a.values[0] == read.values[0] && (a.op != read.op || p.ofTransactions) {
 			if version := p.versionOf(a); version == noVersion || read.version == noVersion || version == read.version || p.mayRepeat(a) {
 				ops = append(ops, a.op)
 			}
@@ -175,7 +175,7 @@ func (p *proof) mayRepeat(write access) bool {
 	isTwin := func(a access) bool {
 		return a.isWrite && a.op != write.op && a.key == write.key && a.values[0] == write.values[0]
 	}
-	return write.version == noVersion && p.spec != nil && (p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin))
+	return write.version == noVersion && !p.ofTransactions && (p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin))
 }
 
 // A relation says for each operation of a proof which ones come after it.
@@ -253,7 +253,7 @@ func (p *proof) hasBadPattern(level Level) bool {
 			total[[2]int32{write.op, v.writers[0]}] = true
 		}
 	}
-	if level == Causal && p.spec != nil {
+	if level == Causal && !p.ofTransactions {
 		total = past
 	} else {
 		p.addVersions(total)

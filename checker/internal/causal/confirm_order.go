@@ -26,8 +26,8 @@ func (r register) stateAfter(op *histories.Operation) (register, bool) {
 	}
 	if op.F != histories.Read {
 		r.isNewest = false
-		r.mayBeNewest = r.mayBeNewest && order.Written(op) == r.value
-		r.value = order.Written(op)
+		r.mayBeNewest = r.mayBeNewest && model.Written(op) == r.value
+		r.value = model.Written(op)
 	}
 	if op.Version == noVersion {
 		return r, true

@@ -95,7 +95,7 @@ func (r *registers) joinKey(key int32, ops []int32, writers *writersByValue) {
 	writers.once[r.spec.Start(key)] = none
 	for _, i := range ops {
 		if op := r.operation(i); order.Writes(op) {
-			writers.add(order.Written(op), i)
+			writers.add(model.Written(op), i)
 			if r.version != nil && op.Outcome == histories.Happened {
 				r.version[i] = op.Version
 			}
@@ -196,7 +196,7 @@ func (r *registers) checkInitialVersions() {
 		read := r.operation(i)
 		for _, w := range r.view.Keys[key] {
 			version := r.version[w]
-			isRepeat := version == read.Version && order.Written(r.operation(w)) == read.Result
+			isRepeat := version == read.Version && model.Written(r.operation(w)) == read.Result
 			if version != histories.UnknownVersion && version <= read.Version && !isRepeat {
 				r.source[i] = unwritten
 				r.contradictedBy[i] = w
@@ -262,7 +262,7 @@ func (r *registers) orderByVersions(d *dependencies) {
 		writes = writes[:0]
 		lacksVersions := false
 		for _, i := range ops {
-			write := versionedWrite{r.version[i], order.Written(r.operation(i)), i}
+			write := versionedWrite{r.version[i], model.Written(r.operation(i)), i}
 			if write.version == histories.UnknownVersion {
 				lacksVersions = lacksVersions || len(d.writesOf(i)) > 0
 				continue

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -180,7 +181,7 @@ func (s *search) isPossible(i int32) bool {
 	case op.F == histories.Write:
 	case s.hasOneSource(i):
 		readers--
-	case current == none && seenBy(op) != s.spec.Start(op.Key), current != none && seenBy(op) != order.Written(s.operation(current)):
+	case current == none && seenBy(op) != s.spec.Start(op.Key), current != none && seenBy(op) != model.Written(s.operation(current)):
 		return false
 	case op.F == histories.Read && op.Version != histories.UnknownVersion && s.versionOf(current) != histories.UnknownVersion:
 		return op.Version == s.versionOf(current)

@@ -20,6 +20,7 @@ type keyedValue struct {
 // transactions is a history of transactions, with the writer of each value.
 type transactions struct {
 	*dependencies
+	initial map[int32]histories.Datum
 	writers map[keyedValue]int32
 	lists   map[uint32]*list
 	// toldVersions has the versions that reads returned.
@@ -45,8 +46,9 @@ func stepsOf(h *histories.History, i int32) (from, to uint32, isAnswered bool) {
 	return from, to, isAnswered
 }
 
-func joinTransactions(h *histories.History) *dependencies {
+func joinTransactions(h *histories.History, initial map[int32]histories.Datum) *dependencies {
 	t := &transactions{
+		initial:      initial,
 		dependencies: newDependencies(h, len(h.Data.StepKeys())),
 		writers:      map[keyedValue]int32{}, lists: map[uint32]*list{}, toldVersions: map[keyedValue]int64{},
 	}
@@ -149,7 +151,7 @@ func (t *transactions) addTransaction(i int32) {
 		case !isAnswered:
 		case step.Kind == histories.StepList:
 			t.reads = append(t.reads, read{step.Key, t.lists[step.List].stateWithout(i, step.Length)})
-		case step.Value == model.NilDatum:
+		case step.Value == t.initial[step.Key]:
 			t.reads = append(t.reads, read{step.Key, none})
 		case isWritten && writer != i:
 			t.reads = append(t.reads, read{step.Key, writer})

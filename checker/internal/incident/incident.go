@@ -12,12 +12,14 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Cluster is a history, and what its model says about the system.
 type Cluster struct {
 	History *histories.History
+	Index   *written.Index
 	Faults  []recorded.Fault
 	Roles   *recorded.Roles
 	// Account returns the account of the whole history, also if History has only some of its paths.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -60,8 +60,8 @@ type originFinder struct {
 	faults    []recorded.Fault
 	leaders   termsByKey
 	registers bool
-	messages  bool           // some fault befell one
-	writes    [][]int32      // by key; nil until it is needed
+	messages  bool // some fault befell one
+	index     *written.Index
 	answers   []*nodeAnswers // by node and path; nil without a wrong read
 }
 
@@ -76,7 +76,7 @@ func (c *Cluster) traceOrigins(wrong []WrongRead) {
 	}
 	h := c.History
 	q := &originFinder{
-		h: h, faults: c.Faults, leaders: newLeadership(h), registers: c.OfRegisters,
+		h: h, index: c.Index, faults: c.Faults, leaders: newLeadership(h), registers: c.OfRegisters,
 		messages: slices.ContainsFunc(c.Faults, func(f recorded.Fault) bool { return f.OfMessage() }),
 		answers:  make([]*nodeAnswers, len(h.Nodes)*len(h.Paths)),
 	}
@@ -319,27 +319,12 @@ func (q *originFinder) stillFollowed(r *WrongRead, node *nodeAnswers) string {
 	return old
 }
 
-// writeOf returns the last write of the value that a read returned. It looks back from an operation to
-// a position, and returns nil if the write is not among the nearby ones of that key.
+// writeOf returns the last write of the value that a read returned. It looks back from an operation to a position, and
+// returns nil if there is no such write.
 func (q *originFinder) writeOf(read *histories.Operation, from, limit int32) *histories.Operation {
-	ops := q.h.Operations
-	if q.writes == nil {
-		q.writes = make([][]int32, len(q.h.Keys))
-		for i := range ops {
-			if op := &ops[i]; order.Writes(op) {
-				q.writes[op.Key] = append(q.writes[op.Key], int32(i))
-			}
-		}
+	write := q.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, q.h.Operations[from].Invoked)
+	if write == nil || write.Invoked <= limit {
+		return nil
 	}
-	writes := q.writes[read.Key]
-	n, _ := slices.BinarySearch(writes, from+1)
-	for _, i := range slices.Backward(writes[max(0, n-nearby):n]) {
-		if ops[i].Invoked <= limit {
-			break
-		}
-		if order.Written(&ops[i]) == read.Result {
-			return &ops[i]
-		}
-	}
-	return nil
+	return write
 }

@@ -64,7 +64,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	if len(reads) == 0 {
 		return nil
 	}
-	c.stories = storiesOnDemand(c.History)
+	c.stories = storiesOnDemand(c.Index)
 	a := c.Account()
 	g := &grouping{Cluster: c, account: a, open: map[periodSource]*Period{}}
 	if c.OfRegisters && a.NamesLeaders() && !c.ValuesAreLeaders {

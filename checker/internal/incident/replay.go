@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -38,9 +39,9 @@ func restartBefore(h *histories.History, faults []recorded.Fault, since int32, r
 // nodeThatKeptWrites returns a node that still had the writes which a read missed after a restart of its own node.
 // It returns "" if there was no restart, or no node is known to have had them.
 func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, leaders termsByKey, read *histories.Operation) string {
-	old := k.valueOf(read.Result)
-	restart := restartBefore(h, faults, old.begun, read)
-	if restart == nil || k.repeated {
+	old := k.ValueOf(read.Result)
+	restart := restartBefore(h, faults, old.Begun, read)
+	if restart == nil || k.HasRepeats() {
 		return ""
 	}
 	// A value will do if it is newer than the old one, and not older than the last write before the restart.
@@ -51,7 +52,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 			break
 		}
 	}
-	kept := func(v *storyValue) bool { return v.begun > old.written && v.written > newest && v.begun < read.Invoked }
+	kept := func(v *written.Value) bool { return v.Begun > old.Known && v.Known > newest && v.Begun < read.Invoked }
 	later := k.reads[invokedBefore(k.reads, read.Completed):]
 	next := firstAtEachNode(slices.All(later), len(h.Nodes))
 	for node, s := range next {
@@ -64,7 +65,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 	}
 	for _, steps := range [][]storyStep{k.reads, k.writes} {
 		for node, s := range firstAtEachNode(slices.Backward(steps[:invokedBefore(steps, read.Completed)]), len(h.Nodes)) {
-			if s == nil || int16(node) == read.Node || !kept(s.value) || (next[node] != nil && next[node].value.written < s.value.begun) {
+			if s == nil || int16(node) == read.Node || !kept(s.value) || (next[node] != nil && next[node].value.Known < s.value.Begun) {
 				continue
 			}
 			since := Between(s.Invoked, read.Completed, h.Nodes[node])
@@ -118,7 +119,7 @@ func (c *Cluster) replayText(p *Period) string {
 	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, newLeadership(c.History), read); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
-	if !story.repeated && story.valueOf(from.Result).lastRead > read.Completed {
+	if !story.HasRepeats() && story.ValueOf(from.Result).LastRead > read.Completed {
 		return text // the newer value came back
 	}
 	return ""

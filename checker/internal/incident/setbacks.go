@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -44,17 +45,17 @@ type ApparentLoss struct {
 
 // FindApparentLoss looks for such writes. episodes are those of the verdict. brokePromise says that of a read path; it
 // is nil if no node or client went back.
-func FindApparentLoss(h *histories.History, account func() *leaders.Account, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
+func FindApparentLoss(h *histories.History, index *written.Index, account func() *leaders.Account, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
 	loss := ApparentLoss{Writes: map[*histories.Operation]bool{}}
 	faults := recorded.Faults(h)
 	if len(faults) == 0 {
 		return loss
 	}
-	for _, write := range strandedAcknowledgements(h, account, episodes) {
+	for _, write := range strandedAcknowledgements(h, index, account, episodes) {
 		loss.FirstStranded = cmp.Or(loss.FirstStranded, write)
 		loss.Writes[write] = true
 	}
-	for _, s := range lastingSetbacks(h, faults, brokePromise) {
+	for _, s := range lastingSetbacks(h, index, faults, brokePromise) {
 		if first := loss.FirstSetback.Read; first == nil || s.Read.Invoked < first.Invoked {
 			loss.FirstSetback = s
 		}
@@ -68,23 +69,24 @@ func FindApparentLoss(h *histories.History, account func() *leaders.Account, epi
 // lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients
 // may go back whenever they change nodes. There a setback counts only if a node went back, or if a node
 // that was cut off had the newer value and the one without it went on to take the writes.
-func lastingSetbacks(h *histories.History, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
+func lastingSetbacks(h *histories.History, index *written.Index, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
 	if brokePromise == nil {
 		return nil
 	}
 	leaders := newLeadership(h)
-	for _, story := range keyStories(h) {
+	for key := range written.Key(len(h.Keys)) {
+		story := newKeyStory(index, key)
 		counts := func(from, read *storyStep) bool {
 			switch {
 			case read.Completed <= faults[0].Start:
 				return false
-			case brokePromise(h.Paths[read.Path]), read.Node != 0 && from.place == read.place:
+			case brokePromise(h.Paths[read.Path]), read.Node != 0 && from.Node == read.Node && from.Path == read.Path:
 				return true
 			}
 			later := story.writes[invokedBefore(story.writes, read.Completed):]
-			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.write)
+			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Write)
 		}
-		for _, s := range story.firstSetbacks(counts) {
+		for _, s := range story.firstSetbacks(h, counts) {
 			if story.nodeThatKeptWrites(h, faults, leaders, s.Read) == "" && !story.writerKeptWrites(h, faults, leaders, s) {
 				all = append(all, s)
 			}
@@ -104,7 +106,7 @@ func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Faul
 	}
 	laterWrites := k.writes[invokedBefore(k.writes, s.Read.Invoked):]
 	next := firstAtEachNode(slices.All(laterWrites), len(h.Nodes))[writer]
-	if next == nil || next.value.lastRead < 0 {
+	if next == nil {
 		return false
 	}
 	led := leaders.leadersDuring(h.Keys[last.Key], last.Invoked, next.Completed)
@@ -114,9 +116,9 @@ func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Faul
 	mayHaveCostIt := func(f recorded.Fault) bool {
 		return f.Overlaps(last.Invoked, next.Completed) && (f.MayKill() || f.MayHit(h.Nodes[writer]))
 	}
-	old := k.valueOf(s.Read.Result)
+	old := k.ValueOf(s.Read.Result)
 	wentBack := func(read storyStep) bool { return read.value == old && read.Node == writer }
-	sinceLast := k.reads[invokedBefore(k.reads, last.Completed):invokedBefore(k.reads, old.lastRead+1)]
+	sinceLast := k.reads[invokedBefore(k.reads, last.Completed):invokedBefore(k.reads, old.LastRead+1)]
 	return !slices.ContainsFunc(faults, mayHaveCostIt) && !slices.ContainsFunc(sinceLast, wentBack)
 }
 
@@ -150,24 +152,26 @@ func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
 
 // firstSetbacks returns the first setback to each value, among the reads that count. It returns none if a
 // value was written twice.
-func (k *keyStory) firstSetbacks(counts func(from, read *storyStep) bool) (all []Setback) {
-	if k.repeated {
+func (k *keyStory) firstSetbacks(h *histories.History, counts func(from, read *storyStep) bool) (all []Setback) {
+	if k.HasRepeats() {
 		return nil
 	}
+	tried := map[*written.Value]bool{}
 	var atNode, ofClient readsSoFar
 	for i := range k.reads {
 		read := &k.reads[i]
 		old := read.value
-		for _, from := range [...]*storyStep{atNode.swap(read.place, read), ofClient.swap(read.client, read)} {
-			if from == nil || old.write == nil || old.written >= from.value.begun || old.tried ||
+		place := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
+		for _, from := range [...]*storyStep{atNode.swap(place, read), ofClient.swap(read.Process, read)} {
+			if from == nil || old.Write == nil || old.Known >= from.value.Begun || tried[old] ||
 				!from.Precedes(read.Operation) || !counts(from, read) {
 				continue
 			}
-			old.tried = true
-			if from.value.lastRead >= read.Completed || k.looksLikeReplay(from, old) {
+			tried[old] = true
+			if from.value.LastRead >= read.Completed || k.looksLikeReplay(from, old) {
 				continue
 			}
-			if writes := k.undoneWrites(old.write, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
+			if writes := k.undoneWrites(old.Write, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
 				all = append(all, Setback{from.Operation, read.Operation, writes})
 			}
 		}
@@ -184,7 +188,7 @@ func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histo
 		case write.Invoked > read.Invoked:
 			return writes
 		case !write.Precedes(read):
-		case write.value.lastRead > read.Completed:
+		case write.value.LastRead > read.Completed:
 			return nil
 		default:
 			writes = append(writes, write.Operation)
@@ -195,7 +199,7 @@ func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histo
 
 // looksLikeReplay reports whether a value other than old, and older than that of from, was returned
 // after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
-func (k *keyStory) looksLikeReplay(from *storyStep, old *storyValue) bool {
+func (k *keyStory) looksLikeReplay(from *storyStep, old *written.Value) bool {
 	if k.oldest == nil {
 		k.findOldest()
 	}
@@ -204,18 +208,18 @@ func (k *keyStory) looksLikeReplay(from *storyStep, old *storyValue) bool {
 	if other == old {
 		other = oldest[1]
 	}
-	return other != nil && other.written < from.value.begun
+	return other != nil && other.Known < from.value.Begun
 }
 
 func (k *keyStory) findOldest() {
-	k.oldest = make([][2]*storyValue, len(k.reads)+1)
+	k.oldest = make([][2]*written.Value, len(k.reads)+1)
 	for i, read := range slices.Backward(k.reads) {
 		v := read.value
 		two := k.oldest[i+1]
 		switch {
-		case two[0] == nil || v.written < two[0].written:
-			two = [2]*storyValue{v, two[0]}
-		case v != two[0] && (two[1] == nil || v.written < two[1].written):
+		case two[0] == nil || v.Known < two[0].Known:
+			two = [2]*written.Value{v, two[0]}
+		case v != two[0] && (two[1] == nil || v.Known < two[1].Known):
 			two[1] = v
 		}
 		k.oldest[i] = two
@@ -226,12 +230,12 @@ func (k *keyStory) findOldest() {
 // had been read. Then some node stays at the old value while the system goes on.
 func (k *keyStory) looksStuck(i int) bool {
 	read := k.reads[i]
-	last := read.value.lastRead
+	last := read.value.LastRead
 	for _, later := range k.reads[i:] {
 		if later.Invoked >= last {
 			break
 		}
-		if write := later.value.write; write != nil && read.Precedes(write) && later.Completed < last {
+		if write := later.value.Write; write != nil && read.Precedes(write) && later.Completed < last {
 			return true
 		}
 	}

@@ -40,7 +40,7 @@ type strandedWrites struct {
 	story *keyStory
 	// side are the nodes that were cut off together with the leader, and the leader itself.
 	side   []string
-	values map[*storyValue]bool
+	values map[*written.Value]bool
 	// first and last are the operations with which that side first and last showed one of the values.
 	first, last *histories.Operation
 }
@@ -74,12 +74,12 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 		return nil
 	}
 	s := f.strandedIn(r, read.Key)
-	if !s.values[s.story.valueOf(order.WroteOrSaw(missed))] || s.onOldLeadersSide(f.h, read) {
+	if !s.values[s.story.ValueOf(order.WroteOrSaw(missed))] || s.onOldLeadersSide(f.h, read) {
 		return nil
 	}
-	newer := s.story.writes[invokedBefore(s.story.writes, s.story.valueOf(read.Result).written):]
+	newer := s.story.writes[invokedBefore(s.story.writes, s.story.ValueOf(read.Result).Known):]
 	for _, write := range newer[:min(nearby, invokedBefore(newer, read.Invoked))] {
-		if write.Precedes(read) && !s.values[write.value] && write.value.datum != read.Result {
+		if write.Precedes(read) && !s.values[write.value] && write.value != s.story.ValueOf(read.Result) {
 			return nil
 		}
 	}
@@ -96,12 +96,12 @@ func (f *strandedFinder) strandedIn(r *leaders.Term, key int32) *strandedWrites 
 	if s := f.found[termAndKey{r, key}]; s != nil {
 		return s
 	}
-	s := &strandedWrites{term: r, story: f.stories(key), side: []string{r.Node}, values: map[*storyValue]bool{}}
+	s := &strandedWrites{term: r, story: f.stories(key), side: []string{r.Node}, values: map[*written.Value]bool{}}
 	f.found[termAndKey{r, key}] = s
 	if r.CutOffUntilReplaced() {
 		s.side = r.Fault.Targets
 	}
-	if s.story.repeated {
+	if s.story.HasRepeats() {
 		return s
 	}
 	end := histories.Open
@@ -124,7 +124,7 @@ func (f *strandedFinder) strandedIn(r *leaders.Term, key int32) *strandedWrites 
 	}
 	s.first = shown[first].Operation
 	for _, step := range shown[first:] {
-		if step.value.written > shown[first].value.begun {
+		if step.value.Known > shown[first].value.Begun {
 			s.values[step.value] = true
 			s.last = step.Operation
 		}
@@ -137,29 +137,29 @@ func (f *strandedFinder) strandedIn(r *leaders.Term, key int32) *strandedWrites 
 func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep, end int32) []storyStep {
 	h := f.h
 	r := s.term
-	isOwn := func(v *storyValue) bool {
-		w := v.write
+	isOwn := func(v *written.Value) bool {
+		w := v.Write
 		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < r.Began.Position {
 			return false
 		}
 		inFault := w.Invoked < r.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.Fault.To)
 		return inFault || f.WasServedIn(r, w)
 	}
-	arrived := map[*storyValue]bool{}
+	arrived := map[*written.Value]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
 	for _, read := range reads {
 		if s.onOldLeadersSide(h, read.Operation) || !isOwn(read.value) {
 			continue
 		}
 		arrived[read.value] = true
-		if read.value.begun < r.ReplacedBy.Began.Position {
-			arrivedUpTo = max(arrivedUpTo, read.value.begun)
+		if read.value.Begun < r.ReplacedBy.Began.Position {
+			arrivedUpTo = max(arrivedUpTo, read.value.Begun)
 		}
 	}
 	writes := s.story.writes[invokedBefore(s.story.writes, r.Began.Position):invokedBefore(s.story.writes, end)]
 	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(step storyStep) bool {
 		v := step.value
-		return !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) || arrived[v] || v.begun < arrivedUpTo || v.lastRead > end
+		return !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) || arrived[v] || v.Begun < arrivedUpTo || v.LastRead > end
 	})
 	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
 	return shown
@@ -168,7 +168,7 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 // showedWhileCutOff reports whether a value was both written and shown inside the partition.
 func showedWhileCutOff(r *leaders.Term, shown storyStep) bool {
 	f := r.Fault
-	write := shown.value.write
+	write := shown.value.Write
 	return r.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
 }
 
@@ -176,19 +176,19 @@ func showedWhileCutOff(r *leaders.Term, shown storyStep) bool {
 // had been shown.
 func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
-	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.written < shown.value.begun
+	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < shown.value.Begun
 }
 
 // strandedAcknowledgements returns the stranded writes that were acknowledged, of the terms that some
 // episodes blame. The first is the earliest.
-func strandedAcknowledgements(h *histories.History, account func() *leaders.Account, episodes []Episode) (writes []*histories.Operation) {
+func strandedAcknowledgements(h *histories.History, index *written.Index, account func() *leaders.Account, episodes []Episode) (writes []*histories.Operation) {
 	var f *strandedFinder
 	for _, e := range episodes {
 		if e.Kind != RolledBack {
 			continue
 		}
 		if f == nil {
-			f = newStrandedFinder(h, account(), storiesOnDemand(h), recorded.HasVersions(h))
+			f = newStrandedFinder(h, account(), storiesOnDemand(index), recorded.HasVersions(h))
 		}
 		for key := range f.h.Keys {
 			r := f.LastTerm(e.Node, f.Scopes.LedKeyFor(written.Key(key)), int32(e.FirstEvent))
@@ -196,8 +196,8 @@ func strandedAcknowledgements(h *histories.History, account func() *leaders.Acco
 				continue
 			}
 			for value := range f.strandedIn(r, int32(key)).values {
-				if value.write.Outcome == histories.Happened {
-					writes = append(writes, value.write)
+				if value.Write.Outcome == histories.Happened {
+					writes = append(writes, value.Write)
 				}
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // Account is all that a history shows about who acted as leader. Episodes, failovers and the counts of what was
@@ -23,6 +24,13 @@ type Account struct {
 	timed bool
 	// knowsMembers is set if the recorder knew all nodes, and hasResignations if it saw any node resign.
 	knowsMembers, hasResignations bool
+	// isPolled is set if the recorder says that it may have missed a short term.
+	isPolled bool
+
+	// sightedBy has the read of each write that has a sighting, and was sent only once.
+	sightedBy map[*histories.Operation]*histories.Operation
+	// sighters has the read of each sighting, with the position at which one of its writes was acknowledged.
+	sighters map[*histories.Operation]int32
 
 	terms       []*Term // in the order of their events
 	leaderships map[histories.Value]*leadership
@@ -39,9 +47,10 @@ type leadership struct {
 	key   histories.Value
 	terms []*Term
 	nodes map[string]*node
-	// acks are its acknowledged writes, in order of completion. unacknowledged are those of unknown outcome, in
-	// order of invocation.
-	acks, unacknowledged []*histories.Operation
+	// acks are its acknowledged writes, and sightings the reads that showed a write before any acknowledgement did.
+	// Both are in order of completion.
+	acks      []*histories.Operation
+	sightings []written.Sighting
 	// gaps are those in which any node may have led.
 	gaps gaps
 	// missingLeader says which leader must be missing from the history, if any.
@@ -77,12 +86,14 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 	a.faults = recorded.Faults(h)
 	a.timed = hasAllTimes(h, a.faults, reports)
 	a.knowsMembers = len(h.Groups()) > 0 || ofLeaders
+	a.isPolled = slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return recorded.HasFlag(&e, lexicon.Polled) })
 	a.hasResignations = slices.ContainsFunc(terms, func(t histories.Term) bool { return t.Resigned != nil })
 
 	// The comment on each pass says what it needs. Until the last one, the bounds of a change may contradict each
 	// other.
 	a.fileTerms(terms, reports)
 	a.fileOperations()              // terms
+	a.fileSightings()               // terms
 	a.readDeclarations()            // nothing
 	a.eachNode(a.findTenures)       // operations, declarations
 	a.eachNode(a.surveyServices)    // tenures
@@ -127,13 +138,18 @@ func (a *Account) fileOperations() {
 }
 
 func (n *node) file(op *histories.Operation, isWrite bool) {
-	n.operations = append(n.operations, op)
-	switch {
-	case isWrite && op.Outcome == histories.Happened:
-		n.of.acks = append(n.of.acks, op)
-	case isWrite && op.Outcome == histories.Unknown:
-		n.of.unacknowledged = append(n.of.unacknowledged, op)
+	n.operations = appendDoubling(n.operations, op)
+	if isWrite && op.Outcome == histories.Happened {
+		n.of.acks = appendDoubling(n.of.acks, op)
 	}
+}
+
+// appendDoubling is like append, which grows a long list by only a quarter, and so copies it more often.
+func appendDoubling(list []*histories.Operation, op *histories.Operation) []*histories.Operation {
+	if len(list) == cap(list) {
+		list = slices.Grow(list, len(list)+1)
+	}
+	return append(list, op)
 }
 
 // ensureNode returns a node of the leadership of a key, or nil if no leader of that key is recorded.

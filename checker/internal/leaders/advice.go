@@ -146,7 +146,7 @@ var reasons = map[Missing]string{
 	MissingLeader:    "not every leader is recorded",
 	MissingShard:     "nothing shows which leader's data was stale",
 	MissingNode:      "it names no node",
-	MissingWrite:     "no write is known to have succeeded under a later leader",
+	MissingWrite:     "no write is known to have succeeded under a later leader when its answers became stale",
 	MissingStaleness: "its value does not show whether it was stale",
 }
 

@@ -80,6 +80,9 @@ func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
 			one.Remedy = d.remedy
 		case ExperimentFile, GoTest:
 			one.Remedy = Remedy(MissingRole, recorder)
+			if 1<<bit == allTakeovers { // a run polls, so only consecutive terms show that none is missing
+				one.Remedy = "let each node tell its term together with its role"
+			}
 		}
 		list = append(list, one)
 	}

@@ -14,7 +14,7 @@
 // the pause counts instead.
 //
 //   - A stale-leader read is a stale read that is a deposed leader's.
-//   - The overlap of a term runs from the first write under any later leader to the last read or write that is the deposed
+//   - The overlap of a term runs from when the first write under any later leader is known, to the last read or write that is the deposed
 //     leader's. It ends when the node resigns. A later answer counts, up to that moment, only if only leaders give it.
 //
 // The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide

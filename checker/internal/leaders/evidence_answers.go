@@ -14,6 +14,9 @@ func (a *Account) noteLeaderAnswers(n *node) {
 		}
 		w := answerWatch{Account: a, tenure: t}
 		for _, op := range sentBetween(t.operations(), 0, t.resigned().position) {
+			if op.Outcome == histories.Unknown && a.isDeclared(op) && a.sightedBy[op] != nil {
+				op = acknowledgedBy(a.sightedBy[op], op) // it took effect, so the node had the role
+			}
 			if s := a.serviceOf(op); s != nil && op.Outcome == histories.Happened {
 				w.sawAnswer(op, s)
 			} else if s != nil {
@@ -50,7 +53,9 @@ func (w *answerWatch) sawAnswer(op *histories.Operation, s *service) {
 	notYetNext := t.next.notBegun(at)
 	if t.refusal != nil && op.Invoked > t.vouchedUntil && notYetNext != unproven {
 		// Serving again after a refusal is a trace of another election, unless there can have been none.
-		if present := w.termAt(t.node.of, at); !present.seemsComplete() || notYetNext != fact {
+		present := w.termAt(t.node.of, at)
+		mayMissTerm := !present.seemsComplete() || (w.isPolled && !present.isComplete)
+		if mayMissTerm || notYetNext != fact {
 			t.node.gaps.add(gap{op.Invoked, present.nextOfKey.recordedAt()})
 		}
 	}

@@ -55,6 +55,8 @@ type answers struct {
 	// the first write.
 	stopped                 bool
 	staleReads, overlapping int
+	// staleFor is for how long the node is known to have served outdated values after it was replaced.
+	staleFor int64
 }
 
 func (a *Account) newFailover(t *Term) *failover {
@@ -63,7 +65,7 @@ func (a *Account) newFailover(t *Term) *failover {
 		readsFrom: math.MaxInt64, paths: map[int16]*answers{},
 	}
 	first := firstWrite(f.firstWrites)
-	// If the outcome of the first write was unknown, a read may have shown it before any acknowledgement.
+	// A sighting may prove a takeover before any other trace of it.
 	f.likelyWrite.Operation = written.FirstToComplete(f.likelyWrite.Operation, first)
 	f.possibleWrite = written.FirstToComplete(f.possibleWrite, first)
 	if write := cmp.Or(first, f.likelyWrite.Operation); write != nil && t.ReplacedBy != nil {
@@ -104,6 +106,7 @@ func (f *failover) noteDeposed(m *measurement, op *histories.Operation, at int64
 	list.noteLast(op, at)
 	if wrong := m.wrong[op.Completed]; wrong.StaleAsLeader > 0 && wrong.Key == f.term.KeyName() {
 		list.staleReads += wrong.StaleAsLeader
+		list.staleFor = max(list.staleFor, min(wrong.StaleFor, at-f.term.ReplacedBy.Began.Earliest))
 	}
 	if first := firstWrite(f.firstWrites); first != nil && first.Completed < op.Completed {
 		list.overlapping++
@@ -206,6 +209,9 @@ func (m *measurement) openOverlap(f *failover, list *answers) *OpenRead {
 	case first == nil && list.staleReads > 0: // it was a stale leader, but there is nothing to measure from
 		takeover := min(f.term.ReplacedBy.Began.Earliest, f.quietUntil)
 		return m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(op.Return-takeover)))
+	case list.staleFor > 0 && list.staleFor > op.Return-likely.Return:
+		// Its reads missed a write from before the first under a later leader, such as one of its own.
+		return m.describe(list.last, Doubt{MissingWrite, f.term}, new(words.MS(list.staleFor)))
 	case likely == nil || op.Completed < likely.Completed:
 		return nil
 	case op == list.open:

@@ -18,7 +18,7 @@ import (
 //	write 1 at a    under no later leader
 //	write 2 at c    the overlaps of both a and b begin
 //
-// A write of unknown outcome counts from the first read that returns it.
+// If a read returns a write before any acknowledgement, the write counts from that read: see sightings.go.
 
 // provenWrite is an operation that shows a write, and the proof of what is said about it.
 type provenWrite struct {
@@ -40,7 +40,7 @@ func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 	until := t.nextOfNode.recordedAt()
 	best := unproven
 	for _, write := range l.acksBetween(from, until) {
-		if proof := a.isUnderLaterLeader(t, write); a.isBetter(proof, best) {
+		if proof := a.isUnderLaterLeader(t, write, a.done(&t.replaced, a.returned(write))); a.isBetter(proof, best) {
 			best = proof
 			found = append(found, provenWrite{write, proof})
 		}
@@ -51,33 +51,10 @@ func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 	if len(found) > 0 {
 		until = found[0].Completed
 	}
-	for _, write := range sentBetween(l.unacknowledged, t.Began.Position, until) {
-		proof := a.wasSentToLaterLeader(t, write)
-		if !a.accepts(proof) {
-			continue
-		}
-		if read := a.values.ShownBy(write); read != nil && read.Completed < until && a.WasReplaced(t, read) {
-			until = read.Completed
-			found = slices.Insert(found, 0, provenWrite{read, proof | a.done(&t.replaced, a.returned(read))})
-		}
+	if sighted := a.firstSightingUnderLaterLeader(t, until); sighted.Operation != nil {
+		found = slices.Insert(found, 0, sighted)
 	}
 	return found
-}
-
-// wasSentToLaterLeader proves that a write of unknown outcome went to a leader after a term, or to a follower of
-// such a leader.
-func (a *Account) wasSentToLaterLeader(t *Term, write *histories.Operation) Assumptions {
-	n := t.node.of.nodes[a.nodeOf(write)]
-	own := n.tenureAt(write.Invoked)
-	switch {
-	case n == t.ReplacedBy.node && !a.sent(write).before(t.ReplacedBy.likelyEarliest):
-		return fact
-	case n == t.node || !a.termOfWrite(n.of, write).isAfter(t):
-		return unproven
-	case own == nil || own.term.isAfter(t):
-		return fact
-	}
-	return a.done(&own.gaveUp, a.sent(write))
 }
 
 // firstWrite returns the first of the firstWrites, or nil.
@@ -88,16 +65,17 @@ func firstWrite(writes []provenWrite) *histories.Operation {
 	return writes[0].Operation
 }
 
-// isUnderLaterLeader proves that an acknowledged write came after a term.
-func (a *Account) isUnderLaterLeader(t *Term, write *histories.Operation) Assumptions {
+// isUnderLaterLeader proves that an acknowledged write came after a term. replaced proves that the term was over at the
+// acknowledgement.
+func (a *Account) isUnderLaterLeader(t *Term, write *histories.Operation, replaced Assumptions) Assumptions {
 	n := t.node.of.nodes[a.nodeOf(write)]
-	replaced := a.done(&t.replaced, a.returned(write))
 	switch {
 	case n == t.node || !a.accepts(replaced):
 		return unproven
 	case a.isSystemsOwn(write):
 		return replaced
 	case write.Node == 0:
+		// The old leader may have taken this write. That is likely if it returns the value, and its successor does not.
 		return provenIf(!a.showsNext(t, write) || a.showsNext(t.ReplacedBy, write), replaced|rightfulWrites)
 	case lastOf(recordedBy(n.terms, write.Invoked)).isAfter(t):
 		return replaced
@@ -116,7 +94,8 @@ func (a *Account) showsNext(t *Term, write *histories.Operation) bool {
 		for read := range written.Accesses(a.h, op) {
 			for change := range written.Accesses(a.h, write) {
 				if op.Outcome == histories.Happened && !read.Changes() && read.Key == change.Key {
-					return a.values.Source(op, read) == write && !a.hadResigned(t.node, op)
+					source := a.values.Source(op, read)
+					return source != nil && source.Invoked == write.Invoked && !a.hadResigned(t.node, op)
 				}
 			}
 		}
@@ -129,30 +108,42 @@ func (a *Account) possibleWrite(t *Term) *histories.Operation {
 	return a.firstWriteElsewhere(t.node, t, t.rightfulUntil)
 }
 
-// likelyWrite is like possibleWrite if takeovers leave traces.
+// likelyWrite returns the first write that may be under a later leader if no node took over unnoticed. Without that
+// assumption, any write through a follower might be the first of a leader that nobody has recorded.
 func (a *Account) likelyWrite(t *Term) provenWrite {
 	possible := a.possibleWrite(t)
 	isDated := t.isComplete && t.ReplacedBy != nil && t.ReplacedBy.dated
 	if isDated || !a.accepts(allTakeovers) {
 		return provenWrite{possible, fact}
 	}
-	if likely := cmp.Or(t.likelyFirstWrite, a.firstWriteElsewhere(t.node, t, lastBound(&t.replaced))); likely != possible {
+	from := lastBound(&t.replaced)
+	likely := cmp.Or(t.likelyFirstWrite, a.firstWriteElsewhere(t.node, t, from))
+	likely = cmp.Or(a.firstSightingElsewhere(t.node, t, from, likely), likely)
+	if likely != possible {
 		return provenWrite{likely, allTakeovers}
 	}
 	return provenWrite{possible, fact}
 }
 
-// firstWriteElsewhere returns the first write that another node than n may have acknowledged after an instant,
-// unless that node surely acted on an older term than t. t may be nil.
-func (a *Account) firstWriteElsewhere(n *node, t *Term, after instant) *histories.Operation {
+// firstWriteElsewhere returns the first acknowledgement or read after an instant that may show a write under a later
+// leader than the node n in its term t. t may be nil.
+func (a *Account) firstWriteElsewhere(n *node, t *Term, after instant) (first *histories.Operation) {
 	l := n.of
 	for _, write := range l.acks[sort.Search(len(l.acks), func(i int) bool { return after.before(a.returned(l.acks[i])) }):] {
-		if write.Node != 0 && a.nodeOf(write) == n.name {
-			continue
-		}
-		if b := a.blameNode(l.nodes[a.nodeOf(write)], write); b.Deposed == nil || b.Deposed.isAfter(t) || b.Assumes != fact {
-			return write
+		if a.mayBeUnderLaterLeader(n, t, write) {
+			first = write
+			break
 		}
 	}
-	return nil
+	return cmp.Or(a.firstSightingElsewhere(n, t, after, first), first)
+}
+
+// mayBeUnderLaterLeader is false for a write at the node n itself, and for one at a node that surely acted on an older
+// term than t.
+func (a *Account) mayBeUnderLaterLeader(n *node, t *Term, write *histories.Operation) bool {
+	if write.Node != 0 && a.nodeOf(write) == n.name {
+		return false
+	}
+	b := a.blameNode(n.of.nodes[a.nodeOf(write)], write)
+	return b.Deposed == nil || b.Deposed.isAfter(t) || b.Assumes != fact
 }

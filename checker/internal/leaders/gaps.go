@@ -73,7 +73,7 @@ func (n *node) noMissingTerm(since int32, until instant) Assumptions {
 
 func (a *Account) findGaps() {
 	for _, t := range a.terms {
-		t.noteCompleteness(a.knowsMembers)
+		a.noteCompleteness(t)
 	}
 	forwards := slices.ContainsFunc(a.terms, a.provesForwarding)
 	for _, t := range a.terms {
@@ -91,16 +91,18 @@ func (a *Account) findGaps() {
 }
 
 // noteCompleteness needs that of the term before.
-func (t *Term) noteCompleteness(knowsMembers bool) {
+func (a *Account) noteCompleteness(t *Term) {
 	previous := t.previousOfKey
 	// A recorder finds the first leader in office, and has no earliest for it.
 	isDated := t.dated || (previous == nil && t.nextOfKey != nil && t.nextOfKey.dated)
-	isWatched := knowsMembers && isDated
-	t.isComplete = isWatched || t.epochsUntilNext() == 1
+	t.isWatched = a.knowsMembers && isDated
+	// A poll can miss a short term. After the last term it would have seen a higher epoch since.
+	isLastEpoch := t.nextOfKey == nil && t.Epoch != histories.Version{}
+	t.isComplete = (t.isWatched && (!a.isPolled || isLastEpoch)) || t.epochsUntilNext() == 1
 	if previous != nil {
 		t.incompleteBefore = previous.incompleteBefore
 	}
-	if (previous == nil && !isWatched) || (previous != nil && !previous.isComplete) {
+	if (previous == nil && !t.isWatched) || (previous != nil && !previous.isComplete) {
 		t.incompleteBefore++
 	}
 }
@@ -120,8 +122,10 @@ func (t *Term) epochsUntilNext() int64 {
 func (t *Term) seemsComplete() bool {
 	wasPolled := len(t.claims) >= fewestPolls
 	switch {
-	case t.isComplete || len(t.claims) == 0:
-		return t.isComplete
+	case t.isComplete || t.isWatched:
+		return true
+	case len(t.claims) == 0:
+		return false
 	case t.nextOfKey != nil:
 		return wasPolled && len(t.nextOfKey.claims) >= fewestPolls
 	}

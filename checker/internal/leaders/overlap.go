@@ -14,6 +14,8 @@ type WrongReads struct {
 	// StaleAsLeader counts its stale reads if it is a deposed leader's, and Key is what that leader had led.
 	StaleAsLeader int
 	Key           string
+	// StaleFor is the greatest age of these reads, in nanoseconds.
+	StaleFor int64
 }
 
 // Overlaps is the result of asking about every answer whether it was a deposed leader's.
@@ -89,6 +91,8 @@ func (m *measurement) measureNode(n *node) {
 func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
 	b := m.blameNode(n, op)
 	switch {
+	case b.Deposed == nil && b != (Blame{}) && m.tookEffectInEarlierTenure(n, op):
+		return openFor(MissingLeader, nil)
 	case b.Doubt.Missing != "":
 		return m.reconsiderOpen(n, t, op, b)
 	case b.Deposed != nil && m.interruption(n, op) != nil:

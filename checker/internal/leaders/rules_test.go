@@ -73,7 +73,7 @@ func TestWhereAnOverlapBeginsAndEnds(t *testing.T) {
 		{"just at the limit", failedOver + "6s a read 1; 8s a claims", "yes", "no"},
 		{"a silent successor", watched + "3s b leads epoch=2 earliest=3s; 4s c leads epoch=3 earliest=4s; 5s c write 2; " + answers, "yes", "yes"},
 		{"a write of unknown outcome that is read", watched + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; 5s b read 2; " + answers, "yes", "yes"},
-		{"one that is sent before the takeover is noticed", watched + "4s b write 2 info; 4.5s b leads epoch=2 earliest=3s; 5s b read 2; " + answers, "yes", "yes"},
+		{"one that is sent before the takeover is noticed", watched + "4s b write 2 info; 4.5s b leads epoch=2 earliest=3s; 5s b read 2; " + answers, "yes", "yes rightful-writes"},
 		{"one that is read long before the first acknowledgement", watched + killed + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; 5s b read 2; 7s a read 1; 9s b write 3",
 			"no returns-following", "no returns-following"},
 		{"one that nobody reads", watched + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; " + answers, "no", "no"},

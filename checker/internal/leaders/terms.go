@@ -30,6 +30,8 @@ type Term struct {
 	// claims are those that the node repeated before its next term.
 	claims []histories.RoleReport
 
+	// isWatched is set if the recorder knew all nodes, and says when it last asked before this takeover.
+	isWatched bool
 	// isComplete is set if no term can be missing between this one and the next. incompleteBefore counts the earlier
 	// stretches of which that is not true, including the one before the first term.
 	isComplete       bool

@@ -1,6 +1,8 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // Unmeasured looks at the paths on which the checks may have overlooked stale reads. That matters only for the reads
 // that may be a deposed leader's. It returns the last of them whose value does not show that it was fresh, or nil.
@@ -10,11 +12,11 @@ func (a *Account) Unmeasured(measured []bool) (open *OpenRead, cleared Assumptio
 	var doubt Doubt
 	for i := range a.h.Operations {
 		op := &a.h.Operations[i]
-		if measured[op.Path] || op.Outcome != histories.Happened || !a.roles.Observes(op) {
+		if (measured[op.Path] && !a.MayBeStaleByOtherPath(op)) || op.Outcome != histories.Happened || !a.roles.Observes(op) {
 			continue
 		}
 		b := a.Blame(op, op)
-		if (b.IsCleared() && b.Assumes&^cleared == fact) || !a.mayBeStale(op) {
+		if (b.IsCleared() && b.Assumes&^cleared == fact) || !a.values.AnyMayBeStale(op) {
 			continue
 		}
 		if b.IsCleared() {
@@ -31,11 +33,6 @@ func (a *Account) Unmeasured(measured []bool) (open *OpenRead, cleared Assumptio
 		return a.describe(last, Doubt{Missing: MissingStaleness}, nil), cleared
 	}
 	return a.Describe(last, doubt), cleared
-}
-
-func (a *Account) mayBeStale(op *histories.Operation) bool {
-	missed := a.values.FirstMissed(op)
-	return (missed != nil && missed.Precedes(op)) || a.values.MayHideMiss(op)
 }
 
 // HasUnknownNodes reports whether no operation names a node that any event names. The two may spell the nodes

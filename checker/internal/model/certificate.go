@@ -60,7 +60,7 @@ func placedOperations(ops []int32, key int32, order []int32) ([]bool, error) {
 	stands := make([]bool, len(ops))
 	n := -1 // most operations are near those invoked next to them
 	for place, i := range order {
-		n = lastWith(len(ops), n, func(n int) bool { return ops[n] <= i })
+		n = LastWith(len(ops), n, func(n int) bool { return ops[n] <= i })
 		if n < 0 || ops[n] != i {
 			return nil, fmt.Errorf("place %d of the order: operation %d is not one of key %d", place, i, key)
 		}

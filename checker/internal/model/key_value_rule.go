@@ -184,7 +184,7 @@ func seenBy(op *histories.Operation) (value histories.Datum, sees bool) {
 // valueAfter returns the value after a write, a cas or a delete.
 func (sp *valueParser) valueAfter(op *histories.Operation) histories.Value {
 	if op.F == histories.Write || op.F == histories.CAS {
-		return sp.h.Data.Unpack(valueLeft(op))
+		return sp.h.Data.Unpack(Written(op))
 	}
 	return histories.Nil
 }

@@ -1,6 +1,10 @@
 package model
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // The fast engine decides registers whose written values are all different, by zones
 // (Gibbons & Korach, "Testing shared memories", SIAM J. Comput. 26(4), 1997), extended
@@ -49,15 +53,16 @@ type Zones struct {
 	spec    *Spec
 	initial histories.Datum
 
-	clusters []cluster
-	written  []histories.Datum // the value of each cluster
-	values   valueIndex
-	zones    []uint64 // forward zones, first<<32 | last
-	spare    []uint64
-	chain    chains
-	Counted  int     // operations that constrain something
-	read     []int32 // the cluster whose value each operation returned, or noCluster
-	sequence []int32 // the result of order
+	clusters  []cluster
+	written   []histories.Datum // the value of each cluster
+	values    valueIndex
+	zones     []uint64 // forward zones, first<<32 | last
+	spare     []uint64
+	chain     chains
+	Counted   int     // operations that constrain something
+	read      []int32 // the cluster whose value each operation returned, or noCluster
+	hasChains bool    // which may have been merged into their clusters
+	sequence  []int32 // the result of order
 }
 
 // cluster is a value's write and, once gathered, the extent of all operations
@@ -105,6 +110,7 @@ func (z *Zones) Check(h *histories.History, ops []int32, spec *Spec, key int32) 
 	if v := z.gatherReads(); v != nil {
 		return v, nil
 	}
+	z.hasChains = hasCAS
 	if hasCAS {
 		if v := z.mergeChains(); v != nil {
 			return v, nil
@@ -116,8 +122,8 @@ func (z *Zones) Check(h *histories.History, ops []int32, spec *Spec, key int32) 
 	return nil, nil
 }
 
-// valueLeft returns the value that an update leaves.
-func valueLeft(op *histories.Operation) histories.Datum {
+// Written returns the value that an update leaves.
+func Written(op *histories.Operation) histories.Datum {
 	if op.F == histories.CAS {
 		return op.Result
 	}
@@ -134,8 +140,8 @@ func isNoop(op *histories.Operation) bool {
 // validates the operations.
 func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 	z.Counted = 0
-	z.clusters = append(z.clusters[:0], cluster{source: initialSource, first: beforeAll, last: beforeAll})
-	z.written = append(z.written[:0], z.initial)
+	z.clusters = append(slices.Grow(z.clusters[:0], len(z.ops)/2), cluster{source: initialSource, first: beforeAll, last: beforeAll})
+	z.written = append(slices.Grow(z.written[:0], len(z.ops)/2), z.initial)
 	last := int32(-1)
 	for _, i := range z.ops {
 		op := &z.h.Operations[i]
@@ -165,7 +171,7 @@ func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 		}
 		z.Counted++
 		z.clusters = append(z.clusters, cluster{source: i, first: completed, last: op.Invoked})
-		z.written = append(z.written, valueLeft(op))
+		z.written = append(z.written, Written(op))
 	}
 	return hasCAS, nil
 }
@@ -188,7 +194,7 @@ func (z *Zones) valueSeen(op *histories.Operation) (histories.Datum, bool) {
 // gatherReads extends each cluster by the reads of its value. A read of a value that was
 // never written, or that completed before its write began, is a violation by itself.
 func (z *Zones) gatherReads() *ZoneViolation {
-	z.read = z.read[:0]
+	z.read = slices.Grow(z.read[:0], len(z.ops))
 	for _, i := range z.ops {
 		op := &z.h.Operations[i]
 		value, ok := z.valueSeen(op)
@@ -237,7 +243,7 @@ func (z *Zones) compareZones() *ZoneViolation {
 		}
 		// Forward zones are disjoint at this point, so the last one to start before this
 		// backward zone is the only one that can contain it.
-		at = lastWith(len(z.zones), at, func(i int) bool { return zoneOf(z.zones[i]).first < c.last })
+		at = LastWith(len(z.zones), at, func(i int) bool { return zoneOf(z.zones[i]).first < c.last })
 		if at < 0 {
 			continue
 		}

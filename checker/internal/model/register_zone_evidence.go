@@ -30,7 +30,7 @@ func (z *Zones) clusterOf(op *histories.Operation) int32 {
 	if value, ok := z.valueSeen(op); ok {
 		return z.values.Find(value)
 	}
-	return z.values.Find(valueLeft(op))
+	return z.values.Find(Written(op))
 }
 
 // withReader returns the update that made a cluster and, if its outcome is unknown, the

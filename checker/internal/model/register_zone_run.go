@@ -47,6 +47,9 @@ func (z *Zones) runViolation(kind string, run []int32, extents []cluster) *ZoneV
 
 // unmergedZones returns the zone of every cluster separately, without merging chains.
 func (z *Zones) unmergedZones() []cluster {
+	if !z.hasChains {
+		return z.clusters
+	}
 	extents := make([]cluster, len(z.clusters))
 	extents[0] = cluster{source: initialSource, first: beforeAll, last: beforeAll}
 	for i := 1; i < len(extents); i++ {

@@ -13,7 +13,7 @@ func TestLastWithFindsTheSameFromEveryGuess(t *testing.T) {
 	for n := range 40 {
 		for have := range n + 1 {
 			for guess := -1; guess < n; guess++ {
-				if got := lastWith(n, guess, func(i int) bool { return i < have }); got != have-1 {
+				if got := LastWith(n, guess, func(i int) bool { return i < have }); got != have-1 {
 					t.Fatalf("%d of %d places have it, guess %d: place %d, want %d", have, n, guess, got, have-1)
 				}
 			}

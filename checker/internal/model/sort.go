@@ -39,9 +39,9 @@ func sortByHigh(words, spare []uint64) (sorted, rest []uint64) {
 	return words, spare
 }
 
-// lastWith returns the last of n places for which has is true, or -1. has must be true up
+// LastWith returns the last of n places for which has is true, or -1. has must be true up
 // to some place and false from there on. The search moves outward from a guess.
-func lastWith(n, guess int, has func(i int) bool) int {
+func LastWith(n, guess int, has func(i int) bool) int {
 	lo, hi := guess, guess+1 // once widened, has is true of lo and false of hi
 	for step := 1; lo >= 0 && !has(lo); step *= 2 {
 		lo, hi = lo-step, lo

@@ -121,7 +121,7 @@ func unwrittenValueName(h *histories.History, ops []int32, value histories.Datum
 	for _, i := range ops {
 		op := &h.Operations[i]
 		switch {
-		case op.F == histories.Read || valueLeft(op) != value:
+		case op.F == histories.Read || Written(op) != value:
 		case op.Outcome == histories.Failed:
 			kind = violationFailed
 		default:

@@ -26,7 +26,9 @@ type Spec struct {
 	// mutex as held.
 	Initial  map[int32]histories.Datum
 	Fallback histories.Datum
-	NilReads NilReads
+	// InitialOfSteps has the initial values of the keys of transactions, by index into Data.StepKeys.
+	InitialOfSteps map[int32]histories.Datum
+	NilReads       NilReads
 }
 
 // Actions returns what each function of a history does.

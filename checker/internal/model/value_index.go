@@ -24,7 +24,7 @@ type valueIndex struct {
 const noPlace int32 = -1
 
 // maxSparse is how many slots a dense table may have for each value.
-const maxSparse = 4
+const maxSparse = 8
 
 // build indexes a list, which must not change afterwards. For equal values the first one
 // is found; repeated is the place of a later one, or noPlace if there is none.
@@ -101,11 +101,11 @@ func (x *valueIndex) Find(v histories.Datum) int32 {
 }
 
 // FirstPlaces returns a function that finds the first place of a value in a list, or -1. The list must
-// not change afterwards.
-func FirstPlaces(values []histories.Datum) func(histories.Datum) int32 {
+// not change afterwards. repeats is set if some value has several places.
+func FirstPlaces(values []histories.Datum) (placeOf func(histories.Datum) int32, repeats bool) {
 	x := new(valueIndex)
-	x.build(values)
-	return x.Find
+	repeats = x.build(values) != noPlace
+	return x.Find, repeats
 }
 
 // Mix spreads the bits of a word (the finalizer of MurmurHash3).

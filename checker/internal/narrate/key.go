@@ -60,9 +60,10 @@ func (n *Narrator) keyOf(id written.Key) *key {
 		return k
 	}
 	h := n.History
-	k := &key{Narrator: n, initial: model.NilDatum, accesses: map[place]*access{}}
+	k := &key{Narrator: n, accesses: map[place]*access{}}
 	if id < 0 {
 		k.value = h.Data.Unpack(h.Data.StepKeys()[^id])
+		k.initial = n.Spec.InitialOfSteps[int32(^id)]
 	} else {
 		k.value = h.Keys[id]
 		k.initial = n.Spec.Start(int32(id))

@@ -110,6 +110,7 @@ func (g *graph) countDependencies() {
 			at[op.Completed] = ^i
 		}
 	}
+	g.everyone.events = at[:0] // which never overtakes the loop
 	for _, e := range at {
 		if e == noEvent {
 			continue

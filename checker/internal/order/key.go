@@ -1,6 +1,9 @@
 package order
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // The rules that a key's order of states must meet on its own. Together they are exact
 // for one key: if all of them hold, placing every read right after the state it saw
@@ -37,7 +40,7 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 		}
 		early := reg.known[s]
 		switch read := h.Operations[early].F == histories.Read; {
-		case read && made && r.seen[early] == s && h.Operations[early].Result != Written(op):
+		case read && made && r.seen[early] == s && h.Operations[early].Result != model.Written(op):
 			reg.addFlaw(kindConflict, "the read had seen this version before the write was invoked", early, i)
 		case read && made && r.seen[early] == s:
 			reg.addFlaw(kindPhantom, readTooEarly, i, early)

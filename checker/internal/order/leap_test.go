@@ -30,9 +30,9 @@ func TestALeapLeavesNoOrder(t *testing.T) {
 		}
 		leaps++
 		read, floor, earlier := &h.Operations[l.Read], &h.Operations[l.Floor], &h.Operations[l.Earlier]
-		wrong := modeltest.EveryLaggingOrder(h, &p) || !earlier.Precedes(read) || Written(floor) != earlier.Result || ObserverOf(h, earlier) != l.Observer
+		wrong := modeltest.EveryLaggingOrder(h, &p) || !earlier.Precedes(read) || model.Written(floor) != earlier.Result || ObserverOf(h, earlier) != l.Observer
 		for i := range h.Operations {
-			if w := &h.Operations[i]; Writes(w) && Written(w) == read.Result && !read.Precedes(w) {
+			if w := &h.Operations[i]; Writes(w) && model.Written(w) == read.Result && !read.Precedes(w) {
 				wrong = wrong || !w.Precedes(floor) || l.Last == noOp || w.Completed > h.Operations[l.Last].Completed
 			}
 		}

@@ -3,6 +3,7 @@ package order
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -88,7 +89,7 @@ func (r *resolver) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
 		if cas.F != histories.CAS || cas.Precedes(op) {
 			break
 		}
-		if Writes(op) && Written(op) == cas.Argument {
+		if Writes(op) && model.Written(op) == cas.Argument {
 			writes = append(writes, write)
 		}
 	}
@@ -106,7 +107,7 @@ func (r *resolver) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
 func (r *resolver) withProofOfEffect(proof []int32, i int32) []int32 {
 	ops := r.v.History.Operations
 	isReader := func(j int32) bool {
-		return r.isSeen(&ops[j]) && ops[j].Key == ops[i].Key && ops[j].Result == Written(&ops[i])
+		return r.isSeen(&ops[j]) && ops[j].Key == ops[i].Key && ops[j].Result == model.Written(&ops[i])
 	}
 	if ops[i].Outcome != histories.Unknown || slices.ContainsFunc(proof, isReader) {
 		return proof
@@ -116,7 +117,7 @@ func (r *resolver) withProofOfEffect(proof []int32, i int32) []int32 {
 		return append(proof, all[n])
 	}
 	for _, j := range all {
-		if ops[j].F == histories.CAS && ops[j].Argument == Written(&ops[i]) && r.seen[j] != noState && !slices.Contains(proof, j) {
+		if ops[j].F == histories.CAS && ops[j].Argument == model.Written(&ops[i]) && r.seen[j] != noState && !slices.Contains(proof, j) {
 			return r.withProofOfEffect(append(proof, j), j)
 		}
 	}
@@ -159,7 +160,7 @@ func (r *resolver) readBetween(reg *keyOrder, write, later int32) int32 {
 		if i >= later {
 			break
 		}
-		hasValue := op.F == histories.Read && op.Result == Written(&ops[write]) && r.isSeen(op)
+		hasValue := op.F == histories.Read && op.Result == model.Written(&ops[write]) && r.isSeen(op)
 		if hasValue && op.Precedes(&ops[later]) && slices.Equal(r.possibleWrites(reg, i), []int32{write}) {
 			return i
 		}

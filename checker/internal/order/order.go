@@ -40,7 +40,9 @@ func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Resu
 	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*keyOrder, len(v.Keys))}
 	v.eachKey(func(key int32) {
 		reg := r.resolveKey(key)
-		r.checkKey(reg)
+		if reg.relation == nil { // a relation has these rules among its edges
+			r.checkKey(reg)
+		}
 		// Done here, while the key's operations are in the processor's cache.
 		reg.stale, reg.sessions = r.staleReads(reg), r.sessionsOnKey(reg)
 		res.Registers[key] = r.orderWithFreshFinalReads(r.searchOrder(reg), final)

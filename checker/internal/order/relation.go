@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/cycle"
 )
@@ -44,16 +45,18 @@ func (r *resolver) byRelation(reg *keyOrder) {
 	reg.relation = rel
 	r.relateInitial(reg, rel)
 	next := r.relateCAS(reg, rel, expected)
-	r.relateRealTime(reg, rel)
+	firstKnown := r.relateRealTime(reg, rel)
 	r.relateReads(reg, rel)
-	r.relateVersions(reg, rel)
+	if reg.told {
+		r.relateVersions(reg, rel)
+	}
 	r.relateFinal(reg, rel)
 	rel.sortEdges()
-	nodes, waiting := r.orderNodes(reg, rel, next)
-	if cycle := rel.shortCycle(waiting); cycle != nil {
-		reg.Flaws = append(reg.Flaws, r.describeCycle(reg, cycle))
+	nodes, waiting := rel.orderNodes(next, firstKnown)
+	if len(nodes) < rel.nodes {
+		reg.Flaws = append(reg.Flaws, r.describeCycle(reg, rel.shortCycle(waiting)))
 	}
-	order := rel.statesOf(nodes)
+	var order []int32
 	if len(reg.Flaws) == 0 {
 		order = r.fitVersions(reg, rel, nodes)
 	}
@@ -80,10 +83,10 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 	for i, op := range r.v.onKey(reg.key) {
 		switch {
 		case Writes(op) && op.Outcome == histories.Happened:
-			if n := values.number(Written(op)); values.isRepeated(n) {
-				values.leftBy(i, Written(op))
+			if n := values.number(model.Written(op)); values.isRepeated(n) {
+				values.leftBy(i, model.Written(op))
 			} else {
-				values.stateOf(n, Written(op))
+				values.stateOf(n, model.Written(op))
 			}
 		case r.isSeen(op):
 			if w, ok := told[change{op.Result, op.Version}]; ok && ops[w].Invoked < op.Completed {
@@ -105,7 +108,7 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 	// An unknown compare-and-set whose value was seen did happen, so its expected value
 	// was there too; the list grows during the loop.
 	expected = make(map[int32]int32)
-	for s := 0; s < len(reg.states); s++ {
+	for s := 0; reg.values.hasCAS && s < len(reg.states); s++ {
 		i := reg.states[s].Op
 		if i == noOp || ops[i].F != histories.CAS {
 			continue
@@ -184,7 +187,7 @@ func (r *resolver) toldTwice(reg *keyOrder) map[change]int32 {
 			continue
 		}
 		op := &r.v.History.Operations[i]
-		c := change{Written(op), op.Version}
+		c := change{model.Written(op), op.Version}
 		if _, again := told[c]; again || !isVersionedWrite(op) {
 			vague[c.value] = true
 		}
@@ -259,8 +262,8 @@ func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]in
 }
 
 // relateRealTime: what was acknowledged or seen before a write was invoked is
-// older than what it wrote.
-func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) {
+// older than what it wrote. It returns when each state was first known; moments are placed at once.
+func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) (firstKnown []int32) {
 	later, invoked := r.byInvocation(reg)
 	moment := func(j int) int32 { return int32(rel.states + j) }
 	rel.nodes += len(later)
@@ -270,25 +273,32 @@ func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) {
 			rel.edges = append(rel.edges, edge{moment(j - 1), moment(j), [2]int32{noOp, noOp}})
 		}
 	}
+	firstKnown = make([]int32, rel.nodes)
+	for s := range rel.states {
+		firstKnown[s] = histories.Open
+	}
+	j := 0 // the next one is nearby
 	for i, op := range r.v.onKey(reg.key) {
 		if r.seen[i] == noState || op.Outcome != histories.Happened {
 			continue
 		}
-		j, _ := slices.BinarySearch(invoked, op.Completed)
+		firstKnown[r.seen[i]] = min(firstKnown[r.seen[i]], op.Completed)
+		j = 1 + model.LastWith(len(invoked), j-1, func(n int) bool { return invoked[n] < op.Completed })
 		if j < len(later) {
 			rel.edges = append(rel.edges, edge{r.seen[i], moment(j), [2]int32{i, noOp}})
 		}
 	}
+	return firstKnown
 }
 
 // byInvocation returns the states that writes made, in order of the invocations, and the positions of these.
 func (r *resolver) byInvocation(reg *keyOrder) (states, invoked []int32) {
 	states = make([]int32, 0, len(reg.states))
 	invoked = make([]int32, 0, len(reg.states))
-	for _, i := range reg.values.writes[1:] {
+	for n, i := range reg.values.writes[1:] {
 		if s := r.seen[i]; s != noState {
 			states = append(states, s)
-			invoked = append(invoked, r.v.History.Operations[i].Invoked)
+			invoked = append(invoked, reg.values.invoked[n])
 		}
 	}
 	return states, invoked
@@ -350,19 +360,20 @@ func (rel *relation) edgesFrom(n int32) []edge { return rel.edges[rel.index[n]:r
 // reasons to wait remain for each node: more than 0 if it is on a cycle or depends on
 // one. If the relation leaves a choice, a compare-and-set directly follows what it
 // expected, and otherwise the state that was known sooner is older.
-func (r *resolver) orderNodes(reg *keyOrder, rel *relation, next map[int32]int32) (nodes, waiting []int32) {
+func (rel *relation) orderNodes(next map[int32]int32, firstKnown []int32) (nodes, waiting []int32) {
 	waiting = make([]int32, rel.nodes)
 	for i := range rel.edges {
 		waiting[rel.edges[i].to]++
 	}
-	ready := &readyStates{urgency: r.whenFirstKnown(reg, rel)}
+	ready := &readyStates{urgency: firstKnown}
 	for n := range rel.nodes {
 		if waiting[n] == 0 {
-			heap.Push(ready, int32(n))
+			ready.add(int32(n))
 		}
 	}
+	nodes = make([]int32, 0, rel.nodes)
 	for ready.Len() > 0 {
-		n := heap.Pop(ready).(int32)
+		n := ready.take()
 		nodes = append(nodes, n)
 		if made, ok := next[n]; ok {
 			// As soon as nothing else blocks it.
@@ -372,24 +383,10 @@ func (r *resolver) orderNodes(reg *keyOrder, rel *relation, next map[int32]int32
 			if waiting[e.to]--; waiting[e.to] > 0 {
 				continue
 			}
-			heap.Push(ready, e.to)
+			ready.add(e.to)
 		}
 	}
 	return nodes, waiting
-}
-
-// whenFirstKnown returns when each state was first known; moments are placed at once.
-func (r *resolver) whenFirstKnown(reg *keyOrder, rel *relation) []int32 {
-	u := make([]int32, rel.nodes)
-	for s := range rel.states {
-		u[s] = histories.Open
-	}
-	for _, i := range r.v.Keys[reg.key] {
-		if s := r.seen[i]; s != noState {
-			u[s] = min(u[s], r.v.History.Operations[i].Completed)
-		}
-	}
-	return u
 }
 
 // readyStates is a heap of nodes, the most urgent first.
@@ -410,9 +407,42 @@ func (q *readyStates) Pop() any {
 	return n
 }
 
+// add and take are heap.Push and heap.Pop without their allocations.
+func (q *readyStates) add(n int32) {
+	q.nodes = append(q.nodes, n)
+	heap.Fix(q, len(q.nodes)-1)
+}
+
+func (q *readyStates) take() int32 {
+	n := q.nodes[0]
+	last := len(q.nodes) - 1
+	q.nodes[0] = q.nodes[last]
+	q.nodes = q.nodes[:last]
+	if last > 1 {
+		heap.Fix(q, 0)
+	}
+	return n
+}
+
 // adoptOrder renumbers the states in the chosen order. The relation expresses everything
 // except that compare-and-sets directly follow what they expected.
 func (r *resolver) adoptOrder(reg *keyOrder, order []int32) {
+	if !slices.IsSorted(order) {
+		r.renumberStates(reg, order)
+	}
+	states := reg.states
+	reg.chosen = !reg.relation.isTotal()
+	for s := 1; reg.values.hasCAS && s < len(states); s++ {
+		op := &r.v.History.Operations[states[s].Op]
+		if op.F == histories.CAS && states[s-1].Value != op.Argument {
+			reg.Undecided = fmt.Sprintf("the order of writes is not decided: %s, and no order was found in which the compare-and-set of event %d meets the value it expected%s",
+				r.whyRelated(reg.key), op.Invoked, OnKey(r.v.History, reg.key))
+			return
+		}
+	}
+}
+
+func (r *resolver) renumberStates(reg *keyOrder, order []int32) {
 	rank := make([]int32, len(order))
 	states := make([]State, len(order))
 	for at, s := range order {
@@ -426,15 +456,6 @@ func (r *resolver) adoptOrder(reg *keyOrder, order []int32) {
 		}
 	}
 	reg.relation.renumber(rank)
-	reg.chosen = !reg.relation.isTotal()
-	for s := 1; s < len(states); s++ {
-		op := &r.v.History.Operations[states[s].Op]
-		if op.F == histories.CAS && states[s-1].Value != op.Argument {
-			reg.Undecided = fmt.Sprintf("the order of writes is not decided: %s, and no order was found in which the compare-and-set of event %d meets the value it expected%s",
-				r.whyRelated(reg.key), op.Invoked, OnKey(r.v.History, reg.key))
-			return
-		}
-	}
 }
 
 // renumber assigns new numbers to states.
@@ -468,16 +489,15 @@ func (rel *relation) certainlyBefore(a, b int32) bool {
 	if a == 0 {
 		return true // see relateInitial
 	}
-	visited := map[int32]bool{a: true}
-	for queue := []int32{a}; len(queue) > 0 && len(visited) < maxForced; queue = queue[1:] {
-		for _, e := range rel.edgesFrom(queue[0]) {
+	visited := append(make([]int32, 0, 16), a)
+	for at := 0; at < len(visited) && len(visited) < maxForced; at++ {
+		for _, e := range rel.edgesFrom(visited[at]) {
 			if e.to == b {
 				return true
 			}
 			// A state beyond b in the order cannot lead back to it.
-			if !visited[e.to] && (int(e.to) >= rel.states || e.to < b) {
-				visited[e.to] = true
-				queue = append(queue, e.to)
+			if (int(e.to) >= rel.states || e.to < b) && len(visited) < maxForced && !slices.Contains(visited, e.to) {
+				visited = append(visited, e.to)
 			}
 		}
 	}

@@ -411,7 +411,7 @@ func (r *resolver) adoptFound(reg *keyOrder, order []int32) {
 	reg.states = []State{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
 	for _, i := range order {
 		if op := &r.v.History.Operations[i]; op.F != histories.Read {
-			state := State{Written(op), histories.UnknownVersion, i}
+			state := State{model.Written(op), histories.UnknownVersion, i}
 			if isVersionedWrite(op) {
 				state.Version = op.Version
 			}

@@ -148,7 +148,7 @@ func (r *resolver) findRetries(reg *keyOrder) map[int32]bool {
 			retries = make(map[int32]bool)
 		}
 		for _, i := range r.v.Keys[reg.key] {
-			if op := &h.Operations[i]; isVersionedWrite(op) && op.Version == st.Version && Written(op) == st.Value {
+			if op := &h.Operations[i]; isVersionedWrite(op) && op.Version == st.Version && model.Written(op) == st.Value {
 				retries[i] = true
 			}
 		}
@@ -167,7 +167,7 @@ func (r *resolver) otherMaker(reg *keyOrder, s int32) bool {
 	}
 	return (s == 1 && st.Value == reg.states[0].Value) || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
 		op := &h.Operations[i]
-		return Writes(op) && !isVersionedWrite(op) && Written(op) == st.Value
+		return Writes(op) && !isVersionedWrite(op) && model.Written(op) == st.Value
 	})
 }
 
@@ -176,20 +176,12 @@ func Writes(op *histories.Operation) bool {
 	return op.Outcome != histories.Failed && (op.F == histories.Write || op.F == histories.CAS)
 }
 
-// Written returns the value that a write or compare-and-set leaves.
-func Written(op *histories.Operation) histories.Datum {
-	if op.F == histories.CAS {
-		return op.Result
-	}
-	return op.Argument
-}
-
 // WroteOrSaw returns the value that an operation wrote or saw.
 func WroteOrSaw(op *histories.Operation) histories.Datum {
 	if op.F == histories.Read {
 		return op.Result
 	}
-	return Written(op)
+	return model.Written(op)
 }
 
 // isSeen reports whether an operation is a read with an informative result.
@@ -227,7 +219,7 @@ func (r *resolver) hasVersions(key int32) (some, ordered bool) {
 			if without == nil {
 				without = make(map[histories.Datum]int)
 			}
-			without[Written(op)] = 0
+			without[model.Written(op)] = 0
 		}
 	}
 	if len(without) == 0 {
@@ -240,7 +232,7 @@ func (r *resolver) hasVersions(key int32) (some, ordered bool) {
 	for _, i := range r.v.Keys[key] {
 		op := &ops[i]
 		if Writes(op) {
-			v := Written(op)
+			v := model.Written(op)
 			if n, ok := without[v]; ok && n > 0 {
 				return true, false
 			} else if ok {
@@ -276,7 +268,7 @@ func (r *resolver) byVersion(reg *keyOrder) {
 	reg.states[0] = State{r.spec.Start(reg.key), histories.UnknownVersion, noOp}
 	for _, i := range list {
 		if op := &ops[i]; isVersionedWrite(op) && !reg.retries[i] {
-			reg.states = append(reg.states, State{Written(op), op.Version, i})
+			reg.states = append(reg.states, State{model.Written(op), op.Version, i})
 		}
 	}
 	reg.sortStates(r.v.History)
@@ -292,7 +284,7 @@ func (r *resolver) byVersion(reg *keyOrder) {
 		case isVersionedWrite(op):
 			hint, _ = reg.stateWithVersion(op.Version, hint)
 			r.seen[i] = int32(hint)
-			if maker := reg.states[hint].Op; Written(op) != reg.states[hint].Value || (maker != i && isCAS(r.v.History, i)) {
+			if maker := reg.states[hint].Op; model.Written(op) != reg.states[hint].Value || (maker != i && isCAS(r.v.History, i)) {
 				why := "two writes were acknowledged with one version"
 				if maker == noOp || !isVersionedWrite(&ops[maker]) {
 					why = "the write was acknowledged with a version that a read shows to be taken"
@@ -478,7 +470,7 @@ func (r *resolver) recordUnwrittenVersion(reg *keyOrder, found []State, readers 
 	value := ops[read].Result
 	var proof []int32
 	for _, i := range r.v.Keys[reg.key] {
-		if Writes(&ops[i]) && Written(&ops[i]) == value {
+		if Writes(&ops[i]) && model.Written(&ops[i]) == value {
 			proof = append(proof, i)
 		}
 	}
@@ -518,7 +510,7 @@ func (r *resolver) unknownWrites(key int32) map[histories.Datum][]int32 {
 	for _, i := range r.v.Keys[key] {
 		op := &r.v.History.Operations[i]
 		if Writes(op) && !isVersionedWrite(op) {
-			m[Written(op)] = append(m[Written(op)], i)
+			m[model.Written(op)] = append(m[model.Written(op)], i)
 		}
 	}
 	return m
@@ -566,8 +558,8 @@ func (r *resolver) displacedWrites(reg *keyOrder) map[histories.Datum]int32 {
 			continue
 		}
 		s, _ = reg.stateWithVersion(op.Version, s)
-		if _, hasEarlier := writes[Written(op)]; !hasEarlier && reg.states[s].Value != Written(op) {
-			writes[Written(op)] = i
+		if _, hasEarlier := writes[model.Written(op)]; !hasEarlier && reg.states[s].Value != model.Written(op) {
+			writes[model.Written(op)] = i
 		}
 	}
 	return writes

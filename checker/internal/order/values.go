@@ -10,6 +10,9 @@ import (
 type keyValues struct {
 	// writes are in order of invocation, after noOp for the initial value. numbers has their values.
 	writes, numbers []int32
+	// invoked has the positions of the writes, without the initial value.
+	invoked []int32
+	hasCAS  bool
 	// last has, by number, the last write of the value.
 	last []int32
 	// number returns noValue for a value that nobody wrote.
@@ -20,19 +23,25 @@ const noValue int32 = -1
 
 func (r *resolver) valuesOf(key int32) *keyValues {
 	list := r.v.Keys[key]
-	v := &keyValues{writes: append(make([]int32, 0, len(list)/2+1), noOp)}
+	v := &keyValues{writes: append(make([]int32, 0, len(list)/2+1), noOp), invoked: make([]int32, 0, len(list)/2)}
 	written := append(make([]histories.Datum, 0, len(list)/2+1), r.spec.Start(key))
-	for _, i := range list {
-		if op := &r.v.History.Operations[i]; Writes(op) {
+	for i, op := range r.v.onKey(key) {
+		if Writes(op) {
+			v.invoked = append(v.invoked, op.Invoked)
+			v.hasCAS = v.hasCAS || op.F == histories.CAS
 			v.writes = append(v.writes, i)
-			written = append(written, Written(op))
+			written = append(written, model.Written(op))
 		}
 	}
-	v.number = model.FirstPlaces(written)
+	var repeats bool
+	v.number, repeats = model.FirstPlaces(written)
 	v.numbers = make([]int32, len(written))
 	v.last = make([]int32, len(written))
 	for place, value := range written {
-		n := v.number(value)
+		n := int32(place)
+		if repeats {
+			n = v.number(value)
+		}
 		v.numbers[place] = n
 		v.last[n] = v.writes[place]
 	}

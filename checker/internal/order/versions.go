@@ -2,7 +2,6 @@ package order
 
 import (
 	"cmp"
-	"container/heap"
 	"fmt"
 	"math"
 	"slices"
@@ -79,9 +78,9 @@ func (r *resolver) fitVersions(reg *keyOrder, rel *relation, nodes []int32) []in
 			crowd = nil
 		}
 		for ; len(waiting) > 0 && room.low[waiting[0]] <= at; waiting = waiting[1:] {
-			heap.Push(ready, waiting[0])
+			ready.add(waiting[0])
 		}
-		s := heap.Pop(ready).(int32)
+		s := ready.take()
 		done = append(done, s)
 		crowd = append(crowd, s)
 		if room.high[s] < at {

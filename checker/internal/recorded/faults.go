@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // Fault is one fault in the system.
@@ -139,12 +140,18 @@ func NextFaultStart(faults []Fault, after int32) int32 {
 // everything and the system has had time to settle; histories.Open if the history does
 // not record this.
 func FinalReads(h *histories.History) int32 {
+	position := histories.Open
 	for i := range h.Faults {
-		if h.Faults[i].F == "final-reads" {
-			return int32(h.Faults[i].Index)
+		if e := &h.Faults[i]; e.F == "final-reads" && (position == histories.Open || HasFlag(e, lexicon.Again)) {
+			position = int32(e.Index)
 		}
 	}
-	return histories.Open
+	return position
+}
+
+// HasFlag reports whether a field of an event is true.
+func HasFlag(e *histories.Event, name string) bool {
+	return slices.Contains(e.Extra, histories.Field{Name: name, Value: histories.Bool(true)})
 }
 
 // Reaction is about how long nodes take to feel that a fault has begun or ended.

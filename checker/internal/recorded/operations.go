@@ -40,3 +40,8 @@ func HasVersions(h *histories.History) bool {
 		return op.Version != histories.UnknownVersion
 	})
 }
+
+// IndexOf returns the index of an operation in History.Operations.
+func IndexOf(h *histories.History, op *histories.Operation) int32 {
+	return int32(len(h.Operations) - len(InvokedAfter(h, op.Invoked)) - 1)
+}

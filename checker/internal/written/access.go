@@ -1,12 +1,15 @@
-// Package written relates reads to writes by their values alone: which write a read returned, and which write it
-// missed. It needs no order of the writes, so it also works where package order does not: on sets, counters and
+// Package written relates reads to writes by their values alone. Its [Index] says which write a read returned, which
+// write it missed, and from when a write was known. A write is known from its acknowledgement or from the first read
+// that returns it, whichever is earlier.
+//
+// The index needs no order of the writes, so it also works where package order finds none: on sets, counters and
 // transactions, and on registers with deletes or repeated values. In return it finds only what is plain to see.
 package written
 
 import (
 	"iter"
 
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -27,7 +30,7 @@ func Accesses(h *histories.History, op *histories.Operation) iter.Seq[Access] {
 			yield(Access{histories.Step{Kind: histories.StepRead, Value: op.Result}, Key(op.Key)})
 			return
 		case !op.F.HasSteps():
-			yield(Access{histories.Step{Kind: histories.StepWrite, Value: order.Written(op)}, Key(op.Key)})
+			yield(Access{histories.Step{Kind: histories.StepWrite, Value: model.Written(op)}, Key(op.Key)})
 			return
 		}
 		from, to, hasResult := h.Data.Steps(op.Result)

@@ -14,7 +14,7 @@ import (
 type counter struct {
 	h        *histories.History
 	start    int64
-	adds     []entry
+	adds     []Entry
 	up, down movement
 }
 
@@ -30,11 +30,11 @@ type total struct {
 	sum int64
 }
 
-func newCounter(h *histories.History, start histories.Datum, adds, reads []entry) *counter {
+func newCounter(h *histories.History, start histories.Datum, adds, reads []Entry) *counter {
 	c := &counter{h: h, adds: adds}
 	c.start = c.number(start)
-	finished := slices.DeleteFunc(slices.Concat(adds, reads), func(e entry) bool { return e.Outcome != histories.Happened })
-	slices.SortFunc(finished, func(a, b entry) int { return cmp.Compare(a.Completed, b.Completed) })
+	finished := slices.DeleteFunc(slices.Concat(adds, reads), func(e Entry) bool { return e.Outcome != histories.Happened })
+	slices.SortFunc(finished, func(a, b Entry) int { return cmp.Compare(a.Completed, b.Completed) })
 	c.up = c.follow(+1, finished)
 	c.down = c.follow(-1, finished)
 	return c
@@ -45,17 +45,17 @@ func (c *counter) number(x histories.Datum) int64 {
 	return n
 }
 
-func (c *counter) follow(sign int64, finished []entry) (m movement) {
+func (c *counter) follow(sign int64, finished []Entry) (m movement) {
 	for _, add := range c.adds {
-		if amount := sign * c.number(add.value); amount > 0 {
+		if amount := sign * c.number(add.Datum); amount > 0 {
 			m.begun = append(m.begun, total{add.Operation, lastSum(m.begun) + amount})
 		}
 	}
 	var acknowledged int64
 	for _, e := range finished {
-		shown := sign * (c.number(e.value) - c.start)
+		shown := sign * (c.number(e.Datum) - c.start)
 		if e.F != histories.Read {
-			acknowledged += max(0, sign*c.number(e.value))
+			acknowledged += max(0, sign*c.number(e.Datum))
 			shown = acknowledged
 		}
 		if shown > lastSum(m.known) {
@@ -84,22 +84,30 @@ func (m movement) begunBefore(position int32) int64 {
 }
 
 // source returns the increment without which the earlier ones do not add up to the value.
-func (c *counter) source(read entry) *histories.Operation {
-	if moved := c.number(read.value) - c.start; moved > 0 {
+func (c *counter) source(read Entry) *histories.Operation {
+	if moved := c.number(read.Datum) - c.start; moved > 0 {
 		return firstAbove(c.up.begun, moved-1)
 	}
 	return nil
 }
 
-func (c *counter) missed(read entry) *histories.Operation {
-	moved := c.number(read.value) - c.start
+func (c *counter) Missed(read Entry) *histories.Operation {
+	moved := c.number(read.Datum) - c.start
 	return FirstToComplete(
 		firstAbove(c.up.known, c.down.begunBefore(read.Completed)+moved),
 		firstAbove(c.down.known, c.up.begunBefore(read.Completed)-moved))
 }
 
-func (*counter) mayHideMiss(entry) bool { return false }
+func (*counter) mayHideMiss(Entry) bool { return false }
 
-func (c *counter) shownBy(n int) *histories.Operation {
-	return firstAbove(c.up.known, c.up.begunBefore(c.adds[n].Invoked))
+// sightings returns the reads whose sum needs an increment that no earlier operation needed. Any later increment may
+// have taken its place.
+func (c *counter) sightings() (all []Sighting) {
+	for n, add := range c.adds {
+		read := firstAbove(c.up.known, c.up.begunBefore(add.Invoked))
+		if read != nil && read.F == histories.Read && add.Invoked < read.Completed && read.Completed < add.Completed && c.number(add.Datum) > 0 {
+			all = append(all, Sighting{read, c.adds[n:invokedBefore(c.adds, read.Completed)]})
+		}
+	}
+	return all
 }

@@ -1,6 +1,7 @@
 package written
 
 import (
+	"slices"
 	"sort"
 	"sync"
 
@@ -15,10 +16,10 @@ type Kind uint8
 
 // The kinds of objects.
 const (
-	Opaque   Kind = iota // nothing that this package understands
-	Register             // the last value that was written, or a list that ends with the last element
-	Set                  // all elements that were added
-	Counter              // the sum of the additions
+	Opaque    Kind = iota // nothing that this package understands
+	Registers             // the last value that was written, or a list that ends with the last element
+	Sets                  // all elements that were added
+	Counters              // the sum of the additions
 )
 
 // Index has the reads and writes of a history by key. It does its work on demand, and is safe for concurrent use.
@@ -27,25 +28,24 @@ type Index struct {
 	kind Kind
 	spec model.Spec
 
-	writes, reads func() [][]entry // by slot
-	lastElements  func() map[histories.Prefix]histories.Datum
-	objects       func() []lazyObject
+	writes, reads, earlyReads func() [][]Entry // by slot
+	lastElements              func() map[histories.Prefix]histories.Datum
+	objects                   func() []lazyObject
 }
 
-// entry is an operation, and the value that it wrote to one key or read there.
-type entry struct {
+// Entry is an operation, and the value that it wrote to one key or read there.
+type Entry struct {
 	*histories.Operation
-	value histories.Datum
+	Datum histories.Datum
 }
 
 // object answers the questions of an Index about one key.
 type object interface {
-	source(read entry) *histories.Operation
-	missed(read entry) *histories.Operation
+	source(read Entry) *histories.Operation
+	Missed(read Entry) *histories.Operation
 	// mayHideMiss reports whether a read may be stale although missed does not show it.
-	mayHideMiss(read entry) bool
-	// shownBy returns the first operation to show that the nth write took effect, or nil.
-	shownBy(n int) *histories.Operation
+	mayHideMiss(read Entry) bool
+	sightings() []Sighting
 }
 
 type lazyObject struct {
@@ -56,11 +56,34 @@ type lazyObject struct {
 // NewIndex returns the index of a history. spec gives the initial values, and the meaning of a read of nil.
 func NewIndex(h *histories.History, roles *recorded.Roles, kind Kind, spec model.Spec) *Index {
 	x := &Index{h: h, kind: kind, spec: spec}
-	x.writes = sync.OnceValue(func() [][]entry { return x.collectWrites(roles) })
-	x.reads = sync.OnceValue(x.collectReads)
+	x.writes = sync.OnceValue(func() [][]Entry { return x.collectWrites(roles) })
 	x.lastElements = sync.OnceValue(x.collectLastElements)
-	x.objects = sync.OnceValue(func() []lazyObject { return make([]lazyObject, x.slots()) })
-	return x
+	return x.withReads(func(*histories.Operation) bool { return true })
+}
+
+// OnPath returns an index with all writes, and with only the reads of one path.
+func (x *Index) OnPath(path int16) *Index {
+	return x.withReads(func(op *histories.Operation) bool { return op.Path == path })
+}
+
+func (x *Index) withReads(counts func(*histories.Operation) bool) *Index {
+	part := *x
+	part.reads = sync.OnceValue(func() [][]Entry { return x.collectReads(counts) })
+	part.earlyReads = sync.OnceValue(func() [][]Entry { return part.collectEarlyReads(counts) })
+	part.objects = sync.OnceValue(func() []lazyObject { return make([]lazyObject, x.slots()) })
+	return &part
+}
+
+// Writes returns the writes of a key that did not fail, in order of invocation.
+func (x *Index) Writes(key Key) []Entry { return x.writes()[x.slotOf(key)] }
+
+// Reads returns the reads of a key that returned something, in order of invocation.
+func (x *Index) Reads(key Key) []Entry { return x.reads()[x.slotOf(key)] }
+
+// Register returns the values of a key, or nil if the key is no register.
+func (x *Index) Register(key Key) *Register {
+	r, _ := x.objectOf(key).(*Register)
+	return r
 }
 
 // Source returns the newest write that a read must have seen, or nil if its value does not tell.
@@ -76,7 +99,7 @@ func (x *Index) Source(op *histories.Operation, read Access) *histories.Operatio
 func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operation {
 	// A consumer of messages is always behind.
 	if e, ok := x.entryOfRead(op, read); ok && read.Kind != histories.StepPoll {
-		return x.objectOf(read.Key).missed(e)
+		return x.objectOf(read.Key).Missed(e)
 	}
 	return nil
 }
@@ -89,25 +112,49 @@ func (x *Index) FirstMissed(op *histories.Operation) (first *histories.Operation
 	return first
 }
 
-// MayHideMiss reports whether an operation may be stale although FirstMissed does not show it.
-func (x *Index) MayHideMiss(op *histories.Operation) bool {
+// MayBeStale is false only if the value of a read shows that it was fresh.
+func (x *Index) MayBeStale(op *histories.Operation, read Access) bool {
+	e, ok := x.entryOfRead(op, read)
+	if !ok {
+		return x.kind == Opaque
+	}
+	missed := x.Missed(op, read)
+	return (missed != nil && missed.Precedes(op)) || read.Kind == histories.StepPoll || x.objectOf(read.Key).mayHideMiss(e)
+}
+
+// AnyMayBeStale is like MayBeStale for all keys that an operation read.
+func (x *Index) AnyMayBeStale(op *histories.Operation) bool {
 	for read := range Accesses(x.h, op) {
-		if e, ok := x.entryOfRead(op, read); ok && (read.Kind == histories.StepPoll || x.objectOf(read.Key).mayHideMiss(e)) {
+		if x.MayBeStale(op, read) {
 			return true
 		}
 	}
-	return x.kind == Opaque
+	return false
 }
 
-// ShownBy returns the first read to show that a write of unknown outcome took effect, or nil.
-func (x *Index) ShownBy(write *histories.Operation) (first *histories.Operation) {
-	for a := range Accesses(x.h, write) {
-		if a.Changes() {
-			n := invokedBefore(x.writes()[x.slotOf(a.Key)], write.Invoked)
-			first = FirstToComplete(first, x.objectOf(a.Key).shownBy(n))
+// Sighting is a read that made a write known before any acknowledgement did.
+type Sighting struct {
+	Read *histories.Operation
+	// Writes are those of which one must have taken effect. There are several if a client sent its write again.
+	Writes []Entry
+}
+
+// Sightings yields the sightings of all keys, in no order.
+func (x *Index) Sightings(yield func(Key, Sighting) bool) {
+	for key := Key(-len(x.h.Data.StepKeys())); key < Key(len(x.h.Keys)); key++ {
+		for _, s := range x.objectOf(key).sightings() {
+			if !yield(key, s) {
+				return
+			}
 		}
 	}
-	return first
+}
+
+func (x *Index) initial(key Key) histories.Datum {
+	if key < 0 {
+		return x.spec.InitialOfSteps[int32(^key)]
+	}
+	return x.spec.Start(int32(key))
 }
 
 func (x *Index) slots() int { return len(x.h.Keys) + len(x.h.Data.StepKeys()) }
@@ -126,105 +173,41 @@ func (x *Index) objectOf(key Key) object {
 }
 
 func (x *Index) newObject(key Key) object {
-	writes := x.writes()[x.slotOf(key)]
-	reads := func() []entry { return x.reads()[x.slotOf(key)] }
+	writes := x.Writes(key)
+	reads := func() []Entry { return x.Reads(key) }
 	switch {
-	case x.kind == Set:
+	case x.kind == Sets:
 		return newSet(x.h, writes, reads())
-	case x.kind == Counter:
-		return newCounter(x.h, x.spec.Start(int32(key)), writes, reads())
-	case x.kind == Register && !x.hasAppends(writes):
-		return newRegister(writes, reads)
+	case x.kind == Counters:
+		return newCounter(x.h, x.initial(key), writes, reads())
+	case x.kind == Registers && !x.hasAppends(writes):
+		return newRegister(x.initial(key), writes, reads, func() []Entry { return x.earlyReads()[x.slotOf(key)] })
 	}
 	return opaque{}
 }
 
 // hasAppends reports whether some writes add to a value outside of transactions. A read then returns no single
 // write's value.
-func (x *Index) hasAppends(writes []entry) bool {
-	for _, write := range writes {
-		if x.h.Functions[write.F] == functions.Append.Name() {
-			return true
-		}
-	}
-	return false
-}
-
-func (x *Index) collectWrites(roles *recorded.Roles) [][]entry {
-	all := make([][]entry, x.slots())
-	for i := range x.h.Operations {
-		op := &x.h.Operations[i]
-		if op.Outcome == histories.Failed || !roles.Writes(op) {
-			continue
-		}
-		for a := range Accesses(x.h, op) {
-			if x.h.Functions[op.F] == functions.Delete.Name() {
-				a.Value = model.NilDatum
-			}
-			if a.Changes() {
-				all[x.slotOf(a.Key)] = append(all[x.slotOf(a.Key)], entry{op, a.Value})
-			}
-		}
-	}
-	return all
-}
-
-func (x *Index) collectReads() [][]entry {
-	all := make([][]entry, x.slots())
-	for i := range x.h.Operations {
-		op := &x.h.Operations[i]
-		for a := range Accesses(x.h, op) {
-			if e, ok := x.entryOfRead(op, a); ok {
-				all[x.slotOf(a.Key)] = append(all[x.slotOf(a.Key)], e)
-			}
-		}
-	}
-	return all
-}
-
-// entryOfRead returns what an access read. The last element of a list stands for the list.
-func (x *Index) entryOfRead(op *histories.Operation, a Access) (_ entry, ok bool) {
-	switch {
-	case op.Outcome != histories.Happened || a.Changes() || a.Kind == histories.StepMoved:
-		return entry{}, false
-	case a.Kind != histories.StepList:
-		return entry{op, a.Value}, op.F != histories.Read || !model.SkipsRead(&x.spec, op, model.ActRead)
-	case a.Length == 0:
-		return entry{op, model.NilDatum}, true
-	}
-	last, ok := x.lastElements()[a.Prefix]
-	return entry{op, last}, ok
-}
-
-func (x *Index) collectLastElements() map[histories.Prefix]histories.Datum {
-	last := map[histories.Prefix]histories.Datum{}
-	for key := range x.h.Data.StepKeys() {
-		for _, list := range x.h.Data.StepLists(int32(key)) {
-			x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
-				if known {
-					last[histories.Prefix{List: list, Length: length}] = element
-				}
-			})
-		}
-	}
-	return last
+func (x *Index) hasAppends(writes []Entry) bool {
+	f := slices.Index(x.h.Functions, functions.Append.Name())
+	return f >= 0 && slices.ContainsFunc(writes, func(write Entry) bool { return int(write.F) == f })
 }
 
 // opaque is an object whose values say nothing.
 type opaque struct{}
 
-func (opaque) source(entry) *histories.Operation { return nil }
-func (opaque) missed(entry) *histories.Operation { return nil }
-func (opaque) mayHideMiss(entry) bool            { return true }
-func (opaque) shownBy(int) *histories.Operation  { return nil }
+func (opaque) source(Entry) *histories.Operation { return nil }
+func (opaque) Missed(Entry) *histories.Operation { return nil }
+func (opaque) mayHideMiss(Entry) bool            { return true }
+func (opaque) sightings() []Sighting             { return nil }
 
 // invokedBefore counts the entries that began before a position. They are in order of invocation.
-func invokedBefore(entries []entry, position int32) int {
+func invokedBefore(entries []Entry, position int32) int {
 	return sort.Search(len(entries), func(i int) bool { return entries[i].Invoked >= position })
 }
 
 // acknowledgement returns the operation of a write, or nil if its outcome is unknown.
-func (e entry) acknowledgement() *histories.Operation {
+func (e Entry) acknowledgement() *histories.Operation {
 	if e.Outcome != histories.Happened {
 		return nil
 	}

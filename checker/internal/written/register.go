@@ -1,7 +1,6 @@
 package written
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 	"sync"
@@ -10,100 +9,171 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// register is a key whose writes replace each other. A delete writes nil. A read misses a write that began after
+// Register is a key whose writes replace each other. A delete writes nil. A read misses a write that began after
 // every write of the read's value had taken effect:
 //
 //	write 1  |---|
 //	write 1    |---|
 //	delete           |---|
 //	read 1                 |---|    missed the delete, whichever write it saw
-type register struct {
-	writes []entry
-	reads  func() []entry
-	// byValue has the indexes of the writes, sorted by value and then by invocation.
-	byValue []int32
-	effects func() []effect
+//
+// If one write of 1 had an unknown outcome, it might have taken effect after the delete, and the read would not count
+// as stale. So a read may have missed more than is found, and for longer.
+type Register struct {
+	initial histories.Datum
+	writes  []Entry
+	reads   func() []Entry
+	// numberOf gives 0 for the initial value, one more than the index of its first write for any other value, and -1
+	// for a value that nobody wrote.
+	numberOf func(histories.Datum) int32
+	// repeated has the indexes of the writes of each value that has several. The initial value counts as one write.
+	repeated map[histories.Datum][]int32
+	// indexes has the numbers from 0 on, so that a list of one index needs no allocation.
+	indexes []int32
+
+	// firstReads has the first early read of some values, by the index of their first write.
+	firstReads func() map[int32]*histories.Operation
+	values     func() []Value  // by number
+	effects    func() []effect // by write
 }
 
 // effect says when a write is known to have taken effect.
 type effect struct {
-	// shown is the first operation to show that, and laterShown the first to show this write or any later one.
-	// Either may be nil.
-	shown, laterShown *histories.Operation
-	// settled is the position by which this write and the earlier writes of its value had been shown. mayComeLate is
+	// laterShown is the first operation to show that this write or a later one did. It may be nil.
+	laterShown *histories.Operation
+	// settled is the position by which this write and the earlier writes of its value were known. mayComeLate is
 	// set if one of them never was, and so may take effect at any time.
 	settled     int32
 	mayComeLate bool
 }
 
-func newRegister(writes []entry, reads func() []entry) *register {
-	r := &register{writes: writes, reads: reads, byValue: make([]int32, len(writes))}
-	for n := range writes {
-		r.byValue[n] = int32(n)
+func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func() []Entry) *Register {
+	r := &Register{initial: initial, writes: writes, reads: reads, indexes: make([]int32, len(writes))}
+	data := make([]histories.Datum, len(writes)+1)
+	data[0] = initial
+	for n, write := range writes {
+		data[n+1] = write.Datum
+		r.indexes[n] = int32(n)
 	}
-	slices.SortFunc(r.byValue, func(a, b int32) int { return cmp.Or(cmp.Compare(writes[a].value, writes[b].value), cmp.Compare(a, b)) })
+	var repeats bool
+	r.numberOf, repeats = model.FirstPlaces(data)
+	if repeats {
+		r.findRepeated()
+	}
+	r.firstReads = sync.OnceValue(func() map[int32]*histories.Operation { return r.firstOfEachValue(earlyReads()) })
+	r.values = sync.OnceValue(r.followValues)
 	r.effects = sync.OnceValue(r.findEffects)
 	return r
 }
 
+func (r *Register) findRepeated() {
+	r.repeated = map[histories.Datum][]int32{}
+	for n, write := range r.writes {
+		if isFirst := r.numberOf(write.Datum) == int32(n+1); !isFirst {
+			r.repeated[write.Datum] = append(r.writesOf(write.Datum), int32(n))
+		}
+	}
+}
+
+// writesOf returns the indexes of the writes of a value.
+func (r *Register) writesOf(value histories.Datum) []int32 {
+	if list := r.repeated[value]; list != nil {
+		return list
+	}
+	if number := r.numberOf(value); number > 0 {
+		return slices.Clip(r.indexes[number-1 : number])
+	}
+	return nil
+}
+
 // candidates returns the indexes of the writes that a read may have seen.
-func (r *register) candidates(read entry) []int32 {
-	list := r.byValue[sort.Search(len(r.byValue), func(i int) bool { return r.writes[r.byValue[i]].value >= read.value }):]
-	return list[:sort.Search(len(list), func(i int) bool {
-		return r.writes[list[i]].value != read.value || r.writes[list[i]].Invoked > read.Completed
-	})]
+func (r *Register) candidates(read Entry) []int32 {
+	list := r.writesOf(read.Datum)
+	return list[:sort.Search(len(list), func(i int) bool { return r.writes[list[i]].Invoked > read.Completed })]
 }
 
-// onlyCandidate returns the index of the write that a read saw. nil may also be the initial value.
-func (r *register) onlyCandidate(read entry) (n int32, ok bool) {
-	if list := r.candidates(read); len(list) == 1 && read.value != model.NilDatum {
-		return list[0], true
+// LastWriteOf returns the last write of a value that began at or before a position, or nil.
+func (r *Register) LastWriteOf(value histories.Datum, position int32) *histories.Operation {
+	if list := r.candidates(Entry{&histories.Operation{Completed: position}, value}); len(list) > 0 {
+		return r.writes[list[len(list)-1]].Operation
 	}
-	return 0, false
+	return nil
 }
 
-func (r *register) findEffects() []effect {
+// Explains reports whether a read returned the initial value, or one whose write had begun.
+func (r *Register) Explains(read Entry) bool {
+	return read.Datum == r.initial || len(r.candidates(read)) > 0
+}
+
+// isEarly reports whether a read returned while the first write of its value was under way.
+func (r *Register) isEarly(read Entry) bool {
+	n := r.numberOf(read.Datum) - 1
+	return n >= 0 && r.writes[n].Invoked < read.Completed && read.Completed < r.writes[n].Completed
+}
+
+func (r *Register) firstOfEachValue(reads []Entry) map[int32]*histories.Operation {
+	first := map[int32]*histories.Operation{}
+	for _, read := range reads {
+		n := r.numberOf(read.Datum) - 1
+		first[n] = FirstToComplete(first[n], read.Operation)
+	}
+	return first
+}
+
+// ownEffect returns the effect of the nth write, without regard to the others.
+func (r *Register) ownEffect(n int32) effect {
+	write := r.writes[n]
+	read := r.firstReads()[n]
+	known := write.acknowledgement()
+	e := effect{laterShown: FirstToComplete(known, read)}
+	// If the write had been sent again, the read shows that one attempt took effect, but not which.
+	if read != nil && len(r.candidates(Entry{read, write.Datum})) == 1 {
+		known = read
+	}
+	e.mayComeLate = known == nil
+	if known != nil {
+		e.settled = known.Completed
+	}
+	return e
+}
+
+func (r *Register) findEffects() []effect {
 	all := make([]effect, len(r.writes)+1)
-	for _, read := range r.reads() {
-		if n, ok := r.onlyCandidate(read); ok {
-			all[n].shown = FirstToComplete(all[n].shown, read.Operation)
-		}
+	for _, n := range slices.Backward(r.indexes) {
+		all[n] = r.ownEffect(n)
+		all[n].laterShown = FirstToComplete(all[n].laterShown, all[n+1].laterShown)
 	}
-	for n, write := range slices.Backward(r.writes) {
-		all[n].shown = FirstToComplete(all[n].shown, write.acknowledgement())
-		all[n].laterShown = FirstToComplete(all[n].shown, all[n+1].laterShown)
-	}
-	for i, n := range r.byValue {
-		e := &all[n]
-		if i > 0 && r.writes[r.byValue[i-1]].value == r.writes[n].value {
-			e.settled = all[r.byValue[i-1]].settled
-			e.mayComeLate = all[r.byValue[i-1]].mayComeLate
-		}
-		if e.shown == nil {
-			e.mayComeLate = true
-		} else {
-			e.settled = max(e.settled, e.shown.Completed)
+	for _, list := range r.repeated {
+		for i, n := range list[1:] {
+			before := all[list[i]]
+			all[n].settled = max(all[n].settled, before.settled)
+			all[n].mayComeLate = all[n].mayComeLate || before.mayComeLate
 		}
 	}
 	return all
 }
 
 // effectSeenBy returns the effect of the last write that a read may have seen. It is zero for the initial value.
-func (r *register) effectSeenBy(read entry) effect {
-	if list := r.candidates(read); len(list) > 0 {
+func (r *Register) effectSeenBy(read Entry) effect {
+	switch list := r.candidates(read); len(list) {
+	case 0:
+		return effect{}
+	case 1:
+		return r.ownEffect(list[0])
+	default:
 		return r.effects()[list[len(list)-1]]
 	}
-	return effect{}
 }
 
-func (r *register) source(read entry) *histories.Operation {
-	if n, ok := r.onlyCandidate(read); ok {
-		return r.writes[n].Operation
+func (r *Register) source(read Entry) *histories.Operation {
+	if list := r.candidates(read); len(list) == 1 && read.Datum != r.initial {
+		return r.writes[list[0]].Operation
 	}
 	return nil
 }
 
-func (r *register) missed(read entry) *histories.Operation {
+// Missed is like Index.Missed.
+func (r *Register) Missed(read Entry) *histories.Operation {
 	seen := r.effectSeenBy(read)
 	if seen.mayComeLate {
 		return nil
@@ -111,21 +181,38 @@ func (r *register) missed(read entry) *histories.Operation {
 	return r.effects()[invokedBefore(r.writes, seen.settled)].laterShown
 }
 
+// MissedAcknowledgement returns the first write that is newer than the value of a read, and that was acknowledged
+// before the read began. It returns nil if there is none.
+func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
+	seen := r.effectSeenBy(read)
+	if seen.mayComeLate {
+		return nil
+	}
+	for _, write := range invokedBetween(r.writes, seen.settled, read.Invoked) {
+		if write.Precedes(read.Operation) {
+			return write.Operation
+		}
+	}
+	return nil
+}
+
 // mayHideMiss looks for another value between the read and its write. A write of unknown outcome may explain that, but
 // only a search can tell.
-func (r *register) mayHideMiss(read entry) bool {
+func (r *Register) mayHideMiss(read Entry) bool {
 	since := r.effectSeenBy(read).settled
-	sinceThen := func(all []entry) []entry {
-		all = all[invokedBefore(all, since):]
-		return all[:invokedBefore(all, read.Invoked)]
-	}
-	differs := func(e entry) bool { return e.Precedes(read.Operation) && e.value != read.value }
-	mayBeNewer := func(e entry) bool {
+	differs := func(e Entry) bool { return e.Precedes(read.Operation) && e.Datum != read.Datum }
+	mayBeNewer := func(e Entry) bool {
 		list := r.candidates(e)
 		return differs(e) && len(list) > 0 && r.writes[list[len(list)-1]].Invoked >= since
 	}
-	writes := sinceThen(r.writes)
-	return len(writes) > 0 && (slices.ContainsFunc(writes, differs) || slices.ContainsFunc(sinceThen(r.reads()), mayBeNewer))
+	writes := invokedBetween(r.writes, since, read.Invoked)
+	if len(writes) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(writes, differs) || slices.ContainsFunc(invokedBetween(r.reads(), since, read.Invoked), mayBeNewer)
 }
 
-func (r *register) shownBy(n int) *histories.Operation { return r.effects()[n].shown }
+func invokedBetween(all []Entry, from, to int32) []Entry {
+	all = all[invokedBefore(all, from):]
+	return all[:invokedBefore(all, to)]
+}

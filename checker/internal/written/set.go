@@ -10,22 +10,23 @@ import (
 // set is a key to which elements are added. A read misses each element that it lacks.
 type set struct {
 	h        *histories.History
-	adds     []entry
 	elements map[histories.Value]*element
 	// shown has the elements in the order in which they were first acknowledged or read.
 	shown []*element
 }
 
 type element struct {
-	add, shownBy *histories.Operation
-	rank         int // in set.shown
+	adds    []Entry
+	shownBy *histories.Operation
+	rank    int // in set.shown
 }
 
-func newSet(h *histories.History, adds, reads []entry) *set {
-	s := &set{h: h, adds: adds, elements: map[histories.Value]*element{}}
+func newSet(h *histories.History, adds, reads []Entry) *set {
+	s := &set{h: h, elements: map[histories.Value]*element{}}
 	for _, add := range adds {
-		value := h.Data.Unpack(add.value)
-		e := cmp.Or(s.elements[value], &element{add: add.Operation})
+		value := h.Data.Unpack(add.Datum)
+		e := cmp.Or(s.elements[value], &element{})
+		e.adds = append(e.adds, add)
 		e.shownBy = FirstToComplete(e.shownBy, add.acknowledgement())
 		s.elements[value] = e
 	}
@@ -44,24 +45,24 @@ func newSet(h *histories.History, adds, reads []entry) *set {
 	return s
 }
 
-func (s *set) eachElement(read entry, visit func(*element)) {
-	s.h.Data.Unpack(read.value).EachElement(func(v histories.Value) {
+func (s *set) eachElement(read Entry, visit func(*element)) {
+	s.h.Data.Unpack(read.Datum).EachElement(func(v histories.Value) {
 		if e := s.elements[v]; e != nil {
 			visit(e)
 		}
 	})
 }
 
-func (s *set) source(read entry) (newest *histories.Operation) {
+func (s *set) source(read Entry) (newest *histories.Operation) {
 	s.eachElement(read, func(e *element) {
-		if newest == nil || e.add.Invoked > newest.Invoked {
-			newest = e.add
+		if newest == nil || e.adds[0].Invoked > newest.Invoked {
+			newest = e.adds[0].Operation
 		}
 	})
 	return newest
 }
 
-func (s *set) missed(read entry) *histories.Operation {
+func (s *set) Missed(read Entry) *histories.Operation {
 	has := make([]bool, len(s.shown))
 	s.eachElement(read, func(e *element) { has[e.rank] = true })
 	if rank := slices.Index(has, false); rank >= 0 {
@@ -70,8 +71,13 @@ func (s *set) missed(read entry) *histories.Operation {
 	return nil
 }
 
-func (*set) mayHideMiss(entry) bool { return false }
+func (*set) mayHideMiss(Entry) bool { return false }
 
-func (s *set) shownBy(n int) *histories.Operation {
-	return s.elements[s.h.Data.Unpack(s.adds[n].value)].shownBy
+func (s *set) sightings() (all []Sighting) {
+	for _, e := range s.shown {
+		if adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)]; e.shownBy.F == histories.Read && len(adds) > 0 {
+			all = append(all, Sighting{e.shownBy, adds})
+		}
+	}
+	return all
 }

@@ -29,21 +29,21 @@ func adding(least int64) func(*rand.Rand, int64, histories.Value) (string, histo
 }
 
 var stores = map[string]store{
-	"unique values": {written.Register, func(_ *rand.Rand, n int64, _ histories.Value) (string, histories.Value, histories.Value) {
+	"unique values": {written.Registers, func(_ *rand.Rand, n int64, _ histories.Value) (string, histories.Value, histories.Value) {
 		return "write", histories.Int(n), histories.Int(n)
 	}, histories.Nil},
-	"repeated values and deletes": {written.Register, func(random *rand.Rand, _ int64, _ histories.Value) (string, histories.Value, histories.Value) {
+	"repeated values and deletes": {written.Registers, func(random *rand.Rand, _ int64, _ histories.Value) (string, histories.Value, histories.Value) {
 		if n := random.Int64N(4); n > 0 {
 			return "write", histories.Int(n), histories.Int(n)
 		}
 		return "delete", histories.Nil, histories.Nil
 	}, histories.Int(1)},
-	"set": {written.Set, func(_ *rand.Rand, n int64, state histories.Value) (string, histories.Value, histories.Value) {
+	"set": {written.Sets, func(_ *rand.Rand, n int64, state histories.Value) (string, histories.Value, histories.Value) {
 		elements, _ := state.Elements()
 		return "add", histories.Int(n), histories.List(append(elements, histories.Int(n))...)
 	}, histories.List()},
-	"growing counter": {written.Counter, adding(1), histories.Int(7)},
-	"counter":         {written.Counter, adding(-2), histories.Int(7)},
+	"growing counter": {written.Counters, adding(1), histories.Int(7)},
+	"counter":         {written.Counters, adding(-2), histories.Int(7)},
 }
 
 // play returns a history in which the last read may lag, and whether that read returned another state than the newest.

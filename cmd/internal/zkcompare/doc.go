@@ -20,6 +20,8 @@ import (
 // Ensemble is how the servers are reached.
 type Ensemble struct {
 	Servers []string
+	// QuietLeader is a further server that leads and serves no clients, or "". It is asked only for its role.
+	QuietLeader string
 	// Send returns a server's answer to a four letter word.
 	Send func(ctx context.Context, server, word string) (string, error)
 	// Open returns a session with one server.

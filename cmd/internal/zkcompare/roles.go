@@ -13,7 +13,11 @@ import (
 
 // roles asks each server what it takes itself for. The mode is empty if its answer does not say.
 func (e Ensemble) roles(ctx context.Context) (roles []fourletter.Role) {
-	answers := askEach(e.Servers, func(server string) (fourletter.Status, bool) {
+	servers := e.Servers
+	if e.QuietLeader != "" {
+		servers = append(slices.Clip(servers), e.QuietLeader)
+	}
+	answers := askEach(servers, func(server string) (fourletter.Status, bool) {
 		answer, err := e.Send(ctx, server, "srvr")
 		status, _ := fourletter.Parse(answer) // compareMismatches doubts an answer that cannot be parsed
 		if err != nil {
@@ -56,7 +60,7 @@ func (e Ensemble) judgeRoles(ctx context.Context) roleFindings {
 		found.untold[r.Server] = r.Mode == ""
 	}
 	first := fourletter.Troubles(roles)
-	if first == nil {
+	if first == nil || (e.QuietLeader != "" && fourletter.QuietLeader(roles) == e.QuietLeader) {
 		return found
 	}
 	for _, t := range fourletter.Troubles(e.roles(ctx)) {

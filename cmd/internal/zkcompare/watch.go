@@ -242,6 +242,9 @@ func (w *Watch) NotChecked() (all []string) {
 	if len(w.ensemble.Servers) < 2 {
 		return []string{"whether the servers hold the same data; name all of them in --addr"}
 	}
+	if leader := w.ensemble.QuietLeader; leader != "" {
+		all = append(all, leader+", which is taken for a leader with leaderServes=no")
+	}
 	if servers := marked(w.roles.untold); servers != "" {
 		all = append(all, "the role of "+servers+"; allow srvr in 4lw.commands.whitelist")
 	}

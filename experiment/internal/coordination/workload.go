@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/internal/tree"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -31,6 +32,7 @@ type Workload struct {
 	folders []string // the last is that of the election
 
 	clients, auditors []*client
+	agreement         settle.Agreement
 }
 
 // New returns a workload that records into rec.
@@ -39,6 +41,7 @@ func New(t tree.Tree, rec *histories.Recorder, o workloads.Options) (*Workload, 
 		return nil, err
 	}
 	w := &Workload{tree: t, options: o}
+	w.agreement = settle.Agreement{Look: w.agree}
 	w.load = workloads.Load{
 		Recorder: rec, Rate: o.Rate, Seed: o.Seed, Timeout: o.Timeout, Tally: &w.tally, Answered: true,
 		Values: func(op systems.Op) histories.Value { return op.Value },
@@ -88,38 +91,43 @@ func (w *Workload) Settle(ctx context.Context) error {
 			c.Sender.Send(ctx, c.closeOperation(true))
 		}
 	}
-	o := w.options
-	o.Settle += w.tree.Expiry()
-	return o.AwaitAgreement(ctx, w.awaitAgreement)
+	w.agreement.Limit = w.options.Settle + w.tree.Expiry()
+	return w.agreement.Await(ctx)
 }
 
-func (w *Workload) awaitAgreement(ctx context.Context) error {
+func (w *Workload) agree(ctx context.Context) (string, error) {
+	var agreed []int64
 	for _, folder := range w.folders {
 		var first tree.Listing
 		for i, c := range w.auditors {
 			l, err := c.listUnrecorded(ctx, folder)
 			if err != nil {
-				return fmt.Errorf("%s on %s: %w", folder, c.Node, err)
+				return "", fmt.Errorf("%s on %s: %w", folder, c.Node, err)
 			}
 			if n := slices.IndexFunc(l.Children, func(name string) bool { return !strings.HasPrefix(name, persistent) }); n >= 0 {
-				return fmt.Errorf("%s has the ephemeral node %s/%s, whose session was closed", c.Node, folder, l.Children[n])
+				return "", fmt.Errorf("%s has the ephemeral node %s/%s, whose session was closed", c.Node, folder, l.Children[n])
 			}
 			slices.Sort(l.Children)
 			if i == 0 {
 				first = l
 			}
 			if l.Zxid != first.Zxid || !slices.Equal(l.Children, first.Children) {
-				return fmt.Errorf("%s has %d nodes at zxid %#x on %s, and %d at %#x on %s",
+				return "", fmt.Errorf("%s has %d nodes at zxid %#x on %s, and %d at %#x on %s",
 					folder, len(first.Children), first.Zxid, w.auditors[0].Node, len(l.Children), l.Zxid, c.Node)
 			}
 		}
+		agreed = append(agreed, first.Zxid)
 	}
-	return nil
+	return fmt.Sprint(agreed), nil
 }
 
 // Final lets observers look at their watches once more, and reads the whole tree on every server.
 // settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
+	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.readFinally(ctx, settled, fields) })
+}
+
+func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histories.Field) {
 	// Each new leader gives all sessions their full time again. Unless one leader has lasted that
 	// long, a node that is still there proves nothing.
 	expired := settled || slices.ContainsFunc(w.auditors, func(c *client) bool { return c.session != nil && c.session.Uptime() >= w.tree.Expiry() })
@@ -128,6 +136,7 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.readAll(ctx, w.auditors)
 	note := workloads.FinalReads(settled)
 	note.Extra = append(note.Extra, histories.Field{Name: "expired", Value: histories.Bool(expired)})
+	note.Extra = append(note.Extra, fields...)
 	w.load.Recorder.Note(note)
 	for _, c := range w.auditors {
 		c.inspects = true

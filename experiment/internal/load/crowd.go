@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/settle"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -54,6 +55,8 @@ type crowd struct {
 	unfollow        func()
 	named           int   // how many names clients have taken
 	difference      error // with which Settle last ended
+	agreement       settle.Agreement
+	lastLookAgreed  bool
 
 	callers             []protocol.Caller // of the spare clients
 	ok, failed, unknown atomic.Int64
@@ -159,17 +162,29 @@ func (c *crowd) Load(ctx context.Context, length time.Duration) error {
 
 // Final asks every node once more. The history shows which ones did not answer or never agreed, so its
 // event only has to say if they agreed too late. That does not concern fetches, which leaders serve.
-func (c *crowd) Final(ctx context.Context, settled bool) error {
+func (c *crowd) Final(ctx context.Context, settled bool) (err error) {
+	defer c.openObservers()()
+	c.agreement.ReadFinally(ctx, settled, c.awaitAgreement, func(settled bool, fields ...histories.Field) {
+		err = errors.Join(err, c.readFinally(ctx, settled, fields))
+	})
+	return err
+}
+
+func (c *crowd) readFinally(ctx context.Context, settled bool, fields []histories.Field) error {
+	note := func(event histories.Event) {
+		event.Extra = append(event.Extra, fields...)
+		c.Recorder.Note(event)
+	}
 	event := leadership.FinalReads()
 	switch {
 	case settled || len(c.moved) == 0:
 	case c.difference == nil:
 		event = workloads.FinalReads(false)
 	case errors.Is(c.difference, errNoController): // brokers could not catch up, and would look stuck
-		c.Recorder.Note(workloads.FinalReads(false))
+		note(workloads.FinalReads(false))
 		return nil
 	}
-	c.Recorder.Note(event)
+	note(event)
 	clients := c.last(c.options, c.record)
 	ofControllers, err := leadership.Script(c.finalReadsOfControllers(), func(int) leadership.Performer {
 		return leadership.NewPerformer(c.options, c.record())

@@ -5,75 +5,50 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/workloads"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// stillFor is for how long the nodes must agree without a change. A change during the final reads
-// would make a broker that is merely late look stuck.
-const stillFor = time.Second
-
-var (
-	errJustChanged  = errors.New("the leaders have only just changed")
-	errNoController = errors.New("no controller answers")
-)
+var errNoController = errors.New("no controller answers")
 
 // Settle waits until all nodes name the same leader and epoch for each partition. Its questions are
 // not recorded. If the time is up, the final reads show who differs.
 func (c *crowd) Settle(ctx context.Context) error {
-	observers := c.newObservers()
-	defer func() {
-		for _, o := range observers {
-			_ = o.caller.Close() // it has only read
-		}
-	}()
-	still := min(stillFor, c.Env.Settle/2)
-	caughtUp := c.Cluster.Can.CaughtUp
-	var (
-		last  map[protocol.Partition]answer
-		since time.Time // when the nodes began to agree on that
-	)
-	agree := func(ctx context.Context) error {
-		if caughtUp != nil && last == nil {
-			if err := caughtUp(ctx); err != nil {
-				return err
-			}
-		}
-		now, err := agreedLeaders(ctx, observers, c.options.Partitions)
-		if err != nil {
-			if ctx.Err() == nil { // otherwise the round was only cut short
-				last = nil
-			}
-			return err
-		}
-		if !maps.Equal(now, last) {
-			last = now
-			since = time.Now()
-		}
-		if time.Since(since) < still {
-			return errJustChanged
-		}
-		return nil
-	}
-	var err error
-	if c.Env.Settle == 0 {
-		err = agree(ctx)
-	} else {
-		err = workloads.Options{Settle: c.Env.Settle}.AwaitAgreement(ctx, agree)
-	}
-	if errors.Is(err, errJustChanged) && ctx.Err() == nil { // they agreed in time, if it lasts
-		time.Sleep(still - time.Since(since))
-		err = agree(ctx)
-	}
+	defer c.openObservers()()
+	return c.awaitAgreement(ctx)
+}
+
+func (c *crowd) awaitAgreement(ctx context.Context) error {
+	err := c.agreement.Await(ctx)
 	if err == nil || ctx.Err() == nil { // a wait that was cut short may have got no answers
 		c.difference = err
 	}
 	return err
+}
+
+// openObservers lets the agreement look at the nodes, until end is called.
+func (c *crowd) openObservers() (end func()) {
+	observers := c.newObservers()
+	c.agreement.Limit = c.Env.Settle
+	c.agreement.Look = func(ctx context.Context) (string, error) {
+		// A live cluster goes on writing to its log, so nodes that have caught up once need not stay so.
+		if caughtUp := c.Cluster.Can.CaughtUp; caughtUp != nil && !c.lastLookAgreed {
+			if err := caughtUp(ctx); err != nil {
+				return "", err
+			}
+		}
+		leaders, err := agreedLeaders(ctx, observers, c.options.Partitions)
+		c.lastLookAgreed = err == nil
+		return fmt.Sprint(leaders), err
+	}
+	return func() {
+		for _, o := range observers {
+			_ = o.caller.Close() // it has only read
+		}
+	}
 }
 
 // observer asks one node on one path.

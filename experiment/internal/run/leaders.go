@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -71,14 +72,18 @@ func (r *recording) noteMembers() {
 		groups = append(groups, histories.Group{Nodes: r.cluster.Nodes()})
 	}
 	for _, g := range groups {
-		r.rec.Note(g.Event())
+		e := g.Event()
+		if !r.IsElection() {
+			e.Extra = append(e.Extra, histories.Field{Name: lexicon.Polled, Value: histories.Bool(true)})
+		}
+		r.rec.Note(e)
 	}
 }
 
 func askLeaderAndEpoch(ctx context.Context, c systems.ClusterWithAbilities) (string, histories.Version, error) {
 	if c.Can.Reign != nil {
 		node, epoch, err := c.Can.Reign(ctx)
-		return node, histories.At(epoch), err
+		return node, new(roles.Terms).Epoch(epoch), err
 	}
 	node, err := c.Leader(ctx)
 	return node, histories.Version{}, err
@@ -89,7 +94,7 @@ func currentLeader(ctx context.Context, c systems.ClusterWithAbilities) (string,
 	node, epoch, err := askLeaderAndEpoch(ctx, c)
 	if c.Can.Claim != nil && err == nil {
 		if n, leads, _ := c.Can.Claim(ctx, node); leads {
-			epoch = histories.At(n)
+			epoch = new(roles.Terms).Epoch(n)
 		}
 	}
 	return node, epoch, err

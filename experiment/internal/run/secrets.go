@@ -13,14 +13,14 @@ import (
 
 // secretsOf returns those of a system's settings, and of its file.
 func secretsOf(s systems.System) secrets.Mask {
-	var text string
+	var texts []string
 	if source := systems.SystemAbilitiesOf(s).Source; source != nil {
-		text = source()
+		texts = append(texts, source())
 	}
 	for _, setting := range s.Settings() {
-		text += "\n" + setting.String()
+		texts = append(texts, setting.String())
 	}
-	return secrets.Of(text)
+	return secrets.Of(texts...)
 }
 
 // secretMasker returns the function that hides the system's secrets in a text.

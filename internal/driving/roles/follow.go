@@ -2,7 +2,7 @@
 //
 // follow.go asks the questions of a systems.Leadership again and again, and office.go turns the answers into
 // the events "leads", "claims" and "resigns". A question that fails only leaves a gap. sources.go finds the
-// questions among a system's abilities.
+// questions among a system's abilities. [Claimants] says who leads now, which guides faults and clients.
 package roles
 
 import (
@@ -58,6 +58,8 @@ type question struct {
 	// hurried is set while any does, under the follower's lock. wake tells of a change.
 	hurried bool
 	wake    chan struct{}
+	// outdated receives if the answer is known to have changed. It may be nil.
+	outdated <-chan struct{}
 }
 
 // FollowKeys is like Follow for the keys of a workload.
@@ -93,6 +95,7 @@ func NewFollower(o Options) *Follower {
 	}
 	if o.Leaders != nil {
 		f.addQuestion(f.askLeaders, o.LeadersEvery, (*office).awaitsName)
+		f.questions[0].outdated = o.Changed
 	}
 	if o.Roles == nil {
 		return f
@@ -143,6 +146,8 @@ func (f *Follower) awaitTurn(ctx context.Context, q *question, asked time.Time) 
 		select {
 		case <-changed:
 		case <-q.wake:
+		case <-q.outdated:
+			return
 		case <-time.After(pause - time.Since(asked)):
 			return
 		case <-ctx.Done():

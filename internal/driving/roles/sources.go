@@ -3,7 +3,6 @@ package roles
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -13,9 +12,10 @@ func OfCluster(c systems.ClusterWithAbilities) systems.Leadership {
 		return c.Can.Leadership()
 	}
 	if c.Can.Claim != nil {
+		var terms Terms
 		return systems.Leadership{Nodes: c.Nodes(), Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
 			epoch, leads, err := c.Can.Claim(ctx, node)
-			return []systems.OwnRole{{Known: true, Leads: leads, Epoch: histories.At(epoch)}}, err
+			return []systems.OwnRole{{Known: true, Leads: leads, Epoch: terms.Epoch(epoch)}}, err
 		}}
 	}
 	l := systems.Leadership{Leaders: FromLeader(c.Leader), LongestReign: c.Can.LongestReign}
@@ -75,9 +75,10 @@ func FromLeader(ask func(context.Context) (string, error)) Naming {
 
 // FromReign adapts systems.Reigning.
 func FromReign(ask func(context.Context) (string, int64, error)) Naming {
+	var terms Terms
 	return func(ctx context.Context) ([]systems.Leader, error) {
 		node, epoch, err := ask(ctx)
-		return []systems.Leader{{Node: node, Epoch: histories.At(epoch)}}, err
+		return []systems.Leader{{Node: node, Epoch: terms.Epoch(epoch)}}, err
 	}
 }
 

@@ -123,7 +123,8 @@ func (r *Result) rule(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{
 		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
-		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
+		KeepsStaleness: func(paths []string, limit time.Duration) bool { return r.keepsStaleness(ctx, paths, limit) },
+		Flags:          policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
 	withhold(r.Ruling, withoutDoubts, r.Verdict, r.doubts())
@@ -194,6 +195,20 @@ func (r *Result) recheck(ctx context.Context) policy.Recheck {
 		s.doubt(v)
 		return v, nil
 	}
+}
+
+// keepsStaleness is that of policy.Request. Only recorded histories have deletes.
+func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.Duration) bool {
+	if r.Subject.History == nil || r.Verdict.Model != checker.KeyValue.String() {
+		return false
+	}
+	o := r.checkOptions()
+	o.Paths = paths
+	o.Promise = checker.None
+	o.Promises = nil
+	o.MaxStaleness = limit
+	v, err := checker.CheckContext(ctx, r.Subject.History, o)
+	return err == nil && v.Kept == checker.Holds
 }
 
 // checkLevel checks a subject that is loaded, without any limit on staleness.

@@ -18,7 +18,6 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 	ruling.Findings = append(ruling.Findings, o.flagsOnLogs(report)...)
 	for i := range ruling.Findings {
 		f := &ruling.Findings[i]
-		answerFromLogs(f, report)
 		if policy.Worse(f.Counts(), ruling.Answer) {
 			ruling.Answer = f.Counts()
 		}
@@ -52,47 +51,10 @@ func (o *Options) flagsOnLogs(report *forensics.Report) []policy.Finding {
 	return found
 }
 
-// answerFromLogs answers a requirement that logs can break. Only the lack of a divergence can they also prove.
-func answerFromLogs(f *policy.Finding, report *forensics.Report) {
-	switch f.About {
-	case checker.AboutDivergence:
-		f.Why = report.Reason
-		return
-	case checker.AboutStaleLeader:
-		f.Why = "these files show no stale leader, but cannot rule one out, since they contain no reads"
-	case checker.AboutLostWrites:
-		f.Why = "these files show no loss of committed records, but do not say which writes were acknowledged"
-	case checker.AboutOverlap:
-		f.Why = "these files show no longer overlap, but they show one only if it ended in a truncation"
-	default:
-		return
-	}
-	if i := slices.IndexFunc(report.Findings, func(g forensics.Finding) bool { return breaks(g, f) }); i >= 0 {
-		f.Answer = checker.Violated
-		f.Why = report.Findings[i].Text
-	}
-}
-
-// breaks reports whether something that logs show is against a requirement.
-func breaks(found forensics.Finding, required *policy.Finding) bool {
-	switch required.About {
-	case checker.AboutDivergence:
-		return found.Kind.Divergence()
-	case checker.AboutStaleLeader:
-		return found.Kind == forensics.Deposed || found.Kind == forensics.StaleLeader
-	case checker.AboutLostWrites:
-		return found.Kind == forensics.LostRecords
-	case checker.AboutOverlap:
-		d := found.DeposedLeader
-		return d != nil && d.OverlapMS != nil && *d.OverlapMS > float64(required.Limit.Milliseconds())
-	}
-	return slices.Contains(required.Kinds, checker.Kind(found.Kind))
-}
-
 // gravestFailure returns the summary of the gravest finding that the policy does not allow, or "".
 func gravestFailure(report *forensics.Report, ruling *policy.Ruling) string {
 	for _, found := range report.Findings {
-		if slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == checker.Violated && breaks(found, &f) }) {
+		if slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == checker.Violated && f.IsBrokenInLogs(found) }) {
 			return found.Summary
 		}
 	}

@@ -39,10 +39,10 @@ var (
 		"claims":        roleFields,
 		"resigns":       roleFields,
 		"works":         {"token": integerForm, earliestField: integerForm, "late_ns": integerForm},
-		membersEvent:    {"role": textForm},
+		membersEvent:    {"role": textForm, lexicon.Polled: flagForm},
 		"leader-only":   {"writes": flagForm},
 		guaranteesEvent: {},
-		finalReads:      {"settled": flagForm, "expired": flagForm, finalMark.Name: flagForm},
+		finalReads:      {"settled": flagForm, lexicon.Again: flagForm, "expired": flagForm, finalMark.Name: flagForm},
 	}
 )
 

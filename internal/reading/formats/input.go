@@ -39,8 +39,11 @@ func newInput(o Options, sources []Source) (*input, error) {
 
 // mayBeReadAgain reports whether a history may need a second pass, or have a second reading.
 func (in *input) mayBeReadAgain(o Options) bool {
-	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.values.appends || o.Timed || o.Strict
+	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.values.appends || o.Timed || o.Strict || in.isShort()
 }
+
+// isShort reports whether the first source costs next to nothing to keep.
+func (in *input) isShort() bool { return len(in.sources[0].Text.Head()) < 32<<10 }
 
 // keep makes all sources ones that can be read again.
 func (in *input) keep() error {
@@ -98,6 +101,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 	if err := errors.Join(r.unchecked, r.checkOrder(h)); err != nil {
 		return Result{}, r, err
 	}
+	r.askAboutOrder(h, &in.sources[0])
 	r.noteFinalReads(h)
 	return in.result(o, h, r, direct), r, nil
 }
@@ -113,6 +117,7 @@ func (in *input) result(o Options, h *histories.History, r *reading, direct bool
 			other.Mapping = o.With(choices)
 			other.Initial = cmp.Or(choices.initial, o.Initial)
 			other.Keyed = cmp.Or(choices.keyed, o.Keyed)
+			other.Order = cmp.Or(choices.order, o.Order)
 			again := &input{sources: in.sources, survey: in.survey, late: in.late, records: records}
 			if records == wholeFiles {
 				again.head = in.head

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/yamltabs"
 )
 
 // Mapping says what the fields and words of a file mean. What it leaves open is detected.
@@ -46,6 +47,8 @@ type Mapping struct {
 	initial histories.Value
 	// keyed is like Options.Keyed. Only a choice has it.
 	keyed *bool
+	// order is like Options.Order. Only a choice has it.
+	order Order
 	// consulted receives the keys of the Words that were found. It may be nil.
 	consulted map[string]bool
 }
@@ -57,6 +60,9 @@ const none = "none"
 // open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
 	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit: %w"
+	if err := yamltabs.RefuseOddSpaces(text); err != nil {
+		return m, err
+	}
 	var file yaml.Node
 	if err := yaml.Unmarshal(text, &file); err != nil {
 		return m, fmt.Errorf(expected, err)
@@ -116,6 +122,7 @@ func (m Mapping) With(other Mapping) Mapping {
 		Fields: both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
 		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), initial: cmp.Or(other.initial, m.initial), keyed: cmp.Or(other.keyed, m.keyed),
+		order: cmp.Or(other.order, m.order),
 	}
 }
 

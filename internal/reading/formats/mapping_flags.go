@@ -31,6 +31,9 @@ func (m Mapping) flags() string {
 	if !m.initial.IsNil() {
 		add("initial", []string{m.initial.EDN()})
 	}
+	if m.order != "" {
+		add("order", []string{string(m.order)})
+	}
 	if m.keyed != nil {
 		all = append(all, fmt.Sprintf("--keyed=%t", *m.keyed))
 	}

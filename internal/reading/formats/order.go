@@ -3,6 +3,7 @@ package formats
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -31,6 +32,23 @@ func (r *reading) checkOrder(h *histories.History) error {
 		return fmt.Errorf("the times contradict the order of the file: %s; set --order time if clients' records were joined (with --clock-error if their clocks differ), or --order file if the times are wrong", how)
 	}
 	return nil
+}
+
+// askAboutOrder doubts the order of lines whose times run backwards. Clients that race for a file cause that too, so it
+// matters only if the two orders give different answers.
+func (r *reading) askAboutOrder(h *histories.History, source *Source) {
+	backwards := slices.ContainsFunc(h.Notes, func(n histories.Note) bool { return n.Code == histories.CodeTimeBackwards })
+	if !backwards || r.Order != "" || r.intervals || r.indexed {
+		return
+	}
+	byTime := choice{text: "the times give the order of events", Mapping: Mapping{order: ByTime}, mayNotFit: true}
+	if source.Reopen == nil { // a long stream is gone, so a pass can only name its assumption
+		byTime.support = unsupported
+	}
+	r.ask(&question{
+		about: "order", text: "the lines are not in the order of their times", example: example{file: source.Name},
+		choices: []choice{{text: "the lines give the order of events", Mapping: Mapping{order: ByFile}}, byTime},
+	})
 }
 
 // Interval is an operation with the times of its two events.

@@ -116,7 +116,10 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 		grouped := !isFloat && !exponent && len(part) == 3 && 0 < n && n < 1000
 		return stamp{whole: n, part: int32(billionths), unit: int32(unit), known: true, grouped: grouped}, nil
 	}
-	return stamp{}, fmt.Errorf("expected a time: a number with all its digits and no separators, or ISO 8601 such as 2025-01-02T10:00:00.5Z, found %.40q", text)
+	if d, err := time.ParseDuration(text); err == nil {
+		return stamp{whole: int64(d / time.Second), part: int32(d % time.Second), unit: int32(time.Second), known: true}, nil
+	}
+	return stamp{}, fmt.Errorf("expected a time: a number with all its digits and no separators, a duration such as 2.5ms, or ISO 8601 such as 2025-01-02T10:00:00.5Z, found %.40q", text)
 }
 
 func parseDate(text string) (t time.Time, ok bool) {

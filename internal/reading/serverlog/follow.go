@@ -210,11 +210,13 @@ func WithoutColours(text string) string {
 
 func (f *Follower) write(node string, at time.Duration, text string) {
 	text = WithoutColours(text)
+	line := Line{At: at - f.zero, Node: node}
+	line.Mark, line.Key = f.markOf(cut(text, longestLine))
 	if f.options.Mask != nil {
 		text = f.options.Mask(text)
+		line.Key = f.options.Mask(line.Key)
 	}
-	line := Line{At: at - f.zero, Node: node, Text: cut(text, longestLine)}
-	line.Mark, line.Key = f.markOf(line.Text)
+	line.Text = cut(text, longestLine)
 	_, _ = f.out.Write(line.Append(f.out.AvailableBuffer())) // it keeps its error for Close
 }
 

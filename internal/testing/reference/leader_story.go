@@ -14,7 +14,7 @@ import (
 // The size of a LeaderStory, and the time between two of its acts.
 const (
 	LeaderNodes   = 3
-	LeaderClients = 2
+	LeaderClients = 3
 	LeaderStep    = 400 * time.Millisecond
 )
 
@@ -38,13 +38,14 @@ func Recordings() (all []Recording) {
 // ActKind is what happens in an act.
 type ActKind string
 
-// The kinds of acts. Heal ends the fault on a node.
+// The kinds of acts. Heal ends the fault on a node. After a Timeout, a write may still take effect.
 const (
 	Leads   ActKind = "leads"
 	Claims  ActKind = "claims"
 	Resigns ActKind = "resigns"
 	Request ActKind = "request"
 	Answer  ActKind = "answer"
+	Timeout ActKind = "timeout"
 	Pause   ActKind = "pause"
 	Kill    ActKind = "kill"
 	Isolate ActKind = "isolate"
@@ -92,11 +93,48 @@ func (s LeaderStory) requestOf(answer int) int {
 	return s.lastStep(answer, func(a Act) bool { return a.Kind == Request && a.Client == s.Acts[answer].Client })
 }
 
-func isAcknowledgement(a Act) bool { return a.Kind == Answer && a.IsWrite && !a.Fails }
+// newestBefore returns the greatest value that was acknowledged or read before a step.
+func (s LeaderStory) newestBefore(step int) (value int) {
+	for _, act := range s.Acts[:step] {
+		if act.Kind == Answer && !act.Fails {
+			value = max(value, act.Value)
+		}
+	}
+	return value
+}
+
+// openValue returns the value of the last write if that waits or has timed out, and otherwise 0.
+func (s LeaderStory) openValue() int {
+	if last := s.last(func(a Act) bool { return a.IsWrite }); last.Kind != Answer {
+		return last.Value
+	}
+	return 0
+}
+
+// mayWrite reports whether a new value would certainly be newer than all that can still be read. After a retry it would
+// not, since the other attempt may follow it.
+func (s LeaderStory) mayWrite() bool {
+	waiting, isWaiting := s.waiting()
+	return !(isWaiting && waiting.IsWrite) && !s.hasTimedOut(retryingClient)
+}
+
+// retryingClient sends the write again that timed out for the second client.
+const retryingClient = 2
+
+func (s LeaderStory) hasTimedOut(client int) bool {
+	return s.last(func(a Act) bool { return a.Client == client }).Kind == Timeout
+}
+
+func unansweredWrite(client, node, value int) []Act {
+	request := Act{Kind: Request, Client: client, Node: node, IsWrite: true, Value: value}
+	timeout := request
+	timeout.Kind = Timeout
+	return []Act{request, timeout}
+}
 
 // isStale reports whether an answer is that of a stale read. Writes do not overlap, and their values grow.
 func (s LeaderStory) isStale(answer int) bool {
-	return !s.Acts[answer].IsWrite && s.Acts[s.lastStep(s.requestOf(answer), isAcknowledgement)].Value > s.Acts[answer].Value
+	return !s.Acts[answer].IsWrite && s.newestBefore(s.requestOf(answer)) > s.Acts[answer].Value
 }
 
 func (s LeaderStory) faultOn(node int) ActKind {
@@ -125,13 +163,20 @@ func (s LeaderStory) with(acts ...Act) LeaderStory {
 	return s
 }
 
-// answersTo returns the answers that a request may get: a failure, the node's last value, or the newest one.
+// answersTo returns the answers that a request may get: a failure, the node's last value, the newest known one, or
+// that of a write without an answer.
 func (s LeaderStory) answersTo(request Act) []Act {
 	answer := request
 	answer.Kind = Answer
 	failure := answer
 	failure.Fails = true
+	wasRead := request.IsWrite && request.Value == s.newestBefore(len(s.Acts))
 	switch {
+	case wasRead && s.isRunning(request.Node):
+		return []Act{answer}
+	case wasRead:
+		answer.Kind = Timeout
+		return []Act{answer}
 	case !s.isRunning(request.Node):
 		return []Act{failure}
 	case request.IsWrite:
@@ -139,8 +184,10 @@ func (s LeaderStory) answersTo(request Act) []Act {
 	}
 	old := answer
 	old.Value = max(1, s.last(func(a Act) bool { return a.Kind == Answer && a.Node == request.Node && !a.IsWrite && !a.Fails }).Value)
-	answer.Value = s.last(isAcknowledgement).Value
-	return slices.Compact([]Act{failure, old, answer})
+	answer.Value = s.newestBefore(len(s.Acts))
+	early := answer
+	early.Value = max(answer.Value, s.openValue())
+	return slices.Compact([]Act{failure, old, answer, early})
 }
 
 // movesAt returns all ways in which a story can go on at a node. A move is an event, a whole operation, or half of
@@ -172,14 +219,20 @@ func (s LeaderStory) operationsAt(node int) (moves [][]Act) {
 	if s.LeaderOnlyReads {
 		requests = append(requests, Act{Kind: Request, Node: node, IsLocal: true})
 	}
-	if !isWaiting || !waiting.IsWrite {
+	isFree := !isWaiting && !s.hasTimedOut(1)
+	if isFree {
+		moves = append(moves, unansweredWrite(1, node, len(s.Acts)))
+	} else if s.mayWrite() && s.openValue() > 0 {
+		moves = append(moves, unansweredWrite(retryingClient, node, s.openValue()))
+	}
+	if s.mayWrite() {
 		requests = append(requests, Act{Kind: Request, Node: node, IsWrite: true, Value: len(s.Acts)})
 	}
 	for _, request := range requests {
 		for _, answer := range s.answersTo(request) {
 			moves = append(moves, []Act{request, answer})
 		}
-		if !isWaiting {
+		if isFree {
 			request.Client = 1
 			moves = append(moves, []Act{request})
 		}
@@ -211,11 +264,11 @@ func AllLeaderStories(r Recording, moves int) iter.Seq[LeaderStory] {
 }
 
 func (s LeaderStory) eachSequel(moves int, mayFailOver bool, yield func(LeaderStory) bool) bool {
-	waiting, isWaiting := s.waiting()
+	_, isWaiting := s.waiting()
 	if !isWaiting && !yield(s) {
 		return false
 	}
-	if mayFailOver && s.isRunning(1) && !(isWaiting && waiting.IsWrite) && !s.withTerm(1).eachSequel(moves, false, yield) {
+	if mayFailOver && s.isRunning(1) && s.mayWrite() && !s.withTerm(1).eachSequel(moves, false, yield) {
 		return false
 	}
 	for node := 0; node < 2 && moves > 0; node++ {
@@ -237,9 +290,9 @@ func RandomLeaderStory(random *rand.Rand, moves int) LeaderStory {
 		leader := s.last(func(a Act) bool { return a.Kind == Leads }).Node
 		next := (leader + 1 + random.IntN(3)/2) % LeaderNodes
 		choices := s.movesAt(node)
-		switch waiting, isWaiting := s.waiting(); {
-		case random.IntN(6) == 0 && s.isRunning(next) && !(isWaiting && waiting.IsWrite):
-			s = s.withTerm(next)
+		switch {
+		case random.IntN(6) == 0 && s.isRunning(next) && s.mayWrite():
+			s = s.withDrawnTerm(random, next)
 		case random.IntN(3) == 0 && s.faultOn(node) != "":
 			s = s.with(Act{Kind: Heal, Node: node})
 		default:
@@ -251,6 +304,21 @@ func RandomLeaderStory(random *rand.Rand, moves int) LeaderStory {
 		s = s.with(answers[random.IntN(len(answers))])
 	}
 	return s
+}
+
+// withDrawnTerm is like withTerm, but the write may be known only from a read. It then goes to any node, waits or times
+// out, and may be sent twice.
+func (s LeaderStory) withDrawnTerm(random *rand.Rand, node int) LeaderStory {
+	if _, isWaiting := s.waiting(); isWaiting || s.hasTimedOut(1) || random.IntN(2) == 0 {
+		return s.withTerm(node)
+	}
+	value := len(s.Acts)
+	anyNode := func() int { return []int{node, random.IntN(LeaderNodes)}[random.IntN(2)] }
+	acts := slices.Concat(unansweredWrite(1, anyNode(), value), unansweredWrite(retryingClient, anyNode(), value))
+	acts = acts[:[]int{1, 2, 4}[random.IntN(3)]]
+	takeover := random.IntN(2) * random.IntN(len(acts)+1)
+	acts = slices.Insert(acts, takeover, Act{Kind: Leads, Node: node, Earliest: len(s.Acts) + takeover})
+	return s.with(acts...).with(Act{Kind: Request, Node: node}, Act{Kind: Answer, Node: node, Value: value})
 }
 
 func leaderName(node int) string { return string(rune('a' + node)) }
@@ -295,7 +363,7 @@ func (s LeaderStory) eventAt(step int, term int64) histories.Event {
 		return histories.Claims(name, earliest)
 	case Resigns:
 		return histories.Resigns(name, earliest)
-	case Request, Answer:
+	case Request, Answer, Timeout:
 		return s.operationAt(step)
 	case Heal:
 		fault.F = "stop-" + string(LeaderStory{Acts: s.Acts[:step]}.faultOn(act.Node))
@@ -315,9 +383,12 @@ func (s LeaderStory) operationAt(step int) histories.Event {
 	if act.Value > 0 {
 		e.Value = histories.Int(int64(act.Value))
 	}
-	if act.Kind == Answer {
+	if act.Kind != Request {
 		e.Process.Client = s.requestOf(step)
 		e.Type = histories.OK
+	}
+	if act.Kind == Timeout {
+		e.Type = histories.Info
 	}
 	if act.Fails {
 		e.Type = histories.Fail

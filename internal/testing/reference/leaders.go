@@ -39,8 +39,10 @@ type holder struct {
 	node    int8
 	// age is 0 until the node is replaced. Of two holders, the one with the greater age has the older term.
 	age int8
-	// firstWrite is the step at which the first write under a later leader was acknowledged, or 0.
+	// firstWrite is the step at which the first write under a later leader was acknowledged or read, or 0.
 	firstWrite int8
+	// laterWrites has a bit for each client whose write has taken effect under a later leader, and is not yet known.
+	laterWrites uint8
 }
 
 type request struct {
@@ -64,11 +66,12 @@ type course struct {
 // enumeration is at the moment before one step of a story.
 type enumeration struct {
 	LeaderStory
-	now     int
-	limit   int
-	leads   []int               // the steps that record takeovers
-	pending [LeaderClients]*Act // the requests that are under way
-	stopped [LeaderNodes]bool   // by a pause or a kill
+	now      int
+	limit    int
+	leads    []int               // the steps that record takeovers
+	pending  [LeaderClients]*Act // the requests that are under way
+	timedOut [LeaderClients]bool
+	stopped  [LeaderNodes]bool // by a pause or a kill
 }
 
 // Conditions returns whether a deposed leader served a stale read, and whether an overlap lasted for more than some
@@ -86,6 +89,7 @@ func (s LeaderStory) Conditions(limit int) (staleLeader, overlap Possible) {
 		kept := courses[:0]
 		for _, c := range courses {
 			if e.fitsStep(&c) {
+				e.forgetServers(&c)
 				kept = append(kept, c)
 			}
 		}
@@ -97,6 +101,16 @@ func (s LeaderStory) Conditions(limit int) (staleLeader, overlap Possible) {
 		overlap |= possibleIf(c.longOverlap)
 	}
 	return staleLeader, overlap
+}
+
+// forgetServers merges the courses that differ only in who served a write that timed out. It gets no answer, so that does
+// not matter.
+func (e *enumeration) forgetServers(c *course) {
+	for client, r := range c.requests {
+		if e.timedOut[client] {
+			c.requests[client] = request{isServed: r.isServed}
+		}
+	}
 }
 
 func (e *enumeration) withUnseenEvents(from []course) (all []course) {
@@ -146,9 +160,28 @@ func (e *enumeration) unseenEventsAt(node int, c course, add func(course)) {
 		if act != nil && act.Node == node && !c.requests[client].isServed && (c.nodes[node].hasRole || !e.isLeaderOnly(act)) {
 			served := c
 			served.requests[client] = request{holder: c.nodes[node], isServed: true}
+			if act.IsWrite && client > 0 && act.Value > e.newestBefore(e.now) {
+				served.noteUnknownWrite(client, node)
+			}
+			e.forgetServers(&served)
 			add(served)
 		}
 	}
+}
+
+func (c *course) noteUnknownWrite(client, node int) {
+	server := c.nodes[node]
+	c.eachHolder(func(h holder) holder {
+		if h.firstWrite == 0 && h.isOlderThan(server, node) {
+			h.laterWrites |= 1 << client
+		}
+		return h
+	})
+}
+
+// isOlderThan reports whether a write that a node served is under a later leader than h.
+func (h holder) isOlderThan(server holder, node int) bool {
+	return h.age > 0 && int(h.node) != node && server.age <= h.age
 }
 
 // nextWord returns the step at which a node next claims or resigns, or -1 if a takeover of its own comes first.
@@ -259,6 +292,10 @@ func (e *enumeration) fitsStep(c *course) bool {
 func (e *enumeration) fitsAnswer(c *course, answer *Act) bool {
 	r := c.requests[answer.Client]
 	c.requests[answer.Client] = request{}
+	c.eachHolder(func(h holder) holder {
+		h.laterWrites &^= 1 << answer.Client
+		return h
+	})
 	if answer.Fails {
 		return true
 	}
@@ -266,14 +303,17 @@ func (e *enumeration) fitsAnswer(c *course, answer *Act) bool {
 		c.staleRead = c.staleRead || e.isStale(e.now)
 		c.longOverlap = c.longOverlap || (r.firstWrite > 0 && e.overlapsUntil(r, answer)-int(r.firstWrite) > e.limit)
 	}
+	isFirstRead := !answer.IsWrite && answer.Value > e.newestBefore(e.now)
 	c.eachHolder(func(h holder) holder {
-		isUnderLaterLeader := h.age > 0 && int(h.node) != answer.Node && r.age <= h.age
-		if answer.IsWrite && isUnderLaterLeader && h.firstWrite == 0 {
+		showsLaterWrite := (answer.IsWrite && h.isOlderThan(r.holder, answer.Node)) || (isFirstRead && h.laterWrites != 0)
+		if showsLaterWrite && h.firstWrite == 0 {
 			h.firstWrite = int8(e.now)
+			h.laterWrites = 0
 		}
 		return h
 	})
-	return r.isServed
+	hasWrite := c.requests[1].isServed || c.requests[retryingClient].isServed
+	return r.isServed && (hasWrite || !isFirstRead)
 }
 
 // overlapsUntil returns the step up to which a deposed leader's answer counts.
@@ -300,6 +340,8 @@ func (e *enumeration) passStep() {
 		e.pending[act.Client] = act
 	case Answer:
 		e.pending[act.Client] = nil
+	case Timeout:
+		e.timedOut[act.Client] = true
 	case Pause, Kill:
 		e.stopped[act.Node] = true
 	case Heal:

@@ -26,7 +26,7 @@ var layers = []string{
 	"systems/... reports/...",
 	"internal/troubles",
 	"workloads/... nemesis policy internal/reading/formats internal/driving/release internal/reading/serverlog internal/driving/preflight",
-	"places/... internal/driving/keyops internal/driving/roles",
+	"places/... internal/driving/keyops internal/driving/roles internal/driving/settle",
 	"systems checker/... runs",
 	"systems/clock systems/protocol internal/stored/former internal/stored/repeat internal/testing/reference internal/testing/script",
 	"histories/...",

@@ -1,12 +1,17 @@
 package main
 
-import "regexp"
+import (
+	"regexp"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
 
 // bug is a published bug. The hunt sees none of this but the system and the affected version.
 type bug struct {
 	id, source, effect      string
 	system, affected, fixed string
 	symptom                 *regexp.Regexp // see judge
+	warning                 checker.Code   // takes the place of the symptom, for a bug that no client sees
 	unless                  *regexp.Regexp // what the bug cannot cause, so that a run with it shows another bug
 	schedule                string         // in examples/schedules, if there is one
 	flags                   string         // of run, for a bug that needs no fault
@@ -68,6 +73,11 @@ var bugs = []bug{
 		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
 		system: "kafka-kraft", affected: "4.0.0", fixed: "4.1.0", schedule: "kafka-kip-966",
 		symptom: anomaly("lost-write", "inconsistent-offsets"),
+	},
+	{
+		id: "KAFKA-15489", source: "https://issues.apache.org/jira/browse/KAFKA-15489", effect: "two controllers are active",
+		system: "kafka-kraft", affected: "3.5.1", fixed: "3.7.0", schedule: "kafka-15489", warning: checker.CodeDeposedController,
+		lacks: "A hunt keeps only runs that break a requirement, and no client reads from a controller. The run's warning and its logs show the bug.",
 	},
 	{
 		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",

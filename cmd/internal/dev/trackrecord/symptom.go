@@ -34,6 +34,9 @@ func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
 	if err := json.Unmarshal(text, &v); err != nil {
 		return false, false, fmt.Errorf("%s: %w", run, err)
 	}
+	if b.warning != "" {
+		return v.Warns(b.warning), false, nil
+	}
 	var promises *policy.Policy
 	ruling := promises.Judge(&v, b.system, time.Now())
 	var wrong strings.Builder

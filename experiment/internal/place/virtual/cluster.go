@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -22,6 +23,7 @@ type cluster struct {
 	network   *memnet.Network
 	nodes     map[string]*node
 	writer    writeFollower
+	claimants roles.Claimants
 	inspector *inspector // nil until the nodes have started
 	troubled  atomic.Bool
 	starting  atomic.Int64
@@ -30,7 +32,7 @@ type cluster struct {
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
 func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	members := p.Store.members()
-	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}}}
+	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}, tookOver: make(chan struct{}, 1)}}
 	p.Conditions.NoWaiting = !seeded.Active()
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
 	c.network.Observe(p.Observer)
@@ -59,7 +61,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 	if store.Claims {
 		can.Claim = c.askClaim
 	} else {
-		can.LongestReign = c.writer.longestReign
+		can.Leadership = c.leadershipByWrites
 	}
 	if store.Reconfigurable {
 		can.RemoveMember = c.removeMember

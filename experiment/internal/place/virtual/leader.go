@@ -11,6 +11,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // claim is what a node says of itself.
@@ -22,10 +24,12 @@ type claim struct {
 // askClaim asks a node whether it leads.
 func (c *cluster) askClaim(_ context.Context, name string) (term int64, leads bool, err error) {
 	said, err := c.claimOf(name)
+	term = int64(min(said.term, math.MaxInt64))
+	c.claimants.Tell(name, systems.OwnRole{Known: err == nil, Leads: said.leads, Epoch: histories.At(term)}, time.Now())
 	if said.leads {
 		c.checkRival(c.writer.noteClaim(name, said.term), name, said)
 	}
-	return int64(min(said.term, math.MaxInt64)), said.leads, err
+	return term, said.leads, err
 }
 
 // checkRival reports two nodes that lead in one term at the same time. The term 0 is that of a store without terms.
@@ -63,7 +67,7 @@ func (c *cluster) claimOf(name string) (claim, error) {
 
 var errSilent = errors.New("the node does not answer")
 
-// Leader returns the node that claims the highest term, or else the one that last began to accept writes.
+// Leader returns the newest claimant, or else the one that last began to accept writes.
 func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 	if !c.place.Store.Claims {
 		if leader = c.writer.currentNode(); leader == "" {
@@ -71,17 +75,12 @@ func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 		}
 		return leader, nil
 	}
-	highest := int64(-1)
-	for _, name := range c.place.Store.Nodes {
-		if term, leads, _ := c.askClaim(ctx, name); leads && term > highest { // a node that is silent does not lead
-			leader = name
-			highest = term
-		}
-	}
-	if leader == "" {
-		return "", errors.New("no node says that it leads")
-	}
-	return leader, nil
+	return c.claimants.AskAll(ctx, c.place.Store.Nodes, c.askClaim)
+}
+
+// leadershipByWrites is for nodes that do not say whether they lead.
+func (c *cluster) leadershipByWrites() systems.Leadership {
+	return systems.Leadership{Leaders: roles.FromLeader(c.Leader), Changed: c.writer.tookOver, LongestReign: c.writer.longestReign}
 }
 
 // writeFollower follows the node that accepts writes, in a cluster where only the leader does.
@@ -98,6 +97,9 @@ type writeFollower struct {
 	claimant string
 	// refused has for each node when the last write was sent that it refused.
 	refused map[string]time.Time
+	// accepting has the nodes that have accepted a write since they last refused one. tookOver tells of each new one.
+	accepting roles.Claimants
+	tookOver  chan struct{}
 }
 
 func (w *writeFollower) currentNode() string {
@@ -136,6 +138,9 @@ func (w *writeFollower) noteAccepted(node string, sent time.Time) {
 		w.name = node
 		w.forReaders = node
 		w.sent = sent
+		if w.accepting.Tell(node, systems.OwnRole{Known: true, Leads: true}, sent) && len(w.tookOver) == 0 {
+			w.tookOver <- struct{}{}
+		}
 	}
 }
 
@@ -144,6 +149,7 @@ func (w *writeFollower) noteRefused(node string, sent time.Time) {
 	defer w.mu.Unlock()
 	if sent.After(w.refused[node]) {
 		w.refused[node] = sent
+		w.accepting.Tell(node, systems.OwnRole{Known: true}, sent)
 	}
 	if w.name == node && !sent.Before(w.sent) {
 		w.name = ""

@@ -1,0 +1,37 @@
+package forensics
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestDeposedControllers(t *testing.T) {
+	transition := func(node int, to, from string) string {
+		return fmt.Sprintf("[RaftManager id=%d] Completed transition to %s from %s", node, to, from)
+	}
+	const (
+		leader    = "Leader(localId=1, epoch=2, epochStartOffset=10)"
+		follower  = "FollowerState(fetchTimeoutMs=2000, epoch=3, leaderId=2)"
+		resigned  = "ResignedState(localId=1, epoch=2)"
+		renounces = "[QuorumController id=1] Renouncing the leadership due to a metadata log event. We were the leader at epoch 2, but in the new epoch 3, the leader is 2."
+		found     = "ordered-lag deposed-leader:1"
+	)
+	wins := transition(1, leader, "CandidateState(localId=1, epoch=2)")
+	follows := transition(1, follower, leader)
+	successor := timeline("c2", "[QuorumController id=2] In the new epoch 2, the leader is 1.",
+		"10m|"+transition(2, "Leader(localId=2, epoch=3, epochStartOffset=90)", "CandidateState(localId=2, epoch=3)"),
+		"10m|[QuorumController id=2] Becoming the active controller at epoch 3, committed offset 89")
+	with := func(messages ...string) []*log { return []*log{timeline("c1", messages...), successor} }
+	play(t, []scene{
+		{"it is cut off", with(wins, "10m40s|"+follows, "10m40s|"+renounces), found, "controller 1&about 40s&controller 2"},
+		{"its election is no longer in the log", with("10m40s|" + renounces), found, "about 40s"},
+		{"its clock is ahead", with("2h|"+wins, "2h10m40s|"+follows), found, "about 40s"},
+		{"its clock is behind", with("-2h|"+wins, "-1h49m20s|"+follows), found, "about 40s"},
+		{"only its clock is ahead", with("40s|"+wins, "10m40s|"+follows), OneOrder, ""},
+		{"only its time zone may differ", with("1h10m|" + follows), OneOrder, ""},
+		{"an ordinary change", with(wins, "10m0.3s|"+follows), OneOrder, ""},
+		{"it resigns in time", with(wins, "10m|"+transition(1, resigned, leader), "10m2s|"+renounces), OneOrder, ""},
+		{"it has crashed", with(wins, "12m|"+transition(1, resigned, "null"), "12m|"+transition(1, follower, resigned)), OneOrder, "!gave up"},
+		{"its lines end first", with(wins, "11m|[RaftManager id=1] Node 2 disconnected."), OneOrder, "no line shows that controller 1 gave up"},
+	})
+}

@@ -1,0 +1,303 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/shell"
+)
+
+// otherInitial suggests the initial values that would improve the verdict: those that
+// were read or expected although no client wrote them.
+func otherInitial(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
+	if (v.Verdict != ClassDivergent && v.Verdict != ClassOrderedLag) || !isPhantom(v) {
+		return ""
+	}
+	better := func(o Options) (Class, bool) {
+		again, err := checkOnce(ctx, h, o)
+		if err != nil || ctx.Err() != nil || rankOf[again.Verdict] >= rankOf[v.Verdict] {
+			return "", false
+		}
+		return again.Verdict, true
+	}
+	if d.firstState != nil && o.Default.IsNil() {
+		o.Default = d.firstState(h)
+		if class, ok := better(o); ok {
+			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial %s", class, shell.Quoted(o.Default.EDN()))
+		}
+		return ""
+	}
+	found := FirstValues(h)
+	if len(found) == 0 {
+		return ""
+	}
+	if values := distinct(found); len(values) == 1 {
+		o := o
+		o.Default = values[0]
+		if class, ok := better(o); ok {
+			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial %s", values[0], class, shell.Quoted(values[0].EDN()))
+		}
+	}
+	all := make(map[histories.Value]histories.Value, len(o.Initial)+len(found))
+	for key, value := range o.Initial {
+		all[key] = value
+	}
+	for key, value := range found {
+		all[key] = value
+	}
+	o.Initial = all
+	if class, ok := better(o); ok {
+		return fmt.Sprintf("values were read that were never written, perhaps left by an earlier run: if the keys held them at first, the verdict is %s; try --initial first-read", class)
+	}
+	return ""
+}
+
+// firstOfSteps returns a map of the keys that transactions read before any wrote them, and what
+// they read.
+func firstOfSteps(h *histories.History) histories.Value {
+	var pairs []histories.Pair
+	met := make([]bool, len(h.Data.StepKeys()))
+	for i := range h.Operations {
+		from, to, _ := h.Data.Steps(h.Operations[i].Result) // only those that happened have one
+		for n := from; n < to; n++ {
+			step := h.Data.Step(n)
+			if !met[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
+				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
+			}
+			met[step.Key] = true
+		}
+	}
+	return histories.Map(pairs...)
+}
+
+// nilReads explains why Knossos passes a history that fails only because of reads that found nothing.
+func nilReads(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
+	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || !d.mayBeZero {
+		return ""
+	}
+	if o.Initial != nil {
+		return "" // the caller knows how the keys began, as a run does, even if all began empty
+	}
+	if isPhantom(v) {
+		return "" // more is wrong than the reads of nil
+	}
+	if slices.Contains(h.Functions, functions.Append.Name()) {
+		return "" // nothing can be appended to 0, and a search would take long to find that out
+	}
+	written := slices.Repeat([]int32{histories.Open}, len(h.Keys))
+	if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		if op.F == histories.Write && op.Outcome == histories.Happened {
+			written[op.Key] = min(written[op.Key], op.Completed)
+		}
+		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum && written[op.Key] < op.Invoked
+	}) {
+		return ""
+	}
+	o.Default = histories.Int(0)
+	if v.Engine == EngineFast && len(h.Operations) >= longHistory && isWritten(h, o.Default) {
+		return "" // values would repeat, and the search would take many times as long as the check did
+	}
+	if again, err := checkOnce(ctx, h, o); err != nil || again.Verdict != ClassLinearizable {
+		return ""
+	}
+	return "a read of nil counts as having found no value, where Knossos lets it match any; if nil means that the result is unknown, the verdict is linearizable; try --initial 0"
+}
+
+// longHistory is the number of operations from which a hint is not worth every second check.
+const longHistory = 100_000
+
+// isWritten reports whether a value was or may have been written to some register.
+func isWritten(h *histories.History, value histories.Value) bool {
+	packed, known := h.Data.Find(value)
+	return known && slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return order.Writes(&op) && model.Written(&op) == packed
+	})
+}
+
+// initialZero suggests the initial value of many of Jepsen's tests, which clients write too.
+func initialZero(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
+	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !d.mayBeZero {
+		return ""
+	}
+	o.Default = histories.Int(0)
+	zero, _ := h.Data.Find(o.Default)
+	// A long history is checked again only if 0 was seen before a write of it was acknowledged.
+	known, seen := slices.Repeat([]int32{histories.Open}, len(h.Keys)), false
+	for i := 0; i < len(h.Operations) && !seen; i++ {
+		op := &h.Operations[i]
+		saw := (op.F == histories.Read && op.Result == zero) || (op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed)
+		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < longHistory)
+		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {
+			known[op.Key] = min(known[op.Key], op.Completed)
+		}
+	}
+	// A read of nil shows that there was no 0 at first, and would only be ignored.
+	if !seen || (slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
+	}) && !isPhantom(v)) {
+		return ""
+	}
+	again, err := checkOnce(ctx, h, o)
+	if err != nil || ctx.Err() != nil || ((again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict]) && answerRank[again.Kept] >= answerRank[v.Kept]) {
+		return ""
+	}
+	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
+}
+
+// initialExpected suggests the value that the first change expected, if that is a cas, or else the value of the first
+// read. FirstValues leaves out such a value if it is written later.
+func initialExpected(ctx context.Context, h *histories.History, o Options, v *Verdict) string {
+	if v.Verdict != ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
+		return ""
+	}
+	first := slices.IndexFunc(h.Operations, func(op histories.Operation) bool { return op.F != histories.Read && op.Outcome == histories.Happened })
+	if first >= 0 && h.Operations[first].F == histories.CAS {
+		o.Default = h.Data.Unpack(h.Operations[first].Argument)
+	}
+	if o.Default.IsNil() && o.Initial == nil {
+		o.Default = firstReadBeforeItsWrite(h, o.indexOf(h, Model{o.modelOf(v)}))
+	}
+	if o.Default.IsNil() {
+		return ""
+	}
+	again, err := checkOnce(ctx, h, o)
+	if err != nil || ctx.Err() != nil || again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict] {
+		return ""
+	}
+	return fmt.Sprintf("if every key held %s at first, the verdict is %s; try --initial %s", o.Default, again.Verdict, shell.Quoted(o.Default.EDN()))
+}
+
+// firstReadBeforeItsWrite returns a value that one of the first operations read before anybody wrote it, and before any write
+// of its key was acknowledged. It returns Nil if there is none.
+func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histories.Value {
+	const firstOperations = 100
+	for i := range min(len(h.Operations), firstOperations) {
+		op := &h.Operations[i]
+		for a := range written.Accesses(h, op) {
+			if a.Kind != histories.StepRead || op.Outcome != histories.Happened {
+				continue
+			}
+			read := written.Entry{Operation: op, Datum: a.Value}
+			values := index.Register(a.Key)
+			if values != nil && !values.Explains(read) && values.ValueOf(a.Value).Write != nil && values.MissedAcknowledgement(read) == nil {
+				return h.Data.Unpack(a.Value)
+			}
+		}
+	}
+	return histories.Nil
+}
+
+// isPhantom reports whether a verdict rests on a value that no client wrote.
+func isPhantom(v *Verdict) bool {
+	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
+		return true
+	}
+	for _, p := range v.Paths {
+		if isPhantom(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// FirstValues returns, for each key, the first value that was read or expected before any
+// write was acknowledged, if no client wrote it: what the key may have held before the
+// history began. Other changes, such as an add, make new values out of old ones, so only
+// reads that ended before all of them count.
+func FirstValues(h *histories.History) map[histories.Value]histories.Value {
+	if len(h.Data.StepKeys()) > 0 {
+		return firstValuesOfSteps(h)
+	}
+	overwritten := make([]int32, len(h.Keys)) // when the first write was acknowledged
+	changed := make([]int32, len(h.Keys))     // when the first other change was invoked
+	hasRealTime := !lacksRealTime(h)
+	for k := range changed {
+		overwritten[k], changed[k] = histories.Open, histories.Open
+	}
+	for i := range h.Operations {
+		switch op := &h.Operations[i]; {
+		case op.F == histories.Write || op.F == histories.CAS:
+			if op.F == histories.Write && op.Outcome == histories.Happened && hasRealTime {
+				overwritten[op.Key] = min(overwritten[op.Key], op.Completed)
+			}
+		case op.F != histories.Read && op.Outcome != histories.Failed && hasRealTime:
+			changed[op.Key] = min(changed[op.Key], op.Invoked)
+		}
+	}
+	var early []keyedDatum
+	wrote := make(map[keyedDatum]bool)
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		seen := op.Result
+		if op.F == histories.CAS {
+			seen = op.Argument
+		}
+		if op.Outcome != histories.Happened || (op.F != histories.Read && op.F != histories.CAS) ||
+			op.Invoked > overwritten[op.Key] || op.Completed > changed[op.Key] || seen == nilDatum {
+			continue
+		}
+		early = append(early, keyedDatum{op.Key, seen})
+		wrote[keyedDatum{op.Key, seen}] = false
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		written := keyedDatum{op.Key, model.Written(op)}
+		if _, seen := wrote[written]; seen && (op.F == histories.Write || op.F == histories.CAS) {
+			wrote[written] = true
+		}
+	}
+	first := make(map[histories.Value]histories.Value)
+	for _, seen := range early {
+		if _, ok := first[h.Keys[seen.key]]; !ok && !wrote[seen] {
+			first[h.Keys[seen.key]] = h.Data.Unpack(seen.value)
+		}
+	}
+	return first
+}
+
+// firstValuesOfSteps is FirstValues for transactions.
+func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Value {
+	first := map[histories.Value]histories.Value{}
+	if m, err := chooseModel(h, Model{}); err != nil || (m != Registers && !m.d.hasRegistersInSteps()) {
+		return first
+	}
+	wasSent := map[keyedDatum]bool{} // also by a transaction that aborted
+	for i := range h.Operations {
+		for a := range written.Accesses(h, &h.Operations[i]) {
+			if a.Changes() {
+				wasSent[keyedDatum{a.Step.Key, a.Value}] = true
+			}
+		}
+	}
+	index := new(Options).indexOf(h, RWRegister)
+	for n, name := range h.Data.StepKeys() {
+		key := ^written.Key(n)
+		for _, read := range index.Reads(key) {
+			if read.Datum != nilDatum && !wasSent[keyedDatum{int32(n), read.Datum}] && index.Register(key).MissedAcknowledgement(read) == nil {
+				first[h.Data.Unpack(name)] = h.Data.Unpack(read.Datum)
+				break
+			}
+		}
+	}
+	return first
+}
+
+func distinct(found map[histories.Value]histories.Value) []histories.Value {
+	var values []histories.Value
+	for _, v := range found {
+		if !slices.Contains(values, v) {
+			values = append(values, v)
+		}
+		if len(values) > 1 {
+			break
+		}
+	}
+	return values
+}

@@ -1,0 +1,67 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// leavesLossOpen reports whether some path is linearizable, and yet does not show that the writes which other paths
+// lack still exist:
+//
+//	write 1
+//	read 1 on the path sync    shows nothing about the write of 2
+//	write 2
+//	read 2 at a
+//	read 1 at a
+//
+// A linearizable read returns each earlier write or a later one. So it is enough that such a read of the key begins after
+// each node has last come to lack a write.
+func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool {
+	var isLinearizable []bool
+	for _, name := range h.Paths {
+		path := v.Paths[pathName(name)]
+		isLinearizable = append(isLinearizable, path != nil && path.Levels[Linearizable] == Holds)
+	}
+	if v.Levels[OrderedLag] == Holds || !slices.Contains(isLinearizable, true) {
+		return false
+	}
+	final := recorded.FinalReads(h)
+	type copyOfKey struct {
+		recorded.NodeAndPath
+		key written.Key
+	}
+	lastRead := map[copyOfKey]histories.Step{}
+	wasStale := map[copyOfKey]bool{}
+	lackedAt := map[written.Key]int32{}
+	confirmedAt := map[written.Key]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		for read := range written.Accesses(h, op) {
+			if read.Changes() || op.Outcome != histories.Happened {
+				continue
+			}
+			if isLinearizable[op.Path] {
+				confirmedAt[read.Key] = op.Invoked
+				continue
+			}
+			at := copyOfKey{recorded.NodeAndPath{Node: op.Node, Path: op.Path}, read.Key}
+			if wasStale[at] && lastRead[at] == read.Step {
+				continue
+			}
+			lastRead[at] = read.Step
+			wasStale[at] = index.MayBeStale(op, read)
+			if wasStale[at] {
+				lackedAt[read.Key] = min(op.Completed, final) // the order of the final reads does not matter
+			}
+		}
+	}
+	for key, position := range lackedAt {
+		if confirmedAt[key] <= position {
+			return true
+		}
+	}
+	return false
+}

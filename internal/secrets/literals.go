@@ -1,0 +1,134 @@
+package secrets
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/stalemate-io/stalemate/internal/yamltabs"
+)
+
+// literal is a secret that is written out.
+type literal struct {
+	key, value string
+	// asTyped is set if quotes or backslashes interrupt the value.
+	asTyped string
+}
+
+// literalsInFile is like literalsIn for YAML, whose quotes are no part of a value.
+func literalsInFile(text string) []literal {
+	var document yaml.Node
+	expanded, err := yamltabs.Expand([]byte(text))
+	if err != nil || yaml.Unmarshal(expanded, &document) != nil {
+		return literalsIn(comments.ReplaceAllString(text, ""))
+	}
+	return literalsBelow(&document)
+}
+
+func literalsBelow(node *yaml.Node) []literal {
+	all := literalsIn(node.Value)
+	for i, child := range node.Content {
+		if node.Kind == yaml.MappingNode && i%2 == 1 && isSecretKey(node.Content[i-1].Value) && mayBeSecret(child.Value) {
+			all = append(all, literal{key: node.Content[i-1].Value, value: child.Value})
+		}
+		all = append(all, literalsBelow(child)...)
+	}
+	return all
+}
+
+// mayBeSecret is false for a switch, and for a value that comes from elsewhere.
+func mayBeSecret(value string) bool {
+	return !HasReference(strings.ReplaceAll(value, "$$", "")) && !slices.Contains([]string{"", "true", "false"}, value)
+}
+
+// literalsIn finds the secrets that are written out in a command or a setting.
+func literalsIn(text string) []literal {
+	all := literalsInWords(text)
+	for _, form := range literalForms {
+		for _, found := range form.FindAllStringSubmatch(text, -1) {
+			if value := cmp.Or(found[2:]...); !notSecret.MatchString(found[1]) && value != "true" && value != "false" {
+				all = append(all, literal{key: cmp.Or(found[1], "password"), value: value})
+			}
+		}
+	}
+	return all
+}
+
+// assignment matches a word up to the value of a secret, as in --password= and --set=db.password=.
+var assignment = regexp.MustCompile(`(?i)^\S*?([\w.-]*` + secretWords + `)=`)
+
+// literalsInWords takes the whole shell word of a value, whatever it contains.
+func literalsInWords(text string) (all []literal) {
+	flag := ""
+	for _, word := range shellWords(text) {
+		l := literal{key: flag, value: word.text, asTyped: word.raw}
+		if found := assignment.FindStringSubmatch(word.text); found != nil {
+			l = literal{key: found[1], value: word.text[len(found[0]):]}
+			_, l.asTyped, _ = strings.Cut(word.raw, found[1]+"=")
+		} else if strings.HasPrefix(word.raw, "--") {
+			l.key = ""
+		}
+		isVariable := strings.HasPrefix(strings.TrimPrefix(l.asTyped, `"`), "$") && !strings.HasPrefix(word.raw, "'")
+		if strings.Contains(word.raw, l.value) {
+			l.asTyped = ""
+		}
+		if isSecretKey(l.key) && mayBeSecret(l.value) && !isVariable {
+			all = append(all, l)
+		}
+		if word.text != word.raw && strings.Contains(word.text, " ") { // it may be a command, as after sh -c
+			all = append(all, literalsInWords(word.text)...)
+		}
+		flag = ""
+		if strings.HasPrefix(word.text, "-") && !strings.Contains(word.text, "=") {
+			flag = word.text
+		}
+	}
+	return all
+}
+
+// shellWord has a word as it is typed, and as a program gets it.
+type shellWord struct{ raw, text string }
+
+const wordPart = `'[^']*'|"(?:[^"\\]|\\.)*"|\\.`
+
+var (
+	// Each operator counts as a word, so that it separates a flag from what follows.
+	anyWord       = regexp.MustCompile(`(?:` + wordPart + `|[^\s;&|<>()\\])+|[;&|<>()]`)
+	quotedPart    = regexp.MustCompile(wordPart)
+	inDoubleQuote = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\$`, `$`, "\\`", "`")
+)
+
+func shellWords(text string) (words []shellWord) {
+	for _, raw := range anyWord.FindAllString(text, -1) {
+		words = append(words, shellWord{raw, quotedPart.ReplaceAllStringFunc(raw, unquote)})
+	}
+	return words
+}
+
+func unquote(part string) string {
+	switch part[0] {
+	case '\\':
+		return part[1:]
+	case '"':
+		return inDoubleQuote.Replace(part[1 : len(part)-1])
+	}
+	return part[1 : len(part)-1]
+}
+
+// literalValue is a value within another syntax, such as JSON. It is no variable or regular expression.
+const literalValue = `(?:"([^"$\n(\\][^"\n]*)"|'([^'$\n(\\][^'\n]*)'|([\w!@%+~/.=*^?#-][^\s"',;&)}\]]*))`
+
+var (
+	comments = regexp.MustCompile(`(?m)(?:^|\s)# .*`)
+	// literalForms have a key, which may be empty, and then the value in one of the other groups.
+	literalForms = []*regexp.Regexp{
+		regexp.MustCompile(`(?i)([\w.-]*` + secretWords + `)["']?(?:=|[ \t]+=[ \t]*|:[ \t]*)` + literalValue),
+		regexp.MustCompile(`(Bearer) ` + literalValue),
+		regexp.MustCompile(`()(?:://|^)[^\s/:@=]*:([^\s/$][^\s/]*)@`),
+		regexp.MustCompile(`()\bon (?:\S+ )*?>([^\s$/&]\S*)`), // a user of Redis
+		regexp.MustCompile(`()\buser[= ](?:\S+ )+?>([^\s$/&]\S*)`),
+	}
+)
