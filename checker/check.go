@@ -77,9 +77,6 @@ func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		v.warnOfUnwritten(h, o)
 	} else if err == nil {
 		gatherEpisodes(h, v)
-		// Hints check with other options.
-		o.losses = nil
-		o.index = nil
 		addHints(ctx, h, o, v)
 	}
 	v.setHolds()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -22,11 +23,16 @@ func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) 
 	if ctx.Err() != nil {
 		return // the other hints check the history again
 	}
+	checked := o
+	index := func() *written.Index { return checked.indexOf(h, Model{d}) }
+	// Hints check with other options.
+	o.losses = nil
+	o.index = nil
 	if hint := otherInitial(ctx, h, d, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	} else if hint := initialZero(ctx, h, d, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
-	} else if hint := initialExpected(ctx, h, o, v); hint != "" {
+	} else if hint := initialExpected(ctx, h, index, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	} else if hint := nilReads(ctx, h, d, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)

@@ -153,7 +153,7 @@ func initialZero(ctx context.Context, h *histories.History, d *descriptor, o Opt
 
 // initialExpected suggests the value that the first change expected, if that is a cas, or else the value of the first
 // read. FirstValues leaves out such a value if it is written later.
-func initialExpected(ctx context.Context, h *histories.History, o Options, v *Verdict) string {
+func initialExpected(ctx context.Context, h *histories.History, index func() *written.Index, o Options, v *Verdict) string {
 	if v.Verdict != ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
 		return ""
 	}
@@ -162,7 +162,7 @@ func initialExpected(ctx context.Context, h *histories.History, o Options, v *Ve
 		o.Default = h.Data.Unpack(h.Operations[first].Argument)
 	}
 	if o.Default.IsNil() && o.Initial == nil {
-		o.Default = firstReadBeforeItsWrite(h, o.indexOf(h, Model{o.modelOf(v)}))
+		o.Default = firstReadBeforeItsWrite(h, index())
 	}
 	if o.Default.IsNil() {
 		return ""

@@ -27,7 +27,8 @@ func (a *Account) fileSightings() {
 	a.sightedBy = map[*histories.Operation]*histories.Operation{}
 	a.sighters = map[*histories.Operation]int32{}
 	for key, s := range a.values.Sightings {
-		if write := s.Writes[0].Operation; len(s.Writes) == 1 {
+		if len(s.Writes) == 1 {
+			write := s.Writes[0].Operation
 			a.sightedBy[write] = written.FirstToComplete(a.sightedBy[write], s.Read)
 		}
 		acknowledged := histories.Open

@@ -508,20 +508,17 @@ func (rel *relation) certainlyBefore(a, b int32) bool {
 // counts as open.
 const maxForced = 256
 
-// shortCycle returns a short cycle among the nodes that are still waiting, or nil if none is.
+// shortCycle returns a short cycle among the nodes that are still waiting, of which there must be some.
 // Each waits for another waiting one: following these links back ends in a cycle. The
 // result is the shortest cycle through the states on it.
 func (rel *relation) shortCycle(waiting []int32) []edge {
 	before := make([]int32, rel.nodes)
-	last := int32(-1)
+	var last int32
 	for i := range rel.edges {
 		if e := &rel.edges[i]; waiting[e.from] > 0 {
 			before[e.to] = e.from
 			last = e.to
 		}
-	}
-	if last < 0 {
-		return nil
 	}
 	for range rel.nodes { // long enough to be on the cycle for certain
 		last = before[last]

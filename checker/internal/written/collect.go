@@ -52,8 +52,11 @@ func (x *Index) collectReads(counts func(*histories.Operation) bool) [][]Entry {
 // those few can make a write known.
 func (x *Index) collectEarlyReads(counts func(*histories.Operation) bool) [][]Entry {
 	return x.appendReads(make([][]Entry, x.slots()), func(key Key, read Entry) bool {
+		if !counts(read.Operation) {
+			return false
+		}
 		r := x.Register(key)
-		return r != nil && r.isEarly(read) && counts(read.Operation)
+		return r != nil && r.isEarly(read)
 	})
 }
 
