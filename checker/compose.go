@@ -44,7 +44,9 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	}
 	x := &explainer{h: j.h, faults: j.faults, order: j.order, index: j.pathIndex, gone: j.options.lost}
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
-	x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
+	if j.order != nil {
+		x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
+	}
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
 	}
