@@ -140,7 +140,7 @@ func TestTheTimersOfAProgramFollowItsClock(t *testing.T) {
 	for fault, want := range map[string]int{"clock-fast-node 2x": 30, "clock-slow-node 2x": 15, "pause-node n1": 11} {
 		t.Run(fault, func(t *testing.T) {
 			c := serverWith("file", "tick")
-			setSchedule(t, c, "20.3s", "at 2.3s for 10s "+fault)
+			setSchedule(t, c, "19.3s", "at 2.3s for 10s "+fault) // settling takes another second
 			if logged := logOfPass(t, c, ""); strings.Count(logged, "tick") != want {
 				t.Errorf("expected %d ticks in\n%s", want, logged)
 			}

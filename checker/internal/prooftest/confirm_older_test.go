@@ -48,7 +48,7 @@ func (k *ages) follows(a, b *operation) bool {
 	isBetween := func(c *operation) bool {
 		return (k.has(a, c) && (k.has(c, b) || k.isSame(c, b))) || (k.isSame(a, c) && k.has(c, b))
 	}
-	if some(k.ops, isBetween) {
+	if some(k.ops, isBetween) || k.isOlderThanAllSources(a, b) {
 		return true
 	}
 	if !a.isRead() || (b.isRead() && b.result.IsNil()) {
@@ -56,6 +56,15 @@ func (k *ages) follows(a, b *operation) bool {
 	}
 	sources := k.sourcesOf(a)
 	return (len(sources) > 0 || a.result.IsNil()) && every(sources, func(write *operation) bool { return k.has(write, b) })
+}
+
+// isOlderThanAllSources reports whether b is a read that saw a newer state than that of a, whichever write it saw.
+func (k *ages) isOlderThanAllSources(a, b *operation) bool {
+	if !b.isRead() || b.result.IsNil() {
+		return false
+	}
+	sources := k.sourcesOf(b)
+	return len(sources) > 0 && every(sources, func(write *operation) bool { return k.has(a, write) })
 }
 
 // sourcesOf returns the writes that a read may have seen.
