@@ -128,7 +128,8 @@ var (
 		regexp.MustCompile(`(?i)([\w.-]*` + secretWords + `)["']?(?:=|[ \t]+=[ \t]*|:[ \t]*)` + literalValue),
 		regexp.MustCompile(`(Bearer) ` + literalValue),
 		regexp.MustCompile(`()(?:://|^)[^\s/:@=]*:([^\s/$][^\s/]*)@`),
-		regexp.MustCompile(`()\bon (?:\S+ )*?>([^\s$/&]\S*)`), // a user of Redis
+		regexp.MustCompile(`()://[^\s/:@=]*:((?:/|\d*[^\s\d/$,])[^\s,]*)@`), // with a slash, but no port and path
+		regexp.MustCompile(`()\bon (?:\S+ )*?>([^\s$/&]\S*)`),               // a user of Redis
 		regexp.MustCompile(`()\buser[= ](?:\S+ )+?>([^\s$/&]\S*)`),
 	}
 )

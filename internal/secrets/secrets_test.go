@@ -48,12 +48,14 @@ func TestAMissingSecretIsAnError(t *testing.T) {
 }
 
 func TestSecretsThatAFileWritesOut(t *testing.T) {
-	for _, text := range []string{"a: PGPASSWORD=hunter2 psql", "a: redis-server --requirepass hunter2", `{Authorization: "Bearer hunter2"}`, "a: b redis://:hunter2@host"} {
+	for _, text := range []string{"a: PGPASSWORD=hunter2 psql", "a: redis-server --requirepass hunter2", `{Authorization: "Bearer hunter2"}`, "a: b redis://:hunter2@host",
+		"a: b redis://u:/hunter2@host", "a: b redis://u:1a/hunter2@host"} {
 		if hidden := OfLiterals(text).Hide(text); strings.Contains(hidden, "hunter2") {
 			t.Error(hidden)
 		}
 	}
-	for _, text := range []string{`works: token=(\d+)`, `works: 'token: (\d+)'`, "a: b --password ${PW} --skip-password --next", "# the token: never stored", "password-file: secret.txt"} {
+	for _, text := range []string{`works: token=(\d+)`, `works: 'token: (\d+)'`, "a: b --password ${PW} --skip-password --next", "# the token: never stored", "password-file: secret.txt",
+		"a: curl http://host:80/users/a@b"} {
 		if !OfLiterals(text).IsZero() {
 			t.Errorf("%s became %s", text, OfLiterals(text).Hide(text))
 		}

@@ -206,6 +206,15 @@ func invokedBefore(entries []Entry, position int32) int {
 	return sort.Search(len(entries), func(i int) bool { return entries[i].Invoked >= position })
 }
 
+// invokedBeforeNearStart is like invokedBefore, and faster if the count is small.
+func invokedBeforeNearStart(entries []Entry, position int32) int {
+	limit := 1
+	for limit < len(entries) && entries[limit].Invoked < position {
+		limit *= 2
+	}
+	return invokedBefore(entries[:min(limit, len(entries))], position)
+}
+
 // acknowledgement returns the operation of a write, or nil if its outcome is unknown.
 func (e Entry) acknowledgement() *histories.Operation {
 	if e.Outcome != histories.Happened {

@@ -31,10 +31,12 @@ type Register struct {
 	// indexes has the numbers from 0 on, so that a list of one index needs no allocation.
 	indexes []int32
 
-	// firstReads has the first early read of some values, by the index of their first write.
-	firstReads func() map[int32]*histories.Operation
+	// firstReads has the first early read of each value, or nil, by the index of its first write.
+	firstReads func() []*histories.Operation
 	values     func() []Value  // by number
 	effects    func() []effect // by write
+	// replacements has for each write what a read of it would miss, or nil.
+	replacements func() []*histories.Operation
 }
 
 // effect says when a write is known to have taken effect.
@@ -60,9 +62,10 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 	if repeats {
 		r.findRepeated()
 	}
-	r.firstReads = sync.OnceValue(func() map[int32]*histories.Operation { return r.firstOfEachValue(earlyReads()) })
+	r.firstReads = sync.OnceValue(func() []*histories.Operation { return r.firstOfEachValue(earlyReads()) })
 	r.values = sync.OnceValue(r.followValues)
 	r.effects = sync.OnceValue(r.findEffects)
+	r.replacements = sync.OnceValue(r.findReplacements)
 	return r
 }
 
@@ -111,8 +114,8 @@ func (r *Register) isEarly(read Entry) bool {
 	return n >= 0 && r.writes[n].Invoked < read.Completed && read.Completed < r.writes[n].Completed
 }
 
-func (r *Register) firstOfEachValue(reads []Entry) map[int32]*histories.Operation {
-	first := map[int32]*histories.Operation{}
+func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
+	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range reads {
 		n := r.numberOf(read.Datum) - 1
 		first[n] = FirstToComplete(first[n], read.Operation)
@@ -153,6 +156,17 @@ func (r *Register) findEffects() []effect {
 	return all
 }
 
+func (r *Register) findReplacements() []*histories.Operation {
+	effects := r.effects()
+	all := make([]*histories.Operation, len(r.writes))
+	for n := range all {
+		if !effects[n].mayComeLate {
+			all[n] = effects[n+invokedBeforeNearStart(r.writes[n:], effects[n].settled)].laterShown
+		}
+	}
+	return all
+}
+
 // effectSeenBy returns the effect of the last write that a read may have seen. It is zero for the initial value.
 func (r *Register) effectSeenBy(read Entry) effect {
 	switch list := r.candidates(read); len(list) {
@@ -174,11 +188,11 @@ func (r *Register) source(read Entry) *histories.Operation {
 
 // Missed is like Index.Missed.
 func (r *Register) Missed(read Entry) *histories.Operation {
-	seen := r.effectSeenBy(read)
-	if seen.mayComeLate {
-		return nil
+	list := r.candidates(read)
+	if len(list) == 0 {
+		return r.effects()[0].laterShown
 	}
-	return r.effects()[invokedBefore(r.writes, seen.settled)].laterShown
+	return r.replacements()[list[len(list)-1]]
 }
 
 // MissedAcknowledgement returns the first write that is newer than the value of a read, and that was acknowledged

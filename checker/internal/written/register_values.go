@@ -1,7 +1,6 @@
 package written
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -60,8 +59,11 @@ func (r *Register) followValues() []Value {
 }
 
 func (r *Register) sightings() (all []Sighting) {
-	for _, n := range slices.Sorted(maps.Keys(r.firstReads())) {
-		s := Sighting{Read: r.firstReads()[n]}
+	for n, read := range r.firstReads() {
+		if read == nil {
+			continue
+		}
+		s := Sighting{Read: read}
 		for _, i := range r.candidates(Entry{s.Read, r.writes[n].Datum}) {
 			s.Writes = append(s.Writes, r.writes[i])
 		}

@@ -67,8 +67,9 @@ func (c *Claimants) Has(node string) bool {
 }
 
 // Newest returns the claimant that leads, even if it is silent. Its Node is empty if there is none.
-func (c *Claimants) Newest() Claimant {
-	all := c.All()
+func (c *Claimants) Newest() Claimant { return newestOf(c.All()) }
+
+func newestOf(all []Claimant) Claimant {
 	if len(all) == 0 {
 		return Claimant{}
 	}
@@ -79,11 +80,13 @@ func (c *Claimants) Newest() Claimant {
 	})
 }
 
+var errNoClaimant = errors.New("no node says that it leads")
+
 // Leader returns the newest claimant, unless that is silent.
 func (c *Claimants) Leader() (systems.Leader, error) {
 	newest := c.Newest()
 	if newest.Node == "" || newest.IsSilent {
-		return systems.Leader{}, errors.New("no node says that it leads")
+		return systems.Leader{}, errNoClaimant
 	}
 	return newest.Leader, nil
 }
@@ -97,7 +100,7 @@ func (c *Claimants) AskAll(ctx context.Context, nodes []string, ask func(context
 	for i, node := range nodes {
 		wait.Go(func() {
 			term, leads, err := ask(ctx, node)
-			told[i] = systems.OwnRole{Known: true, Leads: leads && err == nil, Epoch: histories.At(term)}
+			told[i] = systems.OwnRole{Known: err == nil, Leads: leads && err == nil, Epoch: histories.At(term)}
 			if err != nil {
 				errs[i] = fmt.Errorf("%s: %w", node, err)
 			}
@@ -107,9 +110,9 @@ func (c *Claimants) AskAll(ctx context.Context, nodes []string, ask func(context
 	for i, node := range nodes {
 		c.Tell(node, told[i], asked)
 	}
-	leader, err := c.Leader()
-	if err != nil {
-		return "", errors.Join(err, errors.Join(errs...))
+	leader := newestOf(slices.DeleteFunc(c.All(), func(one Claimant) bool { return one.IsSilent }))
+	if leader.Node == "" {
+		return "", errors.Join(errNoClaimant, errors.Join(errs...))
 	}
 	return leader.Node, nil
 }

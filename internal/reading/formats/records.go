@@ -128,8 +128,8 @@ func (r *reading) records(s text, f *file) error {
 	summary, err := histories.ScanRecords(s.Plaintext, o, func(line int, fields []histories.Field) error {
 		rec := record{line, fields}
 		if len(fields) == 2 && rec.get("end") == yes {
-			if n, ok := rec.get("events").AsInt(); ok {
-				closed = max(closed, 0) + n
+			if n, err := strconv.ParseFloat(word(rec.get("events")), 64); err == nil {
+				closed = max(closed, 0) + int64(n)
 				return nil
 			}
 		}

@@ -25,7 +25,8 @@ type claim struct {
 func (c *cluster) askClaim(_ context.Context, name string) (term int64, leads bool, err error) {
 	said, err := c.claimOf(name)
 	term = int64(min(said.term, math.MaxInt64))
-	c.claimants.Tell(name, systems.OwnRole{Known: err == nil, Leads: said.leads, Epoch: histories.At(term)}, time.Now())
+	isDown := c.nodes[name].runningProcess() == nil
+	c.claimants.Tell(name, systems.OwnRole{Known: err == nil || isDown, Leads: said.leads, Epoch: histories.At(term)}, time.Now())
 	if said.leads {
 		c.checkRival(c.writer.noteClaim(name, said.term), name, said)
 	}
