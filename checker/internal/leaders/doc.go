@@ -20,6 +20,13 @@
 // The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide
 // it, and the answer names those that it needs. If they do not decide it either, the operation is open.
 //
+// # Events
+//
+// The recorder is the program that wrote the history. It notes roles with three events: "leads" when a node has taken
+// over, "claims" when a node says that it still leads, and "resigns" when a node has given up the role. Claims and
+// resignations are the node's words. A recorder that polls notices each change late, so an event may have the field
+// earliest: what it reports happened between earliest and the time of the event. Such an event is dated.
+//
 // # Facts
 //
 // Each example follows "a leads; write 1 at a; b leads; write 2 at b", and is about the read of 1.
@@ -32,8 +39,8 @@
 //
 // The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and the node's
 // last word. The events "claims" and "resigns" speak of the node's last recorded term. No term is missing between
-// consecutive epochs, or if the history lists its members and gives each "leads" its earliest. If a node is seen
-// with the role after it resigned, it has resumed the role.
+// consecutive epochs. Nor is one missing if the history lists its members and dates each "leads", unless the recorder
+// says that it polled. If a node is seen with the role after it resigned, it has resumed the role.
 //
 // # Assumptions
 //
@@ -51,6 +58,35 @@
 // A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it (contradictions.go). An
 // assumption that the history guarantees for its system is used like any other, but not named.
 //
+// # Proofs
+//
+// A function that "proves" a statement returns the [Assumptions] under which the statement is true. The result is
+// fact if it needs none, and unproven if nothing shows the statement. unproven does not mean that the statement is false.
+//
+//	p | q             proves that two statements are both true
+//	a.either(p, q)    is the better of two proofs of one statement
+//	a.accepts(p)      p needs nothing that the history contradicts, so an answer may rest on it
+//	p&unproven == 0   there is some evidence, although its assumptions may be contradicted
+//
+// In names, "possible" is what the facts allow, and "likely" is what remains under all-takeovers.
+//
+// # Thresholds
+//
+// These decide answers about a history with operations:
+//
+//	recorded.Reaction  100 ms  a fault may take this long to be felt; an operation that takes longer has waited
+//	promptNotice       250 ms  an up-to-date answer longer before an undated "resigns" contradicts up-to-date-follows
+//	longestNotice      1 s     a recorder may notice a takeover or a resignation this late
+//	longestLull        1 s     a leader that serves nothing for longer may have lost the role
+//	LongestElection    1 s     a takeover may come this long after the end of its fault, or before its earliest
+//	fewestPolls        3       this many claims in a term show that the recorder kept asking
+//	mostOfStretch      1/2     a fault that lasted this part of an election is preferred as the one that ended a term
+//
+// These decide answers about servers' logs:
+//
+//	OrdinaryOverlap    1 s     a shorter overlap is a handover, or a death if a restart ended it
+//	ShortestOverlap    200 ms  the limit for a handover if the old leader had lost contact
+//
 // # Elections
 //
 // The history of an application's election has no operations, so the role itself counts. An instance acts as leader
@@ -61,13 +97,18 @@
 // election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper bound. Only
 // tokens and work are compared pair by pair. These thresholds decide answers:
 //
-//	blurMS      1 s     an overlap that was not seen may be this long in a pass
-//	wakeTime    100 ms  a woken leader may take this long to resign
-//	Reaction    100 ms  work may come this long before the election to which it belongs
-//	quietTime           work has stopped after twice the usual time between two pieces
-//	mostRivals  8       with more leaders beside one, tokens excuse nothing
+//	blurMS             1 s     an overlap that was not seen may be this long in a pass
+//	wakeTime           100 ms  a woken leader may take this long to resign
+//	recorded.Reaction  100 ms  work may come this long before its election, and a fault this long before its effect
+//	quietTime                  work has stopped after twice the usual time between two pieces, and at least 200 ms
+//	LongestElection    1 s     a fault that ended this long before a takeover may still have caused it
+//	recentFaults       16      only this many of an instance's last faults may have caused a takeover
+//	mostRivals         8       with more leaders beside one, tokens excuse nothing
 //
 // # Where things are
+//
+// Read bounds.go, terms.go and tenures.go first. The other files use their words, and those of services.go, gaps.go
+// and sightings.go.
 //
 // account.go lists the passes that collect the evidence. blame.go applies the definition to one operation,
 // overlap.go to all, and conditions.go gives the answers. logs.go decides the same from servers' logs, which have no

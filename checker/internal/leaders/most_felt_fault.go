@@ -13,6 +13,9 @@ type stretch struct {
 	since, until int64
 }
 
+// mostOfStretch is the share from which a fault counts as in force for most of a stretch.
+const mostOfStretch = 0.5
+
 // shareOf returns for which part of the stretch a fault was in force, from 0 to 1.
 func (s stretch) shareOf(f *recorded.Fault) float64 {
 	from, to, start, stop := s.since, s.until, f.From, f.To
@@ -35,9 +38,10 @@ func (s stretch) shareOf(f *recorded.Fault) float64 {
 // the stretch, and otherwise the one that was in force for longest. It says for how long a deposed
 // leader may have been away, and is never named as a cause.
 func mostFeltFault(faults []recorded.Fault, node string, s stretch, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
-	takesOut := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
-	toTheEnd := func(f *recorded.Fault) bool { return takesOut(f) && f.Overlaps(s.to, s.to) }
-	mostly := func(f *recorded.Fault) bool { return takesOut(f) && s.shareOf(f) >= 0.5 }
+	// Unlike takesOut, this includes restarts, and partitions that leaked.
+	isSevere := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
+	toTheEnd := func(f *recorded.Fault) bool { return isSevere(f) && f.Overlaps(s.to, s.to) }
+	mostly := func(f *recorded.Fault) bool { return isSevere(f) && s.shareOf(f) >= mostOfStretch }
 	for i := range faults {
 		f := &faults[i]
 		if !f.Acted() || !fits(f) {
