@@ -63,6 +63,7 @@ func (all activity) hasOtherThroughout(t *instanceTenure, s span) bool {
 
 // hasOtherDuring reports whether another instance was active at any moment of a span.
 func (all activity) hasOtherDuring(t *instanceTenure, s span) bool {
+	// The ends are swapped on purpose: a span meets s if it begins before s.to, and ends after s.from.
 	return all.hasOtherThroughout(t, span{s.to, s.from})
 }
 

@@ -37,6 +37,8 @@ func (a *Account) electionFaults(instances []string) (faults electionFaults) {
 	return faults
 }
 
+// inForceDuring returns the faults that were in force at some moment of a span. It looks only at the last recentFaults
+// that had begun by the end of the span.
 func inForceDuring(faults []*recorded.Fault, s span) (found []*recorded.Fault) {
 	begun := sort.Search(len(faults), func(i int) bool { return faults[i].From > s.to })
 	for _, f := range faults[max(0, begun-recentFaults):begun] {

@@ -14,7 +14,9 @@ import (
 type meeting struct {
 	tenurePair
 	// isChange is set if no leader was elected between the two.
-	isChange       bool
+	isChange bool
+	// In the sure contests both surely acted as leader, and in the possible ones both may have. election_sweep.go
+	// defines a contest.
 	sure, possible []*contest
 	// faults may have ended the older tenure.
 	faults []*recorded.Fault
@@ -79,7 +81,7 @@ func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
 		t.FailoverMS = new(words.MS(next.began.Latest - m.faults[0].From))
 	}
 	if m.sure == nil && m.possible == nil {
-		if margin := next.began.Earliest - old.reach(); margin >= 0 {
+		if margin := next.began.Earliest - old.idleFrom(); margin >= 0 {
 			t.MarginMS = new(words.MS(margin))
 		}
 		return t
@@ -95,6 +97,8 @@ func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
 			t.Work++
 		}
 	}
+	// If some tenures were not compared, this pair can still show double work. But it cannot show that there was none,
+	// or that tokens fenced all of it.
 	lacksPairs := slices.ContainsFunc(m.possible, func(c *contest) bool { return c.lacksPairs })
 	if len(old.work) > 0 && len(next.work) > 0 && (!lacksPairs || t.Work > 0) {
 		t.DoubleWork = m.doubleWork(&t, cutAt)
@@ -119,6 +123,12 @@ func lengthUntil(contests []*contest, at int64) float64 {
 }
 
 // cutShortBy returns what ended the overlap before the instances did, if anything, and when.
+//
+// The length of such an overlap depends on the test, so it does not show that the application keeps any limit. Each
+// example follows "2 s a is cut off; 4 s b leads":
+//
+//	4.6 s a resigns; 8 s the fault ends      a stopped by itself, after 600 ms
+//	4.5 s the fault ends; 4.6 s a resigns    a longer fault might have given a longer overlap
 func (m *meeting) cutShortBy(end int64) (_ Cut, at int64) {
 	seenToEnd := min(m.old.seenToStopAt(), m.next.seenToStopAt())
 	if len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && (m.sure != nil || seenToEnd > end) {
@@ -153,7 +163,7 @@ func (m *meeting) healedAtEnd() *recorded.Fault {
 
 // oldWorkBesideNext returns what the old leader may have done during the tenure of the next.
 func (p tenurePair) oldWorkBesideNext() []sign {
-	return p.old.workAround(span{p.next.began.Earliest, p.next.reach()})
+	return p.old.workAround(span{p.next.began.Earliest, p.next.idleFrom()})
 }
 
 func (p tenurePair) isSurelyBesideNext(work sign) bool {

@@ -113,7 +113,8 @@ func announcements(signs []sign) []*announcement {
 	return all
 }
 
-// leavesOut reports whether its token shows that some work belongs to the tenure before, which may be nil.
+// leavesOut reports whether a piece of work belongs to the tenure before the announced one: the work has that tenure's
+// last token, and the work after the announcement has another. before may be nil.
 func (a *announcement) leavesOut(work sign, before *instanceTenure) bool {
 	hasOtherToken := !lacksToken(work) && a.nextToken != histories.Version{} && a.nextToken != work.token
 	return hasOtherToken && before != nil && len(before.work) > 0 && before.work[len(before.work)-1].token == work.token
@@ -125,12 +126,12 @@ func (f *tenureFinder) passDeathsBefore(s sign) {
 	for ; f.deathsPassed < len(f.deaths); f.deathsPassed++ {
 		death := f.deaths[f.deathsPassed]
 		t := f.present
-		mayBeLater := t != nil && t.noticedAt > death.from
-		isElectedAgain := s.kind == isElected && s.noticed > death.from && t.isOpen() && !mayBeLater
+		mayBeOfNextProcess := t != nil && t.noticedAt > death.from
+		isElectedAgain := s.kind == isElected && s.noticed > death.from && t.isOpen() && !mayBeOfNextProcess
 		switch {
 		case death.to >= s.at.Earliest && !isElectedAgain:
 			return
-		case mayBeLater:
+		case mayBeOfNextProcess:
 			t.isPolled = true // it may have died, so its silence shows nothing
 		case t != nil:
 			t.wasKilled = t.wasKilled || t.isOpen()
@@ -177,6 +178,8 @@ func (f *tenureFinder) takeRole(s sign) {
 	f.present.addAct(s)
 }
 
+// takeWork adds a piece of work to a tenure. If the instance has no role, the work belongs to the election that is about
+// to be announced. Without one, it is stray work of the process's last tenure, or else begins an unelected tenure.
 func (f *tenureFinder) takeWork(s sign, announced *announcement) {
 	t := f.present
 	switch {
@@ -203,7 +206,10 @@ func (f *tenureFinder) takeResignation(s sign) {
 		f.takeResignationWithoutRole(s)
 		return
 	}
-	if pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - wakeTime}); hasJustWoken && !s.isDated {
+	// A leader that resigns as soon as it wakes is known to have acted only until its pause. The span is reversed, so
+	// that it finds a pause which began before the resignation, and ended less than wakeTime before it or later.
+	pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - wakeTime})
+	if hasJustWoken && !s.isDated {
 		t.heldUntil = max(t.heldUntil, pause.from)
 	} else {
 		t.addAct(s)
@@ -214,6 +220,7 @@ func (f *tenureFinder) takeResignation(s sign) {
 	t.hasResigned = true
 	t.hasExited = s.isExit
 	t.endedBy = s.at.Latest
+	// A resignation may be noticed after a kill, but the role cannot have outlasted the process.
 	if later := f.deaths[f.deathsPassed:]; len(later) > 0 && t.noticedAt <= later[0].from {
 		t.endedBy = min(t.endedBy, later[0].to)
 		t.wasKilled = later[0].from <= s.at.Latest

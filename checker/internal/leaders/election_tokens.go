@@ -6,6 +6,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A token is a number that a leader gets with its election, and sends with its work. A resource that refuses tokens
+// below the highest that it has seen shuts out the old leader, once the new one has worked.
+
 // Fencing says whether a resource could have refused the old leader's work by its tokens.
 type Fencing string
 
@@ -73,16 +76,19 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(beside))
 	t.NewToken = next.tokens.lowest
 	hasBoth := t.OldToken != nil && t.NewToken != nil
+	// OldToken includes work that may have come after the new leader's tenure. Only work that surely came before the
+	// end of that tenure can prove a violation.
+	surelyBefore := max(next.began.Earliest, next.lastedUntil())
 	switch {
 	case p.hasLowerSuccessor():
 		t.Fencing = p.fencingOfLowerSuccessor()
 	case slices.ContainsFunc(beside, func(s sign) bool { return lacksToken(s) && p.isSurelyBesideNext(s) }):
 		t.Fencing = Unfenced
-	case t.NewToken == nil && len(next.work) > 0:
+	case t.NewToken == nil && len(next.work) > 0: // the resource saw no token by which to refuse the old leader
 		t.Fencing = Unfenced
 	case !hasBoth:
 		t.Fencing = MaybeFenced
-	case *old.tokens.highestOfFirst(old.countNoticedBefore(max(next.began.Earliest, next.lastedUntil()))) >= *t.NewToken:
+	case *old.tokens.highestOfFirst(old.countNoticedBefore(surelyBefore)) >= *t.NewToken:
 		t.Fencing = Unfenced
 	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(beside, lacksToken): // in work that may have been outside the overlap
 		t.Fencing = MaybeFenced
@@ -97,14 +103,16 @@ func (p tenurePair) hasLowerSuccessor() bool {
 	return old.lowest != nil && next.highest != nil && !next.lacksSome && *next.highest < *old.lowest
 }
 
-// fencingOfLowerSuccessor judges such a pair. Either
-// the tokens do not grow, or an instance learned of its election only when it had been replaced. In the second case it
-// is the one that gives up, and the leaders after it have higher tokens again.
+// fencingOfLowerSuccessor judges a pair whose later tenure has only lower tokens. There are two explanations:
+//
+//   - The later instance was elected first, and learned of it only when it had been replaced. Then it is the one that
+//     gives up, and the leaders after it have higher tokens again. Its work is fenced.
+//   - The tokens do not grow. Then the later instance outlasts the earlier one, whose work is unfenced.
 func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	old, next := p.old, p.next
 	staysLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
 	switch {
-	case next.reach() < old.heldUntil && (next.hasResigned || next.isUnelected) && !next.wasKilled && !staysLow:
+	case next.idleFrom() < old.heldUntil && (next.hasResigned || next.isUnelected) && !next.wasKilled && !staysLow:
 		return Fenced
 	case next.began.Earliest < old.began.Latest: // it may have been the earlier one
 	case !old.wasKilled && (next.isOpen() || old.endedBy <= next.lastedUntil()):

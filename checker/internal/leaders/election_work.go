@@ -49,8 +49,8 @@ func (w *tenureWork) workAround(s span) []sign {
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
 }
 
-// measureQuietTime sets it to twice the usual time between two pieces. A stray piece that came after a longer wait
-// shows that the next may take as long.
+// measureQuietTime sets quietTime to twice the median time between two pieces. A stray piece that came after a longer
+// wait shows that the next may take as long.
 func (t *instanceTenure) measureQuietTime() {
 	awakeBetween := func(from, to int64) int64 { return between(from, to).without(t.maybePaused).length() }
 	var gaps []int64
@@ -70,7 +70,9 @@ func (t *instanceTenure) measureQuietTime() {
 	t.quietTime = 2 * wait
 }
 
-// findDisturbances looks at all stray work.
+// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece disturbs another instance that leads at
+// that moment. It also disturbs one whose own stray work came between this piece and the stray piece before, unless
+// another instance led in that time. The two instances then took turns, as in the third example above.
 func findDisturbances(tenures []*instanceTenure) {
 	if !slices.ContainsFunc(tenures, func(t *instanceTenure) bool { return len(t.strayWork()) > 0 }) {
 		return
@@ -132,7 +134,7 @@ func (t *instanceTenure) mayHaveActed(end int64) spans {
 	all := between(t.began.Earliest, until).without(t.surelyPaused)
 	for _, s := range t.strayWork() {
 		at := t.awakePartOf(s.window())
-		all = append(all, span{min(at.from, at.to-1), at.to})
+		all = append(all, span{min(at.from, at.to-1), at.to}) // union would drop a span without a length
 	}
 	return union(all)
 }
@@ -145,8 +147,8 @@ func (t *instanceTenure) seenToStopAt() int64 {
 	return max(t.endedBy, t.mayHaveDisturbed+t.quietTime)
 }
 
-// reach returns a time after which the instance neither had the role nor worked.
-func (t *instanceTenure) reach() int64 {
+// idleFrom returns a time after which the instance neither had the role nor worked.
+func (t *instanceTenure) idleFrom() int64 {
 	if len(t.work) == 0 {
 		return t.endedBy
 	}
