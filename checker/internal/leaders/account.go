@@ -27,10 +27,11 @@ type Account struct {
 	// isPolled is set if the recorder says that it may have missed a short term.
 	isPolled bool
 
-	// sightedBy has the read of each write that has a sighting, and was sent only once.
+	// A sighting is a read that returned a write before the write was acknowledged: see sightings.go. sightedBy maps
+	// a write to its sighting, unless the write was sent more than once.
 	sightedBy map[*histories.Operation]*histories.Operation
-	// sighters has the read of each sighting, with the position at which one of its writes was acknowledged.
-	sighters map[*histories.Operation]int32
+	// unacknowledgedUntil maps a sighting to the position by which the writes that it showed were acknowledged.
+	unacknowledgedUntil map[*histories.Operation]int32
 
 	terms       []*Term // in the order of their events
 	leaderships map[histories.Value]*leadership
@@ -39,6 +40,7 @@ type Account struct {
 	paths  []service
 	writes service
 
+	// No answer may use an assumption that is contradicted, and none has to name one that is guaranteed.
 	contradicted, guaranteed Assumptions
 }
 
@@ -79,6 +81,7 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 		Scopes: newScopes(h, terms, ofLeaders), h: h, roles: roles, values: values, leaderships: map[histories.Value]*leadership{},
 		contradicted: unproven, guaranteed: assumptionsNamed(h.Guarantees()),
 	}
+	// Without a term there is nothing to collect. But in an election, instances may work although none was elected.
 	if len(terms) == 0 && len(h.Operations) > 0 {
 		return a
 	}
@@ -117,6 +120,7 @@ func hasAllTimes(h *histories.History, faults []recorded.Fault, reports []histor
 		!slices.ContainsFunc(reports, func(r histories.RoleReport) bool { return r.At.Latest == histories.UnknownTime })
 }
 
+// fileOperations adds each operation to its node, in each leadership that the operation concerns.
 func (a *Account) fileOperations() {
 	var keys []histories.Value
 	var last *node // most operations belong where the one before them did

@@ -12,7 +12,7 @@ type Blame struct {
 	// Deposed is the term that the node still acted on, and Evidence what shows that.
 	Deposed  *Term
 	Evidence Evidence
-	// Assumes is what a yes or a no rests on, or what rules out the terms before that of the doubt.
+	// Assumes is what a yes or a no rests on. With a Doubt, it is what rules out the node's earlier tenures.
 	Assumes Assumptions
 	Doubt   Doubt
 }
@@ -42,7 +42,7 @@ func (a *Account) blameNode(n *node, op *histories.Operation) Blame {
 			return Blame{Deposed: t.term, Evidence: evidence, Assumes: a.toName(replaced | role)}
 		}
 	}
-	return a.clear(n, t, op)
+	return a.tryToClear(n, t, op)
 }
 
 // blameAnyNode is for an operation that names no node. It is cleared only if it would be at every node, also an
@@ -72,6 +72,7 @@ func (a *Account) wasReplaced(t *tenure, op *histories.Operation) Assumptions {
 	if !a.accepts(proof) || (t.isResumed && a.mayBeElected(t)) {
 		return unproven
 	}
+	// The node may have served the operation just before a pause, as the rightful leader. Only the answer was late then.
 	if f := a.interruption(t.node, op); f != nil {
 		return a.done(&t.term.replaced, a.instant(f.From, f.Start))
 	}
@@ -93,9 +94,13 @@ func (a *Account) servedInRole(t *tenure, op *histories.Operation) (Assumptions,
 	if proof == fact || t.resigned().before(a.sent(op)) {
 		return proof, evidence
 	}
-	if only, kind := a.onlyLeaderServes(t, op); only == fact || (a.accepts(only) && a.returned(op).before(t.resigned())) {
-		if only |= a.inSameTenure(t, op); a.isBetter(only, proof) {
-			return only, kind
+	// If the node resigned before the answer arrived, it may have served the operation as a follower. Only a
+	// declaration rules that out, and no assumption does.
+	needsRole, kind := a.onlyLeaderServes(t, op)
+	if needsRole == fact || (a.accepts(needsRole) && a.returned(op).before(t.resigned())) {
+		inThisRole := needsRole | a.inSameTenure(t, op)
+		if a.isBetter(inThisRole, proof) {
+			return inThisRole, kind
 		}
 	}
 	return proof, evidence
@@ -105,20 +110,22 @@ func (a *Account) servedInRole(t *tenure, op *histories.Operation) (Assumptions,
 func (a *Account) inSameTenure(t *tenure, op *histories.Operation) Assumptions {
 	at := a.returned(op)
 	proof := t.next.notBegun(at)
-	if op.Completed < t.vouchedUntil {
+	if op.Completed < t.vouchedUntil { // the node spoke of this tenure afterwards, so it had no missing term in between
 		return proof
 	}
 	noneMissing := t.node.noMissingTerm(max(t.vouchedUntil, t.term.ReplacedBy.Began.Position), at)
+	// A node wins no election while it is cut off or paused. That decides a request which was sent during the fault,
+	// even if the bounds of the node's next term reach back before the answer.
 	f := t.term.Fault
 	wasAway := t.term.wasTakenOut() && !f.Kills() && op.Invoked < f.Stop &&
 		max(f.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
 	return a.either(proof|noneMissing, provenIf(wasAway && noneMissing != unproven, isolation))
 }
 
-// clear tries to show that an operation is no deposed leader's. t is the node's tenure when it was sent, or nil. The
-// node may have served it in that tenure, in a later one, or in a term that is missing. Each of these must be ruled
-// out, or be rightful.
-func (a *Account) clear(n *node, t *tenure, op *histories.Operation) Blame {
+// tryToClear tries to show that an operation is no deposed leader's. t is the node's tenure when it was sent, or nil.
+// The node may have served it in that tenure, in a later one, or in a term that is missing. Each of these must be ruled
+// out, or be rightful: the node had not been replaced.
+func (a *Account) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	proof := fact
 	if t != nil {
 		proof = a.wasRightful(t, op)
@@ -156,6 +163,7 @@ func (a *Account) hadGivenUp(t *tenure, op *histories.Operation) Assumptions {
 	case a.accepts(proof):
 		return proof
 	}
+	// Nothing earlier shows that the node followed, but this very answer may have a later leader's write.
 	return provenIf(a.laterTermShown(t.node, op) != nil, upToDateFollows)
 }
 
@@ -165,7 +173,7 @@ func (a *Account) seemsToLead(t *tenure, op *histories.Operation) bool {
 	if t == nil || t.resigned().before(a.sent(op)) {
 		return false
 	}
-	return !lastBound(&t.gaveUp).before(a.returned(op)) || (a.isDeclared(op) && t.next.notBegun(a.returned(op)) != unproven)
+	return !lastNotYet(&t.gaveUp).before(a.returned(op)) || (a.isDeclared(op) && t.next.notBegun(a.returned(op)) != unproven)
 }
 
 // wasRightful proves that the term of a tenure was not over when an operation returned.
@@ -185,6 +193,8 @@ func (a *Account) noRoleFromMissingTerm(n *node, t *tenure, op *histories.Operat
 		since = t.begun
 	}
 	proof := n.noMissingTerm(since, a.returned(op))
+	// A missing term does not matter if the node followed after it. So try again from the last position at which the
+	// node followed, for each kind of evidence that could give a better proof.
 	for _, followed := range [...]Assumptions{fact, returnsFollowing, upToDateFollows} {
 		if !a.isBetter(followed, proof) {
 			continue
@@ -192,7 +202,7 @@ func (a *Account) noRoleFromMissingTerm(n *node, t *tenure, op *histories.Operat
 		positions := n.followed[followed]
 		past, _ := slices.BinarySearch(positions, op.Invoked)
 		if own, isOwn := slices.BinarySearch(positions, op.Completed); isOwn {
-			past = own + 1
+			past = own + 1 // the operation's own answer showed that the node followed
 		}
 		if past > 0 && positions[past-1] > since {
 			proof = a.either(proof, followed|n.noMissingTerm(positions[past-1], a.returned(op)))

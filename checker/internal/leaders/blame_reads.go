@@ -30,7 +30,9 @@ func (a *Account) Blame(read, missed *histories.Operation) (worst Blame) {
 	return worst
 }
 
-// narrowToKey corrects the blame for a transaction with several leaders, which may have been stale only under another.
+// narrowToKey corrects the blame for a transaction whose keys have several leaders. Its node may be the deposed leader
+// of x, while only its read of y was stale. The blame stands if the values show a stale read under this leadership. The
+// transaction is cleared if the operation that it missed did not touch this leadership. Otherwise it is open.
 func (a *Account) narrowToKey(b Blame, key histories.Value, txn, missed *histories.Operation) Blame {
 	for read := range written.Accesses(a.h, txn) {
 		if newer := a.values.Missed(txn, read); newer != nil && newer.Precedes(txn) && a.Scopes.LedKeyFor(read.Key) == key {
@@ -62,12 +64,15 @@ func (a *Account) blameUnder(key histories.Value, read, missed *histories.Operat
 	return a.blameOutdated(l.nodes[a.nodeOf(read)], read, missed)
 }
 
-// blameOutdated is blameNode for a read that missed an operation. That is evidence in itself.
+// blameOutdated is blameNode for a read that missed an operation. The miss is evidence in two ways. A leader that lacks
+// another node's write may have been replaced unnoticed, which turns a no into open. And an old answer to a request that
+// waited at a leader turns open into yes, by held-request.
 func (a *Account) blameOutdated(n *node, read, missed *histories.Operation) Blame {
 	b := a.blameNode(n, read)
 	t := n.tenureAt(read.Invoked)
 	switch {
 	case t == nil || t.term == nil || a.accepts(a.done(&t.gaveUp, a.sent(read))):
+		// The node had no recorded term to act on, so the miss adds nothing.
 	case b.IsCleared() && a.isTraceOfTakeover(t, read, missed):
 		return openFor(MissingTakeover, nil)
 	case b.Doubt == Doubt{MissingRole, t.term}:
@@ -87,7 +92,10 @@ func (a *Account) isTraceOfTakeover(t *tenure, read, missed *histories.Operation
 		return false
 	}
 	other := a.LastTerm(a.nodeOf(missed), term.Key, missed.Invoked)
-	return (other == nil || !a.WasServedIn(other, missed)) && (!term.seemsComplete() || a.mayHaveBegun(term.ReplacedBy, read))
+	if other != nil && a.WasServedIn(other, missed) {
+		return false // a rightful leader does lack what a deposed one took
+	}
+	return !term.seemsComplete() || a.mayHaveBegun(term.ReplacedBy, read)
 }
 
 // heldInRole proves that a node served a request in the role which it had when the request arrived, or when it was

@@ -137,8 +137,8 @@ func (c *change) doneUnder(proof Assumptions) instant {
 	return endOfTime
 }
 
-// lastBound returns the last instant at which a change had not happened, under any assumptions.
-func lastBound(c *change) instant {
+// lastNotYet returns the last instant at which a change had not happened, under any assumptions.
+func lastNotYet(c *change) instant {
 	last := startOfTime
 	for _, b := range c.notYet {
 		last = later(last, b.at)

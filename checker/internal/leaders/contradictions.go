@@ -16,6 +16,8 @@ import (
 // event is no sign of a node that shares its storage.
 const promptNotice = int64(250 * time.Millisecond)
 
+// dropContradicted looks for a counterexample to each assumption. The order matters, since the later steps ask which
+// assumptions are still accepted.
 func (a *Account) dropContradicted() {
 	var replaced []*tenure
 	for _, n := range a.nodes {
@@ -23,13 +25,16 @@ func (a *Account) dropContradicted() {
 	}
 	replaced = slices.DeleteFunc(replaced, func(t *tenure) bool { return !t.isReplaced() })
 	for _, t := range replaced {
+		// The node seems to have had the role after it is assumed to have given the role up.
 		for _, assumed := range []Assumptions{returnsFollowing, upToDateFollows} {
-			a.contradictIf(t.gaveUp.doneUnder(assumed).before(lastBound(&t.gaveUp)), assumed)
+			a.contradictIf(t.gaveUp.doneUnder(assumed).before(lastNotYet(&t.gaveUp)), assumed)
 		}
 	}
 	for _, s := range append(slices.Clip(a.paths), a.writes) {
+		// An old leader was up to date, and yet served what only leaders serve.
 		a.contradictIf(s.servedWhenUpToDate && (s.declared || s.seemsLeaderOnly()), upToDateFollows)
 	}
+	// A restarted leader acknowledged a write, and nothing suggests that it passed the write on.
 	a.contradictIf(a.writes.servedAfterRestart && !a.forwardsWrites() && !a.writes.servedWhenUpToDate, returnsFollowing)
 	a.weighUndatedResignations(replaced)
 	for _, t := range a.replacedTerms() {
@@ -55,14 +60,14 @@ func (a *Account) weighUndatedResignations(tenures []*tenure) {
 		}
 		return t.gaveUp.doneUnder(upToDateFollows)
 	}
-	isLateBy := func(delay int64) bool {
+	isAnyLateBy := func(delay int64) bool {
 		return slices.ContainsFunc(tenures, func(t *tenure) bool {
 			claimed := a.beforeResignation(t, delay)
 			return upToDate(t).before(claimed) || (t.refusal != nil && a.returned(t.refusal).before(claimed))
 		})
 	}
-	isLate := isLateBy(0)
-	a.contradictIf(isLateBy(longestNotice), timelyResignation)
+	isLate := isAnyLateBy(0)
+	a.contradictIf(isAnyLateBy(longestNotice), timelyResignation)
 	for _, t := range tenures {
 		// Where two assumptions conflict, either may be the wrong one.
 		servedAfterRestart := t.gaveUp.doneUnder(returnsFollowing).before(t.lastServed)
@@ -87,9 +92,14 @@ func (a *Account) acceptedWriteWhileDeposed(t *tenure) bool {
 	})
 }
 
-// mayBeOldClaim reports whether the event that begins a term may be the claim of a deposed leader. It has no epoch,
-// and nothing shows that its node had given up its last term, or that the leader in between had lost its own. It
-// needs the answer for that leader.
+// mayBeOldClaim reports whether the event that begins a term may be the claim of a deposed leader:
+//
+//	a leads
+//	b leads
+//	a leads    either a has replaced b, or a has never heard of b
+//
+// Epochs tell the two apart. So does an earliest after b's event, or a sign that a had given up its first term, or that
+// b had lost its own. The field mayBeOldClaim must already be set for the term before t.
 func (a *Account) mayBeOldClaim(t *Term) bool {
 	last := t.node.tenureAt(t.Began.Position - 1)
 	old := t.previousOfKey
@@ -98,7 +108,7 @@ func (a *Account) mayBeOldClaim(t *Term) bool {
 		return false
 	}
 	gaveUp := a.done(&last.gaveUp, a.latest(t.Began))
-	onlyRefused := gaveUp == returnsFollowing && last.killed == nil
+	onlyRefused := gaveUp == returnsFollowing && last.killed == nil // see answerWatch.shutdown
 	switch {
 	case a.accepts(gaveUp) && !onlyRefused:
 		return false

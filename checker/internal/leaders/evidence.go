@@ -30,17 +30,18 @@ func (a *Account) speaksOf(t *tenure, word histories.RoleReport) Assumptions {
 	hasEpoch := word.Epoch != histories.Version{}
 	switch {
 	case t.term == nil:
+		// A claim shows the role in any case. A resignation does not show since when a node without a term had it.
 		return provenIf(word.Kind == histories.ClaimReport, fact)
 	case hasEpoch && word.Epoch == t.term.Epoch:
 		return fact
 	case t.resigned() == endOfTime && t.next != nil && t.next.term.earliest.before(a.earliest(word.At)):
 		return unproven // a node may claim the role before its election is recorded
 	case word.Kind == histories.ClaimReport && !word.Repeated:
-		return fact
+		return fact // the event "claims" speaks of the last recorded term by definition
 	case t.isReplaced() && t.node.hasGap(t.term.ReplacedBy.Began.Position, word.At.Position):
-		return unproven
+		return unproven // the word may be about a term that is missing
 	case word.Repeated && !hasEpoch:
-		return allTakeovers
+		return allTakeovers // a second "leads" might also report a new election
 	}
 	return fact
 }

@@ -39,6 +39,8 @@ type answerWatch struct {
 	shutdown *histories.Operation
 }
 
+// sawAnswer notes an operation that succeeded. If only leaders serve it, the node still had the role when the operation
+// was sent. The node's earlier refusals then were not the end of the tenure.
 func (w *answerWatch) sawAnswer(op *histories.Operation, s *service) {
 	t := w.tenure
 	if !slices.Contains(w.serving, s) {
@@ -59,11 +61,13 @@ func (w *answerWatch) sawAnswer(op *histories.Operation, s *service) {
 			t.node.gaps.add(gap{op.Invoked, present.nextOfKey.recordedAt()})
 		}
 	}
-	if proof |= w.inSameTenure(t, op); proof&unproven == 0 {
+	proof |= w.inSameTenure(t, op)
+	showsThisTenure := proof&unproven == 0
+	if showsThisTenure {
 		t.gaveUp.noteNotYet(bound{w.sent(op), proof, evidence})
 		t.refusal = nil // it was only a timeout
 	}
-	if proof&unproven == 0 || w.isLongBeforeNextTerm(op) {
+	if showsThisTenure || w.isLongBeforeNextTerm(op) {
 		w.shutdown = nil
 	}
 }
@@ -74,6 +78,11 @@ func (w *answerWatch) isLongBeforeNextTerm(op *histories.Operation) bool {
 	return next != nil && op.Return < next.Began.Earliest-longestNotice
 }
 
+// sawFailure notes an operation that failed, or whose outcome is unknown. A node may restart by itself, and then no
+// fault is recorded. Its refusals stand in for the kill. Each example follows a takeover from a:
+//
+//	a refuses a leader-only path; stale read at a                        open
+//	a refuses that path and all else that it served; stale read at a     no, by returns-following
 func (w *answerWatch) sawFailure(op *histories.Operation, s *service) {
 	t := w.tenure
 	w.serving = slices.DeleteFunc(w.serving, func(other *service) bool { return other == s })
@@ -96,9 +105,10 @@ func (w *answerWatch) sawFailure(op *histories.Operation, s *service) {
 	// Or it was silent for long, and had resigned when it was next heard.
 	resigned := t.term.Resigned
 	fellSilent := resigned != nil && op.Call-longestLull > max(t.lastServed.time, resigned.Earliest)
-	stillClaims, _ := w.notYet(&t.gaveUp, w.returned(op))
-	isIdle := stillClaims == unproven && t.lastServed.before(w.sent(op))
-	if w.shutdown == nil && isIdle && ((isLeaderOnly && len(w.serving) == 0) || fellSilent) {
+	hadRole, _ := w.notYet(&t.gaveUp, w.returned(op))
+	isIdle := hadRole == unproven && t.lastServed.before(w.sent(op))
+	refusedEverything := isLeaderOnly && len(w.serving) == 0
+	if w.shutdown == nil && isIdle && (refusedEverything || fellSilent) {
 		w.shutdown = op
 	}
 }

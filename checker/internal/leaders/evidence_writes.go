@@ -11,6 +11,12 @@ import (
 
 // noteLaterWrites notes where a node first returns a write of each later leader, and what the node serves once it is
 // assumed to follow.
+//
+// This is the evidence for up-to-date-follows. A node that returns a later leader's write has heard of that leader:
+//
+//	a leads; write 1 at a; b leads; write 2 at b
+//	read 2 at a    a is assumed to follow from here on
+//	read 1 at a    stale, but no deposed leader's
 func (a *Account) noteLaterWrites(n *node) {
 	var newest *Term // that the node has heard of
 	for t, op := range a.operationsOfUnknownRole(n) {
@@ -88,9 +94,9 @@ func (a *Account) termOfWrite(l *leadership, write *histories.Operation) *Term {
 	case t == nil || n == t.node || a.isSystemsOwn(write):
 		return t
 	case write.Node == 0 || n == nil || !a.forwardsWrites():
-		return nil
+		return nil // nothing shows that the write was passed on to the leader
 	case a.firstFault(n, write.Invoked, write.Invoked, func(f *recorded.Fault) bool { return takesOut(f) && f.Hits(n.name) }) != nil:
-		return nil
+		return nil // the node could not reach the leader
 	}
 	return t
 }

@@ -13,6 +13,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A failover has a row for each read path, and one for writes. A row measures from the first write under a later leader
+// to the old leader's last answer. A positive result is an overlap. Any other is a margin: the old leader stopped that
+// long before the write. A margin is given only if clients went on asking, since a node that nobody asks is silent too.
+
 // Failover has the fields of checker.Failover, which explains them.
 type Failover struct {
 	Old, New, Key, Path, FirstWriteUnder  string
@@ -75,13 +79,14 @@ func (a *Account) newFailover(t *Term) *failover {
 		}
 		f.readsFrom -= marginFrom
 	}
-	f.quietUntil = lastBound(&t.replaced).time
+	f.quietUntil = lastNotYet(&t.replaced).time
 	if f.possibleWrite != nil {
 		f.quietUntil = min(f.quietUntil, f.possibleWrite.Return)
 	}
 	return f
 }
 
+// answersLike returns the answers to which an operation belongs: the writes, or the reads of its path.
 func (m *measurement) answersLike(f *failover, op *histories.Operation) *answers {
 	if m.roles.Writes(op) {
 		return &f.writes
@@ -112,7 +117,7 @@ func (f *failover) noteDeposed(m *measurement, op *histories.Operation, at int64
 		list.overlapping++
 	}
 	for _, write := range f.firstWrites {
-		m.Reached = widen(m.Reached, assumes|m.toName(write.proof), at-write.Return)
+		m.Reached = keepLongest(m.Reached, assumes|m.toName(write.proof), at-write.Return)
 	}
 }
 
@@ -130,7 +135,7 @@ func (f *failover) noteOpen(m *measurement, op *histories.Operation, d Doubt) {
 func (m *measurement) followRead(f *failover, t *tenure, read *histories.Operation) {
 	write := cmp.Or(firstWrite(f.firstWrites), f.likelyWrite.Operation)
 	isEarly := read.Invoked < write.Completed
-	if !isEarly && f.paths[read.Path] == nil && !m.tests(f.term, read) {
+	if !isEarly && f.paths[read.Path] == nil && !m.couldCatchOldLeader(f.term, read) {
 		return
 	}
 	list := m.answersLike(f, read)
@@ -216,7 +221,7 @@ func (m *measurement) openOverlap(f *failover, list *answers) *OpenRead {
 		return nil
 	case op == list.open:
 		return m.describe(op, list.doubt, new(words.MS(op.Return-likely.Return)))
-	case likely != first:
+	case likely != first: // the end of the overlap is known, but an earlier write may have begun it
 		return m.describe(op, Doubt{MissingTakeover, f.term}, new(words.MS(list.lastAt-likely.Return)))
 	}
 	return nil

@@ -27,7 +27,8 @@ type provenWrite struct {
 }
 
 // firstWrites returns the first write that is known to be under a later leader, and then each later one that needs
-// fewer assumptions.
+// fewer assumptions. The first gives the longest overlap. But if the overlap from a later one breaks the limit too, the
+// answer need not name the assumptions of the first.
 func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 	if t.ReplacedBy == nil {
 		return nil
@@ -44,6 +45,7 @@ func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 			best = proof
 			found = append(found, provenWrite{write, proof})
 		}
+		// No proof is better than a fact. And once there is some proof, the search ends with the successor's term.
 		if a.toName(best) == fact || (a.accepts(best) && write.Completed > t.ReplacedBy.nextOfKey.recordedAt()) {
 			break
 		}
@@ -75,21 +77,29 @@ func (a *Account) isUnderLaterLeader(t *Term, write *histories.Operation, replac
 	case a.isSystemsOwn(write):
 		return replaced
 	case write.Node == 0:
-		// The old leader may have taken this write. That is likely if it returns the value, and its successor does not.
-		return provenIf(!a.showsNext(t, write) || a.showsNext(t.ReplacedBy, write), replaced|rightfulWrites)
+		// The write names no node, so the old leader may have taken it. Each example follows "a leads; b leads; write 2":
+		//
+		//	read 2 at a                 unproven: only a is seen to have the write
+		//	read 2 at a; read 2 at b    rightful-writes
+		//	read 1 at a                 rightful-writes
+		seemsOldLeaders := a.returnsAtNextRead(t, write) && !a.returnsAtNextRead(t.ReplacedBy, write)
+		return provenIf(!seemsOldLeaders, replaced|rightfulWrites)
 	case lastOf(recordedBy(n.terms, write.Invoked)).isAfter(t):
-		return replaced
+		return replaced // the node is a later leader, even if it has been deposed in turn
 	}
+	// The node had no later term when the write was sent. The write counts unless the node acted on an older term.
 	own := n.tenureAt(write.Invoked)
 	b := a.blameNode(n, write)
 	if b.IsCleared() {
 		return replaced | b.Assumes
 	}
-	return provenIf(b.Deposed == nil && (!own.isReplaced() || !a.seemsToLead(own, write)), replaced|rightfulWrites)
+	seemsDeposed := b.Deposed != nil || (own.isReplaced() && a.seemsToLead(own, write))
+	return provenIf(!seemsDeposed, replaced|rightfulWrites)
 }
 
-// showsNext reports whether the node of a term returned a write when it next read that key, without having resigned.
-func (a *Account) showsNext(t *Term, write *histories.Operation) bool {
+// returnsAtNextRead reports whether the node of a term returned a write at its next read of that key, without having
+// resigned.
+func (a *Account) returnsAtNextRead(t *Term, write *histories.Operation) bool {
 	for _, op := range t.operationsAfter(write.Completed) {
 		for read := range written.Accesses(a.h, op) {
 			for change := range written.Accesses(a.h, write) {
@@ -116,7 +126,7 @@ func (a *Account) likelyWrite(t *Term) provenWrite {
 	if isDated || !a.accepts(allTakeovers) {
 		return provenWrite{possible, fact}
 	}
-	from := lastBound(&t.replaced)
+	from := lastNotYet(&t.replaced)
 	likely := cmp.Or(t.likelyFirstWrite, a.firstWriteElsewhere(t.node, t, from))
 	likely = cmp.Or(a.firstSightingElsewhere(t.node, t, from, likely), likely)
 	if likely != possible {

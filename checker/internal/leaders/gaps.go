@@ -21,8 +21,8 @@ import (
 //	read 1 at a
 //
 // The assumption all-takeovers says that such a term leaves a trace: the writes go on without the recorded leader. A
-// gap runs from a trace to the next recorded term, as positions. Gaps only leave operations open, so a needless one
-// gives no wrong answer.
+// gap is a part of the history in which a term may be missing. It runs from the position of a trace to the position of
+// the next recorded term. Gaps only leave operations open, so a needless one gives no wrong answer.
 type gap struct{ from, to int32 }
 
 // gaps are in order, and there is at most one for each term.
@@ -59,6 +59,8 @@ func (n *node) noMissingTerm(since int32, until instant) Assumptions {
 	if n.hasGap(since, until.position) {
 		return unproven
 	}
+	// Nothing suggests a missing term. That none is missing is a fact only if all terms in between are complete. last
+	// is never nil, since the earliest of the first term is startOfTime.
 	terms := n.of.terms
 	last := lastOf(terms[:sort.Search(len(terms), func(i int) bool { return until.before(terms[i].earliest) })])
 	incomplete := last.incompleteBefore
@@ -75,6 +77,7 @@ func (a *Account) findGaps() {
 	for _, t := range a.terms {
 		a.noteCompleteness(t)
 	}
+	// Where followers pass writes on, writes that move to another node show only that the clients have moved.
 	forwards := slices.ContainsFunc(a.terms, a.provesForwarding)
 	for _, t := range a.terms {
 		if t.previousOfKey == nil {
@@ -90,7 +93,7 @@ func (a *Account) findGaps() {
 	}
 }
 
-// noteCompleteness needs that of the term before.
+// noteCompleteness notes whether a term may be missing after t. It must have been called for the term before t.
 func (a *Account) noteCompleteness(t *Term) {
 	previous := t.previousOfKey
 	// A recorder finds the first leader in office, and has no earliest for it.
@@ -117,8 +120,8 @@ func (t *Term) epochsUntilNext() int64 {
 	return max(0, next-own)
 }
 
-// seemsComplete is like isComplete, and also true if somebody kept asking the nodes. Other traces then count for
-// nothing.
+// seemsComplete is like isComplete, and also true if somebody kept asking the nodes. A term may then still be missing,
+// but only a write that needs another leader counts as its trace.
 func (t *Term) seemsComplete() bool {
 	wasPolled := len(t.claims) >= fewestPolls
 	switch {
@@ -129,6 +132,7 @@ func (t *Term) seemsComplete() bool {
 	case t.nextOfKey != nil:
 		return wasPolled && len(t.nextOfKey.claims) >= fewestPolls
 	}
+	// This is the last term. If its node still claimed it after the last write, no write needs a later leader.
 	last := t.claims[len(t.claims)-1]
 	isSameTerm := wasPolled || (t.Epoch != histories.Version{} && last.Epoch == t.Epoch)
 	return isSameTerm && len(t.node.of.acksBetween(last.At.Position, histories.Open)) == 0
@@ -154,11 +158,19 @@ func (a *Account) isUnexplained(t *Term, write *histories.Operation) bool {
 		return false
 	}
 	own := t.node.of.nodes[name].tenureAt(write.Invoked)
-	isOld := own.isReplaced() && !own.isResumed && len(own.words) > 0
-	return !isOld || own.words[len(own.words)-1].At.Position < write.Invoked
+	isOldLeader := own.isReplaced() && !own.isResumed && len(own.words) > 0
+	speaksAfterwards := isOldLeader && own.words[len(own.words)-1].At.Position >= write.Invoked
+	return !speaksAfterwards
 }
 
-// findGapBefore looks for a leader before the first that is recorded.
+// findGapBefore looks for a leader before the first that is recorded. Writes just before the first event are usual,
+// since clients may start before the recorder has asked who leads. So the verdict says that a leader is missing only if
+//
+//   - a write came more than longestNotice before the event,
+//   - another node acknowledged a write, although followers are not seen to pass writes on, or
+//   - a fault took out another node after the first write, which suggests a failover.
+//
+// Any other early write at another node makes only a gap.
 func (a *Account) findGapBefore(first *Term) {
 	l := first.node.of
 	acks := l.acksBetween(-1, first.Began.Position)
@@ -214,6 +226,8 @@ func (a *Account) findWritesWithoutLeader(t *Term) {
 			return
 		}
 		lastExplained = write.Completed
+		// A recorded leader may have committed this write, so it contradicts nothing. It is still a trace if an epoch
+		// is skipped, or if it came after the leader's trouble and too early to be the recorded successor's.
 		mayBeForOther := isElsewhere || a.forwardsWrites()
 		skipsEpoch := t.epochsUntilNext() > 1 && (mayBeForOther || t.ReplacedBy == nil)
 		isTooEarly := t.nextOfKey == nil || write.Return < t.nextOfKey.Began.Earliest-longestNotice
@@ -233,6 +247,7 @@ func (a *Account) needsOtherLeader(t *Term, write *histories.Operation) bool {
 		return f.Start > t.Began.Position && f.Hits(t.Node) && a.bypassed(f, write)
 	}
 	own := t.node.of.nodes[a.nodeOf(write)].tenureAt(write.Invoked)
+	// A stranger has acknowledged what only leaders acknowledge, but has had no recorded term.
 	isAtStranger := a.writes.declared && own != nil && own.term == nil
 	wasOut := a.hadResigned(t.node, write) || a.firstFault(t.node, write.Invoked, write.Completed, bypassed) != nil
 	return (isAtStranger || wasOut) && a.isUnexplained(t, write)
@@ -260,8 +275,14 @@ func (a *Account) firstTrouble(t *Term) int32 {
 	return first
 }
 
-// findMovedWrites looks for other nodes that took the writes of a term: at all if only leaders do, alone for a
-// while, or from the leader's last write until the next term.
+// findMovedWrites looks for other nodes that took the writes of a term, and gives each such node a gap. One write at
+// another node may have been passed on to the leader:
+//
+//	a leads; write 2 at c; write 3 at a; b leads    no trace
+//	a leads; write 2 at c; b leads                  c may have led between a and b
+//
+// So the writes at a node are a trace only if the history says that only leaders take writes, if the node alone took
+// them for more than longestLull, or if the node began after the leader's last write and another term follows.
 func (a *Account) findMovedWrites(t *Term) {
 	acks := t.acks()
 	withoutLeader := len(acks) // the index from which no write is at the leader
@@ -281,7 +302,9 @@ func (a *Account) findMovedWrites(t *Term) {
 		if _, seen := firstAt[name]; !seen {
 			firstAt[name] = i
 		}
-		if a.writes.declared || write.Return-runStart.Return > longestLull || (t.nextOfKey != nil && firstAt[name] >= withoutLeader) {
+		tookAllForLong := write.Return-runStart.Return > longestLull
+		cameBetweenLeaders := t.nextOfKey != nil && firstAt[name] >= withoutLeader
+		if a.writes.declared || tookAllForLong || cameBetweenLeaders {
 			t.addTrace(&t.node.of.nodes[name].gaps, acks[firstAt[name]])
 		}
 	}

@@ -31,11 +31,11 @@ type Ending uint8
 
 // The endings. With the last two, the leader may have been deposed.
 const (
-	WasDeposed Ending = iota
-	Died
-	HandedOver
-	TakeoverUnknown
-	DeathUnknown
+	WasDeposed      Ending = iota // it went on as leader after the takeover
+	Died                          // it stopped before its followers had fetched the records
+	HandedOver                    // the records were in flight during an ordinary change
+	TakeoverUnknown               // the logs show neither when it was replaced, nor that it was cut off
+	DeathUnknown                  // the logs would not show whether it died
 )
 
 // Ending returns the explanation that fits a term.

@@ -1,7 +1,6 @@
 package leaders
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -32,7 +31,8 @@ type OverlapBound struct {
 	OverlapMS float64     `json:"overlap_ms"`
 }
 
-func widen(bounds []OverlapBound, assumes Assumptions, overlap int64) []OverlapBound {
+// keepLongest adds an overlap to a list that has the longest one for each set of assumptions.
+func keepLongest(bounds []OverlapBound, assumes Assumptions, overlap int64) []OverlapBound {
 	if overlap <= 0 {
 		return bounds
 	}
@@ -77,7 +77,8 @@ func (m *measurement) measureNode(n *node) {
 			f = m.failovers[t.term]
 		}
 		var b Blame
-		if op.Outcome == histories.Happened && m.timed && op.Return >= f.quietUntil && m.serviceOf(op) != nil && !m.isSystemsOwn(op) {
+		mayOverlap := op.Outcome == histories.Happened && m.timed && op.Return >= f.quietUntil
+		if mayOverlap && m.serviceOf(op) != nil && !m.isSystemsOwn(op) {
 			b = m.blameAnswer(n, t, op)
 			m.noteAnswer(n, t, op, b, f.possibleWrite)
 		}
@@ -87,15 +88,18 @@ func (m *measurement) measureNode(n *node) {
 	}
 }
 
-// blameAnswer is like blameNode, and says whether the answer of an operation counts as overlap.
+// blameAnswer says whether the answer of an operation counts as overlap. It corrects blameNode, which asks in which
+// role the node served the operation. An overlap runs to the answer, and the answer may come much later.
 func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
 	b := m.blameNode(n, op)
+	isSurelyCleared := b == Blame{}
 	switch {
-	case b.Deposed == nil && b != (Blame{}) && m.tookEffectInEarlierTenure(n, op):
+	case b.Deposed == nil && !isSurelyCleared && m.tookEffectInEarlierTenure(n, op):
 		return openFor(MissingLeader, nil)
 	case b.Doubt.Missing != "":
 		return m.reconsiderOpen(n, t, op, b)
 	case b.Deposed != nil && m.interruption(n, op) != nil:
+		// The node may have served the operation before the pause or kill, so the answer's time may overstate the overlap.
 		return m.reconsiderOpen(n, t, op, openFor(MissingRole, b.Deposed))
 	case b.IsCleared() && b.Assumes&allTakeovers != 0 && op.Return-op.Call > recorded.Reaction:
 		if missed := m.outdatedBy(n, op); missed != nil { // which may be the only trace of a takeover
@@ -107,22 +111,28 @@ func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) B
 
 // reconsiderOpen looks at what an open operation returned, and when. Most answers are open only because they came
 // between two questions to their node, and are just what a follower would have said.
+//
+// Each example follows "a leads; write 1 at a; b leads; write 2 at b":
+//
+//	read 2 at a    no overlap, by up-to-date-follows
+//	read 1 at a    open, even if the read was sent before the write of 2, and so is not stale
 func (m *measurement) reconsiderOpen(n *node, t *tenure, op *histories.Operation, open Blame) Blame {
 	if t != nil && open.Doubt.term == t.term && t.resigned().before(m.returned(op)) && !m.isDeclared(op) {
 		// The node may have had the role when it served the operation, but not when it answered.
 		answer := *op
 		answer.Call = op.Return
 		answer.Invoked = op.Completed
-		return m.clear(n, t, &answer)
+		return m.tryToClear(n, t, &answer)
 	}
 	isInterrupted := m.interruption(n, op) != nil
 	// A leader that was paused before it was replaced may have served the operation in time.
 	isHeld := isInterrupted && t != nil && t.term != nil && !m.accepts(m.wasReplaced(t, op))
-	_, isWrong := m.wrong[op.Completed]
+	// The read that ends an episode is wrong, so nothing excuses it. Only held-request may still decide it.
+	_, endsEpisode := m.wrong[op.Completed]
 	switch {
-	case isWrong && (isInterrupted || n.name == ""):
+	case endsEpisode && (isInterrupted || n.name == ""):
 		return open
-	case isWrong:
+	case endsEpisode:
 		return m.blameOutdated(n, op, op)
 	case !isHeld && (!m.mayBeHarmless(n, t, op, open.Doubt) || m.outdatedBy(n, op) != nil):
 		return open
@@ -148,15 +158,16 @@ func (a *Account) mayBeHarmless(n *node, t *tenure, op *histories.Operation, d D
 	switch {
 	case a.isDeclared(op) && last != t && !a.accepts(a.wasRightful(last, op)): // it waited through a whole term
 		return false
-	case t == nil || d.term != t.term:
+	case t == nil || d.term != t.term: // the doubt is about a later term, or a missing one
 		return true
 	case t.term != nil && !t.isReplaced():
+		// No successor is recorded. But if only leaders take writes, a trace shows that there was one.
 		return t.term.firstTrace == nil || !a.writes.declared || !a.seemsToLead(t, op)
 	case t.term == nil && op.Return < t.node.of.terms[0].Began.Earliest: // the recorder has only left out the first leader
 		return true
 	case a.seemsToLead(t, op):
 		return false
-	case t.term == nil || t.next.notBegun(a.returned(op)) == unproven:
+	case t.term == nil || t.next.notBegun(a.returned(op)) == unproven: // the node may have led rightfully
 		return true
 	}
 	return !t.term.wasCutOffAt(op) && !a.WasServedIn(t.term, op) && (a.roles.Reads(op) || a.forwardsWrites())
@@ -199,10 +210,12 @@ func (m *measurement) noteAnswer(n *node, t *tenure, op *histories.Operation, b 
 		assumes |= m.failovers[b.Doubt.term].likelyWrite.proof
 	}
 	if assumes = m.toName(assumes); assumes != fact && since != nil {
-		m.Excluded = widen(m.Excluded, assumes, op.Return-since.Return)
+		m.Excluded = keepLongest(m.Excluded, assumes, op.Return-since.Return)
 	}
 }
 
+// noteLateAnswer notes an open operation that belongs to no recorded failover, and keeps the one with the longest
+// overlap. since is as in noteAnswer.
 func (m *measurement) noteLateAnswer(n *node, op, since *histories.Operation, d Doubt) {
 	if d.term != nil {
 		since = m.failovers[d.term].likelyWrite.Operation
@@ -210,12 +223,17 @@ func (m *measurement) noteLateAnswer(n *node, op, since *histories.Operation, d 
 	if since == nil {
 		return
 	}
+	// A read that was fresh when it was sent shows no trace of a takeover before the write that outdated it.
 	if missed := m.outdatedBy(n, op); missed != nil && !missed.Precedes(op) {
-		m.Excluded = widen(m.Excluded, allTakeovers, op.Return-since.Return)
+		m.Excluded = keepLongest(m.Excluded, allTakeovers, op.Return-since.Return)
 		since = missed
 	}
 	overlap := words.MS(op.Return - since.Return)
-	if overlap > *cmp.Or(m.LateAnswer, &OpenRead{OverlapMS: new(0.0)}).OverlapMS {
+	longest := 0.0
+	if m.LateAnswer != nil {
+		longest = *m.LateAnswer.OverlapMS
+	}
+	if overlap > longest {
 		m.LateAnswer = m.describe(op, d, &overlap)
 	}
 }

@@ -48,10 +48,10 @@ func newScopes(h *histories.History, all []histories.Term, ofLeaders bool) *Scop
 		return s
 	}
 	for _, key := range h.Keys {
-		s.ofKey = append(s.ofKey, s.placeKey(key))
+		s.ofKey = append(s.ofKey, s.noteKey(key))
 	}
 	for _, key := range h.Data.StepKeys() {
-		s.ofStepKey = append(s.ofStepKey, s.placeKey(h.Data.Unpack(key)))
+		s.ofStepKey = append(s.ofStepKey, s.noteKey(h.Data.Unpack(key)))
 	}
 	for i := 0; h.HasShards() && i < len(h.Operations); i++ {
 		s.placeInShard(&h.Operations[i])
@@ -67,6 +67,7 @@ func (s *Scopes) placeInShard(op *histories.Operation) {
 	}
 }
 
+// entryOf returns where the table says what leads a key. The key of a step is stored as the complement of its index.
 func (s *Scopes) entryOf(key written.Key) *histories.Value {
 	if key < 0 {
 		return &s.ofStepKey[^key]
@@ -74,8 +75,8 @@ func (s *Scopes) entryOf(key written.Key) *histories.Value {
 	return &s.ofKey[key]
 }
 
-// placeKey returns a key if it has leaders of its own, and otherwise Nil.
-func (s *Scopes) placeKey(key histories.Value) histories.Value {
+// noteKey returns a key if it has leaders of its own, and otherwise Nil. One such key clears ledAreShards.
+func (s *Scopes) noteKey(key histories.Value) histories.Value {
 	if !s.led[key] {
 		return histories.Nil
 	}

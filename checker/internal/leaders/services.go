@@ -65,6 +65,8 @@ func (a *Account) surveyServices(n *node) {
 	}
 }
 
+// surveyFollower notes an operation that was sent to a node without the role. next is the node's next tenure, or nil. A
+// success counts only if it came before that tenure, since the node may otherwise have served it as leader.
 func (a *Account) surveyFollower(n *node, op *histories.Operation, next *tenure) {
 	switch s := a.serviceOf(op); {
 	case s == nil || s.followerServed || s.declared:
@@ -109,6 +111,7 @@ func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumpti
 	// No follower was asked. But a node that is cut off cannot have heard of its successor. If it serves this as a
 	// follower later, it may have done so all along, as etcd does. That is not so if it stopped while it was cut
 	// off, as ZooKeeper does.
-	mayNeedNoRole := s.servedWhenUpToDate && !(isCutOff && hasFailed && failed < t.term.Fault.Stop)
+	stoppedWhileCutOff := isCutOff && hasFailed && failed < t.term.Fault.Stop
+	mayNeedNoRole := s.servedWhenUpToDate && !stoppedWhileCutOff
 	return provenIf(isCutOff && !s.servedAfterRestart && !mayNeedNoRole, leaderOnly), CutOff
 }

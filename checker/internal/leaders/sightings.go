@@ -25,7 +25,7 @@ import (
 
 func (a *Account) fileSightings() {
 	a.sightedBy = map[*histories.Operation]*histories.Operation{}
-	a.sighters = map[*histories.Operation]int32{}
+	a.unacknowledgedUntil = map[*histories.Operation]int32{}
 	for key, s := range a.values.Sightings {
 		if len(s.Writes) == 1 {
 			write := s.Writes[0].Operation
@@ -35,7 +35,7 @@ func (a *Account) fileSightings() {
 		for _, write := range s.Writes {
 			acknowledged = min(acknowledged, write.Completed)
 		}
-		a.sighters[s.Read] = max(a.sighters[s.Read], acknowledged)
+		a.unacknowledgedUntil[s.Read] = max(a.unacknowledgedUntil[s.Read], acknowledged)
 		l := a.leaderships[cmp.Or(a.h.ShardOf(s.Writes[0].Operation), a.Scopes.LedKeyFor(key))]
 		isForeign := func(write written.Entry) bool { return l.nodes[a.nodeOf(write.Operation)] == nil }
 		if l != nil && !slices.ContainsFunc(s.Writes, isForeign) {
@@ -111,7 +111,7 @@ func (a *Account) tookEffectAfter(t *Term, write *histories.Operation) Assumptio
 // MayBeStaleByOtherPath reports whether it takes a sighting on another path to see that a read was stale. The check of
 // its own path overlooks that, since it would put the unacknowledged write later.
 func (a *Account) MayBeStaleByOtherPath(read *histories.Operation) bool {
-	if len(a.sighters) == 0 || len(a.paths) < 2 {
+	if len(a.unacknowledgedUntil) == 0 || len(a.paths) < 2 {
 		return false
 	}
 	for access := range written.Accesses(a.h, read) {
@@ -119,7 +119,7 @@ func (a *Account) MayBeStaleByOtherPath(read *histories.Operation) bool {
 		if missed == nil || !missed.Precedes(read) {
 			continue
 		}
-		if missed.Path != read.Path && a.sighters[missed] > read.Invoked {
+		if missed.Path != read.Path && a.unacknowledgedUntil[missed] > read.Invoked {
 			return true
 		}
 		// The sighting may also be all that shows the read's own value to be the older one.

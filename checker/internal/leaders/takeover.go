@@ -43,6 +43,9 @@ func (a *Account) mayHaveBegun(t *Term, op *histories.Operation) bool {
 	return from.before(a.returned(op))
 }
 
+// likelyEarliest returns the instant after which a term began if takeovers leave traces. If neither earliest nor a fault
+// bounds the takeover, it came at most longestNotice before its event, unless the node was seen with the role or a write
+// may have been the node's before then.
 func (a *Account) likelyEarliest(t *Term) instant {
 	from, isBounded := a.electionBegan(t)
 	if isBounded {
@@ -55,6 +58,8 @@ func (a *Account) likelyEarliest(t *Term) instant {
 	return later(from, likely)
 }
 
+// boundFromBelow notes until when the node of a term had not been replaced. As a fact, that is until the successor's
+// earliest. Under all-takeovers, it is until the first sign of any successor: its event, its role or a write.
 func (a *Account) boundFromBelow(t *Term) {
 	t.rightfulUntil = endOfTime
 	likely := endOfTime
@@ -64,9 +69,9 @@ func (a *Account) boundFromBelow(t *Term) {
 		likely = earlier(next.seenInRole, a.instant(next.Began.Latest, next.Began.Position))
 	} else if next := t.nextOfKey; next != nil {
 		t.rightfulUntil = next.rightfulUntil
-		likely = lastBound(&next.replaced)
+		likely = lastNotYet(&next.replaced)
 	}
-	if !t.isComplete {
+	if !t.isComplete { // a term that is missing may have replaced this one at once
 		t.rightfulUntil = t.earliest
 	}
 	if trace := t.firstTrace; trace != nil {
@@ -89,21 +94,24 @@ func (a *Account) firstUnnoticedWrite(t *Term) (first *histories.Operation) {
 	from, isBounded := a.electionBegan(next)
 	since := next.Began.Latest
 	for _, write := range slices.Backward(t.acks()) {
-		mayBeEarlier := a.returned(write).before(next.seenInRole)
+		precedesRole := a.returned(write).before(next.seenInRole)
+		// The old leader may have committed a write just before it felt the fault.
 		wasInFlight := a.timed && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction
 		switch {
-		case a.returned(write).before(from) || (mayBeEarlier && wasInFlight):
+		case a.returned(write).before(from) || (precedesRole && wasInFlight):
 			return first
 		case a.nodeOf(write) != t.Node:
 			first = write
 			since = write.Return
-		case mayBeEarlier && !isBounded && write.Return < since-longestLull:
+		case precedesRole && !isBounded && write.Return < since-longestLull:
 			return first
 		}
 	}
 	return first
 }
 
+// boundFromAbove notes by when the node of a term had been replaced: by the successor's event as a fact, and by any
+// earlier write that shows the takeover.
 func (a *Account) boundFromAbove(t *Term) {
 	next := t.ReplacedBy
 	t.replaced.noteDone(a.latest(next.Began), fact)
@@ -119,12 +127,19 @@ func (a *Account) boundFromAbove(t *Term) {
 
 // showsTakeover proves that a term was over when another node acknowledged a write, although the successor was not
 // yet recorded.
+//
+// Something must rule out that the write was passed on to the old leader. Each example follows "a leads", and the write
+// lies between the earliest of "b leads" and the event:
+//
+//	a is cut off; write 2 at b                 isolation
+//	write 2 at b                               leader-only
+//	c has passed a write on; write 2 at b      unproven: b may have done the same
 func (a *Account) showsTakeover(t *Term, write *histories.Operation) Assumptions {
 	next := t.ReplacedBy
 	isAtSuccessor := a.nodeOf(write) == next.Node
 	proof := unproven
 	switch {
-	case !next.dated:
+	case !next.dated: // only the fault bounds the takeover, so the whole write must lie within the fault
 		isFaultKnown := t.wasTakenOut() && t.Fault.Stop != histories.Open
 		proof = provenIf(isFaultKnown && write.Node != 0 && a.bypassed(t.Fault, write), isolation)
 	case t.Fault != nil: // the write may have waited for the election
@@ -132,6 +147,8 @@ func (a *Account) showsTakeover(t *Term, write *histories.Operation) Assumptions
 	case isAtSuccessor && !a.forwardsWrites():
 		proof = leaderOnly
 	}
+	// If only leaders take writes, the successor had the role. It had none left from an earlier term, so the role is
+	// from this takeover, unless a term is missing.
 	if isAtSuccessor && a.writes.declared && a.hadResigned(next.node, write) {
 		return a.either(proof, a.noRoleFromMissingTerm(next.node, next.node.tenureAt(write.Invoked), write))
 	}

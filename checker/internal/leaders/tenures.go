@@ -34,13 +34,13 @@ type tenure struct {
 	vouchedUntil int32
 	// undatedResignation is the resignation, if it has no earliest and may be timely.
 	undatedResignation *histories.Moment
-	// killed is the first kill that may have ended the tenure, or nil. lastServed is when the node last answered
-	// before it resigned.
-	killed     *recorded.Fault
+	// killed is the first kill that may have ended the tenure, or nil.
+	killed *recorded.Fault
+	// lastServed is when the node last answered before it resigned.
 	lastServed instant
-	// firstFailure has, for each service, the position at which it first failed after the trouble began.
+	// firstFailure has, for each service, the position of the first request that failed after term.Fault began.
 	firstFailure map[*service]int32
-	// refusal is the first of what only leaders serve, since the node last served any such thing. It may be nil.
+	// refusal is the first leader-only request that the node refused after the last one that it served, or nil.
 	refusal *histories.Operation
 }
 
@@ -90,9 +90,11 @@ func (n *node) addWord(r histories.RoleReport) {
 }
 
 func (a *Account) addResignation(n *node, r histories.RoleReport) {
-	if kill := a.killAt(n, r.At.Position); kill != nil && kill.Traits.Any(histories.Kills) && kill.Stop != histories.Open &&
-		r.At.Latest < healingFrom(kill) {
+	kill := a.killAt(n, r.At.Position)
+	isRestartRecorded := kill != nil && kill.Traits.Any(histories.Kills) && kill.Stop != histories.Open
+	if isRestartRecorded && r.At.Latest < healingFrom(kill) {
 		// A dead node says nothing. The recorder has only found it dead, and it may come back with the role.
+		// The event's earliest still shows until when the node had the role.
 		if r.Dated {
 			n.addWord(r)
 		}
@@ -141,12 +143,15 @@ func (a *Account) resume(n *node, from, to instant) {
 			return
 		}
 	}
+	// No recorded term explains the role, so a tenure begins without a takeover.
 	t := &tenure{isResumed: true, resumedAfter: startOfTime, resumedBy: to, begun: to.position}
 	if from != startOfTime {
 		t.begun = from.position
 	}
 	if last := lastOf(n.tenures); last != nil {
 		t.resumedAfter = last.resigned()
+		// If the node was killed since it resigned, the restart is taken to have brought the role back. The node was a
+		// follower until the kill, and this system's nodes do not always come back as followers.
 		kills := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned().position }
 		if kill := a.firstFault(n, last.resigned().position, t.begun, kills); kill != nil {
 			t.resumedAfter = a.instant(kill.From, kill.Start)

@@ -16,7 +16,8 @@ type Term struct {
 	// Fault is the one that cost the node the lead, if any.
 	Fault *recorded.Fault
 
-	node                                 *node
+	node *node
+	// These are the neighbours among the terms of the leadership, and among those of the node. Each may be nil.
 	previousOfKey, nextOfKey, nextOfNode *Term
 
 	// dated is set if the event has the field earliest. The takeover came after earliest as a fact, and after
@@ -97,10 +98,13 @@ func (a *Account) earliestTakeover(t *Term) instant {
 	}
 	isDated := t.dated && a.timed
 	earliest := a.instant(previous.Began.Latest, previous.Began.Position)
+	// Without earliest, takeovers are taken to be recorded before the next one happens. A dated takeover may have come
+	// before the previous event, since one poll may notice both.
 	if isDated {
 		earliest = later(previous.earliest, a.earliest(t.Began))
 	}
-	// A claim after earliest may already be about this term.
+	// The takeover also came after the node's last event. But if the takeover is dated, only a resignation narrows it:
+	// a claim after earliest may already be about this term.
 	if own := t.node.reports; len(own) > 0 && (!isDated || own[len(own)-1].Kind == histories.ResignationReport) {
 		last := own[len(own)-1].At
 		earliest = later(earliest, a.instant(last.Latest, last.Position))

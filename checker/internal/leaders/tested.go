@@ -63,7 +63,7 @@ func (a *Account) testsOf(t *Term, firstWrite *histories.Operation) map[int16]re
 	}
 	asked := map[int16]readCounts{}
 	for _, op := range t.operationsAfter(firstWrite.Completed) {
-		if !a.roles.Reads(op) || !a.tests(t, op) {
+		if !a.roles.Reads(op) || !a.couldCatchOldLeader(t, op) {
 			continue
 		}
 		counts := asked[op.Path]
@@ -76,10 +76,10 @@ func (a *Account) testsOf(t *Term, firstWrite *histories.Operation) map[int16]re
 	return asked
 }
 
-// tests reports whether a read could have caught an old leader. It could if the node still had the role, or had
+// couldCatchOldLeader reports whether a read tested an old leader. It did if the node still had the role, or had
 // had no time to hear of its successor. A refusal then is the right answer, unless the node was dead.
-func (a *Account) tests(term *Term, read *histories.Operation) bool {
-	within := func(position int32, at int64) bool {
+func (a *Account) couldCatchOldLeader(term *Term, read *histories.Operation) bool {
+	sentBy := func(position int32, at int64) bool {
 		return read.Invoked < position || (at != histories.UnknownTime && read.Call-recorded.Reaction < at)
 	}
 	t := term.node.tenureAt(read.Invoked)
@@ -91,13 +91,13 @@ func (a *Account) tests(term *Term, read *histories.Operation) bool {
 	case a.accepts(hadRole):
 		return true
 	case isAnswered && a.inSameTenure(t, read)&unproven != 0 && t.next.notBegun(a.returned(read)) == unproven:
-		return false
+		return false // the node may have answered in its next tenure
 	case t.killed != nil && t.killed.Start < read.Invoked && a.accepts(a.done(&t.gaveUp, a.sent(read))):
-		return false
-	case term.Fault != nil && within(term.Fault.Stop, term.Fault.To):
-		return true
+		return false // the node had come back as a follower
+	case term.Fault != nil && sentBy(term.Fault.Stop, term.Fault.To):
+		return true // the fault may have kept the news from the node
 	case term.Resigned != nil:
 		return read.Invoked < term.Resigned.Position
 	}
-	return within(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)
+	return sentBy(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)
 }

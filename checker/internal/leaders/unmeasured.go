@@ -12,11 +12,13 @@ func (a *Account) Unmeasured(measured []bool) (open *OpenRead, cleared Assumptio
 	var doubt Doubt
 	for i := range a.h.Operations {
 		op := &a.h.Operations[i]
-		if (measured[op.Path] && !a.MayBeStaleByOtherPath(op)) || op.Outcome != histories.Happened || !a.roles.Observes(op) {
+		isMeasured := measured[op.Path] && !a.MayBeStaleByOtherPath(op)
+		if isMeasured || op.Outcome != histories.Happened || !a.roles.Observes(op) {
 			continue
 		}
-		b := a.Blame(op, op)
-		if (b.IsCleared() && b.Assumes&^cleared == fact) || !a.values.AnyMayBeStale(op) {
+		b := a.Blame(op, op) // what the read missed is not known, so the read stands in for it
+		addsNothing := b.IsCleared() && b.Assumes&^cleared == fact
+		if addsNothing || !a.values.AnyMayBeStale(op) {
 			continue
 		}
 		if b.IsCleared() {
@@ -29,7 +31,7 @@ func (a *Account) Unmeasured(measured []bool) (open *OpenRead, cleared Assumptio
 	if last == nil {
 		return nil, cleared
 	}
-	if doubt.Missing == "" {
+	if doubt.Missing == "" { // the read was a deposed leader's, and only its staleness is open
 		return a.describe(last, Doubt{Missing: MissingStaleness}, nil), cleared
 	}
 	return a.Describe(last, doubt), cleared
