@@ -29,23 +29,23 @@ type Onset struct {
 	// nodes went wrong between good and bad. An empty name stands for any node.
 	nodes     []string
 	good, bad int32
-	// Sources are the nodes from which they get their data, such as the leader. These were still
-	// well at fed.
-	Sources []string
-	fed     int32
-	// posted is from when a lost or late message counts. It is recorded when it is sent, and only its
+	// Sources are the nodes from which they get their data, such as the leader. A fault of a source counts from
+	// sourcesGood on.
+	Sources     []string
+	sourcesGood int32
+	// messagesFrom is from when a lost or late message counts. It is recorded when it is sent, and only its
 	// arrival has to lie between the two observations.
-	posted int32
+	messagesFrom int32
 }
 
 // Between returns the onset at some nodes between two positions.
 func Between(good, bad int32, nodes ...string) Onset {
-	return Onset{nodes: nodes, good: good, bad: bad, fed: good, posted: good}
+	return Onset{nodes: nodes, good: good, bad: bad, sourcesGood: good, messagesFrom: good}
 }
 
 // Candidates returns the faults that may be the cause, in the order in which they began.
 func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
-	from := min(o.good, o.fed, o.posted)
+	from := min(o.good, o.sourcesGood, o.messagesFrom)
 	first := sort.Search(len(faults), func(k int) bool { return faults[k].Reach > from })
 	for k := first; k < len(faults) && faults[k].Start < o.bad; k++ {
 		if f := &faults[k]; f.Acted() && o.touchedBy(f) {
@@ -61,9 +61,9 @@ func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 func (o *Onset) touchedBy(f *recorded.Fault) bool {
 	good := o.good
 	if f.OfMessage() {
-		good = o.posted
+		good = o.messagesFrom
 	} else if !f.Lasts() {
-		good = min(good, o.fed) // it acts afterwards, on the write that is missed
+		good = min(good, o.sourcesGood) // it acts afterwards, on the write that is missed
 	}
 	switch {
 	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):
@@ -73,7 +73,7 @@ func (o *Onset) touchedBy(f *recorded.Fault) bool {
 	case slices.ContainsFunc(o.nodes, f.Hits):
 		return f.Overlaps(good, o.bad)
 	}
-	return f.Overlaps(o.fed, o.bad) && slices.ContainsFunc(o.Sources, f.Hits)
+	return f.Overlaps(o.sourcesGood, o.bad) && slices.ContainsFunc(o.Sources, f.Hits)
 }
 
 // dependsOnLink reports whether a message between two nodes is of concern. What a leader sends to one
@@ -85,7 +85,7 @@ func (o *Onset) dependsOnLink(from, to string) bool {
 // termsByKey lists the terms of each key, and under Nil those of the cluster, in order.
 type termsByKey map[histories.Value][]histories.Term
 
-func newLeadership(h *histories.History) termsByKey {
+func newTermsByKey(h *histories.History) termsByKey {
 	l := termsByKey{}
 	for _, t := range h.Terms() {
 		l[t.Key] = append(l[t.Key], t)

@@ -27,7 +27,7 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
 	first := &ops[proof[0]]
 	switch {
-	case len(proof) == 1:
+	case len(proof) == 1: // the operation is wrong by itself, so the one before it is the last good observation
 		first = previousAtNode(h, proof[0])
 	case len(proof) > 2 && (first.F == histories.Write || first.F == histories.CAS) && first.Precedes(&ops[proof[1]]):
 		// It only set the value that the others began with.
@@ -48,9 +48,10 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 			o.nodes = append(o.nodes, h.Nodes[op.Node])
 		}
 	}
+	// The last operation counts even if it names no node. Its empty name then makes a fault of any node a candidate.
 	last := &ops[proof[len(proof)-1]]
 	o.nodes = append(o.nodes, h.Nodes[last.Node])
-	o.Sources = newLeadership(h).leadersDuring(h.Keys[last.Key], o.good, o.bad)
+	o.Sources = newTermsByKey(h).leadersDuring(h.Keys[last.Key], o.good, o.bad)
 	return o
 }
 
@@ -74,9 +75,13 @@ type LostElement struct {
 	LastPresent, LastAbsent int32
 }
 
-// OnsetOfLoss returns the onset of the loss of an element. The last good observation is the last read that
-// had it, unless that node was cut off, and else its add. The first bad one is the next read at one of
-// these nodes or at the leader. Any other node may only lag.
+// OnsetOfLoss returns the onset of the loss of an element.
+//
+// The last good observation is the last read that had the element. If there is none, or its node was cut off, the add
+// counts instead: a node that is cut off may go on showing what the others have already lost.
+//
+// The first bad observation is the next read at a node that had the element, or at the leader. Any other node may only
+// lag, so its read counts only after episodeGap.
 func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) Onset {
 	ops := h.Operations
 	seen := max(e.Known, e.LastPresent)
@@ -87,7 +92,7 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 		had = append(had, h.Nodes[good.Node])
 	}
 	key := h.Keys[good.Key]
-	leaders := newLeadership(h)
+	terms := newTermsByKey(h)
 	bad := &ops[e.LastAbsent]
 	for i := seen; i < e.LastAbsent; i++ {
 		op := &ops[i]
@@ -95,13 +100,14 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 			continue
 		}
 		node := h.Nodes[op.Node]
-		if (node != "" && slices.Contains(had, node)) || slices.Contains(leaders.leadersDuring(key, op.Invoked, op.Invoked), node) ||
-			order.Lag(h, seen, i) > episodeGap {
+		hadElement := node != "" && slices.Contains(had, node)
+		isLeader := slices.Contains(terms.leadersDuring(key, op.Invoked, op.Invoked), node)
+		if hadElement || isLeader || order.Lag(h, seen, i) > episodeGap {
 			bad = op
 			break
 		}
 	}
 	o := Between(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
-	o.Sources = leaders.leadersDuring(key, o.good, o.bad)
+	o.Sources = terms.leadersDuring(key, o.good, o.bad)
 	return o
 }

@@ -19,7 +19,10 @@ func possibleCauses(term *leaders.Term, h *histories.History, faults []recorded.
 		o := Between(good, takeover.Position, term.Node)
 		found := o.Candidates(faults)
 		return slices.DeleteFunc(slices.Clone(found), func(f *recorded.Fault) bool {
-			return f.To < term.ReplacedBy.Began.Earliest-leaders.LongestElection || slices.ContainsFunc(found, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
+			if f.To < term.ReplacedBy.Began.Earliest-leaders.LongestElection {
+				return true // the node was seen to lead long after this fault
+			}
+			return slices.ContainsFunc(found, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
 		})
 	}
 	if found := since(lastWrite(term, h, takeover.Position)); len(found) > 0 {
@@ -28,8 +31,12 @@ func possibleCauses(term *leaders.Term, h *histories.History, faults []recorded.
 	return since(term.Began.Position)
 }
 
-// wasTooShort reports whether a fault was too short to cost the node the lead: it was still seen to lead
+// wasTooShort reports whether a fault was too short to cost the node the lead: the node was still seen to lead
 // after a later fault had kept it away for longer. A kill is never too short.
+//
+//	2.0 s  a is paused for 100 ms    too short
+//	2.2 s  a is cut off
+//	2.8 s  a is last seen to lead    so 600 ms away did not cost it the lead
 func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 	away := min(later.To, term.ReplacedBy.Began.Earliest) - later.From
 	return f.Lasts() && !f.Kills() && f.Stop < later.Start && later.Verb() != "" && later.Hits(term.Node) && away > f.To-f.From
@@ -46,8 +53,12 @@ func lastWrite(term *leaders.Term, h *histories.History, before int32) int32 {
 		if op.Invoked < term.Began.Position || op.Call < led-leaders.LongestElection {
 			break
 		}
-		if order.Writes(op) && op.Outcome == histories.Happened && op.Completed < before &&
-			(op.Return < led || h.Nodes[op.Node] == term.Node) && (term.Key.IsNil() || term.Key == h.Keys[op.Key]) {
+		isAcknowledged := order.Writes(op) && op.Outcome == histories.Happened && op.Completed < before
+		if !isAcknowledged {
+			continue
+		}
+		isByNode := op.Return < led || h.Nodes[op.Node] == term.Node
+		if isByNode && (term.Key.IsNil() || term.Key == h.Keys[op.Key]) {
 			return op.Invoked
 		}
 	}

@@ -1,6 +1,11 @@
 // Package incident describes what happened around the wrong reads of a history: which node gave them when, and which
 // faults may be the cause. A mistake here never changes whether a promise was kept.
 //
+// A read is wrong if it is stale or contradictory. A stale read missed a write that was known before the read began. A
+// contradictory read shows more than lag: no single order explains it, or it is still stale after the system has
+// settled. In a setback, a node or a client goes back from a newer value to an older one. An episode is a group of wrong
+// reads that are told as one story, and its candidates are the faults that may be its cause.
+//
 // It works in steps. [Cluster.WrongReads] finds the origin of each wrong read (origins.go). [Cluster.Periods] groups
 // the reads. It asks package leaders whether a deposed leader served them, and looks for writes that a successor never
 // got (stranded.go). [Cluster.Tell] adds the causes (cause.go) and the text.

@@ -21,15 +21,15 @@ type origin struct {
 	slight bool
 	// contradicts is set if it is more than lag: the node went back, never caught up, or fits no order.
 	contradicts bool
-	// over is set once the node has caught up.
-	over bool
+	// caughtUp is set once the node has caught up.
+	caughtUp bool
 }
 
 // registerAnswers is what one node has answered about one register, over one path.
 type registerAnswers struct {
 	// Two reads, of which older ended before last began.
 	last, older observedRead
-	// lag is the greatest without a candidate since the answer last changed.
+	// lag is the greatest lag that no fault explains, since the answer last changed.
 	lag int64
 }
 
@@ -46,12 +46,12 @@ type keyAndClient struct{ key, client int32 }
 // nodeAnswers is how one node answers over one path.
 type nodeAnswers struct {
 	registers map[keyAndClient]*registerAnswers
-	// well has the positions at which the reads began that were right, or only slightly stale.
-	well []int32
-	// fed is a position after which the node has received a write.
-	fed int32
-	// usual is the greatest lag from which the node has recovered, and which no fault explains.
-	usual int64
+	// goodReads has the positions at which the reads began that were right, or only slightly stale.
+	goodReads []int32
+	// receivedAfter is a position after which the node has received a write.
+	receivedAfter int32
+	// usualLag is the greatest lag from which the node has recovered, and which no fault explains.
+	usualLag int64
 }
 
 // originFinder finds the origins of the wrong reads of a history, in one pass.
@@ -76,7 +76,7 @@ func (c *Cluster) traceOrigins(wrong []WrongRead) {
 	}
 	h := c.History
 	q := &originFinder{
-		h: h, index: c.Index, faults: c.Faults, leaders: newLeadership(h), registers: c.OfRegisters,
+		h: h, index: c.Index, faults: c.Faults, leaders: newTermsByKey(h), registers: c.OfRegisters,
 		messages: slices.ContainsFunc(c.Faults, func(f recorded.Fault) bool { return f.OfMessage() }),
 		answers:  make([]*nodeAnswers, len(h.Nodes)*len(h.Paths)),
 	}
@@ -128,8 +128,8 @@ func (t *registerAnswers) addRead(s observedRead, node *nodeAnswers) {
 		return
 	}
 	if t.last.Operation != nil && t.last.Result != s.Result {
-		node.fed = max(node.fed, t.last.Invoked)
-		node.usual = max(node.usual, t.lag)
+		node.receivedAfter = max(node.receivedAfter, t.last.Invoked)
+		node.usualLag = max(node.usualLag, t.lag)
 		t.lag = 0
 	}
 	t.older = t.last
@@ -138,17 +138,23 @@ func (t *registerAnswers) addRead(s observedRead, node *nodeAnswers) {
 
 func (q *originFinder) sawRight(read *histories.Operation) {
 	node := q.answers[q.nodeAndPathIndex(read)]
-	node.well = append(node.well, read.Invoked)
+	node.goodReads = append(node.goodReads, read.Invoked)
 	if !q.registers {
 		return
 	}
 	t := node.answersAbout(read, read.Key)
 	if o := t.lastReadBefore(read).origin; o != nil {
-		o.over = true
+		o.caughtUp = true
 	}
 	t.addRead(observedRead{Operation: read}, node)
 }
 
+// sawWrong sets the origin of a wrong read. The read shares the origin of the node's last read if it shows the same
+// trouble, since a fault that began after the node was wrong cannot be the cause. But healthy followers lag a little, so
+// slight lag does not rule out a later fault. Each example follows "write 1 at a; write 2 at a":
+//
+//	read 1 at b, 500 ms later; b is paused; read 1 at b    one origin, without a candidate
+//	read 1 at b, 50 ms later; b is paused; read 1 at b     the pause is a candidate for the second read
 func (q *originFinder) sawWrong(r *WrongRead) {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
@@ -159,34 +165,35 @@ func (q *originFinder) sawWrong(r *WrongRead) {
 	}
 	t := node.answersAbout(read, key)
 	last := t.lastReadBefore(read)
-	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(recorded.Reaction, 2*node.usual)
-	same := last.origin != nil && last.Result == read.Result
+	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(recorded.Reaction, 2*node.usualLag)
+	sameWrongValue := last.origin != nil && last.Result == read.Result
 	switch {
-	case !r.stale && last.origin != nil && last.origin.from != nil && !same:
+	case !r.stale && last.origin != nil && last.origin.from != nil && !sameWrongValue:
 		// A proof may end with the read that shows the newer value again.
 		r.origin = last.origin
 		q.sawRight(read)
 		return
 	case q.wentBack(last, r):
-		r.origin = &origin{first: read, from: last.Operation, candidates: q.ofSetback(r, last.Operation)}
-	case last.origin != nil && !last.origin.slight && (same || (!slight && missed.Precedes(last.Operation))):
+		r.origin = &origin{first: read, from: last.Operation, candidates: q.causesOfSetback(r, last.Operation)}
+	case last.origin != nil && !last.origin.slight && (sameWrongValue || (!slight && missed.Precedes(last.Operation))):
 		r.origin = last.origin // it lacked that write then already
 	default:
 		// Slight lag is no bad observation yet, so a fault that began after it still counts.
-		candidates := q.ofLag(r, last, node, !slight && !same)
+		candidates := q.causesOfLag(r, last, node, !slight && !sameWrongValue)
 		r.origin = last.origin
-		if !same || !slices.Equal(candidates, last.origin.candidates) {
+		if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
 			r.origin = &origin{first: read, candidates: candidates}
 		}
 		r.origin.slight = slight
-		if last.origin != nil && !same {
-			last.origin.over = true
+		if last.origin != nil && !sameWrongValue {
+			last.origin.caughtUp = true
 		}
 	}
 	r.origin.contradicts = r.origin.contradicts || r.contradictory || r.origin.from != nil
 	if r.origin.slight {
-		node.well = append(node.well, read.Invoked)
+		node.goodReads = append(node.goodReads, read.Invoked)
 	}
+	// Twice the usual lag is slight, so this limit keeps slight lag within episodeGap.
 	if len(r.origin.candidates) == 0 && r.Lag <= episodeGap/2 {
 		t.lag = max(t.lag, r.Lag)
 	}
@@ -200,16 +207,17 @@ func (q *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 	switch {
 	case !q.registers || last.Operation == nil || last.Result == read.Result:
 		return false
-	case !r.stale:
+	case !r.stale: // the read is contradictory, and has no missed write by which to compare
 		return true
-	case last.origin != nil:
+	case last.origin != nil: // both reads are wrong, and the one that missed the earlier write has the older value
 		return missed.Completed < last.missed.Completed && last.missed != last.Operation
 	}
+	// The last read was right, so it had whatever was known before it.
 	return missed.Precedes(last.Operation) || missed == last.Operation || (r.contradictory && missed.Completed < last.Completed)
 }
 
-// ofSetback returns the candidates for a node that went back from the value of another read.
-func (q *originFinder) ofSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
+// causesOfSetback returns the candidates for a node that went back from the value of another read.
+func (q *originFinder) causesOfSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	good := from.Invoked
@@ -225,7 +233,7 @@ func (q *originFinder) ofSetback(r *WrongRead, from *histories.Operation) []*rec
 	if old, takeover := q.leaders.previousLeader(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
 		o.Sources = append(o.Sources, old) // the value that is gone was written under it
 	}
-	o.posted = min(good, q.earliestLateMessage(r))
+	o.messagesFrom = min(good, q.earliestLateMessage(r))
 	return o.Candidates(q.faults)
 }
 
@@ -241,27 +249,27 @@ func (q *originFinder) earliestLateMessage(r *WrongRead) int32 {
 	return -1
 }
 
-// ofLag returns the candidates for a node that has just been seen to miss a write. last is its read
+// causesOfLag returns the candidates for a node that has just been seen to miss a write. last is its read
 // of that register before. unwatched is set if nobody has asked it for a while, so that it may also have
 // had the write, and gone back.
 //
 // A right answer shows that the node was well if it is about that register, or came before the write.
 // A later one about another register does not, since that may not have changed. The wrong answer shows
 // something too: the node still got the value that it returned.
-func (q *originFinder) ofLag(r *WrongRead, last observedRead, node *nodeAnswers, unwatched bool) []*recorded.Fault {
+func (q *originFinder) causesOfLag(r *WrongRead, last observedRead, node *nodeAnswers, unwatched bool) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	o := Between(-1, read.Completed, q.h.Nodes[read.Node])
-	if n, _ := slices.BinarySearch(node.well, missed.Invoked); n > 0 {
-		o.good = node.well[n-1]
+	if n, _ := slices.BinarySearch(node.goodReads, missed.Invoked); n > 0 {
+		o.good = node.goodReads[n-1]
 	}
 	if last.Operation != nil && last.origin == nil {
 		o.good = max(o.good, last.Invoked)
 	}
-	o.fed = missed.Invoked
-	o.posted = missed.Invoked
+	o.sourcesGood = missed.Invoked
+	o.messagesFrom = missed.Invoked
 	if unwatched {
-		o.posted = min(o.posted, q.earliestLateMessage(r))
+		o.messagesFrom = min(o.messagesFrom, q.earliestLateMessage(r))
 	}
 	o.Sources = q.sourcesOfWrite(r)
 	if old := q.stillFollowed(r, node); old != "" {
@@ -313,17 +321,17 @@ func (q *originFinder) sourcesOfWrite(r *WrongRead) []string {
 func (q *originFinder) stillFollowed(r *WrongRead, node *nodeAnswers) string {
 	read := &q.h.Operations[r.Op]
 	old, takeover := q.leaders.previousLeader(q.h.Keys[read.Key], q.h.Operations[r.Missed].Invoked)
-	if old == "" || !q.registers || node.fed > takeover || q.writeOf(read, r.Missed, takeover) != nil {
+	if old == "" || !q.registers || node.receivedAfter > takeover || q.writeOf(read, r.Missed, takeover) != nil {
 		return ""
 	}
 	return old
 }
 
-// writeOf returns the last write of the value that a read returned. It looks back from an operation to a position, and
-// returns nil if there is no such write.
-func (q *originFinder) writeOf(read *histories.Operation, from, limit int32) *histories.Operation {
-	write := q.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, q.h.Operations[from].Invoked)
-	if write == nil || write.Invoked <= limit {
+// writeOf returns the last write of the value that a read returned, or nil. It looks back from the operation with the
+// index fromOp, and only at writes that began after a position.
+func (q *originFinder) writeOf(read *histories.Operation, fromOp, afterPosition int32) *histories.Operation {
+	write := q.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, q.h.Operations[fromOp].Invoked)
+	if write == nil || write.Invoked <= afterPosition {
 		return nil
 	}
 	return write

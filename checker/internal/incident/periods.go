@@ -25,29 +25,35 @@ type Period struct {
 	Stalest       order.StaleRead
 	Contradictory []int32
 
-	from, to      int64
-	answeredAfter int64                // AnsweredAfterMS in nanoseconds
-	lostTerm      *leaders.Term        // that it had lost
-	takeover      histories.Moment     // that ended the term
-	doubt         leaders.Doubt        // about its reads, if they are open
-	lastOpen      *histories.Operation // the last of them
-	origin        *origin              // of its first read
-	setbacks      []*origin            // of the reads with which the node went back
-	lacking       []string             // the nodes that lacked its stranded writes, if it is about these
-	former        bool                 // it named a former leader
-	elected       bool                 // the node took over when the period began
+	// These are FromMS, ToMS and AnsweredAfterMS in nanoseconds.
+	from, to, answeredAfter int64
+	// lostTerm is the term in which the node was deposed or left stranded writes, or nil. takeover ended that term.
+	lostTerm *leaders.Term
+	takeover histories.Moment
+	// lastOpen is the last read that may have been a deposed leader's, or nil. doubt says why that is open.
+	lastOpen *histories.Operation
+	doubt    leaders.Doubt
+	// origin is the origin of the first read, and setbacks has the origin of each read with which the node went back.
+	origin   *origin
+	setbacks []*origin
+	// lacking has the nodes that lacked the node's stranded writes, if the period is about such writes.
+	lacking []string
+	// namedFormerLeader is set if a stale value of the model Leadership had another leader than the value that it missed.
+	namedFormerLeader bool
+	// elected is set if the node took over when the period began.
+	elected bool
 }
 
-// periodSource says which reads may be in one period.
-type periodSource struct {
-	node, path    int16
-	deposed, calm bool
-	led           histories.Value // by a deposed leader
-	doubt         leaders.Doubt
-	stranded      *leaders.Term // whose stranded writes the reads lack
+// periodKey is what all reads of a period have in common.
+type periodKey struct {
+	node, path          int16
+	deposed, hasNoCause bool
+	led                 histories.Value // by a deposed leader
+	doubt               leaders.Doubt
+	stranded            *leaders.Term // whose stranded writes the reads lack
 	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
 	contradicts bool
-	first, last *recorded.Fault
+	first, last *recorded.Fault // of the candidates
 }
 
 // grouping puts the wrong reads of a history into periods.
@@ -55,7 +61,7 @@ type grouping struct {
 	*Cluster
 	account  *leaders.Account
 	stranded *strandedFinder // nil unless the history is one of registers
-	open     map[periodSource]*Period
+	open     map[periodKey]*Period
 	periods  []*Period
 }
 
@@ -66,14 +72,15 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	c.stories = storiesOnDemand(c.Index)
 	a := c.Account()
-	g := &grouping{Cluster: c, account: a, open: map[periodSource]*Period{}}
+	g := &grouping{Cluster: c, account: a, open: map[periodKey]*Period{}}
 	if c.OfRegisters && a.NamesLeaders() && !c.ValuesAreLeaders {
 		g.stranded = newStrandedFinder(c.History, a, c.stories, c.HasVersions)
 	}
 	for _, r := range reads {
 		b := a.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
-		// Stranded writes explain why another node knew more than the leader.
-		if mayBeDeposed := !b.IsCleared() && b.Doubt.Missing != leaders.MissingTakeover; mayBeDeposed || !g.addStranded(r, b) {
+		// MissingTakeover may mean only that another node knew more than the leader. Stranded writes explain that too.
+		mayBeDeposed := !b.IsCleared() && b.Doubt.Missing != leaders.MissingTakeover
+		if mayBeDeposed || !g.addStranded(r, b) {
 			g.addRead(r, b)
 		}
 	}
@@ -95,12 +102,12 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 }
 
 // beginPeriod opens a period of a node with the operation that it first showed.
-func (g *grouping) beginPeriod(from periodSource, node string, first *histories.Operation, r WrongRead) *Period {
+func (g *grouping) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
-		Episode: Episode{Node: node, Path: g.History.Paths[from.path], FirstEvent: int(first.Completed)},
+		Episode: Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
 		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
 	}
-	g.open[from] = p
+	g.open[key] = p
 	g.periods = append(g.periods, p)
 	return p
 }
@@ -116,10 +123,10 @@ func (g *grouping) addStranded(r WrongRead, b leaders.Blame) (added bool) {
 	if s == nil {
 		return false
 	}
-	from := periodSource{path: read.Path, stranded: s.term}
-	p := g.open[from]
+	key := periodKey{path: read.Path, stranded: s.term}
+	p := g.open[key]
 	if p == nil {
-		p = g.beginPeriod(from, s.term.Node, s.first, r)
+		p = g.beginPeriod(key, s.term.Node, s.first, r)
 		p.lostTerm = s.term
 		p.takeover = s.term.ReplacedBy.Began
 	}
@@ -144,24 +151,24 @@ func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
 	since := min(missed.Return, read.Call)
 	outdated := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates
-	from := periodSource{node: read.Node, path: read.Path, deposed: lost != nil, doubt: b.Doubt, calm: lost == nil && len(candidates) == 0}
+	key := periodKey{node: read.Node, path: read.Path, deposed: lost != nil, doubt: b.Doubt, hasNoCause: lost == nil && len(candidates) == 0}
 	switch {
 	case lost != nil:
-		from.led = lost.Key
+		key.led = lost.Key
 	case r.origin.contradicts:
-		from.contradicts = true
+		key.contradicts = true
 		if good := r.origin.from; good != nil {
 			since = good.Call
 			outdated = good.Invoked
 		}
-		if !from.calm {
-			from.first = candidates[0]
-			from.last = candidates[len(candidates)-1]
+		if !key.hasNoCause {
+			key.first = candidates[0]
+			key.last = candidates[len(candidates)-1]
 		}
 	}
-	p := g.open[from]
+	p := g.open[key]
 	if p == nil || !p.continuedBy(since, outdated, lost, candidates) {
-		p = g.beginPeriod(from, node, read, r)
+		p = g.beginPeriod(key, node, read, r)
 		p.lostTerm = lost
 		p.Assumes = b.Assumes
 		if lost != nil {
@@ -178,6 +185,7 @@ func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
 		}
 	}
 	p.Evidence = b.Evidence
+	// To clear a node takes the assumptions of all its reads. To accuse it, the read that assumes least is enough.
 	if lost == nil {
 		p.Assumes |= b.Assumes
 	} else if leaders.Fewer(b.Assumes, p.Assumes) {
@@ -195,7 +203,7 @@ func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
 	}
 	p.countRead(r, h)
 	p.extendTo(read)
-	p.former = p.former || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
+	p.namedFormerLeader = p.namedFormerLeader || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 }
 
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
@@ -207,17 +215,19 @@ func (p *Period) continuedBy(since int64, outdated int32, lost *leaders.Term, ca
 	case lost != nil:
 		return lost == p.lostTerm
 	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hits(f) && shared(f) }):
-		return true
+		return true // one fault of the node makes one episode, however seldom the node is asked
 	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
 		return since <= p.to+episodeGap
 	}
-	// One fault has followed another before the node caught up.
-	return slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits) && int(outdated) < p.LastEvent
+	// One fault has followed another. They make one episode if the node had not caught up in between, and if both
+	// faults hit the node or neither did.
+	hitAlike := slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits)
+	return hitAlike && int(outdated) < p.LastEvent
 }
 
 // caughtUpAgain reports whether the node caught up on everything on which it went back.
 func (p *Period) caughtUpAgain() bool {
-	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.over })
+	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.caughtUp })
 }
 
 func (p *Period) tookOverBefore(op *histories.Operation) {
@@ -230,7 +240,7 @@ func (p *Period) countRead(r WrongRead, h *histories.History) {
 	if r.contradictory {
 		p.ContradictoryReads++
 	}
-	if r.contradictory && len(p.Contradictory) < nearby {
+	if r.contradictory && len(p.Contradictory) < searchLimit {
 		p.Contradictory = append(p.Contradictory, r.Op)
 	}
 	if !r.stale {
@@ -259,6 +269,7 @@ func (p *Period) classify() {
 	p.FromMS = words.KnownMS(p.from)
 	p.ToMS = words.KnownMS(p.to)
 	p.StalenessMS = words.KnownMS(p.Stalest.Lag)
+	// Staleness is measured to the request. The time to the answer is worth telling only if it is much longer.
 	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*recorded.Reaction, lag/2) {
 		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}
@@ -272,7 +283,7 @@ func (p *Period) classify() {
 		p.Kind = DeposedLeader
 	case p.ContradictoryReads > 0:
 		p.Kind = Contradiction
-	case p.former:
+	case p.namedFormerLeader:
 		p.Kind = FormerLeader
 	default:
 		p.Kind = Lag

@@ -38,7 +38,7 @@ func restartBefore(h *histories.History, faults []recorded.Fault, since int32, r
 
 // nodeThatKeptWrites returns a node that still had the writes which a read missed after a restart of its own node.
 // It returns "" if there was no restart, or no node is known to have had them.
-func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, leaders termsByKey, read *histories.Operation) string {
+func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, read *histories.Operation) string {
 	old := k.ValueOf(read.Result)
 	restart := restartBefore(h, faults, old.Begun, read)
 	if restart == nil || k.HasRepeats() {
@@ -53,6 +53,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 		}
 	}
 	kept := func(v *written.Value) bool { return v.Begun > old.Known && v.Known > newest && v.Begun < read.Invoked }
+	// The best evidence is another node whose next read still returns such a value.
 	later := k.reads[invokedBefore(k.reads, read.Completed):]
 	next := firstAtEachNode(slices.All(later), len(h.Nodes))
 	for node, s := range next {
@@ -60,12 +61,17 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 			return h.Nodes[node]
 		}
 	}
-	if slices.Contains(leaders.leadersDuring(h.Keys[read.Key], read.Invoked, read.Completed), h.Nodes[read.Node]) {
+	if slices.Contains(terms.leadersDuring(h.Keys[read.Key], read.Invoked, read.Completed), h.Nodes[read.Node]) {
 		return "" // the others will follow it
 	}
+	// Otherwise a node will do that last showed such a value, if it did not go back at its next read, and no fault can
+	// have taken the value from it.
 	for _, steps := range [][]storyStep{k.reads, k.writes} {
 		for node, s := range firstAtEachNode(slices.Backward(steps[:invokedBefore(steps, read.Completed)]), len(h.Nodes)) {
-			if s == nil || int16(node) == read.Node || !kept(s.value) || (next[node] != nil && next[node].value.Known < s.value.Begun) {
+			if s == nil || int16(node) == read.Node || !kept(s.value) {
+				continue
+			}
+			if wentBack := next[node] != nil && next[node].value.Known < s.value.Begun; wentBack {
 				continue
 			}
 			since := Between(s.Invoked, read.Completed, h.Nodes[node])
@@ -85,8 +91,8 @@ func invokedBefore(steps []storyStep, position int32) int {
 	return sort.Search(len(steps), func(i int) bool { return steps[i].Invoked >= position })
 }
 
-// nearby is how many operations are searched for one that should be close.
-const nearby = 1000
+// searchLimit is how many operations are searched for one that should be close.
+const searchLimit = 1000
 
 // firstAtEachNode returns the first of some steps at each node, by its index. It has nil for a node
 // without one.
@@ -97,7 +103,8 @@ func firstAtEachNode(steps iter.Seq2[int, storyStep], nodes int) []*storyStep {
 		if s.Node != 0 && first[s.Node] == nil {
 			first[s.Node] = new(s)
 		}
-		if seen++; seen == nearby {
+		seen++
+		if seen == searchLimit {
 			break
 		}
 	}
@@ -116,7 +123,7 @@ func (c *Cluster) replayText(p *Period) string {
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
 	story := c.stories(read.Key)
-	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, newLeadership(c.History), read); keeper != "" {
+	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, newTermsByKey(c.History), read); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
 	if !story.HasRepeats() && story.ValueOf(from.Result).LastRead > read.Completed {

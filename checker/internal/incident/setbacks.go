@@ -43,8 +43,8 @@ type ApparentLoss struct {
 	FirstSetback  Setback
 }
 
-// FindApparentLoss looks for such writes. episodes are those of the verdict. brokePromise says that of a read path; it
-// is nil if no node or client went back.
+// FindApparentLoss looks for writes that appear to be lost. episodes are those of the verdict. brokePromise reports
+// whether a read path broke its promise. It is nil if no node or client went back.
 func FindApparentLoss(h *histories.History, index *written.Index, account func() *leaders.Account, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
 	loss := ApparentLoss{Writes: map[*histories.Operation]bool{}}
 	faults := recorded.Faults(h)
@@ -73,7 +73,7 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 	if brokePromise == nil {
 		return nil
 	}
-	leaders := newLeadership(h)
+	terms := newTermsByKey(h)
 	for key := range written.Key(len(h.Keys)) {
 		story := newKeyStory(index, key)
 		counts := func(from, read *storyStep) bool {
@@ -87,7 +87,7 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Write)
 		}
 		for _, s := range story.firstSetbacks(h, counts) {
-			if story.nodeThatKeptWrites(h, faults, leaders, s.Read) == "" && !story.writerKeptWrites(h, faults, leaders, s) {
+			if story.nodeThatKeptWrites(h, faults, terms, s.Read) == "" && !story.writerKeptWrites(h, faults, terms, s) {
 				all = append(all, s)
 			}
 		}
@@ -98,7 +98,7 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 // writerKeptWrites reports whether a setback concerns only a replica. Another node acknowledged the last of
 // the writes and also the next one, and never went back. In between, it was not cut off, no node was
 // killed, and no leader changed.
-func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Fault, leaders termsByKey, s Setback) bool {
+func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
 	last := s.writes[len(s.writes)-1]
 	writer := last.Node
 	if writer == 0 || s.Read.Node == 0 || writer == s.Read.Node {
@@ -109,7 +109,7 @@ func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Faul
 	if next == nil {
 		return false
 	}
-	led := leaders.leadersDuring(h.Keys[last.Key], last.Invoked, next.Completed)
+	led := terms.leadersDuring(h.Keys[last.Key], last.Invoked, next.Completed)
 	if len(led) > 1 || slices.Contains(led, h.Nodes[s.Read.Node]) {
 		return false
 	}
@@ -128,7 +128,7 @@ type Setback struct {
 	writes     []*histories.Operation
 }
 
-// readsSoFar has the last read of each client, or at each place. Small numbers avoid the map.
+// readsSoFar has the last read of each client, or of each pair of node and path, by its number. Small numbers avoid the map.
 type readsSoFar struct {
 	few  [128]*storyStep
 	more map[int32]*storyStep
@@ -163,11 +163,15 @@ func (k *keyStory) firstSetbacks(h *histories.History, counts func(from, read *s
 		old := read.value
 		place := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
 		for _, from := range [...]*storyStep{atNode.swap(place, read), ofClient.swap(read.Process, read)} {
-			if from == nil || old.Write == nil || old.Known >= from.value.Begun || tried[old] ||
-				!from.Precedes(read.Operation) || !counts(from, read) {
+			// One value is older than another if it was known before the write of the other began.
+			if from == nil || old.Write == nil || old.Known >= from.value.Begun {
+				continue
+			}
+			if tried[old] || !from.Precedes(read.Operation) || !counts(from, read) {
 				continue
 			}
 			tried[old] = true
+			// Nothing seems lost if the newer value is read again.
 			if from.value.LastRead >= read.Completed || k.looksLikeReplay(from, old) {
 				continue
 			}

@@ -69,16 +69,22 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
 	}
-	r := f.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
-	if r == nil || !r.LostToFault() || (missed.Invoked > r.Fault.Stop && missed.Call > r.Fault.To+leaders.LongestElection && !f.WasServedIn(r, missed)) {
+	term := f.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
+	if term == nil || !term.LostToFault() {
 		return nil
 	}
-	s := f.strandedIn(r, read.Key)
+	// Long after its fault, the old leader is taken for a follower that passes writes on, unless it still had the role.
+	isLongAfterFault := missed.Invoked > term.Fault.Stop && missed.Call > term.Fault.To+leaders.LongestElection
+	if isLongAfterFault && !f.WasServedIn(term, missed) {
+		return nil
+	}
+	s := f.strandedIn(term, read.Key)
 	if !s.values[s.story.ValueOf(order.WroteOrSaw(missed))] || s.onOldLeadersSide(f.h, read) {
 		return nil
 	}
+	// If the read also missed a write that is not stranded, its own node was behind.
 	newer := s.story.writes[invokedBefore(s.story.writes, s.story.ValueOf(read.Result).Known):]
-	for _, write := range newer[:min(nearby, invokedBefore(newer, read.Invoked))] {
+	for _, write := range newer[:min(searchLimit, invokedBefore(newer, read.Invoked))] {
 		if write.Precedes(read) && !s.values[write.value] && write.value != s.story.ValueOf(read.Result) {
 			return nil
 		}
@@ -92,28 +98,29 @@ func (s *strandedWrites) onOldLeadersSide(h *histories.History, op *histories.Op
 }
 
 // strandedIn returns the stranded writes of a term that was lost to a fault. There may be none.
-func (f *strandedFinder) strandedIn(r *leaders.Term, key int32) *strandedWrites {
-	if s := f.found[termAndKey{r, key}]; s != nil {
+func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrites {
+	if s := f.found[termAndKey{term, key}]; s != nil {
 		return s
 	}
-	s := &strandedWrites{term: r, story: f.stories(key), side: []string{r.Node}, values: map[*written.Value]bool{}}
-	f.found[termAndKey{r, key}] = s
-	if r.CutOffUntilReplaced() {
-		s.side = r.Fault.Targets
+	s := &strandedWrites{term: term, story: f.stories(key), side: []string{term.Node}, values: map[*written.Value]bool{}}
+	f.found[termAndKey{term, key}] = s
+	if term.CutOffUntilReplaced() {
+		s.side = term.Fault.Targets
 	}
 	if s.story.HasRepeats() {
 		return s
 	}
 	end := histories.Open
-	if next := r.ReplacedBy; next.ReplacedBy != nil {
+	if next := term.ReplacedBy; next.ReplacedBy != nil {
 		end = next.ReplacedBy.Began.Position
 	}
-	reads := s.story.reads[invokedBefore(s.story.reads, r.Began.Position):invokedBefore(s.story.reads, end)]
-	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != r.ReplacedBy.Node })
+	reads := s.story.reads[invokedBefore(s.story.reads, term.Began.Position):invokedBefore(s.story.reads, end)]
+	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
 	shown := s.shownOnlyOnItsSide(f, reads, end)
-	takeover := r.ReplacedBy.Began
+	takeover := term.ReplacedBy.Began
+	// Find the first write that meets one of the two conditions at the top of this file.
 	first := slices.IndexFunc(shown, func(step storyStep) bool {
-		return showedWhileCutOff(r, step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
+		return showedWhileCutOff(term, step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
 	})
 	if first < 0 {
 		return s
@@ -136,14 +143,14 @@ func (f *strandedFinder) strandedIn(r *leaders.Term, key int32) *strandedWrites 
 // side is known to have received, in order of completion. reads are those up to the position end.
 func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep, end int32) []storyStep {
 	h := f.h
-	r := s.term
+	term := s.term
 	isOwn := func(v *written.Value) bool {
 		w := v.Write
-		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < r.Began.Position {
+		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
 			return false
 		}
-		inFault := w.Invoked < r.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.Fault.To)
-		return inFault || f.WasServedIn(r, w)
+		inFault := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
+		return inFault || f.WasServedIn(term, w)
 	}
 	arrived := map[*written.Value]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
@@ -152,24 +159,28 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 			continue
 		}
 		arrived[read.value] = true
-		if read.value.Begun < r.ReplacedBy.Began.Position {
+		if read.value.Begun < term.ReplacedBy.Began.Position {
 			arrivedUpTo = max(arrivedUpTo, read.value.Begun)
 		}
 	}
-	writes := s.story.writes[invokedBefore(s.story.writes, r.Began.Position):invokedBefore(s.story.writes, end)]
+	writes := s.story.writes[invokedBefore(s.story.writes, term.Began.Position):invokedBefore(s.story.writes, end)]
 	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(step storyStep) bool {
 		v := step.value
-		return !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) || arrived[v] || v.Begun < arrivedUpTo || v.LastRead > end
+		if !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) {
+			return true
+		}
+		// A value that is still read after the successor's term has survived too.
+		return arrived[v] || v.Begun < arrivedUpTo || v.LastRead > end
 	})
 	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
 	return shown
 }
 
 // showedWhileCutOff reports whether a value was both written and shown inside the partition.
-func showedWhileCutOff(r *leaders.Term, shown storyStep) bool {
-	f := r.Fault
+func showedWhileCutOff(term *leaders.Term, shown storyStep) bool {
+	f := term.Fault
 	write := shown.value.Write
-	return r.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
+	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
 }
 
 // lackedAfter reports whether the first of some reads after a time returned an older value than one that
@@ -191,11 +202,11 @@ func strandedAcknowledgements(h *histories.History, index *written.Index, accoun
 			f = newStrandedFinder(h, account(), storiesOnDemand(index), recorded.HasVersions(h))
 		}
 		for key := range f.h.Keys {
-			r := f.LastTerm(e.Node, f.Scopes.LedKeyFor(written.Key(key)), int32(e.FirstEvent))
-			if r == nil || !r.LostToFault() || r.KeyName() != e.Key {
+			term := f.LastTerm(e.Node, f.Scopes.LedKeyFor(written.Key(key)), int32(e.FirstEvent))
+			if term == nil || !term.LostToFault() || term.KeyName() != e.Key {
 				continue
 			}
-			for value := range f.strandedIn(r, int32(key)).values {
+			for value := range f.strandedIn(term, int32(key)).values {
 				if value.Write.Outcome == histories.Happened {
 					writes = append(writes, value.Write)
 				}
