@@ -13,18 +13,33 @@ import (
 // These describe the election of an application: see histories.History.Instances. README.md lists their fields.
 type (
 	// Election says when the instances acted as leader.
+	// For its fields, see [leaders.Election]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Election
 	Election = leaders.Election
 	// Tenure is a time in which an instance took itself for the leader.
+	// For its fields, see [leaders.Tenure]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Tenure
 	Tenure = leaders.Tenure
 	// Takeover compares the tenure of a new leader with that of an earlier one.
+	// For its fields, see [leaders.Takeover]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Takeover
 	Takeover = leaders.Takeover
 	// Fencing says whether a resource could have refused an old leader's work.
 	Fencing = leaders.Fencing
 	// Cut is what ended an overlap before the instances did.
 	Cut = leaders.Cut
 	// Crowd describes an overlap in which more than two instances took part.
+	// For its fields, see [leaders.Crowd]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Crowd
 	Crowd = leaders.Crowd
 	// DoubleWork is the part of an overlap up to the old leader's last work.
+	// For its fields, see [leaders.DoubleWork]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.DoubleWork
 	DoubleWork = leaders.DoubleWork
 )
 

@@ -13,8 +13,14 @@ type (
 	// Assumptions is a set of assumptions. The zero value is empty, and Verdict.Explain lists any other.
 	Assumptions = leaders.Assumptions
 	// Assumption is something that an answer takes for granted, with the event that would replace it.
+	// For its fields, see [leaders.Assumption]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Assumption
 	Assumption = leaders.Assumption
 	// LeaderBasis says which assumptions each limit on overlaps would need.
+	// For its fields, see [leaders.Basis]:
+	//
+	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Basis
 	LeaderBasis = leaders.Basis
 	// Recorder says who recorded a history, and so what the user can do to get a better one.
 	Recorder = leaders.Recorder

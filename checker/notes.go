@@ -90,7 +90,7 @@ const (
 	CodeAlarm           Code = "alarm"
 )
 
-// A Note is a warning or a doubt, with its code.
+// A Note is a warning or a doubt, with its code. For its fields, see [histories.Note].
 type Note = histories.Note
 
 // Warn adds a warning to both Warnings and Notes.
