@@ -123,6 +123,14 @@ func (g *Guest) MakeCall(number uintptr, path string, args [6]uintptr) (int, err
 	return int(g.box.question.Result), nil
 }
 
+// OwnAddress returns where the guest has an argument of one of its requests. 0 stays 0.
+func (g *Guest) OwnAddress(inHost uintptr) uintptr {
+	if inHost == 0 {
+		return 0
+	}
+	return inHost - g.box.hostAddress + g.box.guestAddress
+}
+
 // DescribeCaller returns what the methods of [Stack] say of the goroutine that waits for an answer.
 func (g *Guest) DescribeCaller(r *Request) (programCaller string, preparesChild bool) {
 	if r.Posted {

@@ -63,7 +63,7 @@ func (g *Guest) start(c GuestCommand, signatures *Signatures) error {
 		}
 		g.files = append(g.files, ends[:]...)
 	}
-	g.closeFile(input[1])
+	g.closeFile(input[1]) // only C code and children read it, and the whole cluster would wait for them
 	defer g.closeFile(done[1])
 	defer g.closeFile(lifeline[0])
 	g.orders = orders[1]
@@ -78,13 +78,13 @@ func (g *Guest) start(c GuestCommand, signatures *Signatures) error {
 	if err != nil {
 		return err
 	}
-	return killGroupAtEndOf(lifeline[0], g.pid)
+	return KillAtEndOf(lifeline[0], -g.pid)
 }
 
-// killGroupAtEndOf has Linux kill a group of processes when the other end of a pipe is closed. Unlike Pdeathsig, that
-// also reaches their children, and does not depend on the thread that has started them.
-func killGroupAtEndOf(pipe, group int) (err error) {
-	for _, setting := range [][2]int{{unix.F_SETOWN, -group}, {unix.F_SETSIG, int(unix.SIGKILL)}, {unix.F_SETFL, unix.O_ASYNC}} {
+// KillAtEndOf has Linux kill a process when the other end of a pipe is closed, or a group if pid is negative. Unlike
+// Pdeathsig, that does not depend on the thread that has started the process.
+func KillAtEndOf(pipe, pid int) (err error) {
+	for _, setting := range [][2]int{{unix.F_SETOWN, pid}, {unix.F_SETSIG, int(unix.SIGKILL)}, {unix.F_SETFL, unix.O_ASYNC}} {
 		_, failure := unix.FcntlInt(uintptr(pipe), setting[0], setting[1])
 		err = errors.Join(err, failure)
 	}

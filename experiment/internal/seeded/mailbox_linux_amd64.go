@@ -48,6 +48,9 @@ type mailbox struct {
 	// length is how much of data is used. In a turn that has forecasts, and otherwise a text.
 	length uintptr
 
+	// guestAddress is where the guest has mapped the mailbox.
+	guestAddress uintptr
+
 	// The host sets these before the start.
 	hostAddress uintptr
 	debugging   Debugging

@@ -152,6 +152,7 @@ var changes = []change{
 	{"System calls go to our kernel. Those of golang.org/x/sys come here too.", []place{
 		{file: "runtime/proc.go", in: "entersyscall", code: "if SeededHasKernel() { seededDirectCall(sys.GetCallerPC(), getcallerfp()) }"},
 		{file: "internal/syscall/unix/fcntl_unix.go", in: "Fcntl", code: "if seeded.SeededHasKernel() { return syscall.SeededFcntl(fd, cmd, arg) }"},
+		{file: "syscall/zsyscall_linux_amd64.go", in: "Umask", code: "if seeded.SeededHasKernel() { old, _, _ := seededCall(SYS_UMASK, uintptr(mask), 0, 0, 0, 0, 0); return int(old) }"},
 		{file: "syscall/syscall_linux.go", in: "Syscall", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, 0, 0, 0) }"},
 		{file: "syscall/syscall_linux.go", in: "Syscall6", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, a4, a5, a6) }"},
 		{file: "syscall/syscall_linux.go", in: "RawSyscall6", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, a4, a5, a6) }"},

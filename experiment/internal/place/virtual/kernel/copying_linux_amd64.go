@@ -83,7 +83,7 @@ func (c call) copyFileRange() (int, error) {
 
 // splice fails with the error after which package io reads and writes. Go itself splices only from a socket.
 func (c call) splice() (int, error) {
-	if seeded.IsSocket(c.Args[0]) {
+	if seeded.IsSocket(c.Args[0]) || c.file(0).unix != nil {
 		return 0, syscall.EINVAL
 	}
 	return 0, c.refuse("the system call splice", syscall.EINVAL)

@@ -20,6 +20,10 @@ type descriptors struct {
 	sockets  []*socket
 	files    map[int]*openFile
 	mappings []mapping
+	// unixNames has the name that a node has given to each real address of a Unix socket.
+	unixNames map[string]string
+	// outrunsChildren is set once the clock no longer waits for child processes.
+	outrunsChildren bool
 }
 
 // processState is what a real process would have for itself.
@@ -30,6 +34,12 @@ type processState struct {
 	redirected [3]int
 	// guest is set if this is the real process of a program. Its clients are another Process, which has it as its program.
 	guest, program *guest
+	// tools are the further programs that the node has run.
+	tools []*guest
+	// children is nil until it may have some.
+	children *children
+	// umask is nil until it has set one.
+	umask *int
 }
 
 // openFile is behind a real descriptor and its duplicates.
@@ -48,8 +58,13 @@ type openFile struct {
 	interests []*interest
 	// pipes is nil unless the file is a pipe. It has an entry for each descriptor that an os.File uses.
 	pipes map[uintptr]*pipe
-	// isOfChild is set instead for a pipe to a child process.
-	isOfChild bool
+	// isOfChild is set for a pipe that package os/exec has made.
+	isOfChild       bool
+	isStandardInput bool
+	// unix is nil unless the file is a Unix socket.
+	unix *unixSocket
+	// unlisted are the entries of a directory that have been read ahead.
+	unlisted [][]byte
 }
 
 type (
@@ -75,10 +90,8 @@ func onFiles(h fileHandler, onSocket syscall.Errno) handler {
 	return byDescriptor(h, func(call, *socket) (int, error) { return 0, onSocket })
 }
 
-// onSockets is like byDescriptor for a call that the real kernel answers for files, and for the ends of a socketpair.
+// onSockets is like byDescriptor for a call that the real kernel answers for files and for Unix sockets.
 func onSockets(h socketHandler) handler { return byDescriptor(call.useRealFile, h) }
-
-func (c call) passOnFile(*openFile) (int, error) { return c.PassOn() }
 
 // isStandard reports whether a descriptor is the standard input, output or error of a node. The real ones
 // connect this process with the test.
@@ -99,7 +112,7 @@ func (c call) file(i int) *openFile {
 }
 
 func (p *Process) standardFile(fd int) *openFile {
-	return &openFile{opener: p, input: strings.NewReader(""), output: [...]io.Writer{io.Discard, p.Stdout, p.Stderr}[fd]}
+	return &openFile{opener: p, isStandardInput: fd == unix.Stdin, input: strings.NewReader(""), output: [...]io.Writer{io.Discard, p.Stdout, p.Stderr}[fd]}
 }
 
 // addFile returns the descriptor as the caller gets it.
@@ -141,8 +154,16 @@ func (c call) useRealFile(f *openFile) (int, error) {
 	if err := c.checkEarlyFile(f); err != nil {
 		return 0, err
 	}
-	c.wakePollers()
+	c.beforeUse(f)
 	return c.PassOn()
+}
+
+// beforeUse is called before a real file is read, written or closed. That may be what others wait for.
+func (c call) beforeUse(f *openFile) {
+	if f.pipes != nil {
+		c.beforeWakingChildren()
+	}
+	c.wakePollers()
 }
 
 func (c call) close() (int, error) {
@@ -155,8 +176,8 @@ func (c call) close() (int, error) {
 	if c.isStandard(fd) {
 		return 0, nil
 	}
+	c.beforeUse(c.file(0))
 	delete(c.kernel.files, fd)
-	c.wakePollers()
 	return c.PassOn()
 }
 
@@ -250,9 +271,10 @@ func (c call) controlDevice(*openFile) (int, error) {
 // addresses, so those stay taken, and lead to nothing. Files outside its directory stay open, since a package
 // variable may share them.
 func (d *descriptors) release(p *Process) {
-	if p.program != nil {
-		p.program.release()
+	for _, g := range p.guests() {
+		g.release()
 	}
+	p.children.kill()
 	for fd, f := range d.files {
 		if f.opener == p {
 			_ = unix.Flock(fd, unix.LOCK_UN) // not all files can have locks

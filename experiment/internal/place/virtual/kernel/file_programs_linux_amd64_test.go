@@ -26,6 +26,7 @@ type fileProgram struct {
 func runFileProgram(base *program) {
 	const page = 4096
 	p := &fileProgram{program: base, unit: oneOf(base, 1, 700, page)}
+	p.try(0, unix.SYS_UMASK, oneOf(base, 0, 0o022, 0o077))
 	p.root = p.try(0, unix.SYS_OPEN, p.text(p.dir()), unix.O_DIRECTORY)
 	p.try(0, unix.SYS_MKDIRAT, p.root, p.text("d"), 0o700)
 	for range 40 {
@@ -90,7 +91,7 @@ func (p *fileProgram) open() {
 	case 0:
 		p.addFile(unix.SYS_CREAT, at.name, at.plain, 0o600)
 	case 1:
-		p.addFile(unix.SYS_OPEN, details, at.plain, flags, 0o600)
+		p.addFile(unix.SYS_OPEN, details, at.plain, flags, 0o666)
 	case 2:
 		p.addFile(unix.SYS_OPEN, details+" without O_CREAT", at.plain, flags&^unix.O_CREAT)
 	case 3:
@@ -106,7 +107,7 @@ func (p *fileProgram) changeName() {
 	at := p.path()
 	switch way := p.IntN(10); {
 	case way == 0 && !p.full: // a directory takes space on ext4, but not on tmpfs
-		p.do(unix.SYS_MKDIR, at.name, at.plain, 0o700)
+		p.do(unix.SYS_MKDIR, at.name, at.plain, 0o777)
 	case way == 1 && !p.full:
 		p.do(unix.SYS_MKDIRAT, at.name, at.dir, at.at, 0o700)
 	case way == 2:
@@ -116,7 +117,7 @@ func (p *fileProgram) changeName() {
 	case way == 4:
 		p.do(unix.SYS_SYMLINK, at.name, p.text(oneOf(p.program, "a", "b", "d")), at.plain)
 	case way == 5:
-		p.do(unix.SYS_MKNOD, at.name, at.plain, unix.S_IFREG|0o600)
+		p.do(unix.SYS_MKNOD, at.name, at.plain, unix.S_IFREG|0o666)
 	case way == 6:
 		p.do(unix.SYS_CHMOD, at.name, at.plain, 0o750)
 	case way == 7:

@@ -1,15 +1,11 @@
 package kernel
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"slices"
 	"syscall"
-	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -61,18 +57,17 @@ func (c call) checkedOffset(f *openFile) (int64, error) {
 }
 
 func (c call) readFile(f *openFile) (int, error) {
+	if f.isStandardInput && !c.process.ClosedInput && c.Args[2] > 0 { // nobody ever types anything
+		c.kernel.awaitedInput.Store(true)
+		c.kernel.unlocked(func() { select {} })
+	}
 	if f.input != nil {
 		return fillFrom(f.input, c.buffers()), nil
 	}
 	if _, err := c.checkedOffset(f); err != nil {
 		return 0, err
 	}
-	if f.isOfChild && c.process.guest != nil { // the read stops the guest, which must first close its copy of the child's end
-		c.kernel.unlocked(func() { time.Sleep(time.Microsecond) })
-	}
-	if f.pipes != nil {
-		c.awaitBlockingPipe()
-	}
+	c.awaitBlockingPipe(f)
 	return c.useRealFile(f)
 }
 
@@ -118,7 +113,7 @@ func (c call) write(f *openFile, data []byte, offset int64, flags int) (n int, e
 		}
 		data = data[:n]
 	}
-	c.wakePollers()
+	c.beforeUse(f)
 	switch fd := c.number(0); {
 	case flags&^f.flags&unix.O_APPEND != 0:
 		n, err = unix.Pwritev2(fd, [][]byte{slices.Clone(data)}, offset, unix.RWF_APPEND)
@@ -238,18 +233,4 @@ func (c call) stat(argument int, mirror *memdisk.File) (int, error) {
 	s.Atim = at
 	s.Ctim = at
 	return 0, nil
-}
-
-// readDirectory sorts the entries, whose order differs between file systems.
-func (c call) readDirectory(*openFile) (int, error) {
-	const lengthAt, nameAt = unsafe.Offsetof(unix.Dirent{}.Reclen), unsafe.Offsetof(unix.Dirent{}.Name)
-	n, err := c.PassOn()
-	var entries [][]byte
-	for rest := append([]byte(nil), c.bytes(1)[:n]...); len(rest) > 0; {
-		length := binary.NativeEndian.Uint16(rest[lengthAt:])
-		entries = append(entries, rest[:length])
-		rest = rest[length:]
-	}
-	slices.SortFunc(entries, func(a, b []byte) int { return bytes.Compare(a[nameAt:], b[nameAt:]) })
-	return copy(c.bytes(1), bytes.Join(entries, nil)), err
 }

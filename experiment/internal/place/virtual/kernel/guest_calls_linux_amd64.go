@@ -50,6 +50,10 @@ func (c call) noticeOfGuest() (int, error) {
 	}
 	if what == seeded.CalledC || what == seeded.StartedChild {
 		c.process.guest.habits.Bypassed = true
+		c.process.children = c.process.guest.children
+	}
+	if what == seeded.StartedChild {
+		c.kernel.expectChild(c.process)
 	}
 	c.remark(text, "")
 	return 0, nil
@@ -60,12 +64,17 @@ func (c call) recoveredInGuest() (int, error) {
 	return 0, nil
 }
 
-// inCaller makes the call for real, in the process that it has come from. Its arguments must be numbers.
-func (c call) inCaller() (int, error) {
-	if g := c.process.guest; g != nil {
-		return g.MakeCall(c.Number, "", c.Args)
+// inCaller makes the call for real, in the process that it has come from. It is told which arguments are addresses.
+func (c call) inCaller(addresses ...int) (int, error) {
+	g := c.process.guest
+	if g == nil {
+		return c.PassOn()
 	}
-	return c.PassOn()
+	args := c.Args
+	for _, i := range addresses {
+		args[i] = g.OwnAddress(args[i])
+	}
+	return g.MakeCall(c.Number, "", args)
 }
 
 // lend has the guest open the file of a descriptor, and returns the guest's own one.

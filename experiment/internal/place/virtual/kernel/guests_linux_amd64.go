@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
@@ -20,6 +21,8 @@ type guest struct {
 	// habits are those of the node.
 	habits  *Habits
 	command seeded.GuestCommand
+	// children become those of its process once it may have some. Until then nobody has to look for them.
+	children *children
 	// woken has a value if the guest needs a turn.
 	woken chan struct{}
 	forecaster
@@ -31,19 +34,34 @@ func (k *Kernel) Exec(program Program) (err error) {
 	g := &guest{kernel: k, habits: &node.Habits, command: program.GuestCommand, woken: make(chan struct{}, 1)}
 	g.process = &Process{
 		Hostname: node.Hostname, Sockets: node.Sockets, Files: node.Files, Dir: node.Dir, BootedAt: node.BootedAt,
-		Stdout: node.Stderr, Stderr: node.Stderr, tempDir: program.TempDir,
+		Stdout: node.Stderr, Stderr: node.Stderr, ClosedInput: node.ClosedInput || program.IsTool, tempDir: program.TempDir,
 		processState: processState{guest: g, workingDir: nodePath{name: program.Dir}},
 	}
 	g.changed = []uintptr{uintptr(unix.Stdout), uintptr(unix.Stderr)}
 	seeded.AsKernel(func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		if g.Guest, err = seeded.StartGuest(program.GuestCommand, allSignatures()); err == nil {
-			node.program = g
-			go seeded.AsKernel(func() { g.passTurns(program) })
+		if g.Guest, err = seeded.StartGuest(program.GuestCommand, allSignatures()); err != nil {
+			return
 		}
+		g.children = newChildren(g.Pid())
+		g.children.markParent()
+		g.swapUmask(usualUmask)
+		if program.IsTool {
+			node.tools = append(node.tools, g)
+		} else {
+			node.program = g
+		}
+		go seeded.AsKernel(func() { g.passTurns(program) })
 	})
 	return err
+}
+
+func (p *Process) guests() []*guest {
+	if p.program == nil {
+		return p.tools
+	}
+	return append(slices.Clip(p.tools), p.program)
 }
 
 func (g *guest) wake() {
@@ -62,6 +80,9 @@ func (g *guest) passTurns(program Program) {
 		runtime.Gosched() // so that one turn gets all that happens at this instant
 		turn := g.takeTurn(program.Clock())
 		if turn.Ended != nil {
+			if program.IsTool {
+				g.closeDescriptorsOfTool()
+			}
 			program.Ended(statusOf(*turn.Ended), string(turn.Printed))
 			return
 		}
@@ -174,12 +195,30 @@ func (g *guest) mayUse(fd int) bool {
 // release ends the real process, and closes its files.
 func (g *guest) release() {
 	g.Close()
+	g.process.children.kill()
+	g.closeFiles()
+}
+
+func (g *guest) closeFiles() {
 	for fd, f := range g.kernel.files {
 		if f.opener == g.process {
 			_ = unix.Close(fd) // it is open
 			delete(g.kernel.files, fd)
 		}
 	}
+}
+
+// closeDescriptorsOfTool frees the ports and locks of a program that has ended while its node goes on.
+func (g *guest) closeDescriptorsOfTool() {
+	g.kernel.mu.Lock()
+	defer g.kernel.mu.Unlock()
+	g.closeFiles()
+	for _, s := range g.kernel.sockets {
+		if s != nil && s.opener == g.process {
+			_ = s.Close() // Poll may have closed it
+		}
+	}
+	g.process.Sockets.NoteChange()
 }
 
 // withPrograms calls f for the program of each running node.
@@ -197,7 +236,17 @@ func (k *Kernel) withPrograms(f func(node *Process, g *guest)) {
 
 // KillPrograms is called before this process exits. Linux would kill them too, but nobody would wait for that.
 func (k *Kernel) KillPrograms() {
-	k.withPrograms(func(_ *Process, g *guest) { g.Kill() })
+	seeded.AsKernel(func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		for _, p := range k.running {
+			for _, g := range p.guests() {
+				g.Kill()
+				g.process.children.kill()
+			}
+			p.children.kill()
+		}
+	})
 }
 
 // NoteClock lets the program of a node move its timers, after the node's clock has changed.

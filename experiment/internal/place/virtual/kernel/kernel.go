@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -29,11 +30,15 @@ type Kernel struct {
 	// harness stands for the goroutines that belong to no node. It has no sockets and no directory.
 	harness Process
 	// source is the real working directory, which is that of the test's package.
-	source   string
-	report   func(Remark)
-	reported map[Remark]bool
+	source       string
+	report       func(Remark)
+	reported     map[Remark]bool
+	awaitedInput atomic.Bool
 	descriptors
 }
+
+// AwaitedInput reports whether a node has waited for its standard input.
+func (k *Kernel) AwaitedInput() bool { return k.awaitedInput.Load() }
 
 // New returns a kernel without a process. report is called with the kernel's lock held.
 func New(report func(Remark)) *Kernel {
@@ -53,6 +58,8 @@ type Process struct {
 	Dir   string
 	// Stdout and Stderr take what it writes to these descriptors.
 	Stdout, Stderr io.Writer
+	// ClosedInput makes its standard input empty. Otherwise a read of it waits for ever.
+	ClosedInput bool
 	// Exit and Panic are called by the goroutine that does that, which then never runs again.
 	Exit  func(status int)
 	Panic func(value any)
@@ -79,6 +86,8 @@ type Habits struct {
 type Program struct {
 	seeded.GuestCommand
 	TempDir string
+	// IsTool is set for a program that runs beside the node's own.
+	IsTool bool
 	// Clock returns that of the node.
 	Clock func() seeded.Clock
 	// Rests is called once, when the program first waits for something other than its disk.

@@ -66,6 +66,3 @@ func (c call) describeDisk(*openFile) (int, error) {
 func (c call) getRandom() (int, error) {
 	return fillFrom(rand.Reader, buffers{single: c.bytes(0)}), nil
 }
-
-// setUmask sets that of all nodes, since this process creates their files.
-func (c call) setUmask() (int, error) { return c.PassOn() }

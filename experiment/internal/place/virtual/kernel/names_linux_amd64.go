@@ -69,7 +69,7 @@ func (c call) target(a pathArgument, use access) (target, error) {
 	if c.process.ended && isWithin(c.process.Dir, name) {
 		return target{}, syscall.EROFS
 	}
-	return target{l, c.kernel.mirrorOf(name)}, nil
+	return target{l, c.kernel.mirrorOf(name)}, c.protectSource(name)
 }
 
 // changes returns the handler of a call that changes one path. inMirror may be nil.
@@ -93,6 +93,16 @@ func changes(a pathArgument, use access, inMirror func(call, mirrored) error) ha
 // setsAttribute is for modes, owners and the like, which are durable at once.
 func setsAttribute(a pathArgument) handler { return changes(a, toChange, nil) }
 
+// setAttributeOfFile is like setsAttribute for a descriptor, which need not be open for writing.
+func (c call) setAttributeOfFile() (int, error) {
+	if c.file(0).opener != nil {
+		if err := c.protectSource(pathOf(c.number(0))); err != nil {
+			return 0, err
+		}
+	}
+	return c.PassOn()
+}
+
 func removes(a pathArgument) handler {
 	return changes(a, toReplace, func(_ call, m mirrored) error { return m.owner.Files.RemoveAll(m.name) })
 }
@@ -102,13 +112,14 @@ func makesSymlink(a pathArgument) handler {
 }
 
 func makesNode(a pathArgument) handler {
-	return changes(a, toReplace, func(c call, m mirrored) error {
+	create := changes(a, toReplace, func(c call, m mirrored) error {
 		mode := c.Args[a.name+1]
 		if mode&unix.S_IFMT&^unix.S_IFREG != 0 {
 			return m.owner.Files.Spare(m.name)
 		}
 		return m.owner.Files.Import(m.name, nil, fs.FileMode(mode).Perm())
 	})
+	return func(c call) (int, error) { return c.withUmask(func() (int, error) { return create(c) }) }
 }
 
 func (c call) truncateMirror(m mirrored) error {
@@ -149,7 +160,7 @@ func makesDirectory(a pathArgument) handler {
 			return 0, err
 		}
 		if t.owner == nil {
-			if _, err = c.PassOn(); err == nil {
+			if _, err = c.withUmask(c.PassOn); err == nil {
 				c.remarkOnWriteOutside(t.location)
 			}
 			return 0, err
@@ -158,7 +169,7 @@ func makesDirectory(a pathArgument) handler {
 		if errors.Is(refusal, syscall.ENOSPC) {
 			return 0, refusal
 		}
-		if _, err = c.PassOn(); err != nil && refusal == nil {
+		if _, err = c.withUmask(c.PassOn); err != nil && refusal == nil {
 			_ = t.owner.Files.Remove(t.name)
 		}
 		return 0, err
@@ -209,14 +220,14 @@ func (c call) loseTrack(t target) {
 func links(a, b pathArgument) handler {
 	return func(c call) (int, error) {
 		from := c.locate(a, toChange)
+		name := from.realPath(c.Number == unix.SYS_LINKAT && c.Args[4]&unix.AT_SYMLINK_FOLLOW != 0)
 		to, err := c.target(b, toReplace)
-		if err == nil {
+		if err = cmp.Or(err, c.protectSource(name)); err == nil {
 			_, err = c.PassOn()
 		}
 		if err != nil {
 			return 0, err
 		}
-		name := from.realPath(c.Number == unix.SYS_LINKAT && c.Args[4]&unix.AT_SYMLINK_FOLLOW != 0)
 		source := c.kernel.mirrorOf(name)
 		f := source.open()
 		if f == nil {

@@ -71,7 +71,12 @@ func (c call) open(a pathArgument, how unix.OpenHow) (int, error) {
 	case how.Resolve != 0 && l.name != given:
 		return 0, c.refuse("openat2 with limits in the working directory", syscall.ENOSYS)
 	}
-	fd, err := l.open(how)
+	if accessOf(f.flags) != toRead {
+		if err := c.protectSource(l.destination()); err != nil {
+			return 0, err
+		}
+	}
+	fd, err := c.openReal(l, how)
 	if err != nil {
 		return 0, err
 	}
@@ -79,6 +84,13 @@ func (c call) open(a pathArgument, how unix.OpenHow) (int, error) {
 		return 0, cmp.Or(unix.Close(fd), err)
 	}
 	return c.addFile(fd, f)
+}
+
+func (c call) openReal(l location, how unix.OpenHow) (int, error) {
+	if how.Mode == 0 {
+		return l.open(how)
+	}
+	return c.withUmask(func() (int, error) { return l.open(how) })
 }
 
 func (l location) open(how unix.OpenHow) (int, error) {

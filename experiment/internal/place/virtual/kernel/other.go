@@ -12,6 +12,7 @@ type (
 )
 
 func (*descriptors) release(*Process) {}
+func (*Kernel) expectChild(*Process)  {}
 
 func (*Kernel) SystemCall(*seeded.SystemCall) (result, errno uintptr)     { panic("unreachable") }
 func (*Kernel) Poll(seeded.PollOp, uintptr, int, int64) seeded.PollResult { panic("unreachable") }

@@ -172,6 +172,17 @@ func (c call) remarkOnSource(name string) {
 	}
 }
 
+// protectSource refuses a change of the test's own file. The overlay goes by names, so a node can get past it through a
+// symbolic link or an open file.
+func (c call) protectSource(realPath string) error {
+	source := c.kernel.source
+	if !c.isOfNode() || !isWithin(source, realPath) || isWithin(source, c.process.Dir) {
+		return nil
+	}
+	c.remark(changedSource, path.Clean("."+realPath[len(source):]))
+	return syscall.EROFS
+}
+
 func (c call) changeDir() (int, error) {
 	l := c.locate(pathIn(0), toRead)
 	if l.name == "" {
@@ -229,6 +240,23 @@ func (l location) realPath(follow bool) string {
 	}
 	defer unix.Close(fd)
 	return path.Join(pathOf(fd), rest)
+}
+
+// destination returns the real path of the file that an open would change or create.
+func (l location) destination() string {
+	const mostLinks = 40 // as on Linux
+	name := l.realPath(false)
+	for range mostLinks {
+		next, err := os.Readlink(name)
+		if err != nil {
+			break
+		}
+		if !path.IsAbs(next) {
+			next = path.Dir(name) + "/" + next
+		}
+		name = location{dir: unix.AT_FDCWD, name: next}.realPath(false)
+	}
+	return name
 }
 
 // mirrored is a name in the mirror of a process's directory. It is zero for a path outside of those.

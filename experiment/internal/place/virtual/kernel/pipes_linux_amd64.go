@@ -11,21 +11,20 @@ import (
 )
 
 // A pipe is a real descriptor between the goroutines of a node, who wait for it in virtual time. It may also be
-// an eventfd or an end of a socketpair.
+// an eventfd or a Unix socket.
 type pipe struct {
 	// caller has no arguments.
 	caller    call
 	fd        int
+	file      *openFile
 	closed    bool
 	deadlines map[memnet.Readiness]time.Time
 }
 
-// newPipeFile leaves a pipe to a child process to the real kernel. The clock then stands while the child works, so
-// its speed does not change the run.
 func (c call) newPipeFile() *openFile {
 	f := &openFile{opener: c.process}
 	_, f.isOfChild = c.describeCaller()
-	if c.isOfNode() && !f.isOfChild {
+	if c.isOfNode() {
 		f.pipes = map[uintptr]*pipe{}
 	}
 	return f
@@ -56,10 +55,23 @@ func isReady(fd int, what memnet.Readiness) bool {
 	return n > 0
 }
 
+// lookAtPipe reports whether a wait is over, once the children have done what they can.
+func (c call) lookAtPipe(f *openFile, isOver func() bool) bool {
+	if f.isOfChild {
+		return c.holdClockForChildren(isOver)
+	}
+	c.letChildrenWork()
+	return isOver()
+}
+
 // awaitBlockingPipe returns when a read of the call's descriptor would not block.
-func (c call) awaitBlockingPipe() {
-	flags, _ := unix.FcntlInt(c.Args[0], unix.F_GETFL, 0) // the read reports that
-	for flags&unix.O_NONBLOCK == 0 && !isReady(c.number(0), memnet.Readable) {
+func (c call) awaitBlockingPipe(f *openFile) {
+	if f.pipes == nil {
+		return
+	}
+	fd := c.number(0)
+	flags, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0) // the read reports that
+	for flags&unix.O_NONBLOCK == 0 && !c.lookAtPipe(f, func() bool { return isReady(fd, memnet.Readable) }) {
 		c.awaitChange(time.Time{})
 	}
 }
@@ -83,7 +95,8 @@ func (p *pipe) checkDeadline(what memnet.Readiness) error {
 func (p *pipe) Await(what memnet.Readiness) error {
 	p.caller.kernel.mu.Lock()
 	defer p.caller.kernel.mu.Unlock()
-	for p.checkDeadline(what) == nil && !isReady(p.fd, what) {
+	isOver := func() bool { return p.checkDeadline(what) != nil || isReady(p.fd, what) }
+	for !p.caller.lookAtPipe(p.file, isOver) {
 		p.caller.awaitChange(p.deadlines[what])
 	}
 	return p.checkDeadline(what)

@@ -31,7 +31,7 @@ func (k *Kernel) pollableOf(op seeded.PollOp, fd uintptr) pollable {
 		return nil
 	}
 	if op == seeded.PollOpen {
-		f.pipes[fd] = &pipe{caller: call{kernel: k, process: f.opener}, fd: int(fd), deadlines: map[memnet.Readiness]time.Time{}}
+		f.pipes[fd] = &pipe{caller: call{kernel: k, process: f.opener}, fd: int(fd), file: f, deadlines: map[memnet.Readiness]time.Time{}}
 	}
 	if p := f.pipes[fd]; p != nil {
 		return p

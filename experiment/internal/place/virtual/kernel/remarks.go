@@ -29,14 +29,18 @@ func (r Remark) Kind() Remark { return Remark{Text: r.Text, Caller: r.Caller} }
 
 // The texts of remarks.
 const (
-	wroteOutside     = "no fault reaches what a node writes outside its Dir"
-	wroteMapped      = "power losses drop nothing from the files that nodes have mapped into memory for writing"
-	usedEarlyFile    = "no fault reaches a descriptor that was opened before the run"
-	usedEarlySocket  = "a node cannot use a real socket that was opened before the run"
-	readSource       = "all nodes get the same file from the folder of the test, since their Dir lacks it"
-	guestCalledC     = "C code has the real clock and network, and no fault of a disk reaches the files that it writes"
-	postedCallFailed = "the real disk has refused a write that a node was told had succeeded"
-	recoveredPanic   = "a node has recovered from a panic, and logged it"
+	wroteOutside      = "no fault reaches what a node writes outside its Dir"
+	wroteMapped       = "power losses drop nothing from the files that nodes have mapped into memory for writing"
+	usedEarlyFile     = "no fault reaches a descriptor that was opened before the run"
+	usedEarlySocket   = "a node cannot use a real socket that was opened before the run"
+	readSource        = "all nodes get the same file from the folder of the test, since their Dir lacks it"
+	guestCalledC      = "C code has the real clock and network, and no fault of a disk reaches the files that it writes"
+	postedCallFailed  = "the real disk has refused a write that a node was told had succeeded"
+	outranChild       = "a child process did not end within seconds, so the clock went on without it, and plays may differ"
+	changedSource     = "a node cannot change the test's own files, so a call has failed with EROFS"
+	sharedUmask       = "all nodes in one process share a umask that is not set through package syscall"
+	foreignUnixSocket = "a node reaches only the Unix sockets that its own Go code has bound"
+	recoveredPanic    = "a node has recovered from a panic, and logged it"
 )
 
 var textsOfOccurrences = [...]string{
@@ -54,8 +58,21 @@ func (k *Kernel) remark(r Remark) {
 	}
 }
 
-func (k *Kernel) Notice(what seeded.Occurrence) { k.remarkFromNode(textsOfOccurrences[what], "") }
-func (k *Kernel) Recovered(value any)           { k.remarkFromNode(recoveredPanic, fmt.Sprint(value)) }
+func (k *Kernel) Notice(what seeded.Occurrence) {
+	k.remarkFromNode(textsOfOccurrences[what], "")
+	if what != seeded.StartedChild {
+		return
+	}
+	seeded.AsKernel(func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		if p := k.processes[seeded.Current()]; p != nil {
+			k.expectChild(p)
+		}
+	})
+}
+
+func (k *Kernel) Recovered(value any) { k.remarkFromNode(recoveredPanic, fmt.Sprint(value)) }
 
 func (k *Kernel) remarkFromNode(text, example string) {
 	seeded.AsKernel(func() {

@@ -58,6 +58,8 @@ func signals(argument int) handler {
 	return func(c call) (int, error) {
 		switch signal := syscall.Signal(c.number(argument)); {
 		case c.isChild(max(c.number(0), -c.number(0))):
+			c.beforeWakingChildren()
+			c.wakePollers()
 			return c.PassOn()
 		case !c.namesItself():
 			return 0, syscall.ESRCH

@@ -23,6 +23,7 @@ type socket struct {
 
 // socketSettings are shared by the duplicates of a socket.
 type socketSettings struct {
+	opener       *Process
 	family, kind int
 	nonblocking  bool
 	// These limit the calls that block, unless they are 0.
@@ -34,14 +35,14 @@ type socketSettings struct {
 
 func (c call) newSocket() (int, error) {
 	settings := &socketSettings{
-		family: c.number(0), kind: c.number(1) &^ (unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC),
+		opener: c.process, family: c.number(0), kind: c.number(1) &^ (unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC),
 		nonblocking: c.number(1)&unix.SOCK_NONBLOCK != 0, stored: map[optionName]int{},
 	}
 	switch protocol := c.number(2); {
 	case !c.isOfNode(), c.process.ended:
 		return 0, syscall.ENETDOWN
 	case settings.family == unix.AF_UNIX:
-		return 0, c.refuse("a Unix socket", syscall.EAFNOSUPPORT)
+		return c.addDescriptor(c.newUnixFile())
 	case settings.family != unix.AF_INET && settings.family != unix.AF_INET6:
 		return 0, c.refuse(fmt.Sprint("a socket of the family ", settings.family), syscall.EAFNOSUPPORT)
 	case protocol == unix.IPPROTO_MPTCP: // package net tries it for each listener, and then uses TCP

@@ -155,7 +155,7 @@ func (l *linux) setCut(from int, cut bool) {
 }
 
 func (l *linux) call(host int, number uintptr, args [6]uintptr) (int, error) {
-	if number == unix.SYS_SOCKET {
+	if number == unix.SYS_SOCKET && args[0] != unix.AF_UNIX {
 		check(unix.Setns(l.namespaces[host], unix.CLONE_NEWNET))
 	}
 	return (&seeded.SystemCall{Number: number, Args: args}).PassOn()

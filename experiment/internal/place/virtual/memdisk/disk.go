@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -98,6 +99,29 @@ func (v *Volume) NoteServing() {
 	v.disk.mu.Lock()
 	defer v.disk.mu.Unlock()
 	v.serving = true
+}
+
+// Install calls a function whose files are durable at once, like a configuration that was written long ago.
+func (v *Volume) Install(write func()) {
+	d := v.disk
+	before := map[*inode]int{}
+	d.mu.Lock()
+	for _, n := range v.names {
+		before[n] = n.changes
+	}
+	d.mu.Unlock()
+	write()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for name, n := range v.names {
+		if changes, existed := before[n]; d.mounted != v || (existed && changes == n.changes) {
+			continue
+		}
+		n.sync(n.changes)
+		for ; v.names[name] != nil && name != root; name = path.Dir(name) {
+			d.syncedNames[name] = v.names[name]
+		}
+	}
 }
 
 func (d *Disk) DiskUsed() bool {

@@ -230,7 +230,7 @@ func TestAllThatWasFlushedSurvivesAPowerLoss(t *testing.T) {
 			}
 		}
 		for name, n := range d.names {
-			if n.synced.size != n.data.size || !bytes.Equal(bytes.TrimRight(n.synced.head, "\x00"), bytes.TrimRight(n.data.head, "\x00")) {
+			if !bytes.Equal(n.synced.whole(), n.data.whole()) {
 				t.Fatalf("seed %d: %s has %v, and the disk %v", seed, name, n.data, n.synced)
 			}
 		}

@@ -22,7 +22,8 @@ type inode struct {
 	replaces bool
 	// spared is set by Volume.Spare.
 	spared bool
-	pages  []pageState
+	// pageStates has one byte for each page.
+	pageStates content
 	// These are the commits that an fsync and an fdatasync wait for.
 	commitForSync, commitForData int
 }
@@ -43,7 +44,7 @@ func (n *inode) applyChange(c change) {
 // truncate sets the size. What it cuts off is gone at once, also from the changes that are not synced.
 func (n *inode) truncate(size int) {
 	if size <= n.data.size {
-		n.pages = n.pages[:min(len(n.pages), pagesFor(size))]
+		n.pageStates.setSize(pagesFor(size))
 	}
 	n.synced.setSize(min(size, n.synced.size))
 	for i := range n.unsynced {
@@ -107,7 +108,7 @@ func (t tree) copyWith(copies map[*inode]*inode) tree {
 			} else {
 				twin.data = n.data.clone()
 				twin.synced = n.synced.clone()
-				twin.pages = slices.Clone(n.pages)
+				twin.pageStates = n.pageStates.clone()
 				twin.unsynced = slices.Clone(n.unsynced)
 			}
 			copies[n] = &twin

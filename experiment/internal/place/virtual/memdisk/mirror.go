@@ -1,7 +1,6 @@
 package memdisk
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"maps"
@@ -44,7 +43,7 @@ func (v *Volume) Import(name string, data []byte, perm fs.FileMode) error {
 			return err
 		}
 		n := v.names[key]
-		n.data = content{data, len(data)}
+		n.data.apply(change{data: data})
 		n.synced = n.data.clone()
 		n.markPages(0, len(data), written)
 		return nil
@@ -141,12 +140,6 @@ func (d *Disk) SpareOthersChanges() {
 	}
 }
 
-func (c *content) isThatOf(file string) bool {
-	data, err := os.ReadFile(file)
-	rest, hasHead := bytes.CutPrefix(data, c.head)
-	return err == nil && len(data) == c.size && hasHead && bytes.Count(rest, []byte{0}) == len(rest)
-}
-
 // restoreDir makes the real directory match the mirror. before has the names that the directory has now, and
 // changed the files whose content differs.
 func (d *Disk) restoreDir(before tree, changed map[*inode]bool) (err error) {
@@ -192,7 +185,7 @@ func (n *inode) writeTo(name string) error {
 		mode = info.Mode()
 	}
 	_ = os.Chmod(name, mode|writable) // it need not exist
-	return errors.Join(os.WriteFile(name, n.data.head, mode|writable), os.Truncate(name, int64(n.data.size)), os.Chmod(name, mode))
+	return errors.Join(n.data.save(name, mode|writable), os.Chmod(name, mode))
 }
 
 // emptyDir removes all from the real directory, if there is one.

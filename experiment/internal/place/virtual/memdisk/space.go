@@ -9,7 +9,7 @@ const page = 4096
 const FreeSpace = 128 << 30
 
 // pageState says why a page of a file has space on the disk. It is 0 in a hole.
-type pageState uint8
+type pageState = byte
 
 const (
 	reserved pageState = 1 << iota
@@ -18,13 +18,21 @@ const (
 
 func pagesFor(size int) int { return (size + page - 1) / page }
 
+// statesOfPages returns those of the pages of a range of bytes.
+func (n *inode) statesOfPages(from, to int) []pageState {
+	states := make([]pageState, pagesFor(to)-from/page)
+	n.pageStates.readAt(states, from/page)
+	return states
+}
+
 // markPages adds a state to the pages of a range of bytes, and reports whether any lacked it.
 func (n *inode) markPages(from, to int, state pageState) (changed bool) {
-	n.pages = append(n.pages, make([]pageState, max(0, pagesFor(to)-len(n.pages)))...)
-	for i := from / page; i < pagesFor(to); i++ {
-		changed = changed || n.pages[i]&state == 0
-		n.pages[i] |= state
+	states := n.statesOfPages(from, to)
+	for i := range states {
+		changed = changed || states[i]&state == 0
+		states[i] |= state
 	}
+	n.pageStates.apply(change{from / page, states})
 	return changed
 }
 
@@ -34,11 +42,14 @@ func (n *inode) markPages(from, to int, state pageState) (changed bool) {
 // a store with small records would seldom meet a full disk.
 func (n *inode) bytesWithSpace(offset, length int) int {
 	end := offset
-	for i := offset / page; i < len(n.pages) && end < offset+length && end >= i*page; i++ {
-		if n.pages[i]&reserved != 0 {
-			end = (i + 1) * page
-		} else if n.pages[i]&written != 0 {
-			end = max(end, min((i+1)*page, n.data.size))
+	for i, state := range n.statesOfPages(offset, offset+length) {
+		switch start := (offset/page + i) * page; {
+		case end < start:
+			return end - offset
+		case state&reserved != 0:
+			end = start + page
+		case state&written != 0:
+			end = max(end, min(start+page, n.data.size))
 		}
 	}
 	return min(end-offset, length)

@@ -126,7 +126,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 			return cmp.Or[error](v.checkParent(key), syscall.ENOENT)
 		case f.inode.mode.IsDir() && f.isWritable():
 			return syscall.EISDIR
-		case flag&os.O_TRUNC != 0 && f.isWritable() && (f.inode.data.size > 0 || len(f.inode.pages) > 0):
+		case flag&os.O_TRUNC != 0 && f.isWritable() && (f.inode.data.size > 0 || f.inode.pageStates.size > 0):
 			f.inode.truncate(0)
 			f.inode.replaces = true
 			v.disk.noteChange(f.inode, true)

@@ -56,6 +56,7 @@ func openMailbox() {
 		panic("stalemate: the program cannot map the memory of its trial")
 	}
 	box = *(**mailbox)(unsafe.Pointer(&address))
+	box.guestAddress = address
 	for fd := uintptr(memoryFile); fd < lifelineFile; fd++ {
 		linux.Syscall6(sysFcntl, fd, setFlags, closeOnExec, 0, 0, 0)
 	}
