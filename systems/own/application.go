@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -21,7 +22,7 @@ type application struct {
 	// command is that of each instance for which processes has none.
 	command  string
 	store    store
-	patterns rolePatterns
+	patterns rolelines.Patterns
 	// logFile, unless it is empty, has the lines of an instance in place of its output.
 	logFile     string
 	hasTerminal bool
@@ -123,7 +124,7 @@ func (f *file) checkApplication() error {
 		return f.fail(f.line[ofClients], "%s has no effect without client and reads", ofClients)
 	case f.role != nil && f.firstKey("leads", "resigns") != "":
 		return f.fail(f.line["role"], "expected role, or leads and resigns; found both")
-	case f.role == nil && f.patterns.leads == "":
+	case f.role == nil && f.patterns.Leads == "":
 		return f.fail(f.line[pattern], "expected role, or patterns for what an instance prints, such as\n  leads: became leader\n  resigns: lost leadership")
 	case f.role != nil && (f.role.byClient() || f.role.namesKey):
 		return f.fail(f.line["role"], "role: without a client, expected a command or a request, and no ${key}")

@@ -1,12 +1,9 @@
 package own
 
 import (
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -57,23 +54,6 @@ func TestFilesOfApplications(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s\nexpected %s\nfound %s", text, want, got)
-		}
-	}
-}
-
-func TestWhatALineShows(t *testing.T) {
-	patterns := rolePatterns{leads: "leader( is ${node})?$", resigns: "not leader", works: `(ran|did) (?P<token>\w+)`}
-	for line, want := range map[string][]systems.RoleSign{
-		"I am leader":     {{Kind: systems.Leading}},
-		"I am not leader": {{Kind: systems.Following}},
-		"leader is a1":    {{Kind: systems.Leading}},
-		"leader is a10":   nil,
-		"ran 0000000010":  {{Kind: systems.Working, Token: histories.At(10)}},
-		"ran 0x1f":        {{Kind: systems.Working, Token: histories.At(31)}},
-		"ran as leader":   {{Kind: systems.Leading}, {Kind: systems.Working}},
-	} {
-		if got := patterns.of("a1").signs(line, time.Time{}, time.Time{}); !slices.Equal(got, want) {
-			t.Errorf("%s: expected %v, found %v", line, want, got)
 		}
 	}
 }

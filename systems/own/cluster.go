@@ -178,14 +178,14 @@ func (c *cluster) Pause(ctx context.Context, node string) error {
 	if in == nil {
 		return c.hosts().Pause(ctx, node)
 	}
-	in.notePause()
+	in.NotePause()
 	return c.whileRunning(ctx, in, func() error { return c.hosts().Pause(ctx, node) })
 }
 
 func (c *cluster) Resume(ctx context.Context, node string) error {
 	defer func() { c.sleepers.set(node, time.Now()) }()
 	if in := c.contenders[node]; in != nil {
-		defer in.noteWaking()
+		defer in.NoteWaking()
 	}
 	return c.hosts().Resume(ctx, node)
 }

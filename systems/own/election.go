@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/systems"
@@ -24,19 +25,17 @@ func (f *file) newContenders(dir string) contenders {
 		return nil
 	}
 	all := contenders{}
-	shards := newShardWatch()
+	application := rolelines.NewApplication(f.patterns)
 	for _, name := range f.members() {
-		all[name] = &contender{instance: instance{
-			name: name, patterns: f.patterns.of(name), delays: f.delays(), shards: shards, completeUntil: time.Now(), matched: map[systems.RoleSignKind]bool{},
-		}}
+		all[name] = &contender{Instance: application.Add(name, f.delays()), application: application}
 		if !f.contained() {
-			all[name].output = &serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)}
+			all[name].Output = &serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)}
 		}
 	}
 	return all
 }
 
-func (f *file) delays() delays {
+func (f *file) delays() rolelines.Delays {
 	switch {
 	case f.pods != nil:
 		return podDelays
@@ -56,7 +55,7 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 	if isDown && !c.noteDown(in) {
 		return nil
 	}
-	signs := in.signs(asked)
+	signs := in.Signs(asked)
 	for _, sign := range signs {
 		if sign.Kind != systems.Working {
 			c.leadership.roles.Tell(node, systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading}, time.Now())
@@ -108,7 +107,7 @@ func (c *cluster) awaitElection(ctx context.Context) error {
 		return nil
 	})
 	for _, in := range c.contenders {
-		in.beginRun()
+		in.BeginRun()
 	}
 	switch {
 	case err == nil || trouble == nil || ctx.Err() != nil || limited.Err() == nil:
@@ -155,7 +154,7 @@ func (c *cluster) showElection(w io.Writer) {
 		if c.leadership.roles.Has(node) {
 			role = "leads"
 		}
-		if c.contenders[node].hasMatched(systems.Working) {
+		if c.contenders[node].HasMatched(systems.Working) {
 			role += ", and has worked"
 		}
 		fmt.Fprintln(w, node, role)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/internal/yamltabs"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
@@ -159,12 +160,14 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"key-leader": func(f *file, n *yaml.Node) error {
 		return f.scalar(n, "a command that prints the leader of ${key}", &f.keyLeader)
 	},
-	"instances":   (*file).readInstances,
-	"command":     func(f *file, n *yaml.Node) error { return f.scalar(n, "the command of an instance", &f.command) },
-	"store":       (*file).readStore,
-	"leads":       func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.leads) },
-	"resigns":     func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.resigns) },
-	"works":       (*file).readWorks,
+	"instances": (*file).readInstances,
+	"command":   func(f *file, n *yaml.Node) error { return f.scalar(n, "the command of an instance", &f.command) },
+	"store":     (*file).readStore,
+	"leads":     func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.Leads, rolelines.CheckPattern) },
+	"resigns": func(f *file, n *yaml.Node) error {
+		return f.readPattern(n, &f.patterns.Resigns, rolelines.CheckPattern)
+	},
+	"works":       func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.Works, rolelines.CheckWorks) },
 	"terminal":    (*file).readTerminal,
 	"log-file":    func(f *file, n *yaml.Node) error { return f.scalar(n, "the path of an instance's log", &f.logFile) },
 	"role":        (*file).readRole,

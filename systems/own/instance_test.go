@@ -19,11 +19,11 @@ func containedElection(t *testing.T) *cluster {
 	return &cluster{file: f, contenders: f.newContenders("")}
 }
 
-func (in *instance) printNow(line string) { in.takeStamped(line, time.Now(), time.Now()) }
+func (in *contender) printNow(line string) { in.TakeStamped(line, time.Now(), time.Now()) }
 
 // lastLed returns the latest time at which new signs say that an instance led.
-func (in *instance) lastLed() (last time.Time) {
-	for _, s := range in.signs(time.Now()) {
+func (in *contender) lastLed() (last time.Time) {
+	for _, s := range in.Signs(time.Now()) {
 		if s.Kind == systems.Leading && s.Since.After(last) {
 			last = s.Since
 		}
@@ -35,21 +35,21 @@ func TestSilenceCountsOnlyWhileAStreamIsOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := containedElection(t)
 		a := c.contenders["a"]
-		answered := a.noteStream()
+		answered := a.NoteStream()
 		a.printNow("became leader")
 		time.Sleep(time.Minute)
-		if age := time.Since(a.lastLed()); age != containerDelays.silence {
+		if age := time.Since(a.lastLed()); age != containerDelays.Silence {
 			t.Errorf("with an open stream, it led %v ago", age)
 		}
 		answered(false)
 		resigned := time.Now()
 		time.Sleep(time.Minute)
-		a.noteStream()
+		a.NoteStream()
 		if a.lastLed().After(resigned) {
 			t.Error("it led while nobody followed its log")
 		}
-		a.takeStamped("lost", resigned, resigned)
-		if early := resigned.Sub(a.lastLed()); early != containerDelays.line {
+		a.TakeStamped("lost", resigned, resigned)
+		if early := resigned.Sub(a.lastLed()); early != containerDelays.Line {
 			t.Errorf("it led until %v before its resignation", early)
 		}
 		if doubt := c.DoubtfulSigns(); doubt != "" {
@@ -62,12 +62,12 @@ func TestAStreamThatStallsIsADoubt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := containedElection(t)
 		a := c.contenders["a"]
-		a.noteStream()
+		a.NoteStream()
 		a.printNow("became leader")
 		resigned := time.Now()
 		time.Sleep(2 * time.Second)
 		a.lastLed()
-		a.takeStamped("lost", resigned, resigned)
+		a.TakeStamped("lost", resigned, resigned)
 		if doubt := c.DoubtfulSigns(); !strings.Contains(doubt, "arrived 2s late") {
 			t.Errorf("found %q", doubt)
 		}

@@ -51,14 +51,14 @@ func (f *file) followLogFile(in *contender, dir string) error {
 	if f.logFile == "" {
 		return nil
 	}
-	path, err := f.logFileOf(in.name, dir)
+	path, err := f.logFileOf(in.Name, dir)
 	if err != nil {
 		return err
 	}
-	own := in.output.Path
-	in.output = &serverlog.Reader{Path: path}
-	err = in.output.NewLines(true, func(string) {}) // of an earlier run
-	in.output.CopyTo = own
+	own := in.Output.Path
+	in.Output = &serverlog.Reader{Path: path}
+	err = in.Output.NewLines(true, func(string) {}) // of an earlier run
+	in.Output.CopyTo = own
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -63,7 +64,7 @@ func (q *roleQuestion) textOf(r *reply, node string) string {
 	case q.followerStatus != 0 && succeeded:
 		word = leaderWords[0]
 	case q.leaderWord == "":
-	case strings.EqualFold(strings.Trim(word, `"`), strings.ReplaceAll(q.leaderWord, ownName, node)):
+	case strings.EqualFold(strings.Trim(word, `"`), strings.ReplaceAll(q.leaderWord, rolelines.OwnName, node)):
 		word = leaderWords[0]
 	case succeeded || (q.value != "" && word != ""): // the text of an error is no role
 		word = followerWords[0]

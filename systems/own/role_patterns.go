@@ -1,125 +1,32 @@
 package own
 
 import (
-	"regexp"
-	"regexp/syntax"
-	"strconv"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// rolePatterns are regular expressions for the lines in which an instance shows its role. Each may be empty.
-type rolePatterns struct{ leads, resigns, works string }
+var (
+	processDelays   = rolelines.Delays{Silence: 100 * time.Millisecond}
+	terminalDelays  = rolelines.Delays{Line: 50 * time.Millisecond, Silence: 250 * time.Millisecond}
+	containerDelays = rolelines.Delays{Line: 50 * time.Millisecond, Silence: 500 * time.Millisecond}
+	podDelays       = rolelines.Delays{Line: 200 * time.Millisecond, Silence: 3 * time.Second}
+)
 
-// ownName stands in a pattern for the name of the instance that prints the line.
-const ownName = "${node}"
-
-func (f *file) readPattern(n *yaml.Node, to *string) error {
+func (f *file) readPattern(n *yaml.Node, to *string, check func(string) error) error {
 	if err := f.scalar(n, "a pattern for a line of output", to); err != nil {
 		return err
 	}
 	*to = strings.TrimRight(*to, "\n")
-	pattern, err := regexp.Compile(withName(*to, "a1"))
-	if err != nil {
-		return f.fail(n.Line, `%v; write \ before a character such as ( to match it as it is`, err)
-	}
-	if pattern.MatchString("") {
-		return f.fail(n.Line, "the pattern %s matches even an empty line", found(n))
+	if err := check(*to); err != nil {
+		return f.fail(n.Line, "%v", err)
 	}
 	return nil
 }
 
-// withName fills in ownName. The name must be a whole word, or a1 would match a10.
-func withName(pattern, expression string) string {
-	return strings.ReplaceAll(pattern, ownName, `(?:\b`+expression+`\b)`)
-}
-
-// Phrases implements systems.Phrasing, so that reports quote the lines.
-func (s *System) Phrases() systems.Phrases {
-	if s.patterns.leads == "" {
-		return systems.Phrases{}
-	}
-	phrases := systems.Phrases{TakeOver: []string{phraseOf(s.patterns.leads)}}
-	if s.patterns.resigns != "" {
-		phrases.StepDown = []string{phraseOf(s.patterns.resigns)}
-	}
-	return phrases
-}
-
-// phraseOf returns a pattern without its groups, which in a phrase would name a partition.
-func phraseOf(pattern string) string {
-	parsed, _ := syntax.Parse(withName(pattern, `\S+`), syntax.Perl) // readPattern has checked it
-	var ungroup func(*syntax.Regexp)
-	ungroup = func(part *syntax.Regexp) {
-		for _, inner := range part.Sub {
-			ungroup(inner)
-		}
-		if part.Op == syntax.OpCapture {
-			*part = *part.Sub[0]
-		}
-	}
-	ungroup(parsed)
-	return parsed.String()
-}
-
-// lineMatcher has the patterns of one instance, by what they show.
-type lineMatcher map[systems.RoleSignKind]*regexp.Regexp
-
-func (p rolePatterns) of(instance string) lineMatcher {
-	m := lineMatcher{}
-	for kind, pattern := range map[systems.RoleSignKind]string{systems.Leading: p.leads, systems.Following: p.resigns, systems.Working: p.works} {
-		if pattern != "" {
-			m[kind] = regexp.MustCompile(withName(pattern, regexp.QuoteMeta(instance)))
-		}
-	}
-	return m
-}
-
-// signs returns what a line shows that was printed between two times. If it matches both patterns, as "not leader"
-// does with "leader", it is a resignation.
-func (m lineMatcher) signs(line string, since, until time.Time) (signs []systems.RoleSign) {
-	matches := func(kind systems.RoleSignKind) bool { return m[kind] != nil && m[kind].MatchString(line) }
-	if matches(systems.Following) {
-		return []systems.RoleSign{{Kind: systems.Following, Since: since, Until: until}}
-	}
-	if matches(systems.Leading) {
-		signs = append(signs, systems.RoleSign{Kind: systems.Leading, Since: since, Until: until})
-	}
-	if matches(systems.Working) {
-		signs = append(signs, systems.RoleSign{Kind: systems.Working, Since: since, Until: until, Token: tokenIn(m[systems.Working], line)})
-	}
-	return signs
-}
-
-// tokenIn returns the number in the group that is named token, or in the only group.
-func tokenIn(works *regexp.Regexp, line string) histories.Version {
-	if works.NumSubexp() == 0 {
-		return histories.Version{}
-	}
-	digits, base := works.FindStringSubmatch(line)[max(1, works.SubexpIndex("token"))], 10
-	if hex, isHex := strings.CutPrefix(digits, "0x"); isHex { // as ZooKeeper's zxids are printed
-		digits = hex
-		base = 16
-	}
-	token, err := strconv.ParseInt(digits, base, 64)
-	if err != nil {
-		return histories.Version{}
-	}
-	return histories.At(token)
-}
-
-// readWorks refuses groups of which any could be the token. The number of a job grows too, and would pass for one.
-func (f *file) readWorks(n *yaml.Node) error {
-	if err := f.readPattern(n, &f.patterns.works); err != nil {
-		return err
-	}
-	if works := f.patterns.of("a1")[systems.Working]; works.NumSubexp() > 1 && works.SubexpIndex("token") < 0 {
-		return f.fail(n.Line, `works has several groups; mark that of the fencing token, as in (?P<token>\d+), or write the others as (?:…)`)
-	}
-	return nil
-}
+// Phrases implements systems.Phrasing.
+func (s *System) Phrases() systems.Phrases { return s.patterns.Phrases() }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -25,7 +26,8 @@ const (
 
 // contender is an instance of an election, and its process.
 type contender struct {
-	instance
+	*rolelines.Instance
+	application *rolelines.Application // of all instances
 
 	// changing is held while the process is started, killed or paused.
 	changing sync.Mutex
@@ -42,15 +44,15 @@ type contender struct {
 func (all contenders) forPlace(f *file) systems.Instances {
 	return systems.Instances{
 		Names: slices.Sorted(maps.Keys(all)), APIServer: f.store.outside, StartWithin: f.startLimit(), Ended: all.containerEnded,
-		Printed: func(name, line string, from, to time.Time) { all[name].takeStamped(line, from, to) },
-		Asked:   func(name string) func(bool) { return all[name].noteStream() },
+		Printed: func(name, line string, from, to time.Time) { all[name].TakeStamped(line, from, to) },
+		Asked:   func(name string) func(bool) { return all[name].NoteStream() },
 	}
 }
 
 // containerEnded is systems.Instances.Ended.
 func (all contenders) containerEnded(name string) {
 	in := all[name]
-	in.noteEnd()
+	in.NoteEnd()
 	if !in.isKilled.Swap(false) {
 		in.noteExit()
 	}
@@ -93,10 +95,10 @@ func (c *cluster) noteDown(in *contender) bool {
 		return false
 	}
 	defer in.changing.Unlock()
-	if !c.isDown(in.name) {
+	if !c.isDown(in.Name) {
 		return false
 	}
-	in.noteEnd()
+	in.NoteEnd()
 	return true
 }
 
@@ -106,7 +108,7 @@ func (c *cluster) startHost(ctx context.Context, node string) error {
 		in.changing.Lock()
 		defer in.changing.Unlock()
 		if c.isDown(node) { // no look may have met it meanwhile
-			in.noteEnd()
+			in.NoteEnd()
 		}
 	}
 	return c.hosts().Start(ctx, node)
@@ -120,8 +122,8 @@ func (c *cluster) isExited(in *contender) bool {
 
 // lookForExit must be called with in.changing held.
 func (c *cluster) lookForExit(in *contender) bool {
-	if process := c.Members[in.name]; process != nil && process.Died() != nil {
-		in.noteEnd()
+	if process := c.Members[in.Name]; process != nil && process.Died() != nil {
+		in.NoteEnd()
 		in.noteExit()
 		if died, ok := errors.AsType[*local.DiedError](process.Died()); ok && died.LeftOrphans {
 			in.leftOrphans.Store(true)
@@ -137,25 +139,25 @@ func (c *cluster) whileRunning(ctx context.Context, in *contender, do func() err
 	defer in.changing.Unlock()
 	for {
 		if c.lookForExit(in) {
-			if err := c.hosts().Start(ctx, in.name); err != nil {
+			if err := c.hosts().Start(ctx, in.Name); err != nil {
 				return err
 			}
 			in.hasExited.Store(false)
 		}
 		err := do()
-		if err == nil || !sleep.For(ctx, in.delays.silence) || !c.lookForExit(in) {
+		if err == nil || !sleep.For(ctx, in.Delays.Silence) || !c.lookForExit(in) {
 			return err
 		}
 	}
 }
 
 func (c *cluster) killInstance(ctx context.Context, in *contender) error {
-	in.noteKill(time.Now())
+	in.NoteKill(time.Now())
 	in.isKilled.Store(true)
-	err := c.hosts().Kill(ctx, in.name)
+	err := c.hosts().Kill(ctx, in.Name)
 	if err != nil {
 		in.isKilled.Store(false)
-		in.noteKill(time.Time{})
+		in.NoteKill(time.Time{})
 	}
 	return err
 }
@@ -181,4 +183,4 @@ func (c *cluster) IsReady(ctx context.Context, node string) bool {
 	return c.tryReady(ctx, node) == nil
 }
 
-func (all contenders) close() error { return systems.Each(all, (*contender).close) }
+func (all contenders) close() error { return systems.Each(all, (*contender).Close) }

@@ -1,4 +1,4 @@
-package own
+package rolelines
 
 import (
 	"cmp"
@@ -13,36 +13,29 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// delays say how late a place may be.
-type delays struct {
-	// line is the time from when an instance prints a line until the line is in its file, or has the engine's timestamp.
-	line time.Duration
-	// silence is the time until the run would know of that line, or of the end of the process. Only an older silence
+// Delays say how late a place may be.
+type Delays struct {
+	// Line is the time from when an instance prints a line until the line is in its file, or has the engine's timestamp.
+	Line time.Duration
+	// Silence is the time until the run would know of that line, or of the end of the process. Only an older silence
 	// shows that nothing has changed.
-	silence time.Duration
+	Silence time.Duration
 }
-
-var (
-	processDelays   = delays{silence: 100 * time.Millisecond}
-	terminalDelays  = delays{line: 50 * time.Millisecond, silence: 250 * time.Millisecond}
-	containerDelays = delays{line: 50 * time.Millisecond, silence: 500 * time.Millisecond}
-	podDelays       = delays{line: 200 * time.Millisecond, silence: 3 * time.Second}
-)
 
 // wakeTime is how long a leader that wakes from a pause may take to print that it has lost the lead. Even the most
 // careful one has to be scheduled first. Its work counts at once.
 const wakeTime = 100 * time.Millisecond
 
-// instance turns the output of one instance into signs of its role.
-type instance struct {
-	name     string
+// Instance turns the output of one instance into signs of its role.
+type Instance struct {
+	Name     string
 	patterns lineMatcher
-	delays   delays
+	Delays   Delays
 	shards   *shardWatch // of all instances
 
 	mu sync.Mutex
-	// output is the file with the lines of a process. It is nil for a container, whose lines its place brings.
-	output *serverlog.Reader
+	// Output is the file with the lines of a process. It is nil if the place brings the lines.
+	Output *serverlog.Reader
 	// All lines up to completeUntil have arrived. streamAsked is when the open stream of a container was asked for, or zero.
 	completeUntil, streamAsked time.Time
 	// worstDelay is how late a line of an open stream has been.
@@ -68,8 +61,8 @@ type instance struct {
 	failure error
 }
 
-// signs returns what the instance has shown since the last call. Its process was not known to have ended at alive.
-func (in *instance) signs(alive time.Time) []systems.RoleSign {
+// Signs returns what the instance has shown since the last call. Its process was not known to have ended at alive.
+func (in *Instance) Signs(alive time.Time) []systems.RoleSign {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.read(false)
@@ -81,31 +74,31 @@ func (in *instance) signs(alive time.Time) []systems.RoleSign {
 
 // silentUntil returns the time up to which the lack of news shows that nothing has changed. It must be called with the
 // lock held, like the methods up to noteUnchanged.
-func (in *instance) silentUntil(now time.Time) time.Time {
-	until := now.Add(-max(in.delays.silence, 2*in.worstDelay))
+func (in *Instance) silentUntil(now time.Time) time.Time {
+	until := now.Add(-max(in.Delays.Silence, 2*in.worstDelay))
 	isFollowed := !in.streamAsked.IsZero() && in.streamAsked.Before(until)
-	if complete := in.completeUntil.Add(-in.delays.line); !isFollowed && complete.Before(until) {
+	if complete := in.completeUntil.Add(-in.Delays.Line); !isFollowed && complete.Before(until) {
 		return complete
 	}
 	return until
 }
 
 // read takes the new lines of a process.
-func (in *instance) read(hasEnded bool) {
-	if in.output == nil || len(in.patterns) == 0 {
+func (in *Instance) read(hasEnded bool) {
+	if in.Output == nil || len(in.patterns) == 0 {
 		return
 	}
 	since := in.completeUntil
 	in.completeUntil = time.Now()
-	err := in.output.NewLines(hasEnded, func(line string) { in.takeLine(line, since, time.Now(), in.completeUntil) })
+	err := in.Output.NewLines(hasEnded, func(line string) { in.takeLine(line, since, time.Now(), in.completeUntil) })
 	in.failure = cmp.Or(in.failure, err)
 }
 
 // takeLine takes one that reached its file or its engine between two times. Lines that came together have about the
 // same arrival.
-func (in *instance) takeLine(printed string, from, to, arrival time.Time) {
+func (in *Instance) takeLine(printed string, from, to, arrival time.Time) {
 	line := serverlog.WithoutColours(printed)
-	signs := in.patterns.signs(line, from.Add(-in.delays.line), to)
+	signs := in.patterns.signs(line, from.Add(-in.Delays.Line), to)
 	in.blocks.add(len(printed)+len("\n"), arrival, slices.ContainsFunc(signs, in.dependsOn))
 	for _, sign := range signs {
 		in.matched[sign.Kind] = true
@@ -113,7 +106,7 @@ func (in *instance) takeLine(printed string, from, to, arrival time.Time) {
 			in.lacksToken = in.lacksToken || (sign.Token == histories.Version{} && in.patterns[sign.Kind].NumSubexp() > 0)
 			in.lastWork = &sign
 		} else {
-			in.shards.add(in.name, sign.Kind, line)
+			in.shards.add(in.Name, sign.Kind, line)
 			in.takeRole(sign)
 		}
 		in.pending = append(in.pending, sign)
@@ -121,11 +114,11 @@ func (in *instance) takeLine(printed string, from, to, arrival time.Time) {
 }
 
 // dependsOn reports whether a sign is of the kind that the verdict needs most: a role, or work if roles are asked for.
-func (in *instance) dependsOn(sign systems.RoleSign) bool {
+func (in *Instance) dependsOn(sign systems.RoleSign) bool {
 	return sign.Kind != systems.Working || in.patterns[systems.Leading] == nil
 }
 
-func (in *instance) takeRole(sign systems.RoleSign) {
+func (in *Instance) takeRole(sign systems.RoleSign) {
 	leads := sign.Kind == systems.Leading
 	if leads != in.leads && in.unchangedAt.After(sign.Until) {
 		in.overdue = max(in.overdue, time.Since(sign.Until))
@@ -138,7 +131,7 @@ func (in *instance) takeRole(sign systems.RoleSign) {
 }
 
 // noteUnchanged notes that the instance had printed nothing new about its role at some time.
-func (in *instance) noteUnchanged(at time.Time) {
+func (in *Instance) noteUnchanged(at time.Time) {
 	wasAsleep := !in.pausedAt.IsZero() && at.After(in.pausedAt) && (in.awakeAt.IsZero() || at.Before(in.awakeAt))
 	wasKilled := !in.killedAt.IsZero() && at.After(in.killedAt)
 	if in.patterns[systems.Leading] == nil || (in.leads && (wasAsleep || wasKilled)) {
@@ -152,8 +145,8 @@ func (in *instance) noteUnchanged(at time.Time) {
 	in.pending = append(in.pending, sign)
 }
 
-// takeStamped takes a line of a container.
-func (in *instance) takeStamped(line string, from, to time.Time) {
+// TakeStamped takes a line that the place has received between two times.
+func (in *Instance) TakeStamped(line string, from, to time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.streamAsked.IsZero() && from.After(in.streamAsked) {
@@ -162,8 +155,8 @@ func (in *instance) takeStamped(line string, from, to time.Time) {
 	in.takeLine(strings.TrimRight(line, "\r\n"), from, to, from)
 }
 
-// noteStream is systems.Instances.Asked.
-func (in *instance) noteStream() (answered func(isComplete bool)) {
+// NoteStream is systems.Instances.Asked.
+func (in *Instance) NoteStream() (answered func(isComplete bool)) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.streamAsked = time.Now()
@@ -177,9 +170,9 @@ func (in *instance) noteStream() (answered func(isComplete bool)) {
 	}
 }
 
-// beginRun forgets what went wrong before it. It shows the leader's last work again, since the next may come only
+// BeginRun forgets what went wrong before it. It shows the leader's last work again, since the next may come only
 // after the first fault.
-func (in *instance) beginRun() {
+func (in *Instance) BeginRun() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.overdue = 0
@@ -189,74 +182,85 @@ func (in *instance) beginRun() {
 	}
 }
 
-// noteEnd notes that its process has ended, and its role with it. All its lines have arrived by now, so they show
+// NoteEnd notes that its process has ended, and its role with it. All its lines have arrived by now, so they show
 // whether it had the role until a kill.
-func (in *instance) noteEnd() {
+func (in *Instance) NoteEnd() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.read(true)
 	if !in.killedAt.IsZero() {
-		in.noteUnchanged(in.killedAt.Add(-in.delays.line))
+		in.noteUnchanged(in.killedAt.Add(-in.Delays.Line))
 	}
 	in.killedAt = time.Time{}
 	in.leads = false
 	in.lastWork = nil
 	in.blocks.endProcess()
-	in.shards.endProcess(in.name)
-	in.pending = append(in.pending, systems.RoleSign{Kind: systems.Following, Since: time.Now().Add(-in.delays.silence), Exited: true})
+	in.shards.endProcess(in.Name)
+	in.pending = append(in.pending, systems.RoleSign{Kind: systems.Following, Since: time.Now().Add(-in.Delays.Silence), Exited: true})
 }
 
-// noteKill says when a kill began, or with zero that it failed.
-func (in *instance) noteKill(at time.Time) {
+// NoteKill says when a kill began, or with zero that it failed.
+func (in *Instance) NoteKill(at time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.killedAt = at
 }
 
-func (in *instance) notePause() {
+// NotePause says that a pause begins.
+func (in *Instance) NotePause() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.pausedAt = time.Now()
 	in.awakeAt = time.Time{}
 }
 
-func (in *instance) noteWaking() {
+// NoteWaking says that a pause has ended.
+func (in *Instance) NoteWaking() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.awakeAt = time.Now().Add(wakeTime)
 }
 
-func (in *instance) hasMatched(kind systems.RoleSignKind) bool {
+// Leads reports whether its last line about its role said so.
+func (in *Instance) Leads() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.leads
+}
+
+// HasMatched reports whether any of its lines has matched a pattern.
+func (in *Instance) HasMatched(kind systems.RoleSignKind) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.matched[kind]
 }
 
-func (in *instance) hasLackedToken() bool {
+func (in *Instance) hasLackedToken() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.lacksToken
 }
 
 // whyUntimely returns why the times of its lines cannot be trusted, or "". remedy is for output in blocks.
-func (in *instance) whyUntimely(remedy string) string {
+func (in *Instance) whyUntimely(remedy string) string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	switch {
 	case in.blocks.isBuffered():
-		return "the output of " + in.name + " arrived in blocks of several kilobytes, so it is not known when it led. " + remedy
+		return "the output of " + in.Name + " arrived in blocks of several kilobytes, so it is not known when it led. " + remedy
 	case in.overdue > 0:
 		return fmt.Sprintf("a line about the role of %s arrived %v late, so its silence shows nothing. Run again when the engine is less busy",
-			in.name, in.overdue.Round(time.Millisecond))
+			in.Name, in.overdue.Round(time.Millisecond))
 	}
 	return ""
 }
 
-func (in *instance) close() error {
+// Close returns the first error in reading the output.
+func (in *Instance) Close() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.output != nil {
-		in.output.Close()
+	if in.Output != nil {
+		in.Output.Close()
 	}
 	in.patterns = nil
 	return in.failure

@@ -1,4 +1,4 @@
-package own
+package rolelines
 
 import (
 	"fmt"
@@ -138,8 +138,8 @@ func (w *shardWatch) shards() (two []label, areLikely bool) {
 }
 
 // shardAdvice says how to test the first of two shards alone.
-func (p rolePatterns) shardAdvice(two []label) string {
-	leads := p.leads
+func (p Patterns) shardAdvice(two []label) string {
+	leads := p.Leads
 	if strings.Contains(leads, "|") {
 		leads = "(?:" + leads + ")"
 	}

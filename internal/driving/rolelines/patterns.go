@@ -1,0 +1,122 @@
+package rolelines
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"regexp/syntax"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Patterns are regular expressions for the lines in which an instance shows its role. Each may be empty.
+type Patterns struct{ Leads, Resigns, Works string }
+
+// OwnName stands in a pattern for the name of the instance that prints the line.
+const OwnName = "${node}"
+
+// CheckPattern returns what is wrong with a pattern.
+func CheckPattern(text string) error {
+	pattern, err := regexp.Compile(withName(text, "a1"))
+	if err != nil {
+		return fmt.Errorf(`%w; write \ before a character such as ( to match it as it is`, err)
+	}
+	if pattern.MatchString("") {
+		return fmt.Errorf("the pattern %q matches even an empty line", text)
+	}
+	return nil
+}
+
+// CheckWorks also refuses groups of which any could be the token. The number of a job grows too, and would pass for one.
+func CheckWorks(text string) error {
+	if err := CheckPattern(text); err != nil {
+		return err
+	}
+	if works := regexp.MustCompile(withName(text, "a1")); works.NumSubexp() > 1 && works.SubexpIndex("token") < 0 {
+		return errors.New(`works has several groups; mark that of the fencing token, as in (?P<token>\d+), or write the others as (?:…)`)
+	}
+	return nil
+}
+
+// withName fills in OwnName. The name must be a whole word, or a1 would match a10.
+func withName(pattern, expression string) string {
+	return strings.ReplaceAll(pattern, OwnName, `(?:\b`+expression+`\b)`)
+}
+
+// Phrases implements systems.Phrasing, so that reports quote the lines.
+func (p Patterns) Phrases() systems.Phrases {
+	if p.Leads == "" {
+		return systems.Phrases{}
+	}
+	phrases := systems.Phrases{TakeOver: []string{phraseOf(p.Leads)}}
+	if p.Resigns != "" {
+		phrases.StepDown = []string{phraseOf(p.Resigns)}
+	}
+	return phrases
+}
+
+// phraseOf returns a pattern without its groups, which in a phrase would name a partition.
+func phraseOf(pattern string) string {
+	parsed, _ := syntax.Parse(withName(pattern, `\S+`), syntax.Perl) // CheckPattern has checked it
+	var ungroup func(*syntax.Regexp)
+	ungroup = func(part *syntax.Regexp) {
+		for _, inner := range part.Sub {
+			ungroup(inner)
+		}
+		if part.Op == syntax.OpCapture {
+			*part = *part.Sub[0]
+		}
+	}
+	ungroup(parsed)
+	return parsed.String()
+}
+
+// lineMatcher has the patterns of one instance, by what they show.
+type lineMatcher map[systems.RoleSignKind]*regexp.Regexp
+
+func (p Patterns) of(instance string) lineMatcher {
+	m := lineMatcher{}
+	for kind, pattern := range map[systems.RoleSignKind]string{systems.Leading: p.Leads, systems.Following: p.Resigns, systems.Working: p.Works} {
+		if pattern != "" {
+			m[kind] = regexp.MustCompile(withName(pattern, regexp.QuoteMeta(instance)))
+		}
+	}
+	return m
+}
+
+// signs returns what a line shows that was printed between two times. If it matches both patterns, as "not leader"
+// does with "leader", it is a resignation.
+func (m lineMatcher) signs(line string, since, until time.Time) (signs []systems.RoleSign) {
+	matches := func(kind systems.RoleSignKind) bool { return m[kind] != nil && m[kind].MatchString(line) }
+	if matches(systems.Following) {
+		return []systems.RoleSign{{Kind: systems.Following, Since: since, Until: until}}
+	}
+	if matches(systems.Leading) {
+		signs = append(signs, systems.RoleSign{Kind: systems.Leading, Since: since, Until: until})
+	}
+	if matches(systems.Working) {
+		signs = append(signs, systems.RoleSign{Kind: systems.Working, Since: since, Until: until, Token: tokenIn(m[systems.Working], line)})
+	}
+	return signs
+}
+
+// tokenIn returns the number in the group that is named token, or in the only group.
+func tokenIn(works *regexp.Regexp, line string) histories.Version {
+	if works.NumSubexp() == 0 {
+		return histories.Version{}
+	}
+	digits, base := works.FindStringSubmatch(line)[max(1, works.SubexpIndex("token"))], 10
+	if hex, isHex := strings.CutPrefix(digits, "0x"); isHex { // as ZooKeeper's zxids are printed
+		digits = hex
+		base = 16
+	}
+	token, err := strconv.ParseInt(digits, base, 64)
+	if err != nil {
+		return histories.Version{}
+	}
+	return histories.At(token)
+}
