@@ -55,4 +55,4 @@ func install(ctx context.Context, folder, program, file string, experiment []byt
 }
 
 // OfRaft lists all bugs of the Raft store.
-func OfRaft() []Bug { return slices.Concat(Given, Known, HeldOut) }
+func OfRaft() []Bug { return slices.Concat(Given, Known, HeldOut, Young) }

@@ -125,6 +125,7 @@ func (d *disk) read(name string) (content []byte, exists bool) {
 
 // load returns the snapshot, and one record with the log that follows it. All of it is durable afterwards.
 func (d *disk) load() (s snapshot, all record) {
+	d.checkIdentity()
 	d.syncFolder()
 	s.Data = map[string]string{}
 	if b, exists := d.read("snapshot"); exists {
@@ -134,6 +135,7 @@ func (d *disk) load() (s snapshot, all record) {
 	}
 	b, exists := d.read("wal")
 	d.Log.Printf("start fresh=%v", !exists)
+	var oldest record
 	for first := true; len(b) > 0; first = false {
 		var r record
 		var ok bool
@@ -146,6 +148,7 @@ func (d *disk) load() (s snapshot, all record) {
 			break
 		}
 		if first {
+			oldest = r
 			all.After = r.After
 		}
 		all.Term, all.Vote = r.Term, r.Vote
@@ -160,6 +163,6 @@ func (d *disk) load() (s snapshot, all record) {
 		all.Entries = all.Entries[covered:]
 	}
 	all.After = s.Index
-	d.rewrite(all)
+	d.finishRecovery(oldest, all)
 	return s, all
 }
