@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/systems"
@@ -30,7 +31,7 @@ import (
 // Cluster describes the system under test. S is whatever a running node is to you, such as a client. It needs Do,
 // and Programs or Start.
 //
-// With Leads in place of Do, the nodes are the instances of an application, and the controllers are its store. Two
+// With Leads or Patterns in place of Do, the nodes are the instances of an application, and the controllers are its store. Two
 // instances that lead at once are then a finding, unless the old one has the lower term. So Leads has to return the
 // fencing token that the application's resources check, or 0.
 type Cluster[S any] struct {
@@ -81,6 +82,20 @@ type Cluster[S any] struct {
 	// Programs are what the nodes run, each node in a process of its own. The other functions are then clients on
 	// the node's machine. A node without a program runs only Start, and shares a process with the others of its kind.
 	Programs []Program
+
+	// StartInOrder starts each node only when the one before it listens and is ready, as nodes need that join a
+	// cluster. Controllers come first. Otherwise all start at once.
+	StartInOrder bool
+	// Ready is called at each node and controller until it returns nil, for up to a minute of virtual time. That is
+	// after Setup, or with StartInOrder before the next node starts. It is not called after a restart, since clients
+	// should meet a node that is not ready.
+	Ready func(ctx context.Context, s S) error
+	// Setup is called once at the first node, when all nodes listen and the programs with [Program.Once] have run. It is
+	// for the requests with which an operator forms the cluster.
+	Setup func(ctx context.Context, s S) error
+
+	// Patterns show the roles in an election by what the instances print. They can take the place of Leads.
+	Patterns Patterns
 }
 
 // Node is what a node has in place of a machine. All of it stops working when the node crashes. Under the
@@ -103,6 +118,9 @@ type Node struct {
 	Log *log.Logger
 	// Joined is set at each start after [Cluster.AddMember] has added the node. It must not found a new cluster then.
 	Joined bool
+	// Forming is set at a start before the cluster has been set up. It is for flags that a manual gives only then, such
+	// as -bootstrap or -join. A node can have two such starts, since a hunt may crash the first.
+	Forming bool
 }
 
 // Addr is the address of the node with a name, for [Node.Packets].
@@ -142,11 +160,18 @@ var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
 // virtualStore returns the cluster as its place takes it.
 func (c Cluster[S]) virtualStore() (virtual.Store, error) {
-	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil, IsElection: c.Do == nil, Label: c.Label}
+	store := virtual.Store{
+		Nodes: c.Nodes, Controllers: c.Controllers, Label: c.Label,
+		Claims: c.Leads != nil || c.Patterns.Leads != "", IsElection: c.Do == nil, Patterns: rolelines.Patterns(c.Patterns),
+		StartsInOrder: c.StartInOrder, HasReady: c.Ready != nil, HasSetup: c.Setup != nil,
+	}
+	if err := c.checkPatterns(); err != nil {
+		return store, err
+	}
 	if len(store.Nodes) == 0 {
 		store.Nodes = []string{"n1", "n2", "n3"}
 	}
-	if (c.Start == nil && len(c.Programs) == 0) || (c.Do == nil && c.Leads == nil) {
+	if (c.Start == nil && len(c.Programs) == 0) || (c.Do == nil && !store.Claims) {
 		return store, errors.New("expected the functions Start and Do, or for an election Start and Leads; Programs can take the place of Start")
 	}
 	if (c.AddMember == nil) != (c.RemoveMember == nil) {
@@ -182,7 +207,7 @@ func newNode(m virtual.Machine, all []string) *Node {
 	return &Node{
 		Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
 		Listener: m.Sockets.Listener(), Dial: m.Sockets.Dial, Packets: m.Sockets.PacketConn(),
-		Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0), Joined: m.Joined,
+		Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0), Joined: m.Joined, Forming: m.Forming,
 	}
 }
 
@@ -199,6 +224,8 @@ func (c Cluster[S]) nodeStarter(all []string) func(context.Context, virtual.Mach
 			Leads:        func() (uint64, bool) { return c.Leads(s) },
 			AddMember:    func(ctx context.Context, node string) error { return c.AddMember(ctx, s, node) },
 			RemoveMember: func(ctx context.Context, node string) error { return c.RemoveMember(ctx, s, node) },
+			Ready:        func(ctx context.Context) error { return c.Ready(ctx, s) },
+			Setup:        func(ctx context.Context) error { return c.Setup(ctx, s) },
 			Value:        s,
 		}, err
 	}

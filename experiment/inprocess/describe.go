@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -40,6 +41,9 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 	story, err := checkAndReport(ctx, dir, pageDir)
 	if err != nil {
 		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
+		if _, err := os.Stat(filepath.Join(dir, runs.HistoryFile)); errors.Is(err, fs.ErrNotExist) {
+			page = "none, since the load had not begun"
+		}
 		for _, line := range caveats { // a verdict would have them among its warnings
 			story += line + "\n"
 		}
@@ -47,8 +51,12 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 	if f.NoRecovery() {
 		story += lastErrors(dir) + bubble.Waits(dir)
 	}
-	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
-		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
+	plain := ""
+	if found.Faults = s.PlainSchedule(f); found.Faults != "" {
+		plain = "faults    " + found.Faults + "\n"
+	}
+	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\n%splay      %s",
+		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, plain, replay.Command(found.Schedule))
 	if !f.Minimal && f.Drawn > 1 {
 		found.Text += "\nshrink    " + replay.Command(found.Schedule) + " -stalemate.shrink-for=10m -timeout=0"
 	}

@@ -88,6 +88,26 @@ func leaseElection(trusted time.Duration, isFenced bool) inprocess.Cluster[*leas
 	}
 }
 
+// withLines lets the instances print their roles in place of being asked.
+func withLines(c inprocess.Cluster[*leaseHolder]) inprocess.Cluster[*leaseHolder] {
+	printing := c
+	printing.Leads = nil
+	printing.Patterns = inprocess.Patterns{Leads: "${node} leads: true", Resigns: "leads: false", Works: `token ([1-9]\d*)`}
+	printing.Start = func(ctx context.Context, n *inprocess.Node) (*leaseHolder, error) {
+		h, err := c.Start(ctx, n)
+		go func() {
+			for led := false; h != nil && ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+				if token, leads := c.Leads(h); leads != led {
+					led = leads
+					n.Log.Printf("%s leads: %v, with token %d", n.Name, leads, token)
+				}
+			}
+		}()
+		return h, err
+	}
+	return printing
+}
+
 func TestAnElectionNeedsNoOperations(t *testing.T) {
 	for name, c := range map[string]struct {
 		trusted  time.Duration
@@ -99,16 +119,18 @@ func TestAnElectionNeedsNoOperations(t *testing.T) {
 		"careless": {3 * leaseTime, false, checker.Violated, "was cut off from store at"},
 		"fenced":   {3 * leaseTime, true, checker.Holds, "had a lower token"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			result := leaseElection(c.trusted, c.isFenced).Run(t, "isolate-leader,pause-leader,kill-leader,kill-store")
+		expect := func(t *testing.T, cluster inprocess.Cluster[*leaseHolder]) {
+			result := cluster.Run(t, "isolate-leader,pause-leader,kill-leader,kill-store")
 			v := result.Verdict
 			if text := strings.Join(strings.Fields(result.String()), " "); v.Final.Answer != c.answer || !strings.Contains(text, c.text) {
 				t.Fatalf("expected %s and %q, found\n%s", c.answer, c.text, result)
 			}
 			// The successor asks within a tenth of the lease after that has run out.
-			if v.Incident != nil && (v.Incident.Takeover.OverlapMS < 1850 || v.Incident.Takeover.OverlapMS > 2000) {
-				t.Errorf("expected an overlap of just under 2 s, found\n%s", result)
+			if v.Incident != nil && (v.Incident.Takeover.OverlapMS < 1850 || v.Incident.Takeover.OverlapMS > 2010) {
+				t.Errorf("expected an overlap of about 2 s, found\n%s", result)
 			}
-		})
+		}
+		t.Run(name, func(t *testing.T) { expect(t, leaseElection(c.trusted, c.isFenced)) })
+		t.Run(name+" by its lines", func(t *testing.T) { expect(t, withLines(leaseElection(c.trusted, c.isFenced))) })
 	}
 }

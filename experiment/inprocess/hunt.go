@@ -19,6 +19,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/inert"
@@ -64,6 +65,9 @@ type Finding struct {
 	Exact bool
 	// Text tells what happened, how often the schedule fails, where the report is, and how to play it.
 	Text string
+	// Faults is a file like Schedule without the settings of virtual time, for stalemate run --schedule. It is empty if
+	// the finding needs no fault of a schedule.
+	Faults string
 }
 
 // Hunt searches for a bug, and fails the test if it finds one. It does random trials on all processors, for
@@ -338,6 +342,7 @@ func beforeTimeout(t *testing.T, budget time.Duration) (context.Context, func())
 // The run's folder lasts as long as the test.
 func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	t.Helper()
+	var unreached error
 	dir, _ := c.withLab(t, func(l *bubble.Lab) (string, error) {
 		chosen := []lab.Flag{{Name: "seed", Value: fmt.Sprint(cmp.Or(*seedFlag, int64(rand.Uint32())))}, {Name: "faults", Value: cmp.Or(faults, "none")}}
 		ended := l.Record(t.Context(), t.TempDir(), slices.Concat(chosen, c.givenSettings()))
@@ -348,6 +353,9 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 		if ended.Invariant != "" { // its run says more
 			return ended.Run.Dir, nil
 		}
+		if seeded.IsForThisPlatform { // a missing go command must not turn a failure into a pass
+			unreached = l.CheckPass()
+		}
 		return ended.Run.Dir, l.BrokenInSurvey(nil)
 	})
 	run, err := runs.Open(dir)
@@ -357,6 +365,9 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	result, err := stalemate.Run(t.Context(), finishedExperiment{run}, stalemate.Options{})
 	if err != nil {
 		failWithError(t, err)
+	}
+	if unreached != nil && result.Answer == stalemate.Holds {
+		failWithError(t, unreached)
 	}
 	return result
 }

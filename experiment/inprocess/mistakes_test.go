@@ -17,7 +17,6 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
@@ -187,15 +186,32 @@ func TestMistakesGetAMessage(t *testing.T) {
 	}
 }
 
-func TestWithoutAGoCommandATestPassesOnlyIfItAsksForNoSeededRuntime(t *testing.T) {
+func TestWithAFileInDir(t *testing.T) {
+	if os.Getenv("PATH") != "" {
+		t.Skip("the test without a go command runs it")
+	}
+	c := primaries("register", true)
+	start := c.Start
+	c.Start = func(ctx context.Context, n *inprocess.Node) (*primary, error) {
+		p, err := start(ctx, n)
+		return p, errors.Join(err, os.WriteFile(filepath.Join(n.Dir, "data"), nil, 0o600))
+	}
+	c.Faults = "pause-node"
+	c.Hunt(t, time.Second)
+}
+
+func TestWithoutAGoCommandATestPassesUnlessItNeedsTheSeededRuntime(t *testing.T) {
 	t.Parallel()
-	for wanted, want := range map[bool]string{true: "use -stalemate.seeded=false", false: "without the seeded runtime"} {
-		if wanted && !seeded.IsForThisPlatform {
-			continue
-		}
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^(TestEveryWorkload|TestANodeMayEnd|TestAPanicIs)", fmt.Sprint("-stalemate.seeded=", wanted))
-		cmd.Env = append(cmd.Environ(), "PATH=", "XDG_CACHE_HOME="+t.TempDir())
-		if out, err := cmd.CombinedOutput(); (err != nil) != wanted || !strings.Contains(string(out), want) {
+	for _, c := range []struct {
+		tests, want string
+		passes      bool
+	}{
+		{"TestEveryWorkload|TestANodeMayEnd|TestAPanicIs", "without the seeded runtime", true},
+		{"TestWithAFileInDir", "accept this with -stalemate.seeded=false", false},
+	} {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^("+c.tests+")")
+		cmd.Env = append(cmd.Environ(), "PATH=", "XDG_CACHE_HOME="+t.TempDir(), testreports.Variable+"="+t.TempDir())
+		if out, err := cmd.CombinedOutput(); (err == nil) != c.passes || !strings.Contains(string(out), c.want) {
 			t.Errorf("%v: %s", err, out)
 		}
 	}

@@ -24,7 +24,7 @@ type Program struct {
 	// BuildFlags are given to go build, such as "-tags=sqlite" or "-race". So is BuildEnv, such as "CGO_ENABLED=1".
 	BuildFlags, BuildEnv []string
 	// Args returns the arguments for a start of a node, without the name of the program. It runs within the node, so
-	// it may also write a configuration to Node.Dir.
+	// it may also write a configuration to Node.Dir. No power loss drops that.
 	Args func(*Node) []string
 	// Env returns variables such as "PORT=7000". Of the test's own, a program gets only PATH, LD_LIBRARY_PATH, GOGC and GOMEMLIMIT.
 	Env func(*Node) []string
@@ -33,6 +33,9 @@ type Program struct {
 	// RestartAfter is for a program that exits on purpose and relies on a supervisor, as when it loses a lease. It is
 	// then started again after that time. Otherwise an exit is a finding. A panic always is.
 	RestartAfter time.Duration
+	// Once is for a tool that sets the cluster up, such as one that bootstraps or joins. When all nodes listen, it runs
+	// on the machine of each of its Nodes in turn, by default only on the first node's. It has to exit with 0.
+	Once bool
 }
 
 // virtualPrograms gives each program its nodes, and returns them as their place takes them.
@@ -42,7 +45,9 @@ func virtualPrograms(programs []Program, all []string) (converted []virtual.Prog
 		return nil, err
 	}
 	for i, p := range programs {
-		if len(p.Nodes) == 0 {
+		if len(p.Nodes) == 0 && p.Once {
+			p.Nodes = all[:1]
+		} else if len(p.Nodes) == 0 {
 			p.Nodes = rest
 			rest = nil
 		}
@@ -51,11 +56,13 @@ func virtualPrograms(programs []Program, all []string) (converted []virtual.Prog
 			return nil, fmt.Errorf("the program at index %d: expected a package in Main, such as \"../cmd/server\"", i)
 		case len(p.Nodes) == 0:
 			return nil, fmt.Errorf("the program %q: no node is left for it, so name those of each program in Nodes", p.Main)
+		case p.Once && p.RestartAfter != 0:
+			return nil, fmt.Errorf("the program %q: expected either Once or RestartAfter", p.Main)
 		case p.RestartAfter < 0:
 			return nil, fmt.Errorf("the program %q: expected a RestartAfter of 0 or more", p.Main)
 		}
 		converted = append(converted, virtual.Program{
-			Source: seeded.Source{Package: p.Main, Flags: p.BuildFlags, Env: p.BuildEnv}, Nodes: p.Nodes, RestartAfter: p.RestartAfter,
+			Source: seeded.Source{Package: p.Main, Flags: p.BuildFlags, Env: p.BuildEnv}, Nodes: p.Nodes, RestartAfter: p.RestartAfter, Once: p.Once,
 			Command: func(m virtual.Machine) (args, env []string) { return p.command(newNode(m, all)) },
 		})
 	}
@@ -71,6 +78,8 @@ func unnamedNodes(programs []Program, all []string) ([]string, error) {
 			switch {
 			case !slices.Contains(all, name):
 				return nil, fmt.Errorf("the program %q: no node %q; %s", p.Main, name, suggest.Among(name, all))
+			case p.Once:
+				continue
 			case i < 0:
 				return nil, fmt.Errorf("the program %q: %s already has a program", p.Main, name)
 			}
@@ -93,7 +102,11 @@ func (p Program) command(n *Node) (args, env []string) {
 // startByName returns the default of [Cluster.Start].
 func startByName[S any](store *virtual.Store) (func(context.Context, *Node) (S, error), error) {
 	for _, name := range slices.Concat(store.Nodes, store.Controllers) {
-		if store.ProgramOf(name) == nil {
+		switch isOwnTool := func(p virtual.Program) bool { return p.Once && slices.Contains(p.Nodes, name) }; {
+		case store.ProgramOf(name) != nil:
+		case slices.ContainsFunc(store.Programs, isOwnTool):
+			return nil, fmt.Errorf("the node %s: expected a program without Once too; a program with Once needs no node of its own", name)
+		default:
 			return nil, fmt.Errorf("the node %s: expected a program, or the function Start", name)
 		}
 	}

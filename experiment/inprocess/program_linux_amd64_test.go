@@ -136,6 +136,36 @@ func TestASupervisorRestartsAProgram(t *testing.T) {
 	}
 }
 
+func TestANodeThatKeepsExitingIsReportedWithItsLastLine(t *testing.T) {
+	c := serverWith("file", "exit")
+	c.Programs[0].RestartAfter = time.Second
+	setSchedule(t, c, "10s", "at 2s for 1s kill-node n1")
+	c.Settings["settle"] = "1s"
+	if r := c.Run(t, ""); !regexp.MustCompile(`n1 has exited \d+ times by itself, last with status 7: last words`).MatchString(r.String()) {
+		t.Error(r)
+	}
+}
+
+func TestTheInputOfAProgramStaysOpenUnlessItNeedsTheEnd(t *testing.T) {
+	for _, habit := range []string{"console", "read all input first"} {
+		stalemate.Require(t, serverWith("file", habit).Run(t, "kill-node"), nil)
+	}
+}
+
+func TestAPowerLossSparesWhatArgsHasWritten(t *testing.T) {
+	c := serverWith("file", "")
+	c.Programs[0].Args = func(n *inprocess.Node) []string {
+		before, _ := os.ReadFile("conf/starts") // the first start has none
+		n.Log.Printf("found %q", before)
+		must(0, os.MkdirAll("conf", 0o700))
+		must(0, os.WriteFile("conf/starts", append(before, 'x'), 0o600))
+		return nil
+	}
+	c.Settings["first-start"] = "folder-power-loss n1 1"
+	setSchedule(t, c, "6s", "at 1s for 1s kill-node n1\nat 3s for 1s power-loss-node n1")
+	expectLogged(t, c, "", `found "xxx"`)
+}
+
 func TestTheTimersOfAProgramFollowItsClock(t *testing.T) {
 	for fault, want := range map[string]int{"clock-fast-node 2x": 30, "clock-slow-node 2x": 15, "pause-node n1": 11} {
 		t.Run(fault, func(t *testing.T) {
@@ -228,7 +258,7 @@ func TestToKill(t *testing.T) {
 	if os.Getenv("PIDS") == "" {
 		t.Skip("TestNoProcessOutlivesItsTest runs it")
 	}
-	serverWith("file", "spin with a child").Run(t, "")
+	serverWith("file", os.Getenv("HABIT")).Run(t, "")
 }
 
 // stateOf returns the state of a process and its parent, or nothing.
@@ -248,10 +278,11 @@ func await(t *testing.T, what string, holds func() bool) {
 }
 
 func TestNoProcessOutlivesItsTest(t *testing.T) {
-	for _, victim := range []string{"test", "worker"} {
+	for _, c := range [][2]string{{"test", "child"}, {"worker", "child"}, {"worker", "daemon"}} {
+		victim := c[0]
 		dir := t.TempDir()
 		test := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestToKill$")
-		test.Env = append(test.Environ(), "PIDS="+dir+"/pids", "TMPDIR="+dir, testreports.Variable+"="+dir)
+		test.Env = append(test.Environ(), "HABIT=spin with a "+c[1], "PIDS="+dir+"/pids", "TMPDIR="+dir, testreports.Variable+"="+dir)
 		must(0, test.Start())
 		var program, child int
 		await(t, "a program and its child", func() bool {

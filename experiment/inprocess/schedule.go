@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/shell"
@@ -17,9 +16,6 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
-
-// settingLine matches a line of [hunt.GoTest.Header].
-var settingLine = regexp.MustCompile(`^#\s*set\s+([\w-]+)\s*=\s*(.*)$`)
 
 func replayOf(test string) hunt.GoTest { return hunt.GoTest{Name: test, Dir: testreports.PackageDir} }
 
@@ -39,14 +35,10 @@ func readSchedule(file string, l *bubble.Lab) (*hunt.Trial, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	trial := &hunt.Trial{Flags: []lab.Flag{{Name: "seed", Value: "1"}}}
-	for i, line := range lines {
-		setting := settingLine.FindStringSubmatch(strings.TrimSpace(line))
-		if setting == nil {
-			continue
-		}
-		f := lab.Flag{Name: setting[1], Value: setting[2]}
+	for _, setting := range plan.SettingsInSchedule(lines) {
+		f := lab.Flag{Name: setting.Name, Value: setting.Value}
 		if _, err := l.Prepare([]lab.Flag{f}); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", file, i+1, err)
+			return nil, fmt.Errorf("%s:%d: %w", file, setting.Line, err)
 		}
 		if f.Name == "seed" {
 			trial.Flags[0] = f

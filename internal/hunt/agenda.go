@@ -96,7 +96,9 @@ func (d *drawer) schedule(limit size) (lines []Fault) {
 			move = d.cover(uncovered[n])
 		case n < len(uncovered)+len(interruptions):
 			move = d.shortChain(interruptions[n-len(uncovered)])
-		case last && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
+		case n == 0 && limit.isYoung && d.canInterruptRestart() && d.rng.IntN(6) == 0:
+			move = d.interruptedRestart()
+		case last && !limit.isYoung && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
 			move = d.single(d.weighted(crashes))
 		default:
 			move = d.newest(pick(d.rng, kinds))

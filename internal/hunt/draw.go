@@ -78,6 +78,9 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		}
 		if len(d.possible) > 0 {
 			t.Faults = d.schedule(limit)
+			if limit.isYoung && anyLoad {
+				t.Flags = append(t.Flags, h.choose(rng, d.firstStartFaults(x))...)
+			}
 			return t, nil
 		}
 	}

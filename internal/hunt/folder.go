@@ -109,6 +109,11 @@ func (s *State) save() error {
 		err = errors.Join(err, os.MkdirAll(dir, 0o777),
 			update(dir, runs.ScheduleFile, s.scheduleFile(f)),
 			update(dir, reportFile, s.report(f)))
+		if s.PlainSchedule(f) != "" {
+			err = errors.Join(err, update(dir, plainScheduleFile, s.plainFaults(f)))
+		} else { // shrinking may have left no fault
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, plainScheduleFile)))
+		}
 		if text := f.policyText(); text != "" {
 			err = errors.Join(err, update(dir, PolicyBeside(runs.ScheduleFile), text))
 		}

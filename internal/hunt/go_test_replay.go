@@ -3,8 +3,11 @@ package hunt
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -32,7 +35,7 @@ func (t GoTest) Command(schedule string) string {
 	return fmt.Sprintf("%s -run %s -stalemate.schedule=%s%s", command, shell.Word(testreports.Pattern(t.Name)), shell.Word(schedule), remark)
 }
 
-// Header returns the settings of a trial, in comments that other readers of schedules ignore.
+// Header returns the settings of a trial, in comments that only go test applies.
 func (GoTest) Header(flags []Flag) string {
 	var header strings.Builder
 	for _, f := range flags {
@@ -51,4 +54,36 @@ func (s *State) restoreReplay() (err error) {
 		}
 	}
 	return nil
+}
+
+// plainScheduleFile is beside the schedule of a finding in virtual time. It is for a run on real processes.
+const plainScheduleFile = "faults.txt"
+
+// PlainSchedule returns the file with just the faults of a finding, or "" if it has none of its own.
+func (s *State) PlainSchedule(f *Finding) string {
+	if s.replay == nil || f.Trial.faults() == 0 {
+		return ""
+	}
+	return filepath.Join(s.findingDir(f), plainScheduleFile)
+}
+
+// plainFaults returns the lines of a finding, up to where its settings end them.
+func (s *State) plainFaults(f *Finding) string {
+	moves := 0
+	for _, flag := range slices.Concat(f.Trial.Flags, f.Length, s.Subject.Flags) {
+		if flag.Name == lab.MovesSetting {
+			moves, _ = strconv.Atoi(flag.Value) // the lab has accepted it
+		}
+	}
+	lines := f.Trial.lines()
+	for i, line := range lines {
+		if !line.awaitsRecovery() {
+			continue
+		}
+		if moves == 1 {
+			return Trial{Faults: lines[:i+1]}.schedule()
+		}
+		moves--
+	}
+	return f.Trial.schedule()
 }

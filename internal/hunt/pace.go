@@ -14,8 +14,7 @@ const (
 	// A trial injects faults for worthStarting times as long as it needs to start and end, within limits.
 	worthStarting                 = 4
 	shortestFaults, longestFaults = 10 * time.Second, time.Minute
-	firstMoves                    = 6  // of a trial before anything is measured
-	movesOfCheapTrial             = 12 // after the first ones
+	firstMoves                    = 6 // of a trial before anything is measured
 	fewestMoves, mostMoves        = 3, 32
 	remembered                    = 15 // measurements of each kind
 )
@@ -76,6 +75,8 @@ func (p *pace) learn(t Trial, o outcome, took time.Duration) {
 type size struct {
 	moves  int
 	length time.Duration // as written; 0 for any
+	// isYoung is set for a trial that is kept short, so that all its faults meet a young cluster.
+	isYoung bool
 }
 
 // full reports whether a schedule with so many moves has room for only one more.
@@ -90,7 +91,7 @@ func (p *pace) sizeOfTrial(left time.Duration) size {
 	}
 	length := min(max(worthStarting*median.Of(p.overheads), shortestFaults.Seconds()), longestFaults.Seconds())
 	length = min(length, left.Seconds()-median.Of(p.overheads))
-	return size{mostMoves, max(step, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
+	return size{moves: mostMoves, length: max(step, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
 }
 
 // failover returns how long a system with these defaults is expected to have no leader or no writes

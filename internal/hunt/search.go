@@ -143,7 +143,7 @@ func (r *searcher) wantsMore() bool {
 // sizeOfTrial returns the size of the next trial. That of a cheap one does not depend on the time that is left.
 func (r *searcher) sizeOfTrial() size {
 	if r.traits.Cheap && r.pace.stretches != nil {
-		return size{moves: movesOfCheapTrial}
+		return sizeOfCheapTrial(r.state.Begun, r.Parallel)
 	}
 	return r.pace.sizeOfTrial(r.For - r.state.Spent)
 }

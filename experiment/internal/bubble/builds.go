@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os/exec"
 	"sync"
 	"testing"
 	"time"
@@ -26,7 +27,8 @@ var seededBuild struct {
 	err     error
 }
 
-// seededProgram returns the test with the seeded runtime, or "" if this platform has none or the user wants none.
+// seededProgram returns the test with the seeded runtime, or "" if this platform has none, the go command is
+// missing, or the user wants none.
 // Any other reason fails the test, which might otherwise pass only because no fault reaches its nodes.
 func seededProgram(t *testing.T) seeded.Program {
 	t.Helper()
@@ -38,7 +40,7 @@ func seededProgram(t *testing.T) seeded.Program {
 	if err == nil {
 		return seededBuild.program
 	}
-	if *seededFlag && seeded.IsForThisPlatform {
+	if *seededFlag && seeded.IsForThisPlatform && !errors.Is(err, exec.ErrNotFound) {
 		t.Fatalf("stalemate: the test cannot have the seeded runtime: %s\nTo go on without it, use -stalemate.seeded=false. Faults then reach neither package net nor Node.Dir.", inert.Lines(err.Error()))
 	}
 	t.Logf("stalemate: without the seeded runtime (%v), a seed does not repeat a run, nodes must stop by themselves, and faults reach neither package net nor Node.Dir", err)

@@ -3,6 +3,7 @@ package bubble
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -71,6 +72,10 @@ func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error)
 	}
 	exit := cmp.Or(a.exit, errors.New("exit status 0"))
 	died := &local.DiedError{Node: cmp.Or(d.start.Node, "(unknown)"), Exit: exit, Line: d.line, Log: "its output", Tail: d.text}
+	var failure error = died
+	if a.earlyCrash != "" { // the run may have no history, and so no verdict that could warn of it
+		failure = fmt.Errorf("%w\n(%s)", died, a.earlyCrash)
+	}
 	if d.start.Node != "" && a.exiting == nil { // which has logged its line
 		err = appendLog(run, d)
 	}
@@ -80,7 +85,7 @@ func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error)
 	}
 	run.Info.HistoryBegan = time.Time{} // it is in virtual time
 	run.Info.Crashes = []runs.Crash{{Node: cmp.Or(d.start.Node, unknownNode), Exit: exit.Error(), Line: d.line}}
-	return run, errors.Join(died, err, run.End(runs.Broken, died))
+	return run, errors.Join(failure, err, run.End(runs.Broken, failure))
 }
 
 // appendLog adds the stack of a death to its node's log and to the merged one.

@@ -22,7 +22,8 @@ type experiment struct {
 	conditions    virtual.Conditions
 	skipPreflight bool
 	// date is the day on which the clock of the seeded runtime starts.
-	date string
+	date       string
+	earlyCrash string
 	// moves is after how many recoveries a schedule ends, or 0.
 	moves                      int
 	invariantEvery, leadsEvery time.Duration
@@ -63,6 +64,8 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 	return x, err
 }
 
+const firstStartSetting = "first-start"
+
 // usualDate is tomorrow. A certificate that was made today is valid then.
 var usualDate = lab.Flag{Name: "date", Value: time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly)}
 
@@ -88,7 +91,8 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "invariant-every", To: &x.invariantEvery},
 
 		{Name: "leads-every", To: &x.leadsEvery},
-		{Name: "moves", To: &x.moves},
+		{Name: lab.MovesSetting, To: &x.moves},
+		{Name: firstStartSetting, To: &x.earlyCrash},
 
 		{Name: "latency", To: &c.Latency},
 		{Name: "late", To: &c.Late},
@@ -155,7 +159,10 @@ func roundToOneDigit(d time.Duration) time.Duration {
 
 // checkedPlan checks the experiment. supervisor may be nil unless it is going to run.
 func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
-	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor, InvariantEvery: x.invariantEvery, LeadsEvery: x.leadsEvery}
+	in := virtual.Place{
+		Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor,
+		InvariantEvery: x.invariantEvery, LeadsEvery: x.leadsEvery, EarlyCrash: x.earlyCrash,
+	}
 	settings := x.Settings
 	if x.Load == x.store.Describe().Usual.Load {
 		settings = plan.Fit(settings, in)

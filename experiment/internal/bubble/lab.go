@@ -65,10 +65,16 @@ func (m *Mistake) Error() string { return m.Text }
 // races in their shutdown.
 func (l *Lab) Survey(ctx context.Context) error {
 	flags := slices.Concat(l.flags, []lab.Flag{
-		{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"},
+		{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}, {Name: firstStartSetting, Value: ""},
 		{Name: "rate", Value: "100"}, // at a low one, all operations of that second might go to followers
 	})
 	ended := l.Record(ctx, l.dir, flags)
+	if ended.Failure != nil && l.currentKnowledge().awaitedInput { // a server may read all of its input before it serves
+		l.updateKnowledge(func(k *knowledge) { k.Facts = virtual.Facts{ClosedInput: true} })
+		if again := l.Record(ctx, l.dir, flags); again.Failure == nil {
+			ended = again
+		}
+	}
 	if left := l.currentKnowledge().left; left != "" && ended.Failure == nil {
 		return errors.New(left + "\nMake them end with that context, for example by context.AfterFunc(ctx, server.Close).")
 	}
@@ -128,7 +134,10 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 	}
 	return lab.Experiment{
 		Traits:  lab.Traits{Cheap: true, Undisturbed: true, OneShape: true},
-		Compare: compare, Dispensable: []string{"preempt", "duplicates", "loss", "late"},
+		Compare: compare, Dispensable: []string{"preempt", "duplicates", "loss", "late", firstStartSetting},
+		FirstStartFaults: func(actions []string) systems.Choice {
+			return systems.OneOf(firstStartSetting, store.EarlyCrashes(actions)...)
+		},
 		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
 		Open: func(string) bool { return true },
@@ -238,6 +247,9 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 		case !a.crashed[d.start]:
 			run, failure := a.completeRunFolder(d, schedule)
 			failure = errors.Join(failure, a.addRemarksTo(run))
+			if !r.Surveyed {
+				failure = errors.Join(failure, l.adviceOnFirstExit(a.exiting))
+			}
 			return lab.Ended{Run: run, Failure: failure, Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true}}
 		case tries == mostTriesToStop:
 			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
@@ -250,10 +262,23 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 	}
 }
 
+// adviceOnFirstExit says what a test may lack whose program exits without any fault. e may be nil, and so may the result.
+func (l *Lab) adviceOnFirstExit(e *virtual.Exit) error {
+	switch {
+	case e == nil, l.store.ProgramOf(e.Node) == nil:
+	case e.Status == 0:
+		return errors.New("(if the program is a tool that sets the cluster up, set Program.Once)")
+	case len(l.store.Nodes)+len(l.store.Controllers) > 1 && !(l.store.StartsInOrder && l.store.HasReady):
+		return errors.New("(if it needs another node to be up, set Cluster.StartInOrder and Cluster.Ready)")
+	}
+	return nil
+}
+
 func endedByMistake(text string) lab.Ended { return lab.Ended{Failure: &Mistake{Text: text}} }
 
 // finishedRun returns a run that its worker has ended in order.
 func (l *Lab) finishedRun(a *attempt) lab.Ended {
+	l.updateKnowledge(func(k *knowledge) { k.awaitedInput = a.done.AwaitedInput })
 	if a.done.TestFailed && a.done.Invariant == "" && a.done.IgnoredInvariant == "" {
 		return endedByMistake("a node has failed the test:\n" + a.outputTail() + l.endsOfLogs(a))
 	}
@@ -293,5 +318,5 @@ func (a *attempt) chosenSettings() []lab.Flag {
 	if a.cutAfter == 0 {
 		return nil
 	}
-	return []lab.Flag{{Name: "moves", Value: strconv.Itoa(a.cutAfter)}}
+	return []lab.Flag{{Name: lab.MovesSetting, Value: strconv.Itoa(a.cutAfter)}}
 }

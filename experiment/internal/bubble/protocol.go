@@ -49,8 +49,9 @@ type knowledge struct {
 	// Ports replaces the setting of that name if it is true.
 	Ports bool
 	// No worker needs these. left is the first done.Left.
-	left    string
-	remarks []kernel.Remark
+	left         string
+	awaitedInput bool
+	remarks      []kernel.Remark
 }
 
 // note has one of its fields set.
@@ -60,13 +61,15 @@ type note struct {
 	// CutAfter is the number of moves after which a seeded run ends, since it was told that it is enough.
 	CutAfter int `json:",omitempty"`
 	// Dir is the folder of the run that has begun.
-	Dir     string         `json:",omitempty"`
-	Crashed *virtual.Start `json:",omitempty"`
-	Erred   *erredCall     `json:",omitempty"`
-	Exiting *virtual.Exit  `json:",omitempty"`
-	Remark  *kernel.Remark `json:",omitempty"`
-	Stalled *stalled       `json:",omitempty"`
-	Done    *done          `json:",omitempty"`
+	Dir string `json:",omitempty"`
+	// EarlyCrash tells of a crash before the load.
+	EarlyCrash string         `json:",omitempty"`
+	Crashed    *virtual.Start `json:",omitempty"`
+	Erred      *erredCall     `json:",omitempty"`
+	Exiting    *virtual.Exit  `json:",omitempty"`
+	Remark     *kernel.Remark `json:",omitempty"`
+	Stalled    *stalled       `json:",omitempty"`
+	Done       *done          `json:",omitempty"`
 }
 
 // erredCall is about to get an injected error.
@@ -92,6 +95,8 @@ type done struct {
 	Failure, Mistake string
 	// Left describes the goroutines that nodes have left, if there are any.
 	Left string
+	// AwaitedInput is set if a node has waited for its standard input.
+	AwaitedInput bool
 	// TestFailed is set if a node has called a method such as Error of the test.
 	TestFailed bool
 	// Invariant is the first that the nodes have broken, if any. IgnoredInvariant is the first of those that are known.

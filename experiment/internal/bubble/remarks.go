@@ -44,6 +44,9 @@ func (a *attempt) addRemarksTo(run *runs.Run) error {
 		return nil
 	}
 	var texts []string
+	if a.earlyCrash != "" {
+		texts = append(texts, a.earlyCrash)
+	}
 	for _, r := range a.remarks {
 		texts = append(texts, r.String())
 	}
@@ -59,14 +62,14 @@ func (l *Lab) Caveats() (lines []string) {
 	return lines
 }
 
-// CheckPass returns an error if the nodes need the seeded runtime, this platform has none, and the user has not
+// CheckPass returns an error if the nodes need the seeded runtime, there is none, and the user has not
 // agreed to that. go test hides the log of a test that passes, so a line there would not tell the user.
 func (l *Lab) CheckPass() error {
 	if l.IsSeeded() || !*seededFlag || l.Caveats() == nil {
 		return nil
 	}
 	return errors.New("nothing was found, but some faults could not reach the nodes\n" + strings.Join(l.Caveats(), "\n") +
-		"\nRun the test on linux/amd64, or accept this with -stalemate.seeded=false.")
+		"\nRun the test on linux/amd64 with the go command, or accept this with -stalemate.seeded=false.")
 }
 
 // remarkOnRealResources is called without the seeded runtime, while nodes run. No kernel of ours sees their calls then.

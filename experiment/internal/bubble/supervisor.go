@@ -19,8 +19,11 @@ func (w *worker) Crashed(s virtual.Start) {
 	w.mu.Lock()
 	delete(w.running, s)
 	w.mu.Unlock()
+	w.remarkOnRealResources()
 	w.noteCrash(s)
 }
+
+func (*worker) CrashedEarly(story string) { sendNote(note{EarlyCrash: story}) }
 
 func (w *worker) Exited(e virtual.Exit) {
 	stopDebugger(e.Node + " ends: " + e.Line)

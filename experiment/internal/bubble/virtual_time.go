@@ -21,7 +21,7 @@ type virtualTime interface {
 	noteCrash(s virtual.Start)
 	// MayFail is that of virtual.Supervisor.
 	MayFail(s virtual.Start) bool
-	// remarkOnRealResources is called when the load begins.
+	// remarkOnRealResources is called when the load begins, and before each crash.
 	remarkOnRealResources()
 	// awaitNodes waits until only some goroutines are left, and otherwise describes the others.
 	awaitNodes(goroutines int) string

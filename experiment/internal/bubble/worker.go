@@ -131,9 +131,12 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	if err != nil {
 		result.Failure = cmp.Or(result.Failure, err.Error())
 	}
-	if errors.As(err, new(*plan.RefusedError)) || errors.As(err, new(*virtual.PreflightError)) {
+	// In a trial, its faults may be to blame for these.
+	neverServed := !r.Surveyed && (errors.As(err, new(virtual.FormingError)) || errors.Is(err, virtual.ErrNoLineLeads))
+	if errors.As(err, new(*plan.RefusedError)) || errors.As(err, new(*virtual.PreflightError)) || neverServed {
 		result.Mistake = result.Failure
 	}
+	result.AwaitedInput = w.kernel.AwaitedInput()
 	result.Left = w.awaitNodes(goroutines)
 	result.TestFailed = w.t.Failed() && !failedBefore
 	return result

@@ -111,6 +111,7 @@ func (p *Plan) readSchedule() error {
 	if err != nil {
 		return fmt.Errorf("--schedule: %w", err)
 	}
+	p.LeftOut = p.unappliedSettings(text)
 	return p.useSchedule(text, p.Schedule)
 }
 

@@ -98,7 +98,7 @@ type Plan struct {
 	// Script, if not nil, takes the place of Windows. So does Pace, where leaders are elected.
 	Script nemesis.Script
 	Pace   *nemesis.Pace
-	// LeftOut has a warning for each fault that is not in the plan, although it was asked for or is usual.
+	// LeftOut has a warning for each fault or setting that is not in the plan, although it was asked for or is usual.
 	LeftOut []checker.Note
 
 	given Settings

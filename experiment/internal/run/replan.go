@@ -63,11 +63,17 @@ func (r *recording) planAgain(ctx context.Context) error {
 		return err
 	}
 	r.Plan = again
-	for _, left := range r.LeftOut {
-		r.watch.say("%s", left.Text)
+	if r.Schedule == "" { // otherwise the run has begun with that
+		r.sayLeftOut()
 	}
 	r.sayTimes(r.Usual(r.Site.System))
 	return nil
+}
+
+func (r *recording) sayLeftOut() {
+	for _, left := range r.LeftOut {
+		r.watch.say("%s", left.Text)
+	}
 }
 
 // sayTimes says how long the run and its faults will take, which follows from the cluster's timeouts.

@@ -105,6 +105,9 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	}
 	r := &recording{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, secrets: secretsOf(job.Plan.Site.System)}
 	r.watch.say("run %s, seed %d", created.Dir, r.Seed)
+	if r.Schedule != "" {
+		r.sayLeftOut()
+	}
 	needs.Dir = created.Path(folder.NodesDir)
 	needs.Say = job.Watch.Say
 	outcome, err := r.startAndRun(ctx, needs)

@@ -77,6 +77,8 @@ type Experiment struct {
 	Choices func(failover time.Duration, overwrites bool) []systems.Choice
 	// Dispensable names those of them that disturb the cluster unless they are 0. Shrinking tries to do without each.
 	Dispensable []string
+	// FirstStartFaults, if not nil, returns the ways to crash a node in its first start by some actions, such as kill.
+	FirstStartFaults func(actions []string) systems.Choice
 
 	Check func() error
 	Shape func(context.Context) (systems.Shape, error)
@@ -87,6 +89,9 @@ type Experiment struct {
 	// in two folders first differ, or returns "".
 	Compare func(first, second string) (string, error)
 }
+
+// MovesSetting ends a schedule in virtual time after so many moves.
+const MovesSetting = "moves"
 
 // Traits are what a hunt may rely on in a lab. Real servers have none of them.
 type Traits struct {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"log"
 	"math/rand"
 	"os"
@@ -65,6 +66,23 @@ var habits = map[string]func(){
 	"spin with a child": func() {
 		check(exec.Command("sh", "-c", `echo $PPID $$ >"$0"; exec sleep 1000`, os.Getenv("PIDS")).Start())
 		spin()
+	},
+	"spin with a daemon": func() {
+		daemon := exec.Command("sleep", "1000")
+		daemon.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		check(daemon.Start())
+		time.Sleep(time.Millisecond)
+		check(exec.Command("sh", "-c", `echo $PPID $1 >"$0"`, os.Getenv("PIDS"), fmt.Sprint(daemon.Process.Pid)).Start())
+		spin()
+	},
+	"console": func() {
+		must(io.Copy(io.Discard, os.Stdin))
+		os.Exit(0)
+	},
+	"read all input first": func() {
+		mu.Lock()
+		defer mu.Unlock()
+		must(io.Copy(io.Discard, os.Stdin))
 	},
 	"use the machine": useMachine,
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"errors"
@@ -19,6 +20,8 @@ import (
 func useMachine() {
 	useFiles()
 	useChildren()
+	feedChildren()
+	useUnixSocket()
 	useStreams()
 	usePackets()
 	fmt.Println("the end")
@@ -56,6 +59,44 @@ func useChildren() {
 	}
 	sleeper := exec.Command("sleep", "100")
 	fmt.Println(sleeper.Start(), sleeper.Process.Kill(), sleeper.Wait())
+}
+
+func feedChildren() {
+	for _, script := range []string{"cat", "sleep 0.05; cat | cat", "head -c 3", "exit 4"} {
+		child := exec.Command("sh", "-c", script)
+		child.Stdin = strings.NewReader(strings.Repeat("more than a pipe holds", 10000))
+		out, err := child.Output()
+		fmt.Printf("%x %v\n", sha256.Sum256(out), err)
+	}
+	partner := exec.Command("cat")
+	questions := must(partner.StdinPipe())
+	answers := bufio.NewReader(must(partner.StdoutPipe()))
+	check(partner.Start())
+	for i := 0; i < 3; i++ {
+		time.AfterFunc(time.Millisecond, func() { must(fmt.Fprintln(questions, "echo")) })
+		fmt.Print(must(answers.ReadString('\n')))
+	}
+	time.AfterFunc(time.Millisecond, func() { check(questions.Close()) })
+	fmt.Println(partner.Wait())
+}
+
+func useUnixSocket() {
+	syscall.Umask(0o027)
+	l := must(net.Listen("unix", "admin.sock"))
+	go func() {
+		far := must(l.Accept())
+		must(io.Copy(far, far))
+		check(far.Close())
+	}()
+	near := must(net.Dial("unix", "admin.sock")).(*net.UnixConn)
+	go func() {
+		must(near.Write(make([]byte, 1<<20)))
+		check(near.CloseWrite())
+	}()
+	fmt.Println(len(must(io.ReadAll(near))), near.RemoteAddr(), must(os.Stat("admin.sock")).Mode())
+	fmt.Println(net.Listen("unix", "admin.sock"))
+	check(l.Close())
+	fmt.Println(net.Dial("unix", "admin.sock"))
 }
 
 func useStreams() {

@@ -11,8 +11,10 @@ import (
 )
 
 var (
-	keep  = flag.String("keep", "file", "where the values are")
-	habit = flag.String("habit", "", "what else it does")
+	keep   = flag.String("keep", "file", "where the values are")
+	habit  = flag.String("habit", "", "what else it does")
+	join   = flag.String("join", "", "a URL that has to answer before the server starts")
+	isTool = flag.Bool("tool", false, "exit after that")
 
 	mu     sync.Mutex
 	values = map[string][]byte{}
@@ -63,6 +65,12 @@ func serve(w http.ResponseWriter, r *http.Request) {
 func main() {
 	log.SetFlags(0)
 	flag.Parse()
+	if *join != "" {
+		log.Print("joined ", *join, ": ", must(http.Get(*join)).Status)
+	}
+	if *isTool {
+		return
+	}
 	if *habit != "" {
 		go habits[*habit]()
 	}

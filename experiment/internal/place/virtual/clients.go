@@ -110,6 +110,17 @@ func (n *node) call(ctx context.Context, f func(context.Context, *Server)) error
 	}
 }
 
+// callWithin is like call, with a time limit, for a function that can fail.
+func (n *node) callWithin(ctx context.Context, limit time.Duration, f func(context.Context, *Server) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var refusal error
+	if err := n.call(ctx, func(ctx context.Context, s *Server) { refusal = f(ctx, s) }); err != nil {
+		return err
+	}
+	return refusal
+}
+
 // probeKey is written to see whether a node accepts writes, for at most probeTime. No history has it.
 const (
 	probeKey  = "probe"

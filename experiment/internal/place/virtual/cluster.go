@@ -27,6 +27,8 @@ type cluster struct {
 	inspector *inspector // nil until the nodes have started
 	troubled  atomic.Bool
 	starting  atomic.Int64
+	isFormed  atomic.Bool
+	election
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
@@ -45,6 +47,7 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 		c.nodes[name] = n
 		c.writer.noteRefused(name, time.Now())
 	}
+	c.followRoleLines()
 	return c, nil
 }
 
@@ -130,7 +133,10 @@ func (c *cluster) warnings() (all []string) {
 	if conditions.Preempt > 0 && seeded.Active() {
 		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before some locks, sends and selects", conditions.PreemptFor))
 	}
-	return all
+	for _, name := range c.place.Store.members() {
+		all = append(all, c.nodes[name].exitsWarning()...)
+	}
+	return append(all, c.patternWarnings()...)
 }
 
 func (c *cluster) Nodes() []string {

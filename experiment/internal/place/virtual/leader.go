@@ -52,6 +52,9 @@ func (c *cluster) claimOf(name string) (claim, error) {
 	if p == nil || n.gate.whenOpened() != nil || !slices.Contains(c.place.Store.Nodes, name) {
 		return claim{}, errSilent
 	}
+	if c.place.Store.Patterns.Leads != "" {
+		return claim{leads: n.roleLines.Leads()}, nil
+	}
 	answer := make(chan claim, 1)
 	p.runUserCode(func() {
 		seeded.ForbidPreemption() // it may read the term and the role in two steps
@@ -76,8 +79,15 @@ func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 		}
 		return leader, nil
 	}
-	return c.claimants.AskAll(ctx, c.place.Store.Nodes, c.askClaim)
+	leader, err = c.claimants.AskAll(ctx, c.place.Store.Nodes, c.askClaim)
+	if err != nil && c.place.Store.Patterns.Leads != "" {
+		return "", ErrNoLineLeads
+	}
+	return leader, err
 }
+
+// ErrNoLineLeads says that the patterns show no leader.
+var ErrNoLineLeads = errors.New("no instance leads: expected a line that matches Leads and not Resigns")
 
 // leadershipByWrites is for nodes that do not say whether they lead.
 func (c *cluster) leadershipByWrites() systems.Leadership {

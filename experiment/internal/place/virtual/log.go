@@ -72,7 +72,7 @@ func (l *logFile) close() error {
 
 // output splits what one start of a node writes into lines.
 type output struct {
-	log *logFile
+	print func(line string)
 	// muted is set once the node has crashed.
 	muted *atomic.Bool
 
@@ -89,7 +89,7 @@ func (o *output) Write(b []byte) (int, error) {
 	for part := range bytes.Lines(b) {
 		o.begun = append(o.begun, part...)
 		if part[len(part)-1] == '\n' {
-			o.log.print(string(bytes.TrimRight(o.begun, "\r\n")))
+			o.print(string(bytes.TrimRight(o.begun, "\r\n")))
 			o.begun = o.begun[:0]
 		}
 	}
@@ -101,7 +101,7 @@ func (o *output) flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.begun) > 0 && !o.muted.Load() {
-		o.log.print(string(o.begun))
+		o.print(string(o.begun))
 		o.begun = nil
 	}
 }

@@ -48,13 +48,7 @@ func (c *cluster) changeMembers(ctx context.Context, change func(context.Context
 	lastErrors := map[string]error{}
 	for ; ctx.Err() == nil; time.Sleep(changePause) {
 		for _, name := range c.leaderFirst() {
-			var refusal error
-			limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTime)
-			err := c.nodes[name].call(limited, func(ctx context.Context, s *Server) { refusal = change(ctx, s) })
-			cancel()
-			if err == nil {
-				err = refusal
-			}
+			err := c.nodes[name].callWithin(context.WithoutCancel(ctx), changeTime, change)
 			if err == nil {
 				return nil
 			}

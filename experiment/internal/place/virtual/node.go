@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -23,6 +24,8 @@ import (
 type node struct {
 	// token is the one that roleSigns has last shown.
 	token uint64
+	// roleLines is nil unless patterns apply to its lines.
+	roleLines *rolelines.Instance
 
 	cluster *cluster
 	name    string
@@ -40,10 +43,13 @@ type node struct {
 	mu      sync.Mutex
 	current *process // nil while it is down
 	died    error    // why its last start failed
-	dir     directory
-	unpause func() // nil unless it is paused
-	clock   seeded.Clock
-	skews   []*skew
+	// exits counts those after which a supervisor has started it again.
+	exits    int
+	lastExit Exit
+	dir      directory
+	unpause  func() // nil unless it is paused
+	clock    seeded.Clock
+	skews    []*skew
 	// bootedAt is that of kernel.Process.
 	bootedAt time.Duration
 	// bypassed is that of kernel.Habits, for any start so far.
@@ -81,12 +87,12 @@ func (n *node) start(ctx context.Context) error {
 	defer n.cluster.noteStarting(-1)
 	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
 	started := make(chan error, 1)
-	m := Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output, Joined: n.joined.Load()}
+	p.machine = Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output, Joined: n.joined.Load(), Forming: !n.cluster.isFormed.Load()}
 	p.runUserCode(func() {
 		if n.program == nil {
-			started <- p.callStart(m)
+			started <- p.callStart()
 		} else {
-			p.runProgram(m, started)
+			p.runProgram(started)
 		}
 	})
 	timeout := time.NewTimer(startTime)
@@ -233,6 +239,7 @@ func (n *node) crash(p *process) {
 	n.current = nil
 	n.mu.Unlock()
 	n.cluster.writer.noteRefused(n.name, seeded.Now())
+	n.endRole()
 	p.endContext()
 }
 
@@ -264,6 +271,9 @@ func (n *node) freeze() (thaw func()) {
 // pause holds the node's network and its goroutines. Without the seeded runtime, those and their timers cannot
 // be held, so it holds the disk.
 func (n *node) pause() error {
+	if n.roleLines != nil {
+		n.roleLines.NotePause()
+	}
 	if p := n.runningProcess(); p != nil && seeded.Active() {
 		thaw := n.freeze()
 		n.setPaused(func() {
@@ -287,6 +297,9 @@ func (n *node) pause() error {
 }
 
 func (n *node) resume() error {
+	if n.roleLines != nil {
+		n.roleLines.NoteWaking()
+	}
 	n.setPaused(nil)
 	return nil
 }

@@ -21,7 +21,8 @@ import (
 type process struct {
 	Start
 	kernel.Process
-	node *node
+	node    *node
+	machine Machine
 	// printed is its standard output and error. earlierLines counts those of the log before this start.
 	printed      *output
 	earlierLines int
@@ -47,7 +48,7 @@ func newProcess(n *node) *process {
 	p.Process = kernel.Process{
 		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real, BootedAt: n.bootedAt,
 		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.exit, Panic: p.panicked,
-		Habits: kernel.Habits{Bypassed: n.bypassed},
+		Habits: kernel.Habits{Bypassed: n.bypassed}, ClosedInput: place.Store.Facts.ClosedInput,
 	}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
@@ -56,7 +57,7 @@ func newProcess(n *node) *process {
 	return p
 }
 
-func (p *process) newOutput() *output { return &output{log: p.node.log, muted: &p.crashed} }
+func (p *process) newOutput() *output { return &output{print: p.node.takeLine, muted: &p.crashed} }
 
 func (p *process) goroutines() seeded.Process { return seeded.Process(p.Number) }
 
@@ -71,8 +72,8 @@ func (p *process) runAmong(goroutines seeded.Process, f func()) {
 }
 
 // callStart calls the user's function.
-func (p *process) callStart(m Machine) error {
-	server, err := p.node.cluster.place.Store.StartNode(p.ctx, m)
+func (p *process) callStart() error {
+	server, err := p.node.cluster.place.Store.StartNode(p.ctx, p.machine)
 	if err == nil {
 		p.Files.NoteServing()
 	}
@@ -155,7 +156,7 @@ func (p *process) endByItself(e Exit) {
 		n.crash(p)
 	case n.program != nil && n.program.RestartAfter > 0 && !e.isCrash:
 		n.log.print(fmt.Sprintf("stalemate: the program has exited with status %d, and is started again in %v", e.Status, n.program.RestartAfter))
-		n.restartLater()
+		n.restartLater(e)
 		n.crash(p)
 	default:
 		n.cluster.place.Supervisor.Exited(e)

@@ -1,10 +1,10 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -27,12 +27,14 @@ type Program struct {
 	Command func(Machine) (args, env []string)
 	// RestartAfter is 0 if an exit is a finding.
 	RestartAfter time.Duration
+	// Once is set for a tool that sets the cluster up. Its Nodes have programs of their own.
+	Once bool
 }
 
 // ProgramOf returns that of a node, or nil.
 func (s *Store) ProgramOf(node string) *Program {
 	for i, p := range s.Programs {
-		if slices.Contains(p.Nodes, node) {
+		if !p.Once && slices.Contains(p.Nodes, node) {
 			return &s.Programs[i]
 		}
 	}
@@ -43,6 +45,7 @@ func (s *Store) ProgramOf(node string) *Program {
 // process names its node.
 const (
 	ProgramDirSuffix = ".bin"
+	toolDirSuffix    = ".tools"
 	tempDirSuffix    = ".tmp"
 )
 
@@ -54,40 +57,58 @@ const (
 )
 
 // runProgram starts the program, reports that, and makes its client. A server may not listen before it has found its peers.
-func (p *process) runProgram(m Machine, started chan<- error) {
-	err := p.execProgram(m)
+func (p *process) runProgram(started chan<- error) {
+	err := p.startProgram()
 	started <- err
-	for err == nil && p.callStart(m) != nil {
+	for err == nil && p.callStart() != nil {
 		time.Sleep(connectEvery)
 	}
 }
 
-func (p *process) execProgram(m Machine) (err error) {
-	n := p.node
-	args, env := n.program.Command(m)
+func (p *process) startProgram() error {
+	program := p.commandOf(p.node.program)
 	starting, rests := context.WithTimeout(context.Background(), restTime)
 	defer rests()
-	program := kernel.Program{TempDir: m.Dir + tempDirSuffix, Clock: n.currentClock, Rests: rests, Ended: p.programEnded}
-	program.GuestCommand = seeded.GuestCommand{
-		Main: n.program.Built, Path: filepath.Join(m.Dir+ProgramDirSuffix, n.program.Built.Name), Dir: m.Dir, Args: args,
-		Env: slices.Concat(usualEnvironment(), []string{"HOME=" + m.Dir, "TMPDIR=" + program.TempDir, "HOSTNAME=" + n.name}, env),
+	program.Rests = rests
+	program.Ended = p.programEnded
+	if err := p.exec(program); err != nil {
+		return err
 	}
+	<-starting.Done()
+	return nil
+}
+
+// commandOf asks the user's functions how to start a program.
+func (p *process) commandOf(main *Program) kernel.Program {
+	m := p.machine
+	var args, env []string
+	p.Files.Install(func() { args, env = main.Command(m) })
+	program := kernel.Program{TempDir: m.Dir + tempDirSuffix, IsTool: main.Once, Clock: p.node.currentClock}
+	suffix := ProgramDirSuffix
+	if main.Once {
+		suffix = toolDirSuffix
+	}
+	program.GuestCommand = seeded.GuestCommand{
+		Main: main.Built, Path: filepath.Join(m.Dir+suffix, main.Built.Name), Dir: m.Dir, Args: args,
+		Env: slices.Concat(usualEnvironment(), []string{"HOME=" + m.Dir, "TMPDIR=" + program.TempDir, "HOSTNAME=" + m.Name}, env),
+	}
+	return program
+}
+
+func (p *process) exec(program kernel.Program) (err error) {
+	place := p.node.cluster.place
 	isFirst := false
 	seeded.AsKernel(func() { isFirst, err = install(program) })
 	if err != nil {
 		return err
 	}
-	if n.name == n.cluster.place.DebuggedNode {
+	if p.Node == place.DebuggedNode && !program.IsTool {
 		program.Debugging = seeded.StopAtExit
 		if isFirst {
 			program.Debugging |= seeded.StopAtStart
 		}
 	}
-	if err := n.cluster.place.Kernel.Exec(program); err != nil {
-		return err
-	}
-	<-starting.Done()
-	return nil
+	return place.Kernel.Exec(program)
 }
 
 // usualEnvironment has few of the test's variables, so that a schedule plays alike in another shell.
@@ -103,10 +124,12 @@ func usualEnvironment() []string {
 
 // install makes the files that a program needs beside its node's directory.
 func install(p kernel.Program) (isFirst bool, err error) {
-	if err := os.Mkdir(filepath.Dir(p.Path), 0o700); errors.Is(err, fs.ErrExist) {
+	target := string(p.Main.Program)
+	if linked, err := os.Readlink(p.Path); err == nil && linked == target {
 		return false, nil
 	}
-	return true, errors.Join(os.Symlink(string(p.Main.Program), p.Path), os.Mkdir(p.TempDir, 0o700))
+	// An earlier tool may have had the same name.
+	return true, errors.Join(os.MkdirAll(filepath.Dir(p.Path), 0o700), os.RemoveAll(p.Path), os.Symlink(target, p.Path), os.MkdirAll(p.TempDir, 0o700))
 }
 
 func (n *node) currentClock() seeded.Clock {
@@ -116,7 +139,11 @@ func (n *node) currentClock() seeded.Clock {
 }
 
 // restartLater does what a supervisor would, unless a fault kills the node meanwhile. That fault then starts it.
-func (n *node) restartLater() {
+func (n *node) restartLater(e Exit) {
+	n.mu.Lock()
+	n.exits++
+	n.lastExit = e
+	n.mu.Unlock()
 	kills := n.kills.Load()
 	seeded.OutsideOfNodes(func() {
 		time.AfterFunc(n.program.RestartAfter, func() {
@@ -126,6 +153,16 @@ func (n *node) restartLater() {
 			}
 		})
 	})
+}
+
+// exitsWarning says why a node is down that keeps exiting, which its supervisor would hide.
+func (n *node) exitsWarning() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.exits < 2 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s has exited %d times by itself, last with status %d: %s", n.name, n.exits, n.lastExit.Status, cmp.Or(n.lastExit.Line, "it printed nothing"))}
 }
 
 // These match parts of what Go's runtime prints when it ends a program.

@@ -21,6 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -33,8 +34,12 @@ type Store struct {
 	StartNode func(context.Context, Machine) (Server, error)
 	// Programs are started before that, on their nodes. StartNode then only makes a client.
 	Programs []Program
-	// Claims is set if servers have Leads.
+	// StartsInOrder, HasReady and HasSetup say how the cluster is formed: see forming.go.
+	StartsInOrder, HasReady, HasSetup bool
+	// Claims is set if servers have Leads, or if there is a pattern for that.
 	Claims bool
+	// Patterns are for the instances of an election.
+	Patterns rolelines.Patterns
 	// IsElection is set if they have no Do. Nodes are then the instances of an application, and Controllers its store.
 	IsElection bool
 	// Reconfigurable is set if they have AddMember and RemoveMember.
@@ -57,6 +62,8 @@ type Machine struct {
 	Output  io.Writer
 	// Joined is set once the node has been removed and added again.
 	Joined bool
+	// Forming is set until the cluster has been set up.
+	Forming bool
 }
 
 // Server is a node that runs.
@@ -64,6 +71,7 @@ type Server struct {
 	Do                      func(context.Context, systems.Op) systems.Outcome
 	Leads                   func() (term uint64, leads bool)
 	AddMember, RemoveMember func(ctx context.Context, node string) error
+	Ready, Setup            func(context.Context) error
 	// Value is what the user's function has returned.
 	Value any
 }
@@ -76,6 +84,8 @@ type Facts struct {
 	LeaderOnly []string
 	// LocksDisk is set if a node holds a mutex while it uses its disk: see memdisk.Options.Freeze.
 	LocksDisk bool
+	// ClosedInput is set if the nodes serve only once their standard input has ended.
+	ClosedInput bool
 }
 
 // Name is that of every store, in run.json and in policies.
@@ -111,6 +121,9 @@ func (*Store) Find(context.Context, systems.Place) error { return nil }
 func (*Store) Start(context.Context, systems.Place, string) (systems.Running, error) {
 	return nil, errors.New("only its place can start a store in virtual time")
 }
+
+// Phrases implements systems.Phrasing.
+func (s *Store) Phrases() systems.Phrases { return s.Patterns.Phrases() }
 
 // Lacks implements systems.Equipped.
 func (s *Store) Lacks(_ systems.Place, h systems.Hardware) error {
@@ -178,6 +191,8 @@ type Supervisor interface {
 	StackOfStart(Start) string
 	// Crashed is called before the node is told to stop.
 	Crashed(Start)
+	// CrashedEarly is told of a crash that no history shows.
+	CrashedEarly(story string)
 	// MayFail is called by a goroutine that is about to get an injected error from its disk. If it returns
 	// false, the node crashes instead.
 	MayFail(Start) bool
@@ -195,6 +210,8 @@ type Place struct {
 	InvariantEvery time.Duration
 	// LeadsEvery is the time between two calls of Leads at a node, or 0 for the least.
 	LeadsEvery time.Duration
+	// EarlyCrash is the text of an earlyCrash, or "".
+	EarlyCrash string
 	// Dir is where the directories of the nodes are created.
 	Dir string
 	// DebuggedNode is the one whose program a debugger follows, or "".
@@ -227,7 +244,8 @@ func (p Place) Check() error {
 	if p.Store.NewInvariant != nil && p.InvariantEvery < leastTravel {
 		return fmt.Errorf("invariant-every: expected at least %v", leastTravel)
 	}
-	return nil
+	_, err := p.Store.parseEarlyCrash(p.EarlyCrash)
+	return err
 }
 
 func (Place) Schedule(run *plan.Plan) error           { return run.DrawFaults() }
@@ -236,7 +254,7 @@ func (Place) Find(context.Context, place.Needs) error { return nil }
 func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	c, err := newCluster(p, needs)
 	if err == nil {
-		err = systems.Each(c.nodes, func(n *node) error { return n.start(ctx) })
+		err = c.form(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.Close())

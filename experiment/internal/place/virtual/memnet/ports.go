@@ -45,6 +45,18 @@ func (s *Socket) Bind(address netip.AddrPort) error {
 	})
 }
 
+// CountListeners returns on how many ports the host takes connections or packets from anybody.
+func (s *Sockets) CountListeners() (count int) {
+	s.host.network.Lock()
+	defer s.host.network.Unlock()
+	for _, bound := range s.ports {
+		if slices.ContainsFunc(bound, func(e *endpoint) bool { return e.listening || (e.protocol == UDP && e.requested.Port() != 0) }) {
+			count++
+		}
+	}
+	return count
+}
+
 // isTaken reports whether another socket has an address that it does not share with this one.
 func (e *endpoint) isTaken(address netip.AddrPort) bool {
 	return slices.ContainsFunc(e.owner.ports[port{e.protocol, address.Port()}], func(other *endpoint) bool {

@@ -1,0 +1,55 @@
+package hunt
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Some bugs need a young cluster: one in its first term, or without a snapshot. A long trial is young only for its
+// first move. Other bugs need an old cluster. So where a new cluster is cheap, a hunt mixes short and long trials.
+
+// movesOfCheapTrials repeats. A start and an end cost about as much as a move, so the long trial gets half of the time.
+var movesOfCheapTrials = []int{1, 1, 12, 1, 3, 1}
+
+// sizeOfCheapTrial returns the size of the nth trial, if so many are under way at once. Results are taken in order, so
+// neighbours have the same size. A short trial would otherwise leave its processor idle until the long one has ended.
+func sizeOfCheapTrial(n, underWay int) size {
+	neighbours := max(1, underWay/2)
+	moves := movesOfCheapTrials[n/neighbours%len(movesOfCheapTrials)]
+	return size{moves: moves, isYoung: moves < slices.Max(movesOfCheapTrials)}
+}
+
+// firstStartFaults returns a choice of crashes for every other trial. They are of the kinds that its schedule may have.
+func (d *drawer) firstStartFaults(x lab.Experiment) []systems.Choice {
+	if x.FirstStartFaults == nil || d.rng.IntN(2) == 0 {
+		return nil
+	}
+	var actions []string
+	for _, f := range d.crashes(nemesis.AtNode) {
+		actions = append(actions, f.Action())
+	}
+	if choice := x.FirstStartFaults(actions); len(choice.Values) > 0 {
+		return []systems.Choice{choice}
+	}
+	return nil
+}
+
+func (d *drawer) canInterruptRestart() bool { return d.syncs && len(d.crashes(nemesis.AtNode)) > 0 }
+
+// interruptedRestart crashes a node, and again while it recovers from its disk. A first recovery often does more than
+// later ones, such as converting or compacting the files of the first start.
+func (d *drawer) interruptedRestart() []Fault {
+	crash := func() string { return d.weighted(d.crashes(nemesis.AtNode)).Name() }
+	first := Fault{0, d.time(0, 0.5), crash()}
+	watched := "*"
+	if len(d.absences()) > 0 {
+		watched = d.followers()[0]
+		first.What += " " + watched
+	} else if all := d.crashes(nemesis.AtAll); len(all) > 0 { // no node can be named, so each sync must be one of a restart
+		first.What = d.weighted(all).Name()
+	}
+	return []Fault{d.opening(), first, d.atSync(Fault{first.For, step, crash()}, watched)}
+}
