@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -32,6 +33,8 @@ type Account struct {
 	sightedBy map[*histories.Operation]*histories.Operation
 	// unacknowledgedUntil maps a sighting to the position by which the writes that it showed were acknowledged.
 	unacknowledgedUntil map[*histories.Operation]int32
+	// shownWrites collects on demand, since few histories need it.
+	shownWrites func() map[written.Key][]shownWrite
 
 	terms       []*Term // in the order of their events
 	leaderships map[histories.Value]*leadership
@@ -85,6 +88,7 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 	if len(terms) == 0 && len(h.Operations) > 0 {
 		return a
 	}
+	a.shownWrites = sync.OnceValue(a.collectShownWrites)
 	reports := h.RoleReports()
 	a.faults = recorded.Faults(h)
 	a.timed = hasAllTimes(h, a.faults, reports)

@@ -88,7 +88,16 @@ func (a *Account) blameOutdated(n *node, read, missed *histories.Operation) Blam
 // during its term.
 func (a *Account) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
-	if a.wasRightful(t, read) != allTakeovers || a.nodeOf(missed) == term.Node || missed.Completed < term.Began.Position {
+	if a.wasRightful(t, read) != allTakeovers {
+		return false
+	}
+	if a.nodeOf(missed) == term.Node { // its own write is no trace, but the read may have missed more
+		missed = a.firstMissedElsewhere(read)
+		if missed == nil || !missed.Precedes(read) {
+			return false
+		}
+	}
+	if a.nodeOf(missed) == term.Node || missed.Completed < term.Began.Position {
 		return false
 	}
 	other := a.LastTerm(a.nodeOf(missed), term.Key, missed.Invoked)

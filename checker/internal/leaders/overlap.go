@@ -173,17 +173,15 @@ func (a *Account) mayBeHarmless(n *node, t *tenure, op *histories.Operation, d D
 	return !t.term.wasCutOffAt(op) && !a.WasServedIn(t.term, op) && (a.roles.Reads(op) || a.forwardsWrites())
 }
 
-// outdatedBy returns the operation at another node that outdated a read well before its answer arrived, or nil. The
-// read need not be stale, since it may have waited. A node that has heard of the present leader is only slow.
+// outdatedBy returns the operation that showed a newer write at another node well before a read's answer arrived, or
+// nil. The read need not be stale, since it may have waited. A node that has heard of the present leader is only slow.
 func (m *measurement) outdatedBy(n *node, read *histories.Operation) *histories.Operation {
 	if !m.roles.Reads(read) {
 		return nil
 	}
-	missed := m.values.FirstMissed(read)
+	missed := m.firstMissedElsewhere(read)
 	switch {
-	case missed == nil || (missed.Node == read.Node && read.Node != 0):
-		return nil
-	case m.hasHeardOfLeader(n, read):
+	case missed == nil, m.hasHeardOfLeader(n, read):
 		return nil
 	case missed.Precedes(read) || missed.Return < read.Return-recorded.Reaction:
 		return missed
@@ -224,7 +222,7 @@ func (m *measurement) noteLateAnswer(n *node, op, since *histories.Operation, d 
 		return
 	}
 	// A read that was fresh when it was sent shows no trace of a takeover before the write that outdated it.
-	if missed := m.outdatedBy(n, op); missed != nil && !missed.Precedes(op) {
+	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
 		m.Excluded = keepLongest(m.Excluded, allTakeovers, op.Return-since.Return)
 		since = missed
 	}

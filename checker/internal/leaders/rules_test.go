@@ -174,3 +174,22 @@ func TestAStoredVerdictKeepsItsAssumptions(t *testing.T) {
 		}
 	}
 }
+
+func TestANodesOwnWriteHidesNoOtherThatItsReadMissed(t *testing.T) {
+	const (
+		waited   = "1.8s..7s a read 1; "
+		replaced = "default key=x; " + watched + "4s b leads epoch=2 earliest=3.9s; "
+	)
+	for name, own := range map[string]string{"none": "", "one": "2s a write 5", "two": "2s a write 5; 3s a write 6"} {
+		t.Run(name, func(t *testing.T) {
+			tryRules(t, []rule{
+				{"the successor's write", failedOver + waited + own, "no", "open"},
+				{"one that only a read shows", replaced + "5s b write 2 info; 5.1s b read 2; " + waited + own, "no", "open"},
+				{"one that the node shows first", replaced + "4.5s b write y 1; 5s..6.6s b write 2; 6.5s a read 2; " + waited + own, "no", "open"},
+				{"the only trace of a takeover", bare + "5s b write 2; 8s a write 3; " + waited + own, "no", "open"},
+				{"the same, and the read is stale", bare + "5s b write 2; 7s a read 1; 8s a write 3; " + own, "open", "open"},
+				{"a write of another key", replaced + "5s b write y 2; " + waited + own, "no", "no up-to-date-follows"},
+			})
+		})
+	}
+}
