@@ -102,7 +102,6 @@
 //	recorded.Reaction  100 ms  work may come this long before its election, and a fault this long before its effect
 //	quietTime                  work has stopped after twice the usual time between two pieces, and at least 200 ms
 //	LongestElection    1 s     a fault that ended this long before a takeover may still have caused it
-//	recentFaults       16      only this many of an instance's last faults may have caused a takeover
 //	mostRivals         8       with more leaders beside one, tokens excuse nothing
 //
 // # Where things are

@@ -2,51 +2,35 @@ package leaders
 
 import (
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// recentFaults is how many of the last faults may count as the cause of something. Faults whose ends are not recorded
-// would otherwise pile up.
-const recentFaults = 16
-
-// electionFaults has the faults that acted, in the order in which they began.
+// electionFaults has the faults that acted.
 type electionFaults struct {
-	all []*recorded.Fault
+	all faultIndex
 	// elsewhere are those that name no instance, such as the faults of the store.
-	elsewhere []*recorded.Fault
+	elsewhere faultIndex
 }
 
-func (a *Account) electionFaults(instances []string) (faults electionFaults) {
+func (a *Account) electionFaults(instances []string) electionFaults {
 	isInstance := map[string]bool{}
 	for _, name := range instances {
 		isInstance[name] = true
 	}
+	var all, elsewhere []*recorded.Fault
 	for i := range a.faults {
 		f := &a.faults[i]
 		if !f.Acted() {
 			continue
 		}
-		faults.all = append(faults.all, f)
+		all = append(all, f)
 		if !slices.ContainsFunc(f.Targets, func(name string) bool { return isInstance[name] }) {
-			faults.elsewhere = append(faults.elsewhere, f)
+			elsewhere = append(elsewhere, f)
 		}
 	}
-	return faults
-}
-
-// inForceDuring returns the faults that were in force at some moment of a span. It looks only at the last recentFaults
-// that had begun by the end of the span.
-func inForceDuring(faults []*recorded.Fault, s span) (found []*recorded.Fault) {
-	begun := sort.Search(len(faults), func(i int) bool { return faults[i].From > s.to })
-	for _, f := range faults[max(0, begun-recentFaults):begun] {
-		if f.To >= s.from {
-			found = append(found, f)
-		}
-	}
-	return found
+	return electionFaults{all: newFaultIndex(all), elsewhere: newFaultIndex(elsewhere)}
 }
 
 // before returns the faults that were in force when a leader lost the lead. If none hit the leader itself, it returns
@@ -55,10 +39,21 @@ func (all electionFaults) before(p tenurePair) []*recorded.Fault {
 	lost := min(p.old.endedBy, p.next.began.Latest)
 	losing := span{max(p.old.began.Latest, min(lost, p.next.began.Earliest)-LongestElection), lost}
 	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < p.old.noticedAt }
-	if own := slices.DeleteFunc(inForceDuring(p.old.faults, losing), killedEarlierProcess); len(own) > 0 {
+	if own := slices.DeleteFunc(p.old.faultIndex.inForceDuring(losing), killedEarlierProcess); len(own) > 0 {
 		return own
 	}
-	return inForceDuring(all.elsewhere, losing)
+	return all.elsewhere.inForceDuring(losing)
+}
+
+// sustaining returns the faults that hit no instance, and were in force when an overlap began. A partition of the store
+// may keep the news from the old leader, even if that was also paused. It adds nothing if the leader itself was cut off.
+func (all electionFaults) sustaining(m *meeting) []*recorded.Fault {
+	cuts := func(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
+	if m.sure == nil || slices.ContainsFunc(m.faults, cuts) {
+		return nil
+	}
+	began := m.sureSpan().from
+	return all.elsewhere.inForceDuring(span{began, began})
 }
 
 // replacesLivingLeader reports whether the old leader had the chance to go on beside the new one.
@@ -80,7 +75,7 @@ func (m *meeting) replacesLivingLeader() bool {
 
 // faultWhileWaiting returns the last fault before a tenure, if that cut off or paused the instance while it had no role.
 func (t *instanceTenure) faultWhileWaiting() *recorded.Fault {
-	before := inForceDuring(t.faults, span{0, t.began.Earliest})
+	before := t.faultIndex.inForceDuring(span{0, t.began.Earliest})
 	if len(before) == 0 {
 		return nil
 	}

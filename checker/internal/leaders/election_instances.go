@@ -14,7 +14,8 @@ type instance struct {
 	name  string
 	signs []sign
 	// faults are those that hit it, in the order in which they began.
-	faults []*recorded.Fault
+	faults     []*recorded.Fault
+	faultIndex faultIndex
 	// deaths are the times in which faults ended its process, in order.
 	deaths                    []span
 	maybePaused, surelyPaused spans
@@ -82,6 +83,7 @@ func (a *Account) instances() map[string]*instance {
 		slices.SortFunc(in.signs, func(a, b sign) int {
 			return cmp.Or(cmp.Compare(times[a.at.Position], times[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
 		})
+		in.faultIndex = newFaultIndex(in.faults)
 		in.findDeathsAndPauses(int64(a.h.ClockError))
 	}
 	return all

@@ -90,6 +90,7 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 	worst := worstOverlaps{places: map[int64]int{}}
 	for _, met := range meetingsOf(tenures, end) {
 		met.faults = faults.before(met.tenurePair)
+		met.sustaining = faults.sustaining(met)
 		t := met.takeover(end, hasTokens)
 		if met.isChange {
 			m.Changes++
@@ -145,7 +146,7 @@ func (m *MeasuredElection) addVacancies(tenures []*instanceTenure, faults electi
 	m.LongestVacancy = vacant.longest()
 	m.LongestPossibleVacancy = whole.without(union(surely)).longest()
 	for _, s := range vacant {
-		m.Vacancies = append(m.Vacancies, Vacancy{From: s.from, To: s.to, Faults: inForceDuring(faults.all, s)})
+		m.Vacancies = append(m.Vacancies, Vacancy{From: s.from, To: s.to, Faults: faults.all.inForceDuring(s)})
 	}
 	if last := slices.MaxFunc(tenures, func(a, b *instanceTenure) int { return cmp.Compare(a.endedBy, b.endedBy) }); last.endedBy < end {
 		m.FinalVacancy = end - last.endedBy

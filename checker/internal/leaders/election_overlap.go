@@ -20,6 +20,8 @@ type meeting struct {
 	sure, possible []*contest
 	// faults may have ended the older tenure.
 	faults []*recorded.Fault
+	// sustaining are further faults, which may have kept the old leader from noticing the next.
+	sustaining []*recorded.Fault
 }
 
 // meetingsOf sweeps twice: over the times in which instances surely acted as leader, and over those in which they may
@@ -146,15 +148,15 @@ func (m *meeting) cutShortBy(end int64) (_ Cut, at int64) {
 	return "", 0
 }
 
-// healedAtEnd returns the fault, if any, whose end may be why an overlap ended. The end of a pause only lets one begin.
+// healedAtEnd returns the fault, if any, whose end may be why an overlap ended.
 func (m *meeting) healedAtEnd() *recorded.Fault {
 	until := m.old.heldUntil + recorded.Reaction
 	if m.old.surelyDisturbed > 0 { // the heal may have come between two pieces of work
 		until = m.old.surelyDisturbed + m.old.quietTime/2
 	}
 	until = max(m.sure[0].from, min(until, m.next.lastedUntil()+recorded.Reaction))
-	for _, f := range m.faults {
-		if !stopsProcess(f) && f.To != histories.OpenTime && until >= healingFrom(f) {
+	for _, f := range slices.Concat(m.faults, m.sustaining) {
+		if mayEndOverlapByHeal(f) && until >= healingFrom(f) {
 			return f
 		}
 	}
