@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -115,8 +116,10 @@ func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories
 	disturbs := func(f recorded.Fault) bool {
 		return f.Overlaps(holder.Invoked, last.Completed) && (node == "" || f.MayHit(node))
 	}
+	shard := cmp.Or(e.h.ShardOf(holder), e.h.ShardOf(last))
 	replaces := func(t histories.Term) bool {
-		return t.Began.Position > holder.Invoked && t.Node != node && (t.Key.IsNil() || t.Key == k.name)
+		leadsKey := t.Key.IsNil() || t.Key == k.name || t.Key == shard
+		return t.Began.Position > holder.Invoked && t.Node != node && leadsKey
 	}
 	switch {
 	case slices.ContainsFunc(e.faults, disturbs), slices.ContainsFunc(terms, replaces):

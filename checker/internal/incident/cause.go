@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -82,21 +83,24 @@ func (o *Onset) dependsOnLink(from, to string) bool {
 	return slices.Contains(o.nodes, to) || (slices.Contains(o.nodes, from) && slices.Contains(o.Sources, to))
 }
 
-// termsByKey lists the terms of each key, and under Nil those of the cluster, in order.
-type termsByKey map[histories.Value][]histories.Term
-
-func newTermsByKey(h *histories.History) termsByKey {
-	l := termsByKey{}
-	for _, t := range h.Terms() {
-		l[t.Key] = append(l[t.Key], t)
-	}
-	return l
+// termsByKey says who led the key of an operation.
+type termsByKey struct {
+	scopes *leaders.Scopes
+	// terms has those of each key or shard, and under Nil those of the cluster, in order.
+	terms map[histories.Value][]histories.Term
 }
 
-// leadersDuring returns the nodes that led a key at some time between two positions. A key without leaders
-// of its own has those of the cluster.
-func (l termsByKey) leadersDuring(key histories.Value, from, to int32) (nodes []string) {
-	terms := l.termsOf(key)
+func newTermsByKey(h *histories.History) termsByKey {
+	terms := map[histories.Value][]histories.Term{}
+	for _, t := range h.Terms() {
+		terms[t.Key] = append(terms[t.Key], t)
+	}
+	return termsByKey{scopes: leaders.ScopesOf(h, false), terms: terms} // what leads a key is the same in every model
+}
+
+// leadersDuring returns the nodes that led the key of an operation at some time between two positions.
+func (l termsByKey) leadersDuring(op *histories.Operation, from, to int32) (nodes []string) {
+	terms := l.termsOf(op)
 	for _, t := range terms[max(0, begunBy(terms, from)-1):begunBy(terms, to)] {
 		nodes = append(nodes, t.Node)
 	}
@@ -105,8 +109,8 @@ func (l termsByKey) leadersDuring(key histories.Value, from, to int32) (nodes []
 
 // unresignedPreviousTerm returns the term before the one that was current at a position. It returns nil if there is
 // none, or if its node had resigned by then.
-func (l termsByKey) unresignedPreviousTerm(key histories.Value, at int32) *histories.Term {
-	terms := l.termsOf(key)
+func (l termsByKey) unresignedPreviousTerm(op *histories.Operation, at int32) *histories.Term {
+	terms := l.termsOf(op)
 	n := begunBy(terms, at) - 2
 	if n < 0 || (terms[n].Resigned != nil && terms[n].Resigned.Position < at) {
 		return nil
@@ -116,8 +120,8 @@ func (l termsByKey) unresignedPreviousTerm(key histories.Value, at int32) *histo
 
 // previousLeader returns the node that led before the leader at a position, and where it was replaced. The
 // name is empty if there is none.
-func (l termsByKey) previousLeader(key histories.Value, at int32) (node string, takeover int32) {
-	terms := l.termsOf(key)
+func (l termsByKey) previousLeader(op *histories.Operation, at int32) (node string, takeover int32) {
+	terms := l.termsOf(op)
 	n := begunBy(terms, at) - 1
 	if n < 1 {
 		return "", 0
@@ -125,11 +129,12 @@ func (l termsByKey) previousLeader(key histories.Value, at int32) (node string, 
 	return terms[n-1].Node, terms[n].Began.Position
 }
 
-func (l termsByKey) termsOf(key histories.Value) []histories.Term {
-	if terms, led := l[key]; led {
+// termsOf returns the terms of an operation's shard or key. One without leaders of its own has those of the cluster.
+func (l termsByKey) termsOf(op *histories.Operation) []histories.Term {
+	if terms, led := l.terms[l.scopes.LedKeyOf(op)]; led {
 		return terms
 	}
-	return l[histories.Nil]
+	return l.terms[histories.Nil]
 }
 
 // begunBy counts the terms that had begun at a position.

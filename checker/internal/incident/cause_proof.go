@@ -51,7 +51,7 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	// The last operation counts even if it names no node. Its empty name then makes a fault of any node a candidate.
 	last := &ops[proof[len(proof)-1]]
 	o.nodes = append(o.nodes, h.Nodes[last.Node])
-	o.Sources = newTermsByKey(h).leadersDuring(h.Keys[last.Key], o.good, o.bad)
+	o.Sources = newTermsByKey(h).leadersDuring(last, o.good, o.bad)
 	return o
 }
 
@@ -91,7 +91,6 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 		good = &ops[e.Add]
 		had = append(had, h.Nodes[good.Node])
 	}
-	key := h.Keys[good.Key]
 	terms := newTermsByKey(h)
 	bad := &ops[e.LastAbsent]
 	for i := seen; i < e.LastAbsent; i++ {
@@ -101,13 +100,13 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 		}
 		node := h.Nodes[op.Node]
 		hadElement := node != "" && slices.Contains(had, node)
-		isLeader := slices.Contains(terms.leadersDuring(key, op.Invoked, op.Invoked), node)
+		isLeader := slices.Contains(terms.leadersDuring(good, op.Invoked, op.Invoked), node)
 		if hadElement || isLeader || order.Lag(h, seen, i) > episodeGap {
 			bad = op
 			break
 		}
 	}
 	o := Between(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
-	o.Sources = terms.leadersDuring(key, o.good, o.bad)
+	o.Sources = terms.leadersDuring(good, o.good, o.bad)
 	return o
 }

@@ -14,10 +14,10 @@ import (
 // observation. An election takes time, so the last good one is a second before the node was last seen
 // to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
 // so that write counts only if it leaves a candidate.
-func possibleCauses(term *leaders.Term, h *histories.History, faults []recorded.Fault, takeover histories.Moment) []*recorded.Fault {
+func (c *Cluster) possibleCauses(term *leaders.Term, takeover histories.Moment) []*recorded.Fault {
 	since := func(good int32) []*recorded.Fault {
 		o := Between(good, takeover.Position, term.Node)
-		found := o.Candidates(faults)
+		found := o.Candidates(c.Faults)
 		return slices.DeleteFunc(slices.Clone(found), func(f *recorded.Fault) bool {
 			if f.To < term.ReplacedBy.Began.Earliest-leaders.LongestElection {
 				return true // the node was seen to lead long after this fault
@@ -25,7 +25,7 @@ func possibleCauses(term *leaders.Term, h *histories.History, faults []recorded.
 			return slices.ContainsFunc(found, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
 		})
 	}
-	if found := since(lastWrite(term, h, takeover.Position)); len(found) > 0 {
+	if found := since(c.lastWrite(term, takeover.Position)); len(found) > 0 {
 		return found
 	}
 	return since(term.Began.Position)
@@ -45,8 +45,9 @@ func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 // lastWrite returns where the last write before a position began that the node must have committed: it
 // acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
 // of the term.
-func lastWrite(term *leaders.Term, h *histories.History, before int32) int32 {
-	ops := h.Operations
+func (c *Cluster) lastWrite(term *leaders.Term, before int32) int32 {
+	ops := c.History.Operations
+	scopes := c.Account().Scopes
 	led := term.ReplacedBy.Began.Earliest
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
 		op := &ops[i]
@@ -57,8 +58,8 @@ func lastWrite(term *leaders.Term, h *histories.History, before int32) int32 {
 		if !isAcknowledged {
 			continue
 		}
-		isByNode := op.Return < led || h.Nodes[op.Node] == term.Node
-		if isByNode && (term.Key.IsNil() || term.Key == h.Keys[op.Key]) {
+		isByNode := op.Return < led || c.History.Nodes[op.Node] == term.Node
+		if isByNode && (term.Key.IsNil() || term.Key == scopes.LedKeyOf(op)) {
 			return op.Invoked
 		}
 	}

@@ -226,11 +226,11 @@ func (q *originFinder) causesOfSetback(r *WrongRead, from *histories.Operation) 
 		good = min(good, missed.Invoked)
 	}
 	o := Between(good, read.Completed, q.h.Nodes[read.Node])
-	o.Sources = q.leaders.leadersDuring(q.h.Keys[read.Key], good, o.bad)
-	if old := q.leaders.unresignedPreviousTerm(q.h.Keys[read.Key], good); old != nil && old.Resigned != nil {
+	o.Sources = q.leaders.leadersDuring(read, good, o.bad)
+	if old := q.leaders.unresignedPreviousTerm(read, good); old != nil && old.Resigned != nil {
 		o.Sources = append(o.Sources, old.Node) // it still took itself for the leader
 	}
-	if old, takeover := q.leaders.previousLeader(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
+	if old, takeover := q.leaders.previousLeader(read, good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
 		o.Sources = append(o.Sources, old) // the value that is gone was written under it
 	}
 	o.messagesFrom = min(good, q.earliestLateMessage(r))
@@ -300,9 +300,8 @@ func (q *originFinder) endedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 func (q *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	read := &q.h.Operations[r.Op]
 	write := &q.h.Operations[r.Missed]
-	key := q.h.Keys[read.Key]
-	nodes := q.leaders.leadersDuring(key, write.Invoked, read.Completed)
-	old := q.leaders.unresignedPreviousTerm(key, write.Invoked)
+	nodes := q.leaders.leadersDuring(read, write.Invoked, read.Completed)
+	old := q.leaders.unresignedPreviousTerm(read, write.Invoked)
 	if write.F == histories.Read && q.registers && r.stale && len(nodes) == 0 {
 		// A read saw the newer value before its write was acknowledged.
 		write = q.writeOf(write, r.Missed, -1)
@@ -320,7 +319,7 @@ func (q *originFinder) sourcesOfWrite(r *WrongRead) []string {
 // since that was replaced. It may not have found the successor yet. Otherwise it returns "".
 func (q *originFinder) stillFollowed(r *WrongRead, node *nodeAnswers) string {
 	read := &q.h.Operations[r.Op]
-	old, takeover := q.leaders.previousLeader(q.h.Keys[read.Key], q.h.Operations[r.Missed].Invoked)
+	old, takeover := q.leaders.previousLeader(read, q.h.Operations[r.Missed].Invoked)
 	if old == "" || !q.registers || node.receivedAfter > takeover || q.writeOf(read, r.Missed, takeover) != nil {
 		return ""
 	}

@@ -61,7 +61,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 			return h.Nodes[node]
 		}
 	}
-	if slices.Contains(terms.leadersDuring(h.Keys[read.Key], read.Invoked, read.Completed), h.Nodes[read.Node]) {
+	if slices.Contains(terms.leadersDuring(read, read.Invoked, read.Completed), h.Nodes[read.Node]) {
 		return "" // the others will follow it
 	}
 	// Otherwise a node will do that last showed such a value, if it did not go back at its next read, and no fault can

@@ -109,7 +109,7 @@ func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Faul
 	if next == nil {
 		return false
 	}
-	led := terms.leadersDuring(h.Keys[last.Key], last.Invoked, next.Completed)
+	led := terms.leadersDuring(last, last.Invoked, next.Completed)
 	if len(led) > 1 || slices.Contains(led, h.Nodes[s.Read.Node]) {
 		return false
 	}

@@ -34,7 +34,7 @@ func (c *Cluster) Tell(p *Period) Story {
 	var story []string
 	candidates := p.origin.candidates
 	if p.lostTerm != nil {
-		candidates = possibleCauses(p.lostTerm, c.History, c.Faults, p.takeover)
+		candidates = c.possibleCauses(p.lostTerm, p.takeover)
 	}
 	if len(candidates) == 1 {
 		story = append(story, faultSentence(candidates[0], p.Node))

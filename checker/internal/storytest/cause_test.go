@@ -241,3 +241,32 @@ func TestALostElementNamesTheFaultThatTookIt(t *testing.T) {
 		t.Errorf("%+v", v.Anomalies)
 	}
 }
+
+func TestAShardHasTheSameCausesAsAKey(t *testing.T) {
+	for name, steps := range map[string]string{
+		"a stale read": "1s a write x 1; 1.5s b read x 1; 2s start-isolate a; 3s c write x 2; 5s b read x 1; 6s stop-isolate a",
+		"a takeover": "1s start-slow a; 1.2s stop-slow a; 1.5s a write x 1; 1.6s start-isolate a; 2s b leads key=LED earliest=1.7s; " +
+			"3s b write x 2; 4s a read x 1; 5s a claims key=LED; 6s stop-isolate a",
+	} {
+		for led, defaults := range map[string]string{"x": "", "s": "default shard=s"} {
+			story := strings.ReplaceAll("0s a leads key=LED; "+steps, "LED", led)
+			e, anomaly := worstEpisode(t, script.History(t, defaults, story))
+			if namesOf(e.Faults()) != "isolate" || !strings.Contains(anomaly, "isolate") {
+				t.Errorf("%s, with a leader of %s: %s\n%s", name, led, e.Text, anomaly)
+			}
+		}
+	}
+}
+
+func TestATakeoverOfItsShardMayHaveLostTheLastWrite(t *testing.T) {
+	const story = "default shard=s; 0s a leads key=s; 1s a write x 1; 2s a write x 2; 4s b read x 1"
+	for takeover, warns := range map[string]bool{"3s b leads key=s": true, "3s b leads key=other": false} {
+		v, err := checker.Check(script.History(t, story, takeover), checker.Options{Promise: checker.OrderedLag})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(fmt.Sprint(v.Warnings), "may be lost") != warns {
+			t.Errorf("%s: %v", takeover, v.Warnings)
+		}
+	}
+}
