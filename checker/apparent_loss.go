@@ -43,7 +43,7 @@ func apparentLossWarning(h *histories.History, d *descriptor, o *Options, v *Ver
 func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdict) incident.ApparentLoss {
 	var brokePromise func(path string) bool
 	if wentBack := v.Levels[Linearizable] != Holds && (v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds); wentBack {
-		brokePromise = func(path string) bool { return cmp.Or(v.Paths[path], v).Kept == Violated }
+		brokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }
 	}
 	account := func() *leaders.Account { return o.accountOf(h, Model{d}) }
 	return incident.FindApparentLoss(h, o.indexOf(h, Model{d}), account, v.episodesWithoutStory(), brokePromise)

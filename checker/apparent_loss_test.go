@@ -51,3 +51,13 @@ func TestOnlyPathsThatWentBackAppearToLoseWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestTheUnnamedPathAppearsToLoseWritesOnlyIfItBrokeItsPromise(t *testing.T) {
+	h := scripted(t, "write 1; start-kill a; write 2; 1: read 2; 1: read 1; write 3")
+	for _, kept := range []Answer{Holds, Violated} {
+		v := &Verdict{Kept: Violated, Paths: map[string]*Verdict{"unnamed": {Kept: kept}, "p": {Kept: Violated}}}
+		if got := apparentLossWarning(h, Register.d, &Options{}, v); (got != "") != (kept == Violated) {
+			t.Errorf("%s: got %q", kept, got)
+		}
+	}
+}
