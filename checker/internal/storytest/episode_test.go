@@ -111,3 +111,15 @@ func TestFaultsOnAnotherNodeAreMeasuredButNotNamed(t *testing.T) {
 		t.Errorf("%s\n%+v", v.Anomalies[0].Text, v.Convergence)
 	}
 }
+
+// A stale final read is contradictory, but a history with deletes has no order of writes in which to find the proof.
+func TestStaleFinalReadsAmongDeletesHaveEpisodes(t *testing.T) {
+	const story = "a write 1; a delete; a write 2; final-reads; a read 2; b read 1; c read 1; c read 1"
+	v, err := checker.Check(script.History(t, story), checker.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.Warns(checker.CodeInternalError) || len(v.Episodes) != 2 {
+		t.Errorf("%d episodes, with the warnings %v", len(v.Episodes), v.Warnings)
+	}
+}
