@@ -9,9 +9,15 @@ import (
 )
 
 // CompareCell is what the brokers of one system answered under one trouble, over all runs.
+// For its fields, see [grid.Cell]:
+//
+//	go doc github.com/stalemate-io/stalemate/reports/internal/grid.Cell
 type CompareCell = grid.Cell
 
 // CompareRun is one of those runs.
+// For its fields, see [grid.Run]:
+//
+//	go doc github.com/stalemate-io/stalemate/reports/internal/grid.Run
 type CompareRun = grid.Run
 
 // CompareTroubles writes the table of troubles by systems, if a comparison has one.
