@@ -71,7 +71,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	if err := checkableElection(h, o); err != nil {
 		return nil, err
 	}
-	measured := Model{}.accountOf(h, &o).MeasureElection()
+	measured := leaders.MeasureElection(h)
 	v := &Verdict{
 		Format: Format, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
 		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},

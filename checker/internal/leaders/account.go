@@ -84,8 +84,8 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 		Scopes: newScopes(h, terms, ofLeaders), h: h, roles: roles, values: values, leaderships: map[histories.Value]*leadership{},
 		contradicted: unproven, guaranteed: assumptionsNamed(h.Guarantees()),
 	}
-	// Without a term there is nothing to collect. But in an election, instances may work although none was elected.
-	if len(terms) == 0 && len(h.Operations) > 0 {
+	// Without a term there is nothing to collect.
+	if len(terms) == 0 {
 		return a
 	}
 	a.shownWrites = sync.OnceValue(a.collectShownWrites)
@@ -94,7 +94,7 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 	a.timed = hasAllTimes(h, a.faults, reports)
 	a.knowsMembers = len(h.Groups()) > 0 || ofLeaders
 	a.isPolled = slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return recorded.HasFlag(&e, lexicon.Polled) })
-	a.hasResignations = slices.ContainsFunc(terms, func(t histories.Term) bool { return t.Resigned != nil })
+	a.hasResignations = anyResigned(terms)
 
 	// The comment on each pass says what it needs. Until the last one, the bounds of a change may contradict each
 	// other.
@@ -112,6 +112,10 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 	a.eachNode(a.noteLeaderAnswers) // words, and the later writes of all nodes
 	a.dropContradicted()            // all of them
 	return a
+}
+
+func anyResigned(terms []histories.Term) bool {
+	return slices.ContainsFunc(terms, func(t histories.Term) bool { return t.Resigned != nil })
 }
 
 func hasAllTimes(h *histories.History, faults []recorded.Fault, reports []histories.RoleReport) bool {

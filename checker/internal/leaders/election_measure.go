@@ -38,7 +38,9 @@ type MeasuredElection struct {
 }
 
 // MeasureElection measures an election, whose events must have times.
-func (a *Account) MeasureElection() *MeasuredElection {
+func MeasureElection(h *histories.History) *MeasuredElection {
+	// The passes of NewAccount are about operations, and an election has none.
+	a := &Account{h: h, faults: recorded.Faults(h), hasResignations: anyResigned(h.Terms()), guaranteed: assumptionsNamed(h.Guarantees())}
 	m := &MeasuredElection{Election: Election{Instances: a.h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
 	record := span{histories.OpenTime, 0}
 	for i := range a.h.Faults {
