@@ -35,8 +35,12 @@ func (a ask) text() string {
 		return "outage at most " + a.limit.String()
 	case checker.AboutOverlap:
 		return conditions[a.about].text + a.limit.String()
+	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader:
+		return conditions[a.about].text
+	case checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
+		// No policy or flag asks for these.
 	}
-	return conditions[a.about].text
+	return ""
 }
 
 // asks returns all that a policy requires, in the order of the file. p may be nil.

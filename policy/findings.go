@@ -119,9 +119,9 @@ func onLevel(path string, level checker.Level, from string, v *checker.Verdict) 
 	switch f.Answer {
 	case checker.Violated:
 		f.Kinds = Breaking(level, v)
-	case checker.Holds:
+	case checker.Holds, checker.Undecided:
 	default:
-		f.Answer = checker.Undecided // also if an older verdict has no answer
+		f.Answer = checker.Undecided // an older verdict may have no answer
 	}
 	return f
 }

@@ -106,6 +106,7 @@ func (z *serializer) violationNear(ops []int32, at, patience int) []int32 {
 	for width := 8; width < len(ops); width *= 2 {
 		part := z.withSpanningReads(ops, ops[max(0, at-width):min(len(ops), at+width)])
 		switch z.searchPart(part, patience) {
+		case Holds: // a wider part may have no order
 		case Violated:
 			return part
 		case Undecided:

@@ -245,6 +245,7 @@ func Summarize(keys []keyOutcome) Result {
 			engines[k.engine] = true
 		}
 		switch k.answer {
+		case Holds: // the other keys decide
 		case Violated:
 			r.Answer = Violated
 			r.Failures = append(r.Failures, k.failure)

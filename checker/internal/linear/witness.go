@@ -99,6 +99,7 @@ func (k *keyCheck) setWitness(out *keyOutcome, p *model.Program, calls []model.C
 	switch porcupineKey(k.ctx, p, k.newBudget(witnessSteps)).answer {
 	case Violated:
 		out.confirmed = true
+	case Undecided: // the violation stands, unconfirmed
 	case Holds:
 		// One of the engines is wrong, and so may be everything that it reported for the
 		// key.

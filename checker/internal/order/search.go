@@ -340,7 +340,7 @@ func (r *resolver) searchOrder(reg *keyOrder) *keyOrder {
 		found.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.v.History, reg.key)
 		found.Flaws = []Flaw{r.noOrder(reg, s)}
 		r.forgetStates(reg.key)
-	default:
+	case linear.Undecided:
 		return reg
 	}
 	return found

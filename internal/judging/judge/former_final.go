@@ -52,6 +52,10 @@ func findingOf(r checker.Requirement, v *checker.Verdict) policy.Finding {
 		f.Level = checker.Level(r.Asked)
 	case checker.AboutOutages:
 		f.Outage = v.LimitOutages(r.Limit)
+	case checker.AboutStaleness, checker.AboutP99Staleness, checker.AboutOverlap,
+		checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader,
+		checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
+		// Their findings get no further field.
 	}
 	if r.Status != checker.StatusBroken {
 		return f
