@@ -17,10 +17,15 @@ type rack struct {
 	done []string
 }
 
-func (r *rack) did(what string) error {
+func (r *rack) record(what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.done = append(r.done, what)
+}
+
+// did records an action that succeeds.
+func (r *rack) did(what string) error {
+	r.record(what)
 	return nil
 }
 
@@ -34,12 +39,12 @@ type racked struct {
 }
 
 func (m racked) DiskUsed() bool                     { return m.node == "n1" }
-func (m racked) Flush()                             { m.did("flush") }
+func (m racked) Flush()                             { m.record("flush") }
 func (m racked) DropUnsynced(context.Context) error { return m.did("drop") }
 func (m racked) Wipe() error                        { return m.did("wipe") }
 
 func (m racked) BreakDisk(systems.DiskFault) (func() int, func(), error) {
-	return func() int { return strings.Count(m.node, "1") }, func() { m.did("heal") }, m.did("break")
+	return func() int { return strings.Count(m.node, "1") }, func() { m.record("heal") }, m.did("break")
 }
 
 func (m racked) SkewClock(offset time.Duration, rate float64) (func() error, error) {
@@ -51,7 +56,7 @@ func (m racked) AwaitSync(ctx context.Context, _ string, _ int) (func(), error) 
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return func() { m.did(m.node) }, nil
+	return func() { m.record(m.node) }, nil
 }
 
 func TestWhatFaultsDoToMachines(t *testing.T) {

@@ -20,7 +20,7 @@ type powered struct{ racked }
 func (r poweredRack) Machine(node string) systems.Machine { return powered{racked{r.rack, node}} }
 
 func (m powered) AwaitTear(context.Context) (func(), error) {
-	return func() { m.did("release") }, m.did("hold")
+	return func() { m.record("release") }, m.did("hold")
 }
 
 func (m powered) LosePower(_ context.Context, how systems.PowerCut) (histories.DiskLoss, error) {

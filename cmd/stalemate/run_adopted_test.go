@@ -191,8 +191,10 @@ func TestAdoptedContainersAreLeftAsTheyWereFound(t *testing.T) {
 	if err := run.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer run.Wait()
-	defer run.Process.Kill()
+	defer func() { // both fail if the run has ended
+		_ = run.Process.Kill()
+		_ = run.Wait()
+	}()
 	eventually(t, func() string {
 		if compose("ps", "--status=paused", "--quiet") == "" || compose("ps", "--all", "--status=exited", "--quiet") == "" {
 			return "no container was paused, or its restart policy has undone a kill"

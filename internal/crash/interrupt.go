@@ -13,11 +13,15 @@ const askEvery = 200 * time.Millisecond
 func Interrupt(ctx context.Context, died func() error, wait func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	result := make(chan error, 1)
-	go func() { result <- wait(ctx) }()
+	var err error
+	done := make(chan struct{})
+	go func() {
+		err = wait(ctx)
+		close(done)
+	}()
 	for {
 		select {
-		case err := <-result:
+		case <-done:
 			if err == nil {
 				return nil
 			}
@@ -28,7 +32,7 @@ func Interrupt(ctx context.Context, died func() error, wait func(context.Context
 		case <-time.After(askEvery):
 			if death := died(); death != nil {
 				cancel()
-				<-result
+				<-done
 				return death
 			}
 		}

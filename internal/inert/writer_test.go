@@ -29,9 +29,15 @@ func TestWhatAWriterEscapes(t *testing.T) {
 func TestOnlyPaintAndRawWriteEscapeSequences(t *testing.T) {
 	var out strings.Builder
 	w := NewWriter(&out)
-	w.Paint("31", "::a\x1b[0m")
-	io.WriteString(Raw(w), "\r\x1b[J")
-	w.WriteString("::b")
+	if _, err := w.Paint("31", "::a\x1b[0m"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.WriteString(Raw(w), "\r\x1b[J"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.WriteString("::b"); err != nil {
+		t.Fatal(err)
+	}
 	if got, want := out.String(), "\x1b[31m\\::a?[0m\x1b[0m\r\x1b[J\\::b"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -50,7 +56,9 @@ func TestNoWayToSplitATextGetsACommandThrough(t *testing.T) {
 		w := NewWriter(&out)
 		for rest := text; rest != ""; {
 			n := 1 + r.IntN(len(rest))
-			w.WriteString(rest[:n])
+			if _, err := w.WriteString(rest[:n]); err != nil {
+				t.Fatal(err)
+			}
 			rest = rest[n:]
 		}
 		got := out.String()

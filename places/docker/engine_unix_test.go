@@ -27,7 +27,11 @@ func TestAUserWhoMayNotUseTheSocketIsNotToldToStartAnEngine(t *testing.T) {
 		if err := syscall.Seteuid(65534); err != nil {
 			t.Skip(err)
 		}
-		defer syscall.Seteuid(0)
+		defer func() {
+			if err := syscall.Seteuid(0); err != nil {
+				t.Error(err)
+			}
+		}()
 	}
 	t.Setenv("DOCKER_HOST", "unix://"+socket)
 	_, err = Connect(t.Context())

@@ -30,7 +30,7 @@ func tell(t *testing.T, from, to net.Conn, text string) {
 
 func hearReset(t *testing.T, c net.Conn) {
 	t.Helper()
-	c.SetReadDeadline(time.Now().Add(soon))
+	must(t, c.SetReadDeadline(time.Now().Add(soon)))
 	if n, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Fatalf("heard %d bytes, %v: want a reset", n, err)
 	}

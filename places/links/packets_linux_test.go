@@ -163,7 +163,9 @@ func TestMuchDataArrivesWholeAcrossCuts(t *testing.T) {
 	n := newPluggedNodes(t)
 	a, b := n.connect()
 	sent := make([]byte, 16<<20)
-	rand.NewChaCha8([32]byte{}).Read(sent)
+	if _, err := rand.NewChaCha8([32]byte{}).Read(sent); err != nil {
+		t.Fatal(err)
+	}
 	go func() {
 		for half := range 2 {
 			_ = n.Cut("a", "b")
@@ -172,7 +174,7 @@ func TestMuchDataArrivesWholeAcrossCuts(t *testing.T) {
 		}
 		a.Close()
 	}()
-	b.SetReadDeadline(time.Now().Add(6 * soon))
+	must(t, b.SetReadDeadline(time.Now().Add(6*soon)))
 	if got, err := io.ReadAll(b); err != nil || !bytes.Equal(got, sent) {
 		t.Errorf("received %d bytes, %v: want the %d that were sent", len(got), err, len(sent))
 	}

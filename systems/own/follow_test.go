@@ -35,7 +35,7 @@ func startLed(t *testing.T, serving, more string) *led {
 				l.serving.Store(next)
 			}
 			w.Header().Set("Node", node[1:])
-			io.WriteString(w, "7")
+			_, _ = io.WriteString(w, "7") // the client reports a lost answer
 		}))
 		t.Cleanup(server.Close)
 		text += fmt.Sprintf("  %s: %s\n", node, server.Listener.Addr())

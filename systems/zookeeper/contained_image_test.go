@@ -37,7 +37,11 @@ func likeTheOfficialImage(t *testing.T) string {
 	t.Cleanup(func() { api.Close() })
 	made, err := api.ContainerCreate(ctx, moby.ContainerCreateOptions{Config: &container.Config{Image: LocalImage}})
 	check(err)
-	defer api.ContainerRemove(ctx, made.ID, moby.ContainerRemoveOptions{RemoveVolumes: true})
+	defer func() {
+		if _, err := api.ContainerRemove(ctx, made.ID, moby.ContainerRemoveOptions{RemoveVolumes: true}); err != nil {
+			t.Logf("the container is left behind: %v", err)
+		}
+	}()
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
 	check(errors.Join(
@@ -51,7 +55,11 @@ func likeTheOfficialImage(t *testing.T) string {
 		"ENV PATH=/missing:/opt/jre/bin:/release/bin", `ENTRYPOINT ["zkServer.sh"]`, `CMD ["start-foreground"]`, "USER 1000",
 	}})
 	check(err)
-	t.Cleanup(func() { api.ImageRemove(ctx, image.ID, moby.ImageRemoveOptions{}) })
+	t.Cleanup(func() {
+		if _, err := api.ImageRemove(ctx, image.ID, moby.ImageRemoveOptions{}); err != nil {
+			t.Logf("the image is left behind: %v", err)
+		}
+	})
 	return image.ID
 }
 

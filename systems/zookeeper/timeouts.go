@@ -94,7 +94,7 @@ func grantedSession(ctx context.Context, access *systems.Credentials, address st
 		return 0
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })()
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })() // it fails only if conn is closed
 	request := connectRequest{Length: int32(binary.Size(connectRequest{})) - 4, Milliseconds: milliseconds, PasswordLength: 16}
 	var response connectResponse
 	if binary.Write(conn, binary.BigEndian, request) != nil || binary.Read(conn, binary.BigEndian, &response) != nil {

@@ -93,11 +93,16 @@ func (s *setRule) proveWrongOrder(over, began int32) Ruling {
 	return s.violationOf(violationSkipped, []histories.Value{s.elementOf(s.place[over]), s.elementOf(s.place[began])}, over, began, read)
 }
 
+// revisitElementsOf is eachElementOf for a read that measureReads has accepted, so it cannot fail.
+func (s *setRule) revisitElementsOf(read int32, visit func(v histories.Value, n int32)) {
+	_ = s.eachElementOf(read, visit)
+}
+
 // elementOnlyIn returns an element that one read contains and another does not.
 func (s *setRule) elementOnlyIn(with, without int32) (element histories.Value) {
 	missed := map[int32]bool{}
-	s.eachElementOf(without, func(_ histories.Value, n int32) { missed[n] = true })
-	s.eachElementOf(with, func(v histories.Value, n int32) {
+	s.revisitElementsOf(without, func(_ histories.Value, n int32) { missed[n] = true })
+	s.revisitElementsOf(with, func(v histories.Value, n int32) {
 		if !missed[n] {
 			element = v
 		}
@@ -107,6 +112,6 @@ func (s *setRule) elementOnlyIn(with, without int32) (element histories.Value) {
 
 // readContains reports whether a read returned a member.
 func (s *setRule) readContains(read, member int32) (yes bool) {
-	s.eachElementOf(read, func(_ histories.Value, n int32) { yes = yes || n == member })
+	s.revisitElementsOf(read, func(_ histories.Value, n int32) { yes = yes || n == member })
 	return yes
 }

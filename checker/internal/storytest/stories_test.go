@@ -93,7 +93,10 @@ func checkLossesAtMost(t *testing.T, seed uint64, v *checker.Verdict, lost int) 
 	said := v.ProvenLosses()
 	for _, n := range v.Notes {
 		if n.Code == checker.CodeMaybeLost {
-			fmt.Sscan(n.Text, &said)
+			first, _, _ := strings.Cut(n.Text, " ")
+			if count, err := strconv.Atoi(first); err == nil { // the warning about transactions has no count
+				said = count
+			}
 		}
 	}
 	blames := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Kind == checker.EpisodeRolledBack })

@@ -16,7 +16,12 @@ const lateSnapshotPanic = "panic: log not found"
 func TestLateSnapshotCrashesAFollower(t *testing.T) {
 	t.Setenv("STALEMATE_REPORTS", t.TempDir())
 	schedule := flag.Lookup("stalemate.schedule").Value
-	defer schedule.Set(schedule.String())
+	before := schedule.String()
+	defer func() {
+		if err := schedule.Set(before); err != nil {
+			t.Error(err)
+		}
+	}()
 	_ = schedule.Set("testdata/late-snapshot.txt") // it takes any text
 	strict := cluster
 	strict.Ignore = nil

@@ -17,7 +17,12 @@ import (
 func TestADeposedLeaderRefusesAWriteThatHappens(t *testing.T) {
 	t.Setenv("STALEMATE_REPORTS", t.TempDir())
 	schedule := flag.Lookup("stalemate.schedule").Value
-	defer schedule.Set(schedule.String())
+	before := schedule.String()
+	defer func() {
+		if err := schedule.Set(before); err != nil {
+			t.Error(err)
+		}
+	}()
 	_ = schedule.Set("testdata/present/false-refusal.txt") // it takes any text
 	trusting := cluster
 	trusting.Do = func(ctx context.Context, m member, op inprocess.Op) (string, error) {

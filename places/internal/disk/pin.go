@@ -58,6 +58,6 @@ func (p pin) open(flags int) (*os.File, error) {
 	if unix.Chmod(p.path(), mode|0o600) != nil {
 		return nil, err
 	}
-	defer unix.Chmod(p.path(), mode) // it has just worked
+	defer func() { _ = unix.Chmod(p.path(), mode) }() // it has just worked
 	return os.OpenFile(p.path(), flags, 0)
 }

@@ -89,7 +89,7 @@ func TestNoProcessBelongsToAnUnknownContainer(t *testing.T) {
 func TestARemoteHelperEndsWhenItsClientFallsSilent(t *testing.T) {
 	near, far := net.Pipe()
 	defer near.Close()
-	go io.Copy(io.Discard, near)
+	go func() { _, _ = io.Copy(io.Discard, near) }() // until the pipe is closed
 	ended := make(chan error)
 	go func() { ended <- serve(far, leasedConfig(quiet)) }()
 	select {

@@ -80,8 +80,13 @@ func TestAProgramWithoutItsSourceDownloadsItsVersion(t *testing.T) {
 	var archive bytes.Buffer
 	z := zip.NewWriter(&archive)
 	for name, text := range tiny {
-		w, _ := z.Create(module + "@v1.2.3/" + name)
-		io.WriteString(w, text)
+		w, err := z.Create(module + "@v1.2.3/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := io.WriteString(w, text); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if err := z.Close(); err != nil {
 		t.Fatal(err)
@@ -93,7 +98,11 @@ func TestAProgramWithoutItsSourceDownloadsItsVersion(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	t.Cleanup(func() { exec.Command("go", "clean", "-modcache").Run() }) // its files are read-only
+	t.Cleanup(func() { // the files of the cache are read-only
+		if err := exec.Command("go", "clean", "-modcache").Run(); err != nil {
+			t.Error(err)
+		}
+	})
 	file := filepath.Join(t.TempDir(), "built")
 	var said strings.Builder
 	if err := (Origin{version: "v1.2.3"}).build(t.Context(), runtime.GOARCH, file, &said); err != nil {

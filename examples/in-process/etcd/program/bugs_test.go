@@ -33,7 +33,12 @@ func TestAFollowerCanLoseEntriesThatItHasAcknowledged(t *testing.T) {
 func expectPanic(t *testing.T, c inprocess.Cluster[*clientv3.Client], file, want string) {
 	t.Setenv("STALEMATE_REPORTS", t.TempDir())
 	schedule := flag.Lookup("stalemate.schedule").Value
-	defer schedule.Set(schedule.String())
+	before := schedule.String()
+	defer func() {
+		if err := schedule.Set(before); err != nil {
+			t.Error(err)
+		}
+	}()
 	_ = schedule.Set(file) // it takes any text
 	c.Ignore = nil
 	found := c.Search(t, 5*time.Minute)
