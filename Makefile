@@ -20,13 +20,9 @@ unit: ## run the tests that need no server
 
 lint: lint-go lint-workflows ## run the linters that every pull request must pass
 
-compat: ## check that nothing released is broken, and lint the files added since 148db75
+compat: ## check that nothing released is broken
 	$(GO) run ./cmd/internal/dev/compat api
 	$(GO) test -vet=off -run ReleasedCommandsAndFlags ./cmd/stalemate
-	$(GO) run ./cmd/internal/dev/compat style
-	$(GO) run ./cmd/internal/dev/compat layers
-	$(GO) run ./cmd/internal/dev/compat lint $(GO) run $(STATICCHECK)
-	$(GO) run $(STATICCHECK) -tags browser ./reports/...
 
 bench: ## measure the speed of checks; BENCH="-only 'model bank'" measures some rows
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)

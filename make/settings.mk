@@ -33,10 +33,10 @@ test-in-process test-tools test-next-go: TARGET_SCALE = 10
 
 # Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a fifth of the time.
 test unit compat: export CGO_ENABLED = 0
-test test-long test-in-process test-tools examples platforms: export GOGC = 400
+test test-long test-in-process test-tools examples platforms lint-go: export GOGC = 400
 compat: export GOGC = 200
 
-STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+GOLANGCI_LINT := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 ACTIONLINT := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.10.0

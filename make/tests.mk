@@ -62,11 +62,15 @@ kafka-wordings: ## the reader of Kafka's logs against Kafka's source; it needs M
 	scripts/kafka-sources bin/kafka-sources
 	KAFKA_SOURCES=$(CURDIR)/bin/kafka-sources $(GO) test -count=1 -run Wording ./histories/kafkalogs
 
-lint-go: ## gofmt, go vet, staticcheck, and our rules on style and imports
-	@unformatted=$$(gofmt -l *.go cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
+MODULES = . $(dir $(shell find examples -name go.mod))
+# gofmt also reads the files of other platforms and of the seeded runtime, which golangci-lint does not load.
+lint-go: ## gofmt, golangci-lint, and our rules on style and imports
+	@unformatted=$$(gofmt -l *.go cmd checker examples experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
-	$(GO) vet -tags browser ./...
-	$(GO) run $(STATICCHECK) -tags browser ./...
+	@status=0; for module in $(MODULES); do \
+	  echo "golangci-lint in $$module"; \
+	  $(GO) run -C $$module $(GOLANGCI_LINT) run || status=1; \
+	done; exit $$status
 	$(GO) run ./cmd/internal/dev/compat style
 	$(GO) run ./cmd/internal/dev/compat layers
 

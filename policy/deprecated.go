@@ -1,7 +1,5 @@
 package policy
 
-//lint:file-ignore SA1019 Holds has to follow Kept.
-
 import (
 	"cmp"
 	"maps"

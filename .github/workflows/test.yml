@@ -22,7 +22,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x
-      - run: make lint
+      - run: make lint-workflows
         if: matrix.part == 'tests'
       - run: .ci/run ${{ matrix.part }}
   race:

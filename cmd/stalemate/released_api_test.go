@@ -1,6 +1,6 @@
 package main
 
-//lint:file-ignore SA1019 These are programs written for b33a7ff.
+// These are programs written for b33a7ff, so they use deprecated API.
 
 import (
 	"errors"

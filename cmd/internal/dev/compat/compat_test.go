@@ -1,11 +1,9 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/fstest"
 )
@@ -51,20 +49,10 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 	}
 }
 
-func TestOnlyAddedFilesAreLinted(t *testing.T) {
-	dir := module(t, map[string]string{"a/old.go": "package  a", "a/new_test.go": "package  a", "a/fine.go": "package a\n", "files.txt": "a old\n"})
-	got, err := lint(dir, filepath.Join(dir, "files.txt"), []string{filepath.Join(dir, "missing")})
-	if err == nil {
-		t.Error("no error without staticcheck")
-	}
-	if want := []string{"a/new_test.go: gofmt would change it"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	for finding, want := range map[string]int{"a/old.go U1000": 0, "a/new_test.go U1000": 1, "a/old.go compile": 1} {
-		file, code, _ := strings.Cut(finding, " ")
-		out := fmt.Appendf(nil, `{"code":%q,"location":{"file":%q,"line":1}}`, code, filepath.Join(dir, file))
-		if got, err := findingsIn(dir, []string{"a/new_test.go"}, out); err != nil || len(got) != want {
-			t.Errorf("%s: got %q, %v, want %d", finding, got, err, want)
-		}
+func TestFilesOfTheListAreNotAdded(t *testing.T) {
+	dir := module(t, map[string]string{"a/old.go": "", "a/new_test.go": "", "b/old.go": "", "bin/built.go": "", "files.txt": "a old\n"})
+	want := []string{"a/new_test.go", "b/old.go"}
+	if got, err := added(dir, filepath.Join(dir, "files.txt")); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

@@ -1,8 +1,7 @@
 // Command compat guards what was released. Run it in the root of the module:
 //
 //	compat api                          fail on incompatible changes of the Go API
-//	compat lint STATICCHECK...          run gofmt and this command on the files that are new
-//	compat style                        fail on statements in those files that do more than one thing
+//	compat style                        fail on statements in new files that do more than one thing
 //	compat layers                       fail on imports that point up: see layers.go
 //	compat fix [FILE...]                correct most of them, in all new files or only in some
 //	compat record RELEASE DIR [PKG...]  describe the Go API of the source in DIR
@@ -39,8 +38,6 @@ func run(args []string) (problems []string, err error) {
 		return incompatible(".", released)
 	case len(args) == 1 && args[0] == "layers":
 		return misplaced(".")
-	case len(args) > 1 && args[0] == "lint":
-		return lint(".", filepath.Join(released, "files.txt"), args[1:])
 	case len(args) > 1 && args[0] == "fix":
 		return style(".", args[1:], true)
 	case len(args) == 1 && (args[0] == "style" || args[0] == "fix"):
@@ -52,7 +49,7 @@ func run(args []string) (problems []string, err error) {
 	case len(args) > 2 && args[0] == "record":
 		return nil, record(args[2], filepath.Join(released, args[1]+apiSuffix), args[3:]...)
 	}
-	return nil, errors.New("expected api, lint STATICCHECK..., style, layers, fix [FILE...] or record RELEASE DIR [PKG...]")
+	return nil, errors.New("expected api, style, layers, fix [FILE...] or record RELEASE DIR [PKG...]")
 }
 
 // readLines returns the lines of a file that are neither blank nor comments.

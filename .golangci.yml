@@ -1,0 +1,38 @@
+# make lint runs golangci-lint with this file, also in the modules of examples.
+version: "2"
+run:
+  build-tags: [browser, examples]
+  allow-parallel-runners: true
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
+linters:
+  default: standard # errcheck, govet, ineffassign, staticcheck and unused
+  enable: [exhaustive]
+  settings:
+    errcheck:
+      exclude-functions:
+        # Flush returns their error.
+        - (*bufio.Writer).Write
+        - (*bufio.Writer).WriteByte
+        - (*bufio.Writer).WriteString
+    exhaustive:
+      # Answers and conditions. A default does not count, so a new one shows every switch that must decide about it.
+      only-types: ['\.(Answer|About|Class)$', 'checker\.Status$']
+    staticcheck:
+      # Those that staticcheck runs by itself.
+      checks: [all, -QF*, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -ST1023]
+  exclusions:
+    presets: [std-error-handling] # closing, printing and removing
+    rules:
+      # The printer of reports writes to memory.
+      - {linters: [errcheck], path: '^reports/\w+\.go', text: '`p\.(Paint|WriteByte|WriteString)`'}
+      # These keep deprecated API working.
+      - {text: SA1019, path: '^cmd/stalemate/(released_api_test|routes)\.go'}
+      # Files of 148db75 stay as they are. Add none that cmd/internal/dev/compat/released/files.txt does not have.
+      - linters: [errcheck, exhaustive, ineffassign]
+        path: "^(checker/(compose|isolation/bounds_test)|cmd/internal/dev/bench/overhead\
+          |cmd/stalemate/(action_steps_test|demo|doctor_test|killed_run_test|run_compose_test|run_sim_test)\
+          |histories/acceptance_test|places/(docker/image_test|links/mesh_test|links/stream_test|local/process)\
+          |reports/(anomalies|compare_rows|html/cycle_test|html/page|junit|text)\
+          |systems/zookeeper/(ensemble_test|fourletter|fourletter_test|txnlog_test)|workloads/load)\\.go"
