@@ -179,6 +179,10 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + giveTimeUnit}
 		}
 		return found.OverlapWithin(limit)
+	case AboutOneLeader:
+	case AboutLevel, AboutStaleness, AboutP99Staleness, AboutOutages, AboutDivergence, AboutLostWrites,
+		AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
+		// These are not about leaders.
 	}
 	return found.OneLeader()
 }

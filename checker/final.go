@@ -25,6 +25,7 @@ type Final struct {
 // ExitCode returns the exit code of the command stalemate for an answer.
 func (a Answer) ExitCode() int {
 	switch a {
+	case Holds:
 	case Violated:
 		return 1
 	case Undecided:
