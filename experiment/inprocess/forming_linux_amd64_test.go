@@ -79,6 +79,25 @@ func TestABugOfTheFirstStartIsFoundAndPlayedAgain(t *testing.T) {
 }
 
 func init() {
+	mistakes["a setup that bears no crash"] = mistake{
+		want: []string{"no trial has passed", "did not come up after a crash in a first start", "kill hit n1", "started twice"},
+		change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
+			setFlag(t, "stalemate.time", "1ms")
+			c.Settings = map[string]string{"first-start": "kill n1 99"}
+			starts := 0
+			start := c.Start
+			c.Start = func(ctx context.Context, n *inprocess.Node) (*primary, error) {
+				starts++
+				return start(ctx, n)
+			}
+			c.Setup = func(context.Context, *primary) error {
+				if starts > 3 {
+					return errors.New("a node has started twice")
+				}
+				return nil
+			}
+		},
+	}
 	type cluster = inprocess.Cluster[*primary]
 	refuse := func(context.Context, *primary) error { return errors.New("no quorum") }
 	for want, change := range map[string]func(*cluster){

@@ -24,7 +24,7 @@ import (
 type outcome struct {
 	store     string // a folder of its own
 	dir       string // of the run in it, if there is one
-	result    string // passed, partly, undecided, misread, failed, ignored or found
+	result    string // passed, partly, undecided, misread, unformed, failed, ignored or found
 	why       string
 	symptoms  []Symptom
 	ignored   []Symptom
@@ -53,6 +53,7 @@ const (
 	partly    = "passed with faults left out"
 	undecided = "undecided"
 	misread   = "with answers that look like errors"
+	unformed  = "whose cluster did not come up after a crash in a first start"
 	failed    = "failed to run"
 	ignored   = "with an ignored symptom"
 	found     = "with a finding"
@@ -71,6 +72,11 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 	v := r.Verdict
 	required := h.ofEachTrial()
 	o.required = r.Run.Info.Required
+	if r.Unformed { // this is no finding, since the steps that form a cluster need not bear a second try
+		o.result = unformed
+		o.why = r.Failure.Error()
+		return
+	}
 	if r.Failure != nil {
 		o.mistaken = r.Mistaken && r.Run.Info.Crashes == nil
 		o.result, o.why = failed, cmp.Or(r.Run.Info.Error, r.Failure.Error()) // the latter names the folder, which is about to move

@@ -163,7 +163,7 @@ func (c *Coverage) NotTested() (lines []string) {
 func (s *State) Results() []string {
 	c := s.Covered
 	parts := []string{fmt.Sprint(c.Passed(), " passed")}
-	for _, result := range []string{found, ignored, undecided, misread, failed} {
+	for _, result := range []string{found, ignored, undecided, misread, unformed, failed} {
 		if n := c.Trials[result]; n > 0 {
 			parts = append(parts, fmt.Sprint(n, " ", result))
 		}
@@ -181,7 +181,7 @@ func (s *State) Results() []string {
 
 // Troubled names the last run of each result that is neither a pass nor a finding.
 func (s *State) Troubled() (lines []string) {
-	for _, result := range []string{undecided, misread, failed} {
+	for _, result := range []string{undecided, misread, unformed, failed} {
 		if run := s.Samples[result]; run != "" {
 			lines = append(lines, fmt.Sprintf("Last trial, %s: %s", result, s.runDir(run)))
 		}

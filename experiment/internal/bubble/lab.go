@@ -294,6 +294,10 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	if a.done.Failure != "" {
 		ended.Failure = errors.New(a.done.Failure)
 	}
+	if ended.Failure != nil && a.earlyCrash != "" && !a.done.LoadBegan && ended.Invariant == "" {
+		ended.Unformed = true
+		ended.Failure = fmt.Errorf("%s, and then: %w", a.earlyCrash, ended.Failure)
+	}
 	if a.dir != "" {
 		var err error
 		ended.Run, err = runs.Open(a.dir)

@@ -95,6 +95,8 @@ type done struct {
 	Failure, Mistake string
 	// Left describes the goroutines that nodes have left, if there are any.
 	Left string
+	// LoadBegan is set if the cluster came up, and took the first writes.
+	LoadBegan bool
 	// AwaitedInput is set if a node has waited for its standard input.
 	AwaitedInput bool
 	// TestFailed is set if a node has called a method such as Error of the test.

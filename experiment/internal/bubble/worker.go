@@ -187,6 +187,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	ahead := time.Since(r.Now)
 	recorded, err := run.Record(ctx, job)
 	err = errors.Join(err, w.messages.save())
+	result.LoadBegan = recorded.LoadBegan
 	result.Facts = x.store.Facts
 	if recorded.Run == nil {
 		return err

@@ -63,6 +63,8 @@ type Result struct {
 	Run           *runs.Run
 	Counts        workloads.Counts
 	OffsetsBehind map[string]int64
+	// LoadBegan is set if the workload could be set up.
+	LoadBegan bool
 }
 
 // recording is a run in progress.
@@ -277,6 +279,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.cluster.Died(), err)
 	}
+	r.result.LoadBegan = true
 	signs := r.signsOfLife(ctx)
 	systems.FlushDisks(r.cluster.ClusterWithAbilities, systems.Breakable(r.cluster.ClusterWithAbilities))
 	if err := r.startClock(); err != nil {

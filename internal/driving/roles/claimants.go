@@ -110,11 +110,20 @@ func (c *Claimants) AskAll(ctx context.Context, nodes []string, ask func(context
 	for i, node := range nodes {
 		c.Tell(node, told[i], asked)
 	}
-	leader := newestOf(slices.DeleteFunc(c.All(), func(one Claimant) bool { return one.IsSilent }))
-	if leader.Node == "" {
-		return "", errors.Join(errNoClaimant, errors.Join(errs...))
+	leader, err := c.NewestAnswering()
+	if err != nil {
+		return "", errors.Join(err, errors.Join(errs...))
 	}
-	return leader.Node, nil
+	return leader, nil
+}
+
+// NewestAnswering returns the newest of the claimants that are not silent.
+func (c *Claimants) NewestAnswering() (string, error) {
+	newest := newestOf(slices.DeleteFunc(c.All(), func(one Claimant) bool { return one.IsSilent }))
+	if newest.Node == "" {
+		return "", errNoClaimant
+	}
+	return newest.Node, nil
 }
 
 // Terms turns the terms that a system tells into epochs. A system without terms tells 0, so 0 is unknown. Only once

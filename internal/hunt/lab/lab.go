@@ -134,6 +134,8 @@ type Ended struct {
 	Invariant string
 	// IgnoredInvariant is one of Job.Ignore, after which the run went on.
 	IgnoredInvariant string
+	// Unformed is set if the failure is that the cluster did not come up after a fault of FirstStartFaults.
+	Unformed bool
 	// FailedTest is set if a node has called a method such as Error of its Go test.
 	FailedTest bool
 	// Chosen are the settings that the lab has chosen, and that the same run needs.

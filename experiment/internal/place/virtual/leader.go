@@ -79,7 +79,11 @@ func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 		}
 		return leader, nil
 	}
-	leader, err = c.claimants.AskAll(ctx, c.place.Store.Nodes, c.askClaim)
+	// They are asked in turn. Asking all at once would be another run, in which stored findings may not show.
+	for _, name := range c.place.Store.Nodes {
+		_, _, _ = c.askClaim(ctx, name) // the claimants get the answer
+	}
+	leader, err = c.claimants.NewestAnswering()
 	if err != nil && c.place.Store.Patterns.Leads != "" {
 		return "", ErrNoLineLeads
 	}
