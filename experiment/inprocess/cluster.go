@@ -118,7 +118,7 @@ type Node struct {
 	Log *log.Logger
 	// Joined is set at each start after [Cluster.AddMember] has added the node. It must not found a new cluster then.
 	Joined bool
-	// Forming is set at a start before the cluster has been set up. It is for flags that a manual gives only then, such
+	// Forming is set at a start before the load begins. It is for flags that a manual gives only at first, such
 	// as -bootstrap or -join. A node can have two such starts, since a hunt may crash the first.
 	Forming bool
 }

@@ -80,7 +80,7 @@ func TestABugOfTheFirstStartIsFoundAndPlayedAgain(t *testing.T) {
 
 func init() {
 	mistakes["a setup that bears no crash"] = mistake{
-		want: []string{"no trial has passed", "did not come up after a crash in a first start", "kill hit n1", "started twice"},
+		want: []string{"found: no recovery", "started twice"},
 		change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
 			setFlag(t, "stalemate.time", "1ms")
 			c.Settings = map[string]string{"first-start": "kill n1 99"}

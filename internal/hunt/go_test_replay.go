@@ -70,9 +70,13 @@ func (s *State) PlainSchedule(f *Finding) string {
 // plainFaults returns the lines of a finding, up to where its settings end them.
 func (s *State) plainFaults(f *Finding) string {
 	moves := 0
+	caveat := ""
 	for _, flag := range slices.Concat(f.Trial.Flags, f.Length, s.Subject.Flags) {
 		if flag.Name == lab.MovesSetting {
 			moves, _ = strconv.Atoi(flag.Value) // the lab has accepted it
+		}
+		if flag.Name == lab.FirstStartSetting && flag.Value != "none" {
+			caveat = "# The trial also had a crash before the load, which no schedule can play: " + flag.Value + "\n"
 		}
 	}
 	lines := f.Trial.lines()
@@ -81,9 +85,9 @@ func (s *State) plainFaults(f *Finding) string {
 			continue
 		}
 		if moves == 1 {
-			return Trial{Faults: lines[:i+1]}.schedule()
+			return caveat + Trial{Faults: lines[:i+1]}.schedule()
 		}
 		moves--
 	}
-	return f.Trial.schedule()
+	return caveat + f.Trial.schedule()
 }

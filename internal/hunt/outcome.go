@@ -72,9 +72,8 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 	v := r.Verdict
 	required := h.ofEachTrial()
 	o.required = r.Run.Info.Required
-	if r.Unformed { // this is no finding, since the steps that form a cluster need not bear a second try
-		o.result = unformed
-		o.why = r.Failure.Error()
+	if r.Unformed {
+		h.assessUnformed(o, r)
 		return
 	}
 	if r.Failure != nil {
@@ -106,6 +105,11 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 		o.stuck = true
 	}
 	o.classify(v, ruling.Answer, r.LeftOut)
+	// A short trial may have a single fault. The coverage tells if faults of its kind never take effect.
+	isOnlyIdle := len(v.Doubts) == 1 && v.Doubts[0].Code == checker.CodeNoFault
+	if o.result == undecided && isOnlyIdle && h.traits.Cheap && h.Given == nil {
+		o.result = partly
+	}
 	o.cover(v, x, r.LeftOut)
 	played := o.played
 	o.evidence = func(s Symptom) (string, time.Duration, []Fault) {
@@ -192,9 +196,13 @@ func (o *outcome) addUnchecked(r lab.Ended) {
 		crashed = append(crashed, checker.Crash(c))
 	}
 	o.symptoms = append(symptomsOfInvariant(r.Invariant), symptomsOfCrashes(crashed, nil)...)
-	if o.symptoms == nil {
-		return
+	if o.symptoms != nil {
+		o.markUnchecked(run)
 	}
+}
+
+// markUnchecked completes an outcome that has symptoms, but no verdict.
+func (o *outcome) markUnchecked(run *runs.Run) {
 	o.result = found
 	o.unchecked = true
 	text := circumstances(run) + section("The run left nothing to check", o.why)

@@ -53,3 +53,15 @@ func (d *drawer) interruptedRestart() []Fault {
 	}
 	return []Fault{d.opening(), first, d.atSync(Fault{first.For, step, crash()}, watched)}
 }
+
+// assessUnformed completes the outcome of a trial whose cluster did not come up. The steps that form a cluster need not
+// bear a second try, so that is a finding only if the user has asked for the crash.
+func (h *Hunt) assessUnformed(o *outcome, r lab.Ended) {
+	o.result = unformed
+	o.why = r.Failure.Error()
+	if h.Given != nil || h.given(Flag{Name: lab.FirstStartSetting}) {
+		o.symptoms = []Symptom{{What: noRecovery}}
+		o.stuck = true
+		o.markUnchecked(r.Run)
+	}
+}

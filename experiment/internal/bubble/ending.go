@@ -60,6 +60,12 @@ func (a *attempt) fatalCall(d death) string {
 	return ""
 }
 
+// gaveUpOnCrashedPeer reports whether a node has exited while another was down from an early crash, as one does that
+// cannot join it.
+func (a *attempt) gaveUpOnCrashedPeer() bool {
+	return a.earlyCrash != nil && a.exitedBeforeLoad && !a.exiting.IsCrash && a.exiting.Node != a.earlyCrash.Node
+}
+
 // unknownNode stands for the node of a goroutine without labels, such as that of time.AfterFunc.
 const unknownNode = "a node"
 
@@ -73,8 +79,8 @@ func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error)
 	exit := cmp.Or(a.exit, errors.New("exit status 0"))
 	died := &local.DiedError{Node: cmp.Or(d.start.Node, "(unknown)"), Exit: exit, Line: d.line, Log: "its output", Tail: d.text}
 	var failure error = died
-	if a.earlyCrash != "" { // the run may have no history, and so no verdict that could warn of it
-		failure = fmt.Errorf("%w\n(%s)", died, a.earlyCrash)
+	if a.earlyCrash != nil { // the run may have no history, and so no verdict that could warn of it
+		failure = fmt.Errorf("%w\n(%s)", died, a.earlyCrash.Story)
 	}
 	if d.start.Node != "" && a.exiting == nil { // which has logged its line
 		err = appendLog(run, d)

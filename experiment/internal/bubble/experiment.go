@@ -2,12 +2,14 @@ package bubble
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -64,8 +66,6 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 	return x, err
 }
 
-const firstStartSetting = "first-start"
-
 // usualDate is tomorrow. A certificate that was made today is valid then.
 var usualDate = lab.Flag{Name: "date", Value: time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly)}
 
@@ -92,7 +92,7 @@ func (x *experiment) settings() []systems.Setting {
 
 		{Name: "leads-every", To: &x.leadsEvery},
 		{Name: lab.MovesSetting, To: &x.moves},
-		{Name: firstStartSetting, To: &x.earlyCrash},
+		{Name: lab.FirstStartSetting, To: &x.earlyCrash},
 
 		{Name: "latency", To: &c.Latency},
 		{Name: "late", To: &c.Late},
@@ -138,6 +138,9 @@ func (x *experiment) huntChoices(failover time.Duration, overwrites bool) []syst
 		times("preempt-for", 0.05, 0.3, 2),
 		systems.OneOf(usualHandshakes.Name, "false", "true", "true"),
 		systems.OneOf("calm-after", "5s"),
+	}
+	if x.store.Patterns != (rolelines.Patterns{}) { // a leader that is held up before it prints would seem to lead on
+		all = slices.DeleteFunc(all, func(c systems.Choice) bool { return c.Setting == "preempt" })
 	}
 	if len(x.store.Programs) > 0 && x.store.Claims { // each question then costs as much as an operation
 		all = append(all, times("leads-every", 0.2, 1, 1, 1))

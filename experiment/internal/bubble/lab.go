@@ -65,11 +65,11 @@ func (m *Mistake) Error() string { return m.Text }
 // races in their shutdown.
 func (l *Lab) Survey(ctx context.Context) error {
 	flags := slices.Concat(l.flags, []lab.Flag{
-		{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}, {Name: firstStartSetting, Value: ""},
+		{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}, {Name: lab.FirstStartSetting, Value: ""},
 		{Name: "rate", Value: "100"}, // at a low one, all operations of that second might go to followers
 	})
 	ended := l.Record(ctx, l.dir, flags)
-	if ended.Failure != nil && l.currentKnowledge().awaitedInput { // a server may read all of its input before it serves
+	if ended.Failure != nil && ended.Invariant == "" && l.currentKnowledge().awaitedInput { // a server may read all of its input before it serves
 		l.updateKnowledge(func(k *knowledge) { k.Facts = virtual.Facts{ClosedInput: true} })
 		if again := l.Record(ctx, l.dir, flags); again.Failure == nil {
 			ended = again
@@ -134,9 +134,9 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 	}
 	return lab.Experiment{
 		Traits:  lab.Traits{Cheap: true, Undisturbed: true, OneShape: true},
-		Compare: compare, Dispensable: []string{"preempt", "duplicates", "loss", "late", firstStartSetting},
+		Compare: compare, Dispensable: []string{"preempt", "duplicates", "loss", "late", lab.FirstStartSetting},
 		FirstStartFaults: func(actions []string) systems.Choice {
-			return systems.OneOf(firstStartSetting, store.EarlyCrashes(actions)...)
+			return systems.OneOf(lab.FirstStartSetting, store.EarlyCrashes(actions)...)
 		},
 		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
@@ -250,7 +250,7 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 			if !r.Surveyed {
 				failure = errors.Join(failure, l.adviceOnFirstExit(a.exiting))
 			}
-			return lab.Ended{Run: run, Failure: failure, Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true}}
+			return lab.Ended{Run: run, Failure: failure, Unformed: a.gaveUpOnCrashedPeer(), Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true}}
 		case tries == mostTriesToStop:
 			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
 		default:
@@ -294,9 +294,9 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	if a.done.Failure != "" {
 		ended.Failure = errors.New(a.done.Failure)
 	}
-	if ended.Failure != nil && a.earlyCrash != "" && !a.done.LoadBegan && ended.Invariant == "" {
+	if ended.Failure != nil && a.earlyCrash != nil && !a.done.LoadBegan && ended.Invariant == "" {
 		ended.Unformed = true
-		ended.Failure = fmt.Errorf("%s, and then: %w", a.earlyCrash, ended.Failure)
+		ended.Failure = fmt.Errorf("%s, and then: %w", a.earlyCrash.Story, ended.Failure)
 	}
 	if a.dir != "" {
 		var err error

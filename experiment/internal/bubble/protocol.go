@@ -63,14 +63,18 @@ type note struct {
 	// Dir is the folder of the run that has begun.
 	Dir string `json:",omitempty"`
 	// EarlyCrash tells of a crash before the load.
-	EarlyCrash string         `json:",omitempty"`
+	EarlyCrash *earlyCrash    `json:",omitempty"`
 	Crashed    *virtual.Start `json:",omitempty"`
 	Erred      *erredCall     `json:",omitempty"`
 	Exiting    *virtual.Exit  `json:",omitempty"`
+	// BeforeLoad may come with Exiting.
+	BeforeLoad bool           `json:",omitempty"`
 	Remark     *kernel.Remark `json:",omitempty"`
 	Stalled    *stalled       `json:",omitempty"`
 	Done       *done          `json:",omitempty"`
 }
+
+type earlyCrash struct{ Node, Story string }
 
 // erredCall is about to get an injected error.
 type erredCall struct {

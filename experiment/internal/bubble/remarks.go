@@ -44,8 +44,8 @@ func (a *attempt) addRemarksTo(run *runs.Run) error {
 		return nil
 	}
 	var texts []string
-	if a.earlyCrash != "" {
-		texts = append(texts, a.earlyCrash)
+	if a.earlyCrash != nil {
+		texts = append(texts, a.earlyCrash.Story)
 	}
 	for _, r := range a.remarks {
 		texts = append(texts, r.String())

@@ -23,13 +23,19 @@ func (w *worker) Crashed(s virtual.Start) {
 	w.noteCrash(s)
 }
 
-func (*worker) CrashedEarly(story string) { sendNote(note{EarlyCrash: story}) }
+func (*worker) CrashedEarly(node, story string) { sendNote(note{EarlyCrash: &earlyCrash{node, story}}) }
+
+func (w *worker) HasLoadBegun() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.historyBegan.IsZero()
+}
 
 func (w *worker) Exited(e virtual.Exit) {
 	stopDebugger(e.Node + " ends: " + e.Line)
 	_ = w.messages.save() // the exit matters more
 	w.kernel.KillPrograms()
-	sendNote(note{Exiting: &e})
+	sendNote(note{Exiting: &e, BeforeLoad: !w.HasLoadBegun()})
 	os.Exit(e.Status)
 }
 

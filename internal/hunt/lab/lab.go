@@ -93,6 +93,9 @@ type Experiment struct {
 // MovesSetting ends a schedule in virtual time after so many moves.
 const MovesSetting = "moves"
 
+// FirstStartSetting crashes a node in virtual time before the load.
+const FirstStartSetting = "first-start"
+
 // Traits are what a hunt may rely on in a lab. Real servers have none of them.
 type Traits struct {
 	// Cheap is true if a new cluster costs almost nothing, so that a hunt has thousands of trials.

@@ -27,7 +27,6 @@ type cluster struct {
 	inspector *inspector // nil until the nodes have started
 	troubled  atomic.Bool
 	starting  atomic.Int64
-	isFormed  atomic.Bool
 	election
 }
 

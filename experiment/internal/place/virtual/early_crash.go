@@ -42,11 +42,15 @@ func (s *Store) parseEarlyCrash(text string) (earlyCrash, error) {
 
 // EarlyCrashes lists the texts of those that a hunt draws from, given the actions that it may use.
 func (s *Store) EarlyCrashes(actions []string) (all []string) {
+	targets := s.members()
+	if s.IsElection { // its store has faults of its own, which the test may have left out
+		targets = s.Nodes
+	}
 	for _, action := range actions {
 		if _, isPossible := earlyActions[action]; !isPossible || !s.Seeded {
 			continue
 		}
-		for _, node := range s.members() {
+		for _, node := range targets {
 			for _, nth := range []int{1, 1, 2, 2, 3, 3, 4, 4, 5, 6, 7, 8, 9, 10, 11, 12} {
 				all = append(all, fmt.Sprint(action, " ", node, " ", nth))
 			}
@@ -85,9 +89,9 @@ func (n *node) crashEarly(ctx context.Context, crash earlyCrash) error {
 		defer release()
 		moment = fmt.Sprintf("just before sync %d of its first start", crash.Sync)
 	}
-	story := fmt.Sprintf("before the load, %s hit %s %s", crash.Action, n.name, moment)
+	story := fmt.Sprintf("before the load, %s hit %s %s, by the setting first-start=%q", crash.Action, n.name, moment, n.cluster.place.EarlyCrash)
 	n.log.print("stalemate: " + story)
-	n.cluster.place.Supervisor.CrashedEarly(story)
+	n.cluster.place.Supervisor.CrashedEarly(n.name, story)
 	cut := earlyActions[crash.Action]
 	if cut == nil {
 		return n.kill()

@@ -28,7 +28,6 @@ type FormingError struct{ error }
 func (e FormingError) Unwrap() error { return e.error }
 
 func (c *cluster) form(ctx context.Context) error {
-	defer c.isFormed.Store(true)
 	store := c.place.Store
 	if !store.StartsInOrder {
 		if err := systems.Each(c.nodes, func(n *node) error { return n.startFirst(ctx) }); err != nil {
@@ -130,6 +129,9 @@ func (n *node) await(ctx context.Context, what string, check func() error) error
 			return nil
 		}
 		if time.Since(began) > startTime || !sleep.For(ctx, connectEvery) {
+			for _, warning := range n.exitsWarning() {
+				err = fmt.Errorf("%w\n%s", err, warning)
+			}
 			return fmt.Errorf("%s did not %s within %v of virtual time: %w", n.name, what, startTime, err)
 		}
 	}
@@ -144,11 +146,13 @@ func (n *node) runTool(ctx context.Context, tool *Program) error {
 	ended := make(chan error, 1)
 	p.runUserCode(func() {
 		program := p.commandOf(tool)
+		printed := &output{print: n.log.print, muted: &p.crashed} // its lines say nothing about the node's role
+		program.Output = printed
 		program.Rests = func() {}
 		program.Ended = func(status int, lastWords string) {
 			n.cluster.place.Supervisor.ProgramEnded(p.Start, lastWords)
-			fmt.Fprint(p.printed, lastWords)
-			p.printed.flush()
+			fmt.Fprint(printed, lastWords)
+			printed.flush()
 			if status != 0 {
 				ended <- fmt.Errorf("exit status %d", status)
 			}

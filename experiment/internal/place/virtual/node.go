@@ -87,7 +87,10 @@ func (n *node) start(ctx context.Context) error {
 	defer n.cluster.noteStarting(-1)
 	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
 	started := make(chan error, 1)
-	p.machine = Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output, Joined: n.joined.Load(), Forming: !n.cluster.isFormed.Load()}
+	p.machine = Machine{
+		Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output,
+		Joined: n.joined.Load(), Forming: !n.cluster.place.Supervisor.HasLoadBegun(),
+	}
 	p.runUserCode(func() {
 		if n.program == nil {
 			started <- p.callStart()

@@ -108,8 +108,8 @@ type Exit struct {
 	Line, Text string
 	// WrongType is set for the panic of a type assertion.
 	WrongType bool
-	// isCrash is set for any panic or fatal error.
-	isCrash bool
+	// IsCrash is set for any panic or fatal error.
+	IsCrash bool
 }
 
 func (p *process) exit(status int) {
@@ -123,7 +123,7 @@ func (p *process) exit(status int) {
 
 func (p *process) panicked(value any) {
 	const statusOfPanic = 2
-	e := Exit{Start: p.Start, Status: statusOfPanic, isCrash: true, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
+	e := Exit{Start: p.Start, Status: statusOfPanic, IsCrash: true, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
 	e.Line, _, _ = strings.Cut(e.Text, "\n")
 	if err, ok := value.(error); ok {
 		e.WrongType = errors.As(err, new(*runtime.TypeAssertionError))
@@ -152,9 +152,9 @@ func stackOfPanic() string {
 // endByItself ends the run, unless the node had a reason: the fault that gave it one starts it again.
 func (p *process) endByItself(e Exit) {
 	switch n := p.node; {
-	case p.crashed.Load(), p.mayEnd.Load(), p.terminated.Load() && !e.isCrash:
+	case p.crashed.Load(), p.mayEnd.Load(), p.terminated.Load() && !e.IsCrash:
 		n.crash(p)
-	case n.program != nil && n.program.RestartAfter > 0 && !e.isCrash:
+	case n.program != nil && n.program.RestartAfter > 0 && !e.IsCrash:
 		n.log.print(fmt.Sprintf("stalemate: the program has exited with status %d, and is started again in %v", e.Status, n.program.RestartAfter))
 		n.restartLater(e)
 		n.crash(p)

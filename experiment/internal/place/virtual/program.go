@@ -69,6 +69,7 @@ func (p *process) startProgram() error {
 	program := p.commandOf(p.node.program)
 	starting, rests := context.WithTimeout(context.Background(), restTime)
 	defer rests()
+	program.Output = p.printed
 	program.Rests = rests
 	program.Ended = p.programEnded
 	if err := p.exec(program); err != nil {
@@ -185,7 +186,7 @@ func (p *process) programEnded(status int, lastWords string) {
 		return
 	}
 	before := address.ReplaceAllString(lastWords[:start[0]], "0x…")
-	e := Exit{Start: p.Start, Status: status, Text: before + repeatableCrash(lastWords[start[0]:]), isCrash: true}
+	e := Exit{Start: p.Start, Status: status, Text: before + repeatableCrash(lastWords[start[0]:]), IsCrash: true}
 	e.Line, _, _ = strings.Cut(e.Text[len(before):], "\n")
 	fmt.Fprint(p.printed, e.Text)
 	p.endByItself(e)

@@ -62,7 +62,7 @@ type Machine struct {
 	Output  io.Writer
 	// Joined is set once the node has been removed and added again.
 	Joined bool
-	// Forming is set until the cluster has been set up.
+	// Forming is set until the load begins.
 	Forming bool
 }
 
@@ -192,7 +192,9 @@ type Supervisor interface {
 	// Crashed is called before the node is told to stop.
 	Crashed(Start)
 	// CrashedEarly is told of a crash that no history shows.
-	CrashedEarly(story string)
+	CrashedEarly(node, story string)
+	// HasLoadBegun reports whether the history has.
+	HasLoadBegun() bool
 	// MayFail is called by a goroutine that is about to get an injected error from its disk. If it returns
 	// false, the node crashes instead.
 	MayFail(Start) bool

@@ -23,7 +23,8 @@ func (*unsupervised) Began(_ virtual.Start, log io.Writer) io.Writer { return lo
 func (*unsupervised) StandardOutput(log io.Writer) io.Writer         { return log }
 func (*unsupervised) Exited(e virtual.Exit)                          { panic(e.Text) }
 func (*unsupervised) ProgramEnded(virtual.Start, string)             {}
-func (*unsupervised) CrashedEarly(string)                            {}
+func (*unsupervised) CrashedEarly(string, string)                    {}
+func (*unsupervised) HasLoadBegun() bool                             { return true }
 func (*unsupervised) Violated(invariant string)                      { panic(invariant) }
 func (*unsupervised) StackOfStart(virtual.Start) string              { return "" }
 func (*unsupervised) Crashed(virtual.Start)                          {}

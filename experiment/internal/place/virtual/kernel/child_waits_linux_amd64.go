@@ -103,15 +103,15 @@ func (c call) holdClockForChildren(isOver func() bool) bool {
 	}
 }
 
-// mayKeepChildWaiting reports whether the caller can still write to a pipe, or has yet to read a child's output.
+// mayKeepChildWaiting reports whether the caller can still write to a child, or has yet to read a child's output.
 func (c call) mayKeepChildWaiting() bool {
 	for fd, f := range c.kernel.files {
-		if f.opener != c.process || f.pipes == nil {
+		if f.opener != c.process || f.pipes == nil || !(f.isOfChild || c.process.children.hold(pathOf(fd))) {
 			continue
 		}
 		flags, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0) // it is open
 		unread, _ := unix.IoctlGetUint32(fd, unix.TIOCINQ)      // an eventfd has none
-		if flags&unix.O_ACCMODE == unix.O_WRONLY || (f.unix == nil && unread > 0) {
+		if flags&unix.O_ACCMODE == unix.O_WRONLY || unread > 0 {
 			return true
 		}
 	}

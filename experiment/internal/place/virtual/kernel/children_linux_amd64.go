@@ -56,6 +56,19 @@ func (all *children) list() (pids []int) {
 	return pids
 }
 
+// hold reports whether a child has a file open, given its name in /proc, such as pipe:[4711].
+func (all *children) hold(file string) bool {
+	for _, pid := range all.list() {
+		links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+		for _, link := range links {
+			if name, err := os.Readlink(link); err == nil && name == file {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // activity is what the threads of the children do at one look.
 type activity struct {
 	anyLives, anyRuns bool

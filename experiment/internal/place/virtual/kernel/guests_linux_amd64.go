@@ -34,7 +34,7 @@ func (k *Kernel) Exec(program Program) (err error) {
 	g := &guest{kernel: k, habits: &node.Habits, command: program.GuestCommand, woken: make(chan struct{}, 1)}
 	g.process = &Process{
 		Hostname: node.Hostname, Sockets: node.Sockets, Files: node.Files, Dir: node.Dir, BootedAt: node.BootedAt,
-		Stdout: node.Stderr, Stderr: node.Stderr, ClosedInput: node.ClosedInput || program.IsTool, tempDir: program.TempDir,
+		Stdout: program.Output, Stderr: program.Output, ClosedInput: node.ClosedInput || program.IsTool, tempDir: program.TempDir,
 		processState: processState{guest: g, workingDir: nodePath{name: program.Dir}},
 	}
 	g.changed = []uintptr{uintptr(unix.Stdout), uintptr(unix.Stderr)}

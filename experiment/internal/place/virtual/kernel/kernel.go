@@ -86,6 +86,8 @@ type Habits struct {
 type Program struct {
 	seeded.GuestCommand
 	TempDir string
+	// Output is its standard output and error.
+	Output io.Writer
 	// IsTool is set for a program that runs beside the node's own.
 	IsTool bool
 	// Clock returns that of the node.

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -111,7 +112,8 @@ func (c call) takePlace(name string) (unixPlace, error) {
 	}
 	place, err := c.placeOf(name)
 	former := c.kernel.socketAt(place)
-	if err != nil || (!isNew && (place.inode != 0 || former != nil)) {
+	isOwnFile := place.inode != 0 || isWithin(cmp.Or(c.process.tempDir, c.process.Dir), name) // any other may be that of another node
+	if err != nil || (!isNew && (isOwnFile || former != nil)) {
 		return unixPlace{}, syscall.EADDRINUSE
 	}
 	if former != nil { // its file was removed
