@@ -36,7 +36,7 @@ func (c Cluster[S]) checkPatterns() error {
 
 func checkPattern(field, pattern string, check func(string) error) error {
 	if err := check(pattern); pattern != "" && err != nil {
-		return fmt.Errorf("Patterns.%s: %w", field, err)
+		return fmt.Errorf("the pattern %s: %w", field, err)
 	}
 	return nil
 }

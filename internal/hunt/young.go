@@ -1,7 +1,9 @@
 package hunt
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -39,19 +41,21 @@ func (d *drawer) firstStartFaults(x lab.Experiment) []systems.Choice {
 
 func (d *drawer) canInterruptRestart() bool { return d.syncs && len(d.crashes(nemesis.AtNode)) > 0 }
 
-// interruptedRestart crashes a node, and again while it recovers from its disk. A first recovery often does more than
-// later ones, such as converting or compacting the files of the first start.
+// interruptedRestart crashes nodes, and again while they recover from their disks. A first recovery often does more than
+// later ones, such as converting or compacting the files of the first start. A leader would hide what one follower
+// loses, so it mostly hits all nodes.
 func (d *drawer) interruptedRestart() []Fault {
-	crash := func() string { return d.weighted(d.crashes(nemesis.AtNode)).Name() }
-	first := Fault{0, d.time(0, 0.5), crash()}
-	watched := "*"
-	if len(d.absences()) > 0 {
-		watched = d.followers()[0]
-		first.What += " " + watched
-	} else if all := d.crashes(nemesis.AtAll); len(all) > 0 { // no node can be named, so each sync must be one of a restart
-		first.What = d.weighted(all).Name()
+	crashes := d.crashes(nemesis.AtAll)
+	follower := ""
+	if len(crashes) == 0 || d.rng.IntN(3) == 0 {
+		crashes = d.crashes(nemesis.AtNode)
+		if len(d.absences()) > 0 {
+			follower = d.followers()[0]
+		}
 	}
-	return []Fault{d.opening(), first, d.atSync(Fault{first.For, step, crash()}, watched)}
+	first := Fault{0, d.time(0, 0.5), strings.TrimSpace(d.weighted(crashes).Name() + " " + follower)}
+	second := Fault{first.For, step, d.weighted(crashes).Name()}
+	return []Fault{d.opening(), first, d.atSync(second, cmp.Or(follower, "*"))}
 }
 
 // assessUnformed completes the outcome of a trial whose cluster did not come up. The steps that form a cluster need not

@@ -42,7 +42,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 		return a
 	}
 	if a.OwnRole, a.misread = parseRole(text); a.misread != nil {
-		_, a.misread = parseRole(r.masks().hide(text))
+		_, a.misread = parseRole(r.masks().hide(text)) // again, since the error quotes the text
 		if a.misread != nil && r.role.request != "" {
 			a.misread = fmt.Errorf("%w; if a leader has a word of its own, name it, as in role: {request: GET /status, value: .state, leader: ACTIVE}", a.misread)
 		}
@@ -61,7 +61,7 @@ func (r *registers) askRoleByCommand(ctx context.Context, node, key string) (str
 
 func (r *registers) askRoleByClient(ctx context.Context, node, key string) (text string, words said, err error) {
 	idle, _ := r.roleClients.Get(node, func() (chan *roleClient, error) {
-		idle := make(chan *roleClient, 1)
+		idle := make(chan *roleClient, 1) // a lock whose wait can be cancelled
 		idle <- new(roleClient)
 		return idle, nil
 	})

@@ -14,8 +14,8 @@ const (
 	mostAdditions = 1000
 )
 
-// TellNearby returns a story that the reads around the end of a proof show, or nil. A proof need not have the read that
-// shows most. This one is only the two appends, whose order contradicts real time:
+// TellNearby returns a story that the reads around the end of a proof show, or nil. A proof is minimal, so it may lack
+// the read that tells most. Here the proof has only the two appends, and the story needs the read:
 //
 //	append 1, and then append 2
 //	n2 reads [2]      n2 skipped a change
@@ -24,6 +24,7 @@ func (n *Narrator) TellNearby(p Proof) *Tale {
 		return nil
 	}
 	n.indexOnce()
+	// A scene takes few reads. Scenes overlap by half, so that two neighbours are together in one of them.
 	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), mostAccesses/2):] {
 		s := &scene{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), mostAccesses)]}
 		t := firstTale(s.neverWritten, s.wentBack, s.skipped, s.forkedLists, s.neverCaughtUp, s.shortSum, s.differentEnds)
