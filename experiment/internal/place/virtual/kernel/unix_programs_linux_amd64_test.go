@@ -64,7 +64,8 @@ func (p *unixProgram) send(i int) {
 	kind := new(int32)
 	p.try(0, unix.SYS_GETSOCKOPT, p.files[i], unix.SOL_SOCKET, unix.SO_TYPE, addressOf(p.program, kind), addressOf(p.program, new(uint32(4))))
 	m := &unix.Msghdr{Iov: p.vector(p.data(6)), Iovlen: 2}
-	if address := []byte(unixFamily + p.name()); *kind == unix.SOCK_DGRAM && p.IntN(2) == 0 {
+	if *kind == unix.SOCK_DGRAM && p.IntN(2) == 0 {
+		address := []byte(unixFamily + p.name())
 		m.Name = &address[0]
 		m.Namelen = uint32(len(address))
 	}
