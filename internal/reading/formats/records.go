@@ -128,7 +128,8 @@ func (r *reading) records(s text, f *file) error {
 	summary, err := histories.ScanRecords(s.Plaintext, o, func(line int, fields []histories.Field) error {
 		rec := record{line, fields}
 		if len(fields) == 2 && rec.get("end") == yes {
-			if n, err := strconv.ParseFloat(word(rec.get("events")), 64); err == nil {
+			if events := rec.get("events"); events.IsWholeNumber() {
+				n, _ := strconv.ParseFloat(word(events), 64) // it reads each form of a whole number
 				closed = max(closed, 0) + int64(n)
 				return nil
 			}
