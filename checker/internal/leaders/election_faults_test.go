@@ -9,6 +9,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
+func answerOnOverlap(t *testing.T, story ...string) string {
+	t.Helper()
+	v, err := checker.Check(script.History(t, story...), checker.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answerTo(v, checker.AboutOverlap)
+}
+
 func TestLaterFaultsDoNotHideTheHealThatEndedAnOverlap(t *testing.T) {
 	const story = "0s members a b c role=instance; 0s a leads; 2s start-isolate a; 8s b leads; 8.6s a resigns; 19s b claims"
 	for name, fault := range map[string]string{
@@ -23,11 +32,7 @@ func TestLaterFaultsDoNotHideTheHealThatEndedAnOverlap(t *testing.T) {
 				faults = append(faults, strings.ReplaceAll(fault, "N", fmt.Sprint(10+n)))
 			}
 			for heal, want := range map[string]string{"8.5s stop-isolate a": "open", "12s stop-isolate a": "no"} {
-				v, err := checker.Check(script.History(t, story, heal, strings.Join(faults, "; ")), checker.Options{})
-				if err != nil {
-					t.Fatal(err)
-				}
-				if got := answerTo(v, checker.AboutOverlap); strings.Fields(got)[0] != want {
+				if got := answerOnOverlap(t, story, heal, strings.Join(faults, "; ")); strings.Fields(got)[0] != want {
 					t.Errorf("%d %s, %s: got %q, want %q", count, name, heal, got, want)
 				}
 			}
@@ -44,11 +49,7 @@ func TestAPauseOfTheLeaderDoesNotHideTheHealOfTheStore(t *testing.T) {
 		"12s stop-partition store; 7.1s start-pause a; 7.2s stop-pause a":   "no",
 		"7.5s stop-partition store; 3s start-pause a; 8.2s stop-pause a":    "no",
 	} {
-		v, err := checker.Check(script.History(t, story, faults), checker.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := answerTo(v, checker.AboutOverlap); strings.Fields(got)[0] != want {
+		if got := answerOnOverlap(t, story, faults); strings.Fields(got)[0] != want {
 			t.Errorf("%s: got %q, want %q", faults, got, want)
 		}
 	}

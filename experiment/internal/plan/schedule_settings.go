@@ -3,14 +3,13 @@ package plan
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/textlines"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // ScheduleSetting is a line such as "# set keys=5", with which a finding in virtual time keeps a setting of its trial.
@@ -37,10 +36,10 @@ func (p *Plan) unappliedSettings(schedule []byte) []checker.Note {
 	own := p.Named()
 	var flags, foreign []string
 	for _, s := range SettingsInSchedule(lines) {
-		switch i := slices.IndexFunc(own, func(o systems.Setting) bool { return o.Name == s.Name }); {
-		case i < 0:
+		switch setting, isKnown := lab.Find(own, s.Name); {
+		case !isKnown:
 			foreign = append(foreign, s.Name)
-		case own[i].String() != s.Value:
+		case setting.String() != s.Value:
 			flags = append(flags, shell.Word("--"+s.Name+"="+s.Value))
 		}
 	}

@@ -193,7 +193,7 @@ type Supervisor interface {
 	Crashed(Start)
 	// CrashedEarly is told of a crash that no history shows.
 	CrashedEarly(node, story string)
-	// HasLoadBegun reports whether the history has.
+	// HasLoadBegun reports whether the history has reached 0 s.
 	HasLoadBegun() bool
 	// MayFail is called by a goroutine that is about to get an injected error from its disk. If it returns
 	// false, the node crashes instead.

@@ -106,12 +106,13 @@ func (c call) holdClockForChildren(isOver func() bool) bool {
 // mayKeepChildWaiting reports whether the caller can still write to a child, or has yet to read a child's output.
 func (c call) mayKeepChildWaiting() bool {
 	for fd, f := range c.kernel.files {
-		if f.opener != c.process || f.pipes == nil || !(f.isOfChild || c.process.children.hold(pathOf(fd))) {
+		if f.opener != c.process || f.pipes == nil {
 			continue
 		}
 		flags, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0) // it is open
 		unread, _ := unix.IoctlGetUint32(fd, unix.TIOCINQ)      // an eventfd has none
-		if flags&unix.O_ACCMODE == unix.O_WRONLY || unread > 0 {
+		mayBeAwaited := flags&unix.O_ACCMODE == unix.O_WRONLY || unread > 0
+		if mayBeAwaited && (f.isOfChild || c.process.children.hold(pathOf(fd))) {
 			return true
 		}
 	}
