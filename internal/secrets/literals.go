@@ -61,9 +61,11 @@ func literalsIn(text string) []literal {
 var assignment = regexp.MustCompile(`(?i)^\S*?([\w.-]*` + secretWords + `)=`)
 
 // literalsInWords takes the whole shell word of a value, whatever it contains.
-func literalsInWords(text string) (all []literal) {
+func literalsInWords(text string) []literal {
+	words := shellWords(text)
+	all := quotedRedisPasswords(words)
 	flag := ""
-	for _, word := range shellWords(text) {
+	for _, word := range words {
 		l := literal{key: flag, value: word.text, asTyped: word.raw}
 		if found := assignment.FindStringSubmatch(word.text); found != nil {
 			l = literal{key: found[1], value: word.text[len(found[0]):]}
@@ -84,6 +86,27 @@ func literalsInWords(text string) (all []literal) {
 		flag = ""
 		if strings.HasPrefix(word.text, "-") && !strings.Contains(word.text, "=") {
 			flag = word.text
+		}
+	}
+	return all
+}
+
+// quotedRedisPasswords finds the passwords among the rules of a user, as in --user app on '>/secret'. Without its
+// quotes, the ">" is a word of its own, which redirects the output.
+func quotedRedisPasswords(words []shellWord) (all []literal) {
+	for i, word := range words {
+		if word.text != "--user" && !strings.EqualFold(word.text, "setuser") {
+			continue
+		}
+		for _, rules := range words[i+1:] {
+			if rules.text == "-c" { // what follows is a command again, as in sudo --user app sh -c 'serve >/log'
+				break
+			}
+			for rule := range strings.FieldsSeq(rules.text) {
+				if password, found := strings.CutPrefix(rule, ">"); found && mayBeSecret(password) && password[0] != '$' {
+					all = append(all, literal{key: "password", value: password})
+				}
+			}
 		}
 	}
 	return all
@@ -130,6 +153,7 @@ var (
 		regexp.MustCompile(`()(?:://|^)[^\s/:@=]*:([^\s/$][^\s/]*)@`),
 		regexp.MustCompile(`()://[^\s/:@=]*:((?:/|\d*[^\s\d/$,])[^\s,]*)@`), // with a slash, but no port and path
 		regexp.MustCompile(`()\bon (?:\S+ )*?>([^\s$/&]\S*)`),               // a user of Redis
+		regexp.MustCompile(`()^user=(?:\S+ )+?>([/&]\S*)`),                  // a setting redirects nothing
 		regexp.MustCompile(`()\buser[= ](?:\S+ )+?>([^\s$/&]\S*)`),
 	}
 )

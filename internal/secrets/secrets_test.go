@@ -11,6 +11,7 @@ import (
 func TestAConcealedSettingHasNoSecretAndExpandsToItself(t *testing.T) {
 	for _, setting := range []string{
 		"tls-key-file-pass=hunter2", "requirepass=hunter2", "requirepass=hunter2 again", "user=app on >hunter2 ~*", "user=app >hunter2 on",
+		"user=app on >/hunter2 ~*", "user=app on >&hunter2",
 		"authorization={user: a, password: hunter2}", `authorization={token: "hunter2"}`, "initial-cluster-token=hunter2",
 		"basic.auth.user.info=a:hunter2", "primary_conninfo=host=a password=hunter2", "url=https://a:hunter2@host/", "ssl.key.password=/hunter2",
 	} {
@@ -49,13 +50,14 @@ func TestAMissingSecretIsAnError(t *testing.T) {
 
 func TestSecretsThatAFileWritesOut(t *testing.T) {
 	for _, text := range []string{"a: PGPASSWORD=hunter2 psql", "a: redis-server --requirepass hunter2", `{Authorization: "Bearer hunter2"}`, "a: b redis://:hunter2@host",
-		"a: b redis://u:/hunter2@host", "a: b redis://u:1a/hunter2@host"} {
+		"a: b redis://u:/hunter2@host", "a: b redis://u:1a/hunter2@host",
+		"a: redis-server --user app on '>/hunter2' +@all", `a: redis-server --user "app on >/hunter2"`, `a: redis-cli ACL SETUSER app on \>hunter2`} {
 		if hidden := OfLiterals(text).Hide(text); strings.Contains(hidden, "hunter2") {
 			t.Error(hidden)
 		}
 	}
 	for _, text := range []string{`works: token=(\d+)`, `works: 'token: (\d+)'`, "a: b --password ${PW} --skip-password --next", "# the token: never stored", "password-file: secret.txt",
-		"a: curl http://host:80/users/a@b"} {
+		"a: curl http://host:80/users/a@b", "a: b --user app >/dev/null 2>&1", "a: sudo --user app sh -c 'b >/dev/null'"} {
 		if !OfLiterals(text).IsZero() {
 			t.Errorf("%s became %s", text, OfLiterals(text).Hide(text))
 		}
