@@ -25,6 +25,8 @@ var habits = map[string]func(){
 		fmt.Println(hostOfInit, "is in", must(os.Getwd()), "after", calls, "call, and drew", drawnByInit)
 		println("the runtime prints", string(must(os.ReadFile("./testdata/server/go.mod"))))
 	},
+	"take turns": func() { leadInTurn(0) },
+	"overstay":   func() { leadInTurn(2 * time.Second) },
 	"save at the end": func() {
 		signals := make(chan os.Signal, 1)
 		signal.Notify(signals, syscall.SIGTERM)
@@ -102,5 +104,17 @@ func sendWithLock() {
 
 func spin() {
 	for {
+	}
+}
+
+// leadInTurn prints that n1 leads for five seconds and some more time, and that n2 leads from the sixth second on.
+func leadInTurn(overstay time.Duration) {
+	if hostOfInit == "n2" {
+		time.Sleep(6 * time.Second)
+	}
+	fmt.Println("became leader")
+	if hostOfInit == "n1" {
+		time.Sleep(5*time.Second + overstay)
+		log.Print("lost leadership")
 	}
 }

@@ -1,0 +1,27 @@
+package inprocess_test
+
+import (
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/inprocess"
+)
+
+func TestAnElectionOfProgramsIsReadFromTheirLines(t *testing.T) {
+	for habit, want := range map[string]checker.Answer{"take turns": checker.Holds, "overstay": checker.Violated} {
+		t.Run(habit, func(t *testing.T) {
+			c := serverWith("variable", habit)
+			c.Nodes = []string{"n1", "n2"}
+			c.Do = nil
+			c.Settings = map[string]string{"time": "10s"}
+			c.Patterns = inprocess.Patterns{Leads: "became leader", Resigns: "lost leadership"}
+			result := c.Run(t, "none")
+			if result.Verdict.Final.Answer != want {
+				t.Fatalf("expected %s, found\n%s", want, result)
+			}
+			if incident := result.Verdict.Incident; incident != nil && (incident.Takeover.OverlapMS < 900 || incident.Takeover.OverlapMS > 1100) {
+				t.Errorf("expected an overlap of about 1 s, found\n%s", result)
+			}
+		})
+	}
+}
