@@ -13,8 +13,8 @@ import (
 
 // tellDivergences adds the stories and the tables of copies, if package narrate understands the data of the model.
 func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Options) {
-	data := d.narratedData(h)
-	if data == 0 {
+	data, hasStories := d.narratedData(h)
+	if !hasStories {
 		return
 	}
 	h = h.Fork()
@@ -25,26 +25,28 @@ func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Option
 		n.LogLag = recorded.NewLogLag(h)
 		v.setRecordsBehind(h, n.LogLag)
 	}
-	storyteller{n, v, len(o.Allowed) > 0}.tellAll()
+	storyteller{Narrator: n, v: v, allowsAnomalies: len(o.Allowed) > 0}.tellAll()
 }
 
-// narratedData returns what the keys of a history hold, or 0 if there are no stories about such data.
-func (d *descriptor) narratedData(h *histories.History) narrate.Data {
+// narratedData returns what the keys of a history hold, and whether there are stories about such data.
+func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasStories bool) {
 	switch kind := d.valueKind(); {
 	case d.leaders:
-		return narrate.Leaderships
+		return narrate.Leaderships, true
 	case kind == written.Sets:
-		return narrate.Sets
+		return narrate.Sets, true
 	case kind == written.Counters:
-		return narrate.Counters
-	case kind == written.Opaque, d.firstState != nil: // its initial value is one for all keys together
-		return 0
+		return narrate.Counters, true
+	case kind == written.Opaque:
+		return 0, false
+	case d.firstState != nil: // the model has one initial value for all keys together
+		return 0, false
 	case d.subject == OfMessages:
-		return narrate.Logs
+		return narrate.Logs, true
 	case d.collects:
-		return narrate.Lists
+		return narrate.Lists, true
 	case slices.Contains(h.Functions, functions.Append.Name()): // a read returns no single write's value
-		return 0
+		return 0, false
 	}
-	return narrate.Registers
+	return narrate.Registers, true
 }

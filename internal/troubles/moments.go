@@ -32,7 +32,8 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 	return runs.Trouble{Name: t.Name, Text: "the run shows no moment at which " + t.Moment}
 }
 
-// crashAfterWrite leaves out the controller's own broker, which dies with it.
+// crashAfterWrite finds the moment of write-then-crash: a killed controller had committed a change that no broker has.
+// It leaves out the controller's own broker, which dies with it.
 func (r *record) crashAfterWrite(f Fault) string {
 	if f.Effect != Killed || r.controllerAt(f.From) != f.Node {
 		return ""
@@ -51,6 +52,7 @@ func (r *record) crashAfterWrite(f Fault) string {
 	return ""
 }
 
+// lostUpdate finds the moment of lost-push: a broker lacks a change while its updates are dropped.
 func (r *record) lostUpdate(f Fault) string {
 	if f.Effect != UpdatesLost {
 		return ""
@@ -64,7 +66,8 @@ func (r *record) lostUpdate(f Fault) string {
 	return ""
 }
 
-// overtakenUpdate needs two changes of one partition. If only the retry of a held update overtakes it, its arrival changes nothing.
+// overtakenUpdate finds the moment of reordered-push: a broker gets a change while an earlier one is held.
+// It needs two changes of one partition. If only the retry of a held update overtakes it, its arrival changes nothing.
 func (r *record) overtakenUpdate(f Fault) string {
 	if f.Effect != UpdatesHeld {
 		return ""
@@ -79,7 +82,8 @@ func (r *record) overtakenUpdate(f Fault) string {
 	return ""
 }
 
-// replacedDuringChange looks only at the oldest request that waited, since a controller works on one at a time.
+// replacedDuringChange finds the moment of failover-skew: a request waits at a controller until that is replaced.
+// It looks only at the oldest request that waited, since a controller works on one at a time.
 func (r *record) replacedDuringChange(f Fault) string {
 	next, replaced := r.successor(f)
 	if f.Effect != CannotCommit || !replaced || f.To == never {
@@ -88,14 +92,17 @@ func (r *record) replacedDuringChange(f Fault) string {
 	takeover := time.Duration(next.Began.Earliest)
 	oldest := move{request: request{sent: never}}
 	for _, m := range r.moves {
-		if f.From-longestChange <= m.sent && m.sent < min(takeover, oldest.sent) && m.answered >= takeover {
+		waitedUntilTakeover := f.From-longestChange <= m.sent && m.sent < takeover && m.answered >= takeover
+		if waitedUntilTakeover && m.sent < oldest.sent {
 			oldest = m
 		}
 	}
+	electsAnother := oldest.target != 0 && oldest.target != r.leaderAt(oldest.partition, oldest.sent)
+	// Once the successor has moved the partition itself, the old controller can no longer finish its change.
 	outdates := func(m move) bool {
 		return m.granted && m.partition == oldest.partition && m.sent > takeover && m.answered < f.To
 	}
-	if oldest.target == 0 || oldest.target == r.leaderAt(oldest.partition, oldest.sent) || slices.ContainsFunc(r.moves, outdates) {
+	if !electsAnother || slices.ContainsFunc(r.moves, outdates) {
 		return ""
 	}
 	return fmt.Sprintf("a request to move the leader of %s was waiting when %s replaced %s at %s, and %[3]s came back at %[5]s",
@@ -106,14 +113,20 @@ func (r *record) replacedDuringChange(f Fault) string {
 // that never got an answer stays open until the history ends, and must not count for a later fault.
 const longestChange = 250 * time.Millisecond
 
+// zombie finds the moment of zombie-controller: the old controller reaches a broker again that has heard from its successor.
+// f is the fault that deposed the controller. Another fault has kept its updates from the broker.
 func (r *record) zombie(f Fault) string {
 	next, replaced := r.successor(f)
 	if f.Effect != CannotCommit || !replaced {
 		return ""
 	}
 	for _, lost := range r.faults {
+		if lost.Effect != UpdatesLost || r.controllerAt(lost.From) != f.Node {
+			continue
+		}
 		// Once it can commit again, the old controller learns that it was replaced.
-		if lost.Effect != UpdatesLost || r.controllerAt(lost.From) != f.Node || lost.To > f.To || r.isSilenced(f.Node, lost.To) {
+		knowsItIsReplaced := lost.To > f.To
+		if knowsItIsReplaced || r.isSilenced(f.Node, lost.To) {
 			continue
 		}
 		if c, ok := r.lastGained(lost.Node, time.Duration(next.Began.Latest), lost.To); ok {
@@ -130,6 +143,7 @@ func (r *record) isSilenced(node string, t time.Duration) bool {
 	})
 }
 
+// replacedWhileCutOff finds the moment of cut-off-leader: a successor commits a change before the partition heals.
 func (r *record) replacedWhileCutOff(f Fault) string {
 	next, replaced := r.successor(f)
 	if f.Effect != CutOff || !replaced {

@@ -1,6 +1,8 @@
 // Package coordination is the workload that uses a system as Kafka uses ZooKeeper. Members create
-// and delete nodes in short sessions, and elect a leader whose changes are fenced by its epoch.
+// and delete znodes in short sessions, and elect a leader whose changes are fenced by its epoch.
 // Observers watch folders while they move between servers. In the end every server's tree is read.
+//
+// A znode is an entry of the tree. A Node is a server, as in all other packages.
 package coordination
 
 import (
@@ -31,8 +33,9 @@ type Workload struct {
 	tally   workloads.Tally
 	folders []string // the last is that of the election
 
-	clients, auditors []*client
-	agreement         settle.Agreement
+	clients   []*client
+	auditors  []*client // one for each server; they read only after the load
+	agreement settle.Agreement
 }
 
 // New returns a workload that records into rec.
@@ -41,7 +44,7 @@ func New(t tree.Tree, rec *histories.Recorder, o workloads.Options) (*Workload, 
 		return nil, err
 	}
 	w := &Workload{tree: t, options: o}
-	w.agreement = settle.Agreement{Look: w.agree}
+	w.agreement = settle.Agreement{Look: w.commonState}
 	w.load = workloads.Load{
 		Recorder: rec, Rate: o.Rate, Seed: o.Seed, Timeout: o.Timeout, Tally: &w.tally, Answered: true,
 		Values: func(op systems.Op) histories.Value { return op.Value },
@@ -58,7 +61,8 @@ func (w *Workload) Counts() workloads.Counts { return w.tally.Counts() }
 
 // Setup creates the folders. Clients open their sessions when they need them.
 func (w *Workload) Setup(ctx context.Context) error {
-	o, nodes := w.options, w.tree.Nodes()
+	o := w.options
+	nodes := w.tree.Nodes()
 	for _, a := range o.WritingAgents(max(len(nodes), fewestMembers)*o.Clients, nodes, func(int) func(*rand.Rand) systems.Op { return undrawnOperation }) {
 		w.clients = append(w.clients, w.newClient(a, tree.Member))
 	}
@@ -83,7 +87,7 @@ func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
 	w.load.Run(ctx, stop, agents)
 }
 
-// Settle closes the members' sessions. It then waits until all servers have the same nodes and no
+// Settle closes the members' sessions. It then waits until all servers have the same znodes and no
 // ephemeral ones, or returns what is wrong when the time is up.
 func (w *Workload) Settle(ctx context.Context) error {
 	for _, c := range w.clients {
@@ -95,7 +99,9 @@ func (w *Workload) Settle(ctx context.Context) error {
 	return w.agreement.Await(ctx)
 }
 
-func (w *Workload) agree(ctx context.Context) (string, error) {
+// commonState lists each folder on each server. It returns the zxids of the folders as text, or an error that describes the
+// first difference or ephemeral znode.
+func (w *Workload) commonState(ctx context.Context) (string, error) {
 	var agreed []int64
 	for _, folder := range w.folders {
 		var first tree.Listing
@@ -129,7 +135,7 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 
 func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histories.Field) {
 	// Each new leader gives all sessions their full time again. Unless one leader has lasted that
-	// long, a node that is still there proves nothing.
+	// long, a znode that is still there proves nothing.
 	expired := settled || slices.ContainsFunc(w.auditors, func(c *client) bool { return c.session != nil && c.session.Uptime() >= w.tree.Expiry() })
 	w.readAll(ctx, slices.DeleteFunc(slices.Clone(w.clients), func(c *client) bool { return c.role != tree.Observer }))
 	// A server that is behind shows only against what another has answered before.

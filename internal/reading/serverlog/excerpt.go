@@ -59,10 +59,7 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 	if err := g.ranked(folded, moments, func(l Line, _ Fold, rank int) { sizes[rank] += len(l.Text) + overhead }); err != nil {
 		return nil, err
 	}
-	last, room := 0, r.Bytes // the last rank that gets any room, and how much
-	for ; last < ranks-1 && sizes[last] <= room; last++ {
-		room -= sizes[last]
-	}
+	last, room := lastRankWithRoom(sizes, r.Bytes)
 	open := map[string]int{} // the entry that each node's next line may continue
 	err = g.ranked(folded, moments, func(l Line, fold Fold, rank int) {
 		x.Lines++
@@ -87,40 +84,3 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 
 // sameEntry is how long a stack trace may take to arrive.
 const sameEntry = 50 * time.Millisecond
-
-// ranks is the number of ranks. A line of a low rank is left out last. Only folded lines have the highest.
-const ranks = 256
-
-// ranked calls take with each line and its rank, which grows with the logarithms of its distance from
-// the nearest moment and of how often its node has printed its shape in that second.
-func (g Log) ranked(folded folds, moments []time.Duration, take func(l Line, fold Fold, rank int)) error {
-	repeats := map[nodeShape]int{}
-	second := time.Duration(math.MinInt64)
-	return g.eachWith(folded, func(l Line, fold Fold) bool {
-		if fold != Unfolded {
-			take(l, fold, ranks-1)
-			return true
-		}
-		if now := l.At.Truncate(time.Second); now != second {
-			clear(repeats)
-			second = now
-		}
-		k := nodeShape{l.Node, shapeOf(l.Text)}
-		repeats[k]++
-		rank := 6*math.Log2(float64(repeats[k])) + 4*math.Log2(1+distance(moments, l.At).Seconds()*100)
-		if l.changesRole() && repeats[k] == 1 {
-			rank = 0
-		}
-		take(l, fold, min(int(rank), ranks-2))
-		return true
-	})
-}
-
-// distance returns how far a time is from the nearest of some sorted moments, or 0 if there are none.
-func distance(moments []time.Duration, at time.Duration) time.Duration {
-	if len(moments) == 0 {
-		return 0
-	}
-	i, _ := slices.BinarySearch(moments, at)
-	return min((at - moments[max(0, i-1)]).Abs(), (at - moments[min(i, len(moments)-1)]).Abs())
-}
