@@ -86,7 +86,7 @@ runs:
         BIN: ${{ runner.temp }}/stalemate-bin
       run: |
         unset GOROOT GOFLAGS GOOS GOARCH # which are for the job's own code
-        CGO_ENABLED=0 GOGC=400 GOWORK=off go build -C "$SOURCE" -o "$BIN/" ./cmd/stalemate
+        CGO_ENABLED=0 GOGC=400 GOWORK=off go build -C "$SOURCE" -gcflags=all=-dwarf=false -ldflags=-w -o "$BIN/" ./cmd/stalemate
         echo "$KEY" >"$BIN/key"
     # It is saved at once, because actions/cache saves nothing in a job that fails.
     - uses: actions/cache/save@v5

@@ -31,7 +31,14 @@ export STALEMATE_SCALE ?= $(TARGET_SCALE)
 test unit: TARGET_SCALE = $(if $(SLOW),10,2)
 test-in-process test-tools test-next-go: TARGET_SCALE = 10
 
-# Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a fifth of the time.
+# Go builds faster without DWARF, which only debuggers read. All targets leave it out, so that they share their compiled
+# packages, and action.yml does the same. make build NO_DWARF= keeps it.
+NO_DWARF = -gcflags=all=-dwarf=false -ldflags=-w
+GIVEN_GOFLAGS := $(shell $(GO) env GOFLAGS)
+export GOFLAGS = $(NO_DWARF) $(GIVEN_GOFLAGS)
+test-debugger: NO_DWARF =
+
+# Without cgo, tests reuse the packages compiled for the program. The compiler is faster with less garbage collection.
 test unit compat: export CGO_ENABLED = 0
 test test-long test-in-process test-tools examples platforms lint-go: export GOGC = 400
 compat: export GOGC = 200

@@ -124,7 +124,7 @@ func (o Origin) build(ctx context.Context, arch, file string, say io.Writer) err
 	if o.commit == "" {
 		stamp = "-buildvcs=false" // Git may be why none was recorded
 	}
-	compile := goCommand(ctx, o.dir, "build", stamp, "-ldflags=-s -w", "-o", built, "./cmd/stalemate")
+	compile := goCommand(ctx, o.dir, "build", stamp, "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", built, "./cmd/stalemate")
 	compile.Env = append(compile.Env, "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0")
 	if out, err := compile.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build in %s: %w: %s", o.dir, err, bytes.TrimSpace(out))
