@@ -16,14 +16,23 @@ func readTables(done tallies) string {
 	var b strings.Builder
 	for _, s := range sections(done) {
 		fmt.Fprintf(&b, "\n## %s\n", s.Heading)
-		for _, t := range s.Tables {
-			fmt.Fprintf(&b, "\n    %s\n\n| | documented | %s |\n|---|---|%s\n", t.Command, strings.Join(t.Faults, " | "), strings.Repeat("---|", len(t.Faults)))
+		for i, t := range s.Tables {
+			// What a system documents is the same for all its settings.
+			showsClaims := i == 0
+			columns := t.Faults
+			if showsClaims {
+				columns = slices.Concat([]string{"documented"}, t.Faults)
+			}
+			fmt.Fprintf(&b, "\n    %s\n\n| | %s |\n|---|%s\n", t.Command, strings.Join(columns, " | "), strings.Repeat("---|", len(columns)))
 			for _, r := range t.Rows {
 				says := r.Says
 				if r.Page != "" {
 					says = fmt.Sprintf("[%s](%s)", r.Says, r.Page)
 				}
-				fmt.Fprintf(&b, "| %s | %s |", r.Path, says)
+				fmt.Fprintf(&b, "| %s |", r.Path)
+				if showsClaims {
+					fmt.Fprintf(&b, " %s |", says)
+				}
 				for _, c := range r.Cells {
 					text := c.Text
 					if c.Class == checker.ClassDivergent {

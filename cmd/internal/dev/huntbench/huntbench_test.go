@@ -61,13 +61,13 @@ func TestRows(t *testing.T) {
 		tries []try
 		want  string
 	}{
-		{given, nil, "not run | | | | |"},
-		{given, tried(30, 10, 20), "**found** with 3 of 3 seeds | 20 s | 1: 30 s; 2: 10 s; 3: 20 s | lost writes | 0 | 60"},
-		{given, tried(30, 0, 20), "**found** with 2 of 3 seeds | 30 s | 1: 30 s; 2: none in 180 s; 3: 20 s |"},
-		{given, tried(0, 10), "missed: found with 1 of 2 seeds |  |"},
-		{given, tried(190), "missed: found with 0 of 1 seeds |  | 1: 190 s, past the limit of 180 s |"},
-		{correct, tried(0, 0), "no alarm with 2 of 2 seeds | 360 s |"},
-		{correct, tried(0, 190), "**false alarm** with 1 of 2 seeds | 370 s | 1: none in 180 s; 2: 190 s |"},
+		{given, nil, "not run |  |  |  |"},
+		{given, tried(30, 10, 20), "3/3 | 20 s | 30 s | lost writes |"},
+		{given, tried(30, 0, 20), "2/3 | 30 s | missed | lost writes |"},
+		{given, tried(0, 10), "1/2 | **missed** | missed | lost writes |"},
+		{given, tried(190), "0/1 | **missed** |  | lost writes |"},
+		{correct, tried(0, 0), "0/2 | 360 s | 60 |  |"},
+		{correct, tried(0, 190), "1/2 | 370 s | 60 | lost writes |"},
 	} {
 		if got := row(subject{group: c.group, name: "x"}, c.tries); !strings.HasPrefix(got, "| `x` | "+c.want) {
 			t.Errorf("got %q, want %q", got, c.want)

@@ -17,7 +17,7 @@ func tables(subjects []subject, all results) string {
 	var text strings.Builder
 	for _, g := range groups {
 		var rows strings.Builder
-		var count, tried, found, alarms int
+		var count, tried, found, alarms, unrecovered int
 		for _, s := range subjects {
 			if s.group != g {
 				continue
@@ -34,6 +34,9 @@ func tables(subjects []subject, all results) string {
 				if t.Symptom != "" {
 					alarms++
 				}
+				if t.NoRecovery {
+					unrecovered++
+				}
 			}
 			rows.WriteString(row(s, tries))
 		}
@@ -41,18 +44,20 @@ func tables(subjects []subject, all results) string {
 			continue
 		}
 		sum := fmt.Sprintf("Found: %d of %d.", found, count)
-		measure := "median"
+		header := bugHeader
 		if g.correct {
 			sum = fmt.Sprintf("False alarms: %d.", alarms)
-			measure = "searched"
+			header = correctHeader
 		}
 		if tried == 0 {
 			sum = "Not run."
 		} else if tried < count {
 			sum += fmt.Sprintf(" Not run: %d of %d.", count-tried, count)
 		}
-		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n| subject | result | %s | by seed | first symptom | no recovery | faults a minute |\n|---|---|--:|---|---|--:|--:|\n%s",
-			g.title, sum, measure, rows.String())
+		if unrecovered > 0 {
+			sum += fmt.Sprintf(" Tries with no recovery: %d.", unrecovered)
+		}
+		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n%s%s", g.title, sum, header, rows.String())
 	}
 	return text.String() + costs(subjects, all) + samePlays(subjects, all)
 }
@@ -76,56 +81,67 @@ func timeToFind(tries []try) (time.Duration, bool) {
 // logTime matches the time in a line of the planted store's log, which differs in each try.
 var logTime = regexp.MustCompile(`\d{4}/\d\d/\d\d [\d:.]+ `)
 
+// The columns for subjects with a bug, and for correct ones.
+const (
+	bugHeader     = "| bug | found by seeds | median | slowest | first symptom |\n|---|--:|--:|--:|---|\n"
+	correctHeader = "| subject | seeds with an alarm | searched | faults a minute | first symptom |\n|---|--:|--:|--:|---|\n"
+)
+
 func row(s subject, tries []try) string {
-	if s.obstacle != "" {
-		return fmt.Sprintf("| `%s` | not run: %s | | | | | |\n", s.name, s.obstacle)
+	var cells []string
+	switch {
+	case s.obstacle != "" || len(tries) == 0:
+		cells = []string{"not run", "", "", s.obstacle}
+	case s.group.correct:
+		cells = correctCells(tries)
+	default:
+		cells = bugCells(tries)
 	}
-	if len(tries) == 0 {
-		return fmt.Sprintf("| `%s` | not run | | | | | |\n", s.name)
+	return fmt.Sprintf("| `%s` | %s |\n", s.name, strings.Join(cells, " | "))
+}
+
+func bugCells(tries []try) []string {
+	var times []time.Duration
+	for _, t := range tries {
+		if t.found() {
+			times = append(times, t.After)
+		}
 	}
-	var seeds, symptoms []string
-	var found, noRecovery, faults int
+	middle := "**missed**"
+	if after, ok := timeToFind(tries); ok {
+		middle = seconds(after)
+	}
+	var slowest string
+	switch {
+	case len(tries) == 1: // it is the median
+	case len(times) < len(tries):
+		slowest = "missed"
+	default:
+		slowest = seconds(slices.Max(times))
+	}
+	return []string{fmt.Sprintf("%d/%d", len(times), len(tries)), middle, slowest, cmp.Or(symptoms(tries)...)}
+}
+
+func correctCells(tries []try) []string {
+	var faults int
 	var searched time.Duration
 	for _, t := range tries {
-		seeds = append(seeds, fmt.Sprintf("%d: %s", t.Seed, outcome(s, t)))
-		if t.Symptom != "" {
-			symptoms = append(symptoms, strings.NewReplacer("|", `\|`, "\n", " ").Replace(logTime.ReplaceAllString(t.Symptom, "")))
-		}
-		if t.found() {
-			found++
-		}
-		if t.NoRecovery {
-			noRecovery++
-		}
 		faults += t.Faults
 		searched += t.Searched
 	}
-	result := fmt.Sprintf("missed: found with %d of %d seeds", found, len(tries))
-	measure := ""
-	switch after, ok := timeToFind(tries); {
-	case s.group.correct && len(symptoms) > 0:
-		result = fmt.Sprintf("**false alarm** with %d of %d seeds", len(symptoms), len(tries))
-		measure = seconds(searched)
-	case s.group.correct:
-		result = fmt.Sprintf("no alarm with %d of %[1]d seeds", len(tries))
-		measure = seconds(searched)
-	case ok:
-		result = fmt.Sprintf("**found** with %d of %d seeds", found, len(tries))
-		measure = seconds(after)
-	}
-	return fmt.Sprintf("| `%s` | %s | %s | %s | %s | %d | %.0f |\n", s.name, result, measure, strings.Join(seeds, "; "),
-		cmp.Or(symptoms...), noRecovery, perMinute(faults, searched))
+	alarms := symptoms(tries)
+	return []string{fmt.Sprintf("%d/%d", len(alarms), len(tries)), seconds(searched), fmt.Sprintf("%.0f", perMinute(faults, searched)), cmp.Or(alarms...)}
 }
 
-// outcome says when a try found something, or how long it searched in vain.
-func outcome(s subject, t try) string {
-	switch {
-	case t.Symptom == "":
-		return "none in " + seconds(t.Searched)
-	case t.found() || s.group.correct:
-		return seconds(t.After)
+// symptoms returns what the tries found, also past their limits, as text for a cell.
+func symptoms(tries []try) []string {
+	var all []string
+	for _, t := range tries {
+		if t.Symptom != "" {
+			all = append(all, strings.NewReplacer("|", `\|`, "\n", " ").Replace(logTime.ReplaceAllString(t.Symptom, "")))
+		}
 	}
-	return fmt.Sprintf("%s, past the limit of %s", seconds(t.After), seconds(t.Limit))
+	return all
 }
 
 func seconds(d time.Duration) string {
