@@ -206,6 +206,10 @@ func (s *availability) add(op *histories.Operation) {
 // longestWithoutSuccess returns the longest time without a success that overlaps a fault.
 func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) {
 	i, _ := slices.BinarySearch(s.successes, f.From)
+	clientsHadStopped := i == len(s.successes) && f.From > s.last
+	if f.To < s.first || clientsHadStopped {
+		return 0
+	}
 	since := s.first
 	if i > 0 {
 		since = s.successes[i-1]

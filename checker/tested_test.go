@@ -42,6 +42,20 @@ func TestAFaultWithoutLeadersAndBeforeFinalReads(t *testing.T) {
 	}
 }
 
+func TestAFaultOutsideTheLoadMakesNothingUnavailable(t *testing.T) {
+	for story, want := range map[string]float64{
+		"0s..1s write 1; 10s write 2 fail; 20s start-kill a; 25s stop-kill a": 0,
+		"0s..1s write 1; 10s write 2 fail; 10s start-kill a; 25s stop-kill a": 9000,
+		"0s start-kill a; 1s stop-kill a; 2s..5s write 1":                     0,
+		"0s start-kill a; 2s stop-kill a; 2s..5s write 1":                     3000,
+		"2s..5s write 1; 3s start-kill a; 4s stop-kill a":                     3000,
+	} {
+		if got := NewTested(scripted(t, story)).Faults[0].WritesUnavailableMS; got != want {
+			t.Errorf("%s: %v ms, want %v", story, got, want)
+		}
+	}
+}
+
 func TestHowCrashesAndUnfinishedRunsAreTold(t *testing.T) {
 	for want, told := range map[string]fmt.Stringer{
 		"a ended by itself":                            Crash{Node: "a"},
