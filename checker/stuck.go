@@ -58,15 +58,17 @@ func (j *judgement) refuteFinalReads(ctx context.Context) {
 	reads := func(i int32) bool { f := j.h.Operations[i].F; return f == histories.Read || acts[f] == model.ActRead }
 	fresh := make([][]int32, len(j.view.Keys))
 	for key, ops := range j.view.Keys {
-		change := slices.IndexFunc(ops, func(i int32) bool { return !reads(i) })
+		firstChange := slices.IndexFunc(ops, func(i int32) bool { return !reads(i) })
 		fresh[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool {
-			op := &j.h.Operations[i] // a read before every change cannot be old either
-			return reads(i) && op.Invoked < final && change >= 0 && !op.Precedes(&j.h.Operations[ops[change]])
+			op := &j.h.Operations[i]
+			mayMissChange := firstChange >= 0 && !op.Precedes(&j.h.Operations[ops[firstChange]])
+			return reads(i) && op.Invoked < final && mayMissChange
 		})
 	}
 	for _, f := range linear.Check(ctx, j.h, fresh, j.searched(), j.searchOptions()).Failures {
 		j.answers[OrderedLag] = Violated
 		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return reads(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
+			// The read is repeated at the end, since an anomaly is about its last operation.
 			j.flaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
 		}
 	}

@@ -68,6 +68,7 @@ func splitAnswer(text string) (prefix string, field fourletter.Field, value stri
 }
 
 // line reads a line. The number of znodes completes a fact, since the mode and the zxid come before it.
+// told reports that f now holds a fact, and damaged that the line is a part of an answer but cannot be read.
 func (all *statuses) line(text string, f *Fact) (told, damaged bool) {
 	prefix, field, value := splitAnswer(text)
 	if field == fourletter.None {
@@ -92,7 +93,8 @@ func (all *statuses) set(prefix string, field fourletter.Field, value, text stri
 	}
 	a := all.answerFor(prefix, field, value)
 	if err := a.status.Set(field, value); err != nil {
-		return false, field != fourletter.Outstanding || a.status.Version != "" // and that one
+		// Other programs print "Outstanding" too, so it is damage only after ZooKeeper's version.
+		return false, field != fourletter.Outstanding || a.status.Version != ""
 	}
 	if field == fourletter.Mode || a.status.Mode == "" {
 		a.last = *f
@@ -124,7 +126,9 @@ func withoutRemark(value string) string {
 
 // answerFor returns the answer to which a field belongs. It may end the one before, and begin another.
 func (all *statuses) answerFor(prefix string, field fourletter.Field, value string) *openAnswer {
-	if begun := all.open[all.lastPrefix]; prefix == "" && all.lastPrefix != "" && len(begun.fields) == 1 && !begun.endsBefore(field) {
+	begun := all.open[all.lastPrefix]
+	onlyFirstLineHadPrefix := prefix == "" && all.lastPrefix != "" && len(begun.fields) == 1
+	if onlyFirstLineHadPrefix && !begun.endsBefore(field) {
 		all.end("") // echo -n puts the host only before the first line
 		all.open[""] = begun
 		delete(all.open, all.lastPrefix)
@@ -133,6 +137,7 @@ func (all *statuses) answerFor(prefix string, field fourletter.Field, value stri
 	a := all.open[prefix]
 	if a == nil || all.heading != nil || a.endsBefore(field) || value == fourletter.NotServing {
 		all.end(prefix)
+		// An answer with the prefix zk2 below the heading zk1 means that zk1 gave none.
 		if all.heading != nil && all.heading.Server.Name != prefix && stem(all.heading.Server.Name) == stem(prefix) {
 			all.leaveHeadingUnanswered()
 		}

@@ -7,16 +7,17 @@
 //
 // key.go chooses among the engines:
 //
-//   - The exact rules of package model are fastest. repeated.go has those for registers whose values repeat.
+//   - The rules of package model are fastest, since they decide without a general search. For registers whose
+//     values repeat, repeated.go tries one that can only prove a violation, and one that can only find an order.
 //   - windowed.go is a just-in-time search that keeps only the pending operations (Lowe 2017).
 //     It follows a few of the possible states at a time (beam.go). If all of them fail, it goes
 //     back and follows more, unless refute.go proves that none can succeed. open_calls.go
 //     handles unknown outcomes, and trail.go turns the way that it found into an order.
 //   - porcupine.go is the reference.
 //
-// A violation is reduced to a minimal witness (witness.go), which porcupine must confirm. If
-// there is none, model.Certify verifies the order. For sets only the tests do this, because it
-// takes longer than the rule. brief.go explains a long witness in a few lines.
+// A violation is reduced to a minimal witness (witness.go), which porcupine must confirm. brief.go
+// explains a long witness in a few lines. If a key is linearizable, model.Certify replays its order.
+// An order from the rule for sets is replayed only in tests, since that takes longer than the rule.
 //
 // Searches are limited by steps and memory (budget.go). Only the time limit uses the clock, so
 // the answer is the same on every machine.

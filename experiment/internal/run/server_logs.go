@@ -25,8 +25,8 @@ func (r *recording) logOf(node string) string {
 	return filepath.Join(r.run.Path(folder.NodesDir), node, runfolder.ServerLog)
 }
 
-// readServerLogs adds to run.json what the nodes did, also the crashes that the run's error tells
-// of. They must have ended, or the last lines of containers may be missing.
+// readServerLogs adds to run.json the crashes, including those in failure, and the counts of logged events.
+// Call it after the nodes have stopped, or the last lines of containers may be missing.
 func (r *recording) readServerLogs(failure error) error {
 	info := r.run.Info
 	info.Crashes = crashedNodes(errors.Join(r.died, failure), r.notRestarted)
@@ -40,7 +40,7 @@ func (r *recording) readServerLogs(failure error) error {
 	}
 	signs := map[string]*regexp.Regexp{}
 	for event, sign := range r.Signs() {
-		if re, err := regexp.Compile(sign); err == nil && event != systems.CatchUp { // which every start has
+		if re, err := regexp.Compile(sign); err == nil && event != systems.CatchUp { // a node logs a catch-up at every start
 			signs[event] = re
 		}
 	}
@@ -55,8 +55,8 @@ func (r *recording) readServerLogs(failure error) error {
 	return r.run.SetInfo(info)
 }
 
-// countLines adds to counts the lines of a file that match each sign. A missing or empty log shows
-// nothing, not even that there were none.
+// countLines adds to counts the lines of a file that match each sign. An event without a match gets an
+// entry of 0. A missing or empty log adds no entries, since its counts are unknown.
 func countLines(path string, signs map[string]*regexp.Regexp, counts map[string]int) {
 	f, err := os.Open(path)
 	if err != nil {

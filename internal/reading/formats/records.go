@@ -68,19 +68,20 @@ const mostElements = 16
 // tags and sets as well.
 func comments(head []byte) (n int) {
 	at := 0
-	certain := true
+	cannotBeEDN := true
 	for line := range bytes.Lines(head) {
 		at += len(line)
 		switch text := bytes.TrimSpace(line); {
 		case len(text) == 0:
 		case text[0] != '#' && !bytes.HasPrefix(text, []byte("//")):
-			if rest := bytes.TrimLeft(head[at-len(line):], "[{ \t\r\n"); certain || bytes.HasPrefix(rest, []byte{'"'}) {
+			// A line such as #foo may be a tag of EDN. It is a comment only if JSON follows, which a quoted key shows.
+			if rest := bytes.TrimLeft(head[at-len(line):], "[{ \t\r\n"); cannotBeEDN || bytes.HasPrefix(rest, []byte{'"'}) {
 				return n
 			}
 			return 0
 		default:
 			n = at
-			certain = certain && (len(text) == 1 || bytes.ContainsAny(text[1:2], " \t/#!"))
+			cannotBeEDN = cannotBeEDN && (len(text) == 1 || bytes.ContainsAny(text[1:2], " \t/#!"))
 		}
 	}
 	return 0
@@ -114,7 +115,7 @@ func (r *reading) records(s text, f *file) error {
 	r.isTable = ok
 	switch {
 	case ok && t.line > mostTitles:
-		r.changed = true
+		r.changed = true // package histories alone would not see a table here
 		return &histories.InputError{File: s.name, Line: t.line + 1, Message: fmt.Sprintf("expected at most %d lines above the header, found %d", mostTitles, t.line)}
 	case ok:
 		return r.rows(s, t, f.add)
@@ -124,13 +125,14 @@ func (r *reading) records(s text, f *file) error {
 	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, Opens: f.opens}
 	r.unwrap(s, &o)
 	r.changed = r.changed || o.List != ""
-	closed, count := int64(-1), int64(0) // the events that closing lines count, and those found
+	declared := int64(-1) // the events that closing lines count, or -1 without such a line
+	var count int64
 	summary, err := histories.ScanRecords(s.Plaintext, o, func(line int, fields []histories.Field) error {
 		rec := record{line, fields}
 		if len(fields) == 2 && rec.get("end") == yes {
 			if events := rec.get("events"); events.IsWholeNumber() {
 				n, _ := strconv.ParseFloat(word(events), 64) // it reads each form of a whole number
-				closed = max(closed, 0) + int64(n)
+				declared = max(declared, 0) + int64(n)
 				return nil
 			}
 		}
@@ -139,9 +141,9 @@ func (r *reading) records(s text, f *file) error {
 	})
 	r.warnings = append(r.warnings, summary.Notes...)
 	r.format = summary.Format.String()
-	if closed >= 0 && closed != count {
-		r.warnings = append(r.warnings, histories.Note{Code: histories.CodeMiscounted, Text: fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", closed, count)})
+	if declared >= 0 && declared != count {
+		r.warnings = append(r.warnings, histories.Note{Code: histories.CodeMiscounted, Text: fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", declared, count)})
 	}
-	r.partial = r.partial || (!summary.Whole && closed != count)
+	r.partial = r.partial || (!summary.Whole && declared != count)
 	return err
 }

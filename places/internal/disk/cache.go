@@ -56,13 +56,13 @@ func (k *cache) follow(c *call) {
 // since a file may have another name on it.
 func (k *cache) followSync(c *call) {
 	switch {
-	case c.doubtful:
+	case c.reachUnknown:
 		for i := range k.log.files {
 			k.log.spare(i, histories.SparedSyncfs)
 		}
 		k.names.commit(histories.SparedSyncfs)
 		return
-	case c.all:
+	case c.syncsWholeDisk:
 		k.log.syncedAll()
 		k.names.syncedAll()
 		for _, m := range k.mapped {
@@ -114,7 +114,7 @@ func (k *cache) followMsync(r region) {
 
 // followRename keeps the names in reports up to date, and leaves deleted files out of them.
 func (k *cache) followRename(c *call) {
-	if c.kind == creates || c.doubtful {
+	if c.kind == creates || c.reachUnknown {
 		return
 	}
 	name := c.names[len(c.names)-1]
@@ -138,7 +138,7 @@ func (k *cache) followRename(c *call) {
 // tears reports whether a call syncs a write that could be torn.
 func (k *cache) tears(c *call) bool {
 	for i, d := range k.log.files {
-		if c.kind != writes && c.durable && (c.all || i == c.inode) && d.tear(rand.New(rand.NewPCG(0, 0))) > 0 {
+		if c.kind != writes && c.durable && (c.syncsWholeDisk || i == c.inode) && d.tear(rand.New(rand.NewPCG(0, 0))) > 0 {
 			return true
 		}
 	}

@@ -34,10 +34,10 @@ type call struct {
 	offset  int64 // of a write; -1 for the end of the file
 	durable bool  // it is a sync, or a write that includes one
 
-	all      bool     // it syncs the whole disk
-	doubtful bool     // it may do so, or its names are not known
-	regions  []region // that msync syncs
-	names    []string // that it changes, without symbolic links in their folders
+	syncsWholeDisk bool
+	reachUnknown   bool     // it may sync the whole disk, or its names are not known
+	regions        []region // that msync syncs
+	names          []string // that it changes, without symbolic links in their folders
 
 	delayed bool
 }
@@ -55,7 +55,7 @@ func (c *call) inspect(disk *Config) error {
 	}
 	switch c.kind {
 	case syncsAll:
-		c.durable, c.all = true, true
+		c.durable, c.syncsWholeDisk = true, true
 		return nil
 	case syncsFileSystem:
 		return c.inspectFileSystem(disk)
@@ -105,10 +105,11 @@ func (c *call) inspectFileSystem(disk *Config) error {
 	for _, folder := range disk.Folders {
 		err := errors.Join(unix.Stat(c.proc("root"+folder), &ours), unix.Statfs(c.proc("root"+folder), &ourKind))
 		overlay := itsKind.Type == unix.OVERLAYFS_SUPER_MAGIC || ourKind.Type == unix.OVERLAYFS_SUPER_MAGIC
-		c.all = c.all || err != nil || overlay || itsKind.Type == ourKind.Type
-		c.doubtful = c.doubtful || err != nil || its.Dev != ours.Dev
+		c.syncsWholeDisk = c.syncsWholeDisk || err != nil || overlay || itsKind.Type == ourKind.Type
+		c.reachUnknown = c.reachUnknown || err != nil || its.Dev != ours.Dev
 	}
-	c.durable, c.doubtful = c.all, c.doubtful && c.all
+	c.durable = c.syncsWholeDisk
+	c.reachUnknown = c.reachUnknown && c.syncsWholeDisk
 	return nil
 }
 

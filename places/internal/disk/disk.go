@@ -73,7 +73,7 @@ func (d *Disk) Start(start, died func() error) error {
 
 func (d *Disk) serve(l *listener) {
 	for r, ok := l.next(); ok; r, ok = l.next() {
-		if arg, dials := addressArguments[r.number]; dials {
+		if arg, dials := addressArguments[r.number]; dials { // a process has only one seccomp listener, so this one gets its dials too
 			d.dial(l, r, arg)
 		} else {
 			d.receive(&call{request: r, signature: signatures[r.number], from: l})
@@ -92,7 +92,7 @@ func (d *Disk) receive(c *call) {
 	err := c.inspect(&d.config)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.cache.through.end(c.thread)
+	d.cache.through.end(c.thread) // a new call shows that the thread's last write has returned
 	switch {
 	case err != nil:
 		// A call on a closed descriptor does nothing. Any other may be a sync.
@@ -100,13 +100,13 @@ func (d *Disk) receive(c *call) {
 			d.blind = fmt.Errorf("the node's writes cannot be followed: %w", err)
 		}
 		c.from.answer(c.id, 0)
-	case c.all || c.doubtful || d.config.has(c.path):
-		d.used = d.used || (!c.all && (c.durable || c.kind == writes || c.kind == mapsFile))
+	case c.syncsWholeDisk || c.reachUnknown || d.config.has(c.path):
+		d.used = d.used || (!c.syncsWholeDisk && (c.durable || c.kind == writes || c.kind == mapsFile))
 		d.count(c)
 		d.decide(c)
 	default:
 		if c.durable {
-			d.cache.followSync(c)
+			d.cache.followSync(c) // the file may have another name on the disk
 		}
 		c.from.answer(c.id, 0)
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// mappings are the files that were mapped for writing. Writes to memory pass no filter, so they
-// cannot be undone. They are only noticed, in order to report them.
+// mappings are the files that were mapped for writing. Writes to them make no system call, so the seccomp
+// filter misses them, and a simulated power loss cannot undo them. It reports them as spared.
 type mappings map[inode]*mapping
 
 // mapping is what a file was like when it was last synced.
 type mapping struct {
 	pin
 	name string
-	// sums are the checksums of the pages, 0 for one of zeros. If they are too much to read,
-	// it is nil and the file's time is used, which the first write after a sync changes.
+	// sums has each page's checksum by its offset. A page of zeros has 0, so it equals a hole, which has no entry.
+	// If the file is too large or unreadable, sums is nil. Its mtime is then compared, which the first write after a sync changes.
 	sums     map[int64]uint32
 	modified unix.Timespec // 0 if it was never synced
 }
@@ -50,20 +50,20 @@ func (all mappings) add(c *call, spared ledger) {
 	spared.add(c.inode, c.path, histories.SparedMmap, c.size)
 }
 
-// reset takes the file as it is for synced, although the kernel has not written it.
+// reset treats the file's contents as synced, although the kernel may not have written them.
 func (m *mapping) reset() {
 	m.sums, m.modified = map[int64]uint32{}, unix.Timespec{}
 	m.sum(wholeFile, maxSummedOnce)
 }
 
-// synced is for a part that is about to be synced.
+// synced records the mtime, and the checksums of a part that is about to be synced.
 func (m *mapping) synced(part span) {
 	m.modified = m.stat().Mtim
 	m.sum(part, maxSummedAgain)
 }
 
-// sum renews the checksums of a part, unless the file has more than most bytes there.
-func (m *mapping) sum(part span, most int64) {
+// sum renews the checksums of a part. It drops all checksums if the part has over maxBytes of data, or cannot be read.
+func (m *mapping) sum(part span, maxBytes int64) {
 	if m.sums == nil {
 		return
 	}
@@ -80,7 +80,8 @@ func (m *mapping) sum(part span, most int64) {
 		if at = data &^ (pageSize - 1); errors.Is(err, unix.ENXIO) || (err == nil && at >= part.to) {
 			return
 		}
-		if most -= pageSize; err != nil || most < 0 {
+		maxBytes -= pageSize
+		if err != nil || maxBytes < 0 {
 			m.sums = nil
 			return
 		}

@@ -58,7 +58,7 @@ func (e *entry) changed() bool { return e.present() != inodeOf(e.before.stat()) 
 // either, since they last in their order.
 func (l *nameLog) save(c *call, disk *Config, now time.Time) {
 	switch {
-	case c.doubtful:
+	case c.reachUnknown:
 		l.skip(disk.Folders[0], histories.SparedUnreadable)
 		return
 	case c.kind == creates && c.lstat(c.path).Nlink > 0:

@@ -30,7 +30,7 @@ func (c *call) inspectNames(disk *Config) {
 			}
 		}
 		if err != nil {
-			c.doubtful = true
+			c.reachUnknown = true
 			return
 		}
 		names = append(names, name)

@@ -55,17 +55,18 @@ func (l *Links) CatchMessages(from, to string, c systems.Catch) (caught func() i
 	return l.hold(from, to, &helper.Message{Pattern: c.Pattern, Drop: c.Drop})
 }
 
-func (l *Links) hold(from, to string, m *helper.Message) (held func() int, release func(), err error) {
+func (l *Links) hold(from, to string, m *helper.Message) (caught func() int, release func(), err error) {
 	err = l.ask(from, to, func(ctx context.Context, h Helper) error {
 		link := systems.Link{From: from, To: to}
 		l.mu.Lock()
+		// Caught starts at 0 for each hold. Held counts the packets of cuts and delays, and stays.
 		l.latest[link] = helper.Counts{Held: l.latest[link].Held}
 		l.mu.Unlock()
 		return h.Hold(ctx, to, m)
 	})
-	held = func() int { return l.counts(from, to).Caught }
+	caught = func() int { return l.counts(from, to).Caught }
 	release = sync.OnceFunc(func() {
 		_ = l.ask(from, to, func(ctx context.Context, h Helper) error { return h.Release(ctx, to) }) // one that has ended holds nothing
 	})
-	return held, release, err
+	return caught, release, err
 }

@@ -135,7 +135,7 @@ func (d *disk) load() (s snapshot, all record) {
 	}
 	b, exists := d.read("wal")
 	d.Log.Printf("start fresh=%v", !exists)
-	var oldest record
+	var oldest record // only for the bug RecoveryInPlace
 	for first := true; len(b) > 0; first = false {
 		var r record
 		var ok bool
@@ -158,7 +158,7 @@ func (d *disk) load() (s snapshot, all record) {
 	if covered := s.Index - all.After; covered < 0 {
 		log.Fatal("there is a gap between the snapshot and the log")
 	} else if covered > len(all.Entries) || (covered > 0 && all.Entries[covered-1].Term != s.Term) {
-		all.Entries = nil
+		all.Entries = nil // the log ends before the snapshot, or conflicts with it
 	} else {
 		all.Entries = all.Entries[covered:]
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 )
 
-// The calls in this file give answers that are the same in each play, and on each real machine.
+// The calls in this file give answers that are the same in each play, and on each real machine. The seeded runtime
+// fixes runtime.NumCPU, and draws crypto/rand from the seed. Only uname tells of the real kernel.
 
 func (c call) describeSystem() (int, error) {
 	_, err := c.PassOn()
@@ -38,12 +39,12 @@ func (c call) describeProcessors() (int, error) {
 	if c.Args[1] < size {
 		return 0, syscall.EINVAL
 	}
-	store(c, 2, uint64(1)<<runtime.NumCPU()-1)
+	store(c, 2, uint64(1)<<runtime.NumCPU()-1) // one bit for each processor
 	return size, nil
 }
 
 func (c call) describeDiskAt() (int, error) {
-	c.locate(pathIn(0), toRead)
+	c.locate(pathIn(0), toRead) // it rewrites the path for PassOn
 	return c.describeDisk(nil)
 }
 
