@@ -94,22 +94,28 @@ func literalsInWords(text string) []literal {
 // quotedRedisPasswords finds the passwords among the rules of a user, as in --user app on '>/secret'. Without its
 // quotes, the ">" is a word of its own, which redirects the output.
 func quotedRedisPasswords(words []shellWord) (all []literal) {
-	for i, word := range words {
-		if word.text != "--user" && !strings.EqualFold(word.text, "setuser") {
-			continue
+	start := slices.IndexFunc(words, beginsRedisUser)
+	if start < 0 {
+		return nil
+	}
+	for i := start + 1; i < len(words); i++ {
+		// Only the word with the user's name can hold several rules. A later word with spaces may be a
+		// command, as in sudo --user app sh -c 'serve >/log'.
+		rules := []string{words[i].text}
+		if beginsRedisUser(words[i-1]) {
+			rules = strings.Fields(words[i].text)
 		}
-		for _, rules := range words[i+1:] {
-			if rules.text == "-c" { // what follows is a command again, as in sudo --user app sh -c 'serve >/log'
-				break
-			}
-			for rule := range strings.FieldsSeq(rules.text) {
-				if password, found := strings.CutPrefix(rule, ">"); found && mayBeSecret(password) && password[0] != '$' {
-					all = append(all, literal{key: "password", value: password})
-				}
+		for _, rule := range rules {
+			if password, found := strings.CutPrefix(rule, ">"); found && mayBeSecret(password) && password[0] != '$' {
+				all = append(all, literal{key: "password", value: password})
 			}
 		}
 	}
 	return all
+}
+
+func beginsRedisUser(word shellWord) bool {
+	return word.text == "--user" || strings.EqualFold(word.text, "setuser")
 }
 
 // shellWord has a word as it is typed, and as a program gets it.

@@ -57,7 +57,8 @@ func TestSecretsThatAFileWritesOut(t *testing.T) {
 		}
 	}
 	for _, text := range []string{`works: token=(\d+)`, `works: 'token: (\d+)'`, "a: b --password ${PW} --skip-password --next", "# the token: never stored", "password-file: secret.txt",
-		"a: curl http://host:80/users/a@b", "a: b --user app >/dev/null 2>&1", "a: sudo --user app sh -c 'b >/dev/null'"} {
+		"a: curl http://host:80/users/a@b", "a: b --user app >/dev/null 2>&1", "a: sudo --user app sh -c 'b >/dev/null'",
+		"a: sudo --user app bash -lc 'b >/dev/null'"} {
 		if !OfLiterals(text).IsZero() {
 			t.Errorf("%s became %s", text, OfLiterals(text).Hide(text))
 		}
