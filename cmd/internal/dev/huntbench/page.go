@@ -30,10 +30,8 @@ func tables(subjects []subject, all results) string {
 			if _, ok := timeToFind(tries); ok {
 				found++
 			}
+			alarms += len(symptoms(tries))
 			for _, t := range tries {
-				if t.Symptom != "" {
-					alarms++
-				}
 				if t.NoRecovery {
 					unrecovered++
 				}
