@@ -31,7 +31,7 @@ func literalsInFile(text string) []literal {
 func literalsBelow(node *yaml.Node) []literal {
 	all := literalsIn(node.Value)
 	for i, child := range node.Content {
-		if node.Kind == yaml.MappingNode && i%2 == 1 && isSecretKey(node.Content[i-1].Value) && mayBeSecret(child.Value) {
+		if node.Kind == yaml.MappingNode && i%2 == 1 && IsSecretKey(node.Content[i-1].Value) && mayBeSecret(child.Value) {
 			all = append(all, literal{key: node.Content[i-1].Value, value: child.Value})
 		}
 		all = append(all, literalsBelow(child)...)
@@ -77,7 +77,7 @@ func literalsInWords(text string) []literal {
 		if strings.Contains(word.raw, l.value) {
 			l.asTyped = ""
 		}
-		if isSecretKey(l.key) && mayBeSecret(l.value) && !isVariable {
+		if IsSecretKey(l.key) && mayBeSecret(l.value) && !isVariable {
 			all = append(all, l)
 		}
 		if word.text != word.raw && strings.Contains(word.text, " ") { // it may be a command, as after sh -c

@@ -26,7 +26,8 @@ var (
 	notInName = regexp.MustCompile(`\W`)
 )
 
-func isSecretKey(key string) bool { return secretKey.MatchString(key) && !notSecret.MatchString(key) }
+// IsSecretKey reports whether the name of a setting says that its value is a secret.
+func IsSecretKey(key string) bool { return secretKey.MatchString(key) && !notSecret.MatchString(key) }
 
 // concealed has the secrets that this process has given names, by those names. A hunt passes its settings to its
 // trials in their stored form, and needs the values back.
@@ -64,7 +65,7 @@ func Conceal(settings string) string {
 	lines := strings.Split(settings, "\n")
 	for i, line := range lines {
 		key, value, _ := strings.Cut(line, "=")
-		if len(literalsIn(line)) > 0 || (isSecretKey(key) && value != "" && !HasReference(value)) {
+		if len(literalsIn(line)) > 0 || (IsSecretKey(key) && value != "" && !HasReference(value)) {
 			lines[i] = key + "=" + referenceTo(key, Expand(value))
 		}
 	}
@@ -103,7 +104,7 @@ func Expand(text string) string {
 func CheckSet(setting string) error {
 	key, value, _ := strings.Cut(setting, "=")
 	for _, ref := range reference.FindAllStringSubmatch(value, -1) {
-		if _, ok := lookUp(ref[1]); !ok && (isSecretKey(key) || ref[0] == value || len(literalsIn(strings.ReplaceAll(setting, ref[0], "x"))) > 0) {
+		if _, ok := lookUp(ref[1]); !ok && (IsSecretKey(key) || ref[0] == value || len(literalsIn(strings.ReplaceAll(setting, ref[0], "x"))) > 0) {
 			return fmt.Errorf("the environment has no variable %s", ref[1])
 		}
 	}

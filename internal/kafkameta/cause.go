@@ -1,0 +1,81 @@
+package kafkameta
+
+// cause is the evidence from which a deviation gets its class.
+type cause uint8
+
+const (
+	twoLeadersInEpoch cause = iota
+	neverInLog
+	outlastedDelay
+	olderEpoch
+	earlierInLog
+	behindInLog
+	beforeLogStart
+	aheadOfAuthority
+	orderUnknown
+)
+
+var causes = [...]struct {
+	class  Class
+	reason string
+}{
+	twoLeadersInEpoch: {Divergent, "one leader epoch has two leaders"},
+	neverInLog:        {Divergent, "the log has not had this value since the offset that the copy has reached"},
+	outlastedDelay:    {Divergent, "the difference has lasted longer than Kafka needs to pass on a change"},
+	olderEpoch:        {Lag, "the leader epoch is an older one"},
+	earlierInLog:      {Lag, "the log had this value earlier"},
+	behindInLog:       {Lag, "the copy lacks records of the metadata log"},
+	beforeLogStart:    {Undecided, "the log no longer reaches back to the offset that the copy has reached"},
+	aheadOfAuthority:  {Undecided, "the leader epoch is newer than it should be, but the copy may only have been read later"},
+	orderUnknown:      {Undecided, "nothing shows which value is newer"},
+}
+
+// findCause returns the best evidence for why a value disagrees with the reference.
+func (c *comparison) findCause(item Item, v, reference view) cause {
+	hasEpochs := v.leaderEpoch() != Unknown && reference.leaderEpoch() != Unknown
+	if item.Field == FieldLeader && hasEpochs && namesAnotherLeaderInSameEpoch(v, reference) {
+		return twoLeadersInEpoch
+	}
+	if reference.Copy == c.Authority && reference.history != nil {
+		found, isKnown := c.findCauseInLog(item, v, reference.history)
+		if isKnown {
+			return found
+		}
+	}
+	switch {
+	case hasEpochs && v.leaderEpoch() < reference.leaderEpoch():
+		return olderEpoch
+	case hasEpochs && v.leaderEpoch() > reference.leaderEpoch():
+		return aheadOfAuthority
+	case v.IsBehind && !reference.IsBehind:
+		return behindInLog
+	}
+	return orderUnknown
+}
+
+// namesAnotherLeaderInSameEpoch needs the topic's id on both sides, because epochs start again at 0 when a topic is
+// deleted and created again.
+func namesAnotherLeaderInSameEpoch(a, b view) bool {
+	return a.topic.hasID() && a.topic.ID == b.topic.ID && a.leaderEpoch() == b.leaderEpoch() && a.partition.Leader >= 0 && b.partition.Leader >= 0
+}
+
+// findCauseInLog looks for a value in the log's past. A copy that has reached an offset may hold any value that the
+// item had from there on. For example, /migration says 10, and records 11 and 12 set a quota to 1 and then to 2.
+// ZooKeeper may then have the quota of offset 10, or 1, or 2, but not a quota that record 9 removed.
+func (c *comparison) findCauseInLog(item Item, v view, past *history) (found cause, isKnown bool) {
+	switch {
+	case past.hadSince(item, v.value, c.listener, v.NextOffset):
+		return earlierInLog, true
+	case v.NextOffset == 0:
+		return 0, false
+	case item.Topic != "" && past.changedSince(Item{Field: FieldTopic, Topic: item.Topic}, v.NextOffset):
+		// The topic is being created or deleted, so the copy may have any part of the old topic or the new one.
+		return behindInLog, true
+	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, v.NextOffset):
+		// ZooKeeper gets the assignment of a new partition before its state.
+		return behindInLog, true
+	case v.NextOffset < past.start:
+		return beforeLogStart, true
+	}
+	return neverInLog, true
+}

@@ -1,0 +1,259 @@
+package kafkameta
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Observation is what was read from some copies at about the same time.
+type Observation struct {
+	// Copies are in the order in which a table shows them.
+	Copies []*Copy
+	// Authority is the copy among them that all others must follow, or nil if there is none. It must have been read
+	// from a live cluster: a saved copy may be older than its followers.
+	Authority *Copy
+	// Includes, if it is not nil, says which topics to compare.
+	Includes func(topic string) bool
+	// Unread are the copies that exist but could not be read. A Tracker keeps what it knows about them.
+	Unread []Source
+}
+
+// Result is the outcome of a comparison.
+type Result struct {
+	// Differences are sorted by item.
+	Differences []Difference
+	// Compared counts the items of each field for which at least two copies had a value.
+	Compared map[Field]int
+	// Uncompared are the copies that shared no item with another copy. Nothing is known about their agreement.
+	Uncompared []Source
+}
+
+var partitionFields = []Field{FieldLeader, FieldReplicas, FieldISR}
+
+// comparison is the state of one call of Compare.
+type comparison struct {
+	Observation
+	result      Result
+	listener    string
+	wasCompared map[*Copy]bool
+}
+
+// view is a copy's value for the item that is being compared.
+type view struct {
+	*Copy
+	value string
+	// topic and partition are those that the item belongs to, or nil.
+	topic     *Topic
+	partition *Partition
+}
+
+// Compare returns the items on which the copies disagree.
+func Compare(o Observation) Result {
+	c := &comparison{Observation: o, listener: commonListener(o.Copies), wasCompared: map[*Copy]bool{}}
+	c.result.Compared = map[Field]int{}
+	// sameTopic has, for each topic, the copies whose configs of it can be compared.
+	sameTopic := map[string][]*Copy{}
+	for name := range keysOfAll(o.Copies, func(held *Copy) map[string]*Topic { return held.Topics }) {
+		if o.Includes == nil || o.Includes(name) {
+			sameTopic[name] = c.compareTopic(name)
+		}
+	}
+	for id := range keysOfAll(o.Copies, func(held *Copy) map[int32]Registration { return held.Brokers }) {
+		c.compareItem(Item{Field: FieldBroker, Number: id}, o.Copies)
+	}
+	for item := range keysOfAll(o.Copies, func(held *Copy) map[Item]string { return held.Settings }) {
+		if item.Field == FieldTopicConfig {
+			c.compareItem(item, sameTopic[item.Topic])
+		} else {
+			c.compareItem(item, o.Copies)
+		}
+	}
+	for _, held := range o.Copies {
+		if !c.wasCompared[held] {
+			c.result.Uncompared = append(c.result.Uncompared, held.Source)
+		}
+	}
+	slices.SortFunc(c.result.Differences, func(a, b Difference) int { return compareItems(a.Item, b.Item) })
+	return c.result
+}
+
+func keysOfAll[K comparable, V any](copies []*Copy, entries func(*Copy) map[K]V) map[K]bool {
+	keys := map[K]bool{}
+	for _, held := range copies {
+		for key := range entries(held) {
+			keys[key] = true
+		}
+	}
+	return keys
+}
+
+// compareTopic compares a topic from the outside in. A copy that lacks the topic, or has another topic under the same
+// name, is left out of the details, which would only repeat that difference. It returns the copies that remain.
+func (c *comparison) compareTopic(name string) []*Copy {
+	reference := c.compareItem(Item{Field: FieldTopic, Topic: name}, c.Copies)
+	if reference.Copy == c.Authority && reference.topic == nil {
+		return nil
+	}
+	copies := slices.DeleteFunc(slices.Clone(c.Copies), func(held *Copy) bool { return held.Topics[name] == nil })
+	reference = c.compareItem(Item{Field: FieldTopicID, Topic: name}, copies)
+	copies = slices.DeleteFunc(copies, func(held *Copy) bool {
+		topic := held.Topics[name]
+		return topic.hasID() && reference.topic.hasID() && topic.ID != reference.topic.ID
+	})
+	c.compareItem(Item{Field: FieldPartitionCount, Topic: name}, copies)
+	indexes := map[int32]bool{}
+	for _, held := range copies {
+		for _, p := range held.Topics[name].Partitions {
+			indexes[p.Index] = true
+		}
+	}
+	for index := range indexes {
+		for _, field := range partitionFields {
+			c.compareItem(Item{Field: field, Topic: name, Number: index}, copies)
+		}
+	}
+	return copies
+}
+
+// compareItem compares one item among the copies that have a value for it, and returns the reference: the
+// value with which the others were compared. It is zero if no copy has a value.
+func (c *comparison) compareItem(item Item, copies []*Copy) view {
+	views := make([]view, 0, len(copies))
+	for _, held := range copies {
+		v := view{Copy: held, value: held.valueOf(item, c.listener), topic: held.Topics[item.Topic]}
+		if item.Field.isOfPartition() {
+			v.partition = v.topic.Partition(item.Number)
+		}
+		if v.value != "" {
+			views = append(views, v)
+		}
+	}
+	if len(views) == 0 {
+		return view{}
+	}
+	reference := c.chooseReference(views)
+	if len(views) == 1 {
+		return reference
+	}
+	c.result.Compared[item.Field]++
+	d := Difference{Item: item, Reference: reference.Source}
+	for _, v := range views {
+		c.wasCompared[v.Copy] = true
+		if !c.agrees(item, v, reference) {
+			d.deviations = append(d.deviations, deviation{Cell{v.Source, v.value}, c.findCause(item, v, reference)})
+		}
+	}
+	if d.deviations == nil {
+		return reference
+	}
+	for _, v := range views {
+		d.Cells = append(d.Cells, Cell{v.Source, v.value})
+	}
+	d.classify()
+	c.result.Differences = append(c.result.Differences, d)
+	return reference
+}
+
+// chooseReference returns the authority's value. Without an authority it returns the value that is most likely right:
+// one from a copy that is not behind, with the highest leader epoch, and held by most of the copies that remain.
+func (c *comparison) chooseReference(views []view) view {
+	position := slices.IndexFunc(views, func(v view) bool { return v.Copy == c.Authority })
+	if position >= 0 {
+		return views[position]
+	}
+	if !slices.ContainsFunc(views, func(v view) bool { return v.value != views[0].value }) {
+		return views[0]
+	}
+	newest := slices.MaxFunc(views, compareFreshness)
+	candidates := slices.DeleteFunc(slices.Clone(views), func(v view) bool { return compareFreshness(v, newest) < 0 })
+	votes := map[string]int{}
+	for _, v := range candidates {
+		votes[v.value]++
+	}
+	return slices.MaxFunc(candidates, func(a, b view) int {
+		// "Exists" agrees with every address of a broker, so as the reference it would hide that two addresses differ.
+		return cmp.Or(compareBools(a.value != Exists, b.value != Exists), cmp.Compare(votes[a.value], votes[b.value]))
+	})
+}
+
+func compareFreshness(a, b view) int {
+	return cmp.Or(compareBools(!a.IsBehind, !b.IsBehind), cmp.Compare(a.leaderEpoch(), b.leaderEpoch()))
+}
+
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+func (v view) leaderEpoch() int32 {
+	if v.partition == nil {
+		return Unknown
+	}
+	return v.partition.LeaderEpoch
+}
+
+// agrees reports whether a value equals the reference, or differs from it only as it may in a healthy cluster.
+func (c *comparison) agrees(item Item, v, reference view) bool {
+	switch {
+	case v.value == reference.value:
+		return true
+	case item.Field == FieldLeader:
+		return leadersAgree(v, reference)
+	case item.Field != FieldBroker || v.value == Missing:
+		return false
+	}
+	registration, isRegistered := reference.Brokers[item.Number]
+	// Only brokers that use ZooKeeper list fenced brokers, and those have no offset.
+	if !isRegistered || (registration.IsFenced && v.NextOffset > 0) {
+		return false
+	}
+	address := registration.address(c.listener)
+	return address == v.value || address == Exists || (v.value == Exists && address != Missing)
+}
+
+func leadersAgree(a, b view) bool {
+	epochsDiffer := a.leaderEpoch() != Unknown && b.leaderEpoch() != Unknown && a.leaderEpoch() != b.leaderEpoch()
+	if epochsDiffer {
+		return false
+	}
+	return a.partition.Leader == b.partition.Leader || a.hidesLeader(b.partition.Leader) || b.hidesLeader(a.partition.Leader)
+}
+
+// hidesLeader reports whether a broker names no leader because it does not list that leader as alive. If the broker is
+// wrong about that, the item for the leader's registration shows it.
+func (v view) hidesLeader(leader int32) bool {
+	_, isListed := v.Brokers[leader]
+	return v.Kind == Broker && v.partition.Leader == NoLeader && leader >= 0 && v.Brokers != nil && !isListed
+}
+
+// commonListener returns the name of the listener through which the brokers were asked. ZooKeeper and the log have the
+// addresses of all listeners, so it is the one that has most of the addresses in the brokers' answers. It is "" if none
+// has any, as behind a proxy that rewrites addresses.
+func commonListener(copies []*Copy) string {
+	answered := map[string]bool{}
+	for _, held := range copies {
+		for _, r := range held.Brokers {
+			answered[r.Addresses[""]] = true
+		}
+	}
+	matches := map[string]int{}
+	for _, held := range copies {
+		for _, r := range held.Brokers {
+			for listener, address := range r.Addresses {
+				if listener != "" && answered[address] {
+					matches[listener]++
+				}
+			}
+		}
+	}
+	if len(matches) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(slices.Sorted(maps.Keys(matches)), func(a, b string) int { return cmp.Compare(matches[a], matches[b]) })
+}

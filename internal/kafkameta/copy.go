@@ -1,0 +1,143 @@
+package kafkameta
+
+import (
+	"cmp"
+	"encoding/base64"
+	"math"
+	"slices"
+)
+
+// Kind is the kind of place that holds a copy. Tables have their columns in this order.
+type Kind uint8
+
+// The kinds.
+const (
+	MetadataLog Kind = iota + 1
+	ZooKeeper
+	Controller
+	Broker
+)
+
+// Source identifies a copy. Its name is shown to users, such as "broker 2", and is unique within an observation.
+type Source struct {
+	Kind Kind
+	Name string
+}
+
+// MarshalText returns the name.
+func (s Source) MarshalText() ([]byte, error) { return []byte(s.Name), nil }
+
+// Copy is what is known of the metadata in one place.
+type Copy struct {
+	Source
+	// Topics has the topics by name. A nil entry means that the copy is known to lack the topic.
+	Topics map[string]*Topic
+	// HasAllTopics means that the copy lacks every topic that has no entry.
+	HasAllTopics bool
+	// Brokers are all the brokers that the copy lists, by id. It is nil if they are not known.
+	Brokers map[int32]Registration
+	// Settings has configs, ACLs and quotas. It is complete for each field in SettingFields, and says nothing about
+	// other fields. Its values are printed, so they must not be secrets: see [ConfigValue].
+	Settings      map[Item]string
+	SettingFields []Field
+	// NextOffset says that the copy reflects at least all records of the metadata log below this offset. It is 0 if
+	// nothing is known about that.
+	NextOffset int64
+	// IsBehind means that the copy is known to lack records of the metadata log that another copy has.
+	IsBehind bool
+
+	// history is set only in the copy of a Log.
+	history *history
+}
+
+// Topic is a topic in one copy.
+type Topic struct {
+	// ID is empty if the source does not show ids, and NoTopicID if it shows that the topic has none.
+	ID string
+	// PartitionCount is 0 if it is not known.
+	PartitionCount int
+	// Partitions are sorted by index, and may be only some of the partitions. Add them with SetPartition.
+	Partitions []Partition
+}
+
+// NoTopicID is the id of a topic that is known to have none.
+const NoTopicID = "none"
+
+// FormatTopicID returns an id as Kafka prints it.
+func FormatTopicID(id [16]byte) string { return base64.RawURLEncoding.EncodeToString(id[:]) }
+
+// Partition is the state of a partition in one copy. Begin with NewPartition, because 0 is a valid broker and epoch.
+type Partition struct {
+	Index int32
+	// Leader is a broker, NoLeader, NoState or Unknown.
+	Leader int32
+	// LeaderEpoch and PartitionEpoch may be Unknown. In ZooKeeper, the partition epoch is the version of the znode.
+	LeaderEpoch, PartitionEpoch int32
+	// Replicas and ISR are nil if they are not known.
+	Replicas, ISR []int32
+}
+
+const (
+	// Unknown stands for a number that the source does not show.
+	Unknown int32 = math.MinInt32
+	// NoLeader is the leader of an offline partition.
+	NoLeader int32 = -1
+	// NoState is the leader of a partition whose znode "state" does not exist.
+	NoState int32 = -3
+)
+
+// NewPartition returns a partition of which nothing is known yet.
+func NewPartition(index int32) Partition {
+	return Partition{Index: index, Leader: Unknown, LeaderEpoch: Unknown, PartitionEpoch: Unknown}
+}
+
+// Registration is a broker as a copy lists it.
+type Registration struct {
+	// Addresses has host:port by the name of the listener. A broker's answer does not name the listener, so it has
+	// one address under the name "". It is empty if the source shows only that the broker exists.
+	Addresses map[string]string
+	// IsFenced is set if the metadata log has the broker, but does not count it as alive.
+	IsFenced bool
+}
+
+// Partition returns the partition with an index, or nil. The topic may be nil.
+func (t *Topic) Partition(index int32) *Partition {
+	if t == nil {
+		return nil
+	}
+	position, found := t.search(index)
+	if !found {
+		return nil
+	}
+	return &t.Partitions[position]
+}
+
+// SetPartition adds a partition, or replaces the one with the same index.
+func (t *Topic) SetPartition(p Partition) {
+	position, found := t.search(p.Index)
+	if found {
+		t.Partitions[position] = p
+		return
+	}
+	t.Partitions = slices.Insert(t.Partitions, position, p)
+}
+
+func (t *Topic) search(index int32) (position int, found bool) {
+	return slices.BinarySearchFunc(t.Partitions, index, func(p Partition, index int32) int { return cmp.Compare(p.Index, index) })
+}
+
+// Equal reports whether two topics are the same in every detail. Copies can then share one of them to save memory.
+func (t *Topic) Equal(other *Topic) bool {
+	if t == nil || other == nil {
+		return t == other
+	}
+	return t.ID == other.ID && t.PartitionCount == other.PartitionCount && slices.EqualFunc(t.Partitions, other.Partitions, equalPartitions)
+}
+
+func equalPartitions(a, b Partition) bool {
+	return a.Index == b.Index && a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch && a.PartitionEpoch == b.PartitionEpoch &&
+		slices.Equal(a.Replicas, b.Replicas) && slices.Equal(a.ISR, b.ISR)
+}
+
+// hasID reports whether a topic is known to have a real id.
+func (t *Topic) hasID() bool { return t != nil && t.ID != "" && t.ID != NoTopicID }

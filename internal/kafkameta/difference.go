@@ -1,0 +1,94 @@
+package kafkameta
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// Class says what a difference means. The package's documentation defines the classes.
+type Class string
+
+// The classes.
+const (
+	Divergent Class = "divergent"
+	Undecided Class = "undecided"
+	Lag       Class = "lag"
+)
+
+// Classes returns all classes, the most serious first.
+func Classes() []Class { return []Class{Divergent, Undecided, Lag} }
+
+func compareClasses(a, b Class) int {
+	return cmp.Compare(slices.Index(Classes(), a), slices.Index(Classes(), b))
+}
+
+// Difference is an item on which copies disagree.
+type Difference struct {
+	Item Item
+	// Cells are the values of all copies that have one.
+	Cells []Cell
+	// Reference is the copy with which the others were compared, and Differing are those that disagree with it. Without an
+	// authority and without evidence of lag, either side may be right.
+	Reference Source
+	Differing []Source
+	Class     Class
+	// Reason says why the difference has its class.
+	Reason string
+	// For is how long a Tracker has seen the difference. IsConfirmed means that the difference has lasted too long for a
+	// healthy cluster, or that a proof of divergence was seen twice.
+	For         time.Duration
+	IsConfirmed bool
+
+	deviations []deviation
+}
+
+// Cell is a copy's value for an item.
+type Cell struct {
+	Source Source `json:"copy"`
+	Value  string `json:"value"`
+}
+
+// deviation is the value of one copy that disagrees with the reference.
+type deviation struct {
+	Cell
+	cause cause
+}
+
+// classify describes the difference by its most serious deviations.
+func (d *Difference) classify() {
+	worst := slices.MinFunc(d.deviations, func(a, b deviation) int { return compareClasses(causes[a.cause].class, causes[b.cause].class) })
+	d.Class = causes[worst.cause].class
+	d.Reason = causes[worst.cause].reason
+	d.Differing = nil
+	for _, v := range d.deviations {
+		if causes[v.cause].class == d.Class {
+			d.Differing = append(d.Differing, v.Source)
+		}
+	}
+}
+
+// MarshalJSON returns the difference as results and notifications have it.
+func (d Difference) MarshalJSON() ([]byte, error) {
+	x := struct {
+		Item      string   `json:"item"`
+		Field     Field    `json:"field"`
+		Topic     string   `json:"topic,omitempty"`
+		Partition *int32   `json:"partition,omitempty"`
+		Class     Class    `json:"class"`
+		Reason    string   `json:"reason"`
+		Seconds   float64  `json:"seconds,omitempty"`
+		Confirmed bool     `json:"confirmed,omitempty"`
+		Reference Source   `json:"reference"`
+		Differing []Source `json:"differing"`
+		Values    []Cell   `json:"values"`
+	}{
+		Item: d.Item.String(), Field: d.Item.Field, Topic: d.Item.Topic, Class: d.Class, Reason: d.Reason, Seconds: d.For.Seconds(),
+		Confirmed: d.IsConfirmed, Reference: d.Reference, Differing: d.Differing, Values: d.Cells,
+	}
+	if d.Item.Field.isOfPartition() {
+		x.Partition = &d.Item.Number
+	}
+	return json.Marshal(x)
+}

@@ -1,0 +1,116 @@
+package kafkameta
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+)
+
+// Field is the kind of an item. Its text appears in JSON, in the keys of alarms and in the labels of metrics.
+type Field string
+
+// The fields.
+const (
+	FieldTopic          Field = "topic" // whether the topic exists
+	FieldTopicID        Field = "topic-id"
+	FieldPartitionCount Field = "partition-count"
+	FieldLeader         Field = "leader" // with its leader epoch
+	FieldReplicas       Field = "replicas"
+	FieldISR            Field = "isr"
+	FieldBroker         Field = "broker" // whether the broker is alive, and its address
+	FieldTopicConfig    Field = "topic-config"
+	FieldBrokerConfig   Field = "broker-config"
+	FieldACL            Field = "acl"
+	FieldQuota          Field = "quota"
+)
+
+// Fields returns all fields, in the order of the rows of a table.
+func Fields() []Field {
+	return []Field{
+		FieldTopic, FieldTopicID, FieldPartitionCount, FieldLeader, FieldReplicas, FieldISR, FieldBroker,
+		FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota,
+	}
+}
+
+// SettingFields returns the fields that a copy keeps in its Settings.
+func SettingFields() []Field {
+	return []Field{FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota}
+}
+
+// fieldNames has what a field is called in a sentence, as the name of one item and of all of them.
+var fieldNames = map[Field]struct{ one, all string }{
+	FieldTopic:          {"topic", "topics"},
+	FieldTopicID:        {"topic id", "topic ids"},
+	FieldPartitionCount: {"partition count", "partition counts"},
+	FieldLeader:         {"leader", "leaders"},
+	FieldReplicas:       {"replicas", "replicas"},
+	FieldISR:            {"ISR", "ISRs"},
+	FieldBroker:         {"broker", "brokers"},
+	FieldTopicConfig:    {"config", "topic configs"},
+	FieldBrokerConfig:   {"config", "broker configs"},
+	FieldACL:            {"ACL", "ACLs"},
+	FieldQuota:          {"quota", "quotas"},
+}
+
+// Plural returns the name of all items of the field, such as "topic ids".
+func (f Field) Plural() string { return fieldNames[f].all }
+
+func (f Field) isOfPartition() bool { return f == FieldLeader || f == FieldReplicas || f == FieldISR }
+
+// Item is one thing that each copy has a value for.
+type Item struct {
+	Field Field
+	// Topic is the topic that the item belongs to, if any.
+	Topic string
+	// Number is the index of a partition, or the id of the broker in FieldBroker.
+	Number int32
+	// Owner and Key name a setting. For example, the owner "client-id=batch" has the key "producer_byte_rate".
+	Owner, Key string
+}
+
+// String names the item, such as "leader of orders-0".
+func (i Item) String() string { return i.prefix() + i.subject() }
+
+// prefix and subject are the two parts of an item's name. A row for several items repeats only the subject.
+func (i Item) prefix() string {
+	name := fieldNames[i.Field].one
+	switch i.Field {
+	case FieldTopic, FieldBroker:
+		return name + " "
+	case FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota:
+		return fmt.Sprintf("%s %s %s ", name, i.Key, i.preposition())
+	}
+	return name + " of "
+}
+
+func (i Item) preposition() string {
+	if i.Field == FieldACL {
+		return "on"
+	}
+	return "of"
+}
+
+func (i Item) subject() string {
+	switch {
+	case i.Field.isOfPartition():
+		return fmt.Sprintf("%s-%d", i.Topic, i.Number)
+	case i.Field == FieldBroker:
+		return strconv.Itoa(int(i.Number))
+	}
+	return cmp.Or(i.Owner, i.Topic)
+}
+
+func compareItems(a, b Item) int {
+	return cmp.Or(
+		cmp.Compare(fieldRanks[a.Field], fieldRanks[b.Field]), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Number, b.Number),
+		cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Key, b.Key),
+	)
+}
+
+var fieldRanks = func() map[Field]int {
+	ranks := map[Field]int{}
+	for rank, field := range Fields() {
+		ranks[field] = rank
+	}
+	return ranks
+}()

@@ -1,0 +1,61 @@
+package kafkameta
+
+import "slices"
+
+// The usual remedies.
+const (
+	remedyForZooKeeperInMigration = "Restart the active KRaft controller. Its successor writes everything to ZooKeeper again. " +
+		"Do not roll back before ZooKeeper agrees with the log."
+	remedyForMissingTopicID = "Write the brokers' id back into the field topic_id of /brokers/topics/TOPIC before the controller changes. " +
+		"The next controller would make a new id, and the brokers would refuse the topic. " +
+		"Admin tools older than Kafka 2.8 remove the id when they write to ZooKeeper."
+	remedyForOtherTopicID = "If the topic was created again, restart the broker that kept the old one. Otherwise stop each broker that has " +
+		"the old id in turn, delete partition.metadata in its folders of this topic, and start it again."
+	remedyForAllBrokersBehindZooKeeper = "The controller has not passed on what ZooKeeper has, or somebody edited a znode. If ZooKeeper is right, " +
+		"delete the znode /controller: the next controller reads ZooKeeper again and tells all brokers."
+	remedyForAllBrokersBehindLog = "Check that the brokers reach the active controller. During a migration, also check that the controller " +
+		"reaches ZooKeeper: it tells ZooKeeper brokers of a change only after it has written the change there."
+	remedyForSomeBrokers = "Check that the broker that differs reaches the controller. If it does, restart that broker."
+)
+
+// Remedies returns what is usually done about some differences, each remedy once.
+func Remedies(differences []Difference) (remedies []string) {
+	for _, d := range bySeriousness(differences) {
+		remedy := d.remedy()
+		if remedy != "" && !slices.Contains(remedies, remedy) {
+			remedies = append(remedies, remedy)
+		}
+	}
+	return remedies
+}
+
+// remedy returns "" if there is no usual remedy, as for two servers of ZooKeeper that disagree.
+func (d *Difference) remedy() string {
+	brokers := 0
+	lacksID := false
+	for _, cell := range d.Cells {
+		lacksID = lacksID || (d.Item.Field == FieldTopicID && cell.Value == NoTopicID)
+		if cell.Source.Kind == Broker {
+			brokers++
+		}
+	}
+	differs := func(kind Kind) bool {
+		return slices.ContainsFunc(d.Differing, func(s Source) bool { return s.Kind == kind })
+	}
+	allBrokersDiffer := differs(Broker) && len(d.Differing) == brokers
+	switch {
+	case d.Reference.Kind == MetadataLog && differs(ZooKeeper):
+		return remedyForZooKeeperInMigration
+	case lacksID:
+		return remedyForMissingTopicID
+	case d.Item.Field == FieldTopicID && d.Class != Lag:
+		return remedyForOtherTopicID
+	case allBrokersDiffer && d.Reference.Kind == MetadataLog:
+		return remedyForAllBrokersBehindLog
+	case allBrokersDiffer && d.Reference.Kind != Broker:
+		return remedyForAllBrokersBehindZooKeeper
+	case differs(Broker):
+		return remedyForSomeBrokers
+	}
+	return ""
+}

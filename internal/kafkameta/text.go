@@ -1,0 +1,108 @@
+package kafkameta
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/english"
+)
+
+const maxSourcesInText = 3
+
+func nameSources(sources []Source) string {
+	var names []string
+	for _, s := range sources {
+		names = append(names, s.Name)
+	}
+	if len(names) > maxSourcesInText {
+		names = []string{names[0], english.Count(len(names)-1, "other")}
+	}
+	return english.List(names)
+}
+
+// Sentence states a difference with the value of each copy, such as
+// "the copies differ on the leader of orders-0: 2 (epoch 1) in ZooKeeper; 1 in broker 1 and broker 2".
+func (d *Difference) Sentence() string {
+	return fmt.Sprintf("the copies differ on %s: %s", d.itemInSentence(), d.Values())
+}
+
+// Values lists each value with the copies that hold it.
+func (d *Difference) Values() string {
+	var values []string
+	holders := map[string][]Source{}
+	for _, cell := range d.Cells {
+		if holders[cell.Value] == nil {
+			values = append(values, cell.Value)
+		}
+		holders[cell.Value] = append(holders[cell.Value], cell.Source)
+	}
+	text := ""
+	for _, value := range values {
+		if text != "" {
+			text += "; "
+		}
+		text += value + " in " + nameSources(holders[value])
+	}
+	return text
+}
+
+func (d *Difference) itemInSentence() string {
+	if d.Item.Field == FieldTopic || d.Item.Field == FieldBroker {
+		return d.Item.String()
+	}
+	return "the " + d.Item.String()
+}
+
+// Summaries returns one sentence for all differences that have the same class and concern the same copies, the most
+// serious first.
+func Summaries(differences []Difference) (sentences []string) {
+	var groups [][]Difference
+	for _, d := range bySeriousness(differences) {
+		position := slices.IndexFunc(groups, func(group []Difference) bool {
+			return group[0].Class == d.Class && group[0].Reference == d.Reference && slices.Equal(group[0].Differing, d.Differing)
+		})
+		if position < 0 {
+			groups = append(groups, []Difference{d})
+		} else {
+			groups[position] = append(groups[position], d)
+		}
+	}
+	for _, group := range groups {
+		sentences = append(sentences, summarize(group))
+	}
+	return sentences
+}
+
+func summarize(group []Difference) string {
+	first := &group[0]
+	items := first.itemInSentence()
+	if len(group) > 1 {
+		items += " and " + english.Count(len(group)-1, "more item")
+	}
+	relation := "has differed from"
+	switch {
+	case first.Class == Lag && len(first.Differing) > 1:
+		relation = "have been behind"
+	case first.Class == Lag:
+		relation = "has been behind"
+	case len(first.Differing) > 1:
+		relation = "have differed from"
+	}
+	duration := ""
+	if first.For >= time.Second {
+		duration = " for " + first.For.Round(time.Second).String()
+	}
+	return fmt.Sprintf("%s: %s %s %s%s on %s", first.Class, nameSources(first.Differing), relation, first.Reference.Name, duration, items)
+}
+
+// Reasons explains the classes of some differences, such as "lag: the leader epoch is an older one".
+func Reasons(differences []Difference) (reasons []string) {
+	for _, d := range bySeriousness(differences) {
+		reason := string(d.Class) + ": " + d.Reason
+		if !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	return reasons
+}

@@ -1,0 +1,133 @@
+package kafkameta
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// minSightings is how many observations in a row must show a difference before its duration counts. A proof of
+	// divergence needs only one repetition.
+	minSightings      = 3
+	minProofSightings = 2
+	// maxISRDelay is how long a leader may take to tell the controller of an ISR that it wrote to ZooKeeper: a minute, and
+	// the period of the check.
+	maxISRDelay = 65 * time.Second
+)
+
+// Tracker follows differences from one observation to the next. Each observation must cover the items that differed
+// in the previous one, because an item that is left out counts as repaired.
+type Tracker struct {
+	// MaxDelay is how long a copy may keep a value that differs from the reference.
+	MaxDelay time.Duration
+
+	open map[deviationKey]*trackedDeviation
+	// previousEnd is when the previous observation ended, and previousOffset the highest offset that any copy had by then.
+	previousEnd    time.Duration
+	previousOffset int64
+}
+
+type deviationKey struct {
+	item   Item
+	source Source
+}
+
+type trackedDeviation struct {
+	value       string
+	reference   Source
+	since       time.Duration
+	sightings   int
+	proofs      int // sightings in a row that proved a divergence
+	isConfirmed bool
+}
+
+// Next compares an observation that was read between two times. It sets IsBehind in its copies, and For and IsConfirmed in
+// the differences.
+func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
+	t.markCopiesBehind(o.Copies)
+	result := Compare(o)
+	open := map[deviationKey]*trackedDeviation{}
+	for i := range result.Differences {
+		d := &result.Differences[i]
+		for _, v := range d.deviations {
+			key := deviationKey{d.Item, v.Source}
+			tracked := t.open[key]
+			if tracked == nil || tracked.value != v.Value {
+				tracked = &trackedDeviation{value: v.Value, since: ended}
+			}
+			tracked.reference = d.Reference
+			open[key] = tracked
+		}
+		t.confirm(d, open, began)
+	}
+	for key, tracked := range t.open {
+		wasNotCompared := slices.Contains(o.Unread, key.source) || slices.Contains(o.Unread, tracked.reference)
+		if open[key] == nil && wasNotCompared {
+			tracked.since += ended - t.previousEnd // the time without an answer does not count
+			open[key] = tracked
+		}
+	}
+	t.open = open
+	t.previousEnd = ended
+	return result
+}
+
+// markCopiesBehind compares offsets with the previous observation only. Within one observation they always differ a
+// little, because the copies are read one after another.
+func (t *Tracker) markCopiesBehind(copies []*Copy) {
+	highest := int64(0)
+	for _, held := range copies {
+		held.IsBehind = held.NextOffset > 0 && held.NextOffset < t.previousOffset
+		highest = max(highest, held.NextOffset)
+	}
+	t.previousOffset = highest
+}
+
+// confirm counts one more sighting of a difference. If some of its deviations are confirmed, the difference is
+// described by those alone, so that a broker that is late for a moment is not blamed with them.
+func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation, began time.Duration) {
+	var confirmed []deviation
+	for _, v := range d.deviations {
+		tracked := open[deviationKey{d.Item, v.Source}]
+		tracked.sightings++
+		tracked.proofs++
+		if causes[v.cause].class != Divergent {
+			tracked.proofs = 0
+		}
+		lasted := max(0, began-tracked.since)
+		d.For = max(d.For, lasted)
+		tracked.isConfirmed = tracked.proofs >= minProofSightings || (tracked.sightings >= minSightings && lasted >= t.maxDelayOf(d))
+		if !tracked.isConfirmed {
+			continue
+		}
+		if v.cause == orderUnknown || v.cause == aheadOfAuthority {
+			v.cause = outlastedDelay
+		}
+		confirmed = append(confirmed, v)
+	}
+	if confirmed != nil {
+		d.IsConfirmed = true
+		d.deviations = confirmed
+		d.classify()
+	}
+}
+
+func (t *Tracker) maxDelayOf(d *Difference) time.Duration {
+	if d.Item.Field == FieldISR && d.Reference.Kind == ZooKeeper && d.Class == Undecided {
+		return t.LongestDelay()
+	}
+	return t.MaxDelay
+}
+
+// LongestDelay returns the longest time for which any difference can stay unconfirmed without changing.
+func (t *Tracker) LongestDelay() time.Duration { return max(t.MaxDelay, maxISRDelay) }
+
+// OpenItems returns the items that the next observation must cover, and whether a difference on each is confirmed.
+// These include the items of copies that could not be read since.
+func (t *Tracker) OpenItems() map[Item]bool {
+	items := map[Item]bool{}
+	for key, tracked := range t.open {
+		items[key.item] = items[key.item] || tracked.isConfirmed
+	}
+	return items
+}

@@ -1,0 +1,52 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+)
+
+// differencesTable returns the table of differences between the copies of Kafka's metadata, and the sentences below it.
+func differencesTable(differences []kafkameta.Difference) (table *Table, notes []string) {
+	rows := kafkameta.NewTable(differences)
+	table = NewTable(rows.Heads...)
+	for _, row := range rows.Rows {
+		table.Row(row...)
+	}
+	if rows.Omitted > 0 {
+		notes = append(notes, fmt.Sprintf("The table leaves out %s of the same kinds.", english.Count(rows.Omitted, "more difference")))
+	}
+	for _, reason := range kafkameta.Reasons(differences) {
+		notes = append(notes, english.Capitalized(reason)+".")
+	}
+	var remedies []string
+	for _, remedy := range kafkameta.Remedies(differences) {
+		remedies = append(remedies, "Usual remedy: "+remedy)
+	}
+	return table, slices.Concat(notes, remedies)
+}
+
+// differences writes that table for a terminal, after an empty line. It writes nothing if there are no differences.
+func (p *printer) differences(differences []kafkameta.Difference) {
+	if len(differences) == 0 {
+		return
+	}
+	table, notes := differencesTable(differences)
+	p.WriteByte('\n')
+	p.table(table)
+	p.WriteByte('\n')
+	for _, note := range notes {
+		p.wrap("", 2, note)
+	}
+}
+
+// differences writes that table in Markdown.
+func (m *markdown) differences(differences []kafkameta.Difference) {
+	table, notes := differencesTable(differences)
+	m.table(table)
+	for _, note := range notes {
+		m.part(inline(note) + "\n\n")
+	}
+}
