@@ -1,0 +1,91 @@
+package migrationtest
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+)
+
+// proxy forwards TCP connections to one address, and can be blocked to imitate a network partition.
+type proxy struct {
+	listener net.Listener
+	target   string
+	workers  sync.WaitGroup
+
+	mu sync.Mutex
+	// open is done while the proxy is blocked. Each connection ends with the context under which it began.
+	open       context.Context
+	cancelOpen context.CancelFunc
+}
+
+func startProxy(target string) (*proxy, error) {
+	listener, err := net.Listen("tcp", loopbackAddress(0))
+	if err != nil {
+		return nil, err
+	}
+	p := &proxy{listener: listener, target: target}
+	p.open, p.cancelOpen = context.WithCancel(context.Background())
+	p.workers.Go(p.accept)
+	return p, nil
+}
+
+func (p *proxy) address() string { return p.listener.Addr().String() }
+
+// block closes all connections, and closes new ones at once until unblock is called.
+func (p *proxy) block() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cancelOpen()
+}
+
+func (p *proxy) unblock() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.open.Err() != nil {
+		p.open, p.cancelOpen = context.WithCancel(context.Background())
+	}
+}
+
+func (p *proxy) close() {
+	p.listener.Close()
+	p.block()
+	p.workers.Wait()
+}
+
+func (p *proxy) accept() {
+	for {
+		client, err := p.listener.Accept()
+		if err != nil {
+			return
+		}
+		p.mu.Lock()
+		open := p.open
+		p.mu.Unlock()
+		p.workers.Go(func() { p.forward(open, client) })
+	}
+}
+
+// forward copies in both directions until either side closes or ctx ends. It reports no errors: the
+// client sees a closed connection, as it would without a proxy.
+func (p *proxy) forward(ctx context.Context, client net.Conn) {
+	defer client.Close()
+	var dialer net.Dialer
+	server, err := dialer.DialContext(ctx, "tcp", p.target)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+
+	ended := make(chan error, 2)
+	copyBytes := func(to, from net.Conn) {
+		_, err := io.Copy(to, from)
+		ended <- err
+	}
+	p.workers.Go(func() { copyBytes(server, client) })
+	p.workers.Go(func() { copyBytes(client, server) })
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	}
+}
