@@ -1,6 +1,6 @@
 ##@ Real servers and containers
 
-test-containers test-kafka-short: export CGO_ENABLED = 0
+test-containers test-kafka-short test-migration bench-watch: export CGO_ENABLED = 0
 
 # Tests of Redis and NATS are skipped on distributions without them.
 servers: build ## get the servers that make test uses
@@ -24,6 +24,15 @@ kafka-images: kafka ## build those of Kafka
 test-kafka: kafka ## real Kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
 	STALEMATE_KAFKA=1 $(GO) test -count 1 -run KafkaOnRealServers ./cmd/stalemate
+
+# MIGRATION_TIME is how long each test for false alarms keeps its cluster busy.
+MIGRATION_TIME ?= 1m
+test-migration: kafka ## watch kafka beside a real migration to KRaft: 15 minutes; ONLY=Logins does a part
+	STALEMATE_MIGRATION=1 STALEMATE_MIGRATION_TIME=$(MIGRATION_TIME) $(GO) test -vet=off -count 1 -timeout 90m -v -run '$(ONLY)' ./cmd/internal/migrationtest
+
+bench-watch: build ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper
+	$(GET) java,zookeeper
+	$(GO) test -vet=off -run '^$$' -bench WatchOnce -benchtime 1x ./cmd/internal/kafkacompare
 
 test-kafka-short: kafka ## one failover of real Kafka: half a minute
 	STALEMATE_KAFKA=1 $(GO) test -vet=off -count 1 -run KafkaOnRealServersFailsOverOnce ./cmd/stalemate

@@ -8,6 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
+const remedyPrefix = "Usual remedy: "
+
 // differencesTable returns the table of differences between the copies of Kafka's metadata, and the sentences below it.
 func differencesTable(differences []kafkameta.Difference) (table *Table, notes []string) {
 	rows := kafkameta.NewTable(differences)
@@ -23,7 +25,7 @@ func differencesTable(differences []kafkameta.Difference) (table *Table, notes [
 	}
 	var remedies []string
 	for _, remedy := range kafkameta.Remedies(differences) {
-		remedies = append(remedies, "Usual remedy: "+remedy)
+		remedies = append(remedies, remedyPrefix+remedy)
 	}
 	return table, slices.Concat(notes, remedies)
 }

@@ -62,6 +62,9 @@ const (
 // flagRare is the annotation of one of the commonFlags in a command where it is seldom used.
 const flagRare = "rare"
 
+// flagCommon is the annotation of a flag that is common in one command, although it is not among the commonFlags.
+const flagCommon = "common"
+
 // inGroup puts flags under a heading of the help page. They are listed there in the order in
 // which they were defined.
 func inGroup(set *pflag.FlagSet, group systems.Group, names ...string) {
@@ -110,11 +113,13 @@ func flagSections(c *cobra.Command) string {
 	case len(flags) <= manyFlags || c.Flags().Changed(helpAll):
 		return groupedFlags(c, flags)
 	}
-	var common []*pflag.Flag
+	var common, commonHere []*pflag.Flag
 	var others []string
 	for _, f := range flags {
 		if slices.Contains(commonFlags, f.Name) && annotation(f, flagRare) == "" {
 			common = append(common, f)
+		} else if annotation(f, flagCommon) != "" {
+			commonHere = append(commonHere, f)
 		} else {
 			others = append(others, "--"+f.Name)
 		}
@@ -123,7 +128,7 @@ func flagSections(c *cobra.Command) string {
 		return cmp.Compare(slices.Index(commonFlags, a.Name), slices.Index(commonFlags, b.Name))
 	})
 	slices.Sort(others)
-	return section("Common flags", flagLines(common)) +
+	return section("Common flags", flagLines(append(common, commonHere...))) +
 		section("Other flags, which --"+helpAll+" explains", []string{"  " + hanging(2, strings.Join(others, " "))})
 }
 

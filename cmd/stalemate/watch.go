@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/kafkacompare"
 	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/systems"
@@ -45,32 +46,44 @@ type watchFlags struct {
 	topics        string
 	commandConfig string
 	properties    []string
+	copies        copyFlags
 }
 
 func newWatchKafka() *cobra.Command {
 	f := watchFlags{}
 	c := &cobra.Command{
 		Use:   "kafka --addr HOST:PORT",
-		Short: "Watch whether the brokers of a Kafka cluster agree on who leads",
+		Short: "Watch whether Kafka's brokers, ZooKeeper and metadata log agree",
 		Long: `Ask each broker once a second who leads each partition. The watch reports brokers
 that are behind, that went back to an old leader, or that serve a partition that
 they no longer lead.
 
-It only reads, and needs permission to describe topics. It supports Kafka 2.1 to
-4.x, with ZooKeeper or KRaft.
+All brokers can agree and still be wrong. --zookeeper and --controllers compare
+them with ZooKeeper and with KRaft's metadata log: topics, ids, replicas, ISRs,
+leaders and brokers. During a migration from ZooKeeper to KRaft, give both. The
+watch then compares configs, ACLs and quotas too, and --once says what a
+rollback would lose or break.
+
+It only reads, and needs permission to describe topics. --controllers also needs
+ClusterAction on the cluster. It supports Kafka 2.1 to 4.x.
 
 ` + watchEnds + exitCodes(map[int]string{
-			exitHolds:     "the brokers agree; with --time, one may have been behind for less than --page-after",
-			exitViolated:  "the brokers disagree",
-			exitUndecided: "undecided", exitFailed: "no broker answered",
+			exitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
+			exitViolated:  "the copies disagree, or a migration has stalled or is unsafe to roll back",
+			exitUndecided: "undecided", exitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
 		}),
 		Example: `  stalemate watch kafka --addr broker1:9092
   stalemate watch kafka --addr broker1:9092 --once
+  stalemate watch kafka --addr broker1:9092 --once --zookeeper zk1:2181/kafka
+  stalemate watch kafka --addr broker1:9092 --once --controllers c1:9093,c2:9093
   stalemate watch kafka --addr broker1:9092 --time 10m --listen :9404
   stalemate watch kafka --addr broker1:9092 --notify ./page.sh --store store
   stalemate watch kafka --addr broker1:9093 --command-config client.properties`,
 		Args: arguments(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error { return f.watch(c) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			err := f.watch(c)
+			return errors.Join(err, reportFailure(c, err))
+		},
 	}
 	fs := c.Flags()
 	fs.StringSliceVar(&f.options.Bootstrap, "addr", nil, "host:port of one or more brokers, separated by commas")
@@ -86,11 +99,16 @@ It only reads, and needs permission to describe topics. It supports Kafka 2.1 to
 	fs.StringVar(&f.commandConfig, "command-config", "", "`file` with the client's settings, as for Kafka's own tools")
 	fs.StringArrayVarP(&f.properties, "property", "X", nil, "client setting as `key=value`, as for kcat; repeatable")
 	fs.DurationVar(&f.options.Interval, "interval", time.Second, "time between two requests to a broker")
-	fs.DurationVar(&f.options.PageAfter, "page-after", 45*time.Second, "how long a broker may be behind before an alarm is raised")
+	fs.DurationVar(&f.options.PageAfter, "page-after", 45*time.Second, "how long a broker or another copy may be behind before an alarm is raised")
 	fs.StringVar(&f.topics, "topics", "", "watch only the topics that match this `regexp`")
 	inGroup(fs, systems.GroupConnection, "addr", "command-config", "property")
 	inGroup(fs, groupWatch, "interval", "page-after", "topics")
 	f.bind(c)
+	f.bindReports(c)
+	f.copies.bind(c)
+	for _, name := range []string{"once", "all-metadata", "zookeeper", "controllers", "page-after", "topics", "listen", "notify"} {
+		annotate(fs.Lookup(name), flagCommon, "true")
+	}
 	_ = c.MarkFlagRequired("addr")
 	return c
 }
@@ -107,6 +125,8 @@ type kafkaWatcher struct {
 	alarms   watch.Alarms
 	rounds   int
 	last     *watch.State
+	// copies compares all metadata beside the rounds. It is nil unless a flag asks for that.
+	copies *copyWatch
 }
 
 func (f *watchFlags) watch(c *cobra.Command) (err error) {
@@ -114,8 +134,16 @@ func (f *watchFlags) watch(c *cobra.Command) (err error) {
 	if f.store != "" {
 		f.options.Heard = func(r watch.Round) { w.evidence.Heard(r) }
 	}
-	if w.brokers, err = f.open(c); err != nil {
-		return err
+	comparison, err := f.check(c)
+	if err != nil {
+		return &exitError{exitUsage, err}
+	}
+	if w.brokers, err = kafka.NewWatcher(c.Context(), f.options); err != nil {
+		return &exitError{exitFailed, err}
+	}
+	if comparison != nil {
+		w.copies = newCopyWatch(*comparison, w.brokers)
+		f.patient = true
 	}
 	w.evidence = experiment.NewKafkaEvidence(f.store, w.brokers, f.options.PageAfter)
 	return f.watchWith(c, w)
@@ -128,6 +156,9 @@ func (w *kafkaWatcher) run(ctx context.Context, next func(step) bool) {
 func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 	w.last = s
 	w.rounds++
+	if w.copies != nil {
+		w.copies.afterRound(ctx, s)
+	}
 	now := step{
 		lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending,
 		screen:  func(lasted time.Duration) string { return screen(w.brokers, s, lasted) },
@@ -144,12 +175,18 @@ func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 	for _, a := range changed {
 		now.tell(noticeOf(w.brokers.Cluster, a), folders)
 	}
+	if w.copies != nil {
+		w.copies.addTo(&now, s.At)
+	}
 	return now
 }
 
 func (w *kafkaWatcher) close(c *cobra.Command) {
 	if failed := w.evidence.Close(context.WithoutCancel(c.Context())); failed != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
+	}
+	if w.copies != nil {
+		w.copies.close()
 	}
 	_ = w.brokers.Close()
 }
@@ -159,12 +196,27 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(w.last.Brokers), w.last.Partitions)},
 		notChecked: []string{"the records in the partitions, and topics that this user may not describe"},
 	}
+	if w.copies != nil && w.copies.hasOtherCopy { // it notices topics that the user may not describe
+		v.notChecked = []string{"the records in the partitions"}
+	}
 	if w.flags.topics != "" {
 		v.notChecked = append(v.notChecked, "topics that do not match "+w.flags.topics)
 	}
 	v.wrong, v.open = w.story.Verdict()
 	if w.flags.once {
 		v.wrong, v.open = w.last.Verdict()
+	}
+	v.details.Cluster = w.brokers.Cluster
+	if w.copies != nil {
+		w.copies.addToVerdict(&v, !w.flags.once)
+	} else {
+		v.notChecked = append(v.notChecked, "replicas, ISRs and the brokers' addresses (--all-metadata)")
+	}
+	if w.flags.copies.zooKeeperConnect == "" && !w.brokers.KRaft {
+		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper), or with a migration's metadata log (--controllers)")
+	}
+	if w.flags.copies.controllers == nil && w.brokers.KRaft {
+		v.notChecked = append(v.notChecked, "whether the brokers agree with the metadata log (--controllers)")
 	}
 	return v
 }
@@ -184,24 +236,23 @@ func noticeOf(cluster string, a watch.Alarm) notify.Notice {
 	return x
 }
 
-// open checks the flags and finds the brokers.
-func (f *watchFlags) open(c *cobra.Command) (_ *kafka.Watcher, err error) {
+// check completes the options from the flags. It returns the options for comparing all metadata, or nil.
+func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error) {
 	if f.options.Interval <= 0 || f.options.PageAfter <= 0 {
-		return nil, &exitError{exitUsage, errors.New("--interval and --page-after must be positive")}
+		return nil, errors.New("--interval and --page-after must be positive")
 	}
 	if f.topics != "" {
 		if f.options.Topics, err = regexp.Compile(f.topics); err != nil {
-			return nil, &exitError{exitUsage, fmt.Errorf("--topics: %w", err)}
+			return nil, fmt.Errorf("--topics: %w", err)
 		}
 	}
 	if f.options.Access, err = kafka.ReadAccess(f.commandConfig, f.properties); err != nil {
-		return nil, &exitError{exitUsage, err}
+		return nil, err
 	}
-	w, err := kafka.NewWatcher(c.Context(), f.options)
-	if err != nil {
-		return nil, &exitError{exitFailed, err}
+	if err := f.checkReports(c); err != nil {
+		return nil, err
 	}
-	return w, nil
+	return f.copies.options(c, f.options)
 }
 
 // screen returns the text for a terminal.

@@ -33,6 +33,10 @@ func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
 	}
 	watch("PASS: ", exitHolds, "--once")
 	watch("brokers agree\nPASS: ", exitHolds, "--for=1s", "--listen=127.0.0.1:0")
+	watch("PASS: 3 brokers agree on topics, ", exitHolds, "--once", "--all-metadata")
+	watch("not checked: replicas, ISRs and the brokers' addresses (--all-metadata)", exitHolds, "--once")
+	watch(`"answer": "holds"`, exitHolds, "--once", "--json")
+	watch("UNDECIDED: the metadata log was not compared", exitUndecided, "--time=1s", "--controllers=1@127.0.0.1:1")
 	if err := cluster.Kill(t.Context(), "b3"); err != nil {
 		t.Fatal(err)
 	}
@@ -53,6 +57,13 @@ func TestWatchesThatAreRefused(t *testing.T) {
 		{"no regular expression", []string{"--bootstrap=127.0.0.1:1", "--topics=("}, exitUsage, "--topics"},
 		{"a setting without a value", []string{"--bootstrap=127.0.0.1:1", "-X", "security.protocol"}, exitUsage, "key=value"},
 		{"no file", []string{"--bootstrap=127.0.0.1:1", "--command-config=missing"}, exitUsage, "missing"},
+		{"a result without an end", []string{"--addr=127.0.0.1:1", "--json"}, exitUsage, "need --once or --time"},
+		{"a format for histories", []string{"--addr=127.0.0.1:1", "--once", "--report=svg=x"}, exitUsage, "expected html, json, junit or markdown"},
+		{"an unset variable for ZooKeeper", []string{"--addr=127.0.0.1:1", "--zookeeper="}, exitUsage, "--zookeeper"},
+		{"an unset variable for controllers", []string{"--addr=127.0.0.1:1", "--controllers="}, exitUsage, "--controllers"},
+		{"a controller without a port", []string{"--addr=127.0.0.1:1", "--controllers=localhost"}, exitUsage, "expected host:port"},
+		{"a login for ZooKeeper without it", []string{"--addr=127.0.0.1:1", "--user=alice"}, exitUsage, "--zookeeper"},
+		{"no rate", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--compare-rate=0"}, exitUsage, "at least 1"},
 		{"nobody there", []string{"--bootstrap=127.0.0.1:1", "--once"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
 	} {
 		out, code := stalemate(t, "", append([]string{"watch", "kafka"}, test.args...)...)

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +23,7 @@ type watching struct {
 	store  string
 	once   bool
 	length time.Duration
+	json   bool
 	// patient makes --once wait for an answer, however long that takes.
 	patient bool
 }
@@ -36,6 +36,10 @@ type step struct {
 	ready   bool            // --once can answer now
 	screen  func(lasted time.Duration) string
 	metrics func(io.Writer) error
+	// waiting says why --once has no answer yet, if that will take a while.
+	waiting string
+	// err ends the watch without a verdict.
+	err error
 }
 
 // tell adds a notice, and says where its alarm is recorded, if it is in one of the folders.
@@ -100,7 +104,7 @@ func (f *watching) watchWith(c *cobra.Command, w watcher) error {
 	if err != nil || !f.ends() {
 		return err
 	}
-	return w.verdict().conclude(c)
+	return f.conclude(c, w.verdict())
 }
 
 // follow shows each step of a watcher until a flag or the user ends it. If it was interrupted
@@ -117,16 +121,28 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 		defer stop()
 	}
 	out, began := newProgress(c.OutOrStdout()), time.Now()
+	if f.json { // the standard output is for the result alone
+		out = newProgress(c.ErrOrStderr())
+	}
 	say := func(line string) { out.above(time.Now().Format(time.TimeOnly) + " " + line) }
 	notifier, err := notify.New(f.notify, say)
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
+	var failed error
+	saidWaiting := false
 	w.run(ctx, func(s step) bool {
+		if failed = s.err; failed != nil {
+			return true
+		}
 		s.at = time.Now()
 		latest.Store(&s)
 		lasted := time.Since(began)
 		if f.once {
+			if s.waiting != "" && !saidWaiting {
+				fmt.Fprintln(c.ErrOrStderr(), s.waiting)
+				saidWaiting = true
+			}
 			return s.ready || (lasted >= onceAtMost && !f.patient)
 		}
 		for _, line := range s.lines {
@@ -142,36 +158,11 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 	})
 	out.end()
 	notifier.Close()
+	if failed != nil {
+		return &exitError{exitFailed, failed}
+	}
 	if f.ends() && latest.Load() == nil {
 		return &exitError{exitUndecided, errors.New("interrupted before there was a verdict")}
-	}
-	return nil
-}
-
-// watchVerdict is the result of a watch that ends by itself.
-type watchVerdict struct{ holds, wrong, open, notChecked []string }
-
-// conclude prints what is wrong, else what is unknown, else what holds, and then what the watch could not
-// see. It returns the exit code as an error.
-func (v watchVerdict) conclude(c *cobra.Command) error {
-	if c.Context().Err() != nil {
-		v.open = append(v.open, "interrupted before the time was over")
-	}
-	code, result, why := exitHolds, "PASS", []string{strings.Join(v.holds, "; ")}
-	switch {
-	case len(v.wrong) > 0:
-		code, result, why = exitViolated, "FAIL", v.wrong
-	case len(v.open) > 0:
-		code, result, why = exitUndecided, "UNDECIDED", v.open
-	}
-	for _, text := range why {
-		fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", result, text)
-	}
-	for _, text := range v.notChecked {
-		fmt.Fprintln(c.OutOrStdout(), "not checked:", text)
-	}
-	if code != exitHolds {
-		return &exitError{code: code}
 	}
 	return nil
 }

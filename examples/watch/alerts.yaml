@@ -32,6 +32,29 @@ groups:
           summary: Broker {{ $labels.broker }} lists other topics than most brokers
           description: It missed that a topic was created or deleted. Restart the broker.
 
+      # The next three need --all-metadata, --zookeeper or --controllers. The watch has already waited for --page-after.
+      - alert: KafkaMetadataDiffers
+        expr: stalemate_kafka_metadata_differences > 0
+        labels: {severity: page}
+        annotations:
+          summary: The copies of Kafka's metadata differ on {{ $value }} items of the kind {{ $labels.field }}
+          description: Run the same watch with --once to see the differences and the usual remedy.
+
+      - alert: KafkaMigrationHazard
+        expr: stalemate_kafka_migration_hazard > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: The migration to KRaft is unsafe ({{ $labels.kind }})
+          description: Do not roll back yet. Run the same watch with --once to see what a rollback would lose or break.
+
+      - alert: KafkaMetadataNotCompared
+        expr: stalemate_kafka_metadata_comparison_complete == 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: stalemate cannot read ZooKeeper or the metadata log in full
+          description: The output of the watch says why. Check the network and its permissions.
+
       - alert: KafkaWatchBlind
         expr: stalemate_kafka_topics_visible == 0 or sum by (cluster) (stalemate_kafka_broker_up) < 2
         for: 1m

@@ -69,6 +69,15 @@ func (d *Difference) classify() {
 	}
 }
 
+// ValueIn returns the value of one copy, or "" if it has none.
+func (d *Difference) ValueIn(source Source) string {
+	position := slices.IndexFunc(d.Cells, func(c Cell) bool { return c.Source == source })
+	if position < 0 {
+		return ""
+	}
+	return d.Cells[position].Value
+}
+
 // MarshalJSON returns the difference as results and notifications have it.
 func (d Difference) MarshalJSON() ([]byte, error) {
 	x := struct {

@@ -1,14 +1,15 @@
 package kafkameta
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // Log builds a copy from the records of the metadata log, and remembers the values that each record replaced. Call
 // Advance before the changes of each record. A record about a topic that the log does not have is ignored.
 type Log struct {
 	copy       Copy
 	topicNames map[string]string // by topic id
-	// newestTopic is the topic that the last records have created. Its first partitions replace nothing.
-	newestTopic *Topic
 }
 
 // NewLog returns an empty log.
@@ -33,7 +34,6 @@ func (l *Log) Advance(offset int64) { l.copy.NextOffset = offset + 1 }
 func (l *Log) EndSnapshot(nextOffset int64) {
 	l.copy.NextOffset = nextOffset
 	l.copy.history = newHistory(nextOffset)
-	l.newestTopic = nil
 }
 
 // remember keeps the present value of an item that is about to change.
@@ -48,8 +48,7 @@ func (l *Log) remember(item Item) {
 // CreateTopic adds a topic without partitions.
 func (l *Log) CreateTopic(name, id string) {
 	l.remember(Item{Field: FieldTopic, Topic: name})
-	l.newestTopic = &Topic{ID: id}
-	l.copy.Topics[name] = l.newestTopic
+	l.copy.Topics[name] = &Topic{ID: id}
 	l.topicNames[id] = name
 }
 
@@ -74,7 +73,7 @@ func (l *Log) SetPartition(topicID string, p Partition) {
 		return
 	}
 	old := topic.Partition(p.Index)
-	if old == nil && topic != l.newestTopic {
+	if old == nil {
 		l.remember(Item{Field: FieldPartitionCount, Topic: name})
 	}
 	for _, field := range partitionFields {
@@ -85,9 +84,6 @@ func (l *Log) SetPartition(topicID string, p Partition) {
 	topic.SetPartition(p)
 	topic.PartitionCount = len(topic.Partitions)
 }
-
-// EndBatch says that a batch of records has ended. Partitions that are added after it enlarge their topic.
-func (l *Log) EndBatch() { l.newestTopic = nil }
 
 // ChangePartition applies a change. Whatever the change leaves unknown stays as it is. As in Kafka, a change that
 // names a leader begins a new leader epoch, even if the leader stays the same.
@@ -142,4 +138,12 @@ func (l *Log) SetSetting(item Item, value string) {
 func (l *Log) RemoveSetting(item Item) {
 	l.remember(item)
 	delete(l.copy.Settings, item)
+}
+
+// PartitionChangedSince reports whether a record at or after an offset may have changed a partition.
+func (l *Log) PartitionChangedSince(topic string, index int32, offset int64) bool {
+	past := l.copy.history
+	return offset < past.start || slices.ContainsFunc(partitionFields, func(field Field) bool {
+		return past.changedSince(Item{Field: field, Topic: topic, Number: index}, offset)
+	})
 }

@@ -58,11 +58,13 @@ func NewTable(differences []Difference) Table {
 	return table
 }
 
-// bySeriousness returns the differences sorted by class, and then by item.
+// CompareDifferences orders differences by class, the most serious first, and then by item.
+func CompareDifferences(a, b Difference) int {
+	return cmp.Or(compareClasses(a.Class, b.Class), compareItems(a.Item, b.Item))
+}
+
 func bySeriousness(differences []Difference) []Difference {
-	return slices.SortedFunc(slices.Values(differences), func(a, b Difference) int {
-		return cmp.Or(compareClasses(a.Class, b.Class), compareItems(a.Item, b.Item))
-	})
+	return slices.SortedFunc(slices.Values(differences), CompareDifferences)
 }
 
 // groupEqual puts differences together whose rows would differ only in the subject of the item.
@@ -110,7 +112,7 @@ func columnsOf(groups [][]Difference) (columns []column) {
 	for _, source := range sources {
 		var values []string
 		for _, group := range groups {
-			values = append(values, group[0].valueIn(source))
+			values = append(values, cmp.Or(group[0].ValueIn(source), noValue))
 		}
 		same := slices.IndexFunc(columns, func(c column) bool { return c.sources[0].Kind == source.Kind && slices.Equal(c.values, values) })
 		if len(sources) > maxCopyColumns && same >= 0 {
@@ -125,12 +127,4 @@ func columnsOf(groups [][]Difference) (columns []column) {
 // compareSources sorts shorter names first, so that broker 2 comes before broker 10.
 func compareSources(a, b Source) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(len(a.Name), len(b.Name)), strings.Compare(a.Name, b.Name))
-}
-
-func (d *Difference) valueIn(source Source) string {
-	position := slices.IndexFunc(d.Cells, func(c Cell) bool { return c.Source == source })
-	if position < 0 {
-		return noValue
-	}
-	return d.Cells[position].Value
 }

@@ -10,9 +10,9 @@ const (
 	// divergence needs only one repetition.
 	minSightings      = 3
 	minProofSightings = 2
-	// maxISRDelay is how long a leader may take to tell the controller of an ISR that it wrote to ZooKeeper: a minute, and
+	// MaxISRDelay is how long a leader may take to tell the controller of an ISR that it wrote to ZooKeeper: a minute, and
 	// the period of the check.
-	maxISRDelay = 65 * time.Second
+	MaxISRDelay = 65 * time.Second
 )
 
 // Tracker follows differences from one observation to the next. Each observation must cover the items that differed
@@ -114,13 +114,10 @@ func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation
 
 func (t *Tracker) maxDelayOf(d *Difference) time.Duration {
 	if d.Item.Field == FieldISR && d.Reference.Kind == ZooKeeper && d.Class == Undecided {
-		return t.LongestDelay()
+		return max(t.MaxDelay, MaxISRDelay)
 	}
 	return t.MaxDelay
 }
-
-// LongestDelay returns the longest time for which any difference can stay unconfirmed without changing.
-func (t *Tracker) LongestDelay() time.Duration { return max(t.MaxDelay, maxISRDelay) }
 
 // OpenItems returns the items that the next observation must cover, and whether a difference on each is confirmed.
 // These include the items of copies that could not be read since.

@@ -105,12 +105,17 @@ func (a *Access) hasCertificate() bool { return a.tls != nil && len(a.tls.Certif
 // explain returns a systems.DeniedError in place of the error of a first request to a listener, if the
 // client's settings are its cause.
 func (a *Access) explain(ctx context.Context, address string, err error) error {
+	return a.explainFailure(ctx, address, err, false)
+}
+
+// explainFailure is like explain. If allowController is set, the listener may belong to a controller.
+func (a *Access) explainFailure(ctx context.Context, address string, err error, allowController bool) error {
 	failed, _ := errors.AsType[*net.OpError](err)
 	if a == nil || ctx.Err() != nil || errors.Is(err, protocol.ErrTimeout) || (failed != nil && failed.Op == "dial") {
 		return err
 	}
 	r, unknown := a.requirementsAt(ctx, address)
-	if unknown == nil && r.controller {
+	if unknown == nil && r.controller && !allowController {
 		return errController
 	}
 	denied := explainCertificate(err)

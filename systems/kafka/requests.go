@@ -313,6 +313,10 @@ func (b *broker) applied(ctx context.Context) (protocol.Message, error) {
 
 // versions asks which requests a broker supports.
 func (b *broker) versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
+	return requestVersions(ctx, b)
+}
+
+func requestVersions(ctx context.Context, b kmsg.Requestor) (*kmsg.ApiVersionsResponse, error) {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, "stalemate", "1"
 	r, err := q.RequestWith(ctx, b)

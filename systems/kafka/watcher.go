@@ -187,6 +187,19 @@ func (w *Watcher) know(id int32, address string) {
 	}
 }
 
+// Addresses returns the address of each broker that the watcher knows, or "" for a broker that did not answer in the
+// last round. While Run is running, call it only from the function that Run was given.
+func (w *Watcher) Addresses() map[int32]string {
+	addresses := map[int32]string{}
+	for id, b := range w.brokers {
+		addresses[id] = ""
+		if b.silence == "" {
+			addresses[id] = b.address
+		}
+	}
+	return addresses
+}
+
 // Run asks all brokers in rounds, until each returns true or ctx is over.
 func (w *Watcher) Run(ctx context.Context, each func(*watch.State) (done bool)) {
 	for {

@@ -1,0 +1,158 @@
+package kafkacompare
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/notify"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+)
+
+const (
+	// unknownKey is the key of the alarm that a copy could not be compared for too long.
+	unknownKey = "metadata-state"
+	// maxNotifiedDifferences limits the details of a notice, and maxKeptDifferences what a long watch keeps for its verdict.
+	maxNotifiedDifferences = 20
+	maxKeptDifferences     = 10_000
+)
+
+// Changes are the lines to print and the notices to send. The notices lack their system, cluster and time.
+type Changes struct {
+	Lines   []string
+	Notices []notify.Notice
+}
+
+// alarms follows a watch from status to status. There is one alarm for all differences of a field, and one for each kind
+// of hazard.
+type alarms struct {
+	maxDelay time.Duration
+	previous *status
+	// open has the text with which each open alarm ends, by its key.
+	open map[string]string
+	// knownAt is the last time at which nothing kept a copy from being compared.
+	knownAt time.Duration
+
+	// These are all that has raised an alarm so far, each as it was last seen.
+	differences map[kafkameta.Item]kafkameta.Difference
+	hazards     map[HazardKind]Hazard
+	longGap     string
+}
+
+func newAlarms(maxDelay time.Duration) alarms {
+	return alarms{maxDelay: maxDelay, open: map[string]string{}, differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{}}
+}
+
+// gaps returns what keeps the comparison from being complete, apart from brokers that do not answer.
+func (s *status) gaps() (texts []string) {
+	for _, err := range slices.Concat(s.failures, s.hidden) {
+		texts = append(texts, err.Error())
+	}
+	return texts
+}
+
+func (s *status) confirmedDifferences() []kafkameta.Difference {
+	return slices.DeleteFunc(slices.Clone(s.differences), func(d kafkameta.Difference) bool { return !d.IsConfirmed })
+}
+
+func (a *alarms) next(s *status, changes *Changes) {
+	if a.previous == nil {
+		a.knownAt = s.at
+	}
+	a.describeChanges(s, changes)
+	stillOpen := map[string]bool{}
+	raise := func(n notify.Notice, ending string) {
+		stillOpen[n.Key] = true
+		if a.open[n.Key] == "" {
+			a.open[n.Key] = ending
+			changes.add(n)
+		}
+	}
+	byField := map[kafkameta.Field][]kafkameta.Difference{}
+	for _, d := range s.confirmedDifferences() {
+		byField[d.Item.Field] = append(byField[d.Item.Field], d)
+		_, isKept := a.differences[d.Item]
+		if isKept || len(a.differences) < maxKeptDifferences {
+			a.differences[d.Item] = d
+		}
+	}
+	for _, field := range kafkameta.Fields() {
+		if byField[field] != nil {
+			raise(noticeOfDifferences(field, byField[field]), "the copies agree again on "+field.Plural())
+		}
+	}
+	for item, isConfirmed := range s.openItems { // a copy that does not answer may be as wrong as before
+		if isConfirmed {
+			stillOpen[alarmKey(item.Field)] = true
+		}
+	}
+	for _, h := range s.hazards {
+		a.hazards[h.Kind] = h
+		raise(notify.Notice{Event: notify.Alarm, Key: string(h.Kind), Text: h.Text, Details: []Hazard{h}}, hazardEndings[h.Kind])
+	}
+	gaps := s.gaps()
+	if gaps == nil {
+		a.knownAt = s.at
+	} else if s.at-a.knownAt >= a.maxDelay {
+		a.longGap = fmt.Sprintf("for %s, %s", (s.at - a.knownAt).Round(time.Second), strings.Join(gaps, "; "))
+		raise(notify.Notice{Event: notify.Unknown, Key: unknownKey, Text: a.longGap}, "all copies are compared again")
+	}
+	for _, key := range slices.Sorted(maps.Keys(a.open)) {
+		if !stillOpen[key] {
+			changes.add(notify.Notice{Event: notify.Resolved, Key: key, Text: a.open[key]})
+			delete(a.open, key)
+		}
+	}
+	a.previous = s
+}
+
+var hazardEndings = map[HazardKind]string{
+	MigrationStalled:     "the migration is no longer stalled",
+	MigrationLeftover:    "/migration is no longer left over",
+	ControllerEpochAhead: "the controller epochs are safe again",
+}
+
+func alarmKey(field kafkameta.Field) string { return "metadata-" + string(field) }
+
+func noticeOfDifferences(field kafkameta.Field, differences []kafkameta.Difference) notify.Notice {
+	return notify.Notice{
+		Event: notify.Alarm, Key: alarmKey(field), Text: strings.Join(kafkameta.Summaries(differences), "; "),
+		Proof:   fmt.Sprintf("%s: %s", differences[0].Item, differences[0].Values()),
+		Details: differences[:min(len(differences), maxNotifiedDifferences)],
+	}
+}
+
+// add adds a notice with its line. The cause of an unknown state has had a line since it began.
+func (c *Changes) add(n notify.Notice) {
+	c.Notices = append(c.Notices, n)
+	switch {
+	case n.Event == notify.Resolved:
+		c.Lines = append(c.Lines, n.Text)
+	case n.Event == notify.Alarm && n.Proof != "":
+		c.Lines = append(c.Lines, fmt.Sprintf("ALARM: %s (%s)", n.Text, n.Proof))
+	case n.Event == notify.Alarm:
+		c.Lines = append(c.Lines, "ALARM: "+n.Text)
+	}
+}
+
+// describeChanges adds lines for what raises no alarm: a new phase, and copies that cannot be compared.
+func (a *alarms) describeChanges(s *status, changes *Changes) {
+	before := a.previous
+	if before == nil {
+		before = &status{}
+	}
+	if s.phase != before.phase && s.phase != PhaseUnknown {
+		changes.Lines = append(changes.Lines, fmt.Sprintf("phase: %s (%s)", s.phase, s.phase.Description()))
+	}
+	// The texts of errors change from pass to pass, so only their number is compared.
+	gaps := s.gaps()
+	if len(gaps) > len(before.gaps()) {
+		changes.Lines = append(changes.Lines, gaps...)
+	}
+	isFirstOrComplete := a.previous == nil || (gaps == nil && before.gaps() != nil)
+	if isFirstOrComplete && len(s.copies) > 1 && a.open[unknownKey] == "" {
+		changes.Lines = append(changes.Lines, "comparing the metadata of "+nameCopies(s.copies))
+	}
+}

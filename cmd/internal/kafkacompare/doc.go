@@ -1,0 +1,14 @@
+// Package kafkacompare reads the copies of a live Kafka cluster's metadata again and again, and has package kafkameta
+// compare them. It never writes.
+//
+// A pass reads ZooKeeper, then each broker, and then the metadata log. A full pass reads everything. Because that takes a
+// while on a large cluster, it finds differences that are already gone. So the passes that follow read only what
+// differed, until each difference has vanished or is confirmed.
+//
+//   - zookeeper.go, znodes.go and znode_settings.go read ZooKeeper.
+//   - log_fetch.go follows the metadata log, and log_records.go and log_settings.go decode it.
+//   - brokers.go asks the brokers.
+//   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
+//   - hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
+//   - watch.go schedules the passes, alarms.go reports what changes, and verdict.go how the watch ended.
+package kafkacompare

@@ -1,0 +1,151 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/kafkacompare"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/kafka"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
+
+// metadataRequestTimeout is generous, because one response may describe all partitions of a large cluster.
+const metadataRequestTimeout = 10 * time.Second
+
+// copyFlags say which copies of Kafka's metadata a watch compares, besides the leaders that the brokers name.
+type copyFlags struct {
+	allMetadata      bool
+	zooKeeperConnect string
+	zooKeeper        *zookeeper.System
+	znodeRate        float64
+	controllers      []string
+	controllerConfig string
+}
+
+func (f *copyFlags) bind(c *cobra.Command) {
+	fs := c.Flags()
+	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare topic ids, partition counts, replicas, ISRs and brokers' addresses among the brokers")
+	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at `host:port,…[/chroot]`, as in zookeeper.connect; implies --all-metadata")
+	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at `host:port,…`; implies --all-metadata")
+	fs.Float64Var(&f.znodeRate, "compare-rate", 5000, "maximum number of requests per second to ZooKeeper")
+	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
+	inGroup(fs, groupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
+	inGroup(fs, systems.GroupConnection, "controller-config")
+	usual(fs, "all-metadata", "zookeeper", "controllers")
+	onlyWith(fs, "--zookeeper", "", "compare-rate")
+	onlyWith(fs, "--controllers", "", "controller-config")
+
+	// These have the same names as in "watch zookeeper", which the advice in errors uses.
+	f.zooKeeper = zookeeper.NewSystem()
+	login := f.zooKeeper.Access.Settings()
+	for i := range login {
+		login[i].Usage = "for ZooKeeper: " + login[i].Usage
+		login[i].Beside = "zookeeper"
+	}
+	bindSettings(fs, nil, login)
+}
+
+// options checks the flags, and returns nil if they ask for no comparison. It leaves out the cluster's id.
+func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafkacompare.Options, error) {
+	// An empty value is usually a variable that a script forgot to set. A pass without that copy would mislead.
+	hasZooKeeper := c.Flags().Changed("zookeeper")
+	hasControllers := c.Flags().Changed("controllers")
+	if !f.allMetadata && !hasZooKeeper && !hasControllers {
+		return nil, nil
+	}
+	o := &kafkacompare.Options{
+		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate,
+		ConnectBroker: connectWith(brokers.Access),
+	}
+	var err error
+	if hasZooKeeper {
+		err = f.addZooKeeper(o)
+	}
+	if err == nil && hasControllers {
+		err = f.addControllers(o, brokers.Access)
+	}
+	return o, err
+}
+
+func connectWith(access *kafka.Access) func(address string) kafkacompare.Connection {
+	return func(address string) kafkacompare.Connection {
+		return kafka.NewReadConnection(address, access, metadataRequestTimeout)
+	}
+}
+
+// parseAddresses returns an error unless there is at least one address, and each has a host and a port.
+func parseAddresses(flag string, texts []string) (addresses []string, err error) {
+	for _, text := range texts {
+		address := strings.TrimSpace(text)
+		host, port, err := net.SplitHostPort(address)
+		if err != nil || host == "" || port == "" {
+			return nil, fmt.Errorf("--%s %q: expected host:port", flag, address)
+		}
+		addresses = append(addresses, address)
+	}
+	if addresses == nil {
+		return nil, fmt.Errorf("--%s: expected host:port, found nothing", flag)
+	}
+	return addresses, nil
+}
+
+func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
+	if !(f.znodeRate >= 1) {
+		return errors.New("--compare-rate must be at least 1")
+	}
+	hosts, chroot, _ := strings.Cut(f.zooKeeperConnect, "/")
+	o.Chroot = strings.TrimSuffix(path.Clean("/"+chroot), "/")
+	servers := strings.Split(hosts, ",")
+	for i, server := range servers {
+		if server != "" && !strings.Contains(server, ":") {
+			servers[i] += ":2181" // as in zookeeper.connect
+		}
+	}
+	f.zooKeeper.Addresses, err = parseAddresses("zookeeper", servers)
+	if err != nil {
+		return err
+	}
+	o.ConnectZooKeeper = f.connectZooKeeper
+	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
+}
+
+// connectZooKeeper returns a session with any server of the ensemble.
+func (f *copyFlags) connectZooKeeper(ctx context.Context) (kafkacompare.Session, error) {
+	ensemble, err := f.zooKeeper.Inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	session, err := ensemble.OpenAny(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return session, nil
+}
+
+func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access) (err error) {
+	addresses := slices.Clone(f.controllers)
+	for i, voter := range addresses {
+		addresses[i] = voter[strings.IndexByte(voter, '@')+1:] // controller.quorum.voters has ID@host:port
+	}
+	o.Controllers, err = parseAddresses("controllers", addresses)
+	if err != nil {
+		return err
+	}
+	if f.controllerConfig != "" {
+		access, err = kafka.ReadAccess(f.controllerConfig, nil)
+		if err != nil {
+			return fmt.Errorf("--controller-config, which is read like --command-config: %w", err)
+		}
+	}
+	o.ConnectController = connectWith(access)
+	return nil
+}

@@ -1,0 +1,42 @@
+package html
+
+import (
+	"bytes"
+	_ "embed"
+	"html/template"
+	"io"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+//go:embed assets/watch.tmpl
+var watchText string
+
+// watchPage is what watch.tmpl shows.
+type watchPage struct {
+	*reports.WatchResult
+	Style        template.CSS
+	Word         string
+	Heads, Notes []string
+	Rows         [][]string
+}
+
+// WriteWatch writes the result of a watch as one page, which has no script and loads nothing.
+func WriteWatch(w io.Writer, r *reports.WatchResult) error {
+	t, err := template.New("watch").Parse(watchText)
+	if err != nil {
+		return err
+	}
+	table, notes := r.Table()
+	page := watchPage{
+		WatchResult: r, Style: template.CSS(style), Word: reports.Result(r.Answer),
+		Heads: table.Rows()[0], Rows: table.Rows()[1:], Notes: notes,
+	}
+	var out bytes.Buffer
+	if err := t.Execute(&out, page); err != nil {
+		return err
+	}
+	_, err = io.WriteString(w, inert.Lines(out.String()))
+	return err
+}

@@ -1,0 +1,129 @@
+package reports
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/junit"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+)
+
+// WatchResult is the verdict of a watch that ended by itself. Its JSON is what "stalemate watch kafka --json" prints.
+type WatchResult struct {
+	Cluster  string         `json:"cluster"`
+	Answer   checker.Answer `json:"answer"`
+	ExitCode int            `json:"exit_code"`
+	// Reasons say what is wrong, else what is unknown, else what holds.
+	Reasons    []string `json:"reasons"`
+	NotChecked []string `json:"not_checked"`
+	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either.
+	Phase            string `json:"phase,omitempty"`
+	PhaseDescription string `json:"-"`
+	// Rollback completes the sentence "a rollback now …", once for each effect.
+	Rollback []string `json:"rollback,omitempty"`
+	// Hazards are states of ZooKeeper that break a migration or its rollback.
+	Hazards     []WatchHazard          `json:"hazards,omitempty"`
+	Differences []kafkameta.Difference `json:"differences,omitempty"`
+}
+
+// WatchHazard is a problem that is no difference between copies. Its text is also among the reasons.
+type WatchHazard struct {
+	Kind   string `json:"kind"`
+	Text   string `json:"text"`
+	Remedy string `json:"remedy"`
+}
+
+// Table returns the table of the differences, and the sentences that follow it. These end with the usual remedies.
+func (r *WatchResult) Table() (table *Table, notes []string) {
+	table, notes = differencesTable(r.Differences)
+	return table, append(notes, r.hazardRemedies()...)
+}
+
+func (r *WatchResult) hazardRemedies() (remedies []string) {
+	for _, hazard := range r.Hazards {
+		remedies = append(remedies, remedyPrefix+hazard.Remedy)
+	}
+	return remedies
+}
+
+// Context returns the lines with which a report ends: the phase, the effects of a rollback, and what was not checked.
+func (r *WatchResult) Context() (lines []string) {
+	if r.Phase != "" {
+		lines = append(lines, fmt.Sprintf("phase: %s (%s)", r.Phase, r.PhaseDescription))
+	}
+	for _, effect := range r.Rollback {
+		lines = append(lines, "a rollback now "+effect)
+	}
+	for _, text := range r.NotChecked {
+		lines = append(lines, "not checked: "+text)
+	}
+	return lines
+}
+
+// WatchText writes the result for a terminal. Reasons and context have one line each, so that scripts can search them.
+func WatchText(w io.Writer, r *WatchResult, o TextOptions) error {
+	p := newPrinter(o)
+	p.watchResult(r)
+	return p.flush(w)
+}
+
+func (p *printer) watchResult(r *WatchResult) {
+	for _, reason := range r.Reasons {
+		fmt.Fprintf(p, "%s: %s\n", Result(r.Answer), reason)
+	}
+	p.differences(r.Differences)
+	if len(r.Differences) == 0 && len(r.Hazards) > 0 {
+		p.WriteByte('\n')
+	}
+	for _, remedy := range r.hazardRemedies() {
+		p.wrap("", 2, remedy)
+	}
+	if len(r.Differences) > 0 || len(r.Hazards) > 0 {
+		p.WriteByte('\n')
+	}
+	for _, line := range r.Context() {
+		fmt.Fprintln(p, line)
+	}
+}
+
+// WatchMarkdown writes the result as a job summary.
+func WatchMarkdown(w io.Writer, r *WatchResult) error {
+	m := &markdown{room: MaxMarkdown - roomForEnd}
+	m.part(fmt.Sprintf("## %s: %s\n\n", Result(r.Answer), inline(r.Reasons[0])))
+	for _, reason := range r.Reasons[1:] {
+		m.part("Also: " + inline(reason) + "\n\n")
+	}
+	m.differences(r.Differences)
+	for _, remedy := range r.hazardRemedies() {
+		m.part(inline(remedy) + "\n\n")
+	}
+	m.part("- cluster: " + inline(r.Cluster) + "\n")
+	for _, line := range r.Context() {
+		m.part("- " + inline(line) + "\n")
+	}
+	return m.write(w, "parts", "The JSON report contains everything.")
+}
+
+// WatchJUnit writes the result as one test case. A result that is undecided is an error.
+func WatchJUnit(w io.Writer, r *WatchResult) error {
+	text := newPrinter(TextOptions{})
+	text.watchResult(r)
+	outcome := &junit.Result{Type: string(r.Answer), Message: clean(strings.Join(r.Reasons, "; ")), Text: text.String()}
+	testCase := junit.Case{Name: "the copies of the metadata agree", Class: "stalemate.watch.kafka"}
+	suite := junit.Suite{
+		Name:       "stalemate watch kafka",
+		Properties: junit.NewProperties([]junit.Property{{Name: "cluster", Value: r.Cluster}, {Name: "phase", Value: r.Phase}}),
+	}
+	switch r.Answer {
+	case checker.Holds:
+		suite.Out = text.String()
+	case checker.Violated:
+		testCase.Failure = outcome
+	case checker.Undecided:
+		testCase.Error = outcome
+	}
+	suite.Add(testCase)
+	return junit.Write(w, "stalemate", []junit.Suite{suite})
+}

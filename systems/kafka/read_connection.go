@@ -1,0 +1,67 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// ReadConnection reads metadata from one broker or controller, one request at a time. It refuses every request that
+// could change the cluster, so a mistake in its caller cannot harm production.
+type ReadConnection struct {
+	node    *broker
+	address string
+}
+
+// NewReadConnection returns a connection that is opened by its first request. access may be nil.
+func NewReadConnection(address string, access *Access, requestTimeout time.Duration) *ReadConnection {
+	name := protocol.ID(address)
+	requests := newRequests(map[protocol.ID]string{name: address}, access, watcherName)
+	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address}
+}
+
+// Request sends a request in the version that is set in it. If the client's settings are the cause of a failure, the
+// error is a systems.DeniedError.
+func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+	if !isReadOnly(request) {
+		return nil, fmt.Errorf("refused to send %s, because it could change the cluster", kmsg.NameForKey(request.Key()))
+	}
+	response, err := c.node.Request(ctx, request)
+	if errors.Is(err, protocol.ErrReset) { // brokers reset connections whose login has expired
+		response, err = c.node.Request(ctx, request)
+	}
+	if err != nil {
+		return nil, c.node.access.explainFailure(ctx, c.address, err, true)
+	}
+	return response, nil
+}
+
+// Versions returns the requests that the node supports, in which versions.
+func (c *ReadConnection) Versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
+	return requestVersions(ctx, c)
+}
+
+// Close ends the connection.
+func (c *ReadConnection) Close() error { return c.node.Close() }
+
+// isReadOnly reports whether a request changes nothing. A fetch with the id of a replica is not harmless: the leader
+// would count it as that replica's acknowledgement, and could commit records that no majority has.
+func isReadOnly(request kmsg.Request) bool {
+	switch r := request.(type) {
+	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest:
+		return true
+	case *kmsg.MetadataRequest:
+		// Before version 4, a request that names a topic may create it.
+		return !r.AllowAutoTopicCreation && (r.Version >= 4 || len(r.Topics) == 0)
+	case *kmsg.FetchRequest:
+		return r.ReplicaID == -1 && r.ReplicaState.ID == -1
+	case *kmsg.FetchSnapshotRequest:
+		return r.ReplicaID == -1
+	}
+	return false
+}
