@@ -21,6 +21,8 @@ const (
 	consumerByteRate = "consumer_byte_rate"
 	// batchClientID has exactly one quota, a producerByteRate.
 	batchClientID = "batch"
+
+	ordersPartitionCount = 3
 )
 
 // newKafkaClient returns a client that is closed when the test ends. It logs in only if the cluster is secure.
@@ -30,6 +32,8 @@ func (c *cluster) newKafkaClient(u user, addresses ...string) *kgo.Client {
 		kgo.SeedBrokers(addresses...),
 		// The admin client caches metadata for this long, and the default would hide recent changes.
 		kgo.MetadataMinAge(100 * time.Millisecond),
+		// A controller logs an error for each periodic request for metadata, which it does not serve.
+		kgo.MetadataMaxAge(time.Hour),
 	}
 	if c.options.Secure {
 		login := plain.Auth{User: u.name, Pass: u.password}
@@ -45,7 +49,7 @@ func (c *cluster) newKafkaClient(u user, addresses ...string) *kgo.Client {
 // and the quota of batchClientID.
 func (c *cluster) createInitialMetadata() {
 	c.t.Helper()
-	c.createTopic("orders", 3, map[string]*string{"retention.ms": new("86400000")})
+	c.createTopic("orders", ordersPartitionCount, map[string]*string{"retention.ms": new("86400000")})
 	c.createTopic("events", 2, nil)
 	c.createACLs(allow("alice", kadm.OpRead).Topics("orders"))
 	c.setQuota(clientIDEntity(batchClientID), producerByteRate, 1<<20)

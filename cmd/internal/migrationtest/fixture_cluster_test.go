@@ -1,6 +1,7 @@
 package migrationtest
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -49,8 +50,11 @@ type cluster struct {
 	dir string
 
 	zooKeeperServer *node
-	brokers         []*broker
-	controllers     []*controller
+	// zooKeeperPeerAddress is host:quorumPort:electionPort.
+	zooKeeperPeerAddress string
+
+	brokers     []*broker
+	controllers []*controller
 	// zooKeeperProxy carries the controllers' connections to ZooKeeper. Brokers connect directly.
 	zooKeeperProxy *proxy
 
@@ -101,19 +105,24 @@ func start(t *testing.T, o options) *cluster {
 // createNodes gives every node its folder and its ports, without starting it.
 func (c *cluster) createNodes() {
 	c.t.Helper()
-	const portsPerBroker = 2
-	ports, err := local.ReservePorts(1 + portsPerBroker*brokerCount + c.options.Controllers)
+	const (
+		zooKeeperPorts = 3
+		portsPerBroker = 2
+	)
+	ports, err := local.ReservePorts(zooKeeperPorts + portsPerBroker*brokerCount + c.options.Controllers)
 	c.must("reserve ports", err)
 	c.t.Cleanup(ports.Release)
 	ports.HandOver()
 	unusedPorts := ports.Numbers
-	nextAddress := func() string {
+	nextPort := func() int {
 		port := unusedPorts[0]
 		unusedPorts = unusedPorts[1:]
-		return loopbackAddress(port)
+		return port
 	}
+	nextAddress := func() string { return loopbackAddress(nextPort()) }
 
 	c.zooKeeperServer = c.newNode("zookeeper", nextAddress())
+	c.zooKeeperPeerAddress = fmt.Sprintf("%s:%d", nextAddress(), nextPort())
 	for id := int32(1); id <= brokerCount; id++ {
 		c.brokers = append(c.brokers, c.newBroker(id, nextAddress(), nextAddress()))
 	}

@@ -40,6 +40,13 @@ func (c *cluster) zooKeeperProperties() properties {
 		"admin.enableServer":     "false",
 		"4lw.commands.whitelist": "*",
 		"preAllocSize":           "4096", // in KiB; the default makes a kept folder 64 MiB larger
+
+		// ZooKeeper runs as a quorum of one. A standalone server of 3.8.4 accepts connections before it
+		// has loaded its data, and then neither answers nor closes them, so reconnecting clients hang.
+		"standaloneEnabled": "false",
+		"server.1":          c.zooKeeperPeerAddress,
+		"initLimit":         "30",
+		"syncLimit":         "15",
 	}
 }
 

@@ -70,10 +70,10 @@ func (c *cluster) rollBack() {
 			c.t.Fatalf("%s is a KRaft broker, but rollBack begins in the hybrid phase", b.name)
 		}
 	}
-	// A controller that cannot reach ZooKeeper does not end on SIGTERM. Its data is discarded anyway.
 	for _, member := range c.controllers {
-		c.killController(member.id)
+		c.stopController(member.id)
 	}
+	// A partition from leaveZooKeeperBehind may end only now, or the controllers would catch up.
 	c.zooKeeperProxy.unblock()
 	for _, path := range []string{"/controller", "/migration"} {
 		c.must("delete "+path, c.zooKeeper.Delete(c.znodePath(path), anyVersion))

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log"
 	"net"
+	"path/filepath"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -18,7 +19,8 @@ const anyVersion = -1
 // startZooKeeper starts ZooKeeper with the data that it had, and waits until it answers.
 func (c *cluster) startZooKeeper() {
 	c.t.Helper()
-	c.launch(c.zooKeeperServer, "org.apache.zookeeper.server.ZooKeeperServerMain", c.zooKeeperProperties())
+	c.writeFile(filepath.Join(c.zooKeeperServer.dataDir(), "myid"), "1\n")
+	c.launch(c.zooKeeperServer, "org.apache.zookeeper.server.quorum.QuorumPeerMain", c.zooKeeperProperties())
 	c.await("ZooKeeper to answer", func(context.Context) error {
 		_, _, err := c.zooKeeper.Exists("/")
 		return err
