@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -41,9 +42,12 @@ func (r *WatchResult) Table() (table *Table, notes []string) {
 	return table, append(notes, r.hazardRemedies()...)
 }
 
+// hazardRemedies leaves out the remedies that already follow the table.
 func (r *WatchResult) hazardRemedies() (remedies []string) {
 	for _, hazard := range r.Hazards {
-		remedies = append(remedies, remedyPrefix+hazard.Remedy)
+		if !slices.Contains(kafkameta.Remedies(r.Differences), hazard.Remedy) {
+			remedies = append(remedies, remedyPrefix+hazard.Remedy)
+		}
 	}
 	return remedies
 }

@@ -196,7 +196,8 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(w.last.Brokers), w.last.Partitions)},
 		notChecked: []string{"the records in the partitions, and topics that this user may not describe"},
 	}
-	if w.copies != nil && w.copies.hasOtherCopy { // it notices topics that the user may not describe
+	comparesOtherCopy := w.copies != nil && w.copies.hasOtherCopy
+	if comparesOtherCopy { // that copy reveals the topics that the user may not describe
 		v.notChecked = []string{"the records in the partitions"}
 	}
 	if w.flags.topics != "" {
@@ -212,11 +213,8 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 	} else {
 		v.notChecked = append(v.notChecked, "replicas, ISRs and the brokers' addresses (--all-metadata)")
 	}
-	if w.flags.copies.zooKeeperConnect == "" && !w.brokers.KRaft {
-		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper), or with a migration's metadata log (--controllers)")
-	}
-	if w.flags.copies.controllers == nil && w.brokers.KRaft {
-		v.notChecked = append(v.notChecked, "whether the brokers agree with the metadata log (--controllers)")
+	if !comparesOtherCopy {
+		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper) or with the metadata log (--controllers)")
 	}
 	return v
 }

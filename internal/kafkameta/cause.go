@@ -25,7 +25,7 @@ var causes = [...]struct {
 	olderEpoch:        {Lag, "the leader epoch is an older one"},
 	earlierInLog:      {Lag, "the log had this value earlier"},
 	behindInLog:       {Lag, "the copy lacks records of the metadata log"},
-	beforeLogStart:    {Undecided, "the log no longer reaches back to the offset that the copy has reached"},
+	beforeLogStart:    {Undecided, "the log has been replaced by a snapshot, so it no longer shows whether it once had this value"},
 	aheadOfAuthority:  {Undecided, "the leader epoch is newer than it should be, but the copy may only have been read later"},
 	orderUnknown:      {Undecided, "nothing shows which value is newer"},
 }
@@ -36,21 +36,21 @@ func (c *comparison) findCause(item Item, v, reference view) cause {
 	if item.Field == FieldLeader && hasEpochs && namesAnotherLeaderInSameEpoch(v, reference) {
 		return twoLeadersInEpoch
 	}
+	inLog := orderUnknown
 	if reference.Copy == c.Authority && reference.history != nil {
-		found, isKnown := c.findCauseInLog(item, v, reference.history)
-		if isKnown {
-			return found
-		}
+		inLog = c.findCauseInLog(item, v, reference.history)
 	}
 	switch {
+	case causes[inLog].class != Undecided:
+		return inLog
 	case hasEpochs && v.leaderEpoch() < reference.leaderEpoch():
 		return olderEpoch
 	case hasEpochs && v.leaderEpoch() > reference.leaderEpoch():
 		return aheadOfAuthority
-	case v.IsBehind && !reference.IsBehind:
+	case v.IsBehind && !reference.IsBehind && inLog != beforeLogStart:
 		return behindInLog
 	}
-	return orderUnknown
+	return inLog
 }
 
 // namesAnotherLeaderInSameEpoch needs the topic's id on both sides, because epochs start again at 0 when a topic is
@@ -62,20 +62,33 @@ func namesAnotherLeaderInSameEpoch(a, b view) bool {
 // findCauseInLog looks for a value in the log's past. A copy that has reached an offset may hold any value that the
 // item had from there on. For example, /migration says 10, and records 11 and 12 set a quota to 1 and then to 2.
 // ZooKeeper may then have the quota of offset 10, or 1, or 2, but not a quota that record 9 removed.
-func (c *comparison) findCauseInLog(item Item, v view, past *history) (found cause, isKnown bool) {
+func (c *comparison) findCauseInLog(item Item, v view, past *history) cause {
 	switch {
 	case past.hadSince(item, v.value, c.listener, v.NextOffset):
-		return earlierInLog, true
+		return earlierInLog
+	case v.NextOffset == 0 && c.offsetOfZooKeeper() < past.start:
+		// A broker without an offset is told of a change only after ZooKeeper has it, so it may be as far behind.
+		return beforeLogStart
 	case v.NextOffset == 0:
-		return 0, false
+		return orderUnknown
 	case item.Topic != "" && past.changedSince(Item{Field: FieldTopic, Topic: item.Topic}, v.NextOffset):
 		// The topic is being created or deleted, so the copy may have any part of the old topic or the new one.
-		return behindInLog, true
+		return behindInLog
 	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, v.NextOffset):
 		// ZooKeeper gets the assignment of a new partition before its state.
-		return behindInLog, true
+		return behindInLog
 	case v.NextOffset < past.start:
-		return beforeLogStart, true
+		return beforeLogStart
 	}
-	return neverInLog, true
+	return neverInLog
+}
+
+// offsetOfZooKeeper returns ZooKeeper's NextOffset, or 0 if ZooKeeper is not among the copies.
+func (c *comparison) offsetOfZooKeeper() int64 {
+	for _, held := range c.Copies {
+		if held.Kind == ZooKeeper {
+			return held.NextOffset
+		}
+	}
+	return 0
 }

@@ -24,6 +24,9 @@ type Source struct {
 	Name string
 }
 
+// LiveLog is the metadata log as a running cluster's active controller serves it.
+var LiveLog = Source{MetadataLog, "metadata log"}
+
 // MarshalText returns the name.
 func (s Source) MarshalText() ([]byte, error) { return []byte(s.Name), nil }
 

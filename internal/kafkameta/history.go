@@ -59,7 +59,8 @@ func (h *history) hadSince(item Item, text, listener string, offset int64) bool 
 			return false
 		}
 		if old.registration.Addresses != nil {
-			return old.registration.text(listener) == text
+			listed := old.registration.text(listener)
+			return listed == text || (listed == Exists && text != Missing) // without a listener, any address will do
 		}
 		return old.text == text
 	})

@@ -2,10 +2,12 @@ package kafkameta
 
 import "slices"
 
-// The usual remedies.
+// RemedyForZooKeeperInMigration applies whenever ZooKeeper does not follow the metadata log.
+const RemedyForZooKeeperInMigration = "Check that the KRaft controllers have a leader, and that it reaches ZooKeeper. Then restart it: " +
+	"its successor writes everything to ZooKeeper again. Do not roll back before ZooKeeper agrees with the log."
+
+// The other remedies.
 const (
-	remedyForZooKeeperInMigration = "Restart the active KRaft controller. Its successor writes everything to ZooKeeper again. " +
-		"Do not roll back before ZooKeeper agrees with the log."
 	remedyForMissingTopicID = "Write the brokers' id back into the field topic_id of /brokers/topics/TOPIC before the controller changes. " +
 		"The next controller would make a new id, and the brokers would refuse the topic. " +
 		"Admin tools older than Kafka 2.8 remove the id when they write to ZooKeeper."
@@ -45,7 +47,7 @@ func (d *Difference) remedy() string {
 	allBrokersDiffer := differs(Broker) && len(d.Differing) == brokers
 	switch {
 	case d.Reference.Kind == MetadataLog && differs(ZooKeeper):
-		return remedyForZooKeeperInMigration
+		return RemedyForZooKeeperInMigration
 	case lacksID:
 		return remedyForMissingTopicID
 	case d.Item.Field == FieldTopicID && d.Class != Lag:

@@ -8,7 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-const maxSourcesInText = 3
+const (
+	maxSourcesInText = 3
+	// minDurationInText leaves out how long a proof was seen. "For 1s" would suggest that the divergence is new.
+	minDurationInText = 3 * time.Second
+)
 
 func nameSources(sources []Source) string {
 	var names []string
@@ -80,20 +84,30 @@ func summarize(group []Difference) string {
 	if len(group) > 1 {
 		items += " and " + english.Count(len(group)-1, "more item")
 	}
-	relation := "has differed from"
+	verb := "differs from"
 	switch {
 	case first.Class == Lag && len(first.Differing) > 1:
-		relation = "have been behind"
+		verb = "are behind"
 	case first.Class == Lag:
-		relation = "has been behind"
+		verb = "is behind"
 	case len(first.Differing) > 1:
-		relation = "have differed from"
+		verb = "differ from"
 	}
-	duration := ""
-	if first.For >= time.Second {
-		duration = " for " + first.For.Round(time.Second).String()
+	sentence := fmt.Sprintf("%s %s %s on %s", nameSources(first.Differing), verb, first.Reference.nameInSentence(), items)
+	if first.For >= minDurationInText {
+		sentence += ", for at least " + first.For.Round(time.Second).String()
 	}
-	return fmt.Sprintf("%s: %s %s %s%s on %s", first.Class, nameSources(first.Differing), relation, first.Reference.Name, duration, items)
+	if first.Class == Divergent {
+		return "divergent: " + sentence
+	}
+	return sentence
+}
+
+func (s Source) nameInSentence() string {
+	if s == LiveLog {
+		return "the " + s.Name
+	}
+	return s.Name
 }
 
 // Reasons explains the classes of some differences, such as "lag: the leader epoch is an older one".

@@ -83,3 +83,23 @@ func TestOffsetsTellLagFromDivergenceAmongKRaftBrokers(t *testing.T) {
 		}
 	}
 }
+
+// A broker of the hybrid phase lacks a topic that is in the log's snapshot. It has no offset, so only ZooKeeper's offset
+// shows whether it should have been told.
+func TestABrokerWaitsForZooKeeperDuringAMigration(t *testing.T) {
+	for zooKeeperOffset, want := range map[int64]string{0: "topic orders: undecided, broker 1", 100: "topic orders: divergent, broker 1"} {
+		got, _ := firstConfirmed(func(int) Observation {
+			log := NewLog("log")
+			log.CreateTopic("orders", "id-1")
+			log.EndSnapshot(100)
+			o := Observation{Authority: log.Copy(), Copies: []*Copy{log.Copy(), {Source: Source{Broker, "broker 1"}, HasAllTopics: true}}}
+			if zooKeeperOffset > 0 {
+				o.Copies = append(o.Copies, &Copy{Source: Source{ZooKeeper, "ZooKeeper"}, NextOffset: zooKeeperOffset})
+			}
+			return o
+		})
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

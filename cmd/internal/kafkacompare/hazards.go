@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
 // HazardKind is the kind of a Hazard. Its text is also the key of its alarm.
@@ -153,9 +155,5 @@ func (d *stallDetector) hazard(r *reading) *Hazard {
 	if r.log != nil {
 		text += fmt.Sprintf(", while the log has reached %d", r.log.Copy().NextOffset-1)
 	}
-	return &Hazard{
-		Kind: MigrationStalled, Text: text,
-		Remedy: "Check that the KRaft controllers have a leader and that it reaches ZooKeeper. If so, restart it. " +
-			"Do not roll back before the offset in /migration grows again.",
-	}
+	return &Hazard{Kind: MigrationStalled, Text: text, Remedy: kafkameta.RemedyForZooKeeperInMigration}
 }

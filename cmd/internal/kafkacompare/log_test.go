@@ -99,9 +99,9 @@ func TestRecordedMigrations(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"hybrid":      "PASS: the metadata log, ZooKeeper and 3 brokers agree",
-		"quota":       `FAIL: divergent: ZooKeeper has differed from metadata log for 50s on the quota producer_byte_rate of client-id "batch"`,
-		"outage":      "FAIL: lag: broker 1, broker 2 and broker 3 have been behind",
-		"no-topic-id": "FAIL: divergent: broker 1, broker 2 and broker 3 have differed from ZooKeeper for 50s on the topic id of events",
+		"quota":       `FAIL: divergent: ZooKeeper differs from the metadata log on the quota producer_byte_rate of client-id "batch"`,
+		"outage":      "FAIL: broker 1, broker 2 and broker 3 are behind the metadata log",
+		"no-topic-id": "FAIL: divergent: broker 1, broker 2 and broker 3 differ from ZooKeeper on the topic id of events",
 		"epoch-ahead": "FAIL: unsafe controller epoch: events-0 has controller epoch 11 in ZooKeeper, but /controller_epoch is 6",
 	} {
 		inBubble(t, name, func(t *testing.T) {

@@ -54,7 +54,7 @@ type Session interface {
 
 var (
 	zooKeeperSource = kafkameta.Source{Kind: kafkameta.ZooKeeper, Name: "ZooKeeper"}
-	logSource       = kafkameta.Source{Kind: kafkameta.MetadataLog, Name: "metadata log"}
+	logSource       = kafkameta.LiveLog
 )
 
 // unusableError says that a copy cannot be compared until the user changes something, as with a wrong chroot. Other

@@ -149,8 +149,12 @@ func describeAgreement(s *status) (sentences []string) {
 func describeUnchecked(s *status, o Options) (texts []string) {
 	usesZooKeeper := s.phase != PhaseFinalized && s.phase != PhaseKRaft
 	switch {
-	case s.phase.writesToBoth() && (o.ConnectZooKeeper == nil || o.Controllers == nil):
-		texts = append(texts, "configs, ACLs and quotas, which need both --zookeeper and --controllers")
+	case s.phase.writesToBoth() && o.ConnectZooKeeper == nil:
+		texts = append(texts, "ZooKeeper, and so configs, ACLs and quotas (--zookeeper)")
+	case s.phase.writesToBoth() && o.Controllers == nil:
+		texts = append(texts, "the metadata log, and so configs, ACLs and quotas (--controllers)")
+	case s.phase.writesToBoth() && (!s.hasRead(zooKeeperSource) || !s.hasRead(logSource)):
+		texts = append(texts, "configs, ACLs and quotas")
 	case s.phase.writesToBoth():
 		texts = append(texts, "the values of passwords, SCRAM credentials, delegation tokens, producer ids, and the brokers' own configs, ACLs and quotas")
 	default:

@@ -24,7 +24,7 @@ func TestZooKeeperAgainstTheBrokers(t *testing.T) {
 		want   string
 	}{
 		{"healthy", func(*fakeCluster) {}, "PASS: ZooKeeper and 2 brokers agree on topics, topic ids, partition counts, leaders, replicas, ISRs and brokers (1 partition)"},
-		{"all brokers are wrong", setZnode(ordersState, `{"controller_epoch":3,"leader":2,"leader_epoch":5,"isr":[1,2]}`), "FAIL: lag: broker 1 and broker 2 have been behind ZooKeeper"},
+		{"all brokers are wrong", setZnode(ordersState, `{"controller_epoch":3,"leader":2,"leader_epoch":5,"isr":[1,2]}`), "FAIL: broker 1 and broker 2 are behind ZooKeeper"},
 		{"no topic id", setZnode("/brokers/topics/orders", `{"partitions":{"0":[1,2]}}`), "FAIL: divergent"},
 		{"another address", setZnode("/brokers/ids/2", `{"endpoints":["CLIENT://[::1]:9092"]}`), "FAIL: divergent"},
 		{"a topic that no broker has", setZnode("/brokers/topics/new", `{"partitions":{"0":[1]}}`), "FAIL: divergent"},
@@ -136,7 +136,7 @@ func TestAnAlarmEndsOnlyWhenTheCopiesAreSeenToAgree(t *testing.T) {
 		c.zooKeeper.data[ordersState] = healthy
 		expect("resolved metadata-leader, resolved metadata-state", `field="leader"} 0`)
 		c.expectOutcome(c.watch.Verdict(false), "PASS")
-		c.expectOutcome(c.watch.Verdict(true), "FAIL: lag")
+		c.expectOutcome(c.watch.Verdict(true), "FAIL: broker 1 and broker 2 are behind")
 	})
 }
 

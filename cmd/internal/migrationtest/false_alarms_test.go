@@ -1,0 +1,69 @@
+package migrationtest
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// churnTime returns how long each test of this file keeps a cluster busy, at least.
+func churnTime(t *testing.T) time.Duration {
+	text := os.Getenv("STALEMATE_MIGRATION_TIME")
+	if text == "" {
+		return time.Minute
+	}
+	duration, err := time.ParseDuration(text)
+	if err != nil {
+		t.Fatalf("STALEMATE_MIGRATION_TIME: %v", err)
+	}
+	return duration
+}
+
+// restartBrokersFor does rolling restarts until a time has passed, and returns the number of restarts.
+func (c *cluster) restartBrokersFor(duration time.Duration) (restarts int) {
+	for end := time.Now().Add(duration); time.Now().Before(end); restarts++ {
+		c.restartBroker(int32(restarts%brokerCount + 1))
+	}
+	return restarts
+}
+
+// expectNoAlarm also checks that the watch has seen some phases, so that a watch that compares nothing cannot pass.
+func expectNoAlarm(t *testing.T, printed string, phases ...string) {
+	t.Helper()
+	if strings.Contains(printed, "ALARM") {
+		t.Error("a healthy cluster raised an alarm")
+	}
+	for _, phase := range phases {
+		if !strings.Contains(printed, "phase: "+phase) {
+			t.Errorf("the watch did not see the phase %s", phase)
+		}
+	}
+}
+
+func TestNoFalseAlarmWithZooKeeper(t *testing.T) {
+	c := start(t, options{})
+	stopWatch := startWatch(t, c.addrFlag(), c.zooKeeperFlag())
+	stopChurn := c.startChurn()
+	restarts := c.restartBrokersFor(churnTime(t))
+	t.Logf("%d restarts of brokers, and %v", restarts, stopChurn())
+	c.awaitFullISRs()
+	watchOnce(t, pass, c.addrFlag(), c.zooKeeperFlag())
+	expectNoAlarm(t, stopWatch(), "zookeeper")
+}
+
+func TestNoFalseAlarmThroughAMigration(t *testing.T) {
+	c := start(t, options{EarlySnapshots: true})
+	c.startControllers()
+	stopWatch := startWatch(t, c.allCopies()...)
+	stopChurn := c.startChurn()
+	restarts := 0
+	for _, step := range []func(){c.enterHybrid, c.enterDualWrite, c.finalize} {
+		step()
+		restarts += c.restartBrokersFor(churnTime(t) / 3)
+	}
+	t.Logf("%d restarts of brokers besides those of the migration, and %v", restarts, stopChurn())
+	c.awaitFullISRs()
+	watchOnce(t, pass, c.allCopies()...)
+	expectNoAlarm(t, stopWatch(), "waiting", "hybrid", "dual-write", "finalized")
+}

@@ -1,0 +1,47 @@
+package migrationtest
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestLoginsPermissionsAndSecrets(t *testing.T) {
+	c := start(t, options{Secure: true})
+	c.startControllers()
+	c.enterHybrid()
+	secrets := c.secrets()
+	// watchAs runs a watch of all copies, and checks that it reveals no secret.
+	watchAs := func(t *testing.T, wantCode int, inKafka, inZooKeeper user, more ...string) result {
+		t.Helper()
+		passwordFile := c.writeFile(filepath.Join(t.TempDir(), "password"), inZooKeeper.password)
+		flags := c.allCopies("--command-config="+c.clientProperties(inKafka), "--user="+inZooKeeper.name, "--password-file="+passwordFile)
+		r := watchOnce(t, wantCode, append(flags, more...)...)
+		for _, secret := range secrets {
+			if strings.Contains(r.printed, secret) {
+				t.Errorf("the output has the secret %q", secret)
+			}
+		}
+		return r
+	}
+	c.run("the documented permissions are enough", func(t *testing.T) {
+		watchAs(t, pass, watcherUser, kafkaZooKeeperUser).expectText(t, "broker configs, ACLs and quotas")
+	})
+	c.run("a missing permission is no pass and no alarm", func(t *testing.T) {
+		watchAs(t, undecided, watcherUser, otherZooKeeperUser).expectText(t, "quotas were not compared: an ACL of ZooKeeper hides /config/users")
+		watchAs(t, unusable, limitedUser, kafkaZooKeeperUser).expectText(t, "ClusterAction")
+		forControllers := "--controller-config=" + c.clientProperties(watcherUser)
+		watchAs(t, undecided, limitedUser, kafkaZooKeeperUser, forControllers, shortDelay).expectText(t, "may not describe", "events")
+		watchAs(t, pass, limitedUser, kafkaZooKeeperUser, forControllers, "--topics=^orders$")
+		watchAs(t, unusable, watcherUser, user{kafkaZooKeeperUser.name, "wrong"}).expectText(t, "does not accept this user or password")
+		watchOnce(t, unusable, c.addrFlag(), c.zooKeeperFlag(), "--command-config="+c.clientProperties(watcherUser)).expectText(t, "requires a login")
+	})
+	c.run("differences beside secrets", func(t *testing.T) {
+		c.must("delete the broker's configs", c.zooKeeper.Delete("/config/brokers/1", anyVersion))
+		c.must("delete the user's configs", c.zooKeeper.Delete("/config/users/"+scramUser.name, anyVersion))
+		r := watchAs(t, fail, watcherUser, kafkaZooKeeperUser)
+		r.expectDifference(t, difference{"broker-config", "", "divergent", []string{"ZooKeeper"}})
+		r.expectDifference(t, difference{"quota", "", "divergent", []string{"ZooKeeper"}})
+		r.expectText(t, passwordConfigName)
+	})
+}
