@@ -20,6 +20,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	final := finalOfLogs(r)
 	summary, reservations := logsHeadline(r, final)
 	p.headline(final.Answer, r.Verdict == forensics.Divergent, statement{lead: summary}, reservations)
+	p.differences(r.Differences)
 	p.input(r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -30,7 +31,7 @@ const logsTitle = "Kafka's logs"
 // logKindWords describes what happened for each kind of finding in Kafka's logs; see
 // checker/forensics/README.md for more.
 var logKindWords = map[forensics.Kind]string{
-	forensics.Conflict:        "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid.",
+	forensics.Conflict:        "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid. Or a broker refuses the controller's topic id.",
 	forensics.Zombie:          "A node obeyed a controller with an older epoch after one with a newer epoch.",
 	forensics.Regress:         "A node went back to an older leader epoch.",
 	forensics.Fork:            "Nodes saw changes of several partitions in opposite orders.",
@@ -124,8 +125,15 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 	if n := j.left(k); n > 0 {
 		fmt.Fprintf(p, "\n%s not shown.\n", counted(n, "more finding"))
 	}
+	p.differences(j.differencesOf(k))
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
+}
+
+// differencesOf returns the differences between the copies of the metadata that belong to a kind of finding.
+func (j *JudgedLogs) differencesOf(k forensics.Kind) []kafkameta.Difference {
+	classes := map[forensics.Kind]kafkameta.Class{forensics.Conflict: kafkameta.Divergent, forensics.Differ: kafkameta.Undecided}
+	return slices.DeleteFunc(slices.Clone(j.Report.Differences), func(d kafkameta.Difference) bool { return d.Class != classes[k] })
 }
 
 // sentence capitalizes the first letter of a text.

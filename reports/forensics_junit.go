@@ -20,6 +20,11 @@ func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
 	for i := range lines {
 		lines[i] = clean(lines[i])
 	}
+	if len(j.Report.Differences) > 0 {
+		table := newPrinter(TextOptions{Width: 100})
+		table.differences(j.Report.Differences)
+		lines = append(lines, strings.TrimRight(table.String(), "\n"))
+	}
 	s := junit.Suite{Name: logsTitle, Properties: j.properties(), Out: strings.Join(lines, "\n")}
 	for _, k := range forensics.Kinds() {
 		s.Add(j.junitCase(k))

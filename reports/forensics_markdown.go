@@ -18,6 +18,9 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(summary)))
 	m.reservations(reservations)
 	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
+	if len(j.Report.Differences) > 0 {
+		m.differences(j.Report.Differences)
+	}
 	m.input(j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")
 	for _, k := range forensics.Kinds() {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
@@ -17,8 +18,12 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	a := newAnalysis(files)
 	servers := factsOfServers(facts)
 	facts = inOrder(distinct(facts))
-	hasKafka := slices.ContainsFunc(facts, evidence)
+	addMissingDetails(facts)
+	hasKafka := slices.ContainsFunc(facts, evidence) || hasSeveralCopies(facts)
 	if !hasKafka && servers == nil {
+		if slices.ContainsFunc(facts, func(f kafkalogs.Fact) bool { return f.Kind == logfact.Saved }) {
+			a.left = append(a.left, insteadOfOneCopy)
+		}
 		return &a.report, a.nothingToJudge(files)
 	}
 	if servers != nil {
@@ -35,10 +40,11 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	a.truncations(facts, unnamed)
 	a.warnOfUnregistered()
 	a.tellOfLostContact()
+	a.idMismatches(facts)
 	for _, t := range a.timelines {
 		t.facts = nil // they are about to move
 	}
-	facts = slices.DeleteFunc(facts, func(f kafkalogs.Fact) bool { return ofReplication(f.Kind) })
+	facts = slices.DeleteFunc(facts, func(f kafkalogs.Fact) bool { return ofReplication(f.Kind) || f.Kind == logfact.IDMismatch })
 
 	sorted, moved := byClock(facts)
 	if len(moved) == 0 {
@@ -82,6 +88,7 @@ func (a *analysis) clone() *analysis {
 	c.report.NotChecked = slices.Clone(a.report.NotChecked)
 	c.report.Counts = map[Kind]int{}
 	c.report.Compared = maps.Clone(a.report.Compared)
+	c.report.Differences = slices.Clone(a.report.Differences)
 	c.report.Input = slices.Clone(a.report.Input)
 	c.report.Warnings = slices.Clone(a.report.Warnings)
 	return &c
@@ -92,8 +99,8 @@ func evidence(f kafkalogs.Fact) bool {
 	switch f.Kind {
 	case kafkalogs.Joined, kafkalogs.Following, kafkalogs.Resigned, kafkalogs.Opened, kafkalogs.Accepted,
 		kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.FetcherRemoved, kafkalogs.Disconnected, kafkalogs.Registered,
-		logfact.Started, logfact.Stopped, logfact.ReplicasStopped, logfact.NotTruncated:
-		return false
+		logfact.Started, logfact.Stopped, logfact.ReplicasStopped, logfact.NotTruncated, logfact.Saved, logfact.FormerLeader:
+		return hasMismatch(&f)
 	}
 	return true
 }
@@ -165,6 +172,9 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 	a.ends = map[string][]*kafkalogs.Fact{}
 	a.plainNames = map[string]string{}
 	a.versions = map[version]*kafkalogs.Fact{}
+	saved, dumps := savedIn(facts)
+	dumpSet := a.compareOffsets(dumps)
+	facts = dumpSet.withoutTails(facts)
 	a.reassigned = reassignmentsIn(facts)
 	a.staleLeaders(facts)
 	unclean := loggedUncleanElections(facts) // before partitions are renamed
@@ -177,13 +187,12 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 	a.elections(facts)
 	a.deposedControllers(facts)
 	a.uncleanElections(facts, unclean)
-	a.logs(facts)
 	a.forks()
 	a.replays(facts)
-	a.shown(facts)
-	a.listed(facts)
+	comparison := a.compareMetadata(facts, saved, dumpSet)
 	a.lost(facts)
-	a.behind()
+	a.behind(comparison.unreceivedChanges())
+	a.reportDifferences(comparison)
 	a.summarize()
 }
 
@@ -359,8 +368,10 @@ func (a *analysis) observer(f *kafkalogs.Fact) *observer {
 		name = nodeName(f.Node) + "'s roles"
 	case kafkalogs.Decided:
 		switch {
-		case f.Offset >= 0:
-			name = "metadata log " + f.File
+		case f.Detail != nil && f.Detail.Dump != nil:
+			name = "metadata log " + f.Detail.Place
+		case f.Detail != nil:
+			name = "ZooKeeper in " + f.Detail.Place
 		case f.Controller != kafkalogs.Unknown:
 			name = "controller " + id(f.Controller)
 		default:
@@ -412,11 +423,13 @@ func (a *analysis) isr(f *kafkalogs.Fact) {
 	other := a.versions[v]
 	if other == nil {
 		a.versions[v] = f
-	} else if !slices.Equal(other.State.ISR, f.State.ISR) && isrOf(other) != isrOf(f) {
+	} else if !slices.Equal(other.State.ISR, f.State.ISR) && !slices.Equal(sortedISR(other), sortedISR(f)) {
 		a.find(Conflict, f.Partition, fmt.Sprintf("%s has two ISRs in leader epoch %d and partition epoch %d: %v and %v",
 			f.Partition, v.leaderEpoch, v.partitionEpoch, other.State.ISR, f.State.ISR), other, f)
 	}
 }
+
+func sortedISR(f *kafkalogs.Fact) []int32 { return slices.Sorted(slices.Values(f.State.ISR)) }
 
 // obeyed compares the controller that a node obeys with those it obeyed before.
 func (a *analysis) obeyed(o *observer, f *kafkalogs.Fact) {
@@ -466,29 +479,6 @@ func (a *analysis) elections(facts []kafkalogs.Fact) {
 		a.compared(Conflict)
 		if other.Controller != f.Controller {
 			a.find(Conflict, "", fmt.Sprintf("epoch %d has two controllers: %d and %d", f.ControllerEpoch, other.Controller, f.Controller), other, f)
-		}
-	}
-}
-
-// logs compares the records of metadata logs at one offset.
-func (a *analysis) logs(facts []kafkalogs.Fact) {
-	at := map[int64]*kafkalogs.Fact{}
-	for i := range facts {
-		f := &facts[i]
-		if f.Offset < 0 {
-			continue
-		}
-		other := at[f.Offset]
-		if other == nil {
-			at[f.Offset] = f
-			continue
-		}
-		if other.File == f.File {
-			continue
-		}
-		a.compared(Conflict)
-		if other.Partition != f.Partition || other.State.Leader != f.State.Leader || other.State.LeaderEpoch != f.State.LeaderEpoch || other.ControllerEpoch != f.ControllerEpoch {
-			a.find(Conflict, f.Partition, fmt.Sprintf("two metadata logs differ at offset %d", f.Offset), other, f)
 		}
 	}
 }
@@ -632,6 +622,8 @@ func (a *analysis) finish() *Report {
 	case r.Counts[Deposed]+r.Counts[Lost]+r.Counts[Behind] > 0:
 		r.Verdict = OrderedLag
 	}
+	slices.SortStableFunc(r.Differences, kafkameta.CompareDifferences)
+	r.Remedies = kafkameta.Remedies(r.Differences)
 	r.explain()
 	r.Incident = incidentOf(r.Findings)
 	return r

@@ -11,8 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// behind compares the final state of observers with the newest epoch that is known.
-func (a *analysis) behind() {
+// behind compares the final state of observers with the newest epoch that is known. unreceived has a sentence for each
+// partition whose newest epoch is only in ZooKeeper or in the metadata log.
+func (a *analysis) behind(unreceived map[string]string) {
 	silent := map[int32]bool{}
 	var moved []string
 	isrs := a.newestISRs()
@@ -33,7 +34,7 @@ func (a *analysis) behind() {
 			case a.mayHaveLostReplica(o, has, isrs[p]):
 				moved = append(moved, p+" from "+nodeName(has.Node))
 			default:
-				a.reportBehind(o, has, newest)
+				a.reportBehind(o, has, newest, unreceived[a.plainName(p)])
 			}
 		}
 	}
@@ -47,7 +48,7 @@ func (a *analysis) behind() {
 	}
 }
 
-func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact) {
+func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact, unreceived string) {
 	who := o.name
 	if has.Kind == kafkalogs.Role {
 		who = nodeName(has.Node)
@@ -57,7 +58,9 @@ func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact) {
 	if has.Node != kafkalogs.Unknown {
 		f.node = nodeName(has.Node)
 	}
-	if has.State.Leader == has.Node && newest.State.Leader >= 0 && newest.State.Leader != has.Node && a.stillLeads(has) {
+	if unreceived != "" && has.Detail == nil { // nobody has taken over, whatever ZooKeeper says
+		f.Summary = unreceived
+	} else if has.State.Leader == has.Node && newest.State.Leader >= 0 && newest.State.Leader != has.Node && a.stillLeads(has) {
 		f.successor = nodeName(newest.State.Leader)
 		f.Summary = fmt.Sprintf("by its last lines, %s still leads %s, although %s has taken over", f.node, has.Partition, f.successor)
 	}

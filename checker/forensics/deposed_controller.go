@@ -11,12 +11,25 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// reignEnd is a line with which a controller of KRaft gave up the lead while it was running. One that crashed logs no such line.
+// reignEnd is a line with which a controller of KRaft gave up the lead while it was running. One that was killed logs no
+// such line, and its last line before the restart stands in for it.
 type reignEnd struct {
 	*kafkalogs.Fact
 	epoch int32
+	// restart is the line that shows the restart, or nil.
+	restart *kafkalogs.Fact
+}
+
+// lastActivityBefore returns the last line in which a controller was running before the line that ends its term, or nil.
+func lastActivityBefore(end *kafkalogs.Fact) *kafkalogs.Fact {
+	if end.Detail == nil || end.Detail.LastActivity == nil {
+		return nil
+	}
+	last := end.Detail.LastActivity
+	return &kafkalogs.Fact{File: end.File, Line: last.Number, Text: last.Text, Time: last.Time, Node: end.Node}
 }
 
 // quorumLines has what the nodes of one cluster logged about the elections of KRaft's controller.
@@ -36,7 +49,7 @@ func quorumLinesOf(facts []kafkalogs.Fact) *quorumLines {
 	var lines []*kafkalogs.Fact
 	for i := range facts {
 		f := &facts[i]
-		if isOfQuorum := f.OfQuorum || f.Kind == kafkalogs.Following || f.Kind == kafkalogs.Resigned; isOfQuorum && f.Time != "" && f.Node != kafkalogs.Unknown {
+		if isOfQuorum := f.OfQuorum || f.Kind == kafkalogs.Following || f.Kind == kafkalogs.Resigned || f.Kind == logfact.FormerLeader; isOfQuorum && f.Time != "" && f.Node != kafkalogs.Unknown {
 			lines = append(lines, f)
 		}
 	}
@@ -52,9 +65,15 @@ func quorumLinesOf(facts []kafkalogs.Fact) *quorumLines {
 			continue
 		}
 		delete(q.leading, f.Node)
-		if led := (nodeAndEpoch{f.Node, f.PreviousEpoch}); led.epoch >= 0 && !hasEnded[led] {
-			hasEnded[led] = true
-			q.ends = append(q.ends, reignEnd{f, led.epoch})
+		led := nodeAndEpoch{f.Node, f.PreviousEpoch}
+		if led.epoch < 0 || hasEnded[led] {
+			continue
+		}
+		hasEnded[led] = true
+		if f.Kind != logfact.FormerLeader {
+			q.ends = append(q.ends, reignEnd{Fact: f, epoch: led.epoch})
+		} else if last := lastActivityBefore(f); last != nil && last.Time != "" {
+			q.ends = append(q.ends, reignEnd{Fact: last, epoch: led.epoch, restart: f})
 		}
 	}
 	slices.SortStableFunc(q.elections, func(a, b *kafkalogs.Fact) int { return cmp.Compare(a.ControllerEpoch, b.ControllerEpoch) })
@@ -102,7 +121,7 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 		}
 		overlap := q.overlap(end, successor)
 		if (leaders.LoggedTerm{Overlap: overlap, HasOverlap: true}).Ending() == leaders.WasDeposed {
-			a.findings = append(a.findings, describeDeposedController(end, successor, overlap))
+			a.findings = append(a.findings, describeDeposedController(end, successor, overlap).withDetails("%s", q.likelyCause(end, successor)))
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(q.leading)) {
@@ -111,7 +130,7 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 		if successor == nil || a.heldUntil(began) != endOfTime {
 			continue
 		}
-		last := reignEnd{&kafkalogs.Fact{Node: node, Time: a.timelines[node].lastTime}, began.ControllerEpoch}
+		last := reignEnd{Fact: &kafkalogs.Fact{Node: node, Time: a.timelines[node].lastTime}, epoch: began.ControllerEpoch}
 		if overlap := q.overlap(last, successor); overlap > skew {
 			a.reserve("no line shows that controller %d gave up the lead, although its lines go on for %v after controller %d took over; its later lines tell",
 				node, roundedDuration(overlap), successor.Node)
@@ -119,13 +138,31 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 	}
 }
 
+// likelyCause returns the sentences that say why a controller may have stayed active, each with a period before it.
+func (q *quorumLines) likelyCause(end reignEnd, successor *kafkalogs.Fact) (sentences string) {
+	last := lastActivityBefore(end.Fact)
+	wasSilent := end.restart == nil && (last == nil || q.overlap(reignEnd{Fact: last, epoch: end.epoch}, successor) <= 0)
+	if wasSilent {
+		sentences += ". These lines show no activity of it in that time, so it may have been paused"
+	}
+	detail := cmp.Or(end.restart, end.Fact).Detail
+	if detail == nil || !detail.ResignsWithoutMajority {
+		sentences += ". Before Kafka 3.7, a controller does not resign when it loses its majority (KAFKA-15489)"
+	}
+	return sentences
+}
+
 func describeDeposedController(end reignEnd, successor *kafkalogs.Fact, overlap time.Duration) Finding {
 	old := fmt.Sprint("controller ", end.Node)
 	next := fmt.Sprint("controller ", successor.Node)
 	summary := fmt.Sprintf("%s was a deposed leader of the metadata log: it stayed active for about %v after %s took over", old, roundedDuration(overlap), next)
 	f := newFinding(Deposed, "", summary, successor, end.Fact).withDetails(
-		". It led in epoch %d, and its successor in epoch %d. It could commit nothing, but brokers that reached only it kept old metadata. "+
-			"Before Kafka 3.7, a controller does not resign when it loses its majority (KAFKA-15489)", end.epoch, successor.ControllerEpoch)
+		". It led in epoch %d, and its successor in epoch %d. It could commit nothing, but brokers that reached only it kept old metadata",
+		end.epoch, successor.ControllerEpoch)
+	if end.restart != nil {
+		f = f.withDetails(". It may have led for longer: it logged no end of its term before it stopped")
+		f.Lines = append(f.Lines, quote(end.restart))
+	}
 	f.DeposedLeader = &DeposedLeader{Broker: end.Node, Successor: new(successor.Node), OverlapMS: new(float64(overlap.Milliseconds()))}
 	f.node = old
 	f.successor = next

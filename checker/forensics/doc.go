@@ -8,7 +8,8 @@
 //
 //   - a conflict: one leader epoch of a partition with two leaders, one
 //     partition epoch with two ISRs, one epoch with two controllers, one offset
-//     of the metadata log with two records, one zxid of ZooKeeper with two states;
+//     of the metadata log with two records, one zxid of ZooKeeper with two states, or
+//     a broker that refuses the controller's topic id;
 //   - a regress: a node went from a leader epoch back to an older one;
 //   - a zombie: a node obeyed a controller of an older epoch after one of a
 //     newer;
@@ -31,8 +32,11 @@
 // the changes that both brokers logged.
 //
 // A leader that cannot change the ISR because its state was replaced is behind, or was
-// fenced if it got a newer state afterwards. Answers of tools have no epochs, so they can
-// only differ. Clusters with different ids are judged separately.
+// fenced if it got a newer state afterwards. Clusters with different ids are judged separately.
+//
+// Each saved answer of a broker, each transcript of ZooKeeper's shell and each dump of the metadata log is a
+// copy of the cluster's metadata, and the newest states in the logs are one more. Package kafkameta
+// compares them. Brokers' answers have no epochs, so a difference from them is undecided.
 //
 // How much a log shows depends on its log level and version: up to Kafka 2.5 brokers log
 // each partition that they cache, later ones only how many; their roles are logged in all

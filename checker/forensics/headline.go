@@ -21,6 +21,9 @@ func (r *Report) explain() {
 		r.Summary = found[0]
 	case r.Verdict == Undecided:
 		r.Summary = "these files do not show whether the nodes agreed"
+	case r.hasUncomparedCopies:
+		r.Summary = "one order of changes explains what could be compared"
+		found = []string{r.Summary}
 	default:
 		r.Summary = "one order of changes explains what these nodes wrote"
 		found = []string{r.Summary}

@@ -115,7 +115,7 @@ func TestVerdicts(t *testing.T) {
 			OrderedLag, map[Kind]int{Behind: 1}, "broker 2's metadata cache ends with leader epoch 4 of o-0 (leader 1), and 5 is known (leader 2)"},
 		{"answers without epochs leave it undecided",
 			[]*log{{"t1", []string{"\tTopic: o\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2"}}, {"t2", []string{"\tTopic: o\tPartition: 0\tLeader: 2\tReplicas: 1,2\tIsr: 1,2"}}},
-			Undecided, map[Kind]int{Differ: 1}, "the answers differ on o-0: leader 1 in one, leader 2 in another; without leader epochs nothing tells which is newer"},
+			Undecided, map[Kind]int{Differ: 1}, "the copies differ on the leader of o-0: 1 in t1; 2 in t2; nothing shows which value is newer"},
 		{"one node that tells of each thing once contradicts nobody, which decides nothing",
 			[]*log{{"t1", []string{"\tTopic: o\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2", "\tTopic: o\tPartition: 1\tLeader: 2\tReplicas: 1,2\tIsr: 1,2"}}},
 			Undecided, nil, ""},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
 // ErrNothing is returned if no file contains anything that can be judged.
@@ -43,6 +44,11 @@ type Report struct {
 	Incident *checker.Incident `json:"incident,omitempty"`
 	// Findings are the divergences and other noteworthy results, most serious first.
 	Findings []Finding `json:"findings,omitempty"`
+	// Differences are the items on which the copies of Kafka's metadata disagree: ZooKeeper, the metadata log, the
+	// controller and the brokers. Their JSON is stable, but their Go type is not part of the API.
+	Differences []kafkameta.Difference `json:"differences,omitempty"`
+	// Remedies say what is usually done about those differences.
+	Remedies []string `json:"remedies,omitempty"`
 	// Counts is how many findings there are of each kind; Findings holds no
 	// more than MaxFindings of each.
 	Counts map[Kind]int `json:"counts,omitempty"`
@@ -61,6 +67,9 @@ type Report struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// NotChecked lists what these files cannot show, so that no verdict is taken for an all-clear.
 	NotChecked []string `json:"not_checked,omitempty"`
+
+	// hasUncomparedCopies keeps the summary from speaking for all nodes.
+	hasUncomparedCopies bool
 }
 
 // MaxFindings is the maximum number of findings of a kind in a Report.

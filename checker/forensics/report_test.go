@@ -59,7 +59,7 @@ func TestMetadataLogs(t *testing.T) {
 	const differ = "differ at offset 0"
 	play(t, []scene{
 		{"the same", texts(first, first), OneOrder, "metadata log t0"},
-		{"another batch", texts(first, dump(2, 0, 0, 1, 0)), "divergent conflict:1", differ},
+		{"another batch", texts(first, dump(2, 0, 0, 1, 0)), "undecided differ:1", "may never have been committed"},
 		{"another partition", texts(first, dump(1, 0, 1, 1, 0)), "divergent conflict:1", differ},
 		{"another leader", texts(first, dump(1, 0, 0, -1, 0)), "divergent conflict:1", differ},
 		{"another epoch", texts(first, dump(1, 0, 0, 1, 1)), "divergent conflict:1 behind:1", differ},

@@ -1,46 +1,160 @@
 package kafkalogs
 
-import "strings"
+import (
+	"cmp"
+	"strings"
 
-// described reads the output of kafka-topics --describe. It holds the last topic's line.
-type described struct{ topic, id string }
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
 
-// shown reads the fact in a partition's line.
-func (d *described) shown(text string, f *Fact) bool {
-	if !strings.Contains(text, "Partition: ") && !strings.Contains(text, "PartitionCount:") {
-		return false
+var (
+	// topicsCommand matches the command line, which people often paste with the output.
+	topicsCommand = pattern(`kafka-topics(?:\.sh|\.bat)? .*--describe`)
+	topicsServer  = pattern(`--(bootstrap-server|zookeeper)[ =]([\w.:,/-]+)`)
+	// topicsFilter matches what may leave out topics: an option, a pipe, or further options on the next line.
+	topicsFilter = pattern(`--(topic|under-|unavailable-|at-min-|exclude-)|\||\\$`)
+	missingTopic = pattern(`Error while executing topic command ?: Topic '?(?:Optional\[)?([\w.-]+)\]?'? does not exist`)
+)
+
+// zeroTopicID is what Kafka prints for a topic without an id.
+const zeroTopicID = "AAAAAAAAAAAAAAAAAAAAAA"
+
+// described reads the output of kafka-topics --describe. Nothing marks where an answer begins, so a new one begins
+// after a command line, and whenever a topic or a partition is repeated.
+type described struct {
+	answers openAnswers[logfact.Detail]
+	// command is the last command line, until its answer begins.
+	command string
+	// heading is the file heading above the last line.
+	heading string
+}
+
+func (d *described) line(text string, f *Fact) lineResult {
+	switch {
+	case strings.Contains(text, "PartitionCount:"):
+		return d.topicLine(text, f)
+	case strings.Contains(text, "Partition: "):
+		return d.partitionLine(text, f)
+	case !strings.Contains(text, "topic"):
+		return lineResult{}
+	case strings.Contains(text, "kafka-topics") && topicsCommand().MatchString(text):
+		d.command = text
+		return lineResult{kind: commandLines}
+	case strings.Contains(text, " does not exist"):
+		return d.missingTopicLine(text, f)
 	}
-	get := func(key string) (string, bool) {
-		_, after, ok := strings.Cut(text, key+":")
-		if !ok {
-			return "", false
-		}
-		words := strings.Fields(after)
-		if len(words) == 0 {
-			return "", false
-		}
-		return words[0], true
+	return lineResult{}
+}
+
+// column returns the first word after the name of a column, or "".
+func column(text, name string) string {
+	_, after, _ := strings.Cut(text, name+":")
+	for word := range strings.FieldsSeq(after) {
+		return word
 	}
-	topic, okTopic := get("Topic")
-	if _, ok := get("PartitionCount"); ok {
-		d.topic = topic
-		d.id, _ = get("TopicId")
-		return false
+	return ""
+}
+
+// brokersInColumn returns the brokers after the name of a column, or nil if the line lacks that column.
+func brokersInColumn(text, name string) []int32 {
+	_, after, found := strings.Cut(text, name+":")
+	if !found {
+		return nil
 	}
-	index, okIndex := get("Partition")
-	leader, okLeader := get("Leader")
-	if !okTopic || !okIndex || !okLeader {
-		return false
+	after = strings.TrimLeft(after, "\t")
+	rest := strings.TrimLeft(after, "0123456789, ")
+	return replicas(strings.TrimSuffix(after, rest))
+}
+
+// answerFor returns the answer of a line. isRepeated reports whether an answer already has what the line says.
+func (d *described) answerFor(text string, f *Fact, isRepeated func(*logfact.SavedCopy) bool) *logfact.Detail {
+	prefix, _, _ := strings.Cut(text, "Topic:")
+	prefix = withoutTimes(prefix)
+	answer := d.answers.find(prefix)
+	if answer != nil && d.command == "" && d.heading == f.Source && !isRepeated(answer.Copy) {
+		return answer
 	}
-	f.Kind, f.Partition, f.State = Shown, partition(topic+"-"+index), unknownState()
-	if f.State.Leader = number(leader); leader == "none" {
-		f.State.Leader = NoLeader
+	answer = newCopyDetail(kafkameta.Broker, cmp.Or(hostIn(prefix), f.Source), f)
+	server := topicsServer().FindStringSubmatch(d.command)
+	if server != nil && server[1] == "zookeeper" {
+		answer.Copy.Kind = kafkameta.ZooKeeper
 	}
-	if _, isr, ok := strings.Cut(text, "Isr:"); ok {
-		f.State.ISR = replicas(isr[:len(isr)-len(strings.TrimLeft(isr, "0123456789, "))])
+	if server != nil {
+		answer.Copy.Host = server[2]
 	}
-	if topic == d.topic {
-		f.TopicID = d.id
+	answer.Copy.HasAllTopics = d.command != "" && !topicsFilter().MatchString(d.command)
+	d.command = ""
+	d.heading = f.Source
+	return d.answers.begin(prefix, answer)
+}
+
+func (d *described) topicLine(text string, f *Fact) lineResult {
+	name := column(text, "Topic")
+	count := number(column(text, "PartitionCount"))
+	if name == "" || count < 0 {
+		return lineResult{}
 	}
-	return f.Partition != "" && f.State.Leader != Unknown
+	f.Kind = logfact.Saved
+	f.Detail = d.answerFor(text, f, func(c *logfact.SavedCopy) bool { return hasEntry(c, name) })
+	saved := f.Detail.Copy
+	topic := saved.AddTopic(name)
+	topic.PartitionCount = int(count)
+	topic.ID = column(text, "TopicId")
+	if topic.ID == zeroTopicID {
+		topic.ID = kafkameta.NoTopicID
+	}
+	if column(text, "MarkedForDeletion") == "true" {
+		saved.DeletingTopics = append(saved.DeletingTopics, name)
+	}
+	withoutConfigs, _, _ := strings.Cut(text, "Configs:")
+	saved.Lines[logfact.TopicSubject(name)] = quoted(f, withoutConfigs)
+	return lineResult{isFact: true, quote: withoutConfigs}
+}
+
+func hasEntry(c *logfact.SavedCopy, topic string) bool {
+	_, found := c.Topics[topic]
+	return found
+}
+
+func (d *described) partitionLine(text string, f *Fact) lineResult {
+	name := column(text, "Topic")
+	leader := column(text, "Leader")
+	if name == "" || leader == "" {
+		return lineResult{}
+	}
+	p := kafkameta.NewPartition(number(column(text, "Partition")))
+	p.Leader = number(leader)
+	if leader == "none" {
+		p.Leader = NoLeader
+	}
+	if p.Index < 0 || p.Leader == Unknown {
+		return lineResult{}
+	}
+	p.Replicas = brokersInColumn(text, "Replicas")
+	p.ISR = brokersInColumn(text, "Isr")
+	if p.ISR == nil {
+		p.Replicas = nil // the line was cut, perhaps within the replicas
+	}
+	answer := d.answerFor(text, f, func(c *logfact.SavedCopy) bool {
+		topic, isKnown := c.Topics[name]
+		return (isKnown && topic == nil) || topic.Partition(p.Index) != nil
+	})
+	showPartition(answer, name, p, text, f)
+	if id := answer.Copy.Topics[name].ID; id != kafkameta.NoTopicID {
+		f.TopicID = id
+	}
+	return factResult
+}
+
+func (d *described) missingTopicLine(text string, f *Fact) lineResult {
+	m := missingTopic().FindStringSubmatch(text)
+	if m == nil {
+		return lineResult{}
+	}
+	prefix, _, _ := strings.Cut(text, m[0])
+	f.Kind = logfact.Saved
+	f.Detail = d.answerFor(prefix, f, func(c *logfact.SavedCopy) bool { return hasEntry(c, m[1]) })
+	f.Detail.Copy.RemoveTopic(m[1], quoted(f, text))
+	return factResult
 }

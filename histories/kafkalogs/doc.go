@@ -18,8 +18,9 @@
 //     it is registered;
 //   - what kafka-dump-log prints with --cluster-metadata-decoder (KIP-631);
 //   - what kafka-topics --describe and kcat -L print, the latter also with -J;
-//   - the JSON of /brokers/topics/T/partitions/N/state, as ZooKeeper's shell
-//     prints it;
+//   - what ZooKeeper's shell prints about the znodes below /brokers: topics, the states of
+//     partitions, and brokers;
+//   - the errors of nodes whose topic id or cluster id differs from a peer's;
 //   - what ZooKeeper and ClickHouse Keeper answer to srvr, stat and mntr, and the lines of their
 //     logs about digests that do not match and clients that have seen a newer zxid.
 //

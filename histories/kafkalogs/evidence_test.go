@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // brief describes facts by the fields that are set.
@@ -104,6 +107,11 @@ const kcatLines = `Metadata for all topics (from broker 2: b:9092/2):
     partition 1, leader -1, replicas: 1, isrs: , Broker: Leader not available
 `
 
+// withoutSaved leaves out the facts that only point to a saved copy.
+func withoutSaved(all []Fact) []Fact {
+	return slices.DeleteFunc(all, func(f Fact) bool { return f.Kind == logfact.Saved })
+}
+
 func TestKcat(t *testing.T) {
 	const want = "lists all topics 2 ? ? ? ?; listed 2 o ? ? ? ? 2; shown 2 o-0 ? 1 ? ? [1 2]; shown 2 o-1 ? -1 ? ?"
 	var spread bytes.Buffer
@@ -116,7 +124,7 @@ func TestKcat(t *testing.T) {
 		spread.String(): 1, "[\n" + spread.String() + ",\n" + spread.String() + "\n]": 2, "[" + kcatLine + "," + kcatLine + "]": 2,
 	} {
 		got, r := facts(t, text)
-		if brief(got) != strings.Repeat("; "+want, times)[2:] || r.Unread != 0 || !Detect([]byte(text[:min(len(text), 1<<16)])) {
+		if brief(withoutSaved(got)) != strings.Repeat("; "+want, times)[2:] || r.Unread != 0 || !Detect([]byte(text[:min(len(text), 1<<16)])) {
 			t.Errorf("%.300s\nsays %s, unread %d", text, brief(got), r.Unread)
 		}
 	}

@@ -101,6 +101,7 @@ var kindNames = [...]string{
 	Unregistered: "unregistered", Registered: "registered", Counted: "counted", Mismatched: "mismatched", ClientAhead: "client ahead",
 	logfact.Started: "started", logfact.Stopped: "stopped", logfact.ReplicasStopped: "replicas stopped", logfact.TruncationRefused: "truncation refused", logfact.Asked: "asked",
 	logfact.NotTruncated: "not truncated", logfact.UncleanElection: "unclean election",
+	logfact.Saved: "saved", logfact.IDMismatch: "id mismatch", logfact.FormerLeader: "former leader",
 }
 
 // String returns the kind in a word or two.
@@ -154,7 +155,7 @@ type Fact struct {
 	Controller      int32
 	ControllerEpoch int32
 	Correlation     int32
-	// Offset is the offset in the metadata log, -1 elsewhere.
+	// Offset is the offset in the metadata log. It is -1 elsewhere, and in a snapshot of that log.
 	Offset int64
 	// LogOffset is an offset in the partition's own log: its end when a broker took a Role or began
 	// Fetching, while it was Leading, or after it was Truncated. It is -1 if the line has none.
@@ -190,4 +191,6 @@ type Fact struct {
 	Cluster    string
 	// Server is set in the facts about ZooKeeper's servers, and only there.
 	Server *Server
+	// Detail has what else package forensics needs to know, or is nil. Its content is not part of the API.
+	Detail *logfact.Detail `json:"-"`
 }

@@ -2,169 +2,182 @@ package kafkalogs
 
 import (
 	"cmp"
-	"encoding/json"
-	"fmt"
+	"regexp"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
+// Each pattern begins with the prefix of the line.
 var (
-	kcatHead      = pattern(`Metadata for (.+) \(from broker (-?\d+): `)
-	kcatTopic     = pattern(`\btopic "([^"]+)" with (\d+) partitions:`)
-	kcatPartition = pattern(`\bpartition (\d+), leader (-?\d+), replicas: [\d,]*, isrs:([\d, ]*)`)
+	kcatHead      = pattern(`^(.*?)Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
+	kcatCount     = pattern(`^(.*?)\b(\d+) (brokers|topics):$`)
+	kcatBroker    = pattern(`^(.*?)\bbroker (\d+) at (\S+:\d+)(?: \(controller\))?$`)
+	kcatTopic     = pattern(`^(.*?)\btopic "([^"]+)" with (\d+) partitions:(.*)`)
+	kcatPartition = pattern(`^(.*?)\bpartition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
 )
 
 // kcatText reads the text of kcat -L, in which a line belongs to the broker and the topic
 // above it.
 type kcatText struct {
-	broker int32
-	topic  string
+	answers openAnswers[kcatTextAnswer]
 }
 
-// line reads the fact in a line. damaged reports a partition that cannot be read.
-func (k *kcatText) line(text string, f *Fact) (told, damaged bool) {
+// kcatTextAnswer is an answer that is being read. Its lists are complete only if they are as long as announced, because
+// people cut the text with head and grep.
+type kcatTextAnswer struct {
+	*logfact.Detail
+	topic                             string
+	isOfAllTopics                     bool
+	announcedBrokers, announcedTopics int
+	listedTopics                      int
+}
+
+func (k *kcatText) line(text string, f *Fact) lineResult {
+	var expected *regexp.Regexp
+	var read func(prefix string, m []string, f *Fact) lineResult
+	var otherwise lineResult
 	switch {
 	case strings.Contains(text, ", leader ") && (strings.HasPrefix(text, "partition ") || strings.Contains(text, ", replicas:")):
-		m := kcatPartition().FindStringSubmatch(text)
-		if m == nil || k.topic == "" || number(m[2]) == Unknown {
-			return false, true
-		}
-		f.Kind = Shown
-		f.Partition = k.topic + "-" + m[1]
-		f.State.Leader, f.State.ISR = number(m[2]), replicas(m[3])
+		expected, read = kcatPartition(), k.partitionLine
+		otherwise = damagedResult
 	case strings.Contains(text, " partitions:"):
-		m := kcatTopic().FindStringSubmatch(text)
-		k.topic = ""
-		if m == nil {
-			return false, false
+		expected, read = kcatTopic(), k.topicLine
+		if k.answers.last != nil && !expected.MatchString(text) {
+			k.answers.last.topic = "" // the partitions that follow are not of the last topic
 		}
-		k.topic = m[1]
-		f.Kind, f.Topic, f.Partitions = Listed, m[1], int(number(m[2]))
 	case strings.Contains(text, " (from broker "):
-		m := kcatHead().FindStringSubmatch(text)
-		if m == nil {
-			return false, false
-		}
-		*k = kcatText{broker: answeringBroker(number(m[2]))}
-		if m[1] != "all topics" {
-			return false, false
-		}
-		f.Kind = Listing
+		expected, read = kcatHead(), k.headLine
+	case strings.HasSuffix(text, " brokers:") || strings.HasSuffix(text, " topics:"):
+		expected, read = kcatCount(), k.countLine
+	case k.answers.last != nil && strings.Contains(text, "broker "):
+		expected, read = kcatBroker(), k.brokerLine
 	default:
-		return false, false
+		return lineResult{}
 	}
-	f.Node = k.broker
-	return true, false
+	m := expected.FindStringSubmatch(text)
+	if m == nil {
+		return otherwise
+	}
+	m[0] = text
+	return read(withoutTimes(m[1]), m, f)
 }
 
-// answeringBroker returns the broker that answered. An address that was given with -b has the id -1.
-func answeringBroker(id int32) int32 {
-	if id < 0 {
-		return Unknown
+// newKcatAnswer begins an answer. An address that was given with -b has the id -1, and a name such as "host:9092/bootstrap".
+func newKcatAnswer(broker int32, name string, f *Fact) *logfact.Detail {
+	answer := newCopyDetail(kafkameta.Broker, strings.TrimSuffix(name, "/bootstrap"), f)
+	if broker >= 0 {
+		answer.Copy.Broker = broker
 	}
-	return id
+	return answer
 }
 
-// kcatMark is the key by which the output of kcat -L -J is known.
-const kcatMark = `"originating_broker"`
-
-// kcatJSON collects the output of kcat -L -J, which is one line unless jq has spread it out.
-type kcatJSON struct {
-	text  strings.Builder
-	first int // the line in which the text begins, 0 outside an object
-	depth int
+// beginWithoutHead begins an answer whose first line is missing.
+func (k *kcatText) beginWithoutHead(prefix string, f *Fact) *kcatTextAnswer {
+	return k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(Unknown, cmp.Or(hostIn(prefix), f.Source), f)})
 }
 
-// add takes a line, and reports whether it completes an object.
-func (k *kcatJSON) add(text string, line int) bool {
-	if k.first == 0 {
-		start := strings.IndexByte(text, '{')
-		if text != "{" && (start < 0 || !strings.Contains(text, kcatMark)) {
-			return false
-		}
-		text = text[start:]
-		k.first = line
-	}
-	if k.text.Len() <= longestAnswer {
-		k.text.WriteString(text)
-	}
-	k.depth += strings.Count(text, "{") - strings.Count(text, "}")
-	return k.depth <= 0
+// find is like openAnswers.find. It falls back on the last answer, since an unknown prefix may differ in each line.
+func (k *kcatText) find(prefix string) *kcatTextAnswer {
+	return cmp.Or(k.answers.find(prefix), k.answers.last)
 }
 
-// kcatAnswer is one broker's answer.
-type kcatAnswer struct {
-	From struct {
-		ID   *int32
-		Name string
-	} `json:"originating_broker"`
-	Query  struct{ Topic string }
-	Topics []struct {
-		Topic, Error string
-		Partitions   []struct {
-			Partition, Leader *int32
-			ISRs              []struct{ ID int32 }
-		}
-	}
-}
-
-// take returns the facts of the collected text, which are copies of blank, and forgets the
-// text. It may hold several answers, because kcat ends none with a newline. unread is the
-// line of an answer that is damaged, or 0.
-func (k *kcatJSON) take(blank Fact) (facts []Fact, unread int) {
-	text := strings.TrimRight(k.text.String(), ",]") // of an array, as jq -s makes it
-	blank.Line = k.first
-	*k = kcatJSON{}
-	if !strings.Contains(text, kcatMark) {
-		return nil, 0
-	}
-	for text != "" {
-		var answer kcatAnswer
-		in := json.NewDecoder(strings.NewReader(text))
-		err := in.Decode(&answer)
-		more, whole := answer.facts(blank)
-		if err != nil || !whole {
-			return facts, blank.Line
-		}
-		facts = append(facts, more...)
-		text = strings.TrimLeft(text[in.InputOffset():], ", ")
-	}
-	return facts, 0
-}
-
-// facts returns what an answer says. Their texts are summaries, since the line is too long to quote.
-func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
-	blank.Node = answeringBroker(valueOr(a.From.ID, Unknown))
-	from := "from " + a.From.Name + ": "
-	if a.Query.Topic == "*" {
-		f := blank
+func (k *kcatText) headLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(number(m[3]), m[4], f), isOfAllTopics: m[2] == "all topics"})
+	answer.describe(f)
+	if answer.isOfAllTopics {
 		f.Kind = Listing
-		f.Text = from + "all topics"
-		facts = append(facts, f)
+		answer.Copy.Lines[logfact.AllTopics] = quoted(f, m[0])
 	}
-	for _, t := range a.Topics {
-		f := blank
-		f.Kind = Listed
-		f.Topic = t.Topic
-		f.Partitions = len(t.Partitions)
-		f.Text = fmt.Sprintf("%stopic %s, %s", from, t.Topic, cmp.Or(t.Error, fmt.Sprint("partitions: ", len(t.Partitions))))
-		facts = append(facts, f)
-		for _, p := range t.Partitions {
-			if t.Topic == "" || p.Partition == nil || p.Leader == nil {
-				return nil, false
-			}
-			f := blank
-			f.Kind = Shown
-			f.Partition = fmt.Sprint(t.Topic, "-", *p.Partition)
-			f.State.Leader = *p.Leader
-			if p.ISRs != nil {
-				f.State.ISR = []int32{}
-			}
-			for _, replica := range p.ISRs {
-				f.State.ISR = append(f.State.ISR, replica.ID)
-			}
-			f.Text = fmt.Sprintf("%stopic %s, partition %d, leader %d, isrs %v", from, t.Topic, *p.Partition, *p.Leader, f.State.ISR)
-			facts = append(facts, f)
-		}
+	return factResult
+}
+
+func (k *kcatText) countLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.find(prefix)
+	isOfBrokers := m[3] == "brokers"
+	if answer == nil && !isOfBrokers {
+		return lineResult{}
 	}
-	return facts, a.From.ID != nil
+	if answer == nil || answer.listedTopics > 0 || (isOfBrokers && answer.announcedBrokers > 0) {
+		answer = k.beginWithoutHead(prefix, f)
+	}
+	if isOfBrokers {
+		answer.announcedBrokers = int(number(m[2]))
+		answer.Copy.Lines[logfact.AllBrokers] = quoted(f, m[0])
+	} else {
+		answer.announcedTopics = int(number(m[2]))
+	}
+	answer.updateCompleteness()
+	return lineResult{kind: "kcat: numbers of brokers and topics"}
+}
+
+func (k *kcatText) brokerLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.find(prefix)
+	if answer.listedTopics > 0 {
+		answer = k.beginWithoutHead(prefix, f)
+	}
+	answer.Copy.SetBroker(number(m[2]), map[string]string{"": m[3]}, quoted(f, m[0]))
+	answer.describe(f)
+	return factResult
+}
+
+func (k *kcatText) topicLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.find(prefix)
+	if answer == nil || hasEntry(answer.Copy, m[2]) {
+		answer = k.beginWithoutHead(prefix, f)
+	}
+	answer.topic = m[2]
+	answer.listedTopics++
+	answer.describe(f)
+	listTopic(answer.Detail, m[2], int(number(m[3])), strings.TrimSpace(m[4]), m[0], f)
+	return factResult
+}
+
+func (k *kcatText) partitionLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.find(prefix)
+	p := kafkameta.NewPartition(number(m[2]))
+	p.Leader = number(m[3])
+	p.Replicas = replicas(m[4])
+	p.ISR = replicas(m[5])
+	if answer == nil || answer.topic == "" || p.Index == Unknown || p.Leader == Unknown {
+		return damagedResult
+	}
+	topic := answer.topic
+	if answer.Copy.Topics[topic].Partition(p.Index) != nil {
+		answer = k.beginWithoutHead(prefix, f)
+		answer.topic = topic
+	}
+	showPartition(answer.Detail, topic, p, m[0], f)
+	return factResult
+}
+
+// describe makes f a fact of the answer.
+func (a *kcatTextAnswer) describe(f *Fact) {
+	a.updateCompleteness()
+	f.Kind = logfact.Saved
+	f.Node = a.Copy.Broker
+	f.Detail = a.Detail
+}
+
+func (a *kcatTextAnswer) updateCompleteness() {
+	a.Copy.HasAllBrokers = a.announcedBrokers > 0 && len(a.Copy.Brokers) == a.announcedBrokers
+	a.Copy.HasAllTopics = a.isOfAllTopics && a.listedTopics >= a.announcedTopics
+}
+
+// listTopic adds a topic to an answer of kcat, and makes f the fact of its line. failure is the broker's error, or "".
+func listTopic(answer *logfact.Detail, name string, partitions int, failure, text string, f *Fact) {
+	f.Kind = Listed
+	f.Topic = name
+	f.Partitions = partitions
+	saved := answer.Copy
+	saved.Lines[logfact.TopicSubject(name)] = quoted(f, text)
+	switch {
+	case partitions > 0:
+		saved.AddTopic(name).PartitionCount = partitions
+	case failure == "" || strings.Contains(failure, "Unknown topic"):
+		saved.Topics[name] = nil
+	default:
+		saved.RefusedTopics[name] = shortened(failure)
+	}
 }

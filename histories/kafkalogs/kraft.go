@@ -68,8 +68,13 @@ func epochLed(message string) int32 {
 		epoch, _ := field(state, "epoch")
 		return number(epoch)
 	}
-	_, rest, _ := strings.Cut(message, "e were the leader at epoch ")
-	return number(leadingDigits(rest))
+	// The last wording belongs to an event that failed. Its epoch is the one that the controller had claimed.
+	for _, words := range []string{"e were the leader at epoch ", "at oldEpoch ", " at epoch "} {
+		if _, rest, found := strings.Cut(message, words); found {
+			return number(leadingDigits(rest))
+		}
+	}
+	return Unknown
 }
 
 func resigned(s speaker, v []string, f *Fact) bool {

@@ -35,7 +35,11 @@ func stayed(text string, f *Fact) bool {
 		return false
 	}
 	m := wrongCluster().FindStringSubmatch(text)
-	return m != nil && joined(m[1], f)
+	if m == nil {
+		return false
+	}
+	f.Detail = storedClusterMismatch(text, m[1])
+	return joined(m[1], f)
 }
 
 func decided(s speaker, name, rendering string, f *Fact) bool {

@@ -229,6 +229,9 @@ var rules = []rule{
 	{"unable to send a heartbeat because *", heartbeatFailed},
 	{"unable to send broker heartbeat for *", heartbeatFailed},
 	{"unable to register broker * because the controller returned error *", func(_ speaker, v []string, f *Fact) bool {
+		if strings.HasPrefix(v[1], inconsistentClusterID) {
+			f.Detail = mismatchDetail(logfact.ClusterOfPeer, "", "")
+		}
 		return unregistered(v[0], "it could not register with the controller, which answered "+v[1], f)
 	}},
 	{"successfully registered broker * with broker epoch *", registered},
@@ -285,6 +288,7 @@ var rules = []rule{
 		return following(epoch, f)
 	}},
 	{"completed transition to * from Leader(*", leftQuorumLead},
+	{"completed transition to ResignedState(*", formerLeader},
 	{"in the new epoch *, the leader is *", func(_ speaker, v []string, f *Fact) bool { return following(v[0], f) }},
 	{"renouncing the leadership *", resigned},
 	{"* Renouncing leadership and reverting *", resigned},

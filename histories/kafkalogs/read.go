@@ -93,6 +93,7 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 	if reader.answer.first > 0 {
 		reader.answered()
 	}
+	reader.unread = cmp.Or(reader.unread, reader.shell.unfinishedLine)
 	for _, f := range reader.statuses.finish(reader.lines) {
 		if f.Server.Znodes == fourletter.Unknown { // otherwise the answer has been counted
 			reader.facts++
@@ -148,7 +149,7 @@ type reader struct {
 	advice string
 	others map[string]*Other
 	log    metadataLog
-	znodes znodes
+	shell  zooKeeperShell
 	topics described
 	kcat   kcatText
 	answer kcatJSON
@@ -156,6 +157,8 @@ type reader struct {
 
 	heading   string // the file that the last heading named
 	lastTimes map[Writer]string
+	// activity has the last line of each controller of KRaft that shows it running.
+	activity map[int32]logfact.Activity
 
 	settings map[string]string // the kind of each line with a setting, which need not be read twice
 	current  Fact              // of the line that is being read; most lines have none, so it is reused
@@ -166,7 +169,7 @@ type reader struct {
 
 func newReader(name string, each func(*Fact)) *reader {
 	return &reader{
-		name: name, each: each, others: map[string]*Other{}, kcat: kcatText{broker: Unknown},
+		name: name, each: each, others: map[string]*Other{}, activity: map[int32]logfact.Activity{},
 		fetchers: fetchers{hasRoles: map[int32]bool{}, removed: map[replica]bool{}}, lastTimes: map[Writer]string{},
 		statuses: statuses{open: map[string]*openAnswer{}}, settings: map[string]string{},
 	}
@@ -200,6 +203,9 @@ func (r *reader) line(text string) {
 	if name, found := fileHeading(text); found {
 		r.heading = name
 	}
+	if r.dumpedRecord(text, f) {
+		return
+	}
 	if r.answer.add(text, r.lines) && r.answered() {
 		r.facts++
 		return
@@ -226,6 +232,7 @@ func (r *reader) line(text string) {
 		}
 		if said(s, message, f) {
 			r.fetchers.note(f)
+			r.addControllerDetail(s, message, f)
 			r.layout = cmp.Or(r.layout, layout)
 			if r.unread == 0 && layout != "" && telling(l.message) > 1 {
 				r.unread = r.lines
@@ -237,6 +244,7 @@ func (r *reader) line(text string) {
 				earlier.Text, f.Part = shortened(text), 1
 				r.each(&earlier)
 			}
+			r.noteControllerActivity(s, message, text, f)
 			r.tell(*f, text)
 			if election, ok := uncleanChange(message, f); ok {
 				election.Text = shortened(text)
@@ -249,39 +257,27 @@ func (r *reader) line(text string) {
 			r.tell(*f, text)
 			return
 		}
+		r.noteControllerActivity(s, message, text, f)
 		kind = general(message)
 		if isAboutAnotherLog(message) {
 			r.other(kind)
 			return
 		}
 	} else {
-		trimmed := strings.TrimSpace(text)
-		known, told := r.log.entry(text, f)
-		listed, damaged := r.kcat.line(text, f)
-		counted, garbled := r.statuses.line(text, f)
-		if damaged || garbled {
+		result := r.outputOfTool(text, f)
+		if result.isDamaged {
 			r.unread = cmp.Or(r.unread, r.lines)
 		}
-		switch {
-		case told || listed || counted || r.topics.shown(text, f) || r.znodes.state(trimmed, f):
-			r.tell(*f, text)
+		if result.isFact {
+			r.tell(*f, cmp.Or(result.quote, text))
 			return
-		case known:
-			kind = logRecords
-		case r.log.batch(trimmed):
-			kind = logBatches
-		case r.znodes.asked(trimmed):
-			kind = "ZooKeeper: paths"
-		case ofStatus(trimmed):
-			kind = "ZooKeeper: other lines of srvr and mntr"
-		case trimmed == "":
-			kind = "empty lines"
-		case strings.HasPrefix(trimmed, "at ") || strings.HasPrefix(trimmed, "Caused by: "):
-			kind = "stack traces"
-		default:
-			kind = general(trimmed)
-			r.noteUnsupported(trimmed)
 		}
+		kind = result.kind
+	}
+	if idMismatch(text, f) {
+		f.Time = cmp.Or(f.Time, r.time) // it may be in a stack trace
+		r.tell(*f, text)
+		return
 	}
 	if k, server := zooKeeperSaid(text); server != nil {
 		*f = r.blank()

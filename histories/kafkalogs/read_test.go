@@ -162,7 +162,7 @@ baseOffset: 3 lastOffset: 4 count: 2 baseSequence: -1 partitionLeaderEpoch: 5 is
 `)
 	var states []State
 	var offsets []int64
-	for _, f := range got {
+	for _, f := range withoutSaved(got) {
 		if f.Kind != Decided || f.Partition != "orders-0" || f.Time != "1700000000000" {
 			t.Errorf("%+v", f)
 		}
@@ -177,7 +177,7 @@ baseOffset: 3 lastOffset: 4 count: 2 baseSequence: -1 partitionLeaderEpoch: 5 is
 			t.Errorf("record %d: %+v, want %+v", i, states[i], want[i])
 		}
 	}
-	if r.Lines != 10 || r.Facts != 4 {
+	if r.Lines != 10 || r.Facts != 5 {
 		t.Errorf("read %d lines and %d facts", r.Lines, r.Facts)
 	}
 }

@@ -14,6 +14,8 @@ var unsupportedAnswers = []struct {
 	{"{", `"server_state"`, insteadOfAdminServer},
 	{`"leaderEpoch" :`, "", "the output of kafka-metadata-shell is not read; bring that of kafka-dump-log --cluster-metadata-decoder instead"},
 	{"{", `"leader_epoch"`, "the state of a partition is not read without its path; bring the line `get /brokers/topics/T/partitions/N/state` above it"},
+	{"{", `"partitions":{"`, "the assignment of a topic is not read without its path; bring the line `get /brokers/topics/T` above it"},
+	{`payload: {"type"`, `_RECORD"`, "records are not read without their offsets; run kafka-dump-log without --skip-record-metadata"},
 	{"kafka_controller_", "activecontrollercount", "the metric ActiveControllerCount is not read; bring controller.log of each node instead"},
 }
 

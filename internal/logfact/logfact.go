@@ -1,4 +1,4 @@
-// Package logfact has the values of kafkalogs.Kind that only package forensics needs.
+// Package logfact has the values of kafkalogs.Kind, and the details of facts, that only package forensics needs.
 package logfact
 
 // The kinds. They leave room for those that kafkalogs exports.
@@ -20,4 +20,11 @@ const (
 	// UncleanElection: the leader in State was not in the ISR when it was elected. To may have that ISR. If the line has only the TopicID,
 	// that stands for the topic's name in Partition.
 	UncleanElection
+	// Saved: the line belongs to the saved copy or the dump in its Detail, and names no leader.
+	Saved
+	// IDMismatch: a node has another topic id or cluster id than its peer. The Detail has both.
+	IDMismatch
+	// FormerLeader: a controller of KRaft no longer leads in PreviousEpoch, and the line does not say since when.
+	// It logs this when it restarts.
+	FormerLeader
 )

@@ -1,0 +1,234 @@
+package forensics
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+)
+
+// This file says which copies were compared with each other, so that a pass claims no more than that.
+
+// znodesToBring is the advice on what to save in ZooKeeper's shell.
+const znodesToBring = "`get /brokers/topics/T/partitions/N/state` for each partition, `get /brokers/topics/T` and `ls /brokers/ids`"
+
+// insteadOfOneCopy is the advice for somebody who has one piece of saved output, which names no leader.
+const insteadOfOneCopy = "This output names no leader, and there is nothing to compare it with. In ZooKeeper's shell, save " + znodesToBring +
+	". With KRaft, save all output of `kafka-dump-log --cluster-metadata-decoder`. Check it together with the output of `kcat -L` from each broker"
+
+// owner returns who holds a copy. Two answers of one broker say nothing about any other broker.
+func (c *metadataCopy) owner() string {
+	if c.Broker != kafkameta.Unknown {
+		return nodeName(c.Broker)
+	}
+	return c.Name
+}
+
+// details returns the items of a copy that are worth a pass if they agree. That a topic or a broker exists is not.
+func (c *metadataCopy) details() (items []kafkameta.Item) {
+	for name, topic := range c.Topics {
+		if topic == nil {
+			continue
+		}
+		if topic.ID != "" && topic.ID != name { // a dump may know a topic only by its id
+			items = append(items, kafkameta.Item{Field: kafkameta.FieldTopicID, Topic: name})
+		}
+		for _, p := range topic.Partitions {
+			if p.Leader != kafkameta.Unknown {
+				items = append(items, kafkameta.Item{Field: kafkameta.FieldLeader, Topic: name, Number: p.Index})
+			}
+			if p.Replicas != nil {
+				items = append(items, kafkameta.Item{Field: kafkameta.FieldReplicas, Topic: name, Number: p.Index})
+			}
+		}
+	}
+	return items
+}
+
+// copyCoverage says which owners were compared, directly or through others.
+type copyCoverage struct {
+	// groups has the names of the owners that are connected by shared details.
+	groups [][]string
+	// sharedItems counts the details that at least two owners have, by field.
+	sharedItems map[kafkameta.Field]int
+	// loneTopics are the topics of which no two owners share a detail.
+	loneTopics []string
+}
+
+func coverageOfCopies(copies []*metadataCopy) copyCoverage {
+	coverage := copyCoverage{sharedItems: map[kafkameta.Field]int{}}
+	groupOf := map[string]string{} // each owner's group, named after one of its members
+	firstOwner := map[kafkameta.Item]string{}
+	isShared := map[kafkameta.Item]bool{}
+	isTopicShared := map[string]bool{}
+	var owners []string
+	for _, c := range copies {
+		owner := c.owner()
+		if groupOf[owner] == "" {
+			groupOf[owner] = owner
+			owners = append(owners, owner)
+		}
+		for _, item := range c.details() {
+			first, isKnown := firstOwner[item]
+			if !isKnown {
+				firstOwner[item] = owner
+				// Logs name every topic that a node ever had, so theirs are not worth a mention.
+				if !c.isFromLogs && !isTopicShared[item.Topic] {
+					isTopicShared[item.Topic] = false
+				}
+			}
+			if !isKnown || first == owner {
+				continue
+			}
+			mergeGroups(groupOf, groupOf[owner], groupOf[first])
+			isTopicShared[item.Topic] = true
+			if !isShared[item] {
+				isShared[item] = true
+				coverage.sharedItems[item.Field]++
+			}
+		}
+	}
+	for _, group := range owners {
+		members := slices.DeleteFunc(slices.Clone(owners), func(owner string) bool { return groupOf[owner] != group })
+		if len(members) > 0 {
+			coverage.groups = append(coverage.groups, members)
+		}
+	}
+	maps.DeleteFunc(isTopicShared, func(_ string, isShared bool) bool { return isShared })
+	coverage.loneTopics = slices.Sorted(maps.Keys(isTopicShared))
+	return coverage
+}
+
+func mergeGroups(groupOf map[string]string, from, into string) {
+	if from == into {
+		return
+	}
+	for owner, group := range groupOf {
+		if group == from {
+			groupOf[owner] = into
+		}
+	}
+}
+
+// describeCoverage counts the comparisons, and says what was compared and what was not.
+func (a *analysis) describeCoverage(c *copyComparison) {
+	coverage := coverageOfCopies(c.copies)
+	shared := slices.Max(append(slices.Collect(maps.Values(coverage.sharedItems)), len(c.Differences)))
+	if shared > 0 {
+		a.report.Compared[Differ] += shared
+		a.noteComparedFields(c)
+	}
+	switch {
+	case len(c.copies) > 1 && len(coverage.groups) == 1 && len(coverage.groups[0]) == 1:
+		a.unmatched = "the answers are all from " + coverage.groups[0][0] + "; ask the other brokers too, each by its own address"
+	case len(coverage.groups) > 1 && shared == 0:
+		a.unmatched = "no two of these copies show the same partition: " + some(slices.Concat(coverage.groups...)) + "; ask each for the same topics"
+		fallthrough
+	case len(coverage.groups) > 1:
+		a.reserveUncompared(c, coverage.groups)
+	}
+	a.reportRefusedTopics(c)
+	differing := map[string]bool{}
+	for _, d := range c.Differences {
+		differing[d.Item.Topic] = true
+	}
+	lone := slices.DeleteFunc(coverage.loneTopics, func(topic string) bool { return differing[topic] })
+	if shared > 0 && len(lone) > 0 {
+		a.report.hasUncomparedCopies = true
+		a.reserve("only one copy shows the topic %s. The others may lack it, or may have been saved without it", some(lone))
+	}
+	if shared > 0 && len(c.Differences) == 0 && coverage.sharedItems[kafkameta.FieldLeader] == 0 {
+		a.report.hasUncomparedCopies = true
+		a.reserve("no two copies show the leader of the same partition, so their leaders were not compared")
+	}
+	a.listMissingCopies(c)
+}
+
+func (a *analysis) noteComparedFields(c *copyComparison) {
+	var names, fields []string
+	for _, held := range c.copies {
+		if !slices.Contains(c.Uncompared, held.Source) {
+			names = append(names, held.Name)
+		}
+	}
+	for _, field := range kafkameta.Fields() {
+		if c.Compared[field] > 0 {
+			fields = append(fields, field.Plural())
+		}
+	}
+	a.note("copies of the metadata: %s. Compared wherever two of them show it: %s", some(names), english.List(fields))
+}
+
+// reserveUncompared names the copies that share no partition with the largest group.
+func (a *analysis) reserveUncompared(c *copyComparison, groups [][]string) {
+	largest := slices.MaxFunc(groups, func(x, y []string) int { return len(x) - len(y) })
+	isCoveredByDifference := map[string]bool{}
+	for i := range c.Differences {
+		for _, held := range c.holders(&c.Differences[i]) {
+			isCoveredByDifference[held.owner()] = true
+		}
+	}
+	others := slices.DeleteFunc(slices.Concat(groups...), func(owner string) bool {
+		return slices.Contains(largest, owner) || isCoveredByDifference[owner]
+	})
+	if len(others) > 0 {
+		a.report.hasUncomparedCopies = true
+		a.reserve("no partition was compared between %s and %s, so nothing shows that they agree", some(others), some(largest))
+	}
+}
+
+// reportRefusedTopics says where an error came in place of a topic. If another copy has that topic, the user meant to
+// compare the two, so the check must not pass.
+func (a *analysis) reportRefusedTopics(c *copyComparison) {
+	for _, held := range c.copies {
+		for _, name := range slices.Sorted(maps.Keys(held.RefusedTopics)) {
+			isShownElsewhere := slices.ContainsFunc(c.copies, func(other *metadataCopy) bool {
+				return other.Topics[name] != nil && other.RefusedTopics[name] == ""
+			})
+			if isShownElsewhere {
+				a.doubt("%s answered %q for the topic %s, so that was not compared; ask again when the error is gone", held.Name, held.RefusedTopics[name], name)
+			} else {
+				a.notChecked("the topic %s, for which %s answered %q", name, held.Name, held.RefusedTopics[name])
+			}
+		}
+	}
+}
+
+// listMissingCopies says which output would let more be compared.
+func (a *analysis) listMissingCopies(c *copyComparison) {
+	hasAnswer := false
+	hasStore := false
+	inZooKeeper := map[kafkameta.Field]bool{}
+	for _, held := range c.copies {
+		hasAnswer = hasAnswer || (held.Kind == kafkameta.Broker && !held.isFromLogs)
+		hasStore = hasStore || held.dump != nil || held.Kind == kafkameta.ZooKeeper
+		if held.Kind != kafkameta.ZooKeeper {
+			continue
+		}
+		inZooKeeper[kafkameta.FieldTopic] = true
+		for _, item := range held.details() {
+			inZooKeeper[item.Field] = true
+		}
+	}
+	var missing []string
+	if !hasStore {
+		missing = append(missing, "ZooKeeper or the metadata log, so all brokers may agree and be wrong; add "+znodesToBring+
+			" from ZooKeeper's shell, or the output of `kafka-dump-log --cluster-metadata-decoder`")
+	}
+	if !hasAnswer {
+		missing = append(missing, "what the brokers tell clients; add the output of `kcat -L` from each")
+	}
+	if inZooKeeper[kafkameta.FieldTopic] && !inZooKeeper[kafkameta.FieldLeader] {
+		missing = append(missing, "the leaders and ISRs in ZooKeeper; add `get /brokers/topics/T/partitions/N/state`")
+	}
+	if inZooKeeper[kafkameta.FieldTopic] && !inZooKeeper[kafkameta.FieldReplicas] {
+		missing = append(missing, "the topic ids and replicas in ZooKeeper; add `get /brokers/topics/T`")
+	}
+	missing = append(missing, "the copies' configs, ACLs and quotas, and which controller they name")
+	for _, text := range missing {
+		if !slices.Contains(a.report.NotChecked, text) {
+			a.notChecked("%s", text)
+		}
+	}
+}

@@ -1,0 +1,266 @@
+package forensics
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
+
+
+// copyComparison is the comparison of the copies of one cluster's metadata.
+type copyComparison struct {
+	copies []*metadataCopy
+	// bySource also has the states that logs had at the offsets of snapshots.
+	bySource map[kafkameta.Source]*metadataCopy
+	dumps    *dumpSet
+	kafkameta.Result
+}
+
+// compareMetadata compares the saved output of tools, and the newest states in the logs with it. It returns nil if
+// there is no such output.
+func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.SavedCopy, dumps *dumpSet) *copyComparison {
+	c := &copyComparison{copies: dumps.copies(), dumps: dumps, bySource: map[kafkameta.Source]*metadataCopy{}}
+	for _, s := range saved {
+		c.copies = append(c.copies, copyOfSaved(s))
+	}
+	if c.copies == nil {
+		return nil
+	}
+	if logs := a.copyOfLogs(facts, dumps.deletedIDs); logs != nil {
+		c.copies = append(c.copies, logs)
+	}
+	slices.SortStableFunc(c.copies, func(x, y *metadataCopy) int { return int(x.Kind) - int(y.Kind) })
+	nameCopies(c.copies)
+	dropAssumedTopics(c.copies)
+	for _, held := range c.copies {
+		c.bySource[held.Source] = held
+	}
+	c.Result = compareCopies(c.copies)
+	hasConflict := a.partitionsWith(Conflict)
+	for i := range c.Differences {
+		c.reclassify(&c.Differences[i], hasConflict)
+	}
+	c.compareAtSameOffsets()
+	return c
+}
+
+// partitionsWith returns the partitions that have a finding of a kind.
+func (a *analysis) partitionsWith(k Kind) map[string]bool {
+	partitions := map[string]bool{}
+	for i := range a.findings {
+		if f := &a.findings[i]; f.Kind == k && f.Partition != "" {
+			partitions[a.plainName(f.Partition)] = true
+		}
+	}
+	return partitions
+}
+
+// partitionOf returns the partition of an item, or its topic if it is about a whole topic.
+func partitionOf(item kafkameta.Item) string {
+	if isOfPartition(item) {
+		return fmt.Sprintf("%s-%d", item.Topic, item.Number)
+	}
+	return item.Topic
+}
+
+// holders returns the copies that have a value for the item of a difference.
+func (c *copyComparison) holders(d *kafkameta.Difference) (copies []*metadataCopy) {
+	for _, cell := range d.Cells {
+		copies = append(copies, c.bySource[cell.Source])
+	}
+	return copies
+}
+
+// reclassify corrects the class of a difference with what only saved files show, or fail to show.
+func (c *copyComparison) reclassify(d *kafkameta.Difference, hasConflict map[string]bool) {
+	holders := c.holders(d)
+	hasFinding := hasConflict[partitionOf(d.Item)]
+	isUncertain := func(held *metadataCopy) bool { return held.hasGaps || held.isFromLogs }
+	switch {
+	case c.splitsConflictingDumps(d):
+		d.Class = kafkameta.Divergent
+		d.Reason = "one offset of the metadata log has two records"
+	case hasFinding && d.Item.Field == kafkameta.FieldLeader && hasTwoLeadersInEpoch(holders, d.Item):
+		d.Class = kafkameta.Divergent
+		d.Reason = "one leader epoch has two leaders"
+	case d.Class == kafkameta.Divergent && slices.ContainsFunc(holders, isUncertain):
+		d.Class = kafkameta.Undecided
+		d.Reason = "one leader epoch seems to have two leaders, but lines or records are missing"
+	case d.Class == kafkameta.Lag && c.isBehindOnlyInOtherItems(d):
+		d.Class = kafkameta.Undecided
+		d.Reason = "the dump is old, but no newer dump has this item"
+	case d.Class == kafkameta.Undecided && slices.ContainsFunc(holders, isEdited):
+		d.Reason = "the znode was set by hand without a new leader epoch, and brokers ignore such a change"
+	case d.Class == kafkameta.Undecided && d.Item.Field == kafkameta.FieldISR:
+		classifyByZnodeVersions(d, holders)
+	}
+}
+
+// splitsConflictingDumps reports whether two dumps with conflicting records have different values.
+func (c *copyComparison) splitsConflictingDumps(d *kafkameta.Difference) bool {
+	values := map[string]bool{}
+	for _, cell := range d.Cells {
+		if c.dumps.isInConflict[c.bySource[cell.Source].dump] {
+			values[cell.Value] = true
+		}
+	}
+	return len(values) > 1
+}
+
+// hasTwoLeadersInEpoch is the test that kafkameta makes only if both copies have the topic's id.
+func hasTwoLeadersInEpoch(holders []*metadataCopy, item kafkameta.Item) bool {
+	leaders := map[int32]int32{}
+	for _, held := range holders {
+		p := held.Topics[item.Topic].Partition(item.Number)
+		if p.LeaderEpoch == kafkameta.Unknown || p.Leader < 0 {
+			continue
+		}
+		if other, found := leaders[p.LeaderEpoch]; found && other != p.Leader {
+			return true
+		}
+		leaders[p.LeaderEpoch] = p.Leader
+	}
+	return false
+}
+
+// isBehindOnlyInOtherItems reports whether an old dump differs from a copy that may be older still. It was called lag
+// because some newer dump exists, but that dump does not show the item.
+func (c *copyComparison) isBehindOnlyInOtherItems(d *kafkameta.Difference) bool {
+	isOfOldDump := slices.ContainsFunc(d.Differing, func(s kafkameta.Source) bool { return c.bySource[s].IsBehind })
+	holders := c.holders(d)
+	hasNewerDump := slices.ContainsFunc(holders, func(held *metadataCopy) bool { return held.dump != nil && !held.IsBehind })
+	reference := c.bySource[d.Reference].Topics[d.Item.Topic].Partition(d.Item.Number)
+	hasEpoch := isOfPartition(d.Item) && reference.LeaderEpoch != kafkameta.Unknown
+	return isOfOldDump && !hasNewerDump && !hasEpoch
+}
+
+// classifyByZnodeVersions decides about different ISRs if all are from ZooKeeper, with the versions that "get -s" prints.
+func classifyByZnodeVersions(d *kafkameta.Difference, holders []*metadataCopy) {
+	type version struct{ leaderEpoch, znode int32 }
+	values := map[version]string{}
+	hasTwoValues := false
+	for i, held := range holders {
+		p := held.Topics[d.Item.Topic].Partition(d.Item.Number)
+		if held.Kind != kafkameta.ZooKeeper || p.PartitionEpoch == kafkameta.Unknown {
+			return
+		}
+		v := version{p.LeaderEpoch, p.PartitionEpoch}
+		hasTwoValues = hasTwoValues || (values[v] != "" && values[v] != d.Cells[i].Value)
+		values[v] = d.Cells[i].Value
+	}
+	d.Class = kafkameta.Lag
+	d.Reason = "the version of the znode is an older one"
+	if hasTwoValues {
+		d.Class = kafkameta.Divergent
+		d.Reason = "one version of the znode has two ISRs"
+	}
+}
+
+// compareAtSameOffsets adds the differences between a snapshot and another dump at the same offset.
+func (c *copyComparison) compareAtSameOffsets() {
+	var proven []kafkameta.Difference
+	isProven := map[kafkameta.Item]bool{}
+	for _, pair := range c.dumps.sameOffsetPairs(c.copies) {
+		c.bySource[pair[1].Source] = pair[1]
+		for _, d := range compareCopies(pair).Differences {
+			if isProven[d.Item] {
+				continue
+			}
+			d.Class = kafkameta.Divergent
+			d.Reason = "both copies stand for the same offset of the metadata log"
+			isProven[d.Item] = true
+			proven = append(proven, d)
+		}
+	}
+	c.Differences = slices.DeleteFunc(c.Differences, func(d kafkameta.Difference) bool { return isProven[d.Item] })
+	c.Differences = append(c.Differences, proven...)
+}
+
+// unreceivedChange returns a sentence if ZooKeeper or the metadata log has a leader epoch that is in no node's log, or else "".
+func (c *copyComparison) unreceivedChange(d *kafkameta.Difference) string {
+	logsDiffer := slices.ContainsFunc(d.Differing, func(s kafkameta.Source) bool { return c.bySource[s].isFromLogs })
+	if d.Class != kafkameta.Lag || d.Item.Field != kafkameta.FieldLeader || !logsDiffer {
+		return ""
+	}
+	p := c.bySource[d.Reference].Topics[d.Item.Topic].Partition(d.Item.Number)
+	return fmt.Sprintf("%s has leader epoch %d of %s (%s), and by these logs that change reached no broker",
+		d.Reference.Name, p.LeaderEpoch, partitionOf(d.Item), leader(&kafkalogs.Fact{State: kafkalogs.State{Leader: p.Leader}}))
+}
+
+// unreceivedChanges returns those sentences by partition. The comparison may be nil.
+func (c *copyComparison) unreceivedChanges() map[string]string {
+	if c == nil {
+		return nil
+	}
+	sentences := map[string]string{}
+	for i := range c.Differences {
+		if sentence := c.unreceivedChange(&c.Differences[i]); sentence != "" {
+			sentences[partitionOf(c.Differences[i].Item)] = sentence
+		}
+	}
+	return sentences
+}
+
+var kindsOfClasses = map[kafkameta.Class]Kind{kafkameta.Divergent: Conflict, kafkameta.Undecided: Differ, kafkameta.Lag: Behind}
+
+// reportDifferences adds the differences to the report, and one finding of each kind for each partition, topic or broker.
+// The checks of epochs and offsets may have made that finding already.
+func (a *analysis) reportDifferences(c *copyComparison) {
+	if c == nil {
+		return
+	}
+	type findingKey struct {
+		kind    Kind
+		subject logfact.Subject
+	}
+	isReported := map[findingKey]bool{}
+	hasFinding := map[Kind]map[string]bool{Conflict: a.partitionsWith(Conflict), Behind: a.partitionsWith(Behind)}
+	for i := range c.Differences {
+		d := &c.Differences[i]
+		key := findingKey{kindsOfClasses[d.Class], subjectOf(d.Item)}
+		if isReported[key] || hasFinding[key.kind][partitionOf(d.Item)] || c.splitsConflictingDumps(d) {
+			continue
+		}
+		isReported[key] = true
+		a.findings = append(a.findings, c.findingOf(key.kind, d))
+		if key.kind == Differ {
+			a.doubt("%s", c.adviceOn(d))
+		}
+	}
+	if len(c.unreceivedChanges()) > 0 {
+		a.reserve("the logs may end before the newest change. To see whether the brokers still lack it, add the output of `kcat -L` from each")
+	}
+	a.report.Differences = append(a.report.Differences, c.Differences...)
+	a.describeCoverage(c)
+}
+
+// adviceOn says what to collect to decide about a difference.
+func (c *copyComparison) adviceOn(d *kafkameta.Difference) string {
+	if slices.ContainsFunc(c.holders(d), isEdited) {
+		return "brokers may not have taken the state that was set by hand. Save the output of `kcat -L` from each, and the znode again"
+	}
+	return "one reading of each copy cannot tell lag from divergence. Save the same output again after a minute, " +
+		"or use `stalemate watch kafka`: a difference that lasts is a divergence"
+}
+
+func isEdited(c *metadataCopy) bool { return c.IsEdited }
+
+func (c *copyComparison) findingOf(k Kind, d *kafkameta.Difference) Finding {
+	f := newFinding(k, partitionOf(d.Item), d.Sentence()).withDetails("; %s", d.Reason)
+	if sentence := c.unreceivedChange(d); sentence != "" {
+		f.Summary = sentence
+	}
+	f.Lines = []Quote{}
+	isQuoted := map[string]bool{}
+	for _, cell := range d.Cells {
+		q, found := c.bySource[cell.Source].quoteOf(d.Item)
+		if found && !isQuoted[cell.Value] {
+			isQuoted[cell.Value] = true
+			f.Lines = append(f.Lines, q)
+		}
+	}
+	return f
+}

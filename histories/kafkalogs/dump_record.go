@@ -1,0 +1,110 @@
+package kafkalogs
+
+import (
+	"encoding/json"
+	"fmt"
+	"hash/maphash"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
+
+// digestSeed differs in each process, so a digest does not help to guess a secret.
+var digestSeed = maphash.MakeSeed()
+
+// recordData has the fields of all records about topics, partitions and brokers (KIP-631).
+type recordData struct {
+	Name           string  `json:"name"`
+	TopicID        string  `json:"topicId"`
+	PartitionID    *int32  `json:"partitionId"`
+	Leader         *int32  `json:"leader"`
+	LeaderEpoch    *int32  `json:"leaderEpoch"`
+	PartitionEpoch *int32  `json:"partitionEpoch"`
+	Replicas       []int32 `json:"replicas"`
+	ISR            []int32 `json:"isr"`
+
+	BrokerID  int32 `json:"brokerId"`
+	ID        int32 `json:"id"`
+	EndPoints []struct {
+		Name, Host string
+		Port       int
+	} `json:"endPoints"`
+	// Fenced is a boolean in a registration. In a change it is 1 to fence the broker, and -1 to unfence it.
+	Fenced any `json:"fenced"`
+}
+
+// parsePayload fills in a record from its JSON. It reports whether that is a record of the metadata log.
+func parsePayload(payload, text string, record *logfact.Record) bool {
+	var envelope struct {
+		Type logfact.RecordType `json:"type"`
+		Data json.RawMessage    `json:"data"`
+	}
+	if json.Unmarshal([]byte(payload), &envelope) != nil || !strings.HasSuffix(string(envelope.Type), "_RECORD") {
+		return false
+	}
+	record.Type = envelope.Type
+	// Mail and editors add spaces to JSON, and that must not look like another record.
+	record.Digest = maphash.String(digestSeed, strings.ReplaceAll(string(envelope.Data), " ", ""))
+	switch record.Type {
+	case logfact.TopicRecord, logfact.RemoveTopicRecord, logfact.PartitionRecord, logfact.PartitionChangeRecord,
+		logfact.RegisterBrokerRecord, logfact.UnregisterBrokerRecord, logfact.FenceBrokerRecord, logfact.UnfenceBrokerRecord, logfact.BrokerChangeRecord:
+		var data recordData
+		if json.Unmarshal(envelope.Data, &data) != nil {
+			return false
+		}
+		record.Change = data.change(record.Type, text)
+	}
+	return true
+}
+
+// change returns nil if the record changes nothing that is compared.
+func (d *recordData) change(recordType logfact.RecordType, text string) *logfact.Change {
+	c := &logfact.Change{Text: shortened(text), TopicID: d.TopicID, TopicName: d.Name, Broker: d.BrokerID}
+	switch recordType {
+	case logfact.PartitionRecord, logfact.PartitionChangeRecord:
+		if d.PartitionID == nil {
+			return nil
+		}
+		c.Partition = d.partition(recordType)
+	case logfact.RegisterBrokerRecord:
+		c.Registration = kafkameta.Registration{Addresses: map[string]string{}, IsFenced: d.Fenced == true}
+		for _, e := range d.EndPoints {
+			c.Registration.Addresses[e.Name] = fmt.Sprintf("%s:%d", e.Host, e.Port)
+		}
+	case logfact.FenceBrokerRecord, logfact.UnfenceBrokerRecord:
+		c.Broker = d.ID
+		c.Registration.IsFenced = recordType == logfact.FenceBrokerRecord
+	case logfact.BrokerChangeRecord:
+		direction, _ := d.Fenced.(float64)
+		if direction == 0 {
+			return nil
+		}
+		c.Registration.IsFenced = direction > 0
+	}
+	return c
+}
+
+// noLeaderChange is the leader in a change that keeps the leader. The tool usually omits it.
+const noLeaderChange = -2
+
+func (d *recordData) partition(recordType logfact.RecordType) kafkameta.Partition {
+	p := kafkameta.NewPartition(*d.PartitionID)
+	p.Replicas = d.Replicas
+	p.ISR = d.ISR
+	if recordType == logfact.PartitionRecord {
+		p.Leader = valueOr(d.Leader, NoLeader)
+		p.LeaderEpoch = valueOr(d.LeaderEpoch, 0)
+		p.PartitionEpoch = valueOr(d.PartitionEpoch, 0)
+	} else if d.Leader != nil && *d.Leader != noLeaderChange {
+		p.Leader = *d.Leader
+	}
+	return p
+}
+
+func valueOr(p *int32, other int32) int32 {
+	if p == nil {
+		return other
+	}
+	return *p
+}
