@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // TestOldRunsAreRead tries every command that reads a run on the runs of
@@ -24,7 +25,7 @@ func TestOldRunsAreRead(t *testing.T) {
 	if err := os.CopyFS(store, os.DirFS("testdata/store")); err != nil {
 		t.Fatal(err)
 	}
-	for i, info := range append(stored(t, "*/run.json"), stored(t, "hunt/runs/*/run.json")...) {
+	for i, info := range slices.Concat(stored(t, "*/run.json"), stored(t, "hunt/runs/*/run.json"), storedInCorpus("election/run/run.json")) {
 		run := filepath.Dir(info)
 		if err := os.CopyFS(filepath.Join(store, filepath.Base(run), fmt.Sprint(filepath.Base(filepath.Dir(run)), "-", i)), os.DirFS(run)); err != nil {
 			t.Fatal(err)
@@ -64,7 +65,9 @@ func TestOldRunsAreRead(t *testing.T) {
 			if old.Final != nil {
 				answer = old.Final.Answer
 			}
-			if out, code := stalemate(t, "", "check", run); code != answer.ExitCode() || strings.Contains(out, "the causes of anomalies") {
+			out, code := stalemate(t, "", "check", run)
+			lacksCauses := strings.Contains(out, "the causes of anomalies") && !causesNeedNodes(t, run)
+			if code != answer.ExitCode() || lacksCauses {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
 			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {
@@ -80,6 +83,17 @@ func TestOldRunsAreRead(t *testing.T) {
 			}
 		})
 	}
+}
+
+// causesNeedNodes reports whether check needs the folder nodes to find the causes of a run's anomalies again. That is
+// so for push on real processes. Stored runs lack that folder, so check keeps their stored causes and warns about it.
+func causesNeedNodes(t *testing.T, dir string) bool {
+	t.Helper()
+	run, err := runs.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run.Info.System == "push" && run.Info.Deployment == "local"
 }
 
 func readVerdict(t *testing.T, run string) *checker.Verdict {

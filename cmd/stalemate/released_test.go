@@ -35,8 +35,9 @@ func removedFrom(root *cobra.Command, line string) (removed []string) {
 	return removed
 }
 
-func TestReleasedCommandsAndFlagsExist(t *testing.T) {
-	t.Parallel()
+// rootWithFileCommands returns the program's commands, including those that exist only for an experiment file.
+func rootWithFileCommands(t *testing.T) *cobra.Command {
+	t.Helper()
 	root := newRoot()
 	root.InitDefaultVersionFlag()
 	x, err := experiment.ReadFile(stored(t, "experiments/etcd.yaml")[0])
@@ -53,9 +54,19 @@ func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 			c.AddCommand(newWatchOfFile(x))
 		}
 	}
-	for _, release := range stored(t, "") {
-		release = filepath.Base(release)
-		for line := range strings.Lines(fileIn(t, "testdata/commands", release+".txt")) {
+	return root
+}
+
+func TestReleasedCommandsAndFlagsExist(t *testing.T) {
+	t.Parallel()
+	root := rootWithFileCommands(t)
+	lists, err := filepath.Glob("testdata/commands/*.txt")
+	if err != nil || len(lists) == 0 {
+		t.Fatalf("expected lists of commands, found %q, %v", lists, err)
+	}
+	for _, list := range lists {
+		release := strings.TrimSuffix(filepath.Base(list), ".txt")
+		for line := range strings.Lines(fileIn(t, "", list)) {
 			for _, what := range removedFrom(root, line) {
 				t.Errorf("%s has %s, which is gone or has changed; see docs/compatibility.md", release, what)
 			}

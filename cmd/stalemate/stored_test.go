@@ -34,7 +34,7 @@ func stored(t *testing.T, pattern string) []string {
 
 // storedInCorpus returns the files of the corpus that match a pattern, if it is there.
 func storedInCorpus(pattern string) (names []string) {
-	for _, release := range []string{"49b386f", "986379e", "6310cca", "f523b8e", "d1c24cfc", "14a66d66"} {
+	for _, release := range []string{"49b386f", "986379e", "6310cca", "f523b8e", "d1c24cfc", "14a66d66", "bb4cd254"} {
 		more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored", release, pattern))
 		names = append(names, more...)
 	}
@@ -243,6 +243,40 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 	}
 }
 
+func TestStoredPoliciesJudgeElectionsByWork(t *testing.T) {
+	t.Parallel()
+	for _, name := range storedInCorpus("election/by-work.yaml") {
+		if out, code := stalemate(t, "", "policy", "check", name); code != exitHolds {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
+		}
+		// The history is checked without its run, whose run.json also asks for --by-work.
+		history := filepath.Join(filepath.Dir(name), "run", runs.HistoryFile)
+		out, code := stalemate(t, "", "check", history, "--policy", name, "--json")
+		if code != exitViolated || !strings.Contains(out, `"by_work": true`) {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
+		}
+	}
+}
+
+// No command reads a stored comparison, but users' scripts do. So the command that wrote it must still write its fields.
+func TestStoredComparisonsKeepTheirFields(t *testing.T) {
+	t.Parallel()
+	for _, name := range storedInCorpus("comparison/comparison.json") {
+		dir := t.TempDir()
+		out, code := stalemate(t, "", "compare", "--seeds", "1", "--first-seed", "7", "--time", "12s", "--trouble", "write-then-crash",
+			"--fail-on", "divergence", "--report", "json="+filepath.Join(dir, "comparison.json"))
+		if code != exitViolated {
+			t.Fatalf("exit code %d: %s", code, out)
+		}
+		fields := jsonFields("", []byte(fileIn(t, dir, "comparison.json")))
+		for field := range jsonFields("", []byte(fileIn(t, "", name))) {
+			if !fields[field] {
+				t.Errorf("%s has %s, which is lost", name, field)
+			}
+		}
+	}
+}
+
 func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 	t.Parallel()
 	for _, dir := range stored(t, "mapping") {
@@ -268,7 +302,7 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 
 func TestStoredExperimentsAreRead(t *testing.T) {
 	t.Parallel()
-	for _, name := range append(stored(t, "experiments/*.yaml"), storedInCorpus("experiment/*.yaml")...) {
+	for _, name := range slices.Concat(stored(t, "experiments/*.yaml"), storedInCorpus("experiment/*.yaml"), storedInCorpus("election/e*.yaml")) {
 		x, err := experiment.ReadFile(name)
 		if err == nil {
 			err = x.Check()
@@ -281,7 +315,11 @@ func TestStoredExperimentsAreRead(t *testing.T) {
 
 func TestStoredSchedulesAreRead(t *testing.T) {
 	t.Parallel()
-	for _, name := range slices.Concat(stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt"), storedInCorpus("await.txt")) {
+	schedules := slices.Concat(
+		stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt"),
+		storedInCorpus("await.txt"), storedInCorpus("schedule.txt"), storedInCorpus("election/run/schedule.txt"),
+	)
+	for _, name := range schedules {
 		text := fileIn(t, "", name)
 		script, err := nemesis.ParseScript([]byte(text), name, nemesis.Settings{})
 		if want := len(regexp.MustCompile(`(?m)^at `).FindAllString(text, -1)); err != nil || len(script) != want {
