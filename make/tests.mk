@@ -1,6 +1,6 @@
 ##@ Longer tests and checks
 
-test-long test-browser test-tools test-answers examples platforms lint-go lint-workflows: export CGO_ENABLED = 0
+test-long test-browser test-tools test-answers test-answers-sample examples platforms lint-go lint-workflows: export CGO_ENABLED = 0
 
 test-long: servers ## all that make test skips; run it after you change a check, and before a release
 	$(GO) test -vet=all -tags browser -timeout 90m ./...
@@ -13,10 +13,12 @@ test-browser: ## the reports in Chromium
 test-tools: ## the programs for development, and that the pages of results are up to date
 	$(GO) test -vet=off -timeout 40m $(TOOLS)
 
-# It builds the releases from their commits. The last two get the corpus and 10,000 generated files, and the three before only the corpus.
-test-answers: ## that files keep the right answers of releases; run it after you change a reader: 30 minutes
-	$(GO) run ./cmd/internal/dev/answers 14a66d66 d1c24cfc
-	$(GO) run ./cmd/internal/dev/answers -files 0 f523b8e7 6310ccad 986379e9
+# These build the releases from their commits. cmd/internal/dev/answers has the list of releases, and the intended changes.
+test-answers: ## that exit codes and JSON fields are the same as in releases; run it after you change a reader or a check: 30 minutes
+	$(GO) run ./cmd/internal/dev/answers
+
+test-answers-sample: ## the same for a fixed sample and the latest release: one minute
+	$(GO) run ./cmd/internal/dev/answers -sample
 
 examples: build ## the experiments in examples whose tools are installed
 	scripts/test-examples

@@ -9,39 +9,101 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/policy"
 )
 
-// A testCase is one use of stalemate check.
+// A caseKind says where a case comes from, which decides how it is run and compared.
+type caseKind int
+
+const (
+	corpusRow     caseKind = iota // stalemate check on a row of a manifest
+	generatedFile                 // stalemate check on standard input
+	simulatedRun                  // stalemate run in the simulator
+)
+
+// A testCase is one call of stalemate.
 type testCase struct {
+	kind caseKind
+	// name identifies the case in the output and in corrections.txt.
 	name string
-	dir  string
+	// args follow the command check or run. The first is the file or the system.
 	args []string
-	text string // for standard input
-	// right has the right exit codes. If it is nil, a release counts as right if it passes or fails the file.
-	right []string
+	// dir is the path of the directory with a corpus row's manifest.
+	dir string
+	// folder names the folder directly below the corpus that has the row's file, such as kafka-logs.
+	folder string
+	stdin  string
+	// rightCodes has the right exit codes. If it is nil, a release counts as right if it passes or fails the file.
+	rightCodes []string
 }
 
 // isRight reports whether an exit code is an answer, and a right one. A refusal is no answer.
 func (c *testCase) isRight(code int) bool {
-	if c.right == nil {
-		return code == 0 || code == 1
+	if c.rightCodes == nil {
+		return code == exitHolds || code == exitViolated
 	}
-	return code != 254 && slices.Contains(c.right, strconv.Itoa(code))
+	return code != exitRefused && slices.Contains(c.rightCodes, strconv.Itoa(code))
+}
+
+func describeCases(cases []testCase) string {
+	counts := map[caseKind]int{}
+	for _, c := range cases {
+		counts[c.kind]++
+	}
+	return fmt.Sprintf("%d rows of the corpus, %d simulated runs and %d generated files",
+		counts[corpusRow], counts[simulatedRun], counts[generatedFile])
 }
 
 func generatedCases(n int) (cases []testCase) {
 	for seed := range uint64(n) {
-		c := formatstest.New(seed)
+		file := formatstest.New(seed)
 		right := "1"
-		if c.Holds {
+		if file.Holds {
 			right = "0"
 		}
-		cases = append(cases, testCase{name: fmt.Sprintf("formatstest.New(%d)", seed), args: []string{"-"}, text: c.Text, right: []string{right}})
+		cases = append(cases, testCase{
+			kind:       generatedFile,
+			name:       fmt.Sprintf("formatstest.New(%d)", seed),
+			args:       []string{"-"},
+			stdin:      file.Text,
+			rightCodes: []string{right},
+		})
 	}
 	return cases
 }
 
-// corpusCases returns the rows of the manifests in a folder and in those directly below it. The first
+// simulatedSeeds is the number of seeds that the full comparison tries.
+const simulatedSeeds = 3
+
+var (
+	simulatedSystems  = []string{"push", "kraft"}
+	simulatedTroubles = []string{
+		"storm", "write-then-crash", "lost-push", "reordered-push", "failover-skew", "zombie-controller", "cut-off-leader",
+	}
+)
+
+// simulatedCases returns a run of each system with each trouble and each seed from 1 to seeds, once without
+// --fail-on and once under each condition.
+func simulatedCases(seeds int) (cases []testCase) {
+	for seed := 1; seed <= seeds; seed++ {
+		for _, system := range simulatedSystems {
+			for _, trouble := range simulatedTroubles {
+				line := fmt.Sprintf("%s --trouble %s --seed %d", system, trouble, seed)
+				cases = append(cases, simulatedCase(line))
+				for _, condition := range policy.Conditions() {
+					cases = append(cases, simulatedCase(line+" --fail-on "+string(condition)))
+				}
+			}
+		}
+	}
+	return cases
+}
+
+func simulatedCase(line string) testCase {
+	return testCase{kind: simulatedRun, name: "run " + line, args: strings.Fields(line)}
+}
+
+// corpusCases returns the rows of the manifests in a folder and in the folders directly below it. The first
 // column of a manifest has the file. Some go on with "flags" and "right exit codes".
 func corpusCases(corpus string) (cases []testCase, err error) {
 	manifests, err := filepath.Glob(filepath.Join(corpus, "*", "MANIFEST.tsv"))
@@ -53,16 +115,23 @@ func corpusCases(corpus string) (cases []testCase, err error) {
 		if err != nil {
 			return nil, err
 		}
+		dir := filepath.Dir(manifest)
+		relativeDir, err := filepath.Rel(corpus, dir)
+		if err != nil {
+			return nil, err
+		}
 		rows := strings.Split(strings.TrimSpace(string(text)), "\n")
 		hasCodes := strings.HasPrefix(rows[0], "file\tflags\tright exit codes")
 		for _, row := range rows[1:] {
 			cells := strings.Split(row, "\t")
-			c := testCase{dir: filepath.Dir(manifest), args: []string{cells[0]}}
+			c := testCase{kind: corpusRow, dir: dir, args: []string{cells[0]}}
 			if hasCodes && len(cells) > 2 {
 				c.args = append(c.args, strings.Fields(cells[1])...)
-				c.right = strings.Fields(cells[2])
+				c.rightCodes = strings.Fields(cells[2])
 			}
-			c.name = filepath.Join(c.dir, strings.Join(c.args, " "))
+			file := filepath.ToSlash(filepath.Join(relativeDir, cells[0]))
+			c.folder, _, _ = strings.Cut(file, "/")
+			c.name = strings.Join(slices.Concat([]string{"check", file}, c.args[1:]), " ")
 			cases = append(cases, c)
 		}
 	}

@@ -1,138 +1,156 @@
-// Command answers compares the answers of this source with those of releases. It fails if a release
-// answered a file rightly, and this source refuses the file or answers otherwise.
+// Command answers compares what this source answers with what releases answered.
 //
-//	answers [-files N] [-corpus DIR] RELEASE...
+//	answers [-sample] [-only PATTERN] [-files N] [-corpus DIR] [RELEASE...]
 //
-// Run it in the root of a clone that has the commits of the releases. The files are those in the
-// manifests of a corpus, if there is one, and generated ones whose right answers are known.
+// It checks the files in the manifests of the corpus, checks generated files whose right answers are known, and
+// does simulated runs under each --fail-on. It fails if
+//
+//   - a release answered a file correctly, and this source refuses the file or answers differently,
+//   - the exit code of a simulated run has changed, or
+//   - the exit code is the same, but the JSON result has lost a field.
+//
+// An intended change needs an entry in corrections.txt. Without arguments, answers compares with all releases in
+// releases.go. An argument may also be any other commit. Run it in the root of a clone that has those commits.
+//
+// If the environment variable LEFT_OUT names a file, a missing commit is not an error. A line about it is added to
+// that file, and so is a line about a missing corpus.
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
-	"path/filepath"
-	"runtime"
 	"slices"
-	"strings"
-	"sync"
 	"syscall"
+	"time"
 )
 
+type options struct {
+	corpus         string
+	generatedFiles int
+	sample         bool
+	only           string
+	releaseNames   []string
+}
+
 func main() {
-	files := flag.Int("files", 10_000, "number of generated files")
-	corpus := flag.String("corpus", "../shared/corpus", "folder with files and their MANIFEST.tsv")
+	var o options
+	flag.StringVar(&o.corpus, "corpus", "../shared/corpus", "folder with files and their MANIFEST.tsv")
+	flag.IntVar(&o.generatedFiles, "files", 10_000, "number of generated files")
+	flag.BoolVar(&o.sample, "sample", false, "compare a fixed sample of the cases, by default only with the latest release")
+	flag.StringVar(&o.only, "only", "", "compare only the cases whose names match this pattern, such as 'run push *'")
 	flag.Parse()
+	o.releaseNames = flag.Args()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx, *files, *corpus, flag.Args()); err != nil {
+	if err := run(ctx, o); err != nil {
 		fmt.Fprintln(os.Stderr, "answers:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, files int, corpus string, releases []string) error {
-	if len(releases) == 0 {
-		return errors.New("expected the commit of a release")
-	}
-	dir, err := os.MkdirTemp("", "stalemate-answers")
+func run(ctx context.Context, o options) error {
+	corrections, err := parseCorrections(correctionsText)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	cases, err := corpusCases(corpus)
+	chosen, err := dropMissingReleases(ctx, o.releases())
+	if err != nil || len(chosen) == 0 {
+		return err
+	}
+	cases, isComplete, err := o.cases()
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%d files of the corpus, and %d generated ones\n", len(cases), files)
-	cases = append(cases, generatedCases(files)...)
-	ours, err := answersOf(ctx, ".", filepath.Join(dir, "ours"), cases)
+	scratch, err := os.MkdirTemp("", "stalemate-answers")
 	if err != nil {
 		return err
 	}
-	lost := 0
-	for _, release := range releases {
-		source := filepath.Join(dir, release)
-		if err := export(ctx, release, source); err != nil {
-			return err
-		}
-		theirs, err := answersOf(ctx, source, filepath.Join(source, "program"), cases)
+	defer os.RemoveAll(scratch)
+
+	fmt.Println("comparing", describeCases(cases))
+	program, err := buildWorkingTree(ctx, scratch)
+	if err != nil {
+		return err
+	}
+	r := runner{scratch: scratch, checkTimeout: o.checkTimeout()}
+	current, err := r.runAll(ctx, program, cases)
+	if err != nil {
+		return err
+	}
+	problems := 0
+	for _, release := range chosen {
+		program, err := release.build(ctx, scratch)
 		if err != nil {
 			return err
 		}
-		lost += compare(release, cases, theirs, ours)
+		releaseCases := release.selectCases(cases)
+		released, err := r.runAll(ctx, program, releaseCases)
+		if err != nil {
+			return err
+		}
+		c := compare(release, releaseCases, released, current)
+		problems += c.report(os.Stdout, corrections, isComplete)
 	}
-	if lost > 0 {
-		return fmt.Errorf("%d right answers are lost", lost)
+	if problems > 0 {
+		return fmt.Errorf("found %d problems. Fix each change, or give its reason in %s", problems, correctionsFile)
 	}
 	return nil
 }
 
-// undecided is the exit code after those of a pass and a failure.
-const undecided = 2
+// releases returns the releases to compare with.
+func (o options) releases() []release {
+	if len(o.releaseNames) == 0 && o.sample {
+		return releases[:1]
+	}
+	if len(o.releaseNames) == 0 {
+		return releases
+	}
+	var named []release
+	for _, name := range o.releaseNames {
+		named = append(named, releaseNamed(name))
+	}
+	return named
+}
 
-// compare prints the right answers of a release that are lost, and returns their number.
-func compare(release string, cases []testCase, theirs, ours []int) (lost int) {
-	kept := 0
-	gained := 0
-	for i, c := range cases {
-		switch {
-		case theirs[i] == undecided && ours[i] < undecided && c.right != nil && c.isRight(ours[i]):
-			gained++ // undecided was acceptable, and the true answer is better
-		case c.isRight(theirs[i]) && ours[i] != theirs[i]:
-			lost++
-			fmt.Printf("%s: exit code %d, but %s has %d\n", c.name, ours[i], release, theirs[i])
-		case c.isRight(theirs[i]):
-			kept++
-		case c.isRight(ours[i]):
-			gained++
+// cases returns the cases to compare. isComplete is false if some were left out, in which case a correction that
+// matches no change may still be needed.
+func (o options) cases() (cases []testCase, isComplete bool, err error) {
+	rows, err := corpusCases(o.corpus)
+	if err != nil {
+		return nil, false, err
+	}
+	if len(rows) == 0 {
+		if err := noteLeftOut("the answers for the corpus: " + o.corpus + " is missing"); err != nil {
+			return nil, false, err
 		}
 	}
-	fmt.Printf("%s: %d right answers are kept, %d are lost, and %d are new\n", release, kept, lost, gained)
-	return lost
+	if o.sample {
+		cases, err = sampleCases(rows, o.generatedFiles)
+	} else {
+		cases = slices.Concat(rows, simulatedCases(simulatedSeeds), generatedCases(o.generatedFiles))
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	if o.only != "" {
+		only := compilePattern(o.only)
+		cases = slices.DeleteFunc(cases, func(c testCase) bool { return !only.MatchString(c.name) })
+	}
+	if len(cases) == 0 {
+		return nil, false, fmt.Errorf("no case matches %q", o.only)
+	}
+	isComplete = len(rows) > 0 && !o.sample && o.only == ""
+	return cases, isComplete, nil
 }
 
-// export writes the source of a commit to a folder.
-func export(ctx context.Context, commit, dir string) error {
-	archive := dir + ".tar"
-	if err := os.Mkdir(dir, 0o777); err != nil {
-		return err
+// checkTimeout returns the --timeout of a check. The full comparison has files on which a search would take very
+// long. The sample has none, and its results must not depend on how busy the machine is.
+func (o options) checkTimeout() time.Duration {
+	if o.sample {
+		return 10 * time.Minute
 	}
-	if err := command(ctx, "git", "archive", "--output", archive, commit); err != nil {
-		return err
-	}
-	return command(ctx, "tar", "-xf", archive, "-C", dir)
-}
-
-func command(ctx context.Context, name string, args ...string) error {
-	if out, err := exec.CommandContext(ctx, name, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, out)
-	}
-	return nil
-}
-
-// answersOf builds the source in a folder as program, and returns its exit code for each case.
-func answersOf(ctx context.Context, source, program string, cases []testCase) ([]int, error) {
-	if err := command(ctx, "go", "build", "-C", source, "-trimpath", "-o", program, "./cmd/stalemate"); err != nil {
-		return nil, err
-	}
-	codes := make([]int, len(cases))
-	var workers sync.WaitGroup
-	for first := range runtime.NumCPU() {
-		workers.Go(func() {
-			for i := first; i < len(cases) && ctx.Err() == nil; i += runtime.NumCPU() {
-				c := exec.CommandContext(ctx, program, slices.Concat([]string{"check", "--timeout", "20s"}, cases[i].args)...)
-				c.Dir = cases[i].dir
-				c.Stdin = strings.NewReader(cases[i].text)
-				_ = c.Run() // the exit code tells, and is -1 if the program did not start
-				codes[i] = c.ProcessState.ExitCode()
-			}
-		})
-	}
-	workers.Wait()
-	return codes, ctx.Err()
+	return 20 * time.Second
 }

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+)
+
+// buildWorkingTree builds the source in the working directory, and returns the path of the program.
+func buildWorkingTree(ctx context.Context, scratch string) (string, error) {
+	program := filepath.Join(scratch, "stalemate")
+	return program, buildProgram(ctx, ".", program)
+}
+
+// build returns the path of the release's program. A commit never changes, so the program is built once and kept
+// in the user's cache.
+func (r release) build(ctx context.Context, scratch string) (string, error) {
+	commit, err := r.commit(ctx)
+	if err != nil {
+		return "", err
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = scratch // without a home directory, each comparison builds again
+	}
+	dir := filepath.Join(cache, "stalemate", "releases", commit+"-"+runtime.Version())
+	program := filepath.Join(dir, "stalemate")
+	if _, err := os.Stat(program); err == nil {
+		return program, nil
+	}
+
+	fmt.Println("building", r.name)
+	source := filepath.Join(scratch, commit)
+	if err := exportCommit(ctx, commit, source); err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return "", err
+	}
+	// The program gets its name only when it is complete, since a build may be interrupted or run beside another.
+	partial := fmt.Sprintf("%s.%d", program, os.Getpid())
+	defer os.Remove(partial)
+	if err := buildProgram(ctx, source, partial); err != nil {
+		return "", err
+	}
+	return program, os.Rename(partial, program)
+}
+
+// commit returns the full hash of the release's commit.
+func (r release) commit(ctx context.Context) (string, error) {
+	hash, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", r.name+"^{commit}").Output()
+	return strings.TrimSpace(string(hash)), err
+}
+
+// exportCommit writes the source of a commit to a new folder.
+func exportCommit(ctx context.Context, commit, dir string) error {
+	if err := os.Mkdir(dir, 0o777); err != nil {
+		return err
+	}
+	archive := dir + ".tar"
+	if err := runTool(exec.CommandContext(ctx, "git", "archive", "--output", archive, commit)); err != nil {
+		return err
+	}
+	return runTool(exec.CommandContext(ctx, "tar", "-xf", archive, "-C", dir))
+}
+
+// buildProgram builds as make build does, with the GOFLAGS that make exports. Any other flag for the compiler, even
+// -trimpath, would compile all dependencies again instead of taking them from Go's cache.
+func buildProgram(ctx context.Context, source, program string) error {
+	build := exec.CommandContext(ctx, "go", "build", "-C", source, "-buildvcs=false", "-o", program, "./cmd/stalemate")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400")
+	return runTool(build)
+}
+
+// runTool runs a command, and includes its output in the error.
+func runTool(tool *exec.Cmd) error {
+	if out, err := tool.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", tool, err, out)
+	}
+	return nil
+}
