@@ -19,6 +19,8 @@ jobs:
         part: [tests, virtual-time, containers, next-go]
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # test-answers-sample builds the latest release from its commit
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x
