@@ -1,6 +1,7 @@
 package forensics
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -25,32 +26,38 @@ func (c *metadataCopy) owner() string {
 	return c.Name
 }
 
-// details returns the items of a copy that are worth a pass if they agree. That a topic or a broker exists is not.
-func (c *metadataCopy) details() (items []kafkameta.Item) {
-	for name, topic := range c.Topics {
+// topicDetail is an item within a topic.
+type topicDetail struct {
+	field kafkameta.Field
+	index int32
+}
+
+// detailsOf returns the items of a topic that are worth a pass if they agree. That the topic exists is not. It may be nil.
+func detailsOf(name string, topic *kafkameta.Topic) iter.Seq[topicDetail] {
+	return func(yield func(topicDetail) bool) {
 		if topic == nil {
-			continue
+			return
 		}
-		if topic.ID != "" && topic.ID != name { // a dump may know a topic only by its id
-			items = append(items, kafkameta.Item{Field: kafkameta.FieldTopicID, Topic: name})
+		hasID := topic.ID != "" && topic.ID != name // a dump may know a topic only by its id
+		if hasID && !yield(topicDetail{field: kafkameta.FieldTopicID}) {
+			return
 		}
 		for _, p := range topic.Partitions {
-			if p.Leader != kafkameta.Unknown {
-				items = append(items, kafkameta.Item{Field: kafkameta.FieldLeader, Topic: name, Number: p.Index})
+			if p.Leader != kafkameta.Unknown && !yield(topicDetail{kafkameta.FieldLeader, p.Index}) {
+				return
 			}
-			if p.Replicas != nil {
-				items = append(items, kafkameta.Item{Field: kafkameta.FieldReplicas, Topic: name, Number: p.Index})
+			if p.Replicas != nil && !yield(topicDetail{kafkameta.FieldReplicas, p.Index}) {
+				return
 			}
 		}
 	}
-	return items
 }
 
 // copyCoverage says which owners were compared, directly or through others.
 type copyCoverage struct {
 	// groups has the names of the owners that are connected by shared details.
 	groups [][]string
-	// sharedItems counts the details that at least two owners have, by field.
+	// sharedItems counts, by field, how often an owner has a detail that an earlier owner has too.
 	sharedItems map[kafkameta.Field]int
 	// loneTopics are the topics of which no two owners share a detail.
 	loneTopics []string
@@ -59,35 +66,19 @@ type copyCoverage struct {
 func coverageOfCopies(copies []*metadataCopy) copyCoverage {
 	coverage := copyCoverage{sharedItems: map[kafkameta.Field]int{}}
 	groupOf := map[string]string{} // each owner's group, named after one of its members
-	firstOwner := map[kafkameta.Item]string{}
-	isShared := map[kafkameta.Item]bool{}
-	isTopicShared := map[string]bool{}
+	topics := map[string]bool{}
 	var owners []string
 	for _, c := range copies {
-		owner := c.owner()
-		if groupOf[owner] == "" {
+		if owner := c.owner(); groupOf[owner] == "" {
 			groupOf[owner] = owner
 			owners = append(owners, owner)
 		}
-		for _, item := range c.details() {
-			first, isKnown := firstOwner[item]
-			if !isKnown {
-				firstOwner[item] = owner
-				// Logs name every topic that a node ever had, so theirs are not worth a mention.
-				if !c.isFromLogs && !isTopicShared[item.Topic] {
-					isTopicShared[item.Topic] = false
-				}
-			}
-			if !isKnown || first == owner {
-				continue
-			}
-			mergeGroups(groupOf, groupOf[owner], groupOf[first])
-			isTopicShared[item.Topic] = true
-			if !isShared[item] {
-				isShared[item] = true
-				coverage.sharedItems[item.Field]++
-			}
+		for name := range c.Topics {
+			topics[name] = true
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(topics)) {
+		coverage.addTopic(name, copies, groupOf)
 	}
 	for _, group := range owners {
 		members := slices.DeleteFunc(slices.Clone(owners), func(owner string) bool { return groupOf[owner] != group })
@@ -95,9 +86,31 @@ func coverageOfCopies(copies []*metadataCopy) copyCoverage {
 			coverage.groups = append(coverage.groups, members)
 		}
 	}
-	maps.DeleteFunc(isTopicShared, func(_ string, isShared bool) bool { return isShared })
-	coverage.loneTopics = slices.Sorted(maps.Keys(isTopicShared))
 	return coverage
+}
+
+// addTopic counts the shared details of a topic, and merges the groups of their owners.
+func (coverage *copyCoverage) addTopic(name string, copies []*metadataCopy, groupOf map[string]string) {
+	firstOwner := map[topicDetail]string{}
+	isShared := false
+	isInSavedOutput := false // logs name every topic that a node ever had, so theirs are not worth a mention
+	for _, c := range copies {
+		owner := c.owner()
+		for detail := range detailsOf(name, c.Topics[name]) {
+			isInSavedOutput = isInSavedOutput || !c.isFromLogs
+			first, isKnown := firstOwner[detail]
+			if !isKnown {
+				firstOwner[detail] = owner
+			} else if first != owner {
+				isShared = true
+				coverage.sharedItems[detail.field]++
+				mergeGroups(groupOf, groupOf[owner], groupOf[first])
+			}
+		}
+	}
+	if isInSavedOutput && !isShared {
+		coverage.loneTopics = append(coverage.loneTopics, name)
+	}
 }
 
 func mergeGroups(groupOf map[string]string, from, into string) {
@@ -120,15 +133,19 @@ func (a *analysis) describeCoverage(c *copyComparison) {
 		a.noteComparedFields(c)
 	}
 	switch {
-	case len(c.copies) > 1 && len(coverage.groups) == 1 && len(coverage.groups[0]) == 1:
+	case len(c.copies) == 1:
+		a.report.hasUncomparedCopies = true
+		a.reserve("%s is the only copy of the metadata in these files, so nothing shows that another agrees with it", c.copies[0].File)
+	case len(coverage.groups) == 1 && len(coverage.groups[0]) == 1:
 		a.unmatched = "the answers are all from " + coverage.groups[0][0] + "; ask the other brokers too, each by its own address"
 	case len(coverage.groups) > 1 && shared == 0:
-		a.unmatched = "no two of these copies show the same partition: " + some(slices.Concat(coverage.groups...)) + "; ask each for the same topics"
-		fallthrough
+		a.unmatched = "no two copies show the same partition, so nothing could be compared; ask each for the same topics"
+		a.reserveUncompared(c, coverage.groups)
 	case len(coverage.groups) > 1:
 		a.reserveUncompared(c, coverage.groups)
 	}
 	a.reportRefusedTopics(c)
+	a.reserveEmptyFiles(c)
 	differing := map[string]bool{}
 	for _, d := range c.Differences {
 		differing[d.Item.Topic] = true
@@ -178,6 +195,24 @@ func (a *analysis) reserveUncompared(c *copyComparison, groups [][]string) {
 	}
 }
 
+// reserveEmptyFiles names the files without an answer, as a failed command leaves them. Beside logs they are normal, because Kafka
+// creates several logs that stay empty.
+func (a *analysis) reserveEmptyFiles(c *copyComparison) {
+	if slices.ContainsFunc(c.copies, func(held *metadataCopy) bool { return held.isFromLogs }) {
+		return
+	}
+	var empty []string
+	for _, f := range a.report.Files {
+		if f.Facts == 0 {
+			empty = append(empty, f.Name)
+		}
+	}
+	if empty != nil {
+		a.report.hasUncomparedCopies = true
+		a.reserve("there is no answer to compare in %s", some(empty))
+	}
+}
+
 // reportRefusedTopics says where an error came in place of a topic. If another copy has that topic, the user meant to
 // compare the two, so the check must not pass.
 func (a *analysis) reportRefusedTopics(c *copyComparison) {
@@ -207,8 +242,10 @@ func (a *analysis) listMissingCopies(c *copyComparison) {
 			continue
 		}
 		inZooKeeper[kafkameta.FieldTopic] = true
-		for _, item := range held.details() {
-			inZooKeeper[item.Field] = true
+		for name, topic := range held.Topics {
+			for detail := range detailsOf(name, topic) {
+				inZooKeeper[detail.field] = true
+			}
 		}
 	}
 	var missing []string

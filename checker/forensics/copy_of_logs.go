@@ -35,7 +35,7 @@ func isOfController(f *kafkalogs.Fact) bool {
 	return f.Kind == kafkalogs.Decided || f.Kind == kafkalogs.SentRole || f.Kind == kafkalogs.SentCache || f.Kind == kafkalogs.Replayed
 }
 
-// loggedStates has the newest state of each partition that any node logged.
+// loggedStates has the states of partitions that the nodes logged.
 type loggedStates struct {
 	// lines are all lines with a state, and subjects has the partition of each.
 	lines    []*kafkalogs.Fact

@@ -138,18 +138,18 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 	}
 }
 
-// likelyCause returns the sentences that say why a controller may have stayed active, each with a period before it.
-func (q *quorumLines) likelyCause(end reignEnd, successor *kafkalogs.Fact) (sentences string) {
+// likelyCause returns a sentence, with a period before it, on why a controller may have stayed active. It may be empty.
+func (q *quorumLines) likelyCause(end reignEnd, successor *kafkalogs.Fact) string {
+	detail := cmp.Or(end.restart, end.Fact).Detail
+	if detail == nil || !detail.ResignsWithoutMajority {
+		return ". Before Kafka 3.7, a controller does not resign when it loses its majority (KAFKA-15489)"
+	}
 	last := lastActivityBefore(end.Fact)
 	wasSilent := end.restart == nil && (last == nil || q.overlap(reignEnd{Fact: last, epoch: end.epoch}, successor) <= 0)
 	if wasSilent {
-		sentences += ". These lines show no activity of it in that time, so it may have been paused"
+		return ". Its version resigns when it loses its majority, and it logged nothing in that time, so it may have been paused"
 	}
-	detail := cmp.Or(end.restart, end.Fact).Detail
-	if detail == nil || !detail.ResignsWithoutMajority {
-		sentences += ". Before Kafka 3.7, a controller does not resign when it loses its majority (KAFKA-15489)"
-	}
-	return sentences
+	return ""
 }
 
 func describeDeposedController(end reignEnd, successor *kafkalogs.Fact, overlap time.Duration) Finding {

@@ -1,6 +1,7 @@
 package forensics
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,7 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
-
 
 // copyComparison is the comparison of the copies of one cluster's metadata.
 type copyComparison struct {
@@ -250,8 +250,8 @@ func isEdited(c *metadataCopy) bool { return c.IsEdited }
 
 func (c *copyComparison) findingOf(k Kind, d *kafkameta.Difference) Finding {
 	f := newFinding(k, partitionOf(d.Item), d.Sentence()).withDetails("; %s", d.Reason)
-	if sentence := c.unreceivedChange(d); sentence != "" {
-		f.Summary = sentence
+	if k == Behind {
+		f.Summary = cmp.Or(c.unreceivedChange(d), fmt.Sprintf("%s is behind %s (%s)", d.Differing[0].Name, d.Reference.Name, d.Item))
 	}
 	f.Lines = []Quote{}
 	isQuoted := map[string]bool{}

@@ -9,13 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// Each pattern begins with the prefix of the line.
 var (
-	kcatHead      = pattern(`^(.*?)Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
-	kcatCount     = pattern(`^(.*?)\b(\d+) (brokers|topics):$`)
-	kcatBroker    = pattern(`^(.*?)\bbroker (\d+) at (\S+:\d+)(?: \(controller\))?$`)
-	kcatTopic     = pattern(`^(.*?)\btopic "([^"]+)" with (\d+) partitions:(.*)`)
-	kcatPartition = pattern(`^(.*?)\bpartition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
+	kcatHead      = pattern(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
+	kcatCount     = pattern(`(\d+) (brokers|topics):$`)
+	kcatBroker    = pattern(`broker (\d+) at (\S+:\d+)(?: \(controller\))?$`)
+	kcatTopic     = pattern(`topic "([^"]+)" with (\d+) partitions:(.*)`)
+	kcatPartition = pattern(`partition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
 )
 
 // kcatText reads the text of kcat -L, in which a line belongs to the broker and the topic
@@ -60,8 +59,9 @@ func (k *kcatText) line(text string, f *Fact) lineResult {
 	if m == nil {
 		return otherwise
 	}
-	m[0] = text
-	return read(withoutTimes(m[1]), m, f)
+	prefix, _, _ := strings.Cut(text, m[0])
+	m[0] = text // the whole line is quoted
+	return read(withoutTimes(prefix), m, f)
 }
 
 // newKcatAnswer begins an answer. An address that was given with -b has the id -1, and a name such as "host:9092/bootstrap".
@@ -84,7 +84,7 @@ func (k *kcatText) find(prefix string) *kcatTextAnswer {
 }
 
 func (k *kcatText) headLine(prefix string, m []string, f *Fact) lineResult {
-	answer := k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(number(m[3]), m[4], f), isOfAllTopics: m[2] == "all topics"})
+	answer := k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(number(m[2]), m[3], f), isOfAllTopics: m[1] == "all topics"})
 	answer.describe(f)
 	if answer.isOfAllTopics {
 		f.Kind = Listing
@@ -95,7 +95,7 @@ func (k *kcatText) headLine(prefix string, m []string, f *Fact) lineResult {
 
 func (k *kcatText) countLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.find(prefix)
-	isOfBrokers := m[3] == "brokers"
+	isOfBrokers := m[2] == "brokers"
 	if answer == nil && !isOfBrokers {
 		return lineResult{}
 	}
@@ -103,10 +103,10 @@ func (k *kcatText) countLine(prefix string, m []string, f *Fact) lineResult {
 		answer = k.beginWithoutHead(prefix, f)
 	}
 	if isOfBrokers {
-		answer.announcedBrokers = int(number(m[2]))
+		answer.announcedBrokers = int(number(m[1]))
 		answer.Copy.Lines[logfact.AllBrokers] = quoted(f, m[0])
 	} else {
-		answer.announcedTopics = int(number(m[2]))
+		answer.announcedTopics = int(number(m[1]))
 	}
 	answer.updateCompleteness()
 	return lineResult{kind: "kcat: numbers of brokers and topics"}
@@ -117,29 +117,29 @@ func (k *kcatText) brokerLine(prefix string, m []string, f *Fact) lineResult {
 	if answer.listedTopics > 0 {
 		answer = k.beginWithoutHead(prefix, f)
 	}
-	answer.Copy.SetBroker(number(m[2]), map[string]string{"": m[3]}, quoted(f, m[0]))
+	answer.Copy.SetBroker(number(m[1]), map[string]string{"": m[2]}, quoted(f, m[0]))
 	answer.describe(f)
 	return factResult
 }
 
 func (k *kcatText) topicLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.find(prefix)
-	if answer == nil || hasEntry(answer.Copy, m[2]) {
+	if answer == nil || hasEntry(answer.Copy, m[1]) {
 		answer = k.beginWithoutHead(prefix, f)
 	}
-	answer.topic = m[2]
+	answer.topic = m[1]
 	answer.listedTopics++
 	answer.describe(f)
-	listTopic(answer.Detail, m[2], int(number(m[3])), strings.TrimSpace(m[4]), m[0], f)
+	listTopic(answer.Detail, m[1], int(number(m[2])), strings.TrimSpace(m[3]), m[0], f)
 	return factResult
 }
 
 func (k *kcatText) partitionLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.find(prefix)
-	p := kafkameta.NewPartition(number(m[2]))
-	p.Leader = number(m[3])
-	p.Replicas = replicas(m[4])
-	p.ISR = replicas(m[5])
+	p := kafkameta.NewPartition(number(m[1]))
+	p.Leader = number(m[2])
+	p.Replicas = replicas(m[3])
+	p.ISR = replicas(m[4])
 	if answer == nil || answer.topic == "" || p.Index == Unknown || p.Leader == Unknown {
 		return damagedResult
 	}

@@ -70,6 +70,7 @@ func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 
 // data reads the JSON in a line as the content of a znode. isSet means that the line writes it.
 func (z *znodeCopies) data(node znode, text string, isSet bool, f *Fact) lineResult {
+	z.lastState = nil
 	if node.kind == otherZnode || node.kind != kindOfData(text) {
 		return lineResult{kind: shellCommands}
 	}

@@ -13,7 +13,6 @@ var (
 	barePath     = pattern(`/brokers/(?:topics|ids)[\w./-]*`)
 	shellFailure = pattern(`(Node does not exist|Insufficient permission|Authentication is not valid) ?: (/\S*)`)
 	childList    = pattern(`^(?:\S+ +)?\[([\w., -]*)\](?:cZxid.*)?$`)
-	statField    = pattern(`^(?:\S+ +)?(dataVersion|[cmp]Zxid|[cm]time|cversion|aclVersion|ephemeralOwner|dataLength|numChildren) = (.*)`)
 )
 
 const (
@@ -75,11 +74,9 @@ func (s *zooKeeperShell) line(text string, f *Fact) lineResult {
 			return result
 		}
 	}
-	if s.copies.lastState != nil && strings.Contains(text, " = ") {
-		m := statField().FindStringSubmatch(text)
-		if m != nil && m[1] == "dataVersion" {
-			s.copies.setVersion(number(m[2]))
-		}
+	// In a batch, a version may also be the answer to a "stat" of another znode.
+	if _, version, found := strings.Cut(text, "dataVersion = "); found && !s.isBatch && s.copies.lastState != nil {
+		s.copies.setVersion(number(version))
 	}
 	return s.answer(text, f)
 }
