@@ -135,7 +135,7 @@ func (a *analysis) describeCoverage(c *copyComparison) {
 	switch {
 	case len(c.copies) == 1:
 		a.report.hasUncomparedCopies = true
-		a.reserve("%s is the only copy of the metadata in these files, so nothing shows that another agrees with it", c.copies[0].File)
+		a.reserve("the only copy of the metadata is in %s, so nothing shows that another agrees with it", c.copies[0].File)
 	case len(coverage.groups) == 1 && len(coverage.groups[0]) == 1:
 		a.unmatched = "the answers are all from " + coverage.groups[0][0] + "; ask the other brokers too, each by its own address"
 	case len(coverage.groups) > 1 && shared == 0:

@@ -73,7 +73,7 @@ func TestStatesOfDumps(t *testing.T) {
 		return texts(dumpedLog(0, 1, cluster...)+"\n"+batch(4, 1, more...), kcatAnswer(1, payOnBroker))
 	}
 	play(t, []scene{
-		{"one dump alone", texts(whole), OneOrder, "t0 is the only copy&what could be compared"},
+		{"one dump alone", texts(whole), OneOrder, "only copy of the metadata is in t0&what could be compared"},
 		{"a later snapshot", texts(first, dumpedSnapshot(9, audit, payTopic, payPartition(1, 0))), "ordered-lag behind:1", "topic audit"},
 		{"another order", texts(dumpedSnapshot(9, payTopic, payPartition(1, 0), audit), dumpedSnapshot(9, audit, payTopic, payPartition(1, 0))), OneOrder, ""},
 		{"the same offset", texts(first, dumpedSnapshot(2, audit, payTopic, payPartition(1, 0))), "divergent conflict:1", "same offset"},
