@@ -292,7 +292,7 @@ func (ch *churner) changeQuota(ctx context.Context) error {
 	entities := churnQuotaEntities()
 	entity := entities[ch.quotaChanges%len(entities)]
 	ch.quotaChanges++
-	// The rate is too high to throttle anyone, and high enough that Java may print it with an exponent.
+	// The rate is too high to throttle anyone.
 	rate := float64(100_000_000 + rand.IntN(1_000_000))
 	kept := kadm.AlterClientQuotaOp{Key: producerByteRate, Value: rate}
 	optional := kadm.AlterClientQuotaOp{Key: consumerByteRate, Value: rate, Remove: rand.IntN(2) == 0}

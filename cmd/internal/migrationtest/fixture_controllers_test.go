@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -178,13 +177,7 @@ func (c *cluster) controllerLogLines(text string) []string {
 	c.t.Helper()
 	var lines []string
 	for _, member := range c.controllers {
-		output, err := os.ReadFile(member.logPath())
-		c.must("read the log of "+member.name, err)
-		for line := range strings.Lines(string(output)) {
-			if strings.Contains(line, text) {
-				lines = append(lines, strings.TrimSpace(line))
-			}
-		}
+		lines = append(lines, c.logLines(member.node, text)...)
 	}
 	return lines
 }

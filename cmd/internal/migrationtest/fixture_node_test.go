@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/places/local"
 )
@@ -120,6 +121,20 @@ func (c *cluster) failIfNodeCrashed() {
 		default:
 		}
 	}
+}
+
+// logLines returns the lines that contain a text in a node's output so far.
+func (c *cluster) logLines(n *node, text string) []string {
+	c.t.Helper()
+	output, err := os.ReadFile(n.logPath())
+	c.must("read the log of "+n.name, err)
+	var lines []string
+	for line := range strings.Lines(string(output)) {
+		if strings.Contains(line, text) {
+			lines = append(lines, strings.TrimSpace(line))
+		}
+	}
+	return lines
 }
 
 // writeFile writes a file, creates its folder if necessary, and returns its path.

@@ -63,6 +63,26 @@ func (c *cluster) leaveZooKeeperBehind() unwrittenChanges {
 	return changes
 }
 
+// dropChangesByExpiredSession is like leaveZooKeeperBehind, but ends the partition once the controller's
+// session has expired. The controller then gives up the write that was waiting, and goes on with later
+// ones. So ZooKeeper and the brokers lack the topic for good, although /migration reaches the log's end.
+// Whether the ACL and the leader's move are dropped too depends on how soon the new session is ready.
+//
+// repairUnwrittenChanges ends the state.
+func (c *cluster) dropChangesByExpiredSession() unwrittenChanges {
+	c.t.Helper()
+	defer c.logDuration("dropChangesByExpiredSession", time.Now())
+	changes := c.leaveZooKeeperBehind()
+	// The controller's session has no ephemeral znode whose removal would show the expiry.
+	const expiryMargin = 15 * time.Second
+	time.Sleep(zooKeeperSessionTimeout + expiryMargin)
+	c.zooKeeperProxy.unblock()
+	c.awaitZooKeeperCaughtUp()
+	c.must("confirm that ZooKeeper lacks the topic", c.errIfZnodeExists(changes.topicPath()))
+	c.confirmBrokersLackTopic(changes.topic)
+	return changes
+}
+
 // repairUnwrittenChanges makes ZooKeeper reachable again and restarts the active controller. It waits
 // until ZooKeeper and the brokers have the changes.
 func (c *cluster) repairUnwrittenChanges(changes unwrittenChanges) {
@@ -106,8 +126,14 @@ func (c *cluster) confirmBrokersLack(changes unwrittenChanges) {
 	// Without this pause, brokers that are merely slow would pass too.
 	const usualPropagationTime = 2 * time.Second
 	time.Sleep(usualPropagationTime)
-	c.awaitOnAllBrokers("the absence of "+changes.topic, func(ctx context.Context, b *broker) error {
-		_, err := b.topic(ctx, changes.topic)
+	c.confirmBrokersLackTopic(changes.topic)
+	c.awaitLeaderOnAllBrokers(changes.move.topic, changes.move.partition, changes.move.oldLeader)
+}
+
+func (c *cluster) confirmBrokersLackTopic(topic string) {
+	c.t.Helper()
+	c.awaitOnAllBrokers("the absence of "+topic, func(ctx context.Context, b *broker) error {
+		_, err := b.topic(ctx, topic)
 		if err == nil {
 			return errors.New("it knows the topic")
 		}
@@ -116,7 +142,6 @@ func (c *cluster) confirmBrokersLack(changes unwrittenChanges) {
 		}
 		return err
 	})
-	c.awaitLeaderOnAllBrokers(changes.move.topic, changes.move.partition, changes.move.oldLeader)
 }
 
 // confirmZooKeeperLacksTopicAndACL also serves after rollBack, to show that the changes are lost.

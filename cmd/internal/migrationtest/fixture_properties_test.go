@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 )
 
 // properties are the settings of a node or a client.
@@ -25,6 +26,9 @@ const (
 	aclAuthorizer      = "kafka.security.authorizer.AclAuthorizer"
 	standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
+
+// zooKeeperSessionTimeout lets brokers and controllers keep their sessions on a busy machine.
+const zooKeeperSessionTimeout = 30 * time.Second
 
 func (c *cluster) zooKeeperProperties() properties {
 	c.t.Helper()
@@ -83,7 +87,7 @@ func (c *cluster) commonProperties(n *node) properties {
 func (c *cluster) zooKeeperClientProperties(address string) properties {
 	return properties{
 		"zookeeper.connect":               address + c.options.Chroot,
-		"zookeeper.session.timeout.ms":    "30000",
+		"zookeeper.session.timeout.ms":    fmt.Sprint(zooKeeperSessionTimeout.Milliseconds()),
 		"zookeeper.connection.timeout.ms": "120000",
 	}
 }

@@ -70,18 +70,16 @@ func (c *cluster) rollBack() {
 			c.t.Fatalf("%s is a KRaft broker, but rollBack begins in the hybrid phase", b.name)
 		}
 	}
+	// A controller that is waiting for ZooKeeper may hang on SIGTERM. Its data is discarded anyway.
 	for _, member := range c.controllers {
-		c.stopController(member.id)
+		c.killController(member.id)
 	}
 	// A partition from leaveZooKeeperBehind may end only now, or the controllers would catch up.
 	c.zooKeeperProxy.unblock()
 	for _, path := range []string{"/controller", "/migration"} {
 		c.must("delete "+path, c.zooKeeper.Delete(c.znodePath(path), anyVersion))
 	}
-	c.await("a broker to become the controller", func(context.Context) error {
-		_, err := readZnode[controllerZnode](c, "/controller")
-		return err
-	})
+	c.awaitBrokersFollowZooKeeperController()
 
 	// If ZooKeeper was behind, a leader may ignore the new controller until it restarts itself. So an
 	// ISR that stays incomplete must not hold up the remaining restarts.
@@ -95,6 +93,22 @@ func (c *cluster) rollBack() {
 		}
 	}
 	c.awaitFullISRs()
+}
+
+// awaitBrokersFollowZooKeeperController waits until every broker has heard from the broker that took over
+// from the KRaft controller. One that gets SIGTERM earlier waits five minutes for the stopped quorum to
+// approve its shutdown. Only its log tells, since it names a random controller to clients until then.
+func (c *cluster) awaitBrokersFollowZooKeeperController() {
+	c.t.Helper()
+	controllerID := awaitZnode[controllerZnode](c, "/controller").BrokerID
+	epoch := awaitZnode[int32](c, "/controller_epoch")
+	message := fmt.Sprintf("UpdateMetadata request sent by controller %d epoch %d ", controllerID, epoch)
+	c.awaitOnAllBrokers("metadata from the new controller", func(_ context.Context, b *broker) error {
+		if len(c.logLines(b.node, message)) == 0 {
+			return fmt.Errorf("its log lacks %q", message)
+		}
+		return nil
+	})
 }
 
 func (c *cluster) rollBrokers(mode brokerMode) {

@@ -99,8 +99,7 @@ type (
 		ID string `json:"id"`
 	}
 	controllerZnode struct {
-		// KRaftEpoch is above 0 only if a KRaft controller has claimed the znode.
-		KRaftEpoch int32 `json:"kraftControllerEpoch"`
+		BrokerID int32 `json:"brokerid"`
 	}
 	migrationZnode struct {
 		// Offset is -1 until the metadata has been copied to the log.
