@@ -47,6 +47,17 @@ func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.Save
 	return c
 }
 
+// compareCopies passes some copies to kafkameta. Saved files have no known order, so none of them is the authority.
+func compareCopies(copies []*metadataCopy) kafkameta.Result {
+	var deleting []string
+	var all []*kafkameta.Copy
+	for _, c := range copies {
+		deleting = append(deleting, c.DeletingTopics...)
+		all = append(all, &c.Copy)
+	}
+	return kafkameta.Compare(kafkameta.Observation{Copies: all, Includes: func(topic string) bool { return !slices.Contains(deleting, topic) }})
+}
+
 // partitionsWith returns the partitions that have a finding of a kind.
 func (a *analysis) partitionsWith(k Kind) map[string]bool {
 	partitions := map[string]bool{}
@@ -89,13 +100,8 @@ func (c *copyComparison) reclassify(d *kafkameta.Difference, hasConflict map[str
 	case d.Class == kafkameta.Divergent && slices.ContainsFunc(holders, isUncertain):
 		d.Class = kafkameta.Undecided
 		d.Reason = "one leader epoch seems to have two leaders, but lines or records are missing"
-	case d.Class == kafkameta.Lag && c.isBehindOnlyInOtherItems(d):
-		d.Class = kafkameta.Undecided
-		d.Reason = "the dump is old, but no newer dump has this item"
 	case d.Class == kafkameta.Undecided && slices.ContainsFunc(holders, isEdited):
 		d.Reason = "the znode was set by hand without a new leader epoch, and brokers ignore such a change"
-	case d.Class == kafkameta.Undecided && d.Item.Field == kafkameta.FieldISR:
-		classifyByZnodeVersions(d, holders)
 	}
 }
 
@@ -124,39 +130,6 @@ func hasTwoLeadersInEpoch(holders []*metadataCopy, item kafkameta.Item) bool {
 		leaders[p.LeaderEpoch] = p.Leader
 	}
 	return false
-}
-
-// isBehindOnlyInOtherItems reports whether an old dump differs from a copy that may be older still. It was called lag
-// because some newer dump exists, but that dump does not show the item.
-func (c *copyComparison) isBehindOnlyInOtherItems(d *kafkameta.Difference) bool {
-	isOfOldDump := slices.ContainsFunc(d.Differing, func(s kafkameta.Source) bool { return c.bySource[s].IsBehind })
-	holders := c.holders(d)
-	hasNewerDump := slices.ContainsFunc(holders, func(held *metadataCopy) bool { return held.dump != nil && !held.IsBehind })
-	reference := c.bySource[d.Reference].Topics[d.Item.Topic].Partition(d.Item.Number)
-	hasEpoch := isOfPartition(d.Item) && reference.LeaderEpoch != kafkameta.Unknown
-	return isOfOldDump && !hasNewerDump && !hasEpoch
-}
-
-// classifyByZnodeVersions decides about different ISRs if all are from ZooKeeper, with the versions that "get -s" prints.
-func classifyByZnodeVersions(d *kafkameta.Difference, holders []*metadataCopy) {
-	type version struct{ leaderEpoch, znode int32 }
-	values := map[version]string{}
-	hasTwoValues := false
-	for i, held := range holders {
-		p := held.Topics[d.Item.Topic].Partition(d.Item.Number)
-		if held.Kind != kafkameta.ZooKeeper || p.PartitionEpoch == kafkameta.Unknown {
-			return
-		}
-		v := version{p.LeaderEpoch, p.PartitionEpoch}
-		hasTwoValues = hasTwoValues || (values[v] != "" && values[v] != d.Cells[i].Value)
-		values[v] = d.Cells[i].Value
-	}
-	d.Class = kafkameta.Lag
-	d.Reason = "the version of the znode is an older one"
-	if hasTwoValues {
-		d.Class = kafkameta.Divergent
-		d.Reason = "one version of the znode has two ISRs"
-	}
 }
 
 // compareAtSameOffsets adds the differences between a snapshot and another dump at the same offset.

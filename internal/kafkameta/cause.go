@@ -7,7 +7,9 @@ const (
 	twoLeadersInEpoch cause = iota
 	neverInLog
 	outlastedDelay
+	twoISRsInVersion
 	olderEpoch
+	olderVersion
 	earlierInLog
 	behindInLog
 	beforeLogStart
@@ -22,6 +24,8 @@ var causes = [...]struct {
 	twoLeadersInEpoch: {Divergent, "one leader epoch has two leaders"},
 	neverInLog:        {Divergent, "the log has not had this value since the offset that the copy has reached"},
 	outlastedDelay:    {Divergent, "the difference has lasted longer than Kafka needs to pass on a change"},
+	twoISRsInVersion:  {Divergent, "one version of the znode has two ISRs"},
+	olderVersion:      {Lag, "the version of the znode is an older one"},
 	olderEpoch:        {Lag, "the leader epoch is an older one"},
 	earlierInLog:      {Lag, "the log had this value earlier"},
 	behindInLog:       {Lag, "the copy lacks records of the metadata log"},
@@ -47,10 +51,24 @@ func (c *comparison) findCause(item Item, v, reference view) cause {
 		return olderEpoch
 	case hasEpochs && v.leaderEpoch() > reference.leaderEpoch():
 		return aheadOfAuthority
-	case v.IsBehind && !reference.IsBehind && inLog != beforeLogStart:
+	case item.Field == FieldISR && hasEpochs && v.znodeVersion() != Unknown && reference.znodeVersion() != Unknown:
+		if v.znodeVersion() == reference.znodeVersion() {
+			return twoISRsInVersion
+		}
+		return olderVersion
+	case v.IsBehind && v.NextOffset < reference.NextOffset && inLog != beforeLogStart:
 		return behindInLog
 	}
 	return inLog
+}
+
+// znodeVersion returns the version of a partition's znode, which orders the copies of ZooKeeper's servers among each
+// other. It cannot be compared with the partition epoch in the log, because one write of a znode may stand for several changes.
+func (v view) znodeVersion() int32 {
+	if v.Kind != ZooKeeper || v.partition == nil {
+		return Unknown
+	}
+	return v.partition.PartitionEpoch
 }
 
 // namesAnotherLeaderInSameEpoch needs the topic's id on both sides, because epochs start again at 0 when a topic is

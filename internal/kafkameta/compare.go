@@ -2,7 +2,6 @@ package kafkameta
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 )
 
@@ -15,6 +14,9 @@ type Observation struct {
 	Authority *Copy
 	// Includes, if it is not nil, says which topics to compare.
 	Includes func(topic string) bool
+	// MayHaveProxy means that the brokers may have been asked through a proxy that rewrites addresses. If no address in
+	// their answers is a registered one, addresses are then left out. Otherwise that is a difference.
+	MayHaveProxy bool
 	// Unread are the copies that exist but could not be read. A Tracker keeps what it knows about them.
 	Unread []Source
 }
@@ -27,6 +29,8 @@ type Result struct {
 	Compared map[Field]int
 	// Uncompared are the copies that shared no item with another copy. Nothing is known about their agreement.
 	Uncompared []Source
+	// SkippedAddresses means that the registered addresses were not compared: see Observation.MayHaveProxy.
+	SkippedAddresses bool
 }
 
 var partitionFields = []Field{FieldLeader, FieldReplicas, FieldISR}
@@ -50,7 +54,8 @@ type view struct {
 
 // Compare returns the items on which the copies disagree.
 func Compare(o Observation) Result {
-	c := &comparison{Observation: o, listener: commonListener(o.Copies), wasCompared: map[*Copy]bool{}}
+	c := &comparison{Observation: o, wasCompared: map[*Copy]bool{}}
+	c.chooseListener()
 	c.result.Compared = map[Field]int{}
 	// sameTopic has, for each topic, the copies whose configs of it can be compared.
 	sameTopic := map[string][]*Copy{}
@@ -178,7 +183,7 @@ func (c *comparison) chooseReference(views []view) view {
 }
 
 func compareFreshness(a, b view) int {
-	return cmp.Or(compareBools(!a.IsBehind, !b.IsBehind), cmp.Compare(a.leaderEpoch(), b.leaderEpoch()))
+	return cmp.Or(compareBools(!a.IsBehind, !b.IsBehind), cmp.Compare(a.leaderEpoch(), b.leaderEpoch()), cmp.Compare(a.znodeVersion(), b.znodeVersion()))
 }
 
 func compareBools(a, b bool) int {
@@ -229,31 +234,5 @@ func leadersAgree(a, b view) bool {
 // wrong about that, the item for the leader's registration shows it.
 func (v view) hidesLeader(leader int32) bool {
 	_, isListed := v.Brokers[leader]
-	return v.Kind == Broker && v.partition.Leader == NoLeader && leader >= 0 && v.Brokers != nil && !isListed
-}
-
-// commonListener returns the name of the listener through which the brokers were asked. ZooKeeper and the log have the
-// addresses of all listeners, so it is the one that has most of the addresses in the brokers' answers. It is "" if none
-// has any, as behind a proxy that rewrites addresses.
-func commonListener(copies []*Copy) string {
-	answered := map[string]bool{}
-	for _, held := range copies {
-		for _, r := range held.Brokers {
-			answered[r.Addresses[""]] = true
-		}
-	}
-	matches := map[string]int{}
-	for _, held := range copies {
-		for _, r := range held.Brokers {
-			for listener, address := range r.Addresses {
-				if listener != "" && answered[address] {
-					matches[listener]++
-				}
-			}
-		}
-	}
-	if len(matches) == 0 {
-		return ""
-	}
-	return slices.MaxFunc(slices.Sorted(maps.Keys(matches)), func(a, b string) int { return cmp.Compare(matches[a], matches[b]) })
+	return v.Kind == Broker && v.partition.Leader == NoLeader && leader >= 0 && v.HasAllBrokers && !isListed
 }

@@ -9,7 +9,7 @@ import (
 
 // healthyCopy returns a copy with the brokers 1 and 2, and a topic "orders" whose one partition broker 1 leads in epoch 4.
 func healthyCopy(kind Kind, name string) *Copy {
-	c := &Copy{Source: Source{kind, name}, HasAllTopics: true, Brokers: map[int32]Registration{}}
+	c := &Copy{Source: Source{kind, name}, HasAllTopics: true, HasAllBrokers: true, Brokers: map[int32]Registration{}}
 	c.Topics = map[string]*Topic{"orders": {
 		ID: "id-1", PartitionCount: 1, Partitions: []Partition{{Leader: 1, LeaderEpoch: 4, Replicas: []int32{1, 2}, ISR: []int32{1, 2}}},
 	}}
@@ -87,11 +87,11 @@ func TestOneObservationWithZooKeeperAsTheAuthority(t *testing.T) {
 		{"a missing broker and an old address", func(_, one, two *Copy) {
 			delete(one.Brokers, 2)
 			two.Brokers[1].Addresses[""] = "old:9092"
-		}, "broker 1: undecided, broker 2; broker 2: undecided, broker 1"},
+		}, "registration of broker 1: undecided, broker 2; registration of broker 2: undecided, broker 1"},
 	} {
 		copies := []*Copy{healthyCopy(ZooKeeper, "ZooKeeper"), healthyCopy(Broker, "broker 1"), healthyCopy(Broker, "broker 2")}
 		test.change(copies[0], copies[1], copies[2])
-		got := describe(Compare(Observation{Copies: copies, Authority: copies[0]}).Differences)
+		got := describe(Compare(Observation{Copies: copies, Authority: copies[0], MayHaveProxy: true}).Differences)
 		if got != test.want {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
@@ -102,7 +102,7 @@ func TestOnlyBrokersWithZooKeeperMayListAFencedBroker(t *testing.T) {
 	log := NewLog("log")
 	log.Advance(9)
 	log.RegisterBroker(2, Registration{Addresses: map[string]string{"CLIENT": "host2:9092"}, IsFenced: true})
-	for offset, want := range map[int64]string{0: "", 10: "broker 2: divergent, broker 1"} {
+	for offset, want := range map[int64]string{0: "", 10: "registration of broker 2: divergent, broker 1"} {
 		broker := &Copy{Source: Source{Broker, "broker 1"}, NextOffset: offset, Brokers: healthyCopy(Broker, "").Brokers}
 		delete(broker.Brokers, 1)
 		got := describe(Compare(Observation{Copies: []*Copy{log.Copy(), broker}, Authority: log.Copy()}).Differences)

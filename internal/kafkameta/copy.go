@@ -27,9 +27,6 @@ type Source struct {
 // LiveLog is the metadata log as a running cluster's active controller serves it.
 var LiveLog = Source{MetadataLog, "metadata log"}
 
-// MarshalText returns the name.
-func (s Source) MarshalText() ([]byte, error) { return []byte(s.Name), nil }
-
 // Copy is what is known of the metadata in one place.
 type Copy struct {
 	Source
@@ -37,8 +34,11 @@ type Copy struct {
 	Topics map[string]*Topic
 	// HasAllTopics means that the copy lacks every topic that has no entry.
 	HasAllTopics bool
-	// Brokers are all the brokers that the copy lists, by id. It is nil if they are not known.
-	Brokers map[int32]Registration
+	// Brokers has the brokers by id. HasAllBrokers means that the copy lacks every broker that has no entry. Otherwise
+	// it is only known to lack the AbsentBrokers.
+	Brokers       map[int32]Registration
+	HasAllBrokers bool
+	AbsentBrokers map[int32]bool
 	// Settings has configs, ACLs and quotas. It is complete for each field in SettingFields, and says nothing about
 	// other fields. Its values are printed, so they must not be secrets: see [ConfigValue].
 	Settings      map[Item]string

@@ -2,7 +2,6 @@ package kafkameta
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"time"
 )
@@ -76,28 +75,4 @@ func (d *Difference) ValueIn(source Source) string {
 		return ""
 	}
 	return d.Cells[position].Value
-}
-
-// MarshalJSON returns the difference as results and notifications have it.
-func (d Difference) MarshalJSON() ([]byte, error) {
-	x := struct {
-		Item      string   `json:"item"`
-		Field     Field    `json:"field"`
-		Topic     string   `json:"topic,omitempty"`
-		Partition *int32   `json:"partition,omitempty"`
-		Class     Class    `json:"class"`
-		Reason    string   `json:"reason"`
-		Seconds   float64  `json:"seconds,omitempty"`
-		Confirmed bool     `json:"confirmed,omitempty"`
-		Reference Source   `json:"reference"`
-		Differing []Source `json:"differing"`
-		Values    []Cell   `json:"values"`
-	}{
-		Item: d.Item.String(), Field: d.Item.Field, Topic: d.Item.Topic, Class: d.Class, Reason: d.Reason, Seconds: d.For.Seconds(),
-		Confirmed: d.IsConfirmed, Reference: d.Reference, Differing: d.Differing, Values: d.Cells,
-	}
-	if d.Item.Field.isOfPartition() {
-		x.Partition = &d.Item.Number
-	}
-	return json.Marshal(x)
 }

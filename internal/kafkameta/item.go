@@ -75,8 +75,10 @@ func (i Item) String() string { return i.prefix() + i.subject() }
 func (i Item) prefix() string {
 	name := fieldNames[i.Field].one
 	switch i.Field {
-	case FieldTopic, FieldBroker:
+	case FieldTopic:
 		return name + " "
+	case FieldBroker:
+		return "registration of " + name + " "
 	case FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota:
 		return fmt.Sprintf("%s %s %s ", name, i.Key, i.preposition())
 	}

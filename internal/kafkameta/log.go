@@ -17,7 +17,7 @@ func NewLog(name string) *Log {
 	return &Log{
 		topicNames: map[string]string{},
 		copy: Copy{
-			Source: Source{MetadataLog, name}, Topics: map[string]*Topic{}, HasAllTopics: true, Brokers: map[int32]Registration{},
+			Source: Source{MetadataLog, name}, Topics: map[string]*Topic{}, HasAllTopics: true, Brokers: map[int32]Registration{}, HasAllBrokers: true,
 			Settings: map[Item]string{}, SettingFields: SettingFields(), history: newHistory(0),
 		},
 	}
@@ -38,7 +38,7 @@ func (l *Log) EndSnapshot(nextOffset int64) {
 
 // remember keeps the present value of an item that is about to change.
 func (l *Log) remember(item Item) {
-	old := replacedValue{offset: l.copy.NextOffset - 1, text: l.copy.valueOf(item, "")}
+	old := replacedValue{offset: l.copy.NextOffset - 1, text: l.copy.valueOf(item, noListener)}
 	if item.Field == FieldBroker {
 		old.registration = l.copy.Brokers[item.Number]
 	}

@@ -34,17 +34,21 @@ func Remedies(differences []Difference) (remedies []string) {
 // remedy returns "" if there is no usual remedy, as for two servers of ZooKeeper that disagree.
 func (d *Difference) remedy() string {
 	brokers := 0
+	agreeingBrokers := 0
 	lacksID := false
 	for _, cell := range d.Cells {
 		lacksID = lacksID || (d.Item.Field == FieldTopicID && cell.Value == NoTopicID)
 		if cell.Source.Kind == Broker {
 			brokers++
 		}
+		if cell.Source.Kind == Broker && !slices.Contains(d.Differing, cell.Source) {
+			agreeingBrokers++
+		}
 	}
 	differs := func(kind Kind) bool {
 		return slices.ContainsFunc(d.Differing, func(s Source) bool { return s.Kind == kind })
 	}
-	allBrokersDiffer := differs(Broker) && len(d.Differing) == brokers
+	allBrokersDiffer := brokers > 0 && agreeingBrokers == 0
 	switch {
 	case d.Reference.Kind == MetadataLog && differs(ZooKeeper):
 		return RemedyForZooKeeperInMigration

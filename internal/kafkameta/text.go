@@ -52,7 +52,7 @@ func (d *Difference) Values() string {
 }
 
 func (d *Difference) itemInSentence() string {
-	if d.Item.Field == FieldTopic || d.Item.Field == FieldBroker {
+	if d.Item.Field == FieldTopic {
 		return d.Item.String()
 	}
 	return "the " + d.Item.String()

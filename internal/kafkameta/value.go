@@ -1,7 +1,7 @@
 package kafkameta
 
 import (
-	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,19 +13,25 @@ const (
 	Missing = "missing"
 )
 
+// These stand for the listener if the brokers' answers match none. The addresses are then ignored, or all are shown.
+const (
+	noListener   = ""
+	allListeners = "*"
+)
+
 // valueOf returns a copy's value for an item as users see it, or "" if the copy does not show it. listener is the
 // name of the listener whose addresses are compared.
 func (c *Copy) valueOf(item Item, listener string) string {
 	switch item.Field {
 	case FieldBroker:
-		if c.Brokers == nil {
-			return ""
-		}
 		registration, isListed := c.Brokers[item.Number]
-		if !isListed {
+		switch {
+		case isListed:
+			return registration.text(listener)
+		case c.HasAllBrokers || c.AbsentBrokers[item.Number]:
 			return Missing
 		}
-		return registration.text(listener)
+		return ""
 	case FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota:
 		if !slices.Contains(c.SettingFields, item.Field) {
 			return ""
@@ -82,7 +88,7 @@ func (p *Partition) valueOf(field Field) string {
 	if p.LeaderEpoch == Unknown {
 		return leader
 	}
-	return fmt.Sprintf("%s (epoch %d)", leader, p.LeaderEpoch)
+	return leader + " (epoch " + strconv.Itoa(int(p.LeaderEpoch)) + ")"
 }
 
 func formatBrokerSet(brokers []int32) string {
@@ -92,11 +98,14 @@ func formatBrokerSet(brokers []int32) string {
 	if len(brokers) == 0 {
 		return "empty"
 	}
-	var ids []string
-	for _, id := range slices.Sorted(slices.Values(brokers)) {
-		ids = append(ids, strconv.Itoa(int(id)))
+	// This runs twice for each partition of each copy, so small sets stay on the stack.
+	sorted := append(make([]int32, 0, 8), brokers...)
+	slices.Sort(sorted)
+	text := make([]byte, 0, 64)
+	for _, id := range sorted {
+		text = strconv.AppendInt(append(text, ','), int64(id), 10)
 	}
-	return strings.Join(ids, ",")
+	return string(text[1:])
 }
 
 // text returns what a broker that is asked through a listener should say about this registration.
@@ -112,8 +121,11 @@ func (r Registration) address(listener string) string {
 	if isFromBroker {
 		return address
 	}
-	if listener == "" || len(r.Addresses) == 0 {
+	if listener == noListener || len(r.Addresses) == 0 {
 		return Exists
+	}
+	if listener == allListeners {
+		return strings.Join(slices.Sorted(maps.Values(r.Addresses)), ",")
 	}
 	address, hasListener := r.Addresses[listener]
 	if !hasListener {

@@ -4,7 +4,7 @@ import "github.com/stalemate-io/stalemate/internal/kafkameta"
 
 // SavedCopy is a copy of Kafka's metadata as a file shows it, such as one answer of a broker.
 type SavedCopy struct {
-	// Copy has no name yet. Its Brokers may be only some of the brokers: see HasAllBrokers.
+	// Copy has no name yet.
 	kafkameta.Copy
 	File      string
 	FirstLine int
@@ -13,10 +13,6 @@ type SavedCopy struct {
 	// Host is the server that was asked, or the prefix of the lines. It may be empty.
 	Host string
 
-	// HasAllBrokers means that the copy lacks each broker that is not in Brokers. Otherwise it is only known to lack
-	// the AbsentBrokers.
-	HasAllBrokers bool
-	AbsentBrokers map[int32]bool
 	// AssumedTopics have an entry in Topics, although the copy does not show that they exist. For example, a missing
 	// znode for a partition's state says nothing about the znode of its topic.
 	AssumedTopics map[string]bool
@@ -56,9 +52,10 @@ func NewSavedCopy(kind kafkameta.Kind, file string, line int) *SavedCopy {
 	return &SavedCopy{
 		Copy: kafkameta.Copy{
 			Source: kafkameta.Source{Kind: kind}, Topics: map[string]*kafkameta.Topic{}, Brokers: map[int32]kafkameta.Registration{},
+			AbsentBrokers: map[int32]bool{},
 		},
 		File: file, FirstLine: line, Broker: kafkameta.Unknown,
-		AbsentBrokers: map[int32]bool{}, AssumedTopics: map[string]bool{}, RefusedTopics: map[string]string{}, Lines: map[Subject]Line{},
+		AssumedTopics: map[string]bool{}, RefusedTopics: map[string]string{}, Lines: map[Subject]Line{},
 	}
 }
 

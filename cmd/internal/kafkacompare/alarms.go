@@ -153,6 +153,6 @@ func (a *alarms) describeChanges(s *status, changes *Changes) {
 	}
 	isFirstOrComplete := a.previous == nil || (gaps == nil && before.gaps() != nil)
 	if isFirstOrComplete && len(s.copies) > 1 && a.open[unknownKey] == "" {
-		changes.Lines = append(changes.Lines, "comparing the metadata of "+nameCopies(s.copies))
+		changes.Lines = append(changes.Lines, "comparing "+nameCopies(s.copies))
 	}
 }

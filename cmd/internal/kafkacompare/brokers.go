@@ -123,6 +123,7 @@ func (a *brokerAnswers) readMetadata(ctx context.Context, broker Connection, ver
 	if err != nil {
 		return err
 	}
+	held.HasAllBrokers = true
 	held.Brokers = map[int32]kafkameta.Registration{}
 	for _, b := range response.Brokers {
 		held.Brokers[b.NodeID] = kafkameta.Registration{Addresses: map[string]string{"": net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}}

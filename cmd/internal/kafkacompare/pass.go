@@ -37,10 +37,11 @@ type coverage struct {
 	partitions int
 	fields     []kafkameta.Field
 	// hidden says what the user may not read.
-	hidden          []error
-	unsettledTopics []string
-	lowVersions     []string
-	finishedAt      time.Time
+	hidden           []error
+	unsettledTopics  []string
+	lowVersions      []string
+	skippedAddresses bool
+	finishedAt       time.Time
 }
 
 func (s *status) hasRead(source kafkameta.Source) bool { return slices.Contains(s.copies, source) }
@@ -145,7 +146,7 @@ func (c *comparer) findHazards(ctx context.Context, r *reading, s *status) {
 }
 
 func (r *reading) coverage(result kafkameta.Result) coverage {
-	c := coverage{partitions: result.Compared[kafkameta.FieldLeader], finishedAt: time.Now()}
+	c := coverage{partitions: result.Compared[kafkameta.FieldLeader], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now()}
 	for _, field := range kafkameta.Fields() {
 		isReadSetting := r.zooKeeper != nil && r.log != nil && r.phase.writesToBoth() && slices.Contains(r.zooKeeper.SettingFields, field)
 		if result.Compared[field] > 0 || isReadSetting {

@@ -151,7 +151,9 @@ func (r *reading) failures() (errs []error) {
 
 // observation chooses the copies to compare, and the authority among them.
 func (r *reading) observation(o Options) kafkameta.Observation {
-	observation := kafkameta.Observation{Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includes(o, topic) }}
+	observation := kafkameta.Observation{
+		MayHaveProxy: true, Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includes(o, topic) },
+	}
 	if r.zooKeeperErr != nil {
 		observation.Unread = append(observation.Unread, zooKeeperSource)
 	}
@@ -170,6 +172,7 @@ func (r *reading) observation(o Options) kafkameta.Observation {
 		} else {
 			held.NextOffset = r.zooKeeper.migrationOffset + 1
 			held.Brokers = nil // KRaft brokers do not register there
+			held.HasAllBrokers = false
 		}
 		observation.Copies = append(observation.Copies, &held)
 	}

@@ -56,6 +56,8 @@ func describeLosses(s *status) (losses []string) {
 		return append(losses[:maxLossesListed], "would undo "+english.Count(len(losses)-maxLossesListed, "more change"))
 	case losses != nil:
 		return losses
+	case s.hidden != nil:
+		return []string{"cannot be judged, because this user may not read everything"}
 	case s.hasHazard(MigrationStalled):
 		return []string{"would lose nothing yet, but every change from now on"}
 	}

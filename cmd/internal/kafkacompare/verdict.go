@@ -166,6 +166,9 @@ func describeUnchecked(s *status, o Options) (texts []string) {
 	if (s.phase == PhaseZooKeeper || s.phase == PhaseWaiting) && o.Controllers != nil {
 		texts = append(texts, "the metadata log, which does not hold this cluster's metadata")
 	}
+	if s.skippedAddresses {
+		texts = append(texts, "whether the brokers name the addresses that they have registered; they name none of them, as behind a proxy")
+	}
 	if len(s.unsettledTopics) > 0 {
 		texts = append(texts, fmt.Sprintf("%s, such as %s, whose deletion or creation is still under way", english.Count(len(s.unsettledTopics), "topic"), s.unsettledTopics[0]))
 	}

@@ -38,8 +38,7 @@ type partitionStamp struct {
 // readKafkaZnodes reads /migration first, so that its offset is a lower bound for all that follows. It reads
 // /controller_epoch last, so that no partition can have a newer epoch merely because the controller changed meanwhile.
 func readKafkaZnodes(ctx context.Context, t *znodeTree, o Options, within scope) (*zooKeeperState, error) {
-	// A follower may be behind. After a sync, it has all that its leader had committed.
-	_, err := t.session.Sync("/")
+	err := t.sync()
 	if err == nil {
 		err = checkClusterID(ctx, t, o.ClusterID)
 	}
@@ -134,6 +133,7 @@ func (s *zooKeeperState) readBrokers(ctx context.Context, t *znodeTree) error {
 	if err != nil {
 		return err
 	}
+	s.HasAllBrokers = true
 	s.Brokers = map[int32]kafkameta.Registration{}
 	for _, name := range names {
 		path := "/brokers/ids/" + name

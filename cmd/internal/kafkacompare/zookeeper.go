@@ -17,6 +17,8 @@ import (
 const (
 	// connectTimeout limits the wait for a session. A ZooKeeper that is down must not hold up the other copies.
 	connectTimeout = 5 * time.Second
+	// znodeTimeout limits one request. The library would wait for minutes if a server accepts a connection and never answers.
+	znodeTimeout = 15 * time.Second
 	// maxOpenRequests is how many requests to ZooKeeper may be unanswered, so that a distant server can be read at the
 	// full rate.
 	maxOpenRequests = 32
@@ -85,6 +87,18 @@ func (t *znodeTree) waitForTurn(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// closeAfterTimeout ends the session, and with it all open requests, unless the timer is stopped in time.
+func (t *znodeTree) closeAfterTimeout() *time.Timer {
+	return time.AfterFunc(znodeTimeout, func() { _ = t.session.Close() })
+}
+
+// sync waits until the server has all that its leader had committed. A follower may be behind otherwise.
+func (t *znodeTree) sync() error {
+	defer t.closeAfterTimeout().Stop()
+	_, err := t.session.Sync("/")
+	return err
+}
+
 // explain adds the path to an error. It keeps zk.ErrNoAuth for callers that can do without the znode.
 func (t *znodeTree) explain(path string, err error) error {
 	if errors.Is(err, zk.ErrNoAuth) {
@@ -99,6 +113,7 @@ func (t *znodeTree) children(ctx context.Context, path string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
+	defer t.closeAfterTimeout().Stop()
 	names, _, err := t.session.Children(t.chroot + path)
 	if err != nil && !errors.Is(err, zk.ErrNoNode) {
 		return nil, t.explain(path, err)
@@ -113,6 +128,7 @@ func readJSON[T any](ctx context.Context, t *znodeTree, path string) (value T, s
 	if err != nil {
 		return value, nil, err
 	}
+	defer t.closeAfterTimeout().Stop()
 	data, stat, err := t.session.Get(t.chroot + path)
 	switch {
 	case errors.Is(err, zk.ErrNoNode):

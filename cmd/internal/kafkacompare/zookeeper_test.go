@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/go-zookeeper/zk"
 )
 
 func inBubble(t *testing.T, name string, test func(t *testing.T)) {
@@ -150,6 +152,36 @@ func TestRequestsToZooKeeperKeepTheirRate(t *testing.T) {
 		})
 		if took := time.Since(began); err != nil || took < time.Second-2*minPause || took > time.Second {
 			t.Errorf("1000 requests took %s: %v", took, err)
+		}
+	})
+}
+
+// hungZooKeeper answers nothing until its session is closed.
+type hungZooKeeper struct {
+	Session
+	isClosed context.Context
+	close    context.CancelFunc
+}
+
+func (z hungZooKeeper) Sync(string) (string, error) {
+	<-z.isClosed.Done()
+	return "", zk.ErrConnectionClosed
+}
+
+func (z hungZooKeeper) Close() error {
+	z.close()
+	return nil
+}
+
+func TestAZooKeeperThatNeverAnswersDoesNotHoldUpThePass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hung hungZooKeeper
+		hung.isClosed, hung.close = context.WithCancel(t.Context())
+		reader := zooKeeperReader{options: Options{ZnodeRate: 1}, session: hung}
+		began := time.Now()
+		_, err := reader.read(t.Context(), scope{isFull: true})
+		if err == nil || time.Since(began) != znodeTimeout {
+			t.Errorf("got %v after %s", err, time.Since(began))
 		}
 	})
 }

@@ -61,6 +61,14 @@ func TestDivergencesUpToTheHybridPhase(t *testing.T) {
 		c.repairUnwrittenChanges(changes)
 		watchOnce(t, pass, c.allCopies()...)
 	})
+	c.run("the controller's session expires", func(t *testing.T) {
+		changes := c.dropChangesByExpiredSession()
+		r := watchOnce(t, fail, c.allCopies(shortDelay)...)
+		r.expectHazards(t)
+		r.expectText(t, "FAIL: divergent: ZooKeeper", "a rollback now would lose the topic "+changes.topic)
+		c.repairUnwrittenChanges(changes)
+		watchOnce(t, pass, c.allCopies()...)
+	})
 	c.run("ZooKeeper is behind before a rollback", func(t *testing.T) {
 		changes := c.leaveZooKeeperBehind()
 		r := watchOnce(t, fail, c.allCopies(shortDelay)...)

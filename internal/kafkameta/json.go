@@ -1,0 +1,67 @@
+package kafkameta
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// MarshalText returns the name.
+func (s Source) MarshalText() ([]byte, error) { return []byte(s.Name), nil }
+
+// UnmarshalText reads the name. The kind is not in JSON, and stays 0.
+func (s *Source) UnmarshalText(name []byte) error {
+	s.Name = string(name)
+	return nil
+}
+
+// differenceJSON is a difference as results and notifications have it.
+type differenceJSON struct {
+	Item      string   `json:"item"`
+	Field     Field    `json:"field"`
+	Topic     string   `json:"topic,omitempty"`
+	Partition *int32   `json:"partition,omitempty"`
+	Broker    *int32   `json:"broker,omitempty"`
+	Owner     string   `json:"owner,omitempty"`
+	Key       string   `json:"key,omitempty"`
+	Class     Class    `json:"class"`
+	Reason    string   `json:"reason"`
+	Seconds   float64  `json:"seconds,omitempty"`
+	Confirmed bool     `json:"confirmed,omitempty"`
+	Reference Source   `json:"reference"`
+	Differing []Source `json:"differing"`
+	Values    []Cell   `json:"values"`
+}
+
+// MarshalJSON implements json.Marshaler.
+func (d Difference) MarshalJSON() ([]byte, error) {
+	x := differenceJSON{
+		Item: d.Item.String(), Field: d.Item.Field, Topic: d.Item.Topic, Owner: d.Item.Owner, Key: d.Item.Key, Class: d.Class, Reason: d.Reason,
+		Seconds: d.For.Round(time.Millisecond).Seconds(), Confirmed: d.IsConfirmed, Reference: d.Reference, Differing: d.Differing, Values: d.Cells,
+	}
+	if d.Item.Field.isOfPartition() {
+		x.Partition = &d.Item.Number
+	}
+	if d.Item.Field == FieldBroker {
+		x.Broker = &d.Item.Number
+	}
+	return json.Marshal(x)
+}
+
+// UnmarshalJSON lets programs load a saved report.
+func (d *Difference) UnmarshalJSON(text []byte) error {
+	var x differenceJSON
+	if err := json.Unmarshal(text, &x); err != nil {
+		return err
+	}
+	*d = Difference{
+		Item: Item{Field: x.Field, Topic: x.Topic, Owner: x.Owner, Key: x.Key}, Cells: x.Values, Reference: x.Reference, Differing: x.Differing,
+		Class: x.Class, Reason: x.Reason, For: time.Duration(x.Seconds * float64(time.Second)), IsConfirmed: x.Confirmed,
+	}
+	if x.Partition != nil {
+		d.Item.Number = *x.Partition
+	}
+	if x.Broker != nil {
+		d.Item.Number = *x.Broker
+	}
+	return nil
+}
