@@ -27,7 +27,7 @@ test-kafka: kafka ## real Kafka
 
 # MIGRATION_TIME is how long each test for false alarms keeps its cluster busy.
 MIGRATION_TIME ?= 1m
-test-migration: kafka ## watch kafka beside a real migration to KRaft: 15 minutes; ONLY=Logins does a part
+test-migration: kafka ## watch kafka beside a real migration to KRaft: a quarter of an hour; ONLY=Logins does a part
 	STALEMATE_MIGRATION=1 STALEMATE_MIGRATION_TIME=$(MIGRATION_TIME) $(GO) test -vet=off -count 1 -timeout 90m -v -run '$(ONLY)' ./cmd/internal/migrationtest
 
 bench-watch: build ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -150,9 +151,14 @@ func (t *znodeTree) unexpectedData(path string) error {
 // forEach calls read concurrently for 0 to count-1, and returns the first error.
 func forEach(ctx context.Context, count int, read func(ctx context.Context, i int) error) error {
 	group, running := errgroup.WithContext(ctx)
-	group.SetLimit(maxOpenRequests)
-	for i := 0; i < count && running.Err() == nil; i++ {
-		group.Go(func() error { return read(running, i) })
+	var taken atomic.Int64
+	for range min(count, maxOpenRequests) {
+		group.Go(func() (err error) {
+			for i := int(taken.Add(1)) - 1; i < count && err == nil && running.Err() == nil; i = int(taken.Add(1)) - 1 {
+				err = read(running, i)
+			}
+			return err
+		})
 	}
 	err := group.Wait()
 	if err != nil {
