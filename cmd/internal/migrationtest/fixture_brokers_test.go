@@ -73,12 +73,6 @@ func (c *cluster) stopBroker(id int32) {
 	c.stop(c.broker(id).node)
 }
 
-// killBroker ends a broker at once. Its next start has to wait until its session has expired.
-func (c *cluster) killBroker(id int32) {
-	c.t.Helper()
-	c.kill(c.broker(id).node)
-}
-
 // restartBroker is one step of a rolling restart. It returns when all replicas are in sync again.
 func (c *cluster) restartBroker(id int32) {
 	c.t.Helper()

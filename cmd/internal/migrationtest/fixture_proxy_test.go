@@ -77,10 +77,10 @@ func (p *proxy) forward(ctx context.Context, client net.Conn) {
 	}
 	defer server.Close()
 
-	ended := make(chan error, 2)
+	ended := make(chan struct{}, 2)
 	copyBytes := func(to, from net.Conn) {
-		_, err := io.Copy(to, from)
-		ended <- err
+		_, _ = io.Copy(to, from) // any end of one direction ends the connection
+		ended <- struct{}{}
 	}
 	p.workers.Go(func() { copyBytes(server, client) })
 	p.workers.Go(func() { copyBytes(client, server) })

@@ -32,11 +32,6 @@ func (c *cluster) stopZooKeeper() {
 	c.stop(c.zooKeeperServer)
 }
 
-func (c *cluster) killZooKeeper() {
-	c.t.Helper()
-	c.kill(c.zooKeeperServer)
-}
-
 // connectToZooKeeper returns a client that connects in the background, and again after every outage.
 func (c *cluster) connectToZooKeeper() *zk.Conn {
 	c.t.Helper()
