@@ -29,13 +29,15 @@ type copyFlags struct {
 	znodeRate        float64
 	controllers      []string
 	controllerConfig string
+	// ensemble knows how to log in to ZooKeeper. It is nil until a server has answered.
+	ensemble *zookeeper.Inspector
 }
 
 func (f *copyFlags) bind(c *cobra.Command) {
 	fs := c.Flags()
 	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare topic ids, partition counts, replicas, ISRs and brokers' addresses among the brokers")
-	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at `host:port,…[/chroot]`, as in zookeeper.connect; implies --all-metadata")
-	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at `host:port,…`; implies --all-metadata")
+	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at these `addresses`, host:port,…[/chroot] as in zookeeper.connect; implies --all-metadata")
+	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…; implies --all-metadata")
 	fs.Float64Var(&f.znodeRate, "compare-rate", 5000, "maximum number of requests per second to ZooKeeper")
 	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
 	inGroup(fs, groupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
@@ -118,17 +120,23 @@ func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
 	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
 }
 
-// connectZooKeeper returns a session with any server of the ensemble.
-func (f *copyFlags) connectZooKeeper(ctx context.Context) (kafkacompare.Session, error) {
-	ensemble, err := f.zooKeeper.Inspect(ctx)
-	if err != nil {
-		return nil, err
+// connectZooKeeper returns a session with any server of the ensemble. Each server gets a share of the time, because the
+// library would wait for the first one even if that hangs.
+func (f *copyFlags) connectZooKeeper(ctx context.Context) (session kafkacompare.Session, err error) {
+	if f.ensemble == nil {
+		f.ensemble, err = f.zooKeeper.Inspect(ctx)
+		if err != nil {
+			return nil, err
+		}
 	}
-	session, err := ensemble.OpenAny(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return session, nil
+	err = systems.OnAny(ctx, f.ensemble.Servers(), func(ctx context.Context, server string) error {
+		opened, err := f.ensemble.Open(ctx, server)
+		if err == nil {
+			session = opened
+		}
+		return err
+	})
+	return session, err
 }
 
 func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access) (err error) {

@@ -14,7 +14,7 @@ const (
 	remedyForOtherTopicID = "If the topic was created again, restart the broker that kept the old one. Otherwise stop each broker that has " +
 		"the old id in turn, delete partition.metadata in its folders of this topic, and start it again."
 	remedyForAllBrokersBehindZooKeeper = "The controller has not passed on what ZooKeeper has, or somebody edited a znode. If ZooKeeper is right, " +
-		"delete the znode /controller: the next controller reads ZooKeeper again and tells all brokers."
+		"restart the active controller: its successor reads ZooKeeper again and tells all brokers."
 	remedyForAllBrokersBehindLog = "Check that the brokers reach the active controller. During a migration, also check that the controller " +
 		"reaches ZooKeeper: it tells ZooKeeper brokers of a change only after it has written the change there."
 	remedyForSomeBrokers = "Check that the broker that differs reaches the controller. If it does, restart that broker."

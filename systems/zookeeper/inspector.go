@@ -38,14 +38,7 @@ func (i *Inspector) Send(ctx context.Context, server, word string) (string, erro
 
 // Open returns a session with one server, which can read znodes of any size.
 func (i *Inspector) Open(ctx context.Context, server string) (*Session, error) {
-	return i.open(ctx, []string{server})
-}
-
-// OpenAny is like Open for a session that uses whichever server answers.
-func (i *Inspector) OpenAny(ctx context.Context) (*Session, error) { return i.open(ctx, i.addresses) }
-
-func (i *Inspector) open(ctx context.Context, servers []string) (*Session, error) {
-	s := newSession(servers, i.access)
+	s := newSession([]string{server}, i.access)
 	s.answerLimit = 0
 	if err := s.connect(DefaultSession, nil); err != nil {
 		return nil, err

@@ -48,6 +48,11 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 		v.Wrong = append(v.Wrong, h.Text)
 	}
 	v.Wrong = append(v.Wrong, kafkameta.Summaries(v.Differences)...)
+	if s.hazards == nil && !slices.Contains(slices.Collect(maps.Values(s.openItems)), true) {
+		for i := range v.Wrong {
+			v.Wrong[i] += " (this was over when the watch ended)"
+		}
+	}
 	v.Gaps = describeGaps(s)
 	v.Open = slices.Clone(v.Gaps)
 	if sinceStart && w.alarms.longGap != "" && s.gaps() == nil {

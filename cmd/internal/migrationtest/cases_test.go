@@ -2,6 +2,7 @@ package migrationtest
 
 import (
 	"encoding/json"
+	"net"
 	"testing"
 
 	"github.com/go-zookeeper/zk"
@@ -15,6 +16,12 @@ func TestDivergencesUpToTheHybridPhase(t *testing.T) {
 	c.run("healthy with ZooKeeper", func(t *testing.T) {
 		watchOnce(t, pass, c.addrFlag(), c.zooKeeperFlag()).expectPhase(t, "zookeeper")
 		watchOnce(t, pass, c.addrFlag(), "--all-metadata")
+	})
+	c.run("one server of ZooKeeper hangs", func(t *testing.T) {
+		hung, err := net.Listen("tcp", "127.0.0.1:0")
+		c.must("listen", err)
+		defer hung.Close()
+		watchOnce(t, pass, c.addrFlag(), "--zookeeper="+hung.Addr().String()+","+c.zooKeeperConnect())
 	})
 	c.run("wrong addresses", func(t *testing.T) {
 		watchOnce(t, unusable, c.addrFlag(), "--zookeeper="+c.zooKeeperAddress()).expectText(t, "the cluster is below /kafka")
