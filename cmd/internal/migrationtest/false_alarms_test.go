@@ -62,7 +62,7 @@ func TestNoFalseAlarmThroughAMigration(t *testing.T) {
 		step()
 		restarts += c.restartBrokersFor(churnTime(t) / 3)
 	}
-	t.Logf("%d restarts of brokers besides those of the migration, and %v", restarts, stopChurn())
+	t.Logf("%d restarts of brokers besides the steps of the migration, and %v", restarts, stopChurn())
 	c.awaitFullISRs()
 	watchOnce(t, pass, c.allCopies()...)
 	expectNoAlarm(t, stopWatch(), "waiting", "hybrid", "dual-write", "finalized")
