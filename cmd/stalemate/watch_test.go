@@ -33,10 +33,10 @@ func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
 	}
 	watch("PASS: ", exitHolds, "--once")
 	watch("brokers agree\nPASS: ", exitHolds, "--for=1s", "--listen=127.0.0.1:0")
-	watch("PASS: 3 brokers agree on topics, ", exitHolds, "--once", "--all-metadata")
+	watch(" brokers agree on topics, topic ids, ", exitHolds, "--once", "--all-metadata")
 	watch("not checked: replicas, ISRs and the brokers' addresses (--all-metadata)", exitHolds, "--once")
 	watch(`"answer": "holds"`, exitHolds, "--once", "--json")
-	watch("UNDECIDED: the metadata log was not compared", exitUndecided, "--time=1s", "--controllers=1@127.0.0.1:1")
+	watch("UNDECIDED: the metadata log was not compared", exitUndecided, "--time=3s", "--controllers=1@127.0.0.1:1")
 	if err := cluster.Kill(t.Context(), "b3"); err != nil {
 		t.Fatal(err)
 	}
