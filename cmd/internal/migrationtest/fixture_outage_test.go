@@ -66,20 +66,34 @@ func (c *cluster) leaveZooKeeperBehind() unwrittenChanges {
 // dropChangesByExpiredSession is like leaveZooKeeperBehind, but ends the partition once the controller's
 // session has expired. The controller then gives up the write that was waiting, and goes on with later
 // ones. So ZooKeeper and the brokers lack the topic for good, although /migration reaches the log's end.
-// Whether the ACL and the leader's move are dropped too depends on how soon the new session is ready.
+// Which changes are dropped depends on timing, so it tries again if the topic was not among them.
 //
 // repairUnwrittenChanges ends the state.
 func (c *cluster) dropChangesByExpiredSession() unwrittenChanges {
 	c.t.Helper()
 	defer c.logDuration("dropChangesByExpiredSession", time.Now())
+	const maxAttempts = 5
+	changes := c.changeUntilSessionExpires()
+	for attempt := 1; attempt < maxAttempts && c.errIfZnodeExists(changes.topicPath()) != nil; attempt++ {
+		c.t.Log("the controller wrote the topic after all; trying again")
+		c.repairUnwrittenChanges(changes)
+		changes = c.changeUntilSessionExpires()
+	}
+	c.must("confirm that ZooKeeper lacks the topic", c.errIfZnodeExists(changes.topicPath()))
+	c.confirmBrokersLackTopic(changes.topic)
+	return changes
+}
+
+// changeUntilSessionExpires makes changes while the controller is cut off from ZooKeeper, and heals the cut once
+// its session has expired.
+func (c *cluster) changeUntilSessionExpires() unwrittenChanges {
+	c.t.Helper()
 	changes := c.leaveZooKeeperBehind()
 	// The controller's session has no ephemeral znode whose removal would show the expiry.
 	const expiryMargin = 15 * time.Second
 	time.Sleep(zooKeeperSessionTimeout + expiryMargin)
 	c.zooKeeperProxy.unblock()
 	c.awaitZooKeeperCaughtUp()
-	c.must("confirm that ZooKeeper lacks the topic", c.errIfZnodeExists(changes.topicPath()))
-	c.confirmBrokersLackTopic(changes.topic)
 	return changes
 }
 
