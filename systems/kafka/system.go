@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -31,30 +29,6 @@ func newSystem(k System) *System {
 	k.MinInSync, k.UncleanElection = 1, "false"
 	k.Messages = Messages{Acks: "all", Isolation: "read_committed"}
 	return &k
-}
-
-// brokerWorkloads returns the workloads on leaders and data, and one that has the clients of both.
-// Only brokers that follow one log promise one order of leaders.
-func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
-	both := systems.BrokerWorkloads(Paths(), func(protocol.ReadPath) string {
-		if m == KRaft {
-			return "ordered-lag"
-		}
-		return "none"
-	})
-	leaders, data = both[0], both[1]
-	for i, path := range leaders.Paths {
-		// A broker applies a batch of records to its metadata at once, but to its roles one partition after another.
-		if m == KRaft && path.Name == string(protocol.ReadRole) {
-			leaders.Paths[i].Across = "monotonic-reads"
-		}
-	}
-	data.KeyLeaders = true
-	mixed = systems.Workload{
-		Name: "mixed", Model: leaders.Model, Paths: slices.Concat(leaders.Paths, data.Paths), KeyLeaders: true, Extends: leaders.Name,
-		LeaderOnly: histories.LeaderOnly{Paths: data.LeaderOnly.Paths}, // any broker takes the writes that move leaders
-	}
-	return leaders, data, mixed
 }
 
 // NewZooKeeper returns Kafka with its metadata in ZooKeeper.
