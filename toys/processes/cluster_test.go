@@ -216,7 +216,7 @@ func TestAClusterSurvivesFaults(t *testing.T) {
 	if torn != 1 {
 		t.Errorf("%d torn disks were told of", torn)
 	}
-	changes, err := c.Remains().kraftTruth(trace, clock.Now())
+	changes, err := c.Remains().kraftTruth(trace)
 	must(t, err)
 	if len(changes) < small.Partitions+1 {
 		t.Errorf("%d changes were committed: %+v", len(changes), changes)

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,12 +30,7 @@ func (r Remains) Truth(began clock.Moment) ([]protocol.Change, []tcp.Entry, erro
 		return nil, nil, err
 	}
 	if r.Settings.System == "kraft" {
-		// A change that no node is known to have learned of was committed by the end.
-		end := began.Mono
-		if n := len(trace); n > 0 {
-			end = max(end, trace[n-1].Time)
-		}
-		changes, err := r.kraftTruth(trace, end)
+		changes, err := r.kraftTruth(trace)
 		return changes, trace, err
 	}
 	dirs, err := zookeeper.DataDirs(storeIn(r.Dir))
@@ -55,10 +52,10 @@ func (r Remains) Truth(began clock.Moment) ([]protocol.Change, []tcp.Entry, erro
 // kraftTruth returns all changes of leadership that a stopped cluster of kraft has
 // committed, in the order of the log. It reads them from the disks of the controllers. The
 // time of a change is when the first node knew that it was committed, according to the
-// trace, or unseen if no node did.
+// trace.
 //
 // It also returns an error if a node has applied a change that is not in the log.
-func (r Remains) kraftTruth(trace []tcp.Entry, unseen time.Duration) ([]protocol.Change, error) {
+func (r Remains) kraftTruth(trace []tcp.Entry) ([]protocol.Change, error) {
 	disks := map[node.ID]node.Disk{}
 	for _, id := range r.Settings.ControllerIDs() {
 		d, err := tcp.ReadDisk(diskIn(r.nodeDir(id)))
@@ -75,7 +72,7 @@ func (r Remains) kraftTruth(trace []tcp.Entry, unseen time.Duration) ([]protocol
 	if err != nil {
 		return nil, err
 	}
-	changes, err = date(changes, trace, unseen)
+	changes, err = date(changes, trace)
 	if gone := r.withoutDisks(); err != nil && gone != nil { // they were read as empty logs
 		return nil, fmt.Errorf("the disks of %s are gone, so it is not known what was committed", strings.Join(gone, ", "))
 	}
@@ -99,7 +96,12 @@ type term struct {
 }
 
 // date sets the times of changes: when the first node knew that they were committed.
-func date(changes []protocol.Change, trace []tcp.Entry, unseen time.Duration) ([]protocol.Change, error) {
+//
+// It leaves out the changes of which no node knew that. If a cluster is killed, its last record may be on
+// a majority of the disks while the leader still waits for their answers. Until then, the leader is right
+// to return the older value, so any time for that change would make such a read look stale.
+func date(changes []protocol.Change, trace []tcp.Entry) ([]protocol.Change, error) {
+	const unseen = time.Duration(math.MaxInt64)
 	index := map[term]int{}
 	for i := range changes {
 		changes[i].At = unseen
@@ -134,5 +136,5 @@ func date(changes []protocol.Change, trace []tcp.Entry, unseen time.Duration) ([
 		earliest = min(earliest, c.At)
 		c.At = earliest
 	}
-	return changes, nil
+	return slices.DeleteFunc(changes, func(c protocol.Change) bool { return c.At == unseen }), nil
 }

@@ -20,17 +20,16 @@ func TestWhenAChangeWasCommitted(t *testing.T) {
 	note := func(at time.Duration, what string, leader, epoch int32) tcp.Entry {
 		return tcp.Entry{Time: at, Node: "b1", What: what, Key: "t-0", Leader: leader, Epoch: epoch}
 	}
-	const unseen = 100
 	tests := []struct {
 		rule  string
 		trace []tcp.Entry
-		want  string // when both were committed, or part of the error
+		want  string // when the changes were committed, or part of the error
 	}{
 		{"a change is dated by the first node that knows it is committed", []tcp.Entry{
 			note(1, "appended", 1, 0), note(5, "applied", 1, 0), note(4, "committed", 1, 0),
 			note(6, "appended", 2, 1), note(9, "committed", 2, 1),
 		}, "4 9"},
-		{"a change that no node knew is dated at the end", []tcp.Entry{note(4, "committed", 1, 0)}, "4 100"},
+		{"a change that no node knew to be committed is left out", []tcp.Entry{note(4, "committed", 1, 0), note(6, "appended", 2, 1)}, "4"},
 		{"a node that knows a committed record also knows the earlier ones", []tcp.Entry{note(9, "applied", 2, 1)}, "9 9"},
 		{"records that are only appended do not count", []tcp.Entry{
 			note(4, "committed", 1, 0), note(5, "appended", 3, 1), note(5, "appended", 3, 2), note(9, "committed", 2, 1),
@@ -44,15 +43,18 @@ func TestWhenAChangeWasCommitted(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
-			got, err := date(append([]protocol.Change(nil), log...), test.trace, unseen)
+			got, err := date(append([]protocol.Change(nil), log...), test.trace)
 			if err != nil {
 				if !strings.Contains(err.Error(), test.want) {
 					t.Errorf("got %v", err)
 				}
 				return
 			}
-			text := fmt.Sprintf("%d %d", got[0].At, got[1].At)
-			if text != test.want {
+			var times []string
+			for _, change := range got {
+				times = append(times, fmt.Sprintf("%d", change.At))
+			}
+			if text := strings.Join(times, " "); text != test.want {
 				t.Errorf("got %s, want %s", text, test.want)
 			}
 		})
@@ -62,13 +64,13 @@ func TestWhenAChangeWasCommitted(t *testing.T) {
 func TestDisksThatAreGoneAreNotTakenForEmptyLogs(t *testing.T) {
 	r := Remains{Settings: Settings{System: "kraft", Controllers: 3}.WithDefaults(), Dir: t.TempDir()}
 	trace := []tcp.Entry{{Time: 1, Node: "c2", What: "committed", Key: "t-0", Leader: 1}}
-	if _, err := r.kraftTruth(trace, 2); err == nil || !strings.HasPrefix(err.Error(), "the disks of c1, c2, c3 are gone") {
+	if _, err := r.kraftTruth(trace); err == nil || !strings.HasPrefix(err.Error(), "the disks of c1, c2, c3 are gone") {
 		t.Errorf("without disks: %v", err)
 	}
 	for _, id := range r.Settings.ControllerIDs() {
 		must(t, os.MkdirAll(diskIn(r.nodeDir(id)), 0o777))
 	}
-	if _, err := r.kraftTruth(trace, 2); err == nil || !strings.Contains(err.Error(), "not in the log that a majority holds") {
+	if _, err := r.kraftTruth(trace); err == nil || !strings.Contains(err.Error(), "not in the log that a majority holds") {
 		t.Errorf("with empty disks: %v", err)
 	}
 }
