@@ -41,6 +41,10 @@ var descriptions = map[string]string{
 	"drop-all-updates": "loses the updates from Kafka's controller to all brokers",
 	"reorder-updates":  "holds a few of the updates to one broker until it ends, and lets later ones pass",
 
+	RecreateTopic:      "deletes the idle topics of a run of Kafka, and creates them again when it ends",
+	ReassignPartitions: "moves the replicas of the run's partitions off one broker of Kafka",
+	CancelReassignment: "starts such a reassignment, and cancels it before the new replicas are in sync",
+
 	ExpireStandbys: "in an election, cuts off the waiting instances for longer than a lease, and then kills the leader",
 
 	"reset-connections": "resets its connections with the other servers, twice a second",

@@ -138,6 +138,8 @@ func (f Fault) nameable(c systems.Cluster) []string {
 	switch {
 	case f.role != "":
 		return systems.NodesOf(c, f.role)
+	case f.Family() == Topics:
+		return systems.NodesOf(c, systems.Broker)
 	case f.target == AtNode:
 		return systems.Breakable(c)
 	}

@@ -89,6 +89,9 @@ type ClusterAbilities struct {
 	Updates       func() Updates                          // Updating
 	UpdatePattern func(controller, broker string) Pattern // Updating
 
+	// What operators do.
+	TopicAdmin func() TopicAdmin // Administered
+
 	// What the nodes say, and what they leave.
 
 	ClientAddr   func(node string) string                                      // Hosts

@@ -620,6 +620,9 @@ func (can *ClusterAbilities) addFaults(c Cluster) {
 	if has, ok := c.(PushCounting); ok {
 		can.PushHeld = has.PushHeld
 	}
+	if has, ok := c.(Administered); ok {
+		can.TopicAdmin = has.TopicAdmin
+	}
 	if has, ok := c.(Updating); ok {
 		can.Updates = has.Updates
 		can.UpdatePattern = has.UpdatePattern

@@ -99,6 +99,8 @@ type Shape struct {
 	Pods bool
 	// Updates is zero unless the cluster is Updating.
 	Updates Updates
+	// Administered says that the cluster implements Administered.
+	Administered bool
 	// Election says that the nodes are the instances of an application: see ElectionWorkload.
 	Election bool
 	// Proxied says that the nodes of an experiment file are cut off by proxies, which keep their connections open.
@@ -137,6 +139,7 @@ func ShapeOf(c Cluster) Shape {
 	if can.Updates != nil {
 		s.Updates = can.Updates()
 	}
+	s.Administered = can.TopicAdmin != nil
 	switch links := c.Links(); {
 	case links == nil:
 	case LinkAbilitiesOf(links).CutOnly:

@@ -177,13 +177,7 @@ func (c *Cluster) createTopic(ctx context.Context) error {
 	}
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.TimeoutMillis = 10_000
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = Topic, -1, -1
-	for p, replicas := range assignments(c.options) {
-		a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-		a.Partition, a.Replicas = int32(p), replicas
-		t.ReplicaAssignment = append(t.ReplicaAssignment, a)
-	}
+	t := topicWithReplicas(Topic, assignments(c.options))
 	t.Configs = c.options.topicSettings()
 	q.Topics = append(q.Topics, t)
 	err = systems.Await(ctx, c, "the topic to be created", func() error {

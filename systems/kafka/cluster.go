@@ -36,6 +36,7 @@ type Cluster struct {
 	askers       askers
 	unanswered   atomic.Int64 // counts the reads of the store that failed; see readStore
 	watched      *logs        // whose leaders Topic tells
+	topicAdmin   *topicAdmin
 }
 
 // launchTimeout limits a launch, and a restart whose context has no deadline.

@@ -186,7 +186,7 @@ func (k *Existing) Shape(systems.Place) systems.Shape {
 	brokers := max(1, len(k.bootstrap))
 	return systems.Shape{
 		Nodes: len(k.bootstrap), Foreign: true, Leaderless: true, Roles: systems.RoleSizes{Controllers: brokers, Brokers: brokers},
-		Updates: k.Mode.updates(),
+		Updates: k.Mode.updates(), Administered: true,
 	}
 }
 
@@ -198,7 +198,7 @@ type existing struct {
 	at       map[protocol.ID]string
 	versions map[string]string
 	roles    bool      // the brokers support requests for the path role
-	topic    *ownTopic // the one from Topic
+	topic    *ownTopic // the one from Topic or Logs
 	unclean  string    // see askUnclean
 	admin    *admin
 
@@ -366,10 +366,11 @@ func denied(err error) error {
 type ownTopic struct {
 	*logs
 	cluster   *existing
-	id        [16]byte // zero if the brokers have none
-	groups    []string // of its consumers
-	minInSync string   // see askMinInSync
-	leftOut   string   // says which clients the cluster is too small for
+	id        [16]byte    // zero if the brokers have none
+	groups    []string    // of its consumers
+	minInSync string      // see askMinInSync
+	leftOut   string      // says which clients the cluster is too small for
+	admin     *topicAdmin // nil unless faults change topics
 }
 
 // newTopic creates the topic of a run. It is removed again unless ready returns nil.
@@ -402,6 +403,7 @@ func (e *existing) newTopic(ctx context.Context, run string, partitions int, rea
 		defer cancel()
 		return nil, errors.Join(err, t.Remove(ctx), t.Close())
 	}
+	e.topic = t
 	return t, nil
 }
 
@@ -425,7 +427,6 @@ func (e *existing) Topic(ctx context.Context, run string, partitions int, moved 
 	if err != nil {
 		return topic, err
 	}
-	e.topic = t
 	topic.Leaders = t.Leaders
 	topic.Leadership = t.leadershipOf
 	topic.Brokers, topic.Controllers, topic.Partitions = t.brokers, t.brokers, protocol.Partitions(t.topic, partitions)
@@ -503,11 +504,15 @@ func (t *ownTopic) mayMove(ctx context.Context) error {
 	return nil
 }
 
-// Remove deletes the topic and the groups of its clients. Kafka forgets names of transactions by
+// Remove deletes the topic, the idle topics and the groups of its clients. Kafka forgets names of transactions by
 // itself.
 func (t *ownTopic) Remove(ctx context.Context) error {
 	t.closing.Wait()
-	_, err := t.cluster.remove(ctx, t.topic, t.groups)
+	topics := []string{t.topic}
+	if t.admin != nil {
+		topics = append(topics, t.admin.idleTopics()...)
+	}
+	_, err := t.cluster.remove(ctx, topics, t.groups)
 	return err
 }
 
@@ -529,28 +534,32 @@ func (e *existing) RemoveData(ctx context.Context, run string) (bool, error) {
 			}
 		}
 	}
-	found, err := e.remove(ctx, ownPrefix+run, groups)
+	idleTopics, unlistedTopics := e.findIdleTopics(ctx, ownPrefix+run)
+	found, err := e.remove(ctx, append(idleTopics, ownPrefix+run), groups)
 	if errors.Is(err, kerr.NonEmptyGroup) {
 		err = fmt.Errorf("%w Kafka drops the clients of a killed run after %v", err, aliveTimeout)
 	}
-	return found, errors.Join(err, unlisted)
+	return found, errors.Join(err, unlisted, unlistedTopics)
 }
 
 // askKeepsTopics reports whether the cluster deletes no topics. The controller decides that, and its
 // settings cannot be read through a broker. It refuses before it looks for the topic, so it is asked to
 // delete one that does not exist.
 func (e *existing) askKeepsTopics(ctx context.Context) bool {
-	_, err := e.remove(ctx, ownPrefix+"none-"+rand.Text(), nil)
+	_, err := e.remove(ctx, []string{ownPrefix + "none-" + rand.Text()}, nil)
 	return errors.Is(err, errKeepsTopics)
 }
 
-// remove deletes a topic and groups, and reports whether any of them existed.
-func (e *existing) remove(ctx context.Context, name string, groupNames []string) (bool, error) {
+// remove deletes topics and groups, and reports whether any of them existed.
+func (e *existing) remove(ctx context.Context, names, groupNames []string) (bool, error) {
 	topics := kmsg.NewPtrDeleteTopicsRequest()
 	topics.TimeoutMillis = e.changeMillis()
-	topic := kmsg.NewDeleteTopicsRequestTopic()
-	topic.Topic = &name
-	topics.Topics, topics.TopicNames = append(topics.Topics, topic), append(topics.TopicNames, name)
+	topics.TopicNames = names
+	for _, name := range names {
+		topic := kmsg.NewDeleteTopicsRequestTopic()
+		topic.Topic = &name
+		topics.Topics = append(topics.Topics, topic)
+	}
 	var codes []int16
 	r, err := e.request(ctx, topics)
 	if err == nil {

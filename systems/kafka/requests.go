@@ -122,13 +122,15 @@ func answerTo(q kmsg.Request, answer []byte) (kmsg.Response, error) {
 // and later, also support all other requests here, except for that of role.
 const metadataVersion = 10
 
-// metadataOf asks for everything that a broker knows about a topic.
-func (b *broker) metadataOf(ctx context.Context, topic string) (*kmsg.MetadataResponse, error) {
+// metadataOf asks for everything that a broker knows about some topics.
+func (b *broker) metadataOf(ctx context.Context, topics ...string) (*kmsg.MetadataResponse, error) {
 	q := kmsg.NewPtrMetadataRequest()
 	q.Version = metadataVersion
-	t := kmsg.NewMetadataRequestTopic()
-	t.Topic = &topic
-	q.Topics = append(q.Topics, t)
+	for _, topic := range topics {
+		t := kmsg.NewMetadataRequestTopic()
+		t.Topic = &topic
+		q.Topics = append(q.Topics, t)
+	}
 	return q.RequestWith(ctx, b)
 }
 
@@ -184,13 +186,7 @@ func (b *broker) electPreferred(ctx context.Context, p protocol.Partition) (prot
 
 // reassign moves a partition to other brokers (KIP-455).
 func (b *broker) reassign(ctx context.Context, m *protocol.AlterReassignmentRequest) (protocol.Message, error) {
-	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	p := kmsg.NewAlterPartitionAssignmentsRequestTopicPartition()
-	p.Partition, p.Replicas = m.Partition.Index, m.Replicas
-	t := kmsg.NewAlterPartitionAssignmentsRequestTopic()
-	t.Topic, t.Partitions = m.Partition.Topic, append(t.Partitions, p)
-	q.Topics = append(q.Topics, t)
-	r, err := q.RequestWith(ctx, b)
+	r, err := reassignmentRequest(reassignment{m.Partition: m.Replicas}).RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}

@@ -196,7 +196,7 @@ func (k *System) Find(ctx context.Context, p systems.Place) error {
 
 // Shape returns the shape of the nodes that a nemesis may hit.
 func (k *System) Shape(p systems.Place) systems.Shape {
-	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true), Roles: k.roleSizes(), Updates: k.Mode.updates()}
+	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true), Roles: k.roleSizes(), Updates: k.Mode.updates(), Administered: true}
 	if k.Mode != ZooKeeper {
 		s.Nodes += k.Controllers
 		return s

@@ -59,15 +59,18 @@ func (r Remains) Truth(ctx context.Context) ([]protocol.Change, error) {
 	return r.truth(ctx, places.Here())
 }
 
-func (r Remains) truth(ctx context.Context, place *places.Place) ([]protocol.Change, error) {
+// truth leaves out the other topics, such as the idle ones, whose epochs begin again when they are created again.
+func (r Remains) truth(ctx context.Context, place *places.Place) (changes []protocol.Change, err error) {
 	clocks, err := clock.Read(r.Options.Dir, r.Began)
 	if err != nil {
 		return nil, err
 	}
 	if r.Options.Mode == ZooKeeper {
-		return storeTruth(r.Options, clocks)
+		changes, err = storeTruth(r.Options, clocks)
+	} else {
+		changes, err = r.logTruth(ctx, clocks, place)
 	}
-	return r.logTruth(ctx, clocks, place)
+	return slices.DeleteFunc(changes, func(c protocol.Change) bool { return c.Partition.Topic != Topic }), err
 }
 
 // logTruth returns the changes in the metadata log that a majority of the controllers

@@ -279,6 +279,9 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.cluster.Died(), err)
 	}
+	if err := nemesis.Prepare(ctx, r.cluster.ClusterWithAbilities, r.PossibleFaults()); err != nil {
+		return errors.Join(r.cluster.Died(), err)
+	}
 	r.result.LoadBegan = true
 	signs := r.signsOfLife(ctx)
 	systems.FlushDisks(r.cluster.ClusterWithAbilities, systems.Breakable(r.cluster.ClusterWithAbilities))

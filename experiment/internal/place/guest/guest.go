@@ -64,6 +64,7 @@ func (g Guest) Site(where string, hosts systems.Shape) plan.Site {
 		hosts.Pushed = hosts.Nodes
 		hosts.Updates.By = systems.ByPush
 	}
+	hosts.Administered = site.Shape.Administered
 	site.Shape = hosts
 	site.Guessed = true
 	site.OwnFaults = nil

@@ -1,0 +1,160 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// The faults of this file break nothing. They are what an operator of Kafka does to topics, and they find
+// bugs when they meet another fault: for example, a broker that is away misses the deletion of a topic.
+
+// The names of the faults that change topics.
+const (
+	RecreateTopic      = "recreate-topic"
+	ReassignPartitions = "reassign-partitions"
+	CancelReassignment = "cancel-reassignment"
+)
+
+// Topics is the family of these faults.
+const Topics Family = "topics"
+
+const (
+	// topicChangeTimeout is how long the beginning of a fault waits for a controller. All later
+	// lines of a schedule wait too, so other faults stay in force meanwhile.
+	topicChangeTimeout = 20 * time.Second
+	// topicRestoreTimeout is how long the end of a fault may take. Kafka with ZooKeeper neither deletes a
+	// replica nor adds one on a broker that is down, so this includes the restart of a broker.
+	topicRestoreTimeout = 3 * time.Minute
+)
+
+func topicFaults() []Fault {
+	topicFault := func(name string, brokers int, plan func(context.Context, systems.Cluster, aim) (Disruption, error)) Fault {
+		return Fault{name: name, available: topicAdminNeeded(brokers), plan: plan, action: action{name: name, family: Topics, onRequest: true}}
+	}
+	recreate := topicFault(RecreateTopic, 1, planRecreation)
+	reassign := topicFault(ReassignPartitions, 2, planReassignment)
+	reassign.takes = oneNode
+	cancel := topicFault(CancelReassignment, 2, planCancellation)
+	cancel.takes = oneNode
+	return []Fault{recreate, reassign, cancel}
+}
+
+var errNoTopicAdmin = errors.New("only real Kafka has topics that can be changed")
+
+func topicAdminNeeded(brokers int) func(systems.Shape) error {
+	return func(s systems.Shape) error {
+		switch {
+		case s.Foreign:
+			return nodesNeeded(brokers)(s)
+		case !s.Administered:
+			return errNoTopicAdmin
+		case s.Roles.Brokers < brokers:
+			return fmt.Errorf("needs at least %d brokers, the cluster has %d", brokers, s.Roles.Brokers)
+		}
+		return nil
+	}
+}
+
+// Prepare creates what some faults need in a cluster before the first fault begins. For example, a broker
+// can only miss the deletion of a topic that it knew before it was cut off.
+func Prepare(ctx context.Context, c systems.Cluster, faults []Fault) error {
+	if !slices.ContainsFunc(faults, func(f Fault) bool { return f.Family() == Topics }) {
+		return nil
+	}
+	admin, err := topicAdminOf(c)
+	if err != nil {
+		return err
+	}
+	return admin.Prepare(ctx)
+}
+
+func topicAdminOf(c systems.Cluster) (systems.TopicAdmin, error) {
+	get := systems.AbilitiesOf(c).TopicAdmin
+	if get == nil {
+		return nil, errNoTopicAdmin
+	}
+	return get(), nil
+}
+
+func planRecreation(_ context.Context, c systems.Cluster, _ aim) (Disruption, error) {
+	admin, err := topicAdminOf(c)
+	if err != nil {
+		return Disruption{}, err
+	}
+	d := topicChange("the run's idle topics are deleted, and then created again", admin.DeleteIdleTopics)
+	d.End = func(ctx context.Context) error {
+		if d.NoEffect() != "" {
+			return nil
+		}
+		return admin.CreateIdleTopics(ctx)
+	}
+	return d, nil
+}
+
+func planReassignment(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	admin, broker, err := topicAdminAndBroker(c, a)
+	if err != nil {
+		return Disruption{}, err
+	}
+	var restore func(context.Context) error
+	d := topicChange("the replicas on "+broker+" are reassigned to other brokers", func(ctx context.Context) (err error) {
+		restore, err = admin.MoveReplicas(ctx, broker)
+		return err
+	})
+	d.Targets = []string{broker}
+	d.End = func(ctx context.Context) error { return restore(ctx) }
+	return d, nil
+}
+
+func planCancellation(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	admin, broker, err := topicAdminAndBroker(c, a)
+	if err != nil {
+		return Disruption{}, err
+	}
+	d := topicChange("a reassignment of the replicas on "+broker+" is started and cancelled", func(ctx context.Context) error {
+		return admin.MoveReplicasAndCancel(ctx, broker)
+	})
+	d.Targets = []string{broker}
+	return d, nil
+}
+
+func topicAdminAndBroker(c systems.Cluster, a aim) (admin systems.TopicAdmin, broker string, err error) {
+	admin, err = topicAdminOf(c)
+	if err != nil {
+		return nil, "", err
+	}
+	chosen := a.one(systems.NodesOf(c, systems.Broker))
+	if len(chosen) == 0 {
+		return nil, "", errNoTarget
+	}
+	return admin, chosen[0], nil
+}
+
+// topicChange returns a disruption that begins with a change of topics. If the cluster does not accept the
+// change, as when another fault has left it without a controller, the disruption has no effect and the run goes on.
+func topicChange(what string, change func(context.Context) error) Disruption {
+	var whyNoEffect string
+	return Disruption{
+		What:    what,
+		Healing: topicRestoreTimeout,
+		Begin: func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, topicChangeTimeout)
+			defer cancel()
+			err := change(ctx)
+			if _, denied := errors.AsType[*systems.DeniedError](err); denied {
+				return err
+			}
+			if err != nil {
+				whyNoEffect = err.Error()
+			}
+			return nil
+		},
+		NoEffect: func() string { return whyNoEffect },
+		End:      func(context.Context) error { return nil },
+	}
+}

@@ -1,0 +1,170 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/sleep"
+)
+
+// There is an idle topic for each broker, with replicas on that broker and the next. So whichever broker is away, it
+// has replicas of some idle topics and none of another. Both cases matter. With ZooKeeper, the deletion of a topic
+// waits for the brokers that have its replicas, and goes on without all other brokers.
+
+// idleTopicPrefix returns what the names of the idle topics begin with.
+func idleTopicPrefix(clientsTopic string) string { return clientsTopic + "-idle" }
+
+// idleAssignments returns the replicas with which each idle topic is created. They leave out at least one of
+// several brokers, so that a reassignment can add a replica.
+func (a *topicAdmin) idleAssignments() map[string][]int32 {
+	ids := slices.Sorted(maps.Values(a.brokerIDs))
+	assignments := map[string][]int32{}
+	for i, id := range ids {
+		replicas := []int32{id}
+		if len(ids) > 2 {
+			replicas = append(replicas, ids[(i+1)%len(ids)])
+		}
+		assignments[fmt.Sprint(idleTopicPrefix(a.clientsTopic), id)] = replicas
+	}
+	return assignments
+}
+
+func (a *topicAdmin) idleTopics() []string { return slices.Sorted(maps.Keys(a.idleAssignments())) }
+
+// findIdleTopics lists the idle topics that a killed run has left beside the topic of its clients.
+func (e *existing) findIdleTopics(ctx context.Context, clientsTopic string) (names []string, err error) {
+	response, err := e.request(ctx, kmsg.NewPtrMetadataRequest())
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range response.(*kmsg.MetadataResponse).Topics {
+		if t.Topic != nil && strings.HasPrefix(*t.Topic, idleTopicPrefix(clientsTopic)) {
+			names = append(names, *t.Topic)
+		}
+	}
+	return names, nil
+}
+
+// Prepare implements systems.TopicAdmin.
+func (a *topicAdmin) Prepare(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
+	defer cancel()
+	if err := a.CreateIdleTopics(ctx); err != nil {
+		return err
+	}
+	for !a.allBrokersKnowIdleTopics(ctx) {
+		if !sleep.For(ctx, adminRetryPause) {
+			return fmt.Errorf("waiting for all brokers to know the idle topics: %w", ctx.Err())
+		}
+	}
+	return nil
+}
+
+func (a *topicAdmin) allBrokersKnowIdleTopics(ctx context.Context) bool {
+	views := a.views(ctx)
+	for _, view := range views {
+		for _, topic := range a.idleTopics() {
+			if len(view.partitionsOf(topic)) == 0 {
+				return false
+			}
+		}
+	}
+	return len(views) == len(a.at)
+}
+
+// DeleteIdleTopics implements systems.TopicAdmin.
+func (a *topicAdmin) DeleteIdleTopics(ctx context.Context) error {
+	request := kmsg.NewPtrDeleteTopicsRequest()
+	request.Version = 4
+	request.TimeoutMillis = int32(controllerTimeout.Milliseconds())
+	request.TopicNames = a.idleTopics()
+	return a.tryBrokers(ctx, func(b *broker, _ brokerView) error {
+		response, err := request.RequestWith(ctx, b)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			err := kerr.ErrorForCode(t.ErrorCode)
+			// With ZooKeeper, a timeout means that the topic is marked for deletion, and some replica still exists.
+			isPending := a.mode == ZooKeeper && errors.Is(err, kerr.RequestTimedOut)
+			if err != nil && !isPending && !errors.Is(err, kerr.UnknownTopicOrPartition) {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// CreateIdleTopics implements systems.TopicAdmin. The topics have two partitions and one in turn, so a broker that
+// keeps the partitions of a deleted topic lists one too many.
+func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	partitions := 2
+	if a.idlePartitions == 2 {
+		partitions = 1
+	}
+	missing := a.idleAssignments()
+	err := a.tryBrokers(ctx, func(b *broker, view brokerView) error {
+		err := b.createTopics(ctx, missing, partitions)
+		// Kafka says this while the deletion is pending, but also if an earlier try has timed out and then succeeded.
+		if errors.Is(err, kerr.TopicAlreadyExists) {
+			maps.DeleteFunc(missing, func(topic string, _ []int32) bool { return len(view.partitionsOf(topic)) == partitions })
+		}
+		if len(missing) == 0 {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("creating the idle topics: %w", err)
+	}
+	a.idlePartitions = partitions
+	return nil
+}
+
+// createTopics creates topics whose partitions all have the same replicas. It takes those that it has created out of the map.
+func (b *broker) createTopics(ctx context.Context, replicasOf map[string][]int32, partitions int) error {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Version = 5
+	request.TimeoutMillis = int32(controllerTimeout.Milliseconds())
+	for name, replicas := range replicasOf {
+		request.Topics = append(request.Topics, topicWithReplicas(name, slices.Repeat([][]int32{replicas}, partitions)))
+	}
+	response, err := request.RequestWith(ctx, b)
+	if err != nil {
+		return err
+	}
+	var firstRefusal error
+	for _, t := range response.Topics {
+		err := kerr.ErrorForCode(t.ErrorCode)
+		if err == nil {
+			delete(replicasOf, t.Topic)
+		} else if firstRefusal == nil {
+			firstRefusal = fmt.Errorf("topic %s: %w", t.Topic, err)
+		}
+	}
+	return firstRefusal
+}
+
+// topicWithReplicas describes a topic to create, given the replicas of each partition.
+func topicWithReplicas(name string, assignment [][]int32) kmsg.CreateTopicsRequestTopic {
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic = name
+	topic.NumPartitions = -1
+	topic.ReplicationFactor = -1
+	for index, replicas := range assignment {
+		partition := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
+		partition.Partition = int32(index)
+		partition.Replicas = replicas
+		topic.ReplicaAssignment = append(topic.ReplicaAssignment, partition)
+	}
+	return topic
+}

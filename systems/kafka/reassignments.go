@@ -1,0 +1,179 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// reassignment has the replicas that some partitions are to have. Nil replicas cancel a partition's reassignment.
+type reassignment map[protocol.Partition][]int32
+
+// replicaMove is the plan to move the replicas off one broker.
+type replicaMove struct {
+	// replaced has the partitions in which another broker takes the replica, and dropped those that no other broker can take.
+	replaced, dropped reassignment
+	// beforeDrop has the replicas that the dropped partitions have now.
+	beforeDrop reassignment
+}
+
+// planMove plans to move the replicas of the run's topics off a broker.
+func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
+	move := replicaMove{replaced: reassignment{}, dropped: reassignment{}, beforeDrop: reassignment{}}
+	replicationFactors := map[string]int{a.clientsTopic: a.replicationFactor}
+	for topic, replicas := range a.idleAssignments() {
+		replicationFactors[topic] = len(replicas)
+	}
+	for topic, replicationFactor := range replicationFactors {
+		for _, p := range view.partitionsOf(topic) {
+			position := slices.Index(p.Replicas, from)
+			// A partition with more replicas is being reassigned, and lists both its old and its new ones.
+			if position < 0 || len(p.Replicas) > replicationFactor {
+				continue
+			}
+			partition := protocol.Partition{Topic: topic, Index: p.Partition}
+			free := slices.DeleteFunc(view.liveBrokers(), func(id int32) bool { return slices.Contains(p.Replicas, id) })
+			switch {
+			case len(free) > 0:
+				move.replaced[partition] = slices.Clone(p.Replicas)
+				move.replaced[partition][position] = free[int(p.Partition)%len(free)]
+			case len(p.Replicas) > max(2, a.minInSync): // the rest must still take writes, and survive the loss of a broker
+				move.dropped[partition] = slices.Delete(slices.Clone(p.Replicas), position, position+1)
+				move.beforeDrop[partition] = p.Replicas
+			}
+		}
+	}
+	return move
+}
+
+// planMoveOff plans a move with the view that is most likely to be up to date.
+func (a *topicAdmin) planMoveOff(ctx context.Context, node string) (replicaMove, error) {
+	var move replicaMove
+	err := a.tryBrokers(ctx, func(_ *broker, view brokerView) error {
+		if len(view.partitionsOf(a.clientsTopic)) == 0 { // it has only just started
+			return kerr.UnknownTopicOrPartition
+		}
+		move = a.planMove(view, a.brokerIDs[node])
+		return nil
+	})
+	return move, err
+}
+
+// MoveReplicas implements systems.TopicAdmin.
+func (a *topicAdmin) MoveReplicas(ctx context.Context, node string) (restore func(context.Context) error, err error) {
+	move, err := a.planMoveOff(ctx, node)
+	// A request that timed out may still take effect, so the replicas are restored after an error too.
+	restore = func(ctx context.Context) error { return a.restoreReplicas(ctx, move.beforeDrop) }
+	if err != nil {
+		return restore, err
+	}
+	all := maps.Clone(move.replaced)
+	maps.Copy(all, move.dropped)
+	if len(all) == 0 {
+		return restore, fmt.Errorf("%s has no replica that can be moved", node)
+	}
+	return restore, a.tryBrokers(ctx, func(b *broker, _ brokerView) error { return b.reassignSome(ctx, all) })
+}
+
+func (a *topicAdmin) restoreReplicas(ctx context.Context, replicas reassignment) error {
+	if len(replicas) == 0 {
+		return nil
+	}
+	err := a.tryBrokers(ctx, func(b *broker, _ brokerView) error {
+		_, refusal := b.alterReassignments(ctx, replicas)
+		return refusal
+	})
+	if err != nil {
+		return fmt.Errorf("adding the dropped replicas again: %w", err)
+	}
+	return nil
+}
+
+// MoveReplicasAndCancel implements systems.TopicAdmin. A throttle would keep the reassignments in progress for
+// longer, but its rate is a setting of the brokers, which may be the user's. Without one, the cancellation still comes
+// first as a rule: the new replica must create its log and fetch before it is in sync.
+func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) error {
+	move, err := a.planMoveOff(ctx, node)
+	if err != nil {
+		return err
+	}
+	if len(move.replaced) == 0 {
+		return fmt.Errorf("%s has no replica that another broker can take", node)
+	}
+	cancellation := reassignment{}
+	for partition := range move.replaced {
+		cancellation[partition] = nil
+	}
+	var cancelErr error
+	err = a.tryBrokers(ctx, func(b *broker, _ brokerView) error {
+		if err := b.reassignSome(ctx, move.replaced); err != nil {
+			return err
+		}
+		cancelErr = b.reassignSome(ctx, cancellation)
+		return nil
+	})
+	switch {
+	case err != nil:
+		return err
+	case errors.Is(cancelErr, kerr.NoReassignmentInProgress):
+		return errors.New("the reassignment had finished before it could be cancelled")
+	case cancelErr != nil:
+		return fmt.Errorf("the reassignment was started, but not cancelled: %w", cancelErr)
+	}
+	return nil
+}
+
+// reassignSome succeeds if the controller accepts the change of at least one partition. Another fault may
+// have deleted the other partitions, or taken their new brokers down.
+func (b *broker) reassignSome(ctx context.Context, replicas reassignment) error {
+	accepted, refusal := b.alterReassignments(ctx, replicas)
+	if accepted > 0 {
+		return nil
+	}
+	return refusal
+}
+
+// alterReassignments starts or cancels reassignments (KIP-455). It returns how many of them the controller has accepted,
+// and an error unless that is all of them.
+func (b *broker) alterReassignments(ctx context.Context, replicas reassignment) (accepted int, refusal error) {
+	response, err := reassignmentRequest(replicas).RequestWith(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	refusal = kerr.ErrorForCode(response.ErrorCode)
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			err := kerr.ErrorForCode(p.ErrorCode)
+			if err == nil {
+				accepted++
+			} else if refusal == nil {
+				refusal = err
+			}
+		}
+	}
+	return accepted, refusal
+}
+
+func reassignmentRequest(replicas reassignment) *kmsg.AlterPartitionAssignmentsRequest {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	for _, partition := range slices.SortedFunc(maps.Keys(replicas), protocol.Partition.Compare) {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != partition.Topic {
+			topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
+			topic.Topic = partition.Topic
+			request.Topics = append(request.Topics, topic)
+		}
+		change := kmsg.NewAlterPartitionAssignmentsRequestTopicPartition()
+		change.Partition = partition.Index
+		change.Replicas = replicas[partition]
+		topic := &request.Topics[len(request.Topics)-1]
+		topic.Partitions = append(topic.Partitions, change)
+	}
+	return request
+}
