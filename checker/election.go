@@ -181,7 +181,7 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 		return found.OverlapWithin(limit)
 	case AboutOneLeader:
 	case AboutLevel, AboutStaleness, AboutP99Staleness, AboutOutages, AboutDivergence, AboutLostWrites,
-		AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
+		AboutMetadata, AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
 		// These are not about leaders.
 	}
 	return found.OneLeader()

@@ -68,6 +68,8 @@ const (
 
 	// AboutOneLeader requires that no two instances of an election act as leader at once, unless the old one is Fenced.
 	AboutOneLeader About = "one-leader"
+	// AboutMetadata requires that the copies of Kafka's metadata agree at the end of a run.
+	AboutMetadata About = "metadata"
 	// AboutLog requires that the system's own log agrees with the clients.
 	AboutLog About = "log"
 	// AboutRun requires a complete run, and a history without doubts.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
 // Answer is the result of one check.
@@ -130,6 +131,9 @@ type Verdict struct {
 	OutageLimit *OutageLimit `json:"outage_limit,omitempty"`
 	// Tested is set in the verdict of a run.
 	Tested *Tested `json:"tested,omitempty"`
+	// Metadata is set in the verdict of a run that compared all of Kafka's metadata at its end. It counts for Final, but
+	// not for Verdict and Kept, which are about the history.
+	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
 	// Unfinished is set in the verdict of a run that was interrupted or killed.
 	Unfinished *Unfinished `json:"unfinished,omitempty"`
 	// Engine is what decided linearizability, ConfirmedBy what confirmed every witness of

@@ -35,7 +35,7 @@ func (a ask) text() string {
 		return "outage at most " + a.limit.String()
 	case checker.AboutOverlap:
 		return conditions[a.about].text + a.limit.String()
-	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader:
+	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader, checker.AboutMetadata:
 		return conditions[a.about].text
 	case checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
 		// No policy or flag asks for these.

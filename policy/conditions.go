@@ -82,10 +82,14 @@ var conditions = map[checker.About]condition{
 	},
 	checker.AboutDivergence: {
 		text:      "no divergence",
-		ofData:    noDivergence,
+		ofData:    nothingDiverges,
 		concerns:  isMoreThanLag,
 		logsBreak: func(found forensics.Finding, _ time.Duration) bool { return found.Kind.Divergence() },
 		ofLogs:    noDivergenceInLogs,
+	},
+	checker.AboutMetadata: {
+		text:   "metadata that agrees",
+		ofData: metadataAgrees,
 	},
 	checker.AboutLostWrites: {
 		text:      "no lost writes",

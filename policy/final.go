@@ -18,12 +18,15 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	if limit := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.About == checker.AboutOverlap || f.ByWork }); limit >= 0 && v.Election != nil {
 		final.Reason = r.Findings[limit].Why
 	}
+	if v.Metadata.Differs() {
+		final.Reason = v.Metadata.Finding()
+	}
 	if f := r.Deciding(v); f != nil {
 		final.Requirement = f.Name()
 		final.Class = f.classOf(final.Class)
 		final.Reason = r.reasonOf(f, v)
 	}
-	if v.Verdict == checker.ClassDivergent || v.LostText() != "" { // a loss is not lag
+	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || v.LostText() != "" { // a loss is not lag
 		final.Class = checker.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.assumptions(v))

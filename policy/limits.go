@@ -59,7 +59,8 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 	case checker.AboutOutages:
 		f.Outage = v.LimitOutages(a.limit)
 		f.conclude(f.Outage.Kept, f.Outage.Reason)
-	case checker.AboutOverlap, checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader:
+	case checker.AboutOverlap, checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested, checker.AboutOneLeader,
+		checker.AboutMetadata:
 		f.measureCondition(a.byWork)
 	case checker.AboutLevel, checker.AboutLog, checker.AboutRun, checker.AboutInvariant, checker.AboutReads, checker.AboutEntry:
 		fallthrough // only a Go caller can put these into FailOn

@@ -143,6 +143,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
 	}
 	ofWhole := slices.Concat(r.Flags.asks(v), p.asksOfWhole(r.System))
+	ofWhole = append(ofWhole, asksOfFaults(v, ofWhole)...)
 	if v.Election != nil {
 		j.electionPromises(v, ofWhole)
 	} else {

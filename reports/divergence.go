@@ -53,7 +53,7 @@ func (j *Judged) lead() []string {
 	for _, t := range j.withIncidentFirst(j.divergences(), "") {
 		p.anomaly(t.path, t.anomaly)
 	}
-	parts = append(parts, p.String(), clean(Confirmed(v)))
+	parts = append(parts, metadataText(v), p.String(), clean(Confirmed(v)))
 	if v.Election != nil {
 		parts = append(parts, ElectionTested(v.Election))
 	} else if v.Tested != nil {

@@ -123,6 +123,7 @@ func (p *printer) opening(j *Judged) {
 	p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations())
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
+	p.metadataDifferences(j.Verdict)
 	p.input(j.Verdict.Input)
 	p.printParagraphs(o.paragraphs())
 }
@@ -168,6 +169,7 @@ func newHeadline(j *Judged, brief bool) *headline {
 	default:
 		h.failOrDoubt()
 	}
+	h.reserveMetadata()
 	for _, n := range former.Notes(v.Warnings, v.Notes) {
 		if IsInOpening(n) && n.Code != checker.CodeAssumed {
 			h.addSentence(asSentence(n.Text))

@@ -20,6 +20,8 @@ func (j *Judged) incidentIsReason() bool {
 	kind := cmp.Or(incident.Proof, &checker.Anomaly{}).Kind // a story is a proof by itself
 	contradicts := kind.Divergent() || incident.Divergence.IsTold()
 	switch {
+	case f.IsBrokenByMetadata():
+		return false
 	case f.About == checker.AboutStaleLeader:
 		return incident.DeposedLeader
 	case v.LostText() != "", v.ProvenLosses() > 0, breaksStrongerLevel(v):

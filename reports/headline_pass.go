@@ -13,6 +13,10 @@ func (h *headline) forPass() {
 	v := h.Verdict
 	h.reserveCrashes()
 	h.reserve(reservationsOfPass(v)...)
+	if v.Metadata.Differs() {
+		h.forDivergentMetadata()
+		return
+	}
 	if found := h.findingClause(); found != "" {
 		h.said = h.finalStatement(h.unrequiredClause() + ": " + found)
 		h.allowed = h.allowanceSentence()

@@ -108,6 +108,9 @@ func findingText(j *Judged, f *policy.Finding) string {
 			p.anomaly(t.path, t.anomaly)
 		}
 	}
+	if f.IsBrokenByMetadata() {
+		p.metadataDifferences(f.Verdict)
+	}
 	if f.Outage != nil {
 		for _, text := range outagesBeyond(f.Verdict, f.Outage) {
 			p.WriteByte('\n')
@@ -120,6 +123,9 @@ func findingText(j *Judged, f *policy.Finding) string {
 
 // episodeOf returns the text of the worst episode that bears on a finding, or "".
 func (j *Judged) episodeOf(f *policy.Finding) string {
+	if f.IsBrokenByMetadata() {
+		return ""
+	}
 	for _, e := range j.Episodes() {
 		if f.Concerns(&e) {
 			return e.Text

@@ -144,6 +144,7 @@ func (m *markdown) judged(j *Judged) {
 	paragraphs := o.paragraphs()
 	m.part(inline(o.Sentence) + "\n\n")
 	m.reservations(o.Reservations())
+	m.metadataDifferences(j.Verdict)
 	if o.Incident != nil {
 		m.incident(o.Incident)
 		paragraphs = paragraphs[1:]
@@ -232,6 +233,7 @@ func (m *markdown) events(j *Judged) {
 			m.part(inline(note) + "\n\n")
 		}
 	}
+	line("Copies: ", Metadata(v).Compared)
 	line("Behind ", RecordsBehind(v))
 	line("Linearizability: ", Confirmed(v))
 	if len(v.Outages) > 0 {

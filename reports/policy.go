@@ -119,7 +119,7 @@ func (j *Judged) addedClause(f *policy.Finding) string {
 		return j.limitClause()
 	case f.About == checker.AboutInvariant:
 		return "ended because " + f.Why
-	case f.Answer == checker.Violated && f.About == checker.AboutDivergence:
+	case f.Answer == checker.Violated && f.About == checker.AboutDivergence && !f.IsBrokenByMetadata():
 		return "breaks " + requirementWords(f) + ": " + cmp.Or(j.storyClause(), f.Why)
 	case f.Answer == checker.Violated:
 		verb = "breaks"

@@ -57,6 +57,7 @@ const (
 	ruleRequest   = "broken-request"
 	ruleUndecided = "undecided"
 	ruleEpisode   = "episode"
+	ruleMetadata  = "metadata"
 )
 
 // The objects of the format that we write (SARIF 2.1.0, section 3).
@@ -176,6 +177,7 @@ func (s *sarifMaker) add(j *Judged) {
 	v := j.Verdict
 	s.notify("note", j.result()+": "+j.Name+" "+sentenceEnd(newHeadline(j, false).said.String()))
 	s.incident(j)
+	s.metadata(j)
 	if text := crashText(v); text != "" {
 		s.notify("error", Crashed+": "+j.Name+": "+text)
 	}
@@ -310,7 +312,7 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 	case f.Answer == checker.Undecided:
 		r.Kind, r.Level = "open", "none"
 		s.result(ruleUndecided, r, j.System, f.Path, f.Asked)
-	case f.Answer == checker.Violated && len(anomaliesOf(f)) == 0:
+	case f.Answer == checker.Violated && len(anomaliesOf(f)) == 0 && !f.IsBrokenByMetadata():
 		r.Level = "error"
 		if f.Excused != "" {
 			r.Level, r.Suppressions = "note", []sarifSuppression{{"external", inert.SARIF(f.Excused)}}

@@ -112,7 +112,7 @@ func (j *Judged) PassesBut() string {
 // Finding names what a pass must not hide, to follow "PASS, but". It is empty if a verdict has nothing of that kind.
 func Finding(v *checker.Verdict) string {
 	switch {
-	case v.Verdict == checker.ClassDivergent, v.Final != nil && v.Final.Class == checker.ClassDivergent:
+	case v.Verdict == checker.ClassDivergent, v.Metadata.Differs(), v.Final != nil && v.Final.Class == checker.ClassDivergent:
 		return "divergent"
 	case v.ProvenLosses() > 0:
 		return "with lost writes"

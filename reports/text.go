@@ -105,7 +105,7 @@ func (j *Judged) listedReason() string {
 	if f := j.decidingAdded(); f != nil && (j.Verdict.Election == nil || f.From != policy.Promise) {
 		return "it " + j.addedClause(f) + prefixed(". ", strings.Join(withoutEmpty(assumedText(j.Final()), crashText(j.Verdict), j.limits()), " "))
 	}
-	if clause := j.storyClause(); clause != "" && (j.PassesDivergent() || (j.incidentIsReason() && j.Incident().Diverges())) {
+	if clause := j.storyClause(); clause != "" && !j.Verdict.Metadata.Differs() && (j.PassesDivergent() || (j.incidentIsReason() && j.Incident().Diverges())) {
 		return clause + prefixed(". ", j.Caveats())
 	}
 	return j.Final().Reason + prefixed(". ", j.Caveats())
@@ -188,7 +188,7 @@ func wordColor(word string) string {
 func (j *Judged) Ending(o TextOptions) string {
 	reason := j.endingReason()
 	if o.Brief && j.PassesDivergent() {
-		reason = "but the history is DIVERGENT"
+		reason = j.butDivergent()
 	}
 	p := newPrinter(o)
 	line := newPrinter(o)
@@ -212,7 +212,7 @@ func (j *Judged) endingReason() string {
 		reason = "nothing was promised"
 	}
 	if j.PassesDivergent() {
-		reason += ", but the history is DIVERGENT"
+		reason += ", " + j.butDivergent()
 	}
 	if Untested(v) != "" {
 		reason += "; stale-leader reads were not tested"
@@ -258,6 +258,9 @@ func (p *printer) summary(j *Judged) {
 	p.item("checked", checkedText(v))
 	if v.Tested != nil {
 		p.item("tested", Tested(v.Tested))
+	}
+	if v.Metadata != nil {
+		p.item("copies", Metadata(v).Compared)
 	}
 	if len(v.Leaders) > 0 {
 		p.item("leaders", Leaders(v))

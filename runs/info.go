@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 )
 
@@ -80,6 +81,8 @@ type Info struct {
 	SessionTimeout time.Duration `json:"session_timeout_ns,omitempty"`
 	// Trouble is set at the end of a run that has played one with a moment. Earlier releases did not write it.
 	Trouble *Trouble `json:"trouble,omitempty"`
+	// Metadata is the comparison with which a run of Kafka ends. Earlier releases did not write it.
+	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
 }
 
 // Trouble says whether a run has brought about the trouble that it played, such as write-then-crash.

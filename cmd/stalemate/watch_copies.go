@@ -7,7 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/kafkacompare"
+	"github.com/stalemate-io/stalemate/cmd/internal/notify"
+	"github.com/stalemate-io/stalemate/internal/kafkacompare"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -47,10 +48,7 @@ func (w *copyWatch) addTo(now *step, lasted time.Duration) {
 	changes := w.comparison.TakeChanges()
 	now.lines = append(now.lines, changes.Lines...)
 	for _, notice := range changes.Notices {
-		notice.System = "kafka"
-		notice.Cluster = w.brokers.Cluster
-		notice.Time = time.Now()
-		now.notices = append(now.notices, notice)
+		now.notices = append(now.notices, w.noticeOf(notice))
 	}
 	now.ready = (now.ready || lasted >= onceAtMost) && w.comparison.IsReady()
 	now.waiting = w.comparison.Progress()
@@ -58,6 +56,20 @@ func (w *copyWatch) addTo(now *step, lasted time.Duration) {
 	rounds := *now
 	now.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
 	now.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
+}
+
+// noticeOf returns what a user's command is told about an alarm of the comparison.
+func (w *copyWatch) noticeOf(n kafkacompare.Notice) notify.Notice {
+	notice := notify.Notice{
+		Event: notify.Event(n.Event), Key: n.Key, System: "kafka", Cluster: w.brokers.Cluster, Text: n.Text, Proof: n.Proof, Time: time.Now(),
+	}
+	switch {
+	case n.Differences != nil:
+		notice.Details = n.Differences
+	case n.Hazards != nil:
+		notice.Details = n.Hazards
+	}
+	return notice
 }
 
 func (w *copyWatch) close() {

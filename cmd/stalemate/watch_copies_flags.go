@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -12,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/kafkacompare"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -29,8 +28,6 @@ type copyFlags struct {
 	znodeRate        float64
 	controllers      []string
 	controllerConfig string
-	// ensemble knows how to log in to ZooKeeper. It is nil until a server has answered.
-	ensemble *zookeeper.Inspector
 }
 
 func (f *copyFlags) bind(c *cobra.Command) {
@@ -38,7 +35,7 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare topic ids, partition counts, replicas, ISRs and brokers' addresses among the brokers")
 	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at these `addresses`, host:port,…[/chroot] as in zookeeper.connect; implies --all-metadata")
 	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…; implies --all-metadata")
-	fs.Float64Var(&f.znodeRate, "compare-rate", 5000, "maximum number of requests per second to ZooKeeper")
+	fs.Float64Var(&f.znodeRate, "compare-rate", kafkacompare.DefaultZnodeRate, "maximum number of requests per second to ZooKeeper")
 	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
 	inGroup(fs, groupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
 	inGroup(fs, systems.GroupConnection, "controller-config")
@@ -66,7 +63,9 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafk
 	}
 	o := &kafkacompare.Options{
 		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate,
-		ConnectBroker: connectWith(brokers.Access),
+		ConnectBroker: func(address string) kafkacompare.BrokerConnection {
+			return kafka.NewReadConnection(address, brokers.Access, metadataRequestTimeout)
+		},
 	}
 	var err error
 	if hasZooKeeper {
@@ -76,12 +75,6 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafk
 		err = f.addControllers(o, brokers.Access)
 	}
 	return o, err
-}
-
-func connectWith(access *kafka.Access) func(address string) kafkacompare.Connection {
-	return func(address string) kafkacompare.Connection {
-		return kafka.NewReadConnection(address, access, metadataRequestTimeout)
-	}
 }
 
 // parseAddresses returns an error unless there is at least one address, and each has a host and a port.
@@ -116,27 +109,8 @@ func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
 	if err != nil {
 		return err
 	}
-	o.ConnectZooKeeper = f.connectZooKeeper
+	o.ConnectZooKeeper = kafkacompare.ConnectTo(f.zooKeeper.Inspect)
 	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
-}
-
-// connectZooKeeper returns a session with any server of the ensemble. Each server gets a share of the time, because the
-// library would wait for the first one even if that hangs.
-func (f *copyFlags) connectZooKeeper(ctx context.Context) (session kafkacompare.Session, err error) {
-	if f.ensemble == nil {
-		f.ensemble, err = f.zooKeeper.Inspect(ctx)
-		if err != nil {
-			return nil, err
-		}
-	}
-	err = systems.OnAny(ctx, f.ensemble.Servers(), func(ctx context.Context, server string) error {
-		opened, err := f.ensemble.Open(ctx, server)
-		if err == nil {
-			session = opened
-		}
-		return err
-	})
-	return session, err
 }
 
 func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access) (err error) {
@@ -154,6 +128,8 @@ func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access
 			return fmt.Errorf("--controller-config, which is read like --command-config: %w", err)
 		}
 	}
-	o.ConnectController = connectWith(access)
+	o.ConnectController = func(address string) kafkacompare.Connection {
+		return kafka.NewReadConnection(address, access, metadataRequestTimeout)
+	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 )
@@ -121,6 +122,10 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		if f.Level == "" { // such as a limit
 			s.What = "violated: " + f.Asked
 		}
+		if f.IsBrokenByMetadata() {
+			all = withSymptom(all, symptomOfMetadata(v.Metadata), "")
+			continue
+		}
 		if slices.Contains(byKind, v.Model) && len(f.Kinds) > 0 {
 			s.What = string(f.Kinds[0])
 		} else if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
@@ -155,6 +160,11 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		all = append(all, Symptom{What: noRecovery})
 	}
 	return all
+}
+
+// symptomOfMetadata tells lasting differences in Kafka's metadata apart by what differs, and not by where.
+func symptomOfMetadata(m *kafkameta.Settled) Symptom {
+	return Symptom{What: divergence, Cause: "a lasting difference in " + m.Differences[0].Item.Field.Plural()}
 }
 
 // withSymptom adds a symptom on a path, which may be empty. A divergence comes first.

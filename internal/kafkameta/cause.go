@@ -8,12 +8,15 @@ const (
 	neverInLog
 	outlastedDelay
 	twoISRsInVersion
+	neverCaughtUp
+	neverInSync
 	olderEpoch
 	olderVersion
 	earlierInLog
 	behindInLog
 	beforeLogStart
 	aheadOfAuthority
+	outOfSync
 	orderUnknown
 )
 
@@ -25,6 +28,9 @@ var causes = [...]struct {
 	neverInLog:        {Divergent, "the log has not had this value since the offset that the copy has reached"},
 	outlastedDelay:    {Divergent, "the difference has lasted longer than Kafka needs to pass on a change"},
 	twoISRsInVersion:  {Divergent, "one version of the znode has two ISRs"},
+	neverCaughtUp:     {Divergent, "the copy has stayed behind, although all faults were healed"},
+	neverInSync:       {Divergent, "the ISR has not filled up, although the brokers of all replicas are up"},
+	outOfSync:         {Undecided, "the replica may still be catching up"},
 	olderVersion:      {Lag, "the version of the znode is an older one"},
 	olderEpoch:        {Lag, "the leader epoch is an older one"},
 	earlierInLog:      {Lag, "the log had this value earlier"},

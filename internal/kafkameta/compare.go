@@ -14,6 +14,8 @@ type Observation struct {
 	Authority *Copy
 	// Includes, if it is not nil, says which topics to compare.
 	Includes func(topic string) bool
+	// IsOwn, if it is not nil, selects the topics for which the Replicas of each copy are compared with the assignment.
+	IsOwn func(topic string) bool
 	// MayHaveProxy means that the brokers may have been asked through a proxy that rewrites addresses. If no address in
 	// their answers is a registered one, addresses are then left out. Otherwise that is a difference.
 	MayHaveProxy bool
@@ -73,6 +75,9 @@ func Compare(o Observation) Result {
 		} else {
 			c.compareItem(item, o.Copies)
 		}
+	}
+	if o.IsOwn != nil {
+		c.compareReplicas()
 	}
 	for _, held := range o.Copies {
 		if !c.wasCompared[held] {
@@ -146,7 +151,7 @@ func (c *comparison) compareItem(item Item, copies []*Copy) view {
 	for _, v := range views {
 		c.wasCompared[v.Copy] = true
 		if !c.agrees(item, v, reference) {
-			d.deviations = append(d.deviations, deviation{Cell{v.Source, v.value}, c.findCause(item, v, reference)})
+			d.deviations = append(d.deviations, deviation{Cell: Cell{v.Source, v.value}, cause: c.findCause(item, v, reference)})
 		}
 	}
 	if d.deviations == nil {

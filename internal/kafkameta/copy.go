@@ -48,6 +48,8 @@ type Copy struct {
 	NextOffset int64
 	// IsBehind means that the copy is known to lack records of the metadata log that another copy has.
 	IsBehind bool
+	// Replicas is what a broker does, as opposed to what its metadata says. It is nil if the broker was not asked.
+	Replicas *Replicas
 
 	// history is set only in the copy of a Log.
 	history *history

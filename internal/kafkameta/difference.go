@@ -53,6 +53,8 @@ type Cell struct {
 type deviation struct {
 	Cell
 	cause cause
+	// progress changes while the copy works towards agreement, although its value stays the same.
+	progress int64
 }
 
 // classify describes the difference by its most serious deviations.

@@ -13,7 +13,8 @@
 //   - undecided otherwise.
 //
 // A [Tracker] follows differences over several observations, and confirms those that last longer than Kafka needs
-// to pass on a change. An undecided difference then becomes divergent.
+// to pass on a change. An undecided difference then becomes divergent. At the end of a run, lasting lag does too, and
+// the result is kept as a [Settled]. There, the logs and roles of the brokers ([Replicas]) are also compared with the assignment.
 //
 // # What may differ in a healthy cluster
 //

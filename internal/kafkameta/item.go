@@ -24,7 +24,17 @@ const (
 	FieldQuota          Field = "quota"
 )
 
-// Fields returns all fields, in the order of the rows of a table.
+// These fields compare what brokers do with what the metadata assigns to them: see Observation.IsOwn.
+const (
+	FieldActingLeader Field = "acting-leader" // which brokers serve a partition as its leader
+	FieldReplicaLog   Field = "replica-log"   // which brokers have a log of a partition
+	FieldShortISR     Field = "short-isr"     // which replicas are in sync
+)
+
+// ReplicaFields returns those fields. In a table they follow all others.
+func ReplicaFields() []Field { return []Field{FieldActingLeader, FieldReplicaLog, FieldShortISR} }
+
+// Fields returns the fields of the metadata itself, in the order of the rows of a table.
 func Fields() []Field {
 	return []Field{
 		FieldTopic, FieldTopicID, FieldPartitionCount, FieldLeader, FieldReplicas, FieldISR, FieldBroker,
@@ -50,12 +60,17 @@ var fieldNames = map[Field]struct{ one, all string }{
 	FieldBrokerConfig:   {"config", "broker configs"},
 	FieldACL:            {"ACL", "ACLs"},
 	FieldQuota:          {"quota", "quotas"},
+	FieldActingLeader:   {"acting leader", "acting leaders"},
+	FieldReplicaLog:     {"log", "replicas on disk"},
+	FieldShortISR:       {"in-sync replicas", "in-sync replicas"},
 }
 
 // Plural returns the name of all items of the field, such as "topic ids".
 func (f Field) Plural() string { return fieldNames[f].all }
 
-func (f Field) isOfPartition() bool { return f == FieldLeader || f == FieldReplicas || f == FieldISR }
+func (f Field) isOfPartition() bool {
+	return f == FieldLeader || f == FieldReplicas || f == FieldISR || f == FieldActingLeader || f == FieldReplicaLog || f == FieldShortISR
+}
 
 // Item is one thing that each copy has a value for.
 type Item struct {
@@ -111,7 +126,7 @@ func compareItems(a, b Item) int {
 
 var fieldRanks = func() map[Field]int {
 	ranks := map[Field]int{}
-	for rank, field := range Fields() {
+	for rank, field := range append(Fields(), ReplicaFields()...) {
 		ranks[field] = rank
 	}
 	return ranks

@@ -17,7 +17,10 @@ const (
 		"restart the active controller: its successor reads ZooKeeper again and tells all brokers."
 	remedyForAllBrokersBehindLog = "Check that the brokers reach the active controller. During a migration, also check that the controller " +
 		"reaches ZooKeeper: it tells ZooKeeper brokers of a change only after it has written the change there."
-	remedyForSomeBrokers = "Check that the broker that differs reaches the controller. If it does, restart that broker."
+	remedyForSomeBrokers  = "Check that the broker that differs reaches the controller. If it does, restart that broker."
+	remedyForActingLeader = "Restart the broker that has the wrong role. Until then, a deposed leader accepts messages with acks=1 that no consumer sees."
+	remedyForStrayLog     = "Stop the broker, delete the folder of the partition in its log.dirs, and start it again."
+	remedyForShortISR     = "Search the log of the broker that is out of sync for errors about the partition, and restart that broker."
 )
 
 // Remedies returns what is usually done about some differences, each remedy once.
@@ -50,6 +53,12 @@ func (d *Difference) remedy() string {
 	}
 	allBrokersDiffer := brokers > 0 && agreeingBrokers == 0
 	switch {
+	case d.Item.Field == FieldActingLeader:
+		return remedyForActingLeader
+	case d.Item.Field == FieldReplicaLog && d.ValueIn(d.Differing[0]) == Exists:
+		return remedyForStrayLog
+	case d.Item.Field == FieldReplicaLog, d.Item.Field == FieldShortISR:
+		return remedyForShortISR
 	case d.Reference.Kind == MetadataLog && differs(ZooKeeper):
 		return RemedyForZooKeeperInMigration
 	case lacksID:

@@ -25,6 +25,23 @@ func nameSources(sources []Source) string {
 	return english.List(names)
 }
 
+// NameCopies lists some copies, and only counts the brokers among them: "ZooKeeper and 3 brokers".
+func NameCopies(copies []Source) string {
+	var names []string
+	brokers := 0
+	for _, source := range copies {
+		if source.Kind == Broker {
+			brokers++
+		} else {
+			names = append(names, source.nameInSentence())
+		}
+	}
+	if brokers > 0 {
+		names = append(names, english.Count(brokers, "broker"))
+	}
+	return english.List(names)
+}
+
 // Sentence states a difference with the value of each copy, such as
 // "the copies differ on the leader of orders-0: 2 (epoch 1) in ZooKeeper; 1 in broker 1 and broker 2".
 func (d *Difference) Sentence() string {

@@ -13,6 +13,8 @@ const (
 	// MaxISRDelay is how long a leader may take to tell the controller of an ISR that it wrote to ZooKeeper: a minute, and
 	// the period of the check.
 	MaxISRDelay = 65 * time.Second
+	// minSettledDelay is what Tracker.HealedFor leaves of the delays, for a change that is made late on a busy machine.
+	minSettledDelay = 10 * time.Second
 )
 
 // Tracker follows differences from one observation to the next. Each observation must cover the items that differed
@@ -20,6 +22,11 @@ const (
 type Tracker struct {
 	// MaxDelay is how long a copy may keep a value that differs from the reference.
 	MaxDelay time.Duration
+	// IsHealed means that the cluster has no faults any more. Then even lag is a divergence if it lasts.
+	IsHealed bool
+	// HealedFor is how long it had none before the first observation. The long delays of Kafka are timeouts of requests
+	// that a fault has swallowed, so this time counts towards them.
+	HealedFor time.Duration
 
 	open map[deviationKey]*trackedDeviation
 	// previousEnd is when the previous observation ended, and previousOffset the highest offset that any copy had by then.
@@ -34,6 +41,7 @@ type deviationKey struct {
 
 type trackedDeviation struct {
 	value       string
+	progress    int64
 	reference   Source
 	since       time.Duration
 	sightings   int
@@ -52,8 +60,8 @@ func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 		for _, v := range d.deviations {
 			key := deviationKey{d.Item, v.Source}
 			tracked := t.open[key]
-			if tracked == nil || tracked.value != v.Value {
-				tracked = &trackedDeviation{value: v.Value, since: ended}
+			if tracked == nil || tracked.value != v.Value || tracked.progress != v.progress {
+				tracked = &trackedDeviation{value: v.Value, progress: v.progress, since: ended}
 			}
 			tracked.reference = d.Reference
 			open[key] = tracked
@@ -100,9 +108,7 @@ func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation
 		if !tracked.isConfirmed {
 			continue
 		}
-		if v.cause == orderUnknown || v.cause == aheadOfAuthority {
-			v.cause = outlastedDelay
-		}
+		v.cause = t.lastingCause(v.cause)
 		confirmed = append(confirmed, v)
 	}
 	if confirmed != nil {
@@ -112,11 +118,27 @@ func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation
 	}
 }
 
-func (t *Tracker) maxDelayOf(d *Difference) time.Duration {
-	if d.Item.Field == FieldISR && d.Reference.Kind == ZooKeeper && d.Class == Undecided {
-		return max(t.MaxDelay, MaxISRDelay)
+// lastingCause returns the cause of a deviation that is confirmed.
+func (t *Tracker) lastingCause(first cause) cause {
+	switch {
+	case first == outOfSync:
+		return neverInSync
+	case first == orderUnknown, first == aheadOfAuthority, t.IsHealed && first == beforeLogStart:
+		return outlastedDelay
+	case t.IsHealed && causes[first].class == Lag:
+		return neverCaughtUp
 	}
-	return t.MaxDelay
+	return first
+}
+
+func (t *Tracker) maxDelayOf(d *Difference) time.Duration {
+	delay := t.MaxDelay
+	awaitsISR := d.Item.Field == FieldISR && d.Reference.Kind == ZooKeeper && d.Class == Undecided
+	// A follower may wait 30 s for a fetch that a fault has swallowed, and its leader as long for the controller.
+	if awaitsISR || d.Item.Field == FieldShortISR {
+		delay = max(delay, MaxISRDelay)
+	}
+	return max(delay-t.HealedFor, min(delay, minSettledDelay))
 }
 
 // OpenItems returns the items that the next observation must cover, and whether a difference on each is confirmed.

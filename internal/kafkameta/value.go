@@ -13,6 +13,9 @@ const (
 	Missing = "missing"
 )
 
+// noLeaderText is the leader of an offline partition, as users see it.
+const noLeaderText = "none"
+
 // These stand for the listener if the brokers' answers match none. The addresses are then ignored, or all are shown.
 const (
 	noListener   = ""
@@ -83,7 +86,7 @@ func (p *Partition) valueOf(field Field) string {
 	}
 	leader := strconv.Itoa(int(p.Leader))
 	if p.Leader < 0 {
-		leader = "none"
+		leader = noLeaderText
 	}
 	if p.LeaderEpoch == Unknown {
 		return leader

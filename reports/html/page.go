@@ -43,6 +43,7 @@ type pageView struct {
 	NotRestarted    []checker.NotRestarted
 	Confirmed       string
 	RecordsBehind   string
+	Metadata        reports.MetadataSection
 	PassesBut       string // what a pass has found
 	PromiseKept     string // holds, violated or undecided
 	Log             string // what the system's own log adds
@@ -102,6 +103,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	p.Leaders = reports.Leaders(v)
 	p.Confirmed = reports.Confirmed(v)
 	p.RecordsBehind = reports.RecordsBehind(v)
+	p.Metadata = reports.Metadata(v)
 	p.PassesBut = in.judged().PassesBut()
 	p.FailoverRows = reports.FailoverTable(v, maxListed).Rows()
 	p.FailoverNotes = reports.FailoverNotes(v)

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -53,6 +54,11 @@ var (
 	_ systems.Remarking  = (*existing)(nil)
 	_ systems.Removable  = (*existing)(nil)
 	_ systems.Tidy       = (*existing)(nil)
+
+	_ kafkameta.Cluster = (*Cluster)(nil)
+	_ kafkameta.Cluster = (*existing)(nil)
+	_ kafkameta.Cluster = (*adopted)(nil)
+	_ kafkameta.Cluster = (*adoptedQuorum)(nil)
 
 	_ systems.Led          = (*logs)(nil)
 	_ systems.GovernedLogs = (*logs)(nil)

@@ -46,6 +46,26 @@ func (c *ReadConnection) Versions(ctx context.Context) (*kmsg.ApiVersionsRespons
 	return requestVersions(ctx, c)
 }
 
+// Leads says for some partitions whether the broker serves them as their leader, whatever its metadata says. It leaves
+// out those for which the answer does not show that.
+func (c *ReadConnection) Leads(ctx context.Context, topic string, indexes []int32) (map[int32]bool, error) {
+	var partitions []protocol.Partition
+	for _, index := range indexes {
+		partitions = append(partitions, protocol.Partition{Topic: topic, Index: index})
+	}
+	roles, err := c.node.partitionRoles(ctx, topic, partitions)
+	if err != nil {
+		return nil, err
+	}
+	leads := map[int32]bool{}
+	for i, role := range roles {
+		if role.Known {
+			leads[indexes[i]] = role.Leads
+		}
+	}
+	return leads, nil
+}
+
 // Close ends the connection.
 func (c *ReadConnection) Close() error { return c.node.Close() }
 
@@ -53,7 +73,7 @@ func (c *ReadConnection) Close() error { return c.node.Close() }
 // would count it as that replica's acknowledgement, and could commit records that no majority has.
 func isReadOnly(request kmsg.Request) bool {
 	switch r := request.(type) {
-	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest:
+	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest, *kmsg.DescribeLogDirsRequest:
 		return true
 	case *kmsg.MetadataRequest:
 		// Before version 4, a request that names a topic may create it.

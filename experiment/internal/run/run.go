@@ -2,6 +2,8 @@
 // nemesis injects faults, heals, waits for the system to settle, and has everything read once more. It
 // knows a place only as a place.Place, and make lint checks that it imports none.
 //
+// In Kafka, compare_metadata.go then compares all copies of the metadata, before the run's topic is removed.
+//
 // A run only records, and the check comes afterwards. So no check slows the clients, and a run that was killed can still be judged.
 //
 // Up to the final reads, leaders.go has package roles record who leads. Package failover watches the
@@ -325,12 +327,16 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 		r.watch.say("%v; the history ends here", nemesis.ErrNotRecovered)
 		return nil
 	}
+	healed := time.Now()
 	settled, err := r.settle(ctx, w)
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
 	err = w.Final(ctx, settled)
 	unfollow() // a node is asked one question at a time
+	if err == nil && r.cluster.Died() == nil {
+		err = r.compareMetadata(ctx, healed)
+	}
 	return errors.Join(err, folder.Warn(r.run, nodesDown(ctx, signs)), r.cluster.Died(), r.rec.Err())
 }
 

@@ -96,6 +96,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warn(checker.CodeLeadersAsSeen, connectAbout)
 	}
 	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
+	v.Metadata = info.Metadata
 	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
 	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(info, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {

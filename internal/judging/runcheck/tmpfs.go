@@ -38,7 +38,7 @@ const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pa
 // afterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
 func afterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 	lost := v.Lost != nil && v.Lost.Writes > 0
-	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && len(v.Tested.Crashes) == 0 {
+	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && !v.Metadata.Differs() && len(v.Tested.Crashes) == 0 {
 		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
 		return v
 	}
@@ -50,6 +50,8 @@ func afterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 		then = v.Tested.Crashes[0].Node + " ended"
 	case lost:
 		then = "writes were lost"
+	case v.Metadata.Differs():
+		then = "the metadata differs"
 	default:
 		then = "the run did not pass"
 	}

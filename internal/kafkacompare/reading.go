@@ -32,7 +32,7 @@ type reading struct {
 }
 
 func newReaders(o Options) *readers {
-	r := &readers{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]Connection{}}}
+	r := &readers{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]BrokerConnection{}}}
 	if o.ConnectZooKeeper != nil {
 		r.zooKeeper = &zooKeeperReader{options: o}
 	}
@@ -44,11 +44,33 @@ func newReaders(o Options) *readers {
 
 func (r *readers) close() {
 	r.brokers.closeAllBut(nil)
+	r.closeZooKeeper()
+	r.closeLog()
+}
+
+// closeZooKeeper leaves ZooKeeper out of all further passes, and closeLog the log.
+func (r *readers) closeZooKeeper() {
 	if r.zooKeeper != nil {
 		r.zooKeeper.close()
+		r.zooKeeper = nil
 	}
+}
+
+func (r *readers) closeLog() {
 	if r.log != nil {
 		r.log.close()
+		r.log = nil
+	}
+}
+
+// setClusterID replaces Options.ClusterID before the first pass.
+func (r *readers) setClusterID(id string) {
+	r.options.ClusterID = id
+	if r.zooKeeper != nil {
+		r.zooKeeper.options.ClusterID = id
+	}
+	if r.log != nil {
+		r.log.clusterID = id
 	}
 }
 
@@ -152,7 +174,7 @@ func (r *reading) failures() (errs []error) {
 // observation chooses the copies to compare, and the authority among them.
 func (r *reading) observation(o Options) kafkameta.Observation {
 	observation := kafkameta.Observation{
-		MayHaveProxy: true, Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includes(o, topic) },
+		IsOwn: o.OwnTopics, MayHaveProxy: true, Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includes(o, topic) },
 	}
 	if r.zooKeeperErr != nil {
 		observation.Unread = append(observation.Unread, zooKeeperSource)

@@ -114,25 +114,6 @@ func describeGaps(s *status) []string {
 	return gaps
 }
 
-func nameCopies(copies []kafkameta.Source) string {
-	var names []string
-	brokers := 0
-	for _, source := range copies {
-		switch source.Kind {
-		case kafkameta.Broker:
-			brokers++
-		case kafkameta.MetadataLog:
-			names = append(names, "the "+source.Name)
-		default:
-			names = append(names, source.Name)
-		}
-	}
-	if brokers > 0 {
-		names = append(names, english.Count(brokers, "broker"))
-	}
-	return english.List(names)
-}
-
 // describeAgreement names only the fields that were compared, with the copies that had them.
 func describeAgreement(s *status) (sentences []string) {
 	var common, settings []string
@@ -144,7 +125,7 @@ func describeAgreement(s *status) (sentences []string) {
 			common = append(common, field.Plural())
 		}
 	}
-	sentences = append(sentences, fmt.Sprintf("%s agree on %s (%s)", nameCopies(s.copies), english.List(common), english.Count(s.partitions, "partition")))
+	sentences = append(sentences, fmt.Sprintf("%s agree on %s (%s)", kafkameta.NameCopies(s.copies), english.List(common), english.Count(s.partitions, "partition")))
 	if settings != nil {
 		sentences = append(sentences, "ZooKeeper and the log also agree on "+english.List(settings))
 	}

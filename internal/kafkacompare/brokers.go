@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,10 +26,12 @@ const (
 	maxBrokerBytesPerSecond = 4 << 20
 )
 
+var errNoAddress = errors.New("the broker has no address")
+
 // brokerReader asks the brokers for their metadata, one after another.
 type brokerReader struct {
 	options     Options
-	connections map[string]Connection // by address
+	connections map[string]BrokerConnection // by address
 }
 
 // brokerAnswers is what the brokers said in one pass.
@@ -42,8 +45,8 @@ type brokerAnswers struct {
 	kraftBroker Connection
 }
 
-func brokerSource(id int32) kafkameta.Source {
-	return kafkameta.Source{Kind: kafkameta.Broker, Name: fmt.Sprint("broker ", id)}
+func (r *brokerReader) source(id int32) kafkameta.Source {
+	return kafkameta.Source{Kind: kafkameta.Broker, Name: cmp.Or(r.options.BrokerNames[id], fmt.Sprint("broker ", id))}
 }
 
 // read asks each broker that has an address. expected are the topics that ZooKeeper or the log have.
@@ -51,8 +54,15 @@ func (r *brokerReader) read(ctx context.Context, addresses map[int32]string, wit
 	r.closeAllBut(slices.Collect(maps.Values(addresses)))
 	answers := &brokerAnswers{deniedTopics: map[string]bool{}}
 	for _, id := range slices.Sorted(maps.Keys(addresses)) {
-		held := &kafkameta.Copy{Source: brokerSource(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
-		if addresses[id] != "" && answers.readBroker(ctx, r.connect(addresses[id]), held, within, expected) == nil {
+		held := &kafkameta.Copy{Source: r.source(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
+		err := errNoAddress
+		if addresses[id] != "" {
+			err = answers.readBroker(ctx, r.connect(addresses[id]), held, within, expected)
+		}
+		if err == nil && r.options.OwnTopics != nil {
+			held.Replicas, err = readReplicas(ctx, r.connect(addresses[id]), id, held, r.options.OwnTopics)
+		}
+		if err == nil {
 			answers.copies = append(answers.copies, held)
 		} else {
 			answers.unread = append(answers.unread, held.Source)
@@ -61,7 +71,7 @@ func (r *brokerReader) read(ctx context.Context, addresses map[int32]string, wit
 	return answers
 }
 
-func (r *brokerReader) connect(address string) Connection {
+func (r *brokerReader) connect(address string) BrokerConnection {
 	if r.connections[address] == nil {
 		r.connections[address] = r.options.ConnectBroker(address)
 	}

@@ -13,7 +13,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/systems"
 )
+
+// DefaultZnodeRate is the usual Options.ZnodeRate.
+const DefaultZnodeRate = 5000
 
 const (
 	// connectTimeout limits the wait for a session. A ZooKeeper that is down must not hold up the other copies.
@@ -26,6 +30,36 @@ const (
 	// minPause is the shortest pause of the rate limit. Timers are too coarse to pause before every request.
 	minPause = 10 * time.Millisecond
 )
+
+// Ensemble opens sessions with the servers of ZooKeeper.
+type Ensemble[S Session] interface {
+	Servers() []string
+	Open(ctx context.Context, server string) (S, error)
+}
+
+// ConnectTo returns a function for Options.ConnectZooKeeper. It calls find until that has succeeded once, and then opens
+// a session with any server. Each server gets a share of the time, because the library would wait for the first one even
+// if that hangs.
+func ConnectTo[S Session, E Ensemble[S]](find func(context.Context) (E, error)) func(context.Context) (Session, error) {
+	var ensemble Ensemble[S]
+	return func(ctx context.Context) (session Session, err error) {
+		if ensemble == nil {
+			found, err := find(ctx)
+			if err != nil {
+				return nil, err
+			}
+			ensemble = found
+		}
+		err = systems.OnAny(ctx, ensemble.Servers(), func(ctx context.Context, server string) error {
+			opened, err := ensemble.Open(ctx, server)
+			if err == nil {
+				session = opened
+			}
+			return err
+		})
+		return session, err
+	}
+}
 
 // zooKeeperReader keeps one session with ZooKeeper, and replaces it after an error.
 type zooKeeperReader struct {

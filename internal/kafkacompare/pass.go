@@ -38,6 +38,7 @@ type coverage struct {
 	fields     []kafkameta.Field
 	// hidden says what the user may not read.
 	hidden           []error
+	deniedTopics     int
 	unsettledTopics  []string
 	lowVersions      []string
 	skippedAddresses bool
@@ -83,7 +84,12 @@ func (c *comparer) openScope() scope {
 
 // pass reads and compares the copies once.
 func (c *comparer) pass(ctx context.Context, addresses map[int32]string, within scope) *status {
-	r := c.read(ctx, addresses, within)
+	return c.compare(ctx, c.read(ctx, addresses, within))
+}
+
+// compare is the second half of a pass.
+func (c *comparer) compare(ctx context.Context, r *reading) *status {
+	within := r.scope
 	s := status{at: r.ended, phase: r.phase, coverage: c.last.coverage, unreadBrokers: r.brokers.unread}
 	c.findHazards(ctx, r, &s)
 	if s.stall == stalledOrFinalized {
@@ -147,13 +153,14 @@ func (c *comparer) findHazards(ctx context.Context, r *reading, s *status) {
 
 func (r *reading) coverage(result kafkameta.Result) coverage {
 	c := coverage{partitions: result.Compared[kafkameta.FieldLeader], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now()}
-	for _, field := range kafkameta.Fields() {
+	for _, field := range append(kafkameta.Fields(), kafkameta.ReplicaFields()...) {
 		isReadSetting := r.zooKeeper != nil && r.log != nil && r.phase.writesToBoth() && slices.Contains(r.zooKeeper.SettingFields, field)
 		if result.Compared[field] > 0 || isReadSetting {
 			c.fields = append(c.fields, field)
 		}
 	}
 	denied := slices.Sorted(maps.Keys(r.brokers.deniedTopics))
+	c.deniedTopics = len(denied)
 	if len(denied) > 0 {
 		c.hidden = append(c.hidden, fmt.Errorf("this user may not describe %s, such as %s; grant the ACL Describe on all topics, or choose others with --topics",
 			english.Count(len(denied), "topic"), denied[0]))

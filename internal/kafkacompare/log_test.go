@@ -93,7 +93,7 @@ func FuzzRecordsNeverPanic(f *testing.F) {
 
 // The recordings are from Kafka 3.9.2. They are in the corpus beside the clone.
 func TestRecordedMigrations(t *testing.T) {
-	const corpus = "../../../../shared/corpus/migration"
+	const corpus = "../../../shared/corpus/migration"
 	if _, err := os.Stat(corpus); err != nil {
 		t.Skip("the corpus is not beside this clone")
 	}

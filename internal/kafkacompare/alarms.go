@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
@@ -19,11 +18,32 @@ const (
 	maxKeptDifferences     = 10_000
 )
 
-// Changes are the lines to print and the notices to send. The notices lack their system, cluster and time.
+// Changes are the lines to print and the notices to send.
 type Changes struct {
 	Lines   []string
-	Notices []notify.Notice
+	Notices []Notice
 }
+
+// Notice says that an alarm has begun or ended.
+type Notice struct {
+	Event Event
+	// Key is the same for an alarm and its end.
+	Key         string
+	Text, Proof string
+	// An alarm is about either some differences or a hazard.
+	Differences []kafkameta.Difference
+	Hazards     []Hazard
+}
+
+// Event is the kind of a Notice. Its text is what a user's command gets.
+type Event string
+
+// The events.
+const (
+	Alarm    Event = "alarm"
+	Unknown  Event = "unknown"
+	Resolved Event = "resolved"
+)
 
 // alarms follows a watch from status to status. There is one alarm for all differences of a field, and one for each kind
 // of hazard.
@@ -63,7 +83,7 @@ func (a *alarms) next(s *status, changes *Changes) {
 	}
 	a.describeChanges(s, changes)
 	stillOpen := map[string]bool{}
-	raise := func(n notify.Notice, ending string) {
+	raise := func(n Notice, ending string) {
 		stillOpen[n.Key] = true
 		if a.open[n.Key] == "" {
 			a.open[n.Key] = ending
@@ -90,18 +110,18 @@ func (a *alarms) next(s *status, changes *Changes) {
 	}
 	for _, h := range s.hazards {
 		a.hazards[h.Kind] = h
-		raise(notify.Notice{Event: notify.Alarm, Key: string(h.Kind), Text: h.Text, Details: []Hazard{h}}, hazardEndings[h.Kind])
+		raise(Notice{Event: Alarm, Key: string(h.Kind), Text: h.Text, Hazards: []Hazard{h}}, hazardEndings[h.Kind])
 	}
 	gaps := s.gaps()
 	if gaps == nil {
 		a.knownAt = s.at
 	} else if s.at-a.knownAt >= a.maxDelay {
 		a.longGap = fmt.Sprintf("for %s, %s", (s.at - a.knownAt).Round(time.Second), strings.Join(gaps, "; "))
-		raise(notify.Notice{Event: notify.Unknown, Key: unknownKey, Text: a.longGap}, "all copies are compared again")
+		raise(Notice{Event: Unknown, Key: unknownKey, Text: a.longGap}, "all copies are compared again")
 	}
 	for _, key := range slices.Sorted(maps.Keys(a.open)) {
 		if !stillOpen[key] {
-			changes.add(notify.Notice{Event: notify.Resolved, Key: key, Text: a.open[key]})
+			changes.add(Notice{Event: Resolved, Key: key, Text: a.open[key]})
 			delete(a.open, key)
 		}
 	}
@@ -116,23 +136,23 @@ var hazardEndings = map[HazardKind]string{
 
 func alarmKey(field kafkameta.Field) string { return "metadata-" + string(field) }
 
-func noticeOfDifferences(field kafkameta.Field, differences []kafkameta.Difference) notify.Notice {
-	return notify.Notice{
-		Event: notify.Alarm, Key: alarmKey(field), Text: strings.Join(kafkameta.Summaries(differences), "; "),
-		Proof:   fmt.Sprintf("%s: %s", differences[0].Item, differences[0].Values()),
-		Details: differences[:min(len(differences), maxNotifiedDifferences)],
+func noticeOfDifferences(field kafkameta.Field, differences []kafkameta.Difference) Notice {
+	return Notice{
+		Event: Alarm, Key: alarmKey(field), Text: strings.Join(kafkameta.Summaries(differences), "; "),
+		Proof:       fmt.Sprintf("%s: %s", differences[0].Item, differences[0].Values()),
+		Differences: differences[:min(len(differences), maxNotifiedDifferences)],
 	}
 }
 
 // add adds a notice with its line. The cause of an unknown state has had a line since it began.
-func (c *Changes) add(n notify.Notice) {
+func (c *Changes) add(n Notice) {
 	c.Notices = append(c.Notices, n)
 	switch {
-	case n.Event == notify.Resolved:
+	case n.Event == Resolved:
 		c.Lines = append(c.Lines, n.Text)
-	case n.Event == notify.Alarm && n.Proof != "":
+	case n.Event == Alarm && n.Proof != "":
 		c.Lines = append(c.Lines, fmt.Sprintf("ALARM: %s (%s)", n.Text, n.Proof))
-	case n.Event == notify.Alarm:
+	case n.Event == Alarm:
 		c.Lines = append(c.Lines, "ALARM: "+n.Text)
 	}
 }
@@ -153,6 +173,6 @@ func (a *alarms) describeChanges(s *status, changes *Changes) {
 	}
 	isFirstOrComplete := a.previous == nil || (gaps == nil && before.gaps() != nil)
 	if isFirstOrComplete && len(s.copies) > 1 && a.open[unknownKey] == "" {
-		changes.Lines = append(changes.Lines, "comparing "+nameCopies(s.copies))
+		changes.Lines = append(changes.Lines, "comparing "+kafkameta.NameCopies(s.copies))
 	}
 }

@@ -33,7 +33,7 @@ func BenchmarkWatchOnce(b *testing.B) {
 			first := broker.brokers[0]
 			flags := []string{"watch", "kafka", "--once", fmt.Sprintf("--addr=%s:%d", first.Host, first.Port), "--zookeeper=" + startFilledZooKeeper(b, broker)}
 			for b.Loop() {
-				command := exec.CommandContext(b.Context(), "../../../bin/stalemate", flags...)
+				command := exec.CommandContext(b.Context(), "../../bin/stalemate", flags...)
 				printed, err := command.CombinedOutput()
 				if err != nil || !strings.Contains(string(printed), fmt.Sprintf("(%d partitions)", partitions)) {
 					b.Fatalf("%v:\n%s", err, printed)

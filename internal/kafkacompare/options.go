@@ -17,7 +17,9 @@ import (
 type Options struct {
 	// ClusterID is what the brokers call their cluster. ZooKeeper and the controllers must belong to the same one.
 	ClusterID     string
-	ConnectBroker func(address string) Connection
+	ConnectBroker func(address string) BrokerConnection
+	// BrokerNames has what reports call the brokers, by id. The default is "broker 1" and so on.
+	BrokerNames map[int32]string
 
 	// ConnectZooKeeper is nil if ZooKeeper is not compared. Chroot is the path below which Kafka keeps its znodes, or "".
 	ConnectZooKeeper func(context.Context) (Session, error)
@@ -31,6 +33,9 @@ type Options struct {
 
 	// Topics, if it is not nil, selects the topics to compare.
 	Topics *regexp.Regexp
+	// OwnTopics, if it is not nil, selects the topics for which the brokers' logs and roles are compared with the
+	// assignment too, and whose ISRs must be full.
+	OwnTopics func(name string) bool
 	// Interval is the shortest time between two passes.
 	Interval time.Duration
 	// MaxDelay is how long a difference may last before it raises an alarm.
@@ -42,6 +47,14 @@ type Connection interface {
 	kmsg.Requestor
 	Versions(context.Context) (*kmsg.ApiVersionsResponse, error)
 	Close() error
+}
+
+// BrokerConnection is a connection to a broker.
+type BrokerConnection interface {
+	Connection
+	// Leads says for some partitions whether the broker serves them as their leader, whatever its metadata says. It leaves
+	// out those for which the answer does not show that.
+	Leads(ctx context.Context, topic string, partitions []int32) (map[int32]bool, error)
 }
 
 // Session is a session with ZooKeeper. It has no method that writes.

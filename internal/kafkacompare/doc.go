@@ -1,5 +1,5 @@
 // Package kafkacompare reads the copies of a live Kafka cluster's metadata again and again, and has package kafkameta
-// compare them. It never writes.
+// compare them, for a watch and at the end of a run. It never writes.
 //
 // A pass reads ZooKeeper, then each broker, and then the metadata log. A full pass reads everything. Because that takes a
 // while on a large cluster, it finds differences that are already gone. So the passes that follow read only what
@@ -7,8 +7,10 @@
 //
 //   - zookeeper.go, znodes.go and znode_settings.go read ZooKeeper.
 //   - log_fetch.go follows the metadata log, and log_records.go and log_settings.go decode it.
-//   - brokers.go asks the brokers.
+//   - brokers.go asks the brokers for their metadata.
 //   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
 //   - hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
 //   - watch.go schedules the passes, alarms.go reports what changes, and verdict.go how the watch ended.
+//   - settled.go schedules the passes at the end of a run. Only these use replicas.go, which asks the brokers for their logs
+//     and roles.
 package kafkacompare

@@ -73,13 +73,40 @@ type fakeBroker struct {
 	denied  string // a topic that the user may not describe
 	// offset is positive in a broker of KRaft.
 	offset int64
+	// logs has the size of the log of partition 0, by topic. If it is nil, the user may not list the logs.
+	logs map[string]int64
+	// ledTopic is the topic whose partition 0 the broker serves as leader.
+	ledTopic string
+	isDown   bool
+}
+
+func (b *fakeBroker) Leads(_ context.Context, topic string, partitions []int32) (map[int32]bool, error) {
+	leads := map[int32]bool{}
+	for _, index := range partitions {
+		leads[index] = topic == b.ledTopic && index == 0
+	}
+	return leads, nil
+}
+
+func (b *fakeBroker) describeLogDirs() *kmsg.DescribeLogDirsResponse {
+	if b.logs == nil {
+		return &kmsg.DescribeLogDirsResponse{}
+	}
+	var dir kmsg.DescribeLogDirsResponseDir
+	for topic, size := range b.logs {
+		dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: topic, Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: size}}})
+	}
+	return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}
 }
 
 func (b *fakeBroker) Close() error { return nil }
 
 func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error) {
+	if b.isDown {
+		return nil, errors.New("connection refused")
+	}
 	response := kmsg.NewPtrApiVersionsResponse()
-	response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 12}, {ApiKey: kmsg.Produce.Int16()}}
+	response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 12}, {ApiKey: kmsg.Produce.Int16()}, {ApiKey: kmsg.DescribeLogDirs.Int16()}}
 	if b.offset > 0 {
 		response.ApiKeys = append(response.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.DescribeQuorum.Int16()})
 		response.FinalizedFeaturesEpoch = b.offset
@@ -88,6 +115,9 @@ func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error
 }
 
 func (b *fakeBroker) Request(_ context.Context, request kmsg.Request) (kmsg.Response, error) {
+	if request.Key() == kmsg.DescribeLogDirs.Int16() {
+		return b.describeLogDirs(), nil
+	}
 	asked, isMetadata := request.(*kmsg.MetadataRequest)
 	if !isMetadata {
 		return nil, kerr.ClusterAuthorizationFailed
@@ -210,7 +240,7 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 func (c *fakeCluster) options() Options {
 	o := Options{
 		ClusterID: testClusterID, ZnodeRate: 5000, Interval: time.Second, MaxDelay: 45 * time.Second,
-		ConnectBroker:    func(address string) Connection { return c.brokers[address] },
+		ConnectBroker:    func(address string) BrokerConnection { return c.brokers[address] },
 		ConnectZooKeeper: func(context.Context) (Session, error) { return c.zooKeeper, nil },
 	}
 	if c.controller != nil {

@@ -1,0 +1,56 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/nemesis"
+)
+
+// operatorFaults are the actions, and the names of Kafka's own faults, that do what an operator does. Their bugs often show
+// only in the metadata, so a run with one of them fails if that differs. The other faults are older than the comparison,
+// and runs with only those keep their exit code.
+var operatorFaults = []string{"terminate", "rolling-restart", "delete-topic", "recreate-topic", "reassign-partitions", "cancel-reassignment"}
+
+// faultRequiringAgreement returns the name of the first fault that makes a difference in the metadata a failure, or "".
+func faultRequiringAgreement(faults []nemesis.Fault) string {
+	for _, f := range faults {
+		if slices.Contains(operatorFaults, cmp.Or(f.Action(), f.Name())) {
+			return f.Name()
+		}
+	}
+	return ""
+}
+
+// compareMetadata compares all metadata of a Kafka cluster, and keeps the result in run.json. It does nothing for other
+// systems. healed is when the last fault had ended.
+func (r *recording) compareMetadata(ctx context.Context, healed time.Time) error {
+	cluster, isKafka := r.cluster.Running.(kafkameta.Cluster)
+	if !isKafka {
+		return nil
+	}
+	// A short --settle saves time, and must not make a slow cluster look divergent.
+	maxDelay := max(r.Settle, r.Site.System.Describe().Usual.Settle)
+	began := time.Now()
+	nextMessage := began.Add(time.Second)
+	settled := cluster.CompareMetadata(ctx, kafkameta.SettledOptions{
+		Run: load.KeysName(r.run), MaxDelay: maxDelay, HealedFor: began.Sub(healed),
+		Waiting: func(what string) {
+			if time.Now().After(nextMessage) {
+				r.watch.say("comparing all metadata (%v): %s", time.Since(began).Round(time.Second), what)
+				nextMessage = time.Now().Add(2 * stillEvery)
+			}
+		},
+	})
+	if settled == nil { // the run was interrupted
+		return nil
+	}
+	settled.RequiredBy = faultRequiringAgreement(r.PossibleFaults())
+	info := r.run.Info
+	info.Metadata = settled
+	return r.run.SetInfo(info)
+}

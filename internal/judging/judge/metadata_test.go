@@ -1,0 +1,93 @@
+package judge
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// These are parts of the field "metadata" in run.json.
+const (
+	twoCopies  = `"copies": [{"name": "ZooKeeper", "kind": "zookeeper"}, {"name": "b3", "kind": "broker"}], "fields": ["topic"], "partitions": 6`
+	ghostTopic = `, "differences": [{"field": "topic", "topic": "x", "class": "divergent", "reason": "it lasted", "seconds": 35, "reference": "ZooKeeper",
+		"differing": ["b3"], "values": [{"copy": "ZooKeeper", "value": "missing"}, {"copy": "b3", "value": "exists"}]}]`
+	silentBroker = `, "gaps": ["b2 did not answer"]`
+	byFault      = `, "required_by": "delete-topic"`
+)
+
+// runWithMetadata returns a run whose history is linearizable.
+func runWithMetadata(metadata string) fstest.MapFS {
+	files := runFiles(`{"time":1,"process":0,"type":"invoke","f":"write","value":1}
+{"time":2,"process":0,"type":"ok","f":"write","value":1}
+{"time":3,"process":0,"type":"invoke","f":"read"}
+{"time":4,"process":0,"type":"ok","f":"read","value":1}
+`, runs.Finished)
+	info := files[runs.InfoFile]
+	info.Data = []byte(`{"metadata": {` + twoCopies + metadata + `}, ` + string(info.Data[1:]))
+	return files
+}
+
+func TestTheMetadataCountsOnlyIfItIsRequired(t *testing.T) {
+	for _, test := range []struct {
+		name, metadata            string
+		byDefault, withDivergence checker.Answer
+	}{
+		{"agreement", "", checker.Holds, checker.Holds},
+		{"agreement after an operator's fault", byFault, checker.Holds, checker.Holds},
+		{"a difference", ghostTopic, checker.Holds, checker.Violated},
+		{"a difference after an operator's fault", ghostTopic + byFault, checker.Violated, checker.Violated},
+		{"a gap", silentBroker, checker.Holds, checker.Undecided},
+		{"a gap after an operator's fault", silentBroker + byFault, checker.Undecided, checker.Undecided},
+		{"a difference beside a gap", ghostTopic + silentBroker, checker.Holds, checker.Violated},
+	} {
+		files := runWithMetadata(test.metadata)
+		got := []checker.Answer{
+			new(Judge(t.Context(), readRun(t, files), Options{})).Answer(),
+			new(Stored(t.Context(), readRun(t, storeVerdict(t, files)), Options{})).Answer(),
+			new(Stored(t.Context(), readRun(t, files), Options{FailOn: []checker.About{checker.AboutDivergence}})).Answer(),
+		}
+		if got[0] != test.byDefault || got[1] != test.byDefault || got[2] != test.withDivergence {
+			t.Errorf("%s: got %v, want %s twice and %s", test.name, got, test.byDefault, test.withDivergence)
+		}
+	}
+}
+
+func TestEveryReportTellsOfTheMetadata(t *testing.T) {
+	const finding = "b3 still lists topic x, which was deleted"
+	for metadata, wanted := range map[string][]string{
+		"":                   {"ZooKeeper and 1 broker agree on the metadata"},
+		silentBroker:         {"2 did not answer"},
+		ghostTopic:           {finding, "missing", "divergent"},
+		ghostTopic + byFault: {finding, "missing", "the fault delete-topic"},
+	} {
+		r := Judge(t.Context(), readRun(t, runWithMetadata(metadata)), Options{})
+		judged := []reports.Judged{{Name: "run", Verdict: r.Verdict, Ruling: r.Ruling}}
+		for format, write := range map[string]func(io.Writer) error{
+			"text":       func(w io.Writer) error { return judged[0].Text(w, reports.TextOptions{}) },
+			"brief text": func(w io.Writer) error { return judged[0].Text(w, reports.TextOptions{Brief: true}) },
+			"Markdown":   func(w io.Writer) error { return reports.Markdown(w, judged) },
+			"JUnit":      func(w io.Writer) error { return reports.JUnit(w, judged) },
+			"SARIF":      func(w io.Writer) error { return reports.SARIF(w, judged, "1") },
+			"HTML": func(w io.Writer) error {
+				return html.Write(w, html.Input{History: r.Subject.History, Verdict: r.Verdict, Ruling: r.Ruling})
+			},
+		} {
+			var out strings.Builder
+			if err := write(&out); err != nil {
+				t.Fatal(err)
+			}
+			text := strings.Join(strings.Fields(out.String()), " ")
+			for _, want := range wanted {
+				if !strings.Contains(text, want) {
+					t.Errorf("the %s lacks %q in %.1500s", format, want, text)
+				}
+			}
+		}
+	}
+}

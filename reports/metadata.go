@@ -1,0 +1,156 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// This file shows the comparison of all metadata with which a run of Kafka ends.
+
+// MetadataSection is that comparison in the parts that every format has. It is zero for a verdict without one.
+type MetadataSection struct {
+	// Compared says in one line what was compared, and what was not.
+	Compared string
+	// Table has the differences, between its Caption and its Notes. It is nil if there are none.
+	Caption string
+	Table   *Table
+	Notes   []string
+}
+
+// Metadata returns the section about Kafka's metadata.
+func Metadata(v *checker.Verdict) (section MetadataSection) {
+	m := v.Metadata
+	if m == nil {
+		return section
+	}
+	section.Compared = comparedText(m)
+	if !m.Differs() {
+		return section
+	}
+	section.Caption = "After all faults were healed, the copies of the metadata still differed"
+	lasted := m.Lasted().Round(time.Second)
+	if lasted > time.Second { // a proof of divergence is not waited for
+		section.Caption += fmt.Sprintf(", for at least %v", lasted)
+	}
+	section.Caption += ":"
+	section.Table, section.Notes = differencesTable(m.Differences)
+	return section
+}
+
+func comparedText(m *kafkameta.Settled) string {
+	partitions := english.Count(m.Partitions, "partition")
+	var text string
+	switch {
+	case len(m.Copies) == 0:
+		text = "no copy of the metadata could be read"
+	case len(m.Copies) == 1:
+		text = "only one copy of the metadata was read"
+	case m.Differs() || m.HasGaps():
+		text = fmt.Sprintf("compared the metadata of %s (%s)", m.CopyNames(), partitions)
+	default:
+		text = fmt.Sprintf("%s agree on the metadata in the end (%s)", m.CopyNames(), partitions)
+	}
+	return text + prefixed("; not compared: ", strings.Join(m.NotCompared, "; "))
+}
+
+// isDecidedByMetadata reports whether a difference in the metadata is why a run fails.
+func (j *Judged) isDecidedByMetadata() bool {
+	f := j.Ruling.Deciding(j.Verdict)
+	return f != nil && f.IsBrokenByMetadata()
+}
+
+// forDivergentMetadata makes the headline of a run that passes with a difference in the metadata.
+func (h *headline) forDivergentMetadata() {
+	h.said = h.finalStatement(": " + h.Verdict.Metadata.Finding())
+	h.allowed = "The run passes, because nothing required the metadata to agree. Add --fail-on divergence to fail on this."
+	h.reserve(h.Verdict.LostText())
+	h.untested = Untested(h.Verdict)
+}
+
+// butDivergent follows the word PASS if something has diverged.
+func (j *Judged) butDivergent() string {
+	if j.Verdict.Metadata.Differs() {
+		return "but the metadata is DIVERGENT"
+	}
+	return "but the history is DIVERGENT"
+}
+
+// reserveMetadata adds what the comparison has found or missed, unless the first sentence says it.
+func (h *headline) reserveMetadata() {
+	m := h.Verdict.Metadata
+	if m.Differs() && h.final.Answer != checker.Holds && !h.isDecidedByMetadata() {
+		h.reserve("the metadata has diverged too: " + m.Finding())
+	}
+	if !m.HasGaps() {
+		return
+	}
+	f := h.decidingAdded()
+	if f == nil || f.Answer != checker.Undecided || f.Why != strings.Join(m.Gaps, "; ") {
+		h.reserve(m.Gaps...)
+	}
+}
+
+// metadataDifferences writes the table of differences for a terminal, if there are any.
+func (p *printer) metadataDifferences(v *checker.Verdict) {
+	if v.Metadata.Differs() {
+		p.printParagraphs([]string{Metadata(v).Caption})
+		p.differences(v.Metadata.Differences)
+	}
+}
+
+// metadataText returns the section as plain text, for formats without tables.
+func metadataText(v *checker.Verdict) string {
+	if v.Metadata == nil {
+		return ""
+	}
+	p := newPrinter(TextOptions{Width: 100})
+	p.metadataDifferences(v)
+	p.printParagraphs([]string{asSentence(Metadata(v).Compared)})
+	return strings.TrimSpace(p.String())
+}
+
+// metadataDifferences writes that table in Markdown.
+func (m *markdown) metadataDifferences(v *checker.Verdict) {
+	if v.Metadata.Differs() {
+		m.part(inline(Metadata(v).Caption) + "\n\n")
+		m.differences(v.Metadata.Differences)
+	}
+}
+
+// metadata adds the comparison as a result if it found a difference, and otherwise as a notification.
+func (s *sarifMaker) metadata(j *Judged) {
+	m := j.Verdict.Metadata
+	if m == nil {
+		return
+	}
+	s.notify("note", j.Name+": "+asSentence(Metadata(j.Verdict).Compared))
+	for _, gap := range m.Gaps {
+		s.notify("warning", j.Name+": "+asSentence(gap))
+	}
+	if !m.Differs() {
+		return
+	}
+	text := sentenceEnd(m.Finding()) + " " + english.Capitalized(m.Differences[0].Sentence()) + "."
+	r := sarifResult{Level: "warning", Message: sarifText{inert.SARIF(text)}}
+	if slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.IsBrokenByMetadata() }) {
+		r.Level = "error"
+	}
+	if at := j.location(-1); at != nil {
+		r.Locations = []sarifLocation{*at}
+	}
+	// Reports on other systems do not list this rule.
+	rules := &s.run.Tool.Driver.Rules
+	if !slices.ContainsFunc(*rules, func(rule sarifRule) bool { return rule.ID == ruleMetadata }) {
+		*rules = append(*rules, newSARIFRule(ruleMetadata, "The copies of Kafka's metadata still differed after all faults were healed.",
+			"The message has the first difference. The run's report.html has the table of all.", "metadata.md#at-the-end-of-a-run"))
+	}
+	s.result(ruleMetadata, r, j.System, "", string(m.Differences[0].Item.Field))
+}

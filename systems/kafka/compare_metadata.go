@@ -1,0 +1,144 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
+
+// This file says where each kind of cluster has the copies of its metadata, for the comparison at the end of a run.
+
+// CompareMetadata compares the brokers with ZooKeeper or the metadata log. It is for package experiment.
+func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
+	copies := copiesInBrokers(c.addresses(), nil, Topic)
+	if c.options.Mode == KRaft {
+		var controllers []string
+		for _, id := range c.options.ControllerIDs() {
+			controllers = append(controllers, c.at[id].client)
+		}
+		addControllers(&copies, controllers, nil)
+	} else {
+		var servers []string
+		for _, server := range c.store.Nodes() {
+			servers = append(servers, c.store.ClientAddr(server))
+		}
+		addZooKeeper(&copies, servers)
+	}
+	return kafkacompare.CompareSettled(ctx, copies, o)
+}
+
+// CompareMetadata compares only the brokers. The user has named no other address, so none is dialled.
+func (e *existing) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
+	copies := e.copiesInBrokers(o.Run)
+	store := "ZooKeeper (watch kafka --zookeeper compares it)"
+	if e.options.Mode == KRaft {
+		store = "the metadata log (watch kafka --controllers compares it)"
+	}
+	copies.NotCompared = []string{store}
+	return kafkacompare.CompareSettled(ctx, copies, o)
+}
+
+// CompareMetadata also compares ZooKeeper, if it is among the containers and lets anybody read.
+func (a *adopted) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
+	copies := a.copiesInContainers(o.Run)
+	servers, chroot, err := a.findZooKeeper(ctx)
+	if err == nil {
+		addZooKeeper(&copies, servers)
+		copies.Chroot = chroot
+	} else {
+		copies.NotCompared = []string{fmt.Sprintf("ZooKeeper (%v)", err)}
+	}
+	return kafkacompare.CompareSettled(ctx, copies, o)
+}
+
+// findZooKeeper returns where this program reaches the servers of ZooKeeper, and the chroot of the brokers.
+func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot string, err error) {
+	if len(a.stores) == 0 {
+		return nil, "", errors.New("its servers were not found among the containers")
+	}
+	var config map[string]string
+	err = systems.OnAny(ctx, slices.Sorted(maps.Keys(a.at)), func(ctx context.Context, id protocol.ID) (err error) {
+		config, err = a.config(ctx, id)
+		return err
+	})
+	if err != nil {
+		return nil, "", fmt.Errorf("no broker tells its zookeeper.connect: %w", err)
+	}
+	if config["zookeeper.ssl.client.enable"] == "true" {
+		return nil, "", errors.New("it needs TLS")
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.stores)) {
+		server, err := a.site.Reach(a.stores[name])
+		if err != nil {
+			return nil, "", err
+		}
+		servers = append(servers, server)
+	}
+	_, chroot, _ = strings.Cut(config["zookeeper.connect"], "/")
+	return servers, strings.TrimSuffix(path.Clean("/"+chroot), "/"), nil
+}
+
+// CompareMetadata also compares the metadata log, if the controllers' listener lets anybody read.
+func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
+	copies := q.copiesInContainers(o.Run)
+	switch {
+	case len(q.voters) == 0:
+		copies.NotCompared = []string{"the metadata log (its controllers were not found among the containers)"}
+	case !q.plainVoters: // the login of clients is not meant for that listener
+		copies.NotCompared = []string{"the metadata log (the controllers' listener needs TLS or a login)"}
+	default:
+		addControllers(&copies, slices.Sorted(maps.Values(q.voters)), &Access{site: q.site})
+	}
+	return kafkacompare.CompareSettled(ctx, copies, o)
+}
+
+// copiesInContainers names the brokers as the history does: by their containers.
+func (a *adopted) copiesInContainers(run string) kafkacompare.Cluster {
+	copies := a.copiesInBrokers(run)
+	copies.BrokerNames = a.containers
+	copies.IsStoreForeign = true
+	return copies
+}
+
+func (e *existing) copiesInBrokers(run string) kafkacompare.Cluster {
+	return copiesInBrokers(e.at, e.access, ownPrefix+run)
+}
+
+// copiesInBrokers describes some brokers. The name of each topic that a run creates begins with that of its main topic.
+func copiesInBrokers(at map[protocol.ID]string, access *Access, mainTopic string) kafkacompare.Cluster {
+	copies := kafkacompare.Cluster{Brokers: map[int32]string{}}
+	copies.BrokerNames = map[int32]string{}
+	for id, address := range at {
+		copies.Brokers[id.Number()] = address
+		copies.BrokerNames[id.Number()] = string(id)
+	}
+	copies.OwnTopics = func(name string) bool { return strings.HasPrefix(name, mainTopic) }
+	copies.ConnectBroker = func(address string) kafkacompare.BrokerConnection {
+		return NewReadConnection(address, access, access.limit(connectTimeout))
+	}
+	return copies
+}
+
+func addControllers(copies *kafkacompare.Cluster, addresses []string, access *Access) {
+	copies.Controllers = addresses
+	copies.ConnectController = func(address string) kafkacompare.Connection {
+		return NewReadConnection(address, access, askTimeout)
+	}
+}
+
+func addZooKeeper(copies *kafkacompare.Cluster, servers []string) {
+	ensemble := zookeeper.NewSystem()
+	ensemble.Addresses = servers
+	copies.ConnectZooKeeper = kafkacompare.ConnectTo(ensemble.Inspect)
+	copies.ZnodeRate = kafkacompare.DefaultZnodeRate
+}
