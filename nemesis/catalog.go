@@ -48,7 +48,7 @@ func Catalog(s Settings) []Fault {
 // they are made once.
 var combinations = sync.OnceValue(func() (all []Fault) {
 	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
-	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), signalActions()) {
+	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), []action{terminateAction()}) {
 		all = append(all, a.at(targets)...)
 	}
 	return slices.Concat(all, []Fault{rollingUpgrade()}, updateFaults(), []Fault{expireStandbys()}, topicFaults())

@@ -145,6 +145,9 @@ type Disruption struct {
 	cutFrom  string                      // as in histories.Fault
 	amount   string                      // if it was chosen at random
 	replaced func(context.Context) bool  // takes the place of Succession.Replaced for the store's leader
+
+	// shutdownTimeouts, if not nil, is called after Begin. It returns the targets that ignored SIGTERM for too long.
+	shutdownTimeouts func() []*systems.ShutdownTimeoutError
 }
 
 // ErrLeftBroken is returned by End if nothing else may be disrupted afterwards.

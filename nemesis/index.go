@@ -25,7 +25,7 @@ var descriptions = map[string]string{
 	"lose-peers": "partitions it from all servers but ZooKeeper or the Sentinels",
 	"pause":      "suspends its process; its connections stay open",
 	"kill":       "kills it, and restarts it with the same data",
-	"terminate":  "sends it SIGTERM, waits for its exit, and restarts it; only in a Go test",
+	"terminate":  "sends it SIGTERM, waits for its exit, and restarts it",
 	"delete-pod": "deletes its pod, which Kubernetes replaces; needs --pods",
 
 	"lose-controllers": "partitions it from the nodes with the role controller",

@@ -78,7 +78,12 @@ func replace(c systems.Cluster, h hit) Disruption {
 }
 
 func upgrade(c systems.Cluster, h hit) Disruption {
-	return shutDown(c, h, "shut down, to be started in the other version", systems.AbilitiesOf(c).Upgrade)
+	d := kill(c, h)
+	d.What = h.is("shut down, to be started in the other version")
+	d.Begin = func(ctx context.Context) error {
+		return each(h.nodes, func(node string) error { return change(ctx, systems.AbilitiesOf(c).Upgrade, node) })
+	}
+	return d
 }
 
 // rollingUpgrade upgrades one node after another, the leader last.

@@ -56,6 +56,8 @@ type Nemesis struct {
 	Missed func(why string)
 	// Skipped, if not nil, is told the same as values.
 	Skipped func(Step, error)
+	// ShutdownTimedOut, if not nil, is told about each node that a fault had to kill, since it did not exit after SIGTERM.
+	ShutdownTimedOut func(fault string, timeout *systems.ShutdownTimeoutError)
 }
 
 // Run carries out the faults, counted from now, and returns once everything is healed.

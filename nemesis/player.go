@@ -181,6 +181,7 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 	if f.losses != nil {
 		f.record.Disks = f.losses()
 	}
+	p.reportShutdownTimeouts(f)
 	if leak := f.links.leak(); leak != "" {
 		f.record.NoEffect = leak
 		f.record.Leaked = true

@@ -31,32 +31,6 @@ func kill(c systems.Cluster, h hit) Disruption {
 	return d.supervised(c, func(back systems.Comeback) bool { return back.KillWipes })
 }
 
-func signalActions() []action {
-	return Processes.of(action{name: "terminate", traits: histories.Restarts, onRequest: true, available: signalsNeeded, deposes: true, stops: true, strike: terminate})
-}
-
-func signalsNeeded(s systems.Shape) error {
-	if !s.Terminable {
-		return errors.New("only a Go test with the seeded runtime can send SIGTERM")
-	}
-	return nil
-}
-
-// terminate is a graceful restart.
-func terminate(c systems.Cluster, h hit) Disruption {
-	return shutDown(c, h, "shut down, to be started again", systems.AbilitiesOf(c).Terminate)
-}
-
-// shutDown is like kill, with another way to stop a node.
-func shutDown(c systems.Cluster, h hit, state string, stop func(ctx context.Context, node string) error) Disruption {
-	d := kill(c, h)
-	d.What = h.is(state)
-	d.Begin = func(ctx context.Context) error {
-		return each(h.nodes, func(node string) error { return change(ctx, stop, node) })
-	}
-	return d
-}
-
 // killGrace is how long a kill goes on after its context has ended. A kill searches all processes for the
 // descendants of its node, which can take many seconds on a busy machine.
 const killGrace = healTime

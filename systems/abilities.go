@@ -99,8 +99,11 @@ type ClusterAbilities struct {
 	LogFile      func(node string) string                                      // Logged
 	DataOf       func(run string) string                                       // Tidy
 	RemoveData   func(ctx context.Context, run string) (found bool, err error) // Tidy
-	// Terminate sends a node SIGTERM, and returns once it has ended: see Shape.Terminable.
-	Terminate func(ctx context.Context, node string) error
+
+	// What an operator does.
+
+	Terminate func(ctx context.Context, node string) error // Terminating
+	InSync    func(ctx context.Context, node string) error // Resyncing
 }
 
 // ClusterWithAbilities is a running system whose abilities are given, rather than found among its methods.

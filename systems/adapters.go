@@ -257,6 +257,19 @@ type Recovering interface {
 	IsReady(ctx context.Context, node string) bool
 }
 
+// Resyncing is a Cluster whose nodes serve again before they have caught up. A rolling restart waits for that.
+type Resyncing interface {
+	// InSync returns nil if a node is an up-to-date replica of all that it holds, and otherwise what it lacks.
+	InSync(ctx context.Context, node string) error
+}
+
+// Terminating is a Cluster, or Hosts, whose nodes can be shut down in order: see Shape.Terminable.
+type Terminating interface {
+	// Terminate sends a node SIGTERM, and returns once it has exited. No exit status counts as a crash. A node
+	// that still runs after its grace period is killed, and the error is then a *ShutdownTimeoutError.
+	Terminate(ctx context.Context, node string) error
+}
+
 // Dependent is a Cluster whose nodes depend on servers that are not among its nodes,
 // such as those of a coordination service.
 type Dependent interface {
@@ -609,6 +622,12 @@ func (can *ClusterAbilities) addFaults(c Cluster) {
 	}
 	if has, ok := c.(Recovering); ok {
 		can.IsReady = has.IsReady
+	}
+	if has, ok := c.(Terminating); ok {
+		can.Terminate = has.Terminate
+	}
+	if has, ok := c.(Resyncing); ok {
+		can.InSync = has.InSync
 	}
 	if has, ok := c.(Dependent); ok {
 		can.Dependencies = has.Dependencies

@@ -85,7 +85,7 @@ type Shape struct {
 	OneFault bool
 	// Reconfigurable and Upgradable say that Reconfiguring and Upgrading can be used.
 	Reconfigurable, Upgradable bool
-	// Terminable says that ClusterAbilities.Terminate can be used.
+	// Terminable says that ClusterAbilities.Terminate can be used. ShapeIn sets it for all processes and containers.
 	Terminable bool
 	// Roles is zero unless the cluster is Specialized.
 	Roles RoleSizes
@@ -132,6 +132,7 @@ func ShapeOf(c Cluster) Shape {
 	if can.Dependencies != nil {
 		s.Servers = len(can.Dependencies())
 	}
+	s.Terminable = can.Terminate != nil
 	s.BrokerLeads = can.BrokerLeads != nil && can.BrokerLeads()
 	if can.Pushed != nil {
 		s.Pushed = len(can.Pushed())

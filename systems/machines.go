@@ -39,6 +39,9 @@ func (e Equipment) Lacks(h Hardware) error {
 // ShapeIn returns the shape of a system in a place, with its equipment.
 func ShapeIn(s System, p Place) Shape {
 	shape := s.Shape(p)
+	if (p == Processes || p == Containers) && !shape.Foreign {
+		shape.Terminable = true
+	}
 	if SystemAbilitiesOf(s).Lacks != nil {
 		shape.Equipment = Equipment{s, p}
 	}

@@ -25,6 +25,8 @@ type undoFile struct {
 	Engine string `json:"engine"`
 	// Broken are the ids of containers that may be paused or killed.
 	Broken []string `json:"broken,omitempty"`
+	// Stopping are those of them that were told to stop, and may not have exited yet.
+	Stopping []string `json:"stopping,omitempty"`
 	// Compose is the first file of a project that was started, and Containers and Volumes are those
 	// that the project had before. If its nodes were created too, Project is its name.
 	Compose    string   `json:"compose,omitempty"`
@@ -53,9 +55,22 @@ func (u *undoFile) note(id string, broken bool) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.Broken = slices.DeleteFunc(u.Broken, func(other string) bool { return other == id })
+	u.Stopping = slices.DeleteFunc(u.Stopping, func(other string) bool { return other == id })
 	if broken {
 		u.Broken = append(u.Broken, id)
 	}
+	return u.write()
+}
+
+// noteStopping records that a container is about to be told to stop. That holds until the next call of note, which
+// comes only after the container has exited.
+func (u *undoFile) noteStopping(id string) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if !slices.Contains(u.Broken, id) {
+		u.Broken = append(u.Broken, id)
+	}
+	u.Stopping = append(u.Stopping, id)
 	return u.write()
 }
 
@@ -65,6 +80,9 @@ func (u *undoFile) restore(ctx context.Context, e *Engine, running func() error)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	defer u.file.Close()
+	for _, id := range u.Stopping {
+		err = errors.Join(err, ignoreGone(e.finishStop(ctx, id)))
+	}
 	for _, id := range u.Broken {
 		_, failed := e.revive(ctx, id)
 		err = errors.Join(err, ignoreGone(failed))

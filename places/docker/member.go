@@ -76,7 +76,7 @@ type Member struct {
 	output  *output
 
 	mu     sync.Mutex
-	exit   *exit // from the last start, unless the node was ended on purpose; otherwise nil
+	exit   *exit // from the last start, unless the node was killed; otherwise nil
 	paused bool
 
 	once   sync.Once
@@ -89,6 +89,8 @@ type exit struct {
 	cancel context.CancelFunc
 	status int64 // valid once done is closed
 	err    error
+	// isExpected is set if the node was asked to shut down. Member.mu guards it.
+	isExpected bool
 }
 
 // Member creates the container of a host's node without starting it.
@@ -183,34 +185,12 @@ func (m *Member) alive() bool {
 	}
 }
 
-// Kill ends the node as kill -9 does, even if it is paused. Terminate asks it to end,
-// and kills it if ctx is over first. Both fail if it is not running.
-func (m *Member) Kill(ctx context.Context) error { return m.end(ctx, "KILL") }
-
-// Terminate asks the node to end.
-func (m *Member) Terminate(ctx context.Context) error {
-	err := m.end(ctx, "TERM")
-	if err != nil && ctx.Err() != nil {
-		killing, cancel := context.WithTimeout(context.WithoutCancel(ctx), actTimeout)
-		defer cancel()
-		return m.end(killing, "KILL")
-	}
-	return err
-}
-
-func (m *Member) end(ctx context.Context, signal string) error {
+// Kill ends the node as kill -9 does, even if it is paused. It fails if the node is not running.
+func (m *Member) Kill(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.alive() {
-		return local.NotRunning(m.host.node, m.died())
-	}
-	if _, err := m.host.space.engine.api.ContainerKill(ctx, m.id, client.ContainerKillOptions{Signal: signal}); err != nil {
-		return fmt.Errorf("%s: %w", m.host.node, err)
-	}
-	if m.paused && signal != "KILL" { // only KILL reaches a stopped process
-		if err := m.host.setPaused(ctx, false); err != nil {
-			return err
-		}
+	if err := m.signal(ctx, "KILL"); err != nil {
+		return err
 	}
 	select {
 	case <-m.exit.done:
@@ -218,6 +198,66 @@ func (m *Member) end(ctx context.Context, signal string) error {
 		return fmt.Errorf("%s did not end: %w", m.host.node, context.Cause(ctx))
 	}
 	m.exit, m.paused = nil, false
+	return nil
+}
+
+// Terminate sends the node the stop signal of its image, by default SIGTERM, and kills it if ctx is over before
+// it has exited. It fails if the node is not running. Clients may use the node meanwhile, so it waits without the lock.
+func (m *Member) Terminate(ctx context.Context) error {
+	acting, cancel := context.WithTimeout(context.WithoutCancel(ctx), actTimeout)
+	defer cancel()
+	exit, err := m.beginShutdown(acting)
+	if err != nil {
+		return err
+	}
+	select {
+	case <-exit.done:
+		return nil
+	case <-ctx.Done():
+	}
+	killing, cancel := context.WithTimeout(context.WithoutCancel(ctx), actTimeout)
+	defer cancel()
+	err = m.Kill(killing)
+	if err == nil {
+		return nil
+	}
+	select { // the engine refuses to kill a container that has just exited
+	case <-exit.done:
+		return nil
+	case <-killing.Done():
+		return err
+	}
+}
+
+// beginShutdown sends the stop signal, and returns the exit to wait for.
+func (m *Member) beginShutdown(ctx context.Context) (*exit, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c, err := m.host.space.engine.inspect(ctx, m.id)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", m.host.node, err)
+	}
+	if err := m.signal(ctx, cmp.Or(c.Config.StopSignal, "TERM")); err != nil {
+		return nil, err
+	}
+	m.exit.isExpected = true
+	if m.paused { // only KILL reaches a stopped process
+		if err := m.host.setPaused(ctx, false); err != nil {
+			return nil, err
+		}
+		m.paused = false
+	}
+	return m.exit, nil
+}
+
+// signal must be called with mu held.
+func (m *Member) signal(ctx context.Context, signal string) error {
+	if !m.alive() {
+		return local.NotRunning(m.host.node, m.died())
+	}
+	if _, err := m.host.space.engine.api.ContainerKill(ctx, m.id, client.ContainerKillOptions{Signal: signal}); err != nil {
+		return fmt.Errorf("%s: %w", m.host.node, err)
+	}
 	return nil
 }
 
@@ -268,7 +308,7 @@ func (m *Member) Died() error {
 
 // died must be called with mu held.
 func (m *Member) died() error {
-	if m.exit == nil || m.alive() {
+	if m.exit == nil || m.exit.isExpected || m.alive() {
 		return nil
 	}
 	how := m.exit.err

@@ -73,28 +73,53 @@ func (a *Adopted) Kill(ctx context.Context, name string) error {
 	})
 }
 
-// Delete implements systems.Supervised.
+// Delete implements systems.Supervised. It is Terminate for a caller that does not care how the server has ended.
 func (a *Adopted) Delete(ctx context.Context, name string) error {
+	err := a.Terminate(ctx, name)
+	if _, wasKilled := errors.AsType[*systems.ShutdownTimeoutError](err); wasKilled {
+		return nil
+	}
+	return err
+}
+
+// Terminate implements systems.Terminating. It deletes the pod, as a rolling restart in Kubernetes does. Only then
+// does the kubelet run the preStop hook, send the image's stop signal, and keep to terminationGracePeriodSeconds.
+func (a *Adopted) Terminate(ctx context.Context, name string) error {
 	return a.act(ctx, name, a.run.Needs.Deletes, func(ctx context.Context, n *node) error {
 		if err := n.awaitReady(ctx); err != nil {
 			return err
 		}
 		old := n.pod()
 		n.expectEnd(old.Metadata.UID)
+		began := time.Now()
 		if _, err := a.pods.kubectl.output(ctx, nil, "delete", "pod/"+old.Metadata.Name, "--wait=false"); err != nil {
 			return err
 		}
-		within := time.Duration(old.Spec.TerminationGracePeriodSeconds)*time.Second + askTime
-		ended := await(ctx, within, func() bool {
+		gracePeriod := time.Duration(old.Spec.TerminationGracePeriodSeconds) * time.Second
+		var exit *termination // nil if the pod was gone before its status was seen
+		ended := await(ctx, gracePeriod+askTime, func() bool {
 			now := n.pod()
-			stopped := now.isDeleted() && now.statusOf(n.server.Name).State.Running == nil
-			return stopped || now.gone || now.Metadata.UID != old.Metadata.UID
+			if now.gone || now.Metadata.UID != old.Metadata.UID {
+				return true
+			}
+			state := now.statusOf(n.server.Name).State
+			exit = state.Terminated
+			return now.isDeleted() && state.Running == nil
 		})
 		if !ended {
-			return fmt.Errorf("it still runs %v after the deletion of its pod", within)
+			return fmt.Errorf("it still runs %v after the deletion of its pod", gracePeriod+askTime)
+		}
+		if wasKilledAfterGrace(exit, time.Since(began), gracePeriod) {
+			return &systems.ShutdownTimeoutError{Node: name, GracePeriod: gracePeriod}
 		}
 		return nil
 	})
+}
+
+// wasKilledAfterGrace reports whether the kubelet had to kill a server whose shutdown took so long. exit may be nil.
+func wasKilledAfterGrace(exit *termination, took, gracePeriod time.Duration) bool {
+	const killedStatus = 128 + 9
+	return took >= gracePeriod && (exit == nil || exit.ExitCode == killedStatus)
 }
 
 // Start waits until Kubernetes has started a server again, and the cuts that are in force apply to it. It

@@ -59,6 +59,8 @@ type Process struct {
 	done   chan struct{}
 	// isEnding is set from the end of the process on. What it has left behind may take a while to end too.
 	isEnding atomic.Bool
+	// isShuttingDown is set during the grace period of Terminate.
+	isShuttingDown atomic.Bool
 	// awaitOutput returns when the log has all that the process has printed.
 	awaitOutput func()
 
@@ -203,8 +205,10 @@ func (p *Process) Kill(ctx context.Context) error {
 	return p.wait(ctx)
 }
 
-// Terminate asks the group to end and kills it if ctx is over first.
+// Terminate asks the group to end and kills it if ctx is over first. On Linux, all processes of the group get that
+// time, also if the first one is a shell that exits at once.
 func (p *Process) Terminate(ctx context.Context) error {
+	p.isShuttingDown.Store(true)
 	for _, s := range []signal{signalTerminate, signalContinue} {
 		if err := p.signal(s); err != nil && !errors.Is(err, ErrExited) {
 			return err
@@ -218,6 +222,7 @@ func (p *Process) Terminate(ctx context.Context) error {
 
 // Close kills the group and waits until it has ended. It is safe to call twice.
 func (p *Process) Close() error {
+	p.isShuttingDown.Store(false)
 	if err := p.signal(signalKill); err != nil && !errors.Is(err, ErrExited) {
 		return err
 	}

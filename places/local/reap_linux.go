@@ -26,11 +26,15 @@ func (p *Process) reap() {
 			break
 		}
 	}
+	// A shell that wraps a server dies of SIGTERM at once, while the server has only begun to shut down.
+	for p.isShuttingDown.Load() && p.hasOrphans() {
+		time.Sleep(shutdownPoll)
+	}
 	p.isEnding.Store(true)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.exited = true
-	p.leftOrphans = p.mark != 0 && slices.ContainsFunc(possibleOrphans(), func(pid int) bool { return isOrphanOf(pid, p.Pid(), p.mark) && !hasEnded(pid) })
+	p.leftOrphans = p.mark != 0 && p.hasOrphans()
 	_ = unix.Kill(-p.Pid(), signalKill)
 	// A process may start another just before it is killed.
 	for range killRounds {
@@ -49,6 +53,14 @@ func (p *Process) reap() {
 	for _, left := range append([]int{-p.Pid()}, p.outside...) {
 		bury(left)
 	}
+}
+
+// shutdownPoll is how often reap looks whether the rest of a group has shut down.
+const shutdownPoll = 10 * time.Millisecond
+
+// hasOrphans reports whether processes that descend from p have lost their parent, and still run.
+func (p *Process) hasOrphans() bool {
+	return slices.ContainsFunc(possibleOrphans(), func(pid int) bool { return isOrphanOf(pid, p.Pid(), p.mark) && !hasEnded(pid) })
 }
 
 // killRounds limits the search for processes, some of which we may not be allowed to kill.

@@ -185,3 +185,8 @@ func (c *cluster) Log(string) (*histories.Log, error) { return c.log, c.logErr }
 
 // ServerGroup returns the members that Start has started, so that the nodes of another system can depend on them.
 func (c *cluster) ServerGroup() *places.Group { return c.servers.Group }
+
+// Terminate implements systems.Terminating.
+func (c *cluster) Terminate(ctx context.Context, node string) error {
+	return systems.TerminateOn(ctx, c.Hosts, node)
+}

@@ -132,3 +132,8 @@ func (s *System) changeable(ctx context.Context, e *Ensemble, from map[string]st
 
 // ServerGroup returns the servers that Start has started, so that the nodes of another system can depend on them.
 func (r *running) ServerGroup() *places.Group { return r.ours.Group }
+
+// Terminate implements systems.Terminating.
+func (r *running) Terminate(ctx context.Context, node string) error {
+	return systems.TerminateOn(ctx, r.ensemble, node)
+}

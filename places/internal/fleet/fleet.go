@@ -88,6 +88,7 @@ type host struct {
 	Host
 	helper  Helper // nil if it has none
 	down    bool   // on purpose
+	leaving bool   // it was told to shut down, and may end at any moment
 	outside bool   // of the cluster
 	view    helper.View
 	port    int // for clients; 0 unless it serves them
@@ -112,6 +113,7 @@ func (f *Fleet) Set(h Host, with Helper) error {
 	known.Host = h
 	known.helper = with
 	known.down = false
+	known.leaving = false
 	links := f.links
 	f.mu.Unlock()
 	return links.tell()
@@ -130,12 +132,26 @@ func (f *Fleet) Stop(name string, kill func() error) error {
 	return kill() // its cuts last until it has ended
 }
 
+// ShutDown calls stop, which returns when a host has shut down. That may take long, so unlike in Stop, clients
+// reach the host and links can be changed meanwhile.
+func (f *Fleet) ShutDown(name string, stop func() error) error {
+	f.shaping.Lock()
+	f.mu.Lock()
+	f.hosts[name].leaving = true
+	links := f.links
+	f.mu.Unlock()
+	links.count(name) // its helper will end with it
+	f.shaping.Unlock()
+	defer f.Drop(name)
+	return stop()
+}
+
 // Drop is like Stop for a host that has ended already.
 func (f *Fleet) Drop(name string) { _ = f.Stop(name, func() error { return nil }) }
 
 // hasExited reports whether a helper has ended with a host that may exit.
 func (f *Fleet) hasExited(name string, with Helper) bool {
-	return slices.Contains(f.MayExit, name) && with.Ended()
+	return (slices.Contains(f.MayExit, name) || f.get(name).leaving) && with.Ended()
 }
 
 // dismiss ends the helper of a host, if it has one. shaping must be locked.

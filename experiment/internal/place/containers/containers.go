@@ -80,7 +80,7 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 		return nil, err
 	}
 	tmpfs, err := found.Tmpfs(ctx)
-	if err == nil && Kills(needs.Faults) {
+	if err == nil && (Kills(needs.Faults) || needs.Terminates()) {
 		err = found.Killable()
 	}
 	if err != nil {

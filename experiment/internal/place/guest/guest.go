@@ -55,8 +55,10 @@ func (g Guest) Site(where string, hosts systems.Shape) plan.Site {
 		site.Starting = "connecting to"
 	}
 	if g.Described {
+		site.Shape.Terminable = true
 		return site
 	}
+	hosts.Terminable = true
 	hosts.Servers = 1
 	hosts.Links = systems.CutAndSlowed
 	if site.Shape.Roles.Brokers > 0 {
@@ -104,6 +106,7 @@ func (g Guest) Prepare(dir string) (systems.Adoption, error) {
 // Hosts are containers or pods in which a cluster was found.
 type Hosts interface {
 	systems.Adopted
+	systems.Terminating
 	// Others lists those that work with the nodes.
 	Others() []string
 	Warnings() []string
@@ -122,6 +125,7 @@ func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, hosts Hos
 	if g.Described {
 		return c, nil
 	}
+	c.Can.Terminate = hosts.Terminate
 	c.Can.Dependencies = func() []string {
 		return slices.DeleteFunc(hosts.Others(), func(name string) bool { return slices.Contains(running.Nodes(), name) })
 	}

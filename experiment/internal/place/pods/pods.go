@@ -57,7 +57,7 @@ func (p Place) NeedsOf(faults []nemesis.Fault) kubernetes.Needs {
 		case nemesis.Processes:
 			n.Pauses = n.Pauses || f.Traits().Any(histories.Pauses)
 			n.Kills = n.Kills || f.Traits().Any(histories.Kills)
-			n.Deletes = n.Deletes || f.Action() == nemesis.DeletePod
+			n.Deletes = n.Deletes || f.Action() == nemesis.DeletePod || f.Action() == nemesis.Terminate
 		}
 	}
 	return n

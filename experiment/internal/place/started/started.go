@@ -53,6 +53,9 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 		return nil, err
 	}
 	c := &place.Cluster{ClusterWithAbilities: systems.WithAbilities(running)}
+	if needs.Terminates() && c.Can.Terminate == nil {
+		return nil, errors.Join(errors.New("the fault terminate needs a cluster that implements systems.Terminating, as places.Group does"), running.Close())
+	}
 	if address := c.Can.ClientAddr; address != nil {
 		c.Listens = func(ctx context.Context, node string) error { return listens(ctx, address(node)) }
 	}

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -198,16 +199,15 @@ func (n *node) kill() error {
 	return nil
 }
 
-// gracePeriod is how long a node has between SIGTERM and the kill, as in Kubernetes.
-const gracePeriod = 30 * time.Second
-
-// terminate returns once the node has ended.
+// terminate returns once the node has ended, as systems.Terminating describes.
 func (n *node) terminate() error {
+	const gracePeriod = systems.DefaultGracePeriod
 	if p := n.runningProcess(); p != nil {
 		p.terminated.Store(true)
 		p.runUserCode(n.cluster.place.Kernel.Terminate)
 		if sleep.For(p.ctx, gracePeriod) {
 			n.log.print(fmt.Sprintf("stalemate: the node is killed, since it still runs %v after SIGTERM", gracePeriod))
+			return cmp.Or[error](n.kill(), &systems.ShutdownTimeoutError{Node: n.name, GracePeriod: gracePeriod})
 		}
 	}
 	return n.kill()

@@ -1,0 +1,82 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Terminate is the action that shuts nodes down with SIGTERM, and starts them again.
+//
+// A node goes on serving while it shuts down. So the action lacks the trait histories.Kills, and it is in force
+// only when the node has exited: the shutdown lies between the two events that start the fault.
+const Terminate = "terminate"
+
+func terminateAction() action {
+	return action{
+		name: Terminate, family: Processes, traits: histories.Restarts,
+		onRequest: true, available: signalsNeeded, deposes: true, stops: true, strike: terminate,
+	}
+}
+
+func signalsNeeded(s systems.Shape) error {
+	if err := nodesNeeded(1)(s); err != nil {
+		return err
+	}
+	if !s.Terminable {
+		return errors.New("SIGTERM needs processes, containers or pods, or a Go test with the seeded runtime")
+	}
+	return nil
+}
+
+func terminate(c systems.Cluster, h hit) Disruption {
+	var (
+		mu       sync.Mutex
+		timeouts []*systems.ShutdownTimeoutError
+	)
+	terminateNode := func(ctx context.Context, node string) error {
+		// A shutdown cannot be taken back, so it goes on if the run ends. The node's grace period limits it.
+		err := systems.AbilitiesOf(c).Terminate(context.WithoutCancel(ctx), node)
+		if timeout, ok := errors.AsType[*systems.ShutdownTimeoutError](err); ok {
+			mu.Lock()
+			defer mu.Unlock()
+			timeouts = append(timeouts, timeout)
+			return nil
+		}
+		if err != nil {
+			return errors.Join(err, ErrLeftBroken)
+		}
+		return nil
+	}
+	d := Disruption{
+		Targets: h.nodes,
+		What:    h.is("shut down with SIGTERM, to be started again"),
+		Begin: func(ctx context.Context) error {
+			if systems.AbilitiesOf(c).Terminate == nil {
+				return errors.ErrUnsupported
+			}
+			return each(h.nodes, func(node string) error { return terminateNode(ctx, node) })
+		},
+		End:              func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
+		restarts:         func() []string { return h.nodes },
+		shutdownTimeouts: func() []*systems.ShutdownTimeoutError { return timeouts },
+	}
+	// Kubernetes shuts a server down by deleting its pod.
+	return d.supervised(c, func(back systems.Comeback) bool { return back.DeleteWipes })
+}
+
+// reportShutdownTimeouts tells the history and the caller which targets of a fault had to be killed.
+func (p *player) reportShutdownTimeouts(f *injected) {
+	if f.shutdownTimeouts == nil {
+		return
+	}
+	for _, timeout := range f.shutdownTimeouts() {
+		f.record.What += "; " + timeout.Error()
+		if p.ShutdownTimedOut != nil {
+			p.ShutdownTimedOut(f.record.Name, timeout)
+		}
+	}
+}
