@@ -26,6 +26,8 @@ type action struct {
 	onRequest bool
 	// expiresLeases is true of ExpireStandbys.
 	expiresLeases bool
+	// rolls is true of RollingRestart.
+	rolls bool
 	// besideStore is true if it separates a node from the store, or from all but the store.
 	besideStore bool
 	// cutsFrom is the role from whose nodes it separates a node, if it is only one.

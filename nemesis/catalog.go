@@ -51,7 +51,7 @@ var combinations = sync.OnceValue(func() (all []Fault) {
 	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), []action{terminateAction()}) {
 		all = append(all, a.at(targets)...)
 	}
-	return slices.Concat(all, []Fault{rollingUpgrade()}, updateFaults(), []Fault{expireStandbys()}, topicFaults())
+	return slices.Concat(all, []Fault{rollingUpgrade()}, updateFaults(), []Fault{expireStandbys()}, topicFaults(), []Fault{rollingRestart()})
 })
 
 // Names lists the names of the basic faults.

@@ -28,6 +28,8 @@ var descriptions = map[string]string{
 	"terminate":  "sends it SIGTERM, waits for its exit, and restarts it",
 	"delete-pod": "deletes its pod, which Kubernetes replaces; needs --pods",
 
+	RollingRestart: "terminates and restarts each node in turn, the leader last, and waits until each has caught up",
+
 	"lose-controllers": "partitions it from the nodes with the role controller",
 	"lose-brokers":     "partitions it from the nodes with the role broker",
 

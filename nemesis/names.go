@@ -16,7 +16,8 @@ const noFaults = "none"
 func (s Settings) selected(word string) []Fault {
 	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.otherName} {
 		meant := func(f Fault) bool {
-			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further())
+			// The word "rolling" meant rolling-upgrade before there was a rolling restart.
+			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further() && !f.Rolls())
 		}
 		some := where(All(s), meant)
 		if len(some) == 0 {

@@ -58,6 +58,8 @@ type Nemesis struct {
 	Skipped func(Step, error)
 	// ShutdownTimedOut, if not nil, is told about each node that a fault had to kill, since it did not exit after SIGTERM.
 	ShutdownTimedOut func(fault string, timeout *systems.ShutdownTimeoutError)
+	// Rolled, if not nil, is called at the end of each rolling restart, unless a node failed to stop or to start.
+	Rolled func(RollingRestartResult)
 }
 
 // Run carries out the faults, counted from now, and returns once everything is healed.
@@ -104,7 +106,7 @@ func (p *player) playWindows(ctx context.Context) {
 			if prolonged && pace != nil {
 				pace.awaitWrite(ctx, w.Fault, p.Rand)
 			}
-			if p.inject(ctx, f); !f.failed {
+			if p.inject(ctx, f); !f.failed && !f.rolls {
 				end := f.begun.Add(w.End - w.Start)
 				if prolonged {
 					end = p.Succession.await(ctx, p.start, f, end)

@@ -46,7 +46,7 @@ func (p *player) playScript(ctx context.Context) {
 		case m.ends:
 			if f := open[m.step]; f != nil {
 				delete(open, m.step)
-				if !due {
+				if !due && !f.rolls { // a rolling restart has said how far it came
 					p.miss(step, errors.New("the run ended while it was in force"))
 				}
 				if step.fault.action.expiresLeases { // its further steps come before the next line

@@ -60,6 +60,8 @@ type injected struct {
 	ended    time.Time     // when healing began; guarded by mu, like disturbed
 	// disturbed is true if another fault was in force while it was being healed.
 	disturbed bool
+	// failedToHeal is valid once the function that end returns has run.
+	failedToHeal bool
 	// isPartOfOther is true if another fault has brought it about, whose step repeats both.
 	isPartOfOther bool
 	healed        chan struct{} // closed when it is no longer live
@@ -157,6 +159,11 @@ func (p *player) inject(ctx context.Context, f *injected) {
 		f.step.at = time.Since(p.start) - p.stood - f.planning
 		defer func() { p.stood = f.begun.Sub(p.start) - f.step.at }()
 	}
+	if f.rolls {
+		p.roll(ctx, f)
+		f.begun = time.Now()
+		return
+	}
 	err := f.record.Begin(p.Note, func() error {
 		p.mu.Lock()
 		for _, other := range p.live {
@@ -175,6 +182,10 @@ func (p *player) inject(ctx context.Context, f *injected) {
 
 // end ends a fault, and returns the function that heals it.
 func (p *player) end(ctx context.Context, f *injected) (heal func()) {
+	if f.rolls {
+		p.endRoll(f)
+		return func() {}
+	}
 	if f.NoEffect != nil && !f.failed {
 		f.record.NoEffect = f.NoEffect()
 	}
@@ -207,6 +218,7 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.healingLimit(f.Disruption))
 		defer cancel()
 		err := f.record.End(p.Note, func() error { return p.undo(ctx, f) })
+		f.failedToHeal = err != nil
 		p.fail(f.record.Name, err)
 		p.mu.Lock()
 		defer p.mu.Unlock()

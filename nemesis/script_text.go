@@ -120,6 +120,9 @@ func (s Settings) parseStep(w words, basic []Fault) (step Step, err error) {
 		return step, s.unknown(name, s.meantInScript(name))
 	}
 	step.fault = fault
+	if fault.Rolls() && step.length == 0 { // it ends by itself, and takes no time on the script's clock
+		step.length = time.Millisecond
+	}
 	if check := step.fault.action.checkAmount; check != nil && len(w) > 0 {
 		if err := check(w.peek()); err == nil {
 			step.amount = w.next()

@@ -67,6 +67,12 @@ func TestADeletedPodOfZooKeeperIsNoCrash(t *testing.T) {
 	}
 }
 
+func TestARollingRestartOfPodsIsNoCrash(t *testing.T) {
+	l := newLab(t, examples+"etcd.yaml")
+	l.start("run etcd --pods statefulset/etcd --faults rolling-restart --yes").ends(passed)
+	l.expectFaults("rolling-restart", "rolling-restart", "rolling-restart")
+}
+
 func TestFaultsEndWithoutTheProgram(t *testing.T) {
 	l := newLab(t, examples+"etcd.yaml")
 	l.write("faults", "at 1s for 10m isolate-node etcd-0\nat 1s for 10m pause-node etcd-1\n")

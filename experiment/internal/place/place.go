@@ -13,7 +13,6 @@ package place
 
 import (
 	"context"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
@@ -47,11 +46,6 @@ type Needs struct {
 	Say func(text string)
 	// Print, if not nil, takes each line that a node prints, in a place that HandsOverLines.
 	Print func(node, line string)
-}
-
-// Terminates reports whether one of the faults shuts a node down with SIGTERM.
-func (n Needs) Terminates() bool {
-	return slices.ContainsFunc(n.Faults, func(f nemesis.Fault) bool { return f.Action() == nemesis.Terminate })
 }
 
 // NeedsOf returns the needs of a plan, without Dir and Say.

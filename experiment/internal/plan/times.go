@@ -14,6 +14,9 @@ import (
 // scheduleSlack is how late a schedule may become if no length of the run is given.
 const scheduleSlack = time.Minute
 
+// rollingRestartLimit is how much time a run leaves for a rolling restart. The run ends when that is done.
+const rollingRestartLimit = 10 * time.Minute
+
 // Fit lengthens Load until each requested fault has room once, if the system takes long to replace its
 // leader. A run with a schedule lasts as long as that needs.
 func Fit(s Settings, in Place) Settings { return fitAt(s, in, in.Describe()) }
@@ -31,8 +34,30 @@ func fitAt(s Settings, in Place, site Site) Settings {
 		return s
 	}
 	if s.IsElection() {
-		return fitElection(s, in, site)
+		return fitRollingRestart(fitElection(s, in, site), in, site)
 	}
+	return fitRollingRestart(fitFailovers(s, in, site), in, site)
+}
+
+// fitRollingRestart makes a run with a rolling restart last until each fault has been injected once. Nothing tells in
+// advance how long the nodes take to stop, to start and to catch up.
+func fitRollingRestart(s Settings, in Place, site Site) Settings {
+	p, err := makeAt(s, in, site)
+	if err != nil {
+		return s
+	}
+	faults, _ := p.AskedFaults() // the plan has checked them
+	if !slices.ContainsFunc(faults, nemesis.Fault.Rolls) {
+		return s
+	}
+	others := time.Duration(len(faults)-1) * (p.DeposeWithin + p.FaultEvery)
+	s.Load = max(s.Load, rollingRestartLimit+others)
+	s.UntilPlayed = true
+	return s
+}
+
+// fitFailovers gives each fault at a leader the time that the system needs to replace it.
+func fitFailovers(s Settings, in Place, site Site) Settings {
 	s.Fitted = true
 	usual := s.Usual(site.System)
 	if s.FaultFor == 0 && usual.Session > 0 {
@@ -79,6 +104,11 @@ func fitSchedule(s Settings, in Place, site Site) Settings {
 	endless.Load = 1 << 62
 	if p, err := makeAt(endless, in, site); err == nil && p.Script != nil && s.Load == site.System.Describe().Usual.Load {
 		s.Load = (p.Script.Length() + p.Script.Patience() + 2*p.Healthy + scheduleSlack).Round(time.Second)
+		for _, step := range p.Script {
+			if step.Fault().Rolls() {
+				s.Load += rollingRestartLimit
+			}
+		}
 		s.UntilPlayed = true
 	}
 	return s

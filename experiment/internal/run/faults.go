@@ -33,7 +33,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
 		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
-		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout,
+		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout, Rolled: shutdowns.noteRoll,
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true
@@ -94,7 +94,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	if broken != nil {
 		err = errors.Join(err, fmt.Errorf("injecting faults: %w", broken))
 	}
-	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(), seen.missed(r.Plan))
+	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.missed(r.Plan))
 	if errors.Is(context.Cause(ctx), errStopped) {
 		missed = folder.Notes(checker.CodeStoppedEarly, r.stopped(time.Since(start)))
 	}

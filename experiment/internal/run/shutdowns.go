@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -16,6 +17,7 @@ const codeShutdownTimeout checker.Code = "shutdown-timeout"
 type shutdownLog struct {
 	mu       sync.Mutex
 	timeouts []checker.Note
+	rolls    []nemesis.RollingRestartResult
 }
 
 // noteTimeout is nemesis.Nemesis.ShutdownTimedOut.
@@ -29,8 +31,43 @@ func (l *shutdownLog) noteTimeout(fault string, timeout *systems.ShutdownTimeout
 	}
 }
 
-func (l *shutdownLog) warnings() []checker.Note {
+// noteRoll is nemesis.Nemesis.Rolled.
+func (l *shutdownLog) noteRoll(result nemesis.RollingRestartResult) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.timeouts)
+	l.rolls = append(l.rolls, result)
+}
+
+// warnings leaves out the rolling restarts of a schedule, which reports its own unfinished lines.
+func (l *shutdownLog) warnings(hasSchedule bool) []checker.Note {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if hasSchedule {
+		return slices.Clone(l.timeouts)
+	}
+	return slices.Concat(l.timeouts, unfinishedRolls(l.rolls))
+}
+
+// unfinishedRolls returns the warnings about rolling restarts that did not reach the last node. A long run repeats its
+// faults until the time is up, so it is normal that the last of several is cut short.
+func unfinishedRolls(rolls []nemesis.RollingRestartResult) (warnings []checker.Note) {
+	anyComplete := slices.ContainsFunc(rolls, nemesis.RollingRestartResult.IsComplete)
+	anyRestarted := slices.ContainsFunc(rolls, func(r nemesis.RollingRestartResult) bool { return r.Restarted > 0 })
+	for _, roll := range rolls {
+		var code checker.Code
+		switch {
+		case roll.IsComplete():
+			continue
+		case !anyRestarted:
+			code = checker.CodeScheduleUnplayed // which keeps the run from passing
+		case roll.NotInSync != nil:
+			code = checker.CodeNotBack
+		case !anyComplete:
+			code = checker.CodeFaultMissed
+		default:
+			continue
+		}
+		warnings = append(warnings, checker.Note{Code: code, Text: "the rolling restart was cut short: " + roll.Err().Error()})
+	}
+	return warnings
 }

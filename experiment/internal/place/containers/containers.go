@@ -80,7 +80,7 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 		return nil, err
 	}
 	tmpfs, err := found.Tmpfs(ctx)
-	if err == nil && (Kills(needs.Faults) || needs.Terminates()) {
+	if err == nil && Kills(needs.Faults) {
 		err = found.Killable()
 	}
 	if err != nil {
@@ -104,11 +104,12 @@ func BreaksLinks(needs place.Needs) bool {
 	return needs.Hardware&systems.Dials != 0 || slices.ContainsFunc(needs.Faults, networked)
 }
 
-// Kills reports whether one of some faults kills a container. A power loss does not count, since a run
-// refuses it here.
+// Kills reports whether one of some faults ends a container, which needs the user's consent and empties
+// its tmpfs. A shutdown counts too. A power loss does not, since a run refuses it here.
 func Kills(faults []nemesis.Fault) bool {
 	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool {
-		return f.Traits().Any(histories.Kills) && !f.Traits().Any(histories.CutsPower|histories.Wipes)
+		isPlainKill := f.Traits().Any(histories.Kills) && !f.Traits().Any(histories.CutsPower|histories.Wipes)
+		return isPlainKill || f.Action() == nemesis.Terminate
 	})
 }
 

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -53,7 +55,8 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 		return nil, err
 	}
 	c := &place.Cluster{ClusterWithAbilities: systems.WithAbilities(running)}
-	if needs.Terminates() && c.Can.Terminate == nil {
+	terminates := func(f nemesis.Fault) bool { return f.Action() == nemesis.Terminate }
+	if slices.ContainsFunc(needs.Faults, terminates) && c.Can.Terminate == nil {
 		return nil, errors.Join(errors.New("the fault terminate needs a cluster that implements systems.Terminating, as places.Group does"), running.Close())
 	}
 	if address := c.Can.ClientAddr; address != nil {

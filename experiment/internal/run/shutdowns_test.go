@@ -1,0 +1,32 @@
+package run
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/nemesis"
+)
+
+func TestWhichUnfinishedRollingRestartsAreReported(t *testing.T) {
+	type rolls = []nemesis.RollingRestartResult
+	for name, c := range map[string]struct {
+		rolls rolls
+		want  []checker.Code
+	}{
+		"complete":            {rolls{{Restarted: 3, Nodes: 3}}, nil},
+		"the last of several": {rolls{{Restarted: 3, Nodes: 3}, {Nodes: 3}}, nil},
+		"some nodes":          {rolls{{Restarted: 1, Nodes: 3}}, []checker.Code{checker.CodeFaultMissed}},
+		"no node":             {rolls{{Nodes: 3}}, []checker.Code{checker.CodeScheduleUnplayed}},
+		"a node lags":         {rolls{{Restarted: 3, Nodes: 3}, {Nodes: 3, NotInSync: errors.New("n1 lags")}}, []checker.Code{checker.CodeNotBack}},
+	} {
+		var got []checker.Code
+		for _, warning := range unfinishedRolls(c.rolls) {
+			got = append(got, warning.Code)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,174 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// A rolling restart is one line of a schedule, but the history records a fault for each node. Checks and spare clients
+// take the targets of a fault to be out of service, and all nodes but one serve at any time.
+
+// RollingRestart is the name of the fault that terminates and restarts each node in turn.
+const RollingRestart = "rolling-restart"
+
+const (
+	// inSyncLimit is how long a restarted node may take to catch up, unless Nemesis.RestartWithin is longer.
+	inSyncLimit = time.Minute
+	inSyncPoll  = 200 * time.Millisecond
+	// firstWriteLimit is how long a rolling restart waits for a write after each node. Some workloads have none.
+	firstWriteLimit = 10 * time.Second
+	// leaderLookup is how long a rolling restart looks for the leader. Some systems cannot tell theirs.
+	leaderLookup = 3 * time.Second
+)
+
+// RollingRestartResult says how far a rolling restart has come.
+type RollingRestartResult struct {
+	// Restarted is how many of its Nodes were restarted and have rejoined.
+	Restarted, Nodes int
+	// NotInSync says which node did not catch up, if that has stopped it. Otherwise only the end of the run can have.
+	NotInSync error
+}
+
+// IsComplete reports whether every node was restarted.
+func (r RollingRestartResult) IsComplete() bool { return r.Restarted == r.Nodes }
+
+// Err says why the rolling restart is not complete, or returns nil.
+func (r RollingRestartResult) Err() error {
+	switch {
+	case r.IsComplete():
+		return nil
+	case r.NotInSync != nil:
+		return fmt.Errorf("it was stopped after %d of %d nodes, since %w", r.Restarted, r.Nodes, r.NotInSync)
+	}
+	return fmt.Errorf("the run ended after %d of %d nodes; use a longer --time", r.Restarted, r.Nodes)
+}
+
+func rollingRestart() Fault {
+	inTurn := terminateAction()
+	inTurn.alone = true
+	inTurn.rolls = true
+	return Fault{name: RollingRestart, action: inTurn, available: signalsNeeded, plan: planRollingRestart}
+}
+
+// Rolls reports whether the fault is RollingRestart, which lasts as long as the cluster needs.
+func (f Fault) Rolls() bool { return f.action.rolls }
+
+func planRollingRestart(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	ctx, cancel := context.WithTimeout(ctx, leaderLookup)
+	defer cancel()
+	leader, _ := a.leader(ctx) // without one, any node may come last
+	nodes := restartOrder(c, leader)
+	return Disruption{
+		Targets: nodes,
+		What:    hit{nodes: nodes, who: english.List(nodes)}.is("shut down with SIGTERM and restarted, one after another"),
+		Begin:   func(context.Context) error { return errors.New("only a Nemesis can carry out a rolling restart") },
+		End:     func(context.Context) error { return nil },
+		rolls:   true,
+	}, nil
+}
+
+// restartOrder returns the order in which operators restart nodes: controllers after the other nodes, and the leader
+// last, so that it changes only once.
+func restartOrder(c systems.Cluster, leader string) []string {
+	controllers := systems.NodesOf(c, systems.Controller)
+	rank := func(node string) int {
+		switch {
+		case node == leader:
+			return 2
+		case slices.Contains(controllers, node):
+			return 1
+		}
+		return 0
+	}
+	nodes := slices.Clone(c.Nodes())
+	slices.SortStableFunc(nodes, func(a, b string) int { return rank(a) - rank(b) })
+	return nodes
+}
+
+// roll carries out a whole rolling restart. It takes the place of beginning the fault, so a script's clock stands
+// meanwhile, and no other fault begins.
+func (p *player) roll(ctx context.Context, whole *injected) {
+	result := RollingRestartResult{Nodes: len(whole.Targets)}
+	result.NotInSync = p.awaitInSync(ctx, whole.Targets) // an earlier fault may have left one behind
+	for i, node := range whole.Targets {
+		if result.NotInSync != nil || ctx.Err() != nil {
+			break
+		}
+		turn := p.turnOf(whole, i)
+		p.inject(ctx, turn)
+		p.end(ctx, turn)()
+		if turn.failed || turn.failedToHeal {
+			whole.failed = true // the error of the turn explains it
+			return
+		}
+		if p.AwaitVictims != nil {
+			p.AwaitVictims(ctx, turn.record)
+		}
+		result.NotInSync = p.awaitInSync(ctx, []string{node})
+		p.awaitFirstWrite(ctx)
+		if result.NotInSync == nil && ctx.Err() == nil {
+			result.Restarted++
+		}
+	}
+	if !result.IsComplete() {
+		p.miss(whole.step, result.Err())
+	}
+	if p.Rolled != nil {
+		p.Rolled(result)
+	}
+}
+
+// endRoll records the step that repeats a rolling restart. Its turns have healed themselves.
+func (p *player) endRoll(whole *injected) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	whole.step.length = 0 // the cluster decides how long it takes
+	if p.Played != nil {
+		p.Played(whole.step)
+	}
+}
+
+// turnOf returns the fault that restarts the i-th node of a rolling restart.
+func (p *player) turnOf(whole *injected, i int) *injected {
+	node := whole.Targets[i]
+	d := terminate(p.Cluster, hit{nodes: []string{node}, who: node})
+	d.What = fmt.Sprintf("%s is shut down with SIGTERM, as node %d of %d in a rolling restart", node, i+1, len(whole.Targets))
+	return &injected{Disruption: d, step: whole.step, record: d.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
+}
+
+// awaitInSync returns an error if one of the nodes does not catch up in time. The end of the run is no error.
+func (p *player) awaitInSync(ctx context.Context, nodes []string) error {
+	inSync := systems.AbilitiesOf(p.Cluster).InSync
+	if inSync == nil {
+		return nil
+	}
+	limit := max(inSyncLimit, p.RestartWithin)
+	deadline := time.Now().Add(limit)
+	for _, node := range nodes {
+		for lacks := inSync(ctx, node); lacks != nil; lacks = inSync(ctx, node) {
+			if !sleepUntil(ctx, time.Now().Add(inSyncPoll)) {
+				return nil
+			}
+			if time.Now().After(deadline) {
+				return fmt.Errorf("%s did not catch up within %v: %w", node, limit, lacks)
+			}
+		}
+	}
+	return nil
+}
+
+// awaitFirstWrite waits until the cluster has acknowledged a write again.
+func (p *player) awaitFirstWrite(ctx context.Context) {
+	if p.Writes == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstWriteLimit)
+	defer cancel()
+	p.Writes.AwaitWrite(ctx, 1)
+}

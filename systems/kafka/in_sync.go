@@ -1,0 +1,108 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// A restarted node answers requests well before it has caught up. An operator restarts the next one only when no
+// partition is under-replicated any more, since the cluster could otherwise lose its last in-sync replica.
+
+var (
+	_ systems.Resyncing = (*Cluster)(nil)
+	_ systems.Resyncing = (*adopted)(nil)
+	_ systems.Resyncing = (*adoptedQuorum)(nil)
+)
+
+// InSync implements systems.Resyncing.
+func (c *Cluster) InSync(ctx context.Context, node string) error {
+	id := protocol.ID(node)
+	brokers := c.options.BrokerIDs()
+	isBroker := slices.Contains(brokers, id)
+	asked := id
+	if !isBroker {
+		asked = brokers[0]
+	}
+	b := &broker{newRequests(c.addresses(), nil, "admin"), asked, askTimeout}
+	defer b.Close()
+	if isBroker {
+		return b.checkOwnReplicas(ctx)
+	}
+	return b.checkVoter(ctx, int32(c.at[id].number))
+}
+
+// InSync implements systems.Resyncing. A container may have both a broker and a controller.
+func (a *adopted) InSync(ctx context.Context, node string) error {
+	for number, container := range a.containers {
+		if container == node {
+			return a.nodeInSync(ctx, number)
+		}
+	}
+	return nil
+}
+
+func (a *adopted) nodeInSync(ctx context.Context, number int32) error {
+	brokers := slices.Sorted(maps.Keys(a.at))
+	own := slices.IndexFunc(brokers, func(id protocol.ID) bool { return id.Number() == number })
+	b := a.broker(brokers[max(own, 0)]) // any broker can be asked about a controller
+	defer b.Close()
+	if own >= 0 {
+		if err := b.checkOwnReplicas(ctx); err != nil {
+			return err
+		}
+	}
+	if a.options.Mode != KRaft {
+		return nil
+	}
+	return b.checkVoter(ctx, number)
+}
+
+// checkOwnReplicas returns an error unless the broker is registered, and in the ISR of each partition that it has a
+// replica of. It goes by the broker's own metadata, which cannot be older than its restart.
+func (b *broker) checkOwnReplicas(ctx context.Context) error {
+	allTopics := kmsg.NewPtrMetadataRequest()
+	allTopics.Version = metadataVersion
+	metadata, err := allTopics.RequestWith(ctx, b)
+	if err != nil {
+		return err
+	}
+	return checkReplicasOf(b.to.Number(), metadata)
+}
+
+func checkReplicasOf(broker int32, metadata *kmsg.MetadataResponse) error {
+	if !slices.ContainsFunc(metadata.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == broker }) {
+		return fmt.Errorf("broker %d is not among the live brokers", broker)
+	}
+	for _, t := range metadata.Topics {
+		for _, p := range t.Partitions {
+			if t.Topic != nil && slices.Contains(p.Replicas, broker) && !slices.Contains(p.ISR, broker) {
+				return fmt.Errorf("broker %d is not in the ISR of %s-%d", broker, *t.Topic, p.Partition)
+			}
+		}
+	}
+	return nil
+}
+
+// checkVoter returns an error if a node is a voter of KRaft's quorum, and lacks committed records of the metadata log.
+func (b *broker) checkVoter(ctx context.Context, node int32) error {
+	quorum, err := b.quorum(ctx)
+	if refused(err) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("%s does not reach the controller: %w", b.to, err)
+	}
+	for _, voter := range quorum.CurrentVoters {
+		if voter.ReplicaID == node && (quorum.HighWatermark < 0 || voter.LogEndOffset < quorum.HighWatermark) {
+			return fmt.Errorf("controller %d has the metadata log up to offset %d of %d", node, voter.LogEndOffset, quorum.HighWatermark)
+		}
+	}
+	return nil
+}
