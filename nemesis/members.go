@@ -14,8 +14,6 @@ import (
 const (
 	// changeTime limits a change of the members. It is finished even if the run is cancelled.
 	changeTime = time.Minute
-	// mixedTime is how long a rolling upgrade rests between two nodes.
-	mixedTime = time.Second
 )
 
 func memberActions() []action {
@@ -90,13 +88,13 @@ func upgrade(c systems.Cluster, h hit) Disruption {
 func rollingUpgrade() Fault {
 	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 		last, err := a.leader(ctx)
-		nodes := append(others(c, last), last)
+		nodes := restartOrder(c, last)
 		done := 0
 		return Disruption{
 			Targets: nodes,
 			What:    hit{nodes: nodes, who: english.List(nodes)}.is("restarted in turn, in the other version"),
 			Begin: func(ctx context.Context) error {
-				for ; done < len(nodes) && (done == 0 || sleepUntil(ctx, time.Now().Add(mixedTime))); done++ {
+				for ; done < len(nodes) && (done == 0 || sleepUntil(ctx, time.Now().Add(restBetweenNodes))); done++ {
 					if err := upgradeAtOnce(ctx, c, nodes[done]); err != nil {
 						return err
 					}
