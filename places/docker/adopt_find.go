@@ -60,6 +60,11 @@ func (a *Adopted) candidates() []string {
 	return slices.Sorted(maps.Keys(a.all))
 }
 
+// likelyNodes lists the candidates whose Compose service looks like a node.
+func (a *Adopted) likelyNodes() []string {
+	return slices.DeleteFunc(slices.Clone(a.candidates()), func(name string) bool { return !a.all[name].likely })
+}
+
 // startHelpers starts a helper beside each container. A run that neither shapes links nor reads files
 // can do without, if this program cannot run in containers and their ports are published.
 func (a *Adopted) startHelpers(ctx context.Context) (err error) {
@@ -99,7 +104,7 @@ func (a *Adopted) unlessEnded(ctx context.Context, c *adoptee, err error) error 
 func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	a.cluster, err = a.fleet.Find(ctx, fleet.Search{
 		Adoption: a.choice.adoption(), Candidates: a.candidates(), Named: a.choice.Compose == "" || a.choice.Services != nil,
-		Follow: a.follow, Say: a.say,
+		Likely: a.likelyNodes(), Follow: a.follow, Say: a.say,
 	})
 	if err != nil {
 		return logins.Explain(err, a.settings())
@@ -116,7 +121,7 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 
 // settings returns those of the containers that look like nodes, or else of all that may be.
 func (a *Adopted) settings() []logins.Settings {
-	names := slices.DeleteFunc(slices.Clone(a.candidates()), func(name string) bool { return !a.all[name].likely })
+	names := a.likelyNodes()
 	if len(names) == 0 {
 		names = a.candidates()
 	}

@@ -20,6 +20,8 @@ type Search struct {
 	// Candidates are the hosts that may be nodes, and Named is true if the user has named them.
 	Candidates []string
 	Named      bool
+	// Likely are the candidates whose configuration looks like that of a node.
+	Likely []string
 	// Follow is called for a host that does not serve yet, and calls Set if that has restarted. It returns
 	// ErrFinished or another error if the host has ended for good.
 	Follow func(ctx context.Context, name string) error
@@ -102,6 +104,9 @@ func (f *Fleet) Find(ctx context.Context, how Search) (Cluster, error) {
 		}
 		awaited := s.awaited()
 		if s.complete(awaited) || (!s.starting(awaited) && !s.owesPatience(awaited) && !hasNewMembers) {
+			if err := s.errIfStillBooting(); err != nil {
+				return Cluster{}, err
+			}
 			return s.conclude(ctx)
 		}
 		sleep.For(ctx, lookEvery)
@@ -277,8 +282,8 @@ func (s *search) complete(awaited []string) bool {
 }
 
 // starting reports whether there was a recent sign that the cluster is still starting: a young host that
-// is awaited has changed its ports, or keeps a processor busy. A young node that has no port open, or that
-// may wait for DNS, needs no such sign.
+// is awaited has changed its ports, or keeps a processor busy. A young host that has yet to open its ports, or
+// that may wait for DNS, needs no such sign.
 func (s *search) starting(awaited []string) bool {
 	var (
 		work               time.Duration
@@ -303,7 +308,7 @@ func (s *search) starting(awaited []string) bool {
 		if s.hosts[name].stirs {
 			s.stirred = time.Now()
 		}
-		if len(h.view.Listening) == 0 && s.required(name) {
+		if s.hasYetToOpenPorts(name) {
 			silent = append(silent, name)
 		}
 		if time.Since(h.Started) < s.DNSTime && s.required(name) {
@@ -320,7 +325,7 @@ func (s *search) starting(awaited []string) bool {
 		return true
 	}
 	if len(silent) > 0 && !s.said { // its start script may wait for something
-		s.Say("%s: no port is open yet; waiting for at most %v", strings.Join(silent, ", "), bootTime)
+		s.Say("%s: no port for clients is open yet; waiting for at most %v", strings.Join(silent, ", "), bootTime)
 		s.said = true
 	}
 	if len(unresolved) > 0 && !s.said {
@@ -328,4 +333,35 @@ func (s *search) starting(awaited []string) bool {
 		s.said = true
 	}
 	return len(silent)+len(unresolved) > 0
+}
+
+// hasYetToOpenPorts reports whether a host that may be a node has not got as far as opening its ports. It may use next
+// to no processor time meanwhile, since its start script sleeps, or since the machine is busy.
+func (s *search) hasYetToOpenPorts(name string) bool {
+	if !slices.Contains(s.Candidates, name) {
+		return false
+	}
+	h := s.fleet.get(name)
+	isExpected := s.Named || slices.Contains(s.Likely, name) || s.required(name)
+	noneServes := len(s.serving()) == 0
+	if len(h.view.Listening) == 0 {
+		return isExpected || noneServes // then nothing tells yet which hosts are the nodes
+	}
+	// A JVM opens the port of JMX long before that of clients.
+	isClosed := func(port int) bool { return !h.listensAt(port) }
+	return isExpected && noneServes && slices.ContainsFunc(h.Declared, isClosed)
+}
+
+// errIfStillBooting returns an error if no host serves, and some that look like nodes run without any open port. That
+// says nothing about whether they belong to the system.
+func (s *search) errIfStillBooting() error {
+	booting := slices.DeleteFunc(slices.Clone(s.Likely), func(name string) bool {
+		h := s.fleet.get(name)
+		return s.hosts[name].ended != nil || h.helper == nil || len(h.view.Listening) > 0
+	})
+	if len(booting) == 0 || len(s.serving()) > 0 {
+		return nil
+	}
+	return fmt.Errorf("%s opened no port within %v of starting; look at the logs, and if the start is only slow, start the containers first and run stalemate once they serve",
+		strings.Join(booting, ", "), bootTime)
 }

@@ -222,6 +222,52 @@ func TestAnIdleNodeIsAwaitedWhileItsNameMayBeMissing(t *testing.T) {
 	}
 }
 
+func TestAnIdleHostIsAwaitedUntilItOpensItsPorts(t *testing.T) {
+	const jmxPort = 9999
+	onlyJMX := map[int]string{jmxPort: "jmx"}
+	for _, test := range []struct {
+		rule                  string
+		ports                 map[int]string
+		declared              []int
+		isLikely, otherServes bool
+		want                  bool
+	}{
+		{rule: "a node whose start script sleeps", isLikely: true, want: true},
+		{rule: "the same in an unknown image", want: true},
+		{rule: "a node that starts after the others", isLikely: true, otherServes: true, want: true},
+		{rule: "an idle job beside the nodes", otherServes: true},
+		{rule: "a node that has opened only the port of JMX", ports: onlyJMX, declared: []int{jmxPort, 7}, isLikely: true, want: true},
+		{rule: "another system that has opened its ports", ports: onlyJMX, declared: []int{jmxPort}, isLikely: true},
+	} {
+		p := newProject(t)
+		p.start(Host{Name: "a", Started: time.Now(), Declared: test.declared}, test.ports)
+		p.start(Host{Name: "b"}, node("b", "b").ports)
+		how := Search{Adoption: adoption(false), Candidates: []string{"a", "b"}, Say: t.Logf}
+		if test.isLikely {
+			how.Likely = []string{"a"}
+		}
+		if test.otherServes {
+			p.setPort("b", usualPort)
+		}
+		long := time.Now().Add(-quietTime)
+		s := &search{Search: how, fleet: p.Fleet, hosts: map[string]*candidate{"a": {}, "b": {}}, began: long, stirred: long, looked: long}
+		if _, err := p.look(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.starting([]string{"a"}); got != test.want {
+			t.Errorf("%s: starting is %v", test.rule, got)
+		}
+	}
+}
+
+func TestANodeThatNeverOpensAPortIsNotTakenForAnotherSystem(t *testing.T) {
+	p := newProject(t)
+	p.start(Host{Name: "a"}, nil)
+	if got := summary(p.find(Search{Adoption: adoption(false), Likely: []string{"a"}})); !strings.HasPrefix(got, "refused: a opened no port") {
+		t.Error(got)
+	}
+}
+
 func TestAnEndIsFatalOnlyForANode(t *testing.T) {
 	crash := errors.New("crashed")
 	for ended, want := range map[string]error{"job": nil, "b": crash} {
