@@ -75,6 +75,7 @@ const (
 	CodeTryLoad         Code = "try-load"
 	CodeUnsent          Code = "unsent"
 	CodeLeaderUnchanged Code = "leader-unchanged"
+	CodeSingleBroker    Code = "single-broker"
 	CodeNoRecoverySeen  Code = "no-recovery-seen"
 	CodeSettledLate     Code = "settled-late"
 	CodeNotBack         Code = "not-back"

@@ -34,6 +34,8 @@ type Watch struct {
 	Enough func() bool
 	// Started receives what now runs, for callers that may have to end it at once.
 	Started func(io.Closer)
+	// Awaiting receives what a schedule has begun to wait for, such as "a new leader (at most 20s)", and "" when it goes on.
+	Awaiting func(what string)
 }
 
 // Result is the result of an experiment.

@@ -98,30 +98,41 @@ func (p *player) awaitState(ctx context.Context, step Step) {
 	}
 	p.mu.Unlock()
 	limit := cmp.Or(step.length, awaitLimit)
-	if step.awaits == Recovered {
-		if !p.awaitRecovery(ctx, limit) {
-			p.miss(step, ErrNotRecovered)
-			p.stop()
-		}
-		return
+	done := func(bool) {}
+	if p.Await != nil {
+		done = p.Await(step.awaits, limit)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	expired := p.waitFor(ctx, step.awaits, limit)
+	done(expired)
+	if expired && step.awaits == Recovered {
+		p.miss(step, ErrNotRecovered)
+		p.stop()
+	}
+}
+
+// waitFor returns when a state is reached, the run is over or the limit has passed. It reports whether the limit has.
+func (p *player) waitFor(run context.Context, state State, limit time.Duration) (expired bool) {
+	if state == Recovered {
+		return !p.awaitRecovery(run, limit)
+	}
+	ctx, cancel := context.WithTimeout(run, limit)
 	defer cancel()
 	switch {
-	case step.awaits == Elected:
+	case state == Elected:
 		_, _ = p.Elections.await(ctx, p.Cluster.Nodes(), 1)
 	case p.Writes == nil:
-	case step.awaits == FailedOver:
+	case state == FailedOver:
 		for old := p.deposing(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPoll)); {
 		}
 	default:
 		p.Writes.AwaitWrite(ctx, 1)
-		if step.awaits == Writing {
+		if state == Writing {
 			ctx, cancel := context.WithTimeout(ctx, writeWait)
 			defer cancel()
 			p.Writes.AwaitWrite(ctx, writingPart)
 		}
 	}
+	return ctx.Err() != nil && run.Err() == nil
 }
 
 // deposing returns the leader whose failover a script awaits. That is the cluster's, unless the latest

@@ -71,6 +71,26 @@ at 2s for 1s kill-node on * election * #1 within 3s
 	}
 }
 
+func TestAScriptTellsWhatItAwaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster, start := newFake(3), time.Now()
+		script, err := parse(cluster, "at 0s for 10s await write\nat 1s for 5s await failover\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		n := Nemesis{
+			Cluster: cluster, Script: script, Elections: &Elections{}, Writes: slowWrites{start.Add(time.Second), start.Add(time.Hour)},
+			Await: func(state State, limit time.Duration) func(bool) {
+				return func(expired bool) { got = append(got, fmt.Sprint(state, " ", limit, " ", expired)) }
+			},
+		}
+		if err := n.Run(t.Context()); err != nil || fmt.Sprint(got) != "[write 10s false failover 5s true]" {
+			t.Errorf("got %v, %v", got, err)
+		}
+	})
+}
+
 func TestBadLinesThatAwait(t *testing.T) {
 	for line, want := range map[string]string{
 		"at 1s await":          `s:1: expected only write, pending-write, election, failover or recovery after "await"`,

@@ -45,6 +45,9 @@ type Nemesis struct {
 	Log       func(node string) string
 	// Writes, if not nil, lets a script await writes and failovers.
 	Writes Writes
+	// Await, if not nil, is called when a script begins to await a state. done is called when it goes on, and is
+	// told whether that is because the time limit has passed.
+	Await func(state State, limit time.Duration) (done func(expired bool))
 	// Overdue, if not nil, is asked whether to await Recovered for another time limit.
 	Overdue func() (again bool)
 	// Enough, if not nil, is asked whenever the script has reached Recovered and no fault is in force. If

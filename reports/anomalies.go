@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // anomalies lists what went wrong, each with the operations that prove it: the incident, then how log
@@ -159,6 +160,7 @@ func chosen(v *checker.Verdict, answer checker.Answer, all bool) []checker.Anoma
 }
 
 func (p *printer) anomaly(path PathVerdict, a *checker.Anomaly) {
+	a = naming.Anomaly(p.named, a)
 	p.anomalyTitle(path, a)
 	p.wrap("  ", 2, whatHappened(a))
 	p.causeAndProof(a)
@@ -235,7 +237,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
 		ops = ops[n:]
 	}
-	t := witnessTable(ops, o.named)
+	t := witnessTable(ops)
 	t.dropEmptyColumns()
 	t.Indent = indent
 	text := cycleSteps(a, o, indent) + t.String()
@@ -252,12 +254,9 @@ const maxProof = 20
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
 // returned.
-func witnessTable(ops []checker.Witness, named *checker.Verdict) *Table {
+func witnessTable(ops []checker.Witness) *Table {
 	t := NewTable("event", "called s", "returned s", "client", "node", "operation", "version")
 	for _, op := range ops {
-		if named != nil {
-			op.Key = cmp.Or(named.KeyNames[op.Key], op.Key)
-		}
 		version := ""
 		if op.Version != nil {
 			version = strconv.FormatInt(*op.Version, 10)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // briefProof writes the proof of the headline, without what the story has said.
@@ -24,6 +25,7 @@ func (p *printer) briefProof(j *Judged) {
 	if isTold && len(j.Verdict.Advice) == 0 && (incident.Why != "" || incident.Proof.Cause != "") { // the opening says why
 		a.Cause = ""
 	}
+	a = *naming.Anomaly(j.Verdict, &a)
 	if !isTold || !speaksForItself(&a) {
 		p.anomaly(path, &a)
 		return

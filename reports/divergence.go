@@ -49,7 +49,7 @@ func (j *Judged) lead() []string {
 	for i := range parts {
 		parts[i] = inert.Line(parts[i])
 	}
-	p := newPrinter(TextOptions{Width: 100})
+	p := newPrinter(TextOptions{Width: 100, named: j.Verdict})
 	for _, t := range j.withIncidentFirst(j.divergences(), "") {
 		p.anomaly(t.path, t.anomaly)
 	}

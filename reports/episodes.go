@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
@@ -43,7 +44,7 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 		return "", t
 	}
 	for _, e := range all[:min(limit, len(all))] {
-		t.Row(nodeCell(&e)+prefixed(" of ", e.Key), e.Path, kindCell(&e), Seconds(e.FromMS), Seconds(e.ToMS),
+		t.Row(nodeCell(&e)+prefixed(" of ", naming.Key(v, e.Key)), e.Path, kindCell(&e), Seconds(e.FromMS), Seconds(e.ToMS),
 			strconv.Itoa(e.StaleReads), Oldest(&e), faultNames(&e))
 	}
 	caption = "episodes of stale reads"

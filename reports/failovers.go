@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // FailoverCaption is the sentence above a FailoverTable.
@@ -29,7 +30,7 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 			t.Row(fmt.Sprintf("and %d more", len(v.Failovers)-i))
 			break
 		}
-		t.Row(f.Old+prefixed(" of ", f.Key), f.New, pathCell(f), secondsToHundredths(f.FirstWriteMS), secondsToHundredths(f.LastAnswerMS), overlapCell(f),
+		t.Row(f.Old+prefixed(" of ", naming.Key(v, f.Key)), f.New, pathCell(f), secondsToHundredths(f.FirstWriteMS), secondsToHundredths(f.LastAnswerMS), overlapCell(f),
 			readsCell(f, f.Reads), strconv.Itoa(f.Answered+f.Writes), readsCell(f, f.StaleReads))
 	}
 	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return pathCell(f) != "" }) {

@@ -97,7 +97,7 @@ func proofsOf(f *policy.Finding) (all []told) {
 // see nothing else: what was required, why it was not met, the proof, and what to do
 // next.
 func findingText(j *Judged, f *policy.Finding) string {
-	p := newPrinter(TextOptions{Width: 100})
+	p := newPrinter(TextOptions{Width: 100, named: j.Verdict})
 	if text := j.episodeOf(f); text != "" {
 		p.wrap("", 0, text)
 		p.WriteByte('\n')

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // MaxMarkdown is the maximum size of a job summary: GitHub drops a step's whole
@@ -302,6 +303,7 @@ func (m *markdown) anomalies(j *Judged) {
 		if t.anomaly.Kind.Divergent() && j.answer() == checker.Violated && j.decidedBy(checker.AboutDivergence) {
 			t.answer = checker.Violated // although the promise of its path allows it
 		}
+		t.anomaly = naming.Anomaly(j.Verdict, t.anomaly)
 		m.anomaly(t)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // TextOptions controls how a verdict looks on a terminal.
 type TextOptions struct {
-	named *checker.Verdict // whose KeyNames the tables of proofs use, if it is set
+	named *checker.Verdict // whose names for keys the anomalies use, if it is set
 
 	// Color turns colours on; leave it off if the output is not a terminal or NO_COLOR is
 	// set.

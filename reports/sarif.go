@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // SARIF writes SARIF 2.1.0 (OASIS), which code scanning reads: each anomaly is a
@@ -268,12 +269,13 @@ func (s *sarifMaker) notify(level, text string) {
 }
 
 func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
-	text := a.Text + "."
+	shown := naming.Anomaly(j.Verdict, a)
+	text := shown.Text + "."
 	if path != "" {
 		text = path + ": " + text
 	}
 	if a.Cause != "" {
-		text += " Cause: " + a.Cause + "."
+		text += " Cause: " + shown.Cause + "."
 	}
 	r := sarifResult{Level: "note", Message: sarifText{inert.SARIF(text)}}
 	if j.Ruling.Breaks(path, a.Kind) {
@@ -296,7 +298,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 	if at := j.location(last); at != nil {
 		at.Logical = logical
 		r.Locations = []sarifLocation{*at}
-		r.Related = j.witnessLocations(a)
+		r.Related = j.witnessLocations(shown)
 	}
 	s.result(string(a.Kind), r, j.System, path, string(a.Kind), a.Key, a.Node)
 }

@@ -97,6 +97,9 @@ func untestedClause(v *checker.Verdict) string {
 		return ""
 	}
 	why := v.WhyUntested()
+	if why != "" && v.Warns(checker.CodeSingleBroker) {
+		return "stale-leader reads were not tested: a single broker cannot have a stale leader"
+	}
 	if why != "" && keptItsController(v) {
 		why = "the controller never changed"
 		if v.Tested.LedKeys > 0 {

@@ -18,9 +18,7 @@ import (
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of
 // each read path, then the anomalies with the operations that prove them, then everything else.
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
-	if o.Brief {
-		o.named = j.Verdict
-	}
+	o.named = j.Verdict
 	p := newPrinter(o)
 	p.opening(j)
 	switch {

@@ -77,6 +77,8 @@ type Info struct {
 	Harmless Harmless `json:"harmless,omitzero"`
 	// Topic is the one that the run created in somebody's Kafka.
 	Topic string `json:"topic,omitempty"`
+	// Brokers has the container or pod of each broker, by what the values of the history call it: kafka-1 for b1.
+	Brokers map[string]string `json:"brokers,omitempty"`
 	// SessionTimeout is the silence after which the cluster gives up a node, if that is known.
 	SessionTimeout time.Duration `json:"session_timeout_ns,omitempty"`
 	// Trouble is set at the end of a run that has played one with a moment. Earlier releases did not write it.

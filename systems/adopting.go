@@ -31,6 +31,9 @@ type Adoption struct {
 	Roster func(context.Context, Site) ([]RosterEntry, error)
 	// FixedRoster is true if that list also has the members that have not started yet.
 	FixedRoster bool
+	// Narrow, if not nil, corrects a guessed shape by the environment variables of the servers, before these are started.
+	// A run is refused if it is impossible with the result, so what the variables leave open has to stay as it is.
+	Narrow func(guessed Shape, environments []map[string]string) Shape
 	// Workload and Faults, if set, are the defaults in containers, where faults are possible.
 	Workload, Faults string
 	// Instances is zero unless the nodes belong to an application.

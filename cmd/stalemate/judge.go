@@ -30,7 +30,7 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 		v, _ = experiment.Judge(c.Context(), run, options) // without a verdict, failed says enough
 	}
 	if v == nil {
-		return &exitError{failureCode(failed), failed}
+		return &exitError{failureCode(failed), withCommandsThatWork(c, x, failed)}
 	}
 	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
 	r.IsOwn = true

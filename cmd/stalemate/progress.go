@@ -25,6 +25,7 @@ type progress struct {
 
 	mu      sync.Mutex
 	current string // the fault in force
+	awaited string // what the schedule is waiting for
 	open    int    // number of lines to overwrite; the last has no line end yet
 
 	// When the last line about the load was written, and how many operations had
@@ -76,6 +77,14 @@ func (p *progress) fault(what string) {
 	fmt.Fprintln(p.w, what)
 }
 
+// awaiting records what the schedule is waiting for, "" for nothing. Only the lines about the load show it, since
+// most waits are over within milliseconds.
+func (p *progress) awaiting(what string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.awaited = what
+}
+
 // load writes the progress of the load; it is called once a second.
 func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	p.mu.Lock()
@@ -109,6 +118,13 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	}
 	if p.current != "" {
 		fmt.Fprintf(&b, "  [%s]", p.current)
+	}
+	switch {
+	case p.awaited == "":
+	case p.terminal: // which would cut off the end of a long line
+		fmt.Fprintf(&b, "\n      waiting for %s", p.awaited)
+	default:
+		fmt.Fprintf(&b, "  waiting for %s", p.awaited)
 	}
 	p.put(b.String())
 }

@@ -258,6 +258,6 @@ func conduct(ctx context.Context, report *progress, x experiment.Experiment) (ex
 	defer guard.release()
 	return experiment.Run(ctx, x, experiment.Watch{
 		Say:   func(text string) { report.say("%s", text) },
-		Fault: report.fault, Load: report.load, Started: guard.holds,
+		Fault: report.fault, Awaiting: report.awaiting, Load: report.load, Started: guard.holds,
 	})
 }

@@ -30,6 +30,9 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	if reports.Untested(v) == "" || v.Warns(checker.CodeStoppedEarly) {
 		return ""
 	}
+	if v.Warns(checker.CodeSingleBroker) { // no fault and no longer run would help
+		return "stalemate run " + similarOwnClusters(x, systems.Shape{Nodes: 1})[0]
+	}
 	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" {
 		return ""
 	}

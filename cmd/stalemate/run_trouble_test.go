@@ -96,19 +96,20 @@ func TestToysTakeTheFlagsOfOtherSystems(t *testing.T) {
 func TestATroubleInTheWrongPlaceGetsTheRightCommand(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"run push --on local --faults write-then-crash":                "use: stalemate run push --on local --trouble write-then-crash",
-		"run kraft --on local --schedule lost-push":                    "use: stalemate run kraft --on local --trouble lost-push",
-		"run kafka-zk --trouble isolate-leader":                        "use: stalemate run kafka-zk --faults isolate-leader",
-		"run push --trouble resend-on-failover":                        "use: stalemate run push --guards-off resend-on-failover",
-		"run push --trouble ghost-topic":                               "use: stalemate lab scenario ghost-topic",
-		"compare --on local --faults lost-push":                        "use: stalemate compare --on local --trouble lost-push",
-		"lab scenario cut-off-leader":                                  "use: stalemate run push --trouble cut-off-leader",
-		"run zookeeper --trouble lost-push":                            "stalemate run push --trouble",
-		"run kafka-zk --trouble storm":                                 "only in the simulator",
-		"run kafka-zk --trouble lostpush":                              "did you mean lost-push?",
-		"run kafka-zk --trouble lost-push --workload log":              "needs clients that move the leaders",
-		"run kraft --on local --trouble lost-push --read quorum":       "needs the path broker",
-		"run kraft --on local --trouble failover-skew --controllers 1": "the cluster has 1",
+		"run push --on local --faults write-then-crash":                 "use: stalemate run push --on local --trouble write-then-crash",
+		"run kraft --on local --schedule lost-push":                     "use: stalemate run kraft --on local --trouble lost-push",
+		"run kafka-zk --trouble isolate-leader":                         "use: stalemate run kafka-zk --faults isolate-leader",
+		"run push --trouble resend-on-failover":                         "use: stalemate run push --guards-off resend-on-failover",
+		"run push --trouble ghost-topic":                                "use: stalemate lab scenario ghost-topic",
+		"compare --on local --faults lost-push":                         "use: stalemate compare --on local --trouble lost-push",
+		"lab scenario cut-off-leader":                                   "use: stalemate run push --trouble cut-off-leader",
+		"run zookeeper --trouble lost-push":                             "stalemate run push --trouble",
+		"run kafka-zk --trouble storm":                                  "only in the simulator",
+		"run kafka-zk --trouble lostpush":                               "did you mean lost-push?",
+		"run kafka-zk --trouble lost-push --workload log":               "needs clients that move the leaders",
+		"run kraft --on local --trouble lost-push --read quorum":        "needs the path broker",
+		"run kraft --on local --trouble failover-skew --controllers 1":  "the cluster has 1",
+		"run kraft --on local --trouble cut-off-leader --controllers 1": "stalemate run kraft --controllers 1 --on local --trouble lost-push",
 	} {
 		_, said, code := outcome(t, program(t, strings.Fields(line)...))
 		if code != exitUsage || !strings.Contains(strings.Join(strings.Fields(said), " "), want) {

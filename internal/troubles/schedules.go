@@ -115,10 +115,24 @@ func (t Trouble) possible(shape systems.Shape) error {
 	switch roles := shape.Roles; {
 	case shape.Updates.By == "":
 		return errors.New("it needs a controller and brokers, which only Kafka and its models have")
+	case shape.Nodes == 1:
+		return errors.New("the cluster is a single broker, which has no other broker to disagree with and cannot have a stale leader")
 	case t.needsFailover && roles.Controllers < leastControllers:
 		return fmt.Errorf("the controller can be replaced only if at least %d nodes can be the controller, and the cluster has %d", leastControllers, roles.Controllers)
 	case isKRaft && t.needsSeparateRoles != "" && roles.Controllers+roles.Brokers > shape.Nodes:
-		return fmt.Errorf("the controllers are brokers too, so %s; give each node one role in process.roles", t.needsSeparateRoles)
+		return fmt.Errorf("the controllers are brokers too, so %s; the trouble needs one role for each node in process.roles", t.needsSeparateRoles)
 	}
 	return nil
 }
+
+// ImpossibleError says why a cluster cannot have a trouble, and which others it can have.
+type ImpossibleError struct {
+	Reason error
+	// Shape is that of the cluster.
+	Shape systems.Shape
+	// Possible has the names of those others.
+	Possible []string
+}
+
+func (e *ImpossibleError) Error() string { return e.Reason.Error() }
+func (e *ImpossibleError) Unwrap() error { return e.Reason }

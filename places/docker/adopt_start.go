@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
@@ -143,6 +144,30 @@ func (a *Adopted) startServices(ctx context.Context, p *project) error {
 		waited = p.needs.All
 	}
 	return a.awaitHealth(ctx, p, slices.DeleteFunc(plan.start, func(service string) bool { return !slices.Contains(waited, service) }))
+}
+
+// Temporary reports whether all data of the cluster goes away with Close: the run has created the containers of its
+// members, and every volume to which they can write.
+func (a *Adopted) Temporary() bool {
+	start := a.undo.Start
+	if start == nil {
+		return false
+	}
+	for _, name := range a.cluster.Members() {
+		c := a.all[name]
+		if !slices.Contains(start.Made, c.id) || slices.ContainsFunc(a.state(c).Mounts, a.outlivesRun) {
+			return false
+		}
+	}
+	return true
+}
+
+// outlivesRun reports whether what a container of the run writes to a mount is still there after Close.
+func (a *Adopted) outlivesRun(m container.MountPoint) bool {
+	if m.Type == mount.TypeVolume {
+		return m.RW && slices.Contains(a.undo.lastingVolumes, m.Name)
+	}
+	return m.RW && m.Type != mount.TypeTmpfs
 }
 
 // sayPlan says which services are started, and which are not.

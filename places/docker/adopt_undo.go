@@ -36,6 +36,9 @@ type undoFile struct {
 	// Start has the details. Earlier releases did not write it.
 	Start *startRecord `json:"start,omitempty"`
 
+	// lastingVolumes are those whose data stays: they existed before the run, or are kept outside the engine.
+	lastingVolumes []string
+
 	mu   sync.Mutex
 	file *journal.File[undoFile]
 }

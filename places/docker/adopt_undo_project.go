@@ -54,6 +54,7 @@ func (u *undoFile) noteStart(ctx context.Context, e *Engine, p *project, plan st
 	had := map[string]bool{}
 	for _, v := range volumes.Items {
 		had[v.Name] = true
+		u.lastingVolumes = append(u.lastingVolumes, v.Name)
 		if v.Labels[compose.ProjectLabel] == p.Name {
 			u.Volumes = append(u.Volumes, v.Name)
 		}
@@ -61,6 +62,9 @@ func (u *undoFile) noteStart(ctx context.Context, e *Engine, p *project, plan st
 	for v := range maps.Values(p.config.Volumes) {
 		if !had[v.Name] {
 			r.Volumes = append(r.Volumes, v.Name)
+		}
+		if len(v.Options) > 0 { // such as a folder of the machine, or NFS
+			u.lastingVolumes = append(u.lastingVolumes, v.Name)
 		}
 	}
 	for _, c := range p.everyone {

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // anomaly is one anomaly of the verdict, prepared for display.
@@ -124,6 +125,7 @@ func gravity(a *anomaly) int {
 }
 
 func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *checker.Anomaly) *anomaly {
+	from = naming.Anomaly(in.Verdict, from)
 	a := &anomaly{
 		Kind: from.Kind, Title: from.Kind.Title(), Path: path,
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,

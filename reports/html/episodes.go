@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // episode is a listed episode, and its number among these.
@@ -114,12 +115,13 @@ type leaderChange struct {
 	Text string  `json:"text"`
 }
 
-func (c *clock) leaderChanges() []leaderChange {
+func (p *picture) leaderChanges() []leaderChange {
+	c := p.clock
 	changes := []leaderChange{}
 	for _, t := range c.h.Terms() {
 		led := "the cluster"
 		if !t.Key.IsNil() {
-			led = show(t.Key)
+			led = naming.Key(p.in.Verdict, show(t.Key))
 		}
 		if epoch, known := t.Epoch.Get(); known {
 			led += fmt.Sprintf(", epoch %d", epoch)

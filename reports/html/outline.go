@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // outlineRow is one of the few events that tell an episode.
@@ -39,7 +40,7 @@ func (p *picture) outline(e checker.Episode, quotes []checker.Quote) []outlineRo
 		}
 	}
 	if next := e.Successor; next != nil && next.FromMS != nil {
-		rows = append(rows, outlineRow{At: *next.FromMS * 1000, Node: next.Node, Text: "is seen to lead " + cmp.Or(e.Key, "the cluster"), Class: "leader"})
+		rows = append(rows, outlineRow{At: *next.FromMS * 1000, Node: next.Node, Text: "is seen to lead " + cmp.Or(naming.Key(p.in.Verdict, e.Key), "the cluster"), Class: "leader"})
 	}
 	if e.FirstEvent != e.LastEvent {
 		rows = append(rows, p.operationRows(e, "first", e.FirstEvent)...)
@@ -67,7 +68,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	}
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, describeResult(h, op)), Class: "stale"}
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, describeResult(p.in, op)), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}
@@ -84,10 +85,11 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 }
 
 // describeResult returns what an operation that succeeded did: read r1 → 41.
-func describeResult(h *histories.History, op *histories.Operation) string {
+func describeResult(in Input, op *histories.Operation) string {
+	h := in.History
 	w := checker.Witness{F: h.Functions[op.F], Value: h.Data.Unpack(op.Result), Outcome: histories.OK.String()}
 	if key := h.Keys[op.Key]; !key.IsNil() {
-		w.Key = show(key)
+		w.Key = naming.Key(in.Verdict, show(key))
 	}
 	switch op.F {
 	case histories.Write:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // picture packs the data that the script draws.
@@ -79,7 +80,7 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 	pages := drawings(anomalies)
 	header := map[string]any{
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),
-		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keyTexts(h),
+		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keyTexts(p.in),
 		"values": p.texts, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
 		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in), "broken": p.broken(),
 		"episodes": p.episodeMarks(), "leaderChanges": p.leaderChanges(), "began": p.began(),
@@ -240,17 +241,18 @@ func (p *picture) anomalies(list []*anomaly) []mark {
 	return out
 }
 
-func keyTexts(h *histories.History) []string {
+func keyTexts(in Input) []string {
+	h := in.History
 	out := make([]string, len(h.Keys))
 	for i, k := range h.Keys {
 		if !k.IsNil() {
-			out[i] = show(k)
+			out[i] = naming.Key(in.Verdict, show(k))
 		}
 	}
 	return out
 }
 
-var leaderText = regexp.MustCompile(`^[^/\s]{1,20}/-?\d+$`)
+var leaderText = regexp.MustCompile(`^[^/\s]{1,63}/-?\d+$`)
 
 // leaders reports whether the values are leaders with their epochs, such as b3/13, so
 // that each leader gets its own colour.

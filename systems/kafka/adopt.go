@@ -13,8 +13,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -23,6 +21,7 @@ func (k *Existing) Adoption() systems.Adoption {
 	return systems.Adoption{
 		CheckFiles: k.checkFiles,
 		Port:       9092, Serves: k.serves, Usable: k.usable, Roster: k.roster, Connect: k.adopt, ReadsFiles: true,
+		Narrow:   narrowByEnvironments,
 		Workload: "mixed", Faults: "isolate-leader",
 	}
 }
@@ -39,6 +38,9 @@ type adopted struct {
 	controllers map[string]systems.Pattern
 	// stores has the advertised address of each server of ZooKeeper, by its container.
 	stores map[string]string
+
+	// controller is the latest one that Leader has found, with ZooKeeper.
+	controller atomic.Pointer[knownController]
 
 	askers askers
 	pushes traps
@@ -112,35 +114,6 @@ func (a *adopted) Aliases() map[string]string {
 	return aliases
 }
 
-// Leader names the controller of a cluster with ZooKeeper, as most brokers know it. A broker that is
-// cut off goes on naming the one that it last heard of.
-func (a *adopted) Leader(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, a.access.limit(watchTimeout))
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	defer cancel()
-	named := make(chan int32, len(a.at))
-	for id := range a.at {
-		asking.Go(func() {
-			b := a.broker(id)
-			defer b.Close()
-			r, err := b.cluster(ctx)
-			if err != nil {
-				r = &kmsg.MetadataResponse{ControllerID: -1}
-			}
-			named <- r.ControllerID
-		})
-	}
-	votes := map[int32]int{}
-	for range len(a.at) {
-		id := <-named
-		if votes[id]++; votes[id] > len(a.at)/2 && a.containers[id] != "" {
-			return a.containers[id], nil
-		}
-	}
-	return "", errors.New("no majority of the brokers names a controller")
-}
-
 // adoptedQuorum is such a cluster with KRaft.
 type adoptedQuorum struct {
 	*adopted
@@ -167,9 +140,8 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 	}
 	b := q.broker(ids[0])
 	defer b.Close()
-	listener, _, _ := strings.Cut(config["controller.listener.names"], ",")
-	security := securityOf(strings.TrimSpace(listener), config)
-	q.encryptedVoters = slices.Contains([]string{"SSL", "SASL_SSL"}, security)
+	security := controllerSecurity(config)
+	q.encryptedVoters = usesTLS(security)
 	q.plainVoters = !q.encryptedVoters && security != "SASL_PLAINTEXT"
 	voters := b.voters(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {

@@ -24,8 +24,16 @@ func answersAt(address string) systems.Pattern {
 // encryptsPushes reports whether a controller with ZooKeeper reaches a broker with these settings over TLS.
 func encryptsPushes(config map[string]string) bool {
 	listener := cmp.Or(config["control.plane.listener.name"], config["inter.broker.listener.name"], config["security.inter.broker.protocol"])
-	return strings.HasSuffix(securityOf(listener, config), "SSL")
+	return usesTLS(securityOf(listener, config))
 }
+
+// controllerSecurity returns the protocol with which a node of KRaft with these settings reaches the controllers.
+func controllerSecurity(config map[string]string) string {
+	listener, _, _ := strings.Cut(config["controller.listener.names"], ",")
+	return securityOf(strings.TrimSpace(listener), config)
+}
+
+func usesTLS(security string) bool { return security == "SSL" || security == "SASL_SSL" }
 
 // securityOf returns the protocol of a listener.
 func securityOf(listener string, config map[string]string) string {

@@ -31,10 +31,12 @@ func (c *Cluster) Updates() systems.Updates { return c.options.Mode.updates() }
 // UpdatePattern implements systems.Updating.
 func (c *Cluster) UpdatePattern(_, _ string) systems.Pattern { return c.options.Mode.updatePattern() }
 
+const hiddenByTLS = "the brokers and the controller use TLS between them, which hides the updates among other requests"
+
 func (a *adopted) Updates() systems.Updates {
 	updates := a.options.Mode.updates()
 	if a.encrypted || a.encryptedVoters {
-		updates.WhyHidden = "the brokers and the controller use TLS between them, which hides the updates among other requests"
+		updates.WhyHidden = hiddenByTLS
 	}
 	return updates
 }

@@ -20,6 +20,7 @@ type Watch struct {
 
 	mu     sync.Mutex
 	timing writeTiming
+	writes WriteCounts
 
 	faults []histories.Event // of the kinds that are in force
 	hit    []string          // the targets of those in force
@@ -72,6 +73,9 @@ func (w *Watch) Observe(e histories.Event) {
 	default:
 		sent := w.sent[e.Process]
 		delete(w.sent, e.Process)
+		if isWrite(&e) {
+			w.writes.add(e.Type, now.Sub(sent), w.timeout)
+		}
 		if acknowledgesWrite(&e) {
 			w.timing.noteAcknowledgedWrite(sent, now, len(w.sent))
 			w.eachWritten(&e, func(s *scope, key string) { s.noteAcknowledgedWrite(e.Node, key, sent, now) })

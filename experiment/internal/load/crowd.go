@@ -247,8 +247,7 @@ func (c *crowd) truth(ctx context.Context) ([]protocol.Change, error) {
 	return protocol.Since(changes, c.began.Mono), err
 }
 
-// visit runs clients until each has nothing more to do, or ctx is over. What they have
-// open then stays open.
+// visit runs clients until each has nothing more to do, or ctx is over.
 func (c *crowd) visit(ctx context.Context, clients []protocol.Client) error {
 	errs := make([]error, len(clients))
 	var wait sync.WaitGroup
@@ -273,6 +272,8 @@ type visitor struct {
 	caller protocol.Caller
 	rand   *rand.Rand
 	next   func() // nil when there is nothing more to do
+	// abort is not nil while next is a request. It ends that request without sending it.
+	abort func()
 }
 
 func (c *crowd) visitor(id protocol.ID) *visitor {
@@ -283,7 +284,12 @@ func (v *visitor) run() {
 	for v.next != nil && v.ctx.Err() == nil {
 		step := v.next
 		v.next = nil
+		v.abort = nil
 		step()
+	}
+	if abort := v.abort; abort != nil {
+		v.abort = nil
+		abort()
 	}
 }
 
@@ -291,12 +297,18 @@ func (v *visitor) Self() protocol.ID  { return v.id }
 func (v *visitor) Now() time.Duration { return clock.Now() }
 func (v *visitor) Rand() *rand.Rand   { return v.rand }
 
+// errClientStopped ends the requests that are in flight when the load is cut short. If these stayed open in the
+// history, they would seem to have waited until the last fault had healed, which looks like an outage.
+var errClientStopped = errors.New("the client was stopped")
+
 func (v *visitor) Call(to protocol.ID, m protocol.Message, timeout time.Duration, done func(protocol.Message, error)) {
+	v.abort = func() { done(nil, errClientStopped) }
 	v.next = func() {
 		a, err := v.caller.Call(v.ctx, to, m, timeout)
-		if v.ctx.Err() == nil {
-			done(a, err)
+		if err != nil && v.ctx.Err() != nil {
+			err = errClientStopped
 		}
+		done(a, err)
 	}
 }
 

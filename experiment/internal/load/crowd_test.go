@@ -101,22 +101,20 @@ func TestCrowdWithoutClientsIsAnError(t *testing.T) {
 	}
 }
 
-func TestCrowdThatIsCalledOffLeavesOperationsOpen(t *testing.T) {
+// An operation that stayed open would seem to wait until the faults have healed, and look like an outage.
+func TestCrowdThatIsCalledOffRecordsWhenItsClientsGaveUp(t *testing.T) {
 	ctx, interrupt := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer interrupt()
 	c, history := recorded(&answering{}, 3, time.Hour)
 	must(t, c.Load(ctx, time.Hour))
-	if counted := c.Counts(); counted.Completed() != 0 {
-		t.Errorf("counted %+v", counted)
-	}
 	h, err := history()
 	must(t, err)
 	if !h.Whole {
 		t.Error("the history is cut off")
 	}
 	for _, op := range h.Operations {
-		if op.Outcome != histories.Unknown {
-			t.Errorf("an operation ended: %+v", op)
+		if op.Outcome != histories.Unknown || h.WaitedUntil(&op) == histories.OpenTime {
+			t.Errorf("want an unknown outcome with an end, got %+v", op)
 		}
 	}
 }

@@ -31,6 +31,8 @@ type Hosts struct {
 	Containers []string `json:"containers,omitempty"`
 	// Pods is a kubernetes.Choice.
 	Pods json.RawMessage `json:"pods,omitempty"`
+	// AreTemporary is true if the hosts and all their data are removed at the end of the run.
+	AreTemporary bool `json:"-"`
 }
 
 // LeftoverFile is that file.
@@ -74,7 +76,8 @@ func (e *Env) remove(created Data, used bool) (err error) {
 		warnings = folder.Notes(checker.CodeSystemRemark, can.Remarks()...)
 	}
 	var left error
-	if (can.Remove != nil && e.Connected) || e.leftover != nil {
+	goesWithHosts := e.Hosts != nil && e.Hosts.AreTemporary
+	if !goesWithHosts && ((can.Remove != nil && e.Connected) || e.leftover != nil) {
 		left = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTime, used)
 	}
 	if e.leftover != nil {

@@ -102,7 +102,9 @@ type Plan struct {
 	LeftOut []checker.Note
 
 	given Settings
-	place Place
+	// withUsualFaults is not nil if the usual faults had to be left out. It is given as it was with them.
+	withUsualFaults *Settings
+	place           Place
 }
 
 // Make returns the plan of an experiment, or a RefusedError.
@@ -127,10 +129,12 @@ func makeAt(s Settings, in Place, site Site) (*Plan, error) {
 
 // makeWithoutFaults plans a run without the usual faults, which it cannot have for a reason.
 func makeWithoutFaults(s Settings, in Place, site Site, why error) (*Plan, error) {
+	asked := s
 	s.Faults = "none"
 	s.OptionalFaults = false
 	p, err := makeAt(s, in, site)
 	if err == nil {
+		p.withUsualFaults = &asked
 		p.LeftOut = folder.Notes(checker.CodeSystemRemark, fmt.Sprintf("no fault is injected, since the usual ones are impossible: %v", why))
 	}
 	return p, err
@@ -154,9 +158,21 @@ func (p *Plan) Again(found systems.Shape) (*Plan, error) {
 	}
 	again, err := makeAt(given, p.place, site)
 	if err == nil && p.LeftOut != nil {
-		again.LeftOut = p.LeftOut
+		again.LeftOut = p.leftOutAt(site)
 	}
 	return again, err
+}
+
+// leftOutAt returns LeftOut for the cluster that was found. The usual faults stay out, since the place was started without
+// them. But the reason may change: a run may have seemed too short for a fault that a single node cannot have at all.
+func (p *Plan) leftOutAt(found Site) []checker.Note {
+	if p.withUsualFaults == nil {
+		return p.LeftOut
+	}
+	if again, err := makeAt(*p.withUsualFaults, p.place, found); err == nil && again.LeftOut != nil {
+		return again.LeftOut
+	}
+	return p.LeftOut
 }
 
 // Refresh checks the workload again. A cluster that somebody else runs reports some of its settings once

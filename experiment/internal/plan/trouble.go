@@ -44,13 +44,25 @@ func (p *Plan) checkTrouble() error {
 // scheduleTrouble makes the schedule of the trouble that of the plan.
 func (p *Plan) scheduleTrouble() error {
 	t, _ := p.RealTrouble()
-	text, err := t.Schedule(p.Site.Shape, max(p.DeposeWithin, DeposeLimit(p.Usual(p.Site.System))), p.Load)
+	text, err := p.scheduleOf(t)
 	if err == nil {
-		_, refused := nemesis.ParseSteps([]byte(text), t.Name, p.NemesisSettings())
-		err = errors.Unwrap(refused) // without the number of a line that the user has not written
+		return p.useSchedule([]byte(text), t.Name)
 	}
+	refusal := &troubles.ImpossibleError{Reason: err, Shape: p.Site.Shape}
+	for _, other := range troubles.All() {
+		if _, err := p.scheduleOf(other); err == nil {
+			refusal.Possible = append(refusal.Possible, other.Name)
+		}
+	}
+	return fmt.Errorf("--trouble %s cannot be played %s: %w", t.Name, p.Site.Where, refusal)
+}
+
+// scheduleOf returns the schedule of a trouble, or why the cluster cannot have it.
+func (p *Plan) scheduleOf(t troubles.Trouble) (string, error) {
+	text, err := t.Schedule(p.Site.Shape, max(p.DeposeWithin, DeposeLimit(p.Usual(p.Site.System))), p.Load)
 	if err != nil {
-		return fmt.Errorf("--trouble %s cannot be played %s: %w", t.Name, p.Site.Where, err)
+		return "", err
 	}
-	return p.useSchedule([]byte(text), t.Name)
+	_, refused := nemesis.ParseSteps([]byte(text), t.Name, p.NemesisSettings())
+	return text, errors.Unwrap(refused) // without the number of a line that the user has not written
 }

@@ -34,6 +34,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
 		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout, Rolled: shutdowns.noteRoll,
+		Await: r.followAwait,
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true
@@ -98,7 +99,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	if errors.Is(context.Cause(ctx), errStopped) {
 		missed = folder.Notes(checker.CodeStoppedEarly, r.stopped(time.Since(start)))
 	}
-	return missed, errors.Join(err, schedule.close(), r.rec.Err())
+	return missed, errors.Join(err, schedule.close(), r.warnOfTimedOutWrites(), r.rec.Err())
 }
 
 // restartLimit returns how long a node may take to serve again. One that was slow to start is slow to restart.

@@ -51,6 +51,9 @@ func (r *recording) fitToCluster(ctx context.Context) error {
 	info.Promises = now.Promises
 	info.SessionTimeout = r.Usual(r.Site.System).Session
 	info.Tmpfs = r.cluster.Tmpfs
+	if aliases := r.cluster.Can.Aliases; aliases != nil {
+		info.Brokers = aliases()
+	}
 	maps.Copy(info.Versions, r.cluster.Versions())
 	return r.run.SetInfo(info)
 }

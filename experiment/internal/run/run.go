@@ -32,6 +32,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
@@ -93,11 +94,13 @@ type recording struct {
 	notRestarted  []runs.NotRestarted
 	died          error // how those ended
 	stalled       bool  // the schedule ended with nemesis.ErrNotRecovered
+	// writesTimedOut describes the first wait of the schedule that failed for that reason, or is empty.
+	writesTimedOut string
 }
 
 // Record does an experiment, and leaves a run's folder that is ready to be judged. If ctx is over before
 // the end, it heals and ends everything in order. If the run fails, the result has its folder. None is
-// created if the place lacks something.
+// created if the place lacks something, and none is left if the cluster turns out not to allow the experiment.
 func Record(ctx context.Context, job Job) (Result, error) {
 	needs := place.NeedsOf(job.Plan)
 	if err := job.Place.Find(ctx, needs); err != nil {
@@ -115,6 +118,9 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	needs.Dir = created.Path(folder.NodesDir)
 	needs.Say = job.Watch.Say
 	outcome, err := r.startAndRun(ctx, needs)
+	if isOnlyRefusal(err) && r.rec == nil {
+		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
+	}
 	if err != nil {
 		err = maskedError{oneLog{err}, r.secretMasker()}
 	}
@@ -123,6 +129,13 @@ func Record(ctx context.Context, job Job) (Result, error) {
 		return r.result, fmt.Errorf("%w\n(partial results are in %s)", err, created.Dir)
 	}
 	return r.result, nil
+}
+
+// isOnlyRefusal reports whether a run was refused, and nothing else went wrong. If the place could not be
+// restored, stalemate clean needs the run's folder.
+func isOnlyRefusal(err error) bool {
+	isOther := func(err error) bool { return !errors.As(err, new(*plan.RefusedError)) }
+	return err != nil && !slices.ContainsFunc(unjoinErrors(err), isOther)
 }
 
 // startAndRun starts the system, does the experiment on it and ends it. The outcome counts only

@@ -16,7 +16,11 @@ func (r *recording) confirmTrouble() error {
 	if err != nil {
 		return err
 	}
-	return folder.KeepTrouble(r.run, new(trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)))
+	result := trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)
+	if !result.MomentCame && r.writesTimedOut != "" {
+		result.Text += "; requests to move a leader timed out, so try a longer --op-timeout"
+	}
+	return folder.KeepTrouble(r.run, &result)
 }
 
 // enough returns what tells the nemesis to leave out the rest of a schedule. A trouble needs no further round once its

@@ -12,18 +12,25 @@ import (
 
 // Watch receives the progress of a run. It is experiment.Watch, which documents the fields.
 type Watch struct {
-	Say     func(text string)
-	Fault   func(what string)
-	Load    func(elapsed, length time.Duration, c workloads.Counts)
-	Skipped func(nemesis.Step, error)
-	Overdue func() (again bool)
-	Enough  func() bool
-	Started func(io.Closer)
+	Say      func(text string)
+	Fault    func(what string)
+	Load     func(elapsed, length time.Duration, c workloads.Counts)
+	Skipped  func(nemesis.Step, error)
+	Overdue  func() (again bool)
+	Enough   func() bool
+	Started  func(io.Closer)
+	Awaiting func(what string)
 }
 
 func (w *Watch) say(format string, a ...any) {
 	if w.Say != nil {
 		w.Say(fmt.Sprintf(format, a...))
+	}
+}
+
+func (w *Watch) awaiting(what string) {
+	if w.Awaiting != nil {
+		w.Awaiting(what)
 	}
 }
 

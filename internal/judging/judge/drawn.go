@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/version"
 	"github.com/stalemate-io/stalemate/reports/html"
 )
@@ -22,6 +23,7 @@ func (r *Result) Drawn(write func(io.Writer, html.Input) error) ([]byte, error) 
 	if run := r.Subject.Run; run != nil {
 		in.Name = run.Info.Name
 		in.Info = &run.Info
+		in.History = runcheck.WithNodeNames(&run.Info, h)
 		in.Files = r.Subject.Files()
 	}
 	var out bytes.Buffer

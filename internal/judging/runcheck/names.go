@@ -3,6 +3,7 @@ package runcheck
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
@@ -46,6 +47,30 @@ func partitionNames(topic string, h *histories.History) map[string]string {
 		}
 	}
 	return names
+}
+
+// WithNodeNames returns the history of a run with the same names in its values as in its operations and faults. The
+// value "b1/7" becomes "kafka-1/7" if that is the container of broker 1. It does not change h.
+func WithNodeNames(info *runs.Info, h *histories.History) *histories.History {
+	if len(info.Brokers) == 0 || info.Model != checker.Leadership.String() {
+		return h
+	}
+	named := h.Fork()
+	named.Operations = slices.Clone(h.Operations)
+	rename := func(datum histories.Datum) histories.Datum {
+		text, _ := h.Data.Unpack(datum).AsString()
+		broker, epoch, isLeader := strings.Cut(text, "/")
+		if node := info.Brokers[broker]; isLeader && node != "" {
+			return named.Data.Pack(histories.String(node + "/" + epoch))
+		}
+		return datum
+	}
+	for i := range named.Operations {
+		op := &named.Operations[i]
+		op.Argument = rename(op.Argument)
+		op.Result = rename(op.Result)
+	}
+	return named
 }
 
 // markExpectations marks the paths that users take for linearizable, although their system does not promise that.

@@ -79,7 +79,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if err != nil {
 		return nil, err
 	}
-	h, dropped := withoutVersions(h, o.Model)
+	h, dropped := withoutVersions(WithNodeNames(info, h), o.Model)
 	o.Names = namesOf(info, h)
 	wipe := firstWipe(info, h)
 	v, err := checker.CheckWithLog(ctx, h, log, o)
@@ -99,7 +99,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Metadata = info.Metadata
 	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
-	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(info, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
+	for _, n := range slices.Concat(unguarded(info), recorded, whyNotDeposed(info, h, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
 		v.Warn(n.Code, n.Text)
 	}
 	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -93,6 +94,14 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 		why = append(why, note(checker.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
 	}
 	return why
+}
+
+// whyNotDeposed returns a warning if a run could not depose a leader, or tried to in vain.
+func whyNotDeposed(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
+	if alone := singleBroker(h); alone != nil {
+		return alone
+	}
+	return undeposed(info, t)
 }
 
 // undeposed returns a warning if faults were aimed at the leader and none of them deposed it.

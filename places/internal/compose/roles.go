@@ -29,6 +29,15 @@ func (c *Config) roles(m systems.Marks) map[string]role {
 	return all
 }
 
+// CertainServers lists the services that are servers of a system. It returns nil if some other service may be one too.
+func (c *Config) CertainServers(m systems.Marks) []string {
+	roles := c.roles(m)
+	if len(c.where(func(name string) bool { return roles[name] == doubtful })) > 0 {
+		return nil
+	}
+	return c.where(func(name string) bool { return roles[name] == server })
+}
+
 // roleOf returns the role of a service. The images of servers count as marks.
 //
 // A job often has the image of the servers, and through an anchor their variables and ports too. So

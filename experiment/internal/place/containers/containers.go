@@ -60,7 +60,22 @@ func (p Place) Check() error {
 	return nil
 }
 
-func (Place) Find(ctx context.Context, _ place.Needs) error { return docker.Find(ctx) }
+// Find also refuses a run that the Compose file shows to be impossible, since a cluster may take minutes to start.
+func (p Place) Find(ctx context.Context, needs place.Needs) error {
+	if err := docker.Find(ctx); err != nil {
+		return err
+	}
+	narrow := p.AdoptionIn("").Narrow
+	if narrow == nil || needs.Accepts == nil {
+		return nil
+	}
+	preview, err := p.Choice().Preview(ctx)
+	if err != nil {
+		return nil // Start reports it, after the files of the clients
+	}
+	shape := narrow(p.Describe().Shape, preview.Environments)
+	return needs.Accepts(Narrow(shape, preview.Containers, ""))
+}
 
 func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	adoption, err := p.Prepare(needs.Dir)
@@ -92,6 +107,7 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 	}
 	c.Tmpfs = tmpfs
 	c.Hosts.Containers = found.IDs()
+	c.Hosts.AreTemporary = found.Temporary()
 	if c.Shape != nil {
 		*c.Shape = Narrow(*c.Shape, found.Count(), found.WhyUnbreakable())
 	}

@@ -1,0 +1,55 @@
+package run
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/nemesis"
+)
+
+// awaitedStates has what the progress calls each state that a schedule can wait for.
+var awaitedStates = map[nemesis.State]string{
+	nemesis.Written:    "a write to succeed",
+	nemesis.Writing:    "a write to be under way",
+	nemesis.Elected:    "a new leader",
+	nemesis.FailedOver: "a new leader and its first write",
+	nemesis.Recovered:  "the faults to heal and a write to succeed",
+}
+
+// followAwait is nemesis.Nemesis.Await. It shows what the schedule is waiting for, and notes a wait that failed
+// because writes timed out. On a busy machine, such a run would otherwise do nothing for minutes without a reason.
+func (r *recording) followAwait(state nemesis.State, limit time.Duration) (done func(expired bool)) {
+	r.watch.awaiting(fmt.Sprintf("%s (at most %v)", awaitedStates[state], limit))
+	began := time.Now()
+	before := r.failovers.WriteCounts()
+	return func(expired bool) {
+		r.watch.awaiting("")
+		if !expired || state.OfLeader() || r.writesTimedOut != "" {
+			return
+		}
+		after := r.failovers.WriteCounts()
+		ended := after.Ended - before.Ended
+		timedOut := after.TimedOut - before.TimedOut
+		if 2*timedOut <= ended { // the others were refused, which a longer timeout would not change
+			return
+		}
+		writes := "writes"
+		if _, movesLeaders := r.RealTrouble(); movesLeaders {
+			writes = "requests to move a leader"
+		}
+		r.writesTimedOut = fmt.Sprintf("the schedule waited %v for a write in vain, while %d of %d %s timed out; if the cluster is only slow, raise --op-timeout, for example to %v",
+			time.Since(began).Round(time.Second), timedOut, ended, writes, max(time.Second, (2*after.LastTimeout).Round(time.Second)))
+		r.watch.say("%s", r.writesTimedOut)
+	}
+}
+
+// warnOfTimedOutWrites adds to the run what followAwait has noted. It does so even if the run is interrupted, since
+// that is what users do when nothing happens.
+func (r *recording) warnOfTimedOutWrites() error {
+	if r.writesTimedOut == "" {
+		return nil
+	}
+	return folder.Warn(r.run, folder.Notes(checker.CodeTryLoad, r.writesTimedOut))
+}

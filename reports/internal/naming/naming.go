@@ -1,0 +1,65 @@
+// Package naming gives each key one name in all parts of a report. The stories of a verdict call a partition of the
+// run's own topic "partition 3". Its proofs and tables have the key as the history does, which programs rely on.
+package naming
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// Key returns what reports on a verdict call a key. The verdict may be nil.
+func Key(v *checker.Verdict, key string) string {
+	if v == nil {
+		return key
+	}
+	return cmp.Or(v.KeyNames[key], key)
+}
+
+// Anomaly returns an anomaly of a verdict as reports show it. It does not change its argument. The verdict may be nil.
+func Anomaly(v *checker.Verdict, a *checker.Anomaly) *checker.Anomaly {
+	if v == nil || len(v.KeyNames) == 0 {
+		return a
+	}
+	rename := replacerOf(v.KeyNames).Replace
+	shown := *a
+	shown.Key = Key(v, a.Key)
+	shown.Text = rename(a.Text)
+	shown.Claim = rename(a.Claim)
+	shown.Cause = rename(a.Cause)
+	shown.Cycle = slices.Clone(a.Cycle)
+	for i := range shown.Cycle {
+		link := &shown.Cycle[i]
+		link.Label = rename(link.Label)
+		link.Text = rename(link.Text)
+	}
+	shown.Witness = slices.Clone(a.Witness)
+	for i := range shown.Witness {
+		op := &shown.Witness[i]
+		op.Key = Key(v, op.Key)
+		op.Text = rename(op.Text)
+		if hasUnknownCall(v, op) {
+			op.CallMS = nil
+		}
+	}
+	return &shown
+}
+
+// replacerOf prefers the longest key, so that t-1 is not found in t-12.
+func replacerOf(names map[string]string) *strings.Replacer {
+	longestFirst := func(a, b string) int { return cmp.Compare(len(b), len(a)) }
+	var pairs []string
+	for _, key := range slices.SortedFunc(maps.Keys(names), longestFirst) {
+		pairs = append(pairs, key, names[key])
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+// hasUnknownCall reports whether an operation is a change of leader that clients only saw afterwards. It may have been
+// made at any earlier time, so the history has its call at 0 s.
+func hasUnknownCall(v *checker.Verdict, op *checker.Witness) bool {
+	return op.F == "write" && op.Node == "" && op.CallMS != nil && *op.CallMS == 0 && v.Warns(checker.CodeLeadersAsSeen)
+}

@@ -1,0 +1,78 @@
+package kafka
+
+import (
+	"strings"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// narrowByEnvironments implements systems.Adoption.Narrow. It leaves the shape as it is unless the variables of every
+// server show its roles, since a server may also have its settings in a file.
+func narrowByEnvironments(shape systems.Shape, environments []map[string]string) systems.Shape {
+	var roles systems.RoleSizes
+	var withZooKeeper, voters int
+	isEncrypted := true
+	for _, environment := range environments {
+		config := configIn(environment)
+		processRoles := splitSetting(config["process.roles"])
+		switch {
+		case processRoles != nil:
+			for _, role := range processRoles {
+				switch role {
+				case "broker":
+					roles.Brokers++
+				case "controller":
+					roles.Controllers++
+				}
+			}
+			voters = max(voters, len(splitSetting(config["controller.quorum.voters"])))
+			isEncrypted = isEncrypted && usesTLS(controllerSecurity(config))
+		case config["zookeeper.connect"] != "":
+			withZooKeeper++
+			isEncrypted = isEncrypted && encryptsPushes(config)
+		default:
+			return shape
+		}
+	}
+	nodes := len(environments)
+	switch {
+	case withZooKeeper == nodes && nodes > 0:
+		roles = systems.RoleSizes{Controllers: nodes, Brokers: nodes, Stores: shape.Roles.Stores}
+		shape.Updates = ZooKeeper.updates()
+	case withZooKeeper == 0 && roles.Brokers > 0 && roles.Controllers > 0 && roles.Controllers >= voters:
+		shape.Updates = KRaft.updates()
+	default: // a migration to KRaft, or some nodes were not recognised
+		return shape
+	}
+	shape.Nodes = nodes
+	shape.Roles = roles
+	shape.Pushed = roles.Brokers
+	if isEncrypted {
+		shape.Updates.WhyHidden = hiddenByTLS
+	}
+	return shape
+}
+
+// configIn returns the settings in the variables of a container. The images of Confluent and Apache spell process.roles
+// as KAFKA_PROCESS_ROLES, and those of Bitnami as KAFKA_CFG_PROCESS_ROLES. If both are set, the latter counts.
+func configIn(environment map[string]string) map[string]string {
+	config := map[string]string{}
+	for _, prefix := range []string{"KAFKA_", "KAFKA_CFG_"} {
+		for variable, value := range environment {
+			if name, ok := strings.CutPrefix(variable, prefix); ok && value != "" {
+				config[strings.ToLower(strings.ReplaceAll(name, "_", "."))] = value
+			}
+		}
+	}
+	return config
+}
+
+// splitSetting returns the items of a setting that is a list, or nil if it is empty.
+func splitSetting(value string) (items []string) {
+	for item := range strings.SplitSeq(value, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
+}
