@@ -26,7 +26,7 @@ const Topics Family = "topics"
 const (
 	// topicChangeTimeout is how long the beginning of a fault waits for a controller. All later
 	// lines of a schedule wait too, so other faults stay in force meanwhile.
-	topicChangeTimeout = 20 * time.Second
+	topicChangeTimeout = 45 * time.Second
 	// topicRestoreTimeout is how long the end of a fault may take. Kafka with ZooKeeper neither deletes a
 	// replica nor adds one on a broker that is down, so this includes the restart of a broker.
 	topicRestoreTimeout = 3 * time.Minute

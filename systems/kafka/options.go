@@ -103,6 +103,8 @@ func (o Options) withDefaults() (Options, error) {
 		return o, fmt.Errorf("%d controllers or servers of ZooKeeper: expected 1, 3 or 5", o.Controllers)
 	case o.Partitions < 1 || o.Partitions > 1000:
 		return o, fmt.Errorf("%d partitions: expected 1 to 1000", o.Partitions)
+	case o.Replicas < 1:
+		return o, fmt.Errorf("--replication-factor %d: expected 1 or more", o.Replicas)
 	case o.MinInSync < 1 || o.MinInSync > o.Replicas:
 		return o, fmt.Errorf("--min-insync-replicas %d: expected 1 to %d, the number of replicas", o.MinInSync, o.Replicas)
 	case o.SessionTimeout < time.Second:

@@ -26,6 +26,7 @@ var _ systems.System = (*System)(nil)
 
 func newSystem(k System) *System {
 	k.Brokers, k.Controllers, k.Partitions, k.SessionTimeout, k.PushTimeout = 3, 3, 6, 4*time.Second, 30*time.Second
+	k.Replicas = 3
 	k.MinInSync, k.UncleanElection = 1, "false"
 	k.Messages = Messages{Acks: "all", Isolation: "read_committed"}
 	return &k
@@ -154,9 +155,10 @@ func (o *Options) messageSettings() []systems.Setting {
 		{Name: "isolation-level", To: &o.Messages.Isolation, Of: []string{"read_committed", "read_uncommitted"}, Usage: "isolation.level of consumers: read_committed or read_uncommitted"},
 		{Name: "unclean-leader-election-enable", To: &o.UncleanElection, Of: truth, Usage: "unclean.leader.election.enable of the topic: true or false"},
 		{Name: "min-insync-replicas", To: &o.MinInSync, Usage: "min.insync.replicas of the topic"},
+		{Name: "replication-factor", To: &o.Replicas, Usage: "number of replicas of each partition of the topic, if there are as many brokers"},
 	}
 	for i := range all {
-		if all[i].To == &o.MinInSync || all[i].To == &o.UncleanElection { // every workload has the topic
+		if all[i].To == &o.MinInSync || all[i].To == &o.UncleanElection || all[i].To == &o.Replicas { // every workload has the topic
 			all[i].Group = systems.GroupCluster
 		} else {
 			all[i].Beside, all[i].Group = "workload log", groupMessages

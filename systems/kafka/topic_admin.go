@@ -146,20 +146,26 @@ func (a *topicAdmin) views(ctx context.Context) []brokerView {
 // controller accepts a change, and with KRaft any broker that reaches the controller.
 func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, brokerView) error) error {
 	reason := errors.New("no broker reaches one")
+	timeout := adminRequestTimeout
 	for {
+		hasTimedOut := false
 		for _, view := range a.views(ctx) {
-			b := a.connect(view.broker, adminRequestTimeout)
+			b := a.connect(view.broker, timeout)
 			err := deniedChange(change(b, view))
 			_ = b.Close() // it cannot fail
 			if _, isDenied := errors.AsType[*systems.DeniedError](err); err == nil || isDenied {
 				return err
 			}
+			hasTimedOut = hasTimedOut || errors.Is(err, protocol.ErrTimeout)
 			if ctx.Err() == nil && !errors.Is(err, kerr.NotController) {
 				reason = fmt.Errorf("%s: %w", view.broker, err)
 			}
 		}
+		if hasTimedOut { // a busy controller has a long queue, and each try starts at its end
+			timeout *= 3
+		}
 		if !sleep.For(ctx, adminRetryPause) {
-			return fmt.Errorf("no controller accepted the change in time (%w)", reason)
+			return fmt.Errorf("no controller confirmed the change in time, though one may carry it out later (%w)", reason)
 		}
 	}
 }
