@@ -4,19 +4,21 @@ import (
 	"regexp"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
 // bug is a published bug. The hunt sees none of this but the system and the affected version.
 type bug struct {
 	id, source, effect      string
 	system, affected, fixed string
-	symptom                 *regexp.Regexp // see judge
-	warning                 checker.Code   // takes the place of the symptom, for a bug that no client sees
-	unless                  *regexp.Regexp // what the bug cannot cause, so that a run with it shows another bug
-	schedule                string         // in examples/schedules, if there is one
-	flags                   string         // of run, for a bug that needs no fault
-	apart                   string         // flags for the replays of a finding, which keep another bug out of them
-	lacks                   string         // what a miss lacks
+	symptom                 *regexp.Regexp  // see judge
+	warning                 checker.Code    // takes the place of the symptom, for a bug that no client sees
+	differs                 kafkameta.Field // takes the place of the symptom, for a bug that leaves a difference in Kafka's metadata
+	unless                  *regexp.Regexp  // what the bug cannot cause, so that a run with it shows another bug
+	schedule                string          // in examples/schedules, if there is one
+	flags                   string          // of run, for a bug that needs no fault
+	apart                   string          // flags for the replays of a finding, which keep another bug out of them
+	lacks                   string          // what a miss lacks
 }
 
 func (b bug) scheduleFile() string { return "examples/schedules/" + b.schedule + ".txt" }
@@ -26,6 +28,7 @@ func (b bug) huntName() string     { return b.id + " hunt" }
 const (
 	zookeeperPulls   = "https://github.com/apache/zookeeper/pull/"
 	zookeeperCommits = "https://github.com/apache/zookeeper/commit/"
+	kafkaIssues      = "https://issues.apache.org/jira/browse/"
 	etcdIssues       = "https://github.com/etcd-io/etcd/issues/"
 )
 
@@ -75,9 +78,17 @@ var bugs = []bug{
 		symptom: anomaly("lost-write", "inconsistent-offsets"),
 	},
 	{
-		id: "KAFKA-15489", source: "https://issues.apache.org/jira/browse/KAFKA-15489", effect: "two controllers are active",
+		id: "KAFKA-15489", source: kafkaIssues + "KAFKA-15489", effect: "two controllers are active",
 		system: "kafka-kraft", affected: "3.5.1", fixed: "3.7.0", schedule: "kafka-15489", warning: checker.CodeDeposedController,
 		lacks: "A hunt keeps only runs that break a requirement, and no client reads from a controller. The run's warning and its logs show the bug.",
+	},
+	{
+		id: "KAFKA-14616", source: kafkaIssues + "KAFKA-14616", effect: "a broker never creates its replica of a re-created topic",
+		system: "kafka-kraft", affected: "3.6.2", fixed: "3.7.0", schedule: "kafka-14616", differs: kafkameta.FieldReplicaLog,
+	},
+	{
+		id: "KAFKA-13972", source: kafkaIssues + "KAFKA-13972", effect: "a broker keeps the replica of a cancelled reassignment",
+		system: "kafka-zk", affected: "3.4.0", fixed: "3.4.1", schedule: "kafka-13972", differs: kafkameta.FieldReplicaLog,
 	},
 	{
 		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",

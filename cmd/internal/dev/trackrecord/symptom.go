@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	_ "github.com/stalemate-io/stalemate/experiment" // registers the systems, whose known symptoms do not count
 	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -36,6 +37,9 @@ func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
 	}
 	if b.warning != "" {
 		return v.Warns(b.warning), false, nil
+	}
+	if b.differs != "" {
+		return differsIn(v.Metadata, b.differs), false, nil
 	}
 	var promises *policy.Policy
 	ruling := promises.Judge(&v, b.system, time.Now())
@@ -61,4 +65,9 @@ func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
 	news := slices.DeleteFunc(hunt.Symptoms(b.system, &v, ruling, false), func(s hunt.Symptom) bool { return s.Known })
 	other := b.unless != nil && b.unless.MatchString(wrong.String())
 	return len(news) > 0 && !other && b.symptom.MatchString(wrong.String()), len(news) == 0, nil
+}
+
+// differsIn reports whether a run ended with a lasting difference in one field of Kafka's metadata.
+func differsIn(metadata *kafkameta.Settled, field kafkameta.Field) bool {
+	return metadata != nil && slices.ContainsFunc(metadata.Differences, func(d kafkameta.Difference) bool { return d.Item.Field == field })
 }
