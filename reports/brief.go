@@ -27,9 +27,9 @@ func (p *printer) brief(j *Judged) {
 	} else {
 		p.labelled("tested", checkedText(v)+"; model "+v.Model)
 	}
-	p.labelled("copies", Metadata(v).Compared)
 	p.labelled("behind", RecordsBehind(v))
 	p.briefOutages(v)
+	p.labelled("copies", Metadata(v).Compared)
 	if v.WithLog != nil && (v.Tested == nil || differs(v) || len(v.WithLog.Anomalies) > 0) {
 		p.labelled("log", withLogText(v))
 	}

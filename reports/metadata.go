@@ -56,7 +56,7 @@ func comparedText(m *kafkameta.Settled) string {
 	case m.Differs() || m.HasGaps():
 		text = fmt.Sprintf("compared the metadata of %s (%s)", m.CopyNames(), partitions)
 	default:
-		text = fmt.Sprintf("%s agree on the metadata in the end (%s)", m.CopyNames(), partitions)
+		text = fmt.Sprintf("%s agree on the final metadata (%s)", m.CopyNames(), partitions)
 	}
 	return text + prefixed("; not compared: ", strings.Join(m.NotCompared, "; "))
 }

@@ -183,6 +183,19 @@ func expectSameAfterStoring(t *testing.T, result *kafkameta.Settled) {
 	}
 }
 
+func TestAPartitionHasTheNameThatTheReportUses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newEndedRun(t)
+		r.assign([]int32{1, 2}, []int32{1})
+		result, _ := r.compare(t.Context())
+		named := result.WithAliases(map[string]string{"orders-0": "partition 0"})
+		if got, want := named.Finding(), "b2 is up, but never joined the ISR of partition 0"; got != want || result.Finding() == want {
+			t.Errorf("got %q from %q, want %q", got, result.Finding(), want)
+		}
+		expectSameAfterStoring(t, named)
+	})
+}
+
 func TestAnInterruptedComparisonHasNoResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newEndedRun(t)

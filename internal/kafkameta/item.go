@@ -81,6 +81,8 @@ type Item struct {
 	Number int32
 	// Owner and Key name a setting. For example, the owner "client-id=batch" has the key "producer_byte_rate".
 	Owner, Key string
+	// Alias, if it is not empty, is what the report of a run calls the partition.
+	Alias string
 }
 
 // String names the item, such as "leader of orders-0".
@@ -109,6 +111,8 @@ func (i Item) preposition() string {
 
 func (i Item) subject() string {
 	switch {
+	case i.Alias != "":
+		return i.Alias
 	case i.Field.isOfPartition():
 		return fmt.Sprintf("%s-%d", i.Topic, i.Number)
 	case i.Field == FieldBroker:

@@ -23,6 +23,7 @@ type differenceJSON struct {
 	Broker    *int32   `json:"broker,omitempty"`
 	Owner     string   `json:"owner,omitempty"`
 	Key       string   `json:"key,omitempty"`
+	Alias     string   `json:"key_name,omitempty"`
 	Class     Class    `json:"class"`
 	Reason    string   `json:"reason"`
 	Seconds   float64  `json:"seconds,omitempty"`
@@ -37,6 +38,7 @@ func (d Difference) MarshalJSON() ([]byte, error) {
 	x := differenceJSON{
 		Item: d.Item.String(), Field: d.Item.Field, Topic: d.Item.Topic, Owner: d.Item.Owner, Key: d.Item.Key, Class: d.Class, Reason: d.Reason,
 		Seconds: d.For.Round(time.Millisecond).Seconds(), Confirmed: d.IsConfirmed, Reference: d.Reference, Differing: d.Differing, Values: d.Cells,
+		Alias: d.Item.Alias,
 	}
 	if d.Item.Field.isOfPartition() {
 		x.Partition = &d.Item.Number
@@ -54,7 +56,7 @@ func (d *Difference) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	*d = Difference{
-		Item: Item{Field: x.Field, Topic: x.Topic, Owner: x.Owner, Key: x.Key}, Cells: x.Values, Reference: x.Reference, Differing: x.Differing,
+		Item: Item{Field: x.Field, Topic: x.Topic, Owner: x.Owner, Key: x.Key, Alias: x.Alias}, Cells: x.Values, Reference: x.Reference, Differing: x.Differing,
 		Class: x.Class, Reason: x.Reason, For: time.Duration(x.Seconds * float64(time.Second)), IsConfirmed: x.Confirmed,
 	}
 	if x.Partition != nil {

@@ -88,6 +88,23 @@ func (s *Settled) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
+// WithAliases returns a copy in which partitions have the names that the rest of a report uses. The keys of the map are
+// like "orders-0".
+func (s *Settled) WithAliases(aliases map[string]string) *Settled {
+	if s == nil {
+		return nil
+	}
+	named := *s
+	named.Differences = slices.Clone(s.Differences)
+	for i := range named.Differences {
+		item := &named.Differences[i].Item
+		if item.Field.isOfPartition() {
+			item.Alias = aliases[item.subject()]
+		}
+	}
+	return &named
+}
+
 // Differs reports whether a difference lasted.
 func (s *Settled) Differs() bool { return s != nil && len(s.Differences) > 0 }
 

@@ -18,7 +18,7 @@ const (
 	ghostTopic = `, "differences": [{"field": "topic", "topic": "x", "class": "divergent", "reason": "it lasted", "seconds": 35, "reference": "ZooKeeper",
 		"differing": ["b3"], "values": [{"copy": "ZooKeeper", "value": "missing"}, {"copy": "b3", "value": "exists"}]}]`
 	silentBroker = `, "gaps": ["b2 did not answer"]`
-	byFault      = `, "required_by": "delete-topic"`
+	byFault      = `, "required_by": "recreate-topic"`
 )
 
 // runWithMetadata returns a run whose history is linearizable.
@@ -61,10 +61,10 @@ func TestTheMetadataCountsOnlyIfItIsRequired(t *testing.T) {
 func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 	const finding = "b3 still lists topic x, which was deleted"
 	for metadata, wanted := range map[string][]string{
-		"":                   {"ZooKeeper and 1 broker agree on the metadata"},
+		"":                   {"ZooKeeper and 1 broker agree on the final metadata"},
 		silentBroker:         {"2 did not answer"},
 		ghostTopic:           {finding, "missing", "divergent"},
-		ghostTopic + byFault: {finding, "missing", "the fault delete-topic"},
+		ghostTopic + byFault: {finding, "missing", "the fault recreate-topic"},
 	} {
 		r := Judge(t.Context(), readRun(t, runWithMetadata(metadata)), Options{})
 		judged := []reports.Judged{{Name: "run", Verdict: r.Verdict, Ruling: r.Ruling}}

@@ -96,7 +96,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warn(checker.CodeLeadersAsSeen, connectAbout)
 	}
 	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
-	v.Metadata = info.Metadata
+	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
 	for _, n := range slices.Concat(unguarded(info), recorded, whyNotDeposed(info, h, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
