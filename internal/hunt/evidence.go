@@ -37,7 +37,7 @@ func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
 		return 0
 	}
 	for _, f := range r.Findings {
-		if f.Counts() != checker.Violated || f.Verdict == nil || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
+		if f.Counts() != checker.Violated || f.Verdict == nil || f.IsBrokenByMetadata() || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
 			continue
 		}
 		if incident := f.Verdict.Incident; f.Added() && f.Outage == nil && incident != nil && !incident.IsOnlyStory() && incident.FromMS != nil && first == 0 {

@@ -1,9 +1,7 @@
 package run
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
@@ -11,15 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// operatorFaults are the actions, and the names of Kafka's own faults, that do what an operator does. Their bugs often show
-// only in the metadata, so a run with one of them fails if that differs. The other faults are older than the comparison,
-// and runs with only those keep their exit code.
-var operatorFaults = []string{"terminate", "rolling-restart", "delete-topic", "recreate-topic", "reassign-partitions", "cancel-reassignment"}
-
 // faultRequiringAgreement returns the name of the first fault that makes a difference in the metadata a failure, or "".
+// These are the faults that do what an operator does, whose bugs often show only in the metadata. The others are
+// older than the comparison, and runs with only those keep their exit code.
 func faultRequiringAgreement(faults []nemesis.Fault) string {
 	for _, f := range faults {
-		if slices.Contains(operatorFaults, cmp.Or(f.Action(), f.Name())) {
+		if f.Family() == nemesis.Topics || f.Action() == nemesis.Terminate { // a rolling restart has that action too
 			return f.Name()
 		}
 	}
