@@ -253,6 +253,7 @@ func (j *Judged) witnessLocations(proof *checker.Anomaly) (all []sarifLocation) 
 	if proof == nil {
 		return nil
 	}
+	proof = naming.Anomaly(j.Verdict, proof)
 	for i, w := range proof.Witness {
 		op := j.location(w.Index)
 		op.ID = i + 1
@@ -298,7 +299,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 	if at := j.location(last); at != nil {
 		at.Logical = logical
 		r.Locations = []sarifLocation{*at}
-		r.Related = j.witnessLocations(shown)
+		r.Related = j.witnessLocations(a)
 	}
 	s.result(string(a.Kind), r, j.System, path, string(a.Kind), a.Key, a.Node)
 }
