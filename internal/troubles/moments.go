@@ -1,7 +1,9 @@
 package troubles
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,6 +28,11 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 	}
 	for _, f := range faults {
 		if text := t.find(r, f); text != "" {
+			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
+		}
+	}
+	if t.findEffect != nil {
+		if text := t.findEffect(r); text != "" {
 			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
 		}
 	}
@@ -80,6 +87,42 @@ func (r *record) overtakenUpdate(f Fault) string {
 		}
 	}
 	return ""
+}
+
+// cacheSetBack finds the effect of reordered-push: the cache of a broker goes back to an older epoch after a held update was
+// released. On a busy machine, clients learn of changes too late for overtakenUpdate to place them within one fault.
+func (r *record) cacheSetBack() string {
+	byName := func(a, b source) int {
+		return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.partition, b.partition))
+	}
+	for _, at := range slices.SortedFunc(maps.Keys(r.answers), byName) {
+		var newest answer
+		for _, a := range r.answers[at] {
+			switch {
+			case !a.fromCache:
+			case a.epoch > newest.epoch:
+				newest = a
+			case a.epoch < newest.epoch && newest.answered < a.sent && r.hadOnlyUpdatesHeld(at.broker, a.answered):
+				return fmt.Sprintf("an update for %s was held, and it went back from epoch %d to epoch %d of %s at %s",
+					at.broker, newest.epoch, a.epoch, r.nameOf(at.partition), seconds(a.answered))
+			}
+		}
+	}
+	return ""
+}
+
+// hadOnlyUpdatesHeld reports whether updates for a broker had been held and released by some time, and no other fault had hit it.
+func (r *record) hadOnlyUpdatesHeld(broker string, by time.Duration) (released bool) {
+	for _, f := range r.faults {
+		switch {
+		case f.Node != broker || f.From > by:
+		case f.Effect != UpdatesHeld:
+			return false
+		case f.To <= by:
+			released = true
+		}
+	}
+	return released
 }
 
 // replacedDuringChange finds the moment of failover-skew: a request waits at a controller until that is replaced.

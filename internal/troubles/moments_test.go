@@ -104,6 +104,11 @@ func TestAMomentNeedsEachOfItsFacts(t *testing.T) {
 			nil,
 		},
 		{
+			ReorderedPush, "an update for b2 was held, and it went back from epoch 3 to epoch 2 of t-0 at 8.0 s",
+			[]fact{fault(UpdatesHeld, "b2", 2, 6), says("b2", cache, 3, 7), says("b2", cache, 2, 8)},
+			map[string]fact{"b2 was restarted": fault(Killed, "b2", 6, 7)},
+		},
+		{
 			FailoverSkew, "a request to move the leader of t-0 was waiting when c2 replaced c1 at 6.0 s, and c1 came back at 8.0 s",
 			[]fact{fault(CannotCommit, "c1", 2, 8), operation(elect(2), unanswered, 4, 20), leads("c2", 6)},
 			map[string]fact{

@@ -24,6 +24,8 @@ type Trouble struct {
 	needsSeparateRoles string
 	// find looks for the moment at one fault. It returns what happened, or "".
 	find func(*record, Fault) string
+	// findEffect, if not nil, looks for what only the moment can have caused, in case find has missed it.
+	findEffect func(*record) string
 }
 
 // The names of the troubles.
@@ -59,7 +61,7 @@ var all = []Trouble{
 		WithZooKeeper: "A push arrives after newer ones and sets a broker back, since nothing protects the cache from which a broker answers clients.",
 		WithKRaft:     "In KRaft a broker takes only the answer to its latest fetch, so a late one changes nothing.",
 		Moment:        "a broker's update is held until the broker has a later change",
-		round:         reorderedPush, find: (*record).overtakenUpdate,
+		round:         reorderedPush, find: (*record).overtakenUpdate, findEffect: (*record).cacheSetBack,
 	},
 	{
 		Name:          FailoverSkew,
