@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/kafkameta"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -116,6 +117,7 @@ func deleteWhileAway(t *testing.T, mode Mode) (deleted, recreated [3]int) {
 	create("later", 1) // so that broker 3 has heard of something after the deletion
 	deleted = all()
 	watchGhost(ctx, t, c, deleted[2] > 0)
+	compareGhost(ctx, t, c, deleted[2] > 0)
 
 	create("u", 1)
 	if recreated = all(); recreated[2] > recreated[0] {
@@ -130,6 +132,21 @@ func deleteWhileAway(t *testing.T, mode Mode) (deleted, recreated [3]int) {
 		}))
 	}
 	return deleted, recreated
+}
+
+// compareGhost checks that the comparison at the end of a run finds the topic where there is one, and nothing else.
+func compareGhost(ctx context.Context, t *testing.T, c *Cluster, hasGhost bool) {
+	t.Helper()
+	began := time.Now()
+	settled := c.CompareMetadata(ctx, kafkameta.SettledOptions{MaxDelay: 35 * time.Second})
+	t.Logf("comparing %v took %v", settled.Fields, time.Since(began))
+	if settled.Differs() != hasGhost || settled.HasGaps() || len(settled.Copies) != 4 || settled.NotCompared != nil {
+		t.Fatalf("the comparison is %+v", settled)
+	}
+	const want = "b3 still lists topic u, which was deleted"
+	if hasGhost && settled.Finding() != want {
+		t.Errorf("got %q, want %q", settled.Finding(), want)
+	}
 }
 
 // watchGhost checks that stalemate watch kafka finds the topic where there is one.
