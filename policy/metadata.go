@@ -27,7 +27,7 @@ func metadataAgrees(v *checker.Verdict) (checker.Answer, string) {
 	case m.HasGaps():
 		return checker.Undecided, strings.Join(m.Gaps, "; ")
 	default:
-		return checker.Holds, "no lasting difference in the metadata of " + m.CopyNames()
+		return checker.Holds, "no lasting difference in the metadata (" + m.CopyNames() + ")"
 	}
 }
 

@@ -54,7 +54,7 @@ func comparedText(m *kafkameta.Settled) string {
 	case len(m.Copies) == 1:
 		text = "only one copy of the metadata was read"
 	case m.Differs() || m.HasGaps():
-		text = fmt.Sprintf("compared the metadata of %s (%s)", m.CopyNames(), partitions)
+		text = fmt.Sprintf("compared %s (%s)", m.CopyNames(), partitions)
 	default:
 		text = fmt.Sprintf("%s agree on the final metadata (%s)", m.CopyNames(), partitions)
 	}
