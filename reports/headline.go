@@ -120,7 +120,11 @@ func (p *printer) opening(j *Judged) {
 	}
 	said := h.said
 	said.lead = clean(j.Name) + " " + said.lead
-	p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations())
+	if j.answer() == checker.Holds && j.Verdict.Metadata.Differs() {
+		p.passButDivergentMetadata(j, o.Reservations())
+	} else {
+		p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations())
+	}
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
 	p.metadataDifferences(j.Verdict)
@@ -140,7 +144,11 @@ func (p *printer) headline(answer checker.Answer, isDivergent bool, said stateme
 	p.WriteString(text[len(Result(answer)):from])
 	p.paint(wordColor(said.class), text[from:to])
 	p.WriteString(text[to:])
-	for _, text := range reservations {
+	p.reservations(reservations)
+}
+
+func (p *printer) reservations(sentences []string) {
+	for _, text := range sentences {
 		p.wrap("  - ", 4, text)
 	}
 }

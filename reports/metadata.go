@@ -75,6 +75,15 @@ func (h *headline) forDivergentMetadata() {
 	h.untested = Untested(h.Verdict)
 }
 
+// passButDivergentMetadata writes that headline for a terminal. It is no plain pass, from its first word on.
+func (p *printer) passButDivergentMetadata(j *Judged, reservations []string) {
+	const result = "PASS, but divergent"
+	text := Wrap(fmt.Sprintf("%s: in %s, %s.", result, clean(j.Name), j.Verdict.Metadata.Finding()), p.TextOptions)
+	p.paint(yellow, text[:len(result)])
+	p.WriteString(text[len(result):])
+	p.reservations(reservations)
+}
+
 // butDivergent follows the word PASS if something has diverged.
 func (j *Judged) butDivergent() string {
 	if j.Verdict.Metadata.Differs() {

@@ -83,6 +83,9 @@ func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := strings.Join(strings.Fields(out.String()), " ")
+			if metadata == ghostTopic && format != "JUnit" && format != "SARIF" && !strings.Contains(text, "PASS, but divergent") {
+				t.Errorf("the %s shows a plain pass: %.1500s", format, text)
+			}
 			for _, want := range wanted {
 				if !strings.Contains(text, want) {
 					t.Errorf("the %s lacks %q in %.1500s", format, want, text)
