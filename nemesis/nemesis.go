@@ -61,6 +61,8 @@ type Nemesis struct {
 	Skipped func(Step, error)
 	// ShutdownTimedOut, if not nil, is told about each node that a fault had to kill, since it did not exit after SIGTERM.
 	ShutdownTimedOut func(fault string, timeout *systems.ShutdownTimeoutError)
+	// AwaitingSync, if not nil, is called when a rolling restart begins to wait for nodes to catch up, and done when it goes on.
+	AwaitingSync func(nodes []string, limit time.Duration) (done func())
 	// Rolled, if not nil, is called at the end of each rolling restart, unless a node failed to stop or to start.
 	Rolled func(RollingRestartResult)
 }

@@ -154,6 +154,10 @@ func (p *player) awaitInSync(ctx context.Context, nodes []string) error {
 		return nil
 	}
 	limit := max(inSyncLimit, p.RestartWithin)
+	if p.AwaitingSync != nil {
+		done := p.AwaitingSync(nodes, limit)
+		defer done()
+	}
 	deadline := time.Now().Add(limit)
 	for _, node := range nodes {
 		for lacks := inSync(ctx, node); lacks != nil; lacks = inSync(ctx, node) {

@@ -33,8 +33,12 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
 		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
-		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout, Rolled: shutdowns.noteRoll,
-		Await: r.followAwait,
+		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout,
+		Await: r.followAwait, AwaitingSync: r.showSyncWait,
+		Rolled: func(result nemesis.RollingRestartResult) {
+			seen.noteRoll()
+			shutdowns.noteRoll(result)
+		},
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true

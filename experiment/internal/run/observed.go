@@ -22,6 +22,8 @@ type observed struct {
 
 	mu     sync.Mutex
 	events []histories.Event // of the nemesis
+	// rollBegan is set if a rolling restart has begun. It has its own warning if it did not get to any node.
+	rollBegan bool
 	// Operations and time while nothing was broken: the effect of a fault on the
 	// rate is what the experiment measures.
 	since time.Time // zero while something is broken
@@ -42,6 +44,13 @@ func (o *observed) event(e histories.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.events = append(o.events, e)
+}
+
+// noteRoll records that there was a rolling restart.
+func (o *observed) noteRoll() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.rollBegan = true
 }
 
 // fault records that something is broken, or with "" that it is healed.
@@ -97,7 +106,7 @@ func (o *observed) missed(p *plan.Plan) (missed []checker.Note) {
 		meant, _ := nemesis.Parse(asked, p.NemesisSettings()) // the plan has checked them
 		var what string
 		switch {
-		case meant == nil:
+		case meant == nil, meant[0].Rolls() && o.rollBegan:
 			continue
 		case !did(struck, meant):
 			what = "was never injected"

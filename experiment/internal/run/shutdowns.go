@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -70,4 +72,10 @@ func unfinishedRolls(rolls []nemesis.RollingRestartResult) (warnings []checker.N
 		warnings = append(warnings, checker.Note{Code: code, Text: "the rolling restart was cut short: " + roll.Err().Error()})
 	}
 	return warnings
+}
+
+// showSyncWait is nemesis.Nemesis.AwaitingSync.
+func (r *recording) showSyncWait(nodes []string, limit time.Duration) (done func()) {
+	r.watch.awaiting(fmt.Sprintf("%s to catch up (at most %v)", english.List(nodes), limit))
+	return func() { r.watch.awaiting("") }
 }
