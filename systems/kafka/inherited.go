@@ -18,6 +18,10 @@ const (
 	uncleanElection = "unclean.leader.election.enable"
 )
 
+// uncleanAdvice is for a topic that has inherited unclean elections, of which the user may not be aware.
+const uncleanAdvice = "the cluster allows unclean elections: a replica that lacks acknowledged messages may become leader, " +
+	"and those messages are then lost. To prevent that, set " + uncleanElection + "=false"
+
 // askUnclean returns whether a new topic would have unclean elections; empty if the cluster does
 // not tell. It asks the controller, which decides that, and creates nothing.
 func (e *existing) askUnclean(ctx context.Context) string {
@@ -61,6 +65,9 @@ func (t *ownTopic) Remarks() []string {
 	o := &t.cluster.options
 	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s=%s (%s) and %s=%s (%s)", t.cluster.copies(),
 		minInSync, cmp.Or(t.minInSync, "unknown"), from[o.MinInSync == 0], uncleanElection, cmp.Or(t.cluster.unclean, "unknown"), from[o.UncleanElection == ""])}
+	if t.cluster.unclean == "true" && o.UncleanElection == "" {
+		remarks = append(remarks, uncleanAdvice)
+	}
 	if t.leftOut != "" {
 		remarks = append(remarks, t.leftOut)
 	}
