@@ -238,6 +238,9 @@ func (j *judgement) warn(v *Verdict) {
 	if late := j.lateWrite(); late != "" {
 		v.Warn(CodeLateWrite, late)
 	}
+	if j.order != nil && j.order.Skew != nil && v.Levels[OrderedLag] != Violated {
+		v.Warn(CodeSkew, j.describeSkew(j.order.Skew))
+	}
 }
 
 // openOrder reports that the writes may have several orders, and why.

@@ -26,6 +26,7 @@ const (
 	CodeNoNodes           Code = "no-nodes"
 	CodeClientsOverlap    Code = "clients-overlap"
 	CodeManyPaths         Code = "many-paths"
+	CodeSkew              Code = "skew"
 	CodeLateWrite         Code = "late-write"
 	CodeVersionsUnused    Code = "versions-unused"
 	CodeInitialUnused     Code = "initial-unused"

@@ -16,29 +16,36 @@ import (
 // nameRolledBack counts the acknowledged writes that were rolled back, if no log
 // tells. That changes no level: such a history is divergent anyway.
 func (c *check) nameRolledBack(v *Verdict) {
-	var lost Lost
 	switch {
-	case c.options.logged || v.Verdict == ClassOrderedLag || (v.Kept != Violated && v.Verdict != ClassDivergent):
+	case c.options.logged:
 	case c.model.growth != nil:
-		lost = lostAdds(c.h, &c.spec, c.model.growth)
-		if lost.Writes > 0 && c.countsEachLoss() {
-			for _, text := range lostAddsByNode(c.h) {
-				v.Warn(CodeRolledBack, text)
-			}
-		}
+		c.countLostAdds(v)
 	case c.spec.Model.Register:
-		if r := findRolledBack(c.h, c.index()); len(r.lost) > 0 {
-			lost = Lost{len(r.lost), r.acknowledged}
-			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
-			if losses := c.options.losses; losses != nil {
-				losses.Writes = sortedKeys(r.lost)
-			}
+		c.countLostWrites(v)
+	}
+}
+
+// mayShowRollback reports whether a verdict is bad enough for its reads to show that a write was rolled back.
+func mayShowRollback(v *Verdict) bool {
+	return v.Verdict != ClassOrderedLag && (v.Kept == Violated || v.Verdict == ClassDivergent)
+}
+
+// countLostAdds is nameRolledBack for objects that only grow.
+func (c *check) countLostAdds(v *Verdict) {
+	if !mayShowRollback(v) {
+		return
+	}
+	lost := lostAdds(c.h, &c.spec, c.model.growth)
+	if lost.Writes == 0 {
+		return
+	}
+	if c.countsEachLoss() {
+		for _, text := range lostAddsByNode(c.h) {
+			v.Warn(CodeRolledBack, text)
 		}
 	}
-	if lost.Writes > 0 {
-		v.LostAtLeast = lost.Writes < lost.Acknowledged && !c.countsEachLoss()
-		v.concludeLoss(lost)
-	}
+	v.LostAtLeast = lost.Writes < lost.Acknowledged && !c.countsEachLoss()
+	v.concludeLoss(lost)
 }
 
 // countsEachLoss reports whether final reads show every write that is missing, as those of a set do.

@@ -53,6 +53,8 @@ func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
 		return checker.Violated, "an acknowledged write is lost"
 	case lost > 1:
 		return checker.Violated, fmt.Sprintf("at least %d acknowledged writes are lost", lost)
+	case v.Lost != nil && v.WithLog == nil: // only the event "store-has" gives such a count
+		return checker.Holds, "the system's store has the writes, whatever its caches show"
 	case v.Lost != nil:
 		return checker.Holds, "the system's own log has every acknowledged write"
 	case appearsToLose(v):
@@ -64,6 +66,8 @@ func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
 	case logged.Levels[checker.OrderedLag] == checker.Holds, logged.Verdict == checker.ClassOrderedLag,
 		slices.ContainsFunc(pathVerdicts(logged), isLinearizable) && !v.LossOpen:
 		return checker.Holds, "no read shows a loss"
+	case logged.Levels[checker.OrderedLag] != checker.Violated:
+		return checker.Undecided, "the history does not show whether any write is lost"
 	}
 	return checker.Undecided, "the history breaks the order of writes, and does not show whether any is lost"
 }

@@ -406,6 +406,8 @@ func (j *Judged) statement() statement {
 		return j.brokenPromiseStatement(final.Reason)
 	case final.Class == checker.ClassUndecided:
 		return j.finalStatement(": " + final.Reason)
+	case j.NothingPromised(): // so only a doubt can have left it undecided
+		return j.finalStatement(", and the test is incomplete: " + final.Reason)
 	case j.hasPaths():
 		return j.finalStatement(", while a promise is undecided: " + final.Reason)
 	}

@@ -74,6 +74,9 @@ func TestOldRunsAreRead(t *testing.T) {
 				t.Errorf("check judges it otherwise (-then +now):\n%s", diff)
 			}
 			nothingIsLost(t, before, run)
+			if lossWasUnproven(old, readVerdict(t, run)) { // diff rightly says that the count is no longer known
+				return
+			}
 			want, wantCode := "the same\n", exitHolds
 			if answer == checker.Undecided || slices.Contains(slices.Collect(maps.Values(old.Levels)), checker.Undecided) { // which is not known to be the same, even as itself
 				want, wantCode = stalemate(t, "", "diff", before, before)

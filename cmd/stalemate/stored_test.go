@@ -122,6 +122,9 @@ func nothingIsLost(t *testing.T, before, after string) {
 	if notes := readVerdict(t, before).Notes; len(notes) == 1 && notes[0].Code == checker.CodeCausesUnchecked {
 		maps.Copy(fields, map[string]bool{".notes": true, ".notes.code": true, ".notes.text": true})
 	}
+	for _, field := range correctedFields(readVerdict(t, before), readVerdict(t, after)) {
+		fields[field] = true
+	}
 	for field := range jsonFields("", []byte(fileIn(t, before, runs.VerdictFile))) {
 		if !fields[field] {
 			t.Errorf("verdict.json has lost %s", field)
@@ -133,6 +136,22 @@ func nothingIsLost(t *testing.T, before, after string) {
 			t.Errorf("the cause of %s was %q, and is %q", proof, cause, causes[proof])
 		}
 	}
+}
+
+// correctedFields returns the fields that held a wrong result in a verdict about leaders. Releases up to bb4cd254 blamed
+// one broker for a change that none got, and counted that change as a lost write.
+func correctedFields(then, now *checker.Verdict) (fields []string) {
+	if now.Incident != nil && now.Incident.Divergence != nil && strings.HasPrefix(now.Incident.Divergence.Summary, "no broker") {
+		fields = append(fields, ".incident.divergence.blamed", ".episodes.divergence.blamed")
+	}
+	if lossWasUnproven(then, now) {
+		fields = append(fields, ".lost", ".lost.writes", ".lost.acknowledged", ".lost_at_least", ".reason_besides_loss")
+	}
+	return fields
+}
+
+func lossWasUnproven(then, now *checker.Verdict) bool {
+	return then.Model == checker.Leadership.String() && then.Lost != nil && now.Warns(checker.CodeMaybeLost)
 }
 
 func TestStoredCausesOutliveTheSimulator(t *testing.T) {

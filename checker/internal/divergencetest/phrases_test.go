@@ -43,9 +43,8 @@ var compounds = map[string]string{
 	"message": `message {$.value} at offset {$.number} of {$.key}`,
 	"change": `(?:the (?:change|move) of {$.key} to {$.value}|the (?:addition|append) of {$.value} to {$.key}` +
 		`|epoch {$.number} of {$.key} \(led by {$.value}\)|{$.message})`,
-	"when": `(?:(?:written|added|appended) at {$.at}|sent at {$.sent})`,
-	"happened": `(?:(?:the change to )?{$.value} was {$.when}` +
-		`|{$.value} had taken over at {$.at} \(epoch {$.number}\))`,
+	"when":     `(?:(?:written|added|appended) at {$.at}|sent at {$.sent})`,
+	"happened": `(?:the change to )?{$.value} was {$.when}`,
 }
 
 // isTime reports whether a text is the time of an event, as far as its digits go.

@@ -20,6 +20,8 @@ var sentences = map[divergence.Kind][]sentence{
 		says(`At {a.at} it {a.had}, which came after {b.value}, {b.when}`, func(b binding) bool {
 			return b.includes(b.a, b.b) && !b.shows(b.a, b.b)
 		}),
+		says(`[Nn]o broker had got {w.change} by (?:{b.at}|{b.sent})`, func(b binding) bool { return b.noBrokerHadItBy(b.b) }),
+		says(`{r.who} went on without it`, nil),
 		says(`But it lacked the {w.value} {w.when}`, nil),
 		says(`At {r.at} {r.who} (?:still )?{r.had}, although {w.happened}`, nil),
 		says(`{p.who} had both changes by {p.at}`, func(b binding) bool {
@@ -46,6 +48,7 @@ var sentences = map[divergence.Kind][]sentence{
 	divergence.NeverCaughtUp: {
 		says(`{r.who} never caught up(?: with {w.change})?`, func(b binding) bool { return b.neverHad(b.r) }),
 		says(`{r.who} never caught up with the sum {n} of {r.key}`, binding.isTotal),
+		says(`[Nn]o broker got {w.change}`, func(b binding) bool { return b.noBrokerHadIt() }),
 		says(settledAt+`{w.happened}`, nil),
 		says(`{r.who}(?: and {p.who})? lacked it too`, func(b binding) bool {
 			lacksIt := func(r *access) bool { return r != b.wrong && b.isFinal(r) && b.isWrong(r) }
@@ -147,6 +150,9 @@ var endings = map[divergence.Outcome][]sentence{
 	divergence.Healed: {
 		says(`This had healed by {h.at}, when {h.who} {h.had}`, func(b binding) bool {
 			return follows(b.wrong, b.h) && b.isRight(b.h)
+		}),
+		says(`By {h.at} {h.who} had moved on: it {h.had}`, func(b binding) bool {
+			return every(b.rivals, func(r *access) bool { return r.version < b.h.version && (r.isWrite || follows(r, b.h)) })
 		}),
 		says(`They agreed again by {a.at}: both {b.had}`, func(b binding) bool {
 			return b.eachRivalReads(func(_, later *access) bool { return later.value == b.b.value })

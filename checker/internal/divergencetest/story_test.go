@@ -141,6 +141,10 @@ func (s *story) isBlameProven() bool {
 		return s.Blamed == ""
 	case s.Kind == divergence.Skipped && s.earlier != nil && s.earlier.operation == s.wrong.operation:
 		return s.Blamed == "" // the node may have applied both changes between two steps
+	case s.Kind == divergence.NeverCaughtUp && s.Blamed == "" && s.wrong.node != "":
+		return s.noBrokerHadIt()
+	case s.Kind == divergence.Skipped && s.Blamed == "" && s.wrong.node != "":
+		return some(except(s.changes, s.missed), s.noBrokerHadItBy)
 	case s.rivals == nil:
 		return s.Blamed == s.wrong.node
 	}
@@ -198,6 +202,27 @@ func (s *story) neverHad(r *access) bool {
 	didHappen := s.missed.outcome == "ok" || len(shown) > 0
 	hadIt := some(shown, func(e *access) bool { return sameCopy(e, r) && e.operation != s.missed.operation })
 	return s.isFinal(r) && s.lacks(r, s.missed) && didHappen && !hadIt
+}
+
+// brokerReads returns the answers of brokers about the key of the missed change. Reads on other paths ask controllers.
+func (s *story) brokerReads() []*access {
+	return those(s.readsOf(s.missed.key), func(r *access) bool { return slices.Contains([]string{"", "broker", "role"}, r.path) })
+}
+
+// noBrokerHadIt reports whether every answer of a broker lacks the change.
+func (s *story) noBrokerHadIt() bool {
+	return s.missed != nil && every(s.brokerReads(), func(r *access) bool { return s.lacks(r, s.missed) })
+}
+
+// noBrokerHadItBy reports whether each broker lacked the change until after a write had ended.
+func (s *story) noBrokerHadItBy(later *access) bool {
+	reads := s.brokerReads()
+	return later.isWrite && every(reads, func(r *access) bool {
+		lacksAfterwards := func(next *access) bool {
+			return sameCopy(r, next) && next.invoked > later.completed && s.lacks(next, s.missed)
+		}
+		return some(reads, lacksAfterwards) && (r.invoked > later.completed || s.lacks(r, s.missed))
+	})
 }
 
 // isWrong reports whether a read has the defect that the story is about.

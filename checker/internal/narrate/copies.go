@@ -158,11 +158,6 @@ func (b *table) hasCopyOf(read *access) bool {
 	return slices.ContainsFunc(b.copies, func(other *access) bool { return other.observer() == read.observer() })
 }
 
-func (b *table) isOfController(read *access) bool {
-	_, _, namesLeader := read.leadership()
-	return namesLeader && b.History.Paths[read.Path] != "" && !b.AsksBroker(read.Operation)
-}
-
 // bystanders returns the first read of each node and path during the table. A controller that died before it
 // could answer has its last read instead.
 func (b *table) bystanders() (reads []*access) {

@@ -28,6 +28,8 @@ type key struct {
 	accesses   map[place]*access
 	byObserver map[order.Observer][]place
 	byValue    *valueTable
+	// lastAcknowledged has, for each of the writes, the last position at which it or an earlier one was acknowledged.
+	lastAcknowledged []int32
 }
 
 func (n *Narrator) slotOf(id written.Key) int {
@@ -44,6 +46,7 @@ func (n *Narrator) indexOnce() {
 	h := n.History
 	n.final = recorded.FinalReads(h)
 	n.keys = map[written.Key]*key{}
+	n.isPerKey = h.OrderedPerKey()
 	n.operations = make([][]int32, len(h.Keys)+len(h.Data.StepKeys()))
 	for i := range int32(len(h.Operations)) {
 		for a := range written.Accesses(h, &h.Operations[i]) {
@@ -192,6 +195,20 @@ func (k *key) writesOf(value histories.Datum) []place {
 		k.byValue = newValueTable(k.writes)
 	}
 	return k.byValue.writesOf(value)
+}
+
+// lastAcknowledgedUpTo returns the last position at which one of the writes up to the nth was acknowledged, or -1.
+func (k *key) lastAcknowledgedUpTo(n int) int32 {
+	if k.lastAcknowledged == nil {
+		last := int32(-1)
+		for _, p := range k.writes {
+			if op := &k.History.Operations[p.op]; op.Outcome == histories.Happened {
+				last = max(last, op.Completed)
+			}
+			k.lastAcknowledged = append(k.lastAcknowledged, last)
+		}
+	}
+	return k.lastAcknowledged[n]
 }
 
 // mostSources is the number of writes of one value beyond which a story does not ask which one a read saw.

@@ -98,27 +98,46 @@ func (b *table) writtenBy(k *key, n int) divergence.Cell {
 	if !b.holdsOneValue() {
 		return divergence.Cell{}
 	}
-	const mostAtOnce = 8
-	var recent []*access
-	for _, p := range slices.Backward(k.writes[:b.begunBy(k, k.writes, n)]) {
+	candidates := b.lastWritesBy(k, n)
+	if len(candidates) == 0 {
+		return divergence.Cell{}
+	}
+	newest := candidates[0]
+	for _, write := range candidates[1:] {
+		if k.isOlder(newest, write) {
+			newest = write
+		}
+	}
+	if slices.ContainsFunc(candidates, func(other *access) bool { return other != newest && !k.isOlder(other, newest) }) {
+		return divergence.Cell{}
+	}
+	return b.plainCell(newest)
+}
+
+// lastWritesBy returns the acknowledged writes that may be the newest at the nth moment. These are the few that began
+// last, and every earlier one that was still open when the last began. A slow write may be newer than any number of
+// writes that began after it.
+func (b *table) lastWritesBy(k *key, n int) (writes []*access) {
+	const minWrites = 8
+	for i, p := range slices.Backward(k.writes[:b.begunBy(k, k.writes, n)]) {
+		if len(writes) >= minWrites {
+			if k.lastAcknowledgedUpTo(i) < writes[0].Invoked {
+				break
+			}
+			if k.History.Operations[p.op].Precedes(writes[0].Operation) {
+				continue
+			}
+		}
 		write := k.write(p)
 		if write.Outcome != histories.Happened || (write.isListedAsLost() && b.Losses.ByLog) {
 			continue
 		}
 		// A write that has a cell may be dated by its sending.
 		if b.isBy(write, n) || (slices.Contains(b.shown, write) && b.instantOf(write).position <= b.moments[n].position) {
-			recent = append(recent, write)
-		}
-		if len(recent) == mostAtOnce {
-			break
+			writes = append(writes, write)
 		}
 	}
-	for _, newest := range recent {
-		if !slices.ContainsFunc(recent, func(other *access) bool { return other != newest && !k.isOlder(other, newest) }) {
-			return b.plainCell(newest)
-		}
-	}
-	return divergence.Cell{}
+	return writes
 }
 
 // begunBy counts the accesses that began early enough to end by the nth moment.

@@ -54,6 +54,13 @@ type Narrator struct {
 	final      int32     // the position from which reads are final
 	operations [][]int32 // by slot, see slotOf
 	keys       map[written.Key]*key
+	isPerKey   []bool // by path, see History.OrderedPerKey
+}
+
+// isOfController reports whether a read asks a controller who leads a partition.
+func (n *Narrator) isOfController(read *access) bool {
+	_, _, namesLeader := read.leadership()
+	return namesLeader && n.History.Paths[read.Path] != "" && !n.AsksBroker(read.Operation)
 }
 
 // Losses is what the checks have proven to be lost.
@@ -102,8 +109,8 @@ func (n *Narrator) Tell(p Proof) *Tale {
 	s := n.newScene(p)
 	// The order decides between stories that are both true. A node that went back for good has never caught up either.
 	patterns := []func() *Tale{
-		s.lostWrite, s.twoValuesOfVersion, s.neverWritten, s.wentBack, s.cameBack, s.skipped, s.forkedLists,
-		s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.neverCaughtUp, s.shortSum, s.differentEnds,
+		s.lostWrite, s.twoValuesOfVersion, s.neverWritten, s.wentBack, s.cameBack, s.missedByAllBrokers, s.skipped,
+		s.forkedLists, s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.neverCaughtUp, s.shortSum, s.differentEnds,
 	}
 	if n.Data == Logs {
 		patterns = []func() *Tale{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}

@@ -27,7 +27,7 @@ func (n *Narrator) TellNearby(p Proof) *Tale {
 	// A scene takes few reads. Scenes overlap by half, so that two neighbours are together in one of them.
 	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), mostAccesses/2):] {
 		s := &scene{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), mostAccesses)]}
-		t := firstTale(s.neverWritten, s.wentBack, s.skipped, s.forkedLists, s.neverCaughtUp, s.shortSum, s.differentEnds)
+		t := firstTale(s.neverWritten, s.wentBack, s.missedByAllBrokers, s.skipped, s.forkedLists, s.neverCaughtUp, s.shortSum, s.differentEnds)
 		if t != nil {
 			s.reads = nil // they are no proof, so the table needs only those that the story cites
 			return t

@@ -33,8 +33,8 @@ func (s *scene) isLost(write *access) bool {
 		return false
 	}
 	// Brokers only cache who leads. If none of them has a change, the store may still have it.
-	if _, _, namesLeader := write.leadership(); namesLeader && !s.Losses.ByLog {
-		return false
+	if _, _, namesLeader := write.leadership(); namesLeader {
+		return s.Losses.ByLog && write.isListedAsLost()
 	}
 	// A transaction is listed if any of its writes is lost.
 	return (write.isListedAsLost() && !write.F.HasSteps()) || write.isInNoFinalRead()

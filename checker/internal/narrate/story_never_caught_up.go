@@ -55,6 +55,11 @@ func (t *Tale) sayStuck(r recovery, missed, had string, lacks func(*access) bool
 		return
 	}
 	t.Story.Outcome = divergence.Lasted
+	t.sayOthersStuck(wrong, lacks)
+}
+
+// sayOthersStuck names the other nodes on the path of a wrong read whose final reads lacked the same.
+func (t *Tale) sayOthersStuck(wrong *access, lacks func(*access) bool) {
 	var others []string
 	for _, read := range wrong.key.finalReads() {
 		if read.Path == wrong.Path && read.Node != wrong.Node && read.Node != 0 && lacks(read) && len(others) < mostAlsoStuck {

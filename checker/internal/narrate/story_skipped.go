@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // views yields two reads of one copy, of which the second shows a state that is not older. They may be the same read,
@@ -16,7 +18,8 @@ func (s *scene) views(yield func(first, second *access) bool) {
 	}
 	for a, b := range s.pairs {
 		isLater := (a.op == b.op && !b.isReadAgain()) || (a.observer() == b.observer() && a.Precedes(b.Operation))
-		if isLater && a.key != b.key && !yield(a, b) {
+		maySkew := a.F == histories.Read && s.isPerKey[a.Path]
+		if isLater && a.key != b.key && !maySkew && !yield(a, b) {
 			return
 		}
 	}
@@ -56,6 +59,11 @@ func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *Tale {
 		t.Story.Blamed = ""
 		t.summarize("a transaction of %s skipped %s", t.who(wrong), t.change(missed))
 		t.say("A transaction of %s skipped a change.", t.who(wrong))
+	} else if s.noBrokerHadBefore(missed, later) {
+		t.Story.Blamed = ""
+		t.summarize("no broker had got %s by %s", t.change(missed), t.when(later))
+		t.say("%s.", english.Capitalized(t.Story.Summary))
+		t.say("%s went on without it.", t.subject(wrong))
 	} else {
 		t.summarize("%s skipped %s", t.who(wrong), t.change(missed))
 		t.say("%s skipped a change.", t.subject(wrong))

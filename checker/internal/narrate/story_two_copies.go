@@ -233,11 +233,31 @@ func (s *scene) tellTwoValuesOfVersion(a, b *access) *Tale {
 	t.say("Only one of them can be right.")
 	if s.Data == Logs && !a.isWrite && !b.isWrite {
 		t.sayDelivered()
+	} else if a.isWrite != b.isWrite || (!a.isWrite && a.observer() == b.observer()) {
+		t.sayNewerVersion(a, b)
 	} else {
 		t.sayAgreement(a, b)
 	}
 	t.Story.WhyNotLag = "Copies that only lag agree on each " + unit + " that they have."
 	return t
+}
+
+// sayNewerVersion ends the story of a version with two values, of which only one copy returned any. That has healed
+// once the copy has a newer version, whichever value was right.
+func (t *Tale) sayNewerVersion(a, b *access) {
+	last := b
+	if b.isWrite {
+		last = a
+	}
+	isNewer := func(read *access) bool { return b.Precedes(read.Operation) && read.version > last.version }
+	r := recoveryAfter(last, isNewer, func(read *access) bool { return !isNewer(read) })
+	if t.Data == Logs || !r.isHealed {
+		t.say(unknownOutcome)
+		return
+	}
+	t.Story.Outcome = divergence.Healed
+	t.cite(divergence.HealedRead, r.read, "healed")
+	t.say("By %s %s had moved on: it %s.", t.when(r.read), t.who(r.read), t.had(r.read))
 }
 
 // differentEnds finds two final reads of a register that returned different writes, both of which had long been known.

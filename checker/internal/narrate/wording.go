@@ -215,10 +215,6 @@ func (t *Tale) hadWithout(read, write *access) string {
 	if !t.holdsOneValue() {
 		return fmt.Sprintf("%s, although %s was %s", t.had(read), t.bare(write), t.made(write))
 	}
-	if t.isMove(write) && !t.isDatedBySending(write) {
-		leader, epoch, _ := write.leadership()
-		return fmt.Sprintf("still %s, although %s had taken over at %s%s", t.had(read), leader, t.when(write), inEpoch(epoch))
-	}
 	return fmt.Sprintf("still %s, although the change to %s was %s", t.had(read), t.bare(write), t.made(write))
 }
 

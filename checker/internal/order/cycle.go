@@ -73,10 +73,10 @@ func newCycleSearch(g *graph, last int32) *cycleSearch {
 			}
 			op := &h.Operations[i]
 			s.byKey[int32(k)] = append(s.byKey[int32(k)], i)
-			if op.F == histories.Read {
+			if g.followsObserver(op) {
 				id := ObserverOf(h, op)
 				s.byWatcher[id] = append(s.byWatcher[id], i)
-			} else {
+			} else if op.F != histories.Read {
 				s.byTime = append(s.byTime, i)
 			}
 		}
@@ -113,7 +113,7 @@ func (s *cycleSearch) eachFollowerList(i int32, do func(suffix, []int32, int)) {
 		at, _ := slices.BinarySearchFunc(list, op.Completed, func(j, p int32) int { return cmp.Compare(ops[j].Invoked, p) })
 		return at
 	}
-	if op.F == histories.Read {
+	if s.g.followsObserver(op) {
 		id := ObserverOf(s.g.r.v.History, op)
 		list := s.byWatcher[id]
 		do(suffix{watcherList, int64(id)}, list, after(list))

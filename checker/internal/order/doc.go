@@ -12,7 +12,8 @@
 //     collects the order that is certain, and versions.go places the other writes.
 //   - If values repeat, values.go finds those that nobody had written, and search.go searches for an
 //     order. That search also serves other objects. proof.go and leap.go explain why it found none.
-//   - key.go has the rules for one key, and graph.go and cycle.go those across keys.
+//   - key.go has the rules for one key, and graph.go and cycle.go those across keys. skew.go is about paths
+//     that are ordered only per key.
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.
 //   - final.go chooses an order in which the final reads are not stale.
 //   - stale.go and stale_values.go measure staleness, and session.go checks the session guarantees.

@@ -8,7 +8,8 @@ import "github.com/stalemate-io/stalemate/histories"
 //   - the states of each key follow in the order of that key,
 //   - a read comes after the state it saw and before the next state of its key,
 //   - the reads of an observer follow in the order in which it made them (reads
-//     that overlap are free),
+//     that overlap are free, and so are reads of different keys on a path that is
+//     ordered only per key),
 //   - a write comes after everything, of any observer, that completed before it
 //     was invoked?
 //
@@ -30,6 +31,9 @@ type graph struct {
 	everyone  walker               // everything that completed, for writes
 	observers map[Observer]*walker // each one's reads
 	todo      []int32              // states and operations that were just sorted, see push
+	// isPerKey marks the paths whose reads do not wait for their observer. It may be nil. The order
+	// of each key already keeps an observer's reads of that key in order.
+	isPerKey []bool
 }
 
 // walker moves through the events of some operations. It stops at the completion of an
@@ -41,10 +45,10 @@ type walker struct {
 
 // newGraph prepares the sort; registers is nil for keys that the one-order check does not
 // apply to.
-func newGraph(r *resolver, registers []*keyOrder) *graph {
+func newGraph(r *resolver, registers []*keyOrder, isPerKey []bool) *graph {
 	h := r.v.History
 	g := &graph{
-		r: r, registers: registers,
+		r: r, registers: registers, isPerKey: isPerKey,
 		base:      make([]int32, len(registers)+1),
 		next:      make([]int32, len(h.Operations)),
 		ready:     make([]bool, len(h.Operations)),
@@ -120,7 +124,12 @@ func (g *graph) countDependencies() {
 			i = ^i
 		}
 		op := &h.Operations[i]
-		if op.F == histories.Read {
+		if op.F == histories.Read && !g.followsObserver(op) {
+			g.ready[i] = true
+			if e >= 0 {
+				continue
+			}
+		} else if op.F == histories.Read {
 			id := ObserverOf(h, op)
 			w := g.observers[id]
 			if w == nil {
@@ -155,11 +164,18 @@ func (g *graph) sortTopologically() bool {
 		op := &g.r.v.History.Operations[i]
 		if op.F == histories.Read {
 			g.releaseState(op.Key, g.r.seen[i]+1, 1)
+		}
+		if g.followsObserver(op) {
 			g.advanceWalker(g.observers[ObserverOf(g.r.v.History, op)], false)
 		}
 		g.advanceWalker(&g.everyone, true)
 	}
 	return g.unsorted == 0
+}
+
+// followsObserver reports whether an operation is a read that has to come after the earlier reads of its observer.
+func (g *graph) followsObserver(op *histories.Operation) bool {
+	return op.F == histories.Read && (g.isPerKey == nil || !g.isPerKey[op.Path])
 }
 
 // takesPart reports whether an operation is a node of the graph. A write that was

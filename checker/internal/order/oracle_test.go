@@ -209,7 +209,7 @@ func TestGraphOfFreshKeysSorts(t *testing.T) {
 				continue
 			}
 			fresh++
-			if !newGraph(res.resolver, res.Registers).sortTopologically() {
+			if !newGraph(res.resolver, res.Registers, nil).sortTopologically() {
 				t.Fatalf("no read is stale, and yet there is a cycle:\n%s", modeltest.Show(h))
 			}
 		}

@@ -20,6 +20,9 @@ type Result struct {
 	// Stuck has a proof for each key whose orders all leave a final read stale, although no read is
 	// known to be. It is not a part of Answer.
 	Stuck []Stuck
+	// Skew is set if the keys have no common order only because of paths that are ordered per key. It is not a
+	// part of Answer.
+	Skew *Skew
 	// Registers are the keys with their states, by index into History.Keys; nil for keys
 	// without operations.
 	Registers []*keyOrder
@@ -81,11 +84,8 @@ func (res *Result) acrossKeys() {
 			registers[k] = nil
 		}
 	}
-	var g *graph
-	if !allFresh(registers) {
-		g = newGraph(res.resolver, registers)
-	}
-	if g == nil || g.sortTopologically() {
+	g := res.unsortableGraph(registers)
+	if g == nil {
 		if res.Reason != "" {
 			res.Answer = linear.Undecided
 		}
@@ -105,6 +105,31 @@ func (res *Result) acrossKeys() {
 	res.Answer = linear.Violated
 	steps := res.resolver.stepsAcrossKeys(cycle)
 	res.Flaws = append(res.Flaws, Flaw{Kind: kindFork, Ops: cycle, Steps: steps, Key: NoKey, Observer: noObserver})
+}
+
+// unsortableGraph returns the graph of some keys if it has a cycle that counts, and otherwise nil. If all cycles pass
+// through a path that is ordered only per key, it sets Skew.
+func (res *Result) unsortableGraph(registers []*keyOrder) *graph {
+	if allFresh(registers) {
+		return nil
+	}
+	r := res.resolver
+	strict := newGraph(r, registers, nil)
+	if strict.sortTopologically() {
+		return nil
+	}
+	isPerKey := r.v.History.OrderedPerKey()
+	if !slices.Contains(isPerKey, true) || !r.v.hasReadsOn(isPerKey) {
+		return strict
+	}
+	relaxed := newGraph(r, registers, isPerKey)
+	if !relaxed.sortTopologically() {
+		return relaxed
+	}
+	if cycle := strict.shortCycle(); len(cycle) > 0 && res.describeUncertainStep(cycle) == "" {
+		res.Skew = r.skewIn(cycle, isPerKey)
+	}
+	return nil
 }
 
 // allFresh reports whether every key has a known order that breaks no rule, and no stale

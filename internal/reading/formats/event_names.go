@@ -35,14 +35,16 @@ var (
 	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm, "late_ns": integerForm, "exited": flagForm}
 
 	namedEvents = map[string]eventFields{
-		"leads":         roleFields,
-		"claims":        roleFields,
-		"resigns":       roleFields,
-		"works":         {"token": integerForm, earliestField: integerForm, "late_ns": integerForm},
-		membersEvent:    {"role": textForm, lexicon.Polled: flagForm},
-		"leader-only":   {"writes": flagForm},
-		guaranteesEvent: {},
-		finalReads:      {"settled": flagForm, lexicon.Again: flagForm, "expired": flagForm, finalMark.Name: flagForm},
+		"leads":           roleFields,
+		"claims":          roleFields,
+		"resigns":         roleFields,
+		"works":           {"token": integerForm, earliestField: integerForm, "late_ns": integerForm},
+		membersEvent:      {"role": textForm, lexicon.Polled: flagForm},
+		"leader-only":     {"writes": flagForm},
+		guaranteesEvent:   {},
+		"ordered-per-key": {},
+		"store-has":       {"except": listForm},
+		finalReads:        {"settled": flagForm, lexicon.Again: flagForm, "expired": flagForm, finalMark.Name: flagForm},
 	}
 )
 

@@ -6,6 +6,7 @@ package reference
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -32,6 +33,8 @@ type Question struct {
 	// Sequential asks only for the order of each client, and not for real time. Versions only order
 	// the writes that have one: the others need no number between them.
 	Sequential bool
+	// PerKey names the paths on which an observer walks forward only within each key.
+	PerKey []string
 	// Path leaves out the reads of other paths, unless it is negative.
 	Path int
 }
@@ -51,6 +54,7 @@ func Holds(h *histories.History, q Question) bool {
 // newSearch returns the search of the operations that count, and the state of each key before them.
 func newSearch(h *histories.History, q Question) (*search, []register) {
 	s := &search{h: h, lag: q.Lag, maxLag: q.MaxLag, final: q.Final, counted: q.Counted, sequential: q.Sequential, failed: map[string]bool{}}
+	s.perKey = q.PerKey
 	initial, _ := h.Data.Find(q.Initial)
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -84,6 +88,7 @@ type register struct {
 const untold = histories.UnknownVersion
 
 type search struct {
+	perKey  []string
 	h       *histories.History
 	ops     []*histories.Operation
 	lag     bool
@@ -163,6 +168,9 @@ func (s *search) ordered(first, second *histories.Operation) bool {
 		return true
 	}
 	if first.F != histories.Read || first.Node != second.Node || first.Path != second.Path {
+		return false
+	}
+	if first.Key != second.Key && slices.Contains(s.perKey, s.h.Paths[first.Path]) {
 		return false
 	}
 	return first.Node > 0 || first.Process == second.Process

@@ -10,7 +10,7 @@ import (
 
 var (
 	roleFunctions    = []string{"leads", "claims", "resigns", "works"}
-	clusterFunctions = append([]string{"members", "leader-only", "guarantees"}, roleFunctions...)
+	clusterFunctions = append([]string{"members", "leader-only", "guarantees", "ordered-per-key", "store-has"}, roleFunctions...)
 	nemesisFunctions = []string{"start", "stop", "kill", "restart", "pause", "resume", "heal", "final-reads"}
 )
 

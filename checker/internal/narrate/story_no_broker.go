@@ -1,0 +1,100 @@
+package narrate
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
+)
+
+// missedByAllBrokers finds a change of leader that reached no broker, as when a controller commits it and dies. The
+// proof names one broker, but that one is no more wrong than the others.
+func (s *scene) missedByAllBrokers() *Tale {
+	if s.Data != Leaderships {
+		return nil
+	}
+	for _, read := range slices.Backward(s.reads) {
+		missed := s.missedBy(read)
+		if missed == nil {
+			continue
+		}
+		finals := s.finalReadsIfNoBrokerHad(missed)
+		own := slices.IndexFunc(finals, func(final *access) bool { return final.observer() == read.observer() })
+		isOfOtherNode := func(final *access) bool { return final.Node != read.Node && final.Path == read.Path }
+		if own >= 0 && slices.ContainsFunc(finals, isOfOtherNode) {
+			return s.tellMissedByAllBrokers(missed, finals[own])
+		}
+	}
+	return nil
+}
+
+// finalReadsIfNoBrokerHad returns the final read of each broker on each path, if all of them lack a change of leader
+// and none had it earlier. Otherwise it returns nil.
+func (s *scene) finalReadsIfNoBrokerHad(missed *access) (finals []*access) {
+	if _, _, namesLeader := missed.leadership(); !namesLeader {
+		return nil
+	}
+	k := missed.key
+	for _, o := range k.observers() {
+		all := k.readsOf(o)
+		last := k.read(all[len(all)-1])
+		if s.isOfController(last) {
+			continue
+		}
+		if last.Node == 0 || !last.isFinal() || !last.lacks(missed) || missed.knownAt() > last.Invoked {
+			return nil
+		}
+		if k.anyMayHave(all, missed) {
+			return nil
+		}
+		finals = append(finals, last)
+	}
+	return finals
+}
+
+// noBrokerHadBefore reports whether every one of several brokers still lacked a change of leader after a later change had
+// been acknowledged. A newer epoch may have healed that afterwards.
+func (s *scene) noBrokerHadBefore(missed, later *access) bool {
+	if _, _, namesLeader := missed.leadership(); !namesLeader || later.Outcome != histories.Happened {
+		return false
+	}
+	k := missed.key
+	brokers := map[int16]bool{}
+	for _, o := range k.observers() {
+		all := k.readsOf(o)
+		first := k.read(all[0])
+		if s.isOfController(first) {
+			continue
+		}
+		next := k.invokedBefore(all, later.Completed)
+		if first.Node == 0 || next == len(all) || k.anyMayHave(all[:next+1], missed) {
+			return false
+		}
+		brokers[first.Node] = true
+	}
+	return len(brokers) > 1
+}
+
+// anyMayHave reports whether the epochs leave it open that one of some reads has a change of leader. Comparing them is
+// much cheaper than asking each read whether it lacks the change.
+func (k *key) anyMayHave(reads []place, change *access) bool {
+	return !change.hasVersion() || slices.ContainsFunc(reads, func(p place) bool {
+		version := k.History.Operations[p.op].Version
+		return p.datum != k.initial && (version == histories.UnknownVersion || version >= change.version)
+	})
+}
+
+func (s *scene) tellMissedByAllBrokers(missed, wrong *access) *Tale {
+	t := s.begin(divergence.NeverCaughtUp, missed, wrong)
+	t.cite(divergence.MissedWrite, missed, "")
+	t.cite(divergence.WrongRead, wrong, "never caught up")
+	t.summarize("no broker got %s", t.change(missed))
+	t.say("%s.", english.Capitalized(t.Story.Summary))
+	t.say("At %s, after the system had settled, %s %s.", t.when(wrong), t.who(wrong), t.hadWithout(wrong, missed))
+	t.sayOthersStuck(wrong, func(read *access) bool { return read.lacks(missed) })
+	t.sayHowKnown(missed, wrong)
+	t.Story.Outcome = divergence.Lasted
+	t.Story.WhyNotLag = lagEnds
+	return t
+}

@@ -1,0 +1,121 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file counts the lost writes to registers in a history that comes without the system's own log. The event
+// "store-has" decides for the keys that it names. For other keys, the reads have to show that a write was rolled back.
+
+// storeRecord is what the events "store-has" say about the operations of a history.
+type storeRecord struct {
+	// covers says for each of History.Keys whether the store was asked about it. It is nil if there is no such event.
+	covers []bool
+	// lost are the acknowledged writes that the store lacks, in order.
+	lost []int32
+	// acknowledged counts the acknowledged writes to all keys, and uncovered those to the keys that the store does not cover.
+	acknowledged, uncovered int
+}
+
+func newStoreRecord(h *histories.History) storeRecord {
+	has := h.StoreHas()
+	if len(has.Keys) == 0 {
+		return storeRecord{}
+	}
+	named := map[histories.Value]bool{}
+	for _, key := range has.Keys {
+		named[key] = true
+	}
+	lacks := map[histories.Pair]bool{}
+	for _, write := range has.Except {
+		lacks[write] = true
+	}
+	s := storeRecord{covers: make([]bool, len(h.Keys))}
+	for i, key := range h.Keys {
+		s.covers[i] = named[key]
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.Outcome != histories.Happened || !order.Writes(op) {
+			continue
+		}
+		s.acknowledged++
+		if !s.covers[op.Key] {
+			s.uncovered++
+		} else if lacks[histories.Pair{Key: h.Keys[op.Key], Value: h.Data.Unpack(model.Written(op))}] {
+			s.lost = append(s.lost, int32(i))
+		}
+	}
+	return s
+}
+
+// countLostWrites sets Verdict.Lost if some writes to registers are lost, or if the store shows that none is.
+func (c *check) countLostWrites(v *Verdict) {
+	store := newStoreRecord(c.h)
+	lost := slices.Clone(store.lost)
+	acknowledged := store.acknowledged
+	if mayShowRollback(v) && (store.covers == nil || store.uncovered > 0) {
+		r := findRolledBack(c.h, c.index())
+		c.keepProvenRollbacks(v, r, store)
+		if len(r.lost) > 0 {
+			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
+		}
+		lost = append(lost, sortedKeys(r.lost)...)
+		acknowledged = max(acknowledged, r.acknowledged) // one of them may not have counted
+	}
+	if len(lost) == 0 {
+		// Ordered lag rules out a loss by itself. Otherwise only the store can.
+		if store.covers != nil && v.Levels[OrderedLag] != Holds && c.uncoveredKeysOnlyLag(v, store) {
+			v.concludeLoss(Lost{Acknowledged: acknowledged})
+		}
+		return
+	}
+	isExact := store.covers != nil && store.uncovered == 0
+	if losses := c.options.losses; losses != nil {
+		losses.Writes = slices.Sorted(slices.Values(lost))
+		losses.ByLog = len(lost) == len(store.lost)
+	}
+	v.LostAtLeast = len(lost) < acknowledged && !isExact
+	v.concludeLoss(Lost{len(lost), acknowledged})
+}
+
+// keepProvenRollbacks removes the writes from r that only caches lack. The store may be known to have them. Or they are
+// changes of leader, and the read that lacks them is on a path that does not promise to show the store's state. Such a
+// change may or may not be lost, so it gets a warning.
+func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRecord) {
+	var unproven *histories.Operation
+	for _, i := range sortedKeys(r.lost) {
+		write := &c.h.Operations[i]
+		path := c.h.Paths[c.h.Operations[r.lost[i]].Path]
+		_, _, isLeader := words.Leadership(c.h.Data.Unpack(model.Written(write))) // a run may have keys with data too
+		switch {
+		case store.covers != nil && store.covers[write.Key]:
+			delete(r.lost, i)
+		case c.model.leaders && isLeader && !c.promise(path).Implies(Linearizable):
+			delete(r.lost, i)
+			unproven = cmp.Or(unproven, write)
+		}
+	}
+	if unproven != nil && len(r.lost)+len(store.lost) == 0 {
+		v.Warn(CodeMaybeLost, fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", unproven.Completed))
+	}
+}
+
+// uncoveredKeysOnlyLag reports whether the keys that the store does not cover were read only on paths that keep ordered
+// lag. So in a run that moves leaders and produces data, a divergence about the leaders does not cast doubt on the data.
+func (c *check) uncoveredKeysOnlyLag(v *Verdict, store storeRecord) bool {
+	onlyLags := make([]bool, len(c.h.Paths))
+	for path, name := range c.h.Paths {
+		onlyLags[path] = cmp.Or(v.Paths[pathName(name)], v).Levels[OrderedLag] == Holds
+	}
+	return !slices.ContainsFunc(c.h.Operations, func(op histories.Operation) bool {
+		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !onlyLags[op.Path]
+	})
+}
