@@ -20,6 +20,9 @@ type Path struct {
 	// Cached is a path whose answers come from a cache. The cache is read at the end as
 	// well, since it can stay behind on its own.
 	Cached bool
+	// OrderedPerKey is a path that a node updates one key after another, in no particular order. A run records
+	// that in its history: see histories.OrderedPerKey.
+	OrderedPerKey bool
 	// KnownStale is a path that is taken for linearizable, and that the system's makers know not to be.
 	// A hunt reports its stale reads, but does not shrink them.
 	KnownStale bool

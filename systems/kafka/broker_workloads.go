@@ -19,8 +19,12 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 	})
 	leaders, data = both[0], both[1]
 	for i, path := range leaders.Paths {
-		// A broker applies a batch of records to its metadata at once, but to its roles one partition after another.
-		if m == KRaft && path.Name == string(protocol.ReadRole) {
+		if path.Name != string(protocol.ReadRole) {
+			continue
+		}
+		// A broker applies a batch of changes to its metadata at once, but to its roles one partition after another.
+		leaders.Paths[i].OrderedPerKey = true
+		if m == KRaft {
 			leaders.Paths[i].Across = "monotonic-reads"
 		}
 	}

@@ -33,8 +33,10 @@
 // The path broker sends Metadata requests.
 //
 // The path role uses the error of a Fetch with leader epoch 0 (KIP-320, KIP-951). Kafka reads leader
-// and epoch without a lock, so an answer counts only if it is the same twice in a row. In the first
-// epoch of a partition the broker does not reject the request, so there is no answer.
+// and epoch without a lock, so an answer counts only if it is the same twice in a row. Package leadership
+// removes the torn answers that get past this. In the first epoch of a partition the broker does not
+// reject the request, so there is no answer. A broker updates its roles one partition after another, so
+// histories declare this path as ordered only per key.
 //
 // With the metadata log, answers on the path broker also have a metadata offset. It comes from
 // ApiVersions, which is requested before and after. If the two offsets differ, the answer has none.

@@ -288,10 +288,13 @@ func (b *broker) role(ctx context.Context, m *roleRequest) (protocol.Message, er
 		return nil, err
 	}
 	a := &protocol.MetadataResponse{Error: code, Leader: protocol.NoLeader, LeaderEpoch: -1, Offset: protocol.NoOffset}
-	switch code {
-	case protocol.None:
+	switch {
+	case code == protocol.None:
 		a.Error = protocol.UnknownLeaderEpoch
-	case protocol.FencedLeaderEpoch:
+	case code == protocol.FencedLeaderEpoch && r.CurrentLeader.LeaderEpoch < 0:
+		// The broker dropped the partition between refusing the fetch and looking up its leader.
+		a.Error = protocol.UnknownTopicOrPartition
+	case code == protocol.FencedLeaderEpoch:
 		a.Error, a.Leader, a.LeaderEpoch = protocol.None, r.CurrentLeader.LeaderID, r.CurrentLeader.LeaderEpoch
 	}
 	return a, nil

@@ -18,8 +18,8 @@
 // truth, which is the order in which the store or the metadata log committed all changes,
 // is merged into the history (see Merge): each change that no client's acknowledged write
 // accounts for becomes a write by the system, which begins and ends where it was
-// committed. The truth also settles requests whose outcome the client did not learn: they
-// were acknowledged by the commit, or they never happened.
+// committed. That includes the changes that requests caused after their client had given up.
+// Such a request is recorded as failed, so that it cannot blur the order of the commits.
 //
 // # Final reads
 //

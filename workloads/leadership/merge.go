@@ -14,11 +14,7 @@ import (
 type wish struct {
 	process int
 	key     string
-	leader  int64 // requested; 0 if the client left that to the system
-	from    int64
 	ended   int // index of its info event, -1 if there is none
-	used    bool
-	at      int64 // of the change that it led to
 }
 
 // Merge completes the history of a run with the changes that the system committed. The
@@ -26,16 +22,15 @@ type wish struct {
 // is a history in which every value that was ever true is written once, and no write has
 // an unknown outcome.
 //
-// Unknown outcomes are settled as checker.CheckWithLog does with a system's log, with one
-// difference. A client requests a leader and not a value, so a change may be attributed
-// to a client other than the one that requested it. This is sound, since the latest
-// moment of every change is known: the write is complete at that moment whoever made it,
-// and starting it at the client's invoke, or earlier if the change may have been earlier,
-// only widens it. Requests for which no change is left did not happen, since the changes
-// are complete.
+// Each change that no client was told of becomes a write by the system, at the moment of its
+// commit. That is so even if a request that timed out may have caused it: a write that began with
+// that request would overlap every commit in between, and so hide their order. Such requests are
+// recorded as failed, since the system's writes account for all that they did.
 //
 // An acknowledged write that is not among the changes is kept as it is: the system has
-// lost it.
+// lost it. A last event, histories.StoreHas, tells that apart from a change which only brokers lack.
+//
+// If the history declares the path role as ordered per key, torn reads on it are recorded as failed.
 //
 // The history may also have partitions that clients produce to and fetch from. Their values are
 // data and not leaders, so their operations stay as they are, and their changes are left out.
@@ -43,6 +38,7 @@ func Merge(events []histories.Event, truth []protocol.Change) []histories.Event 
 	data := dataKeys(events)
 	truth = slices.DeleteFunc(slices.Clone(truth), func(c protocol.Change) bool { return data[c.Partition.String()] })
 	slices.SortStableFunc(truth, func(a, b protocol.Change) int { return cmp.Compare(a.Order, b.Order) })
+	events = withoutTornReads(events, truth)
 	bound(truth, events)
 	m := merger{acknowledged: map[string]bool{}, open: map[int]*wish{}, data: data}
 	for i := range events {
@@ -50,7 +46,14 @@ func Merge(events []histories.Event, truth []protocol.Change) []histories.Event 
 	}
 	writes := m.systemWrites(truth)
 	m.settle(events, &writes)
-	return m.interleave(events, writes)
+	merged := m.interleave(events, writes)
+	if has := storeHas(events, truth); len(has.Keys) > 0 {
+		e := has.Event()
+		e.Index = len(merged)
+		e.Time = merged[len(merged)-1].Time
+		merged = append(merged, e)
+	}
+	return merged
 }
 
 // dataKeys returns the partitions that clients produce to or fetch from. A produce is a write of a
@@ -120,7 +123,7 @@ func (m *merger) look(i int, e *histories.Event) {
 	}
 	switch e.Type {
 	case histories.Invoke:
-		m.open[e.Process.Client] = &wish{process: e.Process.Client, key: key, leader: wanted(e), from: e.Time, ended: -1}
+		m.open[e.Process.Client] = &wish{process: e.Process.Client, key: key, ended: -1}
 		m.wishes = append(m.wishes, m.open[e.Process.Client])
 		return
 	case histories.OK:
@@ -160,8 +163,7 @@ type placed struct {
 	event histories.Event
 }
 
-// systemWrites returns the writes by which the system itself changed leaders, and those
-// of clients whose outcome only the truth reveals.
+// systemWrites returns a write for each change that no client was told of.
 func (m *merger) systemWrites(truth []protocol.Change) []placed {
 	var out []placed
 	overlapping := m.system
@@ -174,35 +176,21 @@ func (m *merger) systemWrites(truth []protocol.Change) []placed {
 			Time: int64(c.At), F: "write", Key: histories.String(key), Value: histories.String(value),
 			Process: histories.Process{Client: m.system},
 		}
-		if w := m.wishFor(key, int64(c.Leader), int64(c.At)); w != nil && c.Early == 0 {
-			w.used, w.at = true, int64(c.At)
-			e.Process.Client = w.process
-		} else {
-			if c.Early > 0 { // others may be in progress meanwhile
-				overlapping++
-				e.Process.Client = overlapping
-			}
-			invoke := e
-			invoke.Type, invoke.Time = histories.Invoke, int64(c.At-c.Early)
-			out = append(out, placed{invoke.Time, invoke})
+		if c.Early > 0 { // others may be in progress meanwhile
+			overlapping++
+			e.Process.Client = overlapping
 		}
+		invoke := e
+		invoke.Type, invoke.Time = histories.Invoke, int64(c.At-c.Early)
+		out = append(out, placed{invoke.Time, invoke})
 		e.Type, e.Version = histories.OK, histories.At(int64(c.Epoch))
 		out = append(out, placed{int64(c.At), e})
 	}
 	return out
 }
 
-func (m *merger) wishFor(key string, leader, at int64) *wish {
-	for _, w := range m.wishes {
-		if !w.used && w.key == key && w.leader == leader && w.from <= at {
-			return w
-		}
-	}
-	return nil
-}
-
 // settle completes the requests whose outcome clients never learnt: the info event is
-// removed, and if the truth has no such change the write failed.
+// removed, and the write fails at the end of the history.
 func (m *merger) settle(events []histories.Event, writes *[]placed) {
 	m.dropped = map[int]bool{}
 	last := int64(0)
@@ -212,9 +200,6 @@ func (m *merger) settle(events []histories.Event, writes *[]placed) {
 	for _, w := range m.wishes {
 		if w.ended >= 0 {
 			m.dropped[w.ended] = true
-		}
-		if w.used {
-			continue
 		}
 		*writes = append(*writes, placed{last, histories.Event{
 			Time: last, Process: histories.Process{Client: w.process}, Type: histories.Fail, F: "write",

@@ -21,7 +21,7 @@ func TestMergeLeavesPartitionsWithDataAlone(t *testing.T) {
 	for _, e := range Merge([]histories.Event{produce, unknown}, []protocol.Change{change(2, 1, 1), elected}) {
 		got = append(got, fmt.Sprint(e.Type, " ", e.Key, " ", e.Value))
 	}
-	if want := "invoke t-1 7, invoke t-0 b1/1, ok t-0 b1/1, info t-1 7"; strings.Join(got, ", ") != want {
+	if want := "invoke t-1 7, invoke t-0 b1/1, ok t-0 b1/1, info t-1 7, info nil [\"t-0\"]"; strings.Join(got, ", ") != want {
 		t.Errorf("got %q, want %s", got, want)
 	}
 }

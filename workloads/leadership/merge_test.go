@@ -59,16 +59,22 @@ func TestMerge(t *testing.T) {
 			"10 0 invoke ; 20 1 invoke b3/1; 20 1 ok b3/1; 30 0 ok b3/1",
 		},
 		{
-			"a write of unknown outcome was acknowledged by its commit",
+			"so is one that a request of unknown outcome may have caused",
 			[]histories.Event{event(10, 0, invoke, "write", "", 2), event(40, 0, info, "write", "", 0)},
 			[]protocol.Change{change(20, 2, 1)},
-			"10 0 invoke ; 20 0 ok b2/1",
+			"10 0 invoke ; 20 1 invoke b2/1; 20 1 ok b2/1; 40 0 fail nil",
 		},
 		{
 			"also where it was committed after the client had given up",
 			[]histories.Event{event(10, 0, invoke, "write", "", 2), event(40, 0, info, "write", "", 0), event(60, 1, invoke, "read", "", 0)},
 			[]protocol.Change{change(50, 2, 1)},
-			"10 0 invoke ; 50 0 ok b2/1; 60 1 invoke ",
+			"10 0 invoke ; 50 2 invoke b2/1; 50 2 ok b2/1; 60 1 invoke ; 60 0 fail nil",
+		},
+		{
+			"a request that timed out does not make two commits concurrent",
+			[]histories.Event{event(10, 0, invoke, "write", "", 2), event(15, 0, info, "write", "", 0)},
+			[]protocol.Change{change(30, 3, 1), change(44, 2, 2)},
+			"10 0 invoke ; 15 0 fail nil; 30 1 invoke b3/1; 30 1 ok b3/1; 44 1 invoke b2/2; 44 1 ok b2/2",
 		},
 		{
 			"and failed where the truth knows of no such change",
@@ -112,6 +118,9 @@ func TestMerge(t *testing.T) {
 			for i, e := range Merge(tt.events, tt.truth) {
 				if e.Index != i {
 					t.Errorf("event %d has index %d", i, e.Index)
+				}
+				if !e.Process.IsClient() { // see TestWhichWritesAreLost
+					continue
 				}
 				value := e.Value.String()
 				if s, is := e.Value.AsString(); is {

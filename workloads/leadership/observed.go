@@ -19,8 +19,9 @@ import (
 // lag measured with it is a lower bound, and the order in which changes were seen does
 // not prove their order: a change may have happened as early as the request for the last
 // acknowledged change of the same partition before it. A change that no client received
-// is missing.
+// is missing, and a torn read is not a change.
 func Observed(events []histories.Event) []protocol.Change {
+	events = withoutTornReads(events, nil)
 	seen := map[string]protocol.Change{}
 	invoked := map[int]int64{}              // the last one by process
 	requested := map[string]time.Duration{} // when each acknowledged change was requested

@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Declarations returns the events that say what is known in advance about the leaders of the system.
+// Declarations returns the events that say what is known in advance about the leaders and the read paths of the system.
 func (p *Plan) Declarations() (events []histories.Event) {
 	if only := p.Work.Offer.LeaderOnly; only.Writes || len(only.Paths) > 0 {
 		events = append(events, only.Event())
@@ -19,6 +19,15 @@ func (p *Plan) Declarations() (events []histories.Event) {
 	}
 	if len(names) > 0 {
 		events = append(events, histories.Guarantees(names...))
+	}
+	var perKey []string
+	for _, path := range p.Work.Offer.Paths {
+		if path.OrderedPerKey {
+			perKey = append(perKey, path.Name)
+		}
+	}
+	if len(perKey) > 0 {
+		events = append(events, histories.OrderedPerKey(perKey...))
 	}
 	return events
 }

@@ -27,9 +27,11 @@ func ReadDigest(r io.Reader) (string, error) {
 
 // Matches reports whether some release would have given the events this digest.
 func Matches(events []histories.Event, stored string) (bool, error) {
-	for _, form := range []func(*histories.Event){nil, requestAsValue} {
-		if sum, err := digest(each(events), form); err != nil || sum == stored {
-			return err == nil, err
+	for _, merged := range [][]histories.Event{events, withCommitsOfTimedOutRequests(events)} {
+		for _, form := range []func(*histories.Event){nil, requestAsValue} {
+			if sum, err := digest(each(merged), form); err != nil || sum == stored {
+				return err == nil, err
+			}
 		}
 	}
 	return false, nil

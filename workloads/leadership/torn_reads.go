@@ -1,0 +1,207 @@
+package leadership
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// A Kafka broker keeps the leader and the leader epoch of a partition in two variables. It answers on the path role by
+// reading them one after the other, without a lock. During a change from b1/11 to b3/12, it can therefore answer
+//
+//	b3/11   if it becomes a follower, since it then sets the leader first, or
+//	b1/12   if it becomes the leader, since it then sets the epoch first, or if the change comes between the two reads.
+//
+// Such a torn read looks like two leaders in one epoch, but the broker never acted on it. An answer that conflicts with
+// another about its epoch counts as torn only if all of this is true:
+//
+//   - The system did not commit it, and no other broker or path returned it.
+//   - Another leader of its epoch is confirmed: it was committed, or returned on another path, or by two brokers.
+//   - The broker returned it only in one unbroken sequence of answers, which took at most maxTornTime.
+//   - It is not a final read, and the broker's epochs before and after it are in order.
+//   - Its leader is that of a change which the broker applied between the answer before and the answer after.
+//
+// So two leaders in one epoch still count if the wrong one lasts, comes back, spreads, or comes from nowhere.
+
+// maxTornTime limits for how long a broker can repeat a torn answer. Only a thread that is descheduled between two
+// assignments makes it last, which on a busy machine takes some tens of milliseconds.
+const maxTornTime = time.Second
+
+// claim says who leads in an epoch.
+type claim struct{ leader, epoch int32 }
+
+// answer is a successful read of who leads a partition.
+type answer struct {
+	event      int // the index of its completion
+	node, path string
+	claim
+	// asked and answered are the times of its two events.
+	asked, answered int64
+	isFinal         bool
+}
+
+// partitionAnswers has what is known about the leaders of one partition.
+type partitionAnswers struct {
+	// answers are in the order of their completion.
+	answers []answer
+	// leaders has every leader that was committed or returned, by epoch.
+	leaders   map[int32][]int32
+	committed map[claim]bool
+	lastEpoch int32
+}
+
+// withoutTornReads returns events in which each torn read has failed. It looks for them only if the history declares
+// the path role as ordered per key, as the runs of real Kafka do. truth may be nil.
+func withoutTornReads(events []histories.Event, truth []protocol.Change) []histories.Event {
+	if !slices.Contains(histories.PathsOrderedPerKey(events), string(protocol.ReadRole)) {
+		return events
+	}
+	var torn []int
+	for _, p := range answersByPartition(events, truth) {
+		torn = append(torn, p.tornReads()...)
+	}
+	if len(torn) == 0 {
+		return events
+	}
+	events = slices.Clone(events)
+	for _, i := range torn {
+		e := &events[i]
+		text, _ := e.Value.AsString()
+		e.Type = histories.Fail
+		e.Error = "torn read: the broker answered " + text + " while it changed the leader and the epoch"
+		e.Value = histories.Nil
+		e.Version = histories.Version{}
+	}
+	return events
+}
+
+func answersByPartition(events []histories.Event, truth []protocol.Change) map[string]*partitionAnswers {
+	partitions := map[string]*partitionAnswers{}
+	note := func(key string, leader, epoch int32) *partitionAnswers {
+		p := partitions[key]
+		if p == nil {
+			p = &partitionAnswers{leaders: map[int32][]int32{}, committed: map[claim]bool{}}
+			partitions[key] = p
+		}
+		if !slices.Contains(p.leaders[epoch], leader) {
+			p.leaders[epoch] = append(p.leaders[epoch], leader)
+		}
+		p.lastEpoch = max(p.lastEpoch, epoch)
+		return p
+	}
+	for _, c := range truth {
+		p := note(c.Partition.String(), c.Leader, c.Epoch)
+		p.committed[claim{c.Leader, c.Epoch}] = true
+	}
+	final := finalReadsIndex(events)
+	invocations := map[int]int{} // the index of the last one, by process
+	for i := range events {
+		e := &events[i]
+		if !e.Process.IsClient() {
+			continue
+		}
+		if e.Type == histories.Invoke {
+			invocations[e.Process.Client] = i
+			continue
+		}
+		text, _ := e.Value.AsString()
+		leader, epoch, ok := ParseText(text)
+		if e.Type != histories.OK || !ok {
+			continue
+		}
+		key, _ := e.Key.AsString()
+		invoked := invocations[e.Process.Client]
+		p := note(key, leader, epoch)
+		p.answers = append(p.answers, answer{
+			event: i, node: e.Node, path: e.Path, claim: claim{leader, epoch},
+			asked: events[invoked].Time, answered: e.Time, isFinal: invoked > final,
+		})
+	}
+	return partitions
+}
+
+// finalReadsIndex returns the index of the last event that begins final reads, or len(events) if there is none.
+func finalReadsIndex(events []histories.Event) int {
+	name := FinalReads().F
+	for i, e := range slices.Backward(events) {
+		if e.F == name && !e.Process.IsClient() {
+			return i
+		}
+	}
+	return len(events)
+}
+
+// tornReads returns the indexes of the events that complete torn reads.
+func (p *partitionAnswers) tornReads() (events []int) {
+	conflicting := map[claim][]answer{}
+	for _, a := range p.answers {
+		if len(p.leaders[a.epoch]) > 1 {
+			conflicting[a.claim] = append(conflicting[a.claim], a)
+		}
+	}
+	for suspect, same := range conflicting {
+		isConfirmed := func(leader int32) bool {
+			c := claim{leader, suspect.epoch}
+			return p.committed[c] || !areOfOneRole(conflicting[c])
+		}
+		if isConfirmed(suspect.leader) || !slices.ContainsFunc(p.leaders[suspect.epoch], isConfirmed) || !p.isTorn(same) {
+			continue
+		}
+		for _, a := range same {
+			events = append(events, a.event)
+		}
+	}
+	return events
+}
+
+// areOfOneRole reports whether some answers all came from one broker, on the path role.
+func areOfOneRole(answers []answer) bool {
+	return !slices.ContainsFunc(answers, func(a answer) bool { return a.node != answers[0].node || a.path != string(protocol.ReadRole) })
+}
+
+// isTorn applies the last three rules above to all answers of one broker that have one leader and one epoch.
+func (p *partitionAnswers) isTorn(same []answer) bool {
+	first := same[0]
+	last := same[len(same)-1]
+	for _, a := range same {
+		if a.isFinal || a.asked-first.answered > int64(maxTornTime) {
+			return false
+		}
+	}
+	// Without an answer before or after, the broker may have applied any change, also one that nobody has seen yet.
+	epochBefore := int32(0)
+	epochAfter := p.lastEpoch + 1
+	for _, a := range p.answers {
+		switch {
+		case a.node != first.node, a.path != first.path, a.claim == first.claim:
+		case a.answered < first.asked:
+			epochBefore = max(epochBefore, a.epoch)
+		case a.asked > last.answered:
+			epochAfter = min(epochAfter, a.epoch)
+		case a.asked > first.answered && a.answered < last.asked:
+			return false // the broker returned to this answer
+		}
+	}
+	if epochBefore > first.epoch || epochAfter < first.epoch {
+		return false
+	}
+	// A broker that has just started, or that drops its replica, has no leader to begin or to end with.
+	if first.leader == protocol.NoLeader {
+		return true
+	}
+	hasNewLeader := p.mayHaveLed(first.leader, first.epoch+1, epochAfter)
+	hasOldLeader := p.mayHaveLed(first.leader, epochBefore, first.epoch-1)
+	return hasNewLeader || hasOldLeader
+}
+
+// mayHaveLed reports whether a broker led in one of a range of epochs, or nobody knows who led in one of them.
+func (p *partitionAnswers) mayHaveLed(broker, from, to int32) bool {
+	for epoch := from; epoch <= to; epoch++ {
+		if leaders := p.leaders[epoch]; len(leaders) == 0 || slices.Contains(leaders, broker) {
+			return true
+		}
+	}
+	return false
+}
