@@ -23,7 +23,8 @@ const (
 	inSyncPoll  = 200 * time.Millisecond
 	// firstWriteLimit is how long a rolling restart waits for a write after each node. Some workloads have none.
 	firstWriteLimit = 10 * time.Second
-	// restBetweenNodes lets clients use a node that is back, before the next one goes.
+	// restBetweenNodes lets the run notice what a restart has changed. A process can be back within milliseconds, and
+	// would then still be taken for the leader.
 	restBetweenNodes = time.Second
 	// leaderLookup is how long a rolling restart looks for the leader. Some systems cannot tell theirs.
 	leaderLookup = 3 * time.Second
@@ -99,9 +100,6 @@ func (p *player) roll(ctx context.Context, whole *injected) {
 	result := RollingRestartResult{Nodes: len(whole.Targets)}
 	result.NotInSync = p.awaitInSync(ctx, whole.Targets) // an earlier fault may have left one behind
 	for i, node := range whole.Targets {
-		if i > 0 {
-			sleepUntil(ctx, time.Now().Add(restBetweenNodes))
-		}
 		if result.NotInSync != nil || ctx.Err() != nil {
 			break
 		}
@@ -112,6 +110,7 @@ func (p *player) roll(ctx context.Context, whole *injected) {
 			whole.failed = true // the error of the turn explains it
 			return
 		}
+		sleepUntil(ctx, time.Now().Add(restBetweenNodes))
 		if p.AwaitVictims != nil {
 			p.AwaitVictims(ctx, turn.record)
 		}

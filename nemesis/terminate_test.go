@@ -122,7 +122,7 @@ func TestAShutdownGoesOnWhenTheRunEnds(t *testing.T) {
 }
 
 func TestARollingRestartWaitsForEachNodeAndCanBeReplayed(t *testing.T) {
-	wantSignals := []string{"n2 at 1s", "n3 at 9s", "n1 at 17s"}
+	wantSignals := []string{"n2 at 1s", "n3 at 8s", "n1 at 15s"}
 	var recorded string
 	synctest.Test(t, func(t *testing.T) {
 		g := newGraceful()
@@ -145,7 +145,7 @@ func TestARollingRestartWaitsForEachNodeAndCanBeReplayed(t *testing.T) {
 		g := newGraceful()
 		g.leader = "n1"
 		run := playShutdowns(t, g, recorded+"at 2s for 1s pause-node n1", nil, time.Hour)
-		if took := time.Since(g.began); !slices.Equal(g.signals, wantSignals) || run.missed != nil || took != 26*time.Second {
+		if took := time.Since(g.began); !slices.Equal(g.signals, wantSignals) || run.missed != nil || took != 24*time.Second {
 			t.Errorf("the replay of %q took %v, with signals %v, and missed %v", recorded, took, g.signals, run.missed)
 		}
 	})
