@@ -154,6 +154,10 @@ func (j *Judged) decidingAdded() *policy.Finding {
 func (j *Judged) withoutAdded() *Judged {
 	rest := *j
 	rest.Ruling = j.Ruling.WithoutAdded()
+	if j.Verdict.Metadata.Differs() { // it would make the rest look divergent
+		rest.Verdict = new(*j.Verdict)
+		rest.Verdict.Metadata = nil
+	}
 	return &rest
 }
 

@@ -89,7 +89,7 @@ func TestTheEndOfARun(t *testing.T) {
 		}, "FAIL: b2 still lists topic old", 10},
 		{"a partition of an earlier topic stays", func(r *endedRun) {
 			r.b2.topics[0].Partitions = append(r.b2.topics[0].Partitions, kmsg.MetadataResponseTopicPartition{Partition: 1})
-		}, "FAIL: b2 counts 2 as the number of partitions of topic orders, but ZooKeeper has 1", 35},
+		}, "FAIL: b2 lists 2 partitions of topic orders, but ZooKeeper has 1", 35},
 		{"lasting lag", func(r *endedRun) { r.b2.topics[0].Partitions[0].LeaderEpoch = 3 },
 			"FAIL: b2 has 1 (epoch 3) as the leader of orders-0, but ZooKeeper has 1 (epoch 4)", 35},
 		{"a broker is never told of a move", func(r *endedRun) {

@@ -3,6 +3,9 @@ package kafkameta
 import (
 	"fmt"
 	"slices"
+	"strconv"
+
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Finding states a lasting difference for a headline, such as "b3 still lists topic x, which was deleted". If the copies
@@ -31,7 +34,8 @@ func (d *Difference) Finding() string {
 	case field == FieldTopicID:
 		return say("has", "have", "another id for topic %s than %s", subject, reference)
 	case field == FieldPartitionCount:
-		return say("counts", "count", "%s as the number of partitions of topic %s, but %s has %s", value, subject, reference, expected)
+		count, _ := strconv.Atoi(value) // Topic.valueOf has made it from a number
+		return say("lists", "list", "%s of topic %s, but %s has %s", english.Count(count, "partition"), subject, reference, expected)
 	case field == FieldActingLeader && value == leads:
 		return say("still acts", "still act", "as the leader of %s, %s", subject, describeRightfulLeader(expected))
 	case field == FieldActingLeader:

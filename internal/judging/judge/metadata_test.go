@@ -94,3 +94,13 @@ func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 		}
 	}
 }
+
+func TestTheMetadataDoesNotMakeTheRestOfARunLookDivergent(t *testing.T) {
+	s := readRun(t, runWithMetadata(ghostTopic+byFault))
+	s.AddDoubt(checker.Note{Code: checker.CodeScheduleUnplayed, Text: "a line was left out"})
+	r := Judge(t.Context(), s, Options{})
+	judged := reports.Judged{Verdict: r.Verdict, Ruling: r.Ruling}
+	if more := judged.Opening().More; r.Answer() != checker.Violated || !strings.HasPrefix(more, "Apart from that, it is undecided") {
+		t.Errorf("got %s, and %q", r.Answer(), more)
+	}
+}
