@@ -29,6 +29,9 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 		}
 	}
 	data.KeyLeaders = true
+	// Each partition is a log of its own. A broker that is cut off serves old data of a partition that has a new leader,
+	// while it rightly takes new writes to another, in which it is the only replica in sync.
+	data.Paths[0].OrderedPerKey = true
 	mixed = systems.Workload{
 		Name: "mixed", Model: leaders.Model, Paths: slices.Concat(leaders.Paths, data.Paths), KeyLeaders: true, Extends: leaders.Name,
 		LeaderOnly: histories.LeaderOnly{Paths: data.LeaderOnly.Paths}, // any broker takes the writes that move leaders
