@@ -116,6 +116,7 @@ func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) err
 		if err := b.reassignSome(ctx, move.replaced); err != nil {
 			return err
 		}
+		b.timeout = launchTimeout // this broker has just reached the controller, so only ctx limits the wait for it
 		cancelErr = b.reassignSome(ctx, cancellation)
 		return nil
 	})
@@ -125,7 +126,7 @@ func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) err
 	case errors.Is(cancelErr, kerr.NoReassignmentInProgress):
 		return errors.New("the reassignment had finished before it could be cancelled")
 	case cancelErr != nil:
-		return fmt.Errorf("the reassignment was started, but not cancelled: %w", cancelErr)
+		return fmt.Errorf("the reassignment was started, but its cancellation was not confirmed: %w", cancelErr)
 	}
 	return nil
 }
