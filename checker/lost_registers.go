@@ -88,9 +88,10 @@ func (c *check) countLostWrites(v *Verdict) {
 
 // keepProvenRollbacks removes the writes from r that only caches lack. The store may be known to have them. Or they are
 // changes of leader, and the read that lacks them is on a path that does not promise to show the store's state. Such a
-// change may or may not be lost, so it gets a warning.
+// change may or may not be lost, so it gets a warning, unless a controller acknowledged it after it had been replaced.
 func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRecord) {
 	var unproven *histories.Operation
+	terms := c.h.Terms()
 	for _, i := range sortedKeys(r.lost) {
 		write := &c.h.Operations[i]
 		path := c.h.Paths[c.h.Operations[r.lost[i]].Path]
@@ -98,7 +99,7 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
 			delete(r.lost, i)
-		case c.model.leaders && isLeader && !c.promise(path).Implies(Linearizable):
+		case c.model.leaders && isLeader && !c.promise(path).Implies(Linearizable) && !c.isOfReplacedController(write, terms):
 			delete(r.lost, i)
 			unproven = cmp.Or(unproven, write)
 		}
@@ -106,6 +107,20 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 	if unproven != nil && len(r.lost)+len(store.lost) == 0 {
 		v.Warn(CodeMaybeLost, fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", unproven.Completed))
 	}
+}
+
+// isOfReplacedController reports whether a write went to a node that had led the cluster, after another had taken over.
+func (c *check) isOfReplacedController(write *histories.Operation, terms []histories.Term) bool {
+	node := c.h.Nodes[write.Node]
+	hasLed := false
+	leads := false
+	for _, term := range terms {
+		if term.Key.IsNil() && term.Began.Position < write.Invoked {
+			leads = term.Node == node
+			hasLed = hasLed || leads
+		}
+	}
+	return hasLed && !leads
 }
 
 // uncoveredKeysOnlyLag reports whether the keys that the store does not cover were read only on paths that keep ordered
