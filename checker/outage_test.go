@@ -92,6 +92,7 @@ func TestAnOutageNeedsClientsThatTry(t *testing.T) {
 		"n2 served long ago":        {served + "2000ms..5000ms 1: n1 read 1", Register, Violated},
 		"a client writes on":        {served + "200ms 2: n2 read pending; 5000ms 3: n1 write 1", Leadership, Violated},
 		"a move fails last":         {served + "150ms 3: n1 invoke write 1; 200ms 2: n2 read pending; 400ms final-reads; 5000ms 3: n1 fail write 1", Leadership, Undecided},
+		"the system settles":        {served + "200ms 2: n2 read fail; 3000ms final-reads; 3100ms 2: n2 read fail; 3200ms 2: n2 read 1", Leadership, Undecided},
 		"a change is seen late":     {served + "200ms..5000ms 3: write 1", Leadership, Undecided},
 		"only the system writes on": {served + "200ms 2: n2 read pending; 5000ms 3: write 1", Leadership, Holds},
 	} {

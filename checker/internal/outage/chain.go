@@ -53,6 +53,13 @@ func (c *silenceChain) addSuccess(at int64) {
 	}
 }
 
+// closeShortSilenceBefore ends the open silence if it is too short to be listed, and no attempt lasts until some time.
+func (c *silenceChain) closeShortSilenceBefore(at int64) {
+	if c.current.to < at && c.current.to-c.current.from < c.listed {
+		c.closeSilence()
+	}
+}
+
 func (c *silenceChain) closeSilence() {
 	if !c.open {
 		return

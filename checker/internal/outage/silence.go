@@ -37,6 +37,9 @@ import (
 //	8.8 s  read at n2  ok
 //	8.9 s  read at n1  ok after 5 s; it is the last read, and n2 was not asked any more
 //
+// Clients also stop before the final reads, while the system settles. That pause is no rest after a failure,
+// so a silence goes on over it only if it was an outage already.
+//
 // The last rules can hide an outage. So a second measurement, which does without them, says
 // how long a silence may have been.
 
@@ -206,6 +209,8 @@ type meter struct {
 	due timeHeap
 	// stopped is the result of stoppedWhileServed.
 	stopped int64
+	// inFinalReads is set once an attempt has been part of the final reads.
+	inFinalReads bool
 }
 
 func (a *attempts) newMeter(service Service) *meter {
@@ -230,6 +235,7 @@ func (m *meter) takeSuccessesUntil(now int64) {
 func (a *attempts) measureServices() []*meter {
 	writes := a.newMeter(Writes)
 	reads := a.newMeter(Reads)
+	final := recorded.FinalReads(a.h)
 	for i := range a.ops {
 		op := &a.ops[i]
 		m := reads
@@ -239,6 +245,10 @@ func (a *attempts) measureServices() []*meter {
 			continue
 		}
 		m.takeSuccessesUntil(op.Call)
+		if op.Invoked > final && !m.inFinalReads {
+			m.inFinalReads = true
+			m.shown.closeShortSilenceBefore(op.Call)
+		}
 		ok := recorded.Acknowledged(op)
 		until := a.waitedUntil(op)
 		if ok {
