@@ -80,6 +80,7 @@ const (
 	CodeNoRecoverySeen  Code = "no-recovery-seen"
 	CodeSettledLate     Code = "settled-late"
 	CodeNotBack         Code = "not-back"
+	CodeShutdownTimeout Code = "shutdown-timeout"
 	CodeNodesDown       Code = "nodes-down"
 	CodePowerLossMild   Code = "power-loss-mild"
 	CodePowerLossHarsh  Code = "power-loss-harsh"

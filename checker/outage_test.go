@@ -42,6 +42,7 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		"one of three is partitioned":  {fault("partition", "n1"), MajorityYes, true},
 		"a partition names two":        {append(fault("partition", "n1 n2"), three), MajorityUnknown, false},
 		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), MajorityNo, false},
+		"two are shut down":            {append(fault("terminate", "n1 n2 shuts-down=true"), three), MajorityNo, false},
 		"there may be more nodes":      {fault("kill", "n1 n2"), MajorityUnknown, false},
 		"there are no more":            {append(fault("kill", "n1 n2"), three), MajorityNo, false},
 		"a fault without targets":      {append(fault("partition", ""), three), MajorityUnknown, false},

@@ -30,6 +30,9 @@ type Fault struct {
 	Disks []DiskLoss
 	// CutFrom names the store from which it cuts its targets off, such as ZooKeeper. It may be empty.
 	CutFrom string
+	// ShutsDown is true if its targets get SIGTERM. They may serve until it is in force, and are down from then on.
+	// The trait Restarts alone does not say that: a rolling upgrade is in force when all its targets are back.
+	ShutsDown bool
 }
 
 // The additional fields of a fault's events.
@@ -41,6 +44,8 @@ const (
 	fieldLeaked   = "leaked"
 	fieldCutFrom  = "cut-from"
 	fieldDisks    = "disks"
+
+	fieldShutsDown = "shuts-down"
 )
 
 // Begin calls inject, unless it is nil, between the two events that start the fault.
@@ -83,6 +88,9 @@ func (f Fault) Event(function string, err error) Event {
 	if f.CutFrom != "" {
 		e.Extra = append(e.Extra, Field{fieldCutFrom, String(f.CutFrom)})
 	}
+	if f.ShutsDown {
+		e.Extra = append(e.Extra, Field{fieldShutsDown, Bool(true)})
+	}
 	if f.Leaked {
 		e.Extra = append(e.Extra, Field{fieldLeaked, Bool(true)})
 	}
@@ -110,6 +118,7 @@ func faultOf(name string, e *Event) Fault {
 	f.What, _ = e.extraField(fieldWhat).AsString()
 	f.NoEffect, _ = e.extraField(fieldNoEffect).AsString()
 	f.CutFrom, _ = e.extraField(fieldCutFrom).AsString()
+	f.ShutsDown = e.extraField(fieldShutsDown) == Bool(true)
 	f.Disks = lossesOf(e.extraField(fieldDisks))
 	if f.Traits, f.Declared = traitsOf(e.extraField(fieldTraits)); !f.Declared {
 		f.Traits = guessTraits(name)

@@ -135,7 +135,7 @@ func (d Disruption) recorded(f Fault) histories.Fault {
 	if d.wipes {
 		traits |= histories.Wipes
 	}
-	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: traits, Declared: true, CutFrom: d.cutFrom}
+	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: traits, Declared: true, CutFrom: d.cutFrom, ShutsDown: f.Action() == Terminate}
 }
 
 // Event returns the event that records one moment of a disruption in a history. It declares no

@@ -105,7 +105,7 @@ func TestANodeThatIgnoresSIGTERMIsReportedAndRestarted(t *testing.T) {
 			t.Errorf("timeouts at %v, want n2", run.timeouts)
 		}
 		for _, span := range run.spans {
-			if span.Failed || span.Traits != histories.Restarts {
+			if span.Failed || !span.ShutsDown || span.Traits != histories.Restarts {
 				t.Errorf("%+v: want a fault that only restarts, since its node serves during the shutdown", span)
 			}
 		}

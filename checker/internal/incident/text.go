@@ -175,7 +175,7 @@ func nodeAsSubject(node string) string {
 // faultSentence says in a sentence when a fault began, in the episode of a node.
 func faultSentence(f *recorded.Fault, node string) string {
 	when := boundsText(f.From, f.From+f.Beginning, words.Moment(f.From, f.Start))
-	switch verb := f.Verb(); {
+	switch verb := f.PlainVerb(); {
 	case verb != "" && slices.Contains(f.Targets, node):
 		return fmt.Sprintf("%s %s %s.", nodeAsSubject(node), verb, when)
 	case verb != "" && len(f.Targets) == 1:

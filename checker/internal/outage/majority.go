@@ -64,7 +64,7 @@ type faultInForce struct {
 // takesOut reports whether the targets of a fault certainly belong to no majority at a moment. A cut
 // that is only guessed from a name may have the larger side as its targets.
 func (f *faultInForce) takesOut(at int64) bool {
-	stops := f.Traits.Any(histories.Kills | histories.CutsPower | histories.Pauses)
+	stops := f.ShutsDown || f.Traits.Any(histories.Kills|histories.CutsPower|histories.Pauses)
 	cuts := f.Declared && f.Traits.Any(histories.Cuts) && !f.Leaked
 	return (stops || cuts) && f.inForce <= at && at < f.healing
 }

@@ -99,12 +99,20 @@ func (f *Fault) Verb() string {
 	return ""
 }
 
-// Effect is like Verb, and names the store from which a target was cut off.
+// PlainVerb is like Verb, and also describes a shutdown. That takes no node out at once, so Verb has no word for it.
+func (f *Fault) PlainVerb() string {
+	if f.ShutsDown {
+		return "was shut down with SIGTERM"
+	}
+	return f.Verb()
+}
+
+// Effect is like PlainVerb, and names the store from which a target was cut off.
 func (f *Fault) Effect() string {
 	if f.CutFrom != "" {
 		return "was cut off from " + f.CutFrom
 	}
-	return f.Verb()
+	return f.PlainVerb()
 }
 
 // Overlaps reports whether the fault was in force at some time between two positions.

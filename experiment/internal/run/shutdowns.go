@@ -12,9 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// codeShutdownTimeout is the warning about a node that did not exit after SIGTERM.
-const codeShutdownTimeout checker.Code = "shutdown-timeout"
-
 // shutdownLog collects the warnings about the shutdowns of a run. Faults may overlap, so it has a lock.
 type shutdownLog struct {
 	mu       sync.Mutex
@@ -27,7 +24,7 @@ func (l *shutdownLog) noteTimeout(fault string, timeout *systems.ShutdownTimeout
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	text := fmt.Sprintf("%v, during %s. Its log shows whether its shutdown hung, or the signal never reached the server", timeout, fault)
-	warning := checker.Note{Code: codeShutdownTimeout, Text: text}
+	warning := checker.Note{Code: checker.CodeShutdownTimeout, Text: text}
 	if !slices.Contains(l.timeouts, warning) {
 		l.timeouts = append(l.timeouts, warning)
 	}

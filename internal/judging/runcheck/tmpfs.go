@@ -26,7 +26,7 @@ func firstWipe(info *runs.Info, h *histories.History) string {
 			return fmt.Sprintf("%s erased the data of %s", f.Name, strings.Join(f.Targets, " and "))
 		}
 		i := slices.IndexFunc(f.Targets, func(node string) bool { return info.Tmpfs[node] != nil })
-		if i >= 0 && f.Traits.Any(histories.Kills) {
+		if i >= 0 && (f.ShutsDown || f.Traits.Any(histories.Kills)) {
 			return fmt.Sprintf("%s emptied the tmpfs %s of %s", f.Name, strings.Join(info.Tmpfs[f.Targets[i]], " and "), f.Targets[i])
 		}
 	}

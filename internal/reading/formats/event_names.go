@@ -30,7 +30,7 @@ var (
 
 	faultFields = eventFields{
 		"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm,
-		"cut-from": textForm,
+		"cut-from": textForm, "shuts-down": flagForm,
 	}
 	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm, "late_ns": integerForm, "exited": flagForm}
 
