@@ -1,10 +1,12 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // describeSkew says that a node was caught between the updates of two keys, and why that does not count.
@@ -16,7 +18,11 @@ func (j *judgement) describeSkew(skew *order.Skew) string {
 	if j.model.leaders {
 		unit = "partition"
 	}
-	return fmt.Sprintf("at %s, %s had updated %s but not yet %s%s. That is no divergence, since this path is updated one %s after another",
+	keyName := func(read *histories.Operation) string {
+		key := short(h.Keys[read.Key])
+		return cmp.Or(j.options.Names.Keys[key], key)
+	}
+	return fmt.Sprintf("at %s, %s had updated %s but not yet %s%s. That is no divergence, since this path is ordered only within each %s",
 		words.Moment(behind.Return, behind.Completed), order.ObserverOf(h, behind).Name(h),
-		short(h.Keys[ahead.Key]), short(h.Keys[behind.Key]), words.Prefixed(" on path ", h.Paths[behind.Path]), unit)
+		keyName(ahead), keyName(behind), words.Prefixed(" on path ", h.Paths[behind.Path]), unit)
 }

@@ -36,7 +36,6 @@ type result struct {
 	MomentCame bool          `json:"moment_came"`
 	Broker     checker.Class `json:"broker"`
 	WorstLagMS int           `json:"worst_lag_ms"` // on the path broker
-	Role       checker.Class `json:"role,omitempty"`
 }
 
 func main() {
@@ -85,11 +84,7 @@ func play(ctx context.Context, run string, seed int) (result, error) {
 	if broker == nil || v.Tested.Trouble == nil {
 		return result{}, errors.New("the run did not reach its end")
 	}
-	r := result{Run: run, Seed: seed, MomentCame: v.Tested.Trouble.MomentCame, Broker: broker.Verdict, WorstLagMS: int(broker.StalenessMS.Max)}
-	if role := v.Paths["role"]; role != nil {
-		r.Role = role.Verdict
-	}
-	return r, nil
+	return result{Run: run, Seed: seed, MomentCame: v.Tested.Trouble.MomentCame, Broker: broker.Verdict, WorstLagMS: int(broker.StalenessMS.Max)}, nil
 }
 
 func readResults(file string) (all []result, err error) {

@@ -44,8 +44,8 @@ func allRuns() (runs []string) {
 
 // cell sums up the results of one command.
 type cell struct {
-	runs, moments, worstLagMS, roleForks int
-	classes                              map[checker.Class]int
+	runs, moments, worstLagMS int
+	classes                   map[checker.Class]int
 }
 
 func cellOf(results []result, run string) cell {
@@ -59,9 +59,6 @@ func cellOf(results []result, run string) cell {
 		c.worstLagMS = max(c.worstLagMS, r.WorstLagMS)
 		if r.MomentCame {
 			c.moments++
-		}
-		if r.Role == checker.ClassDivergent {
-			c.roleForks++
 		}
 	}
 	return c
@@ -94,11 +91,7 @@ func (c cell) String() string {
 	if c.worstLagMS < 100 {
 		lag = "under 0.1 s"
 	}
-	text += fmt.Sprintf(", %s, %d/%d", lag, c.moments, c.runs)
-	if c.roleForks > 0 {
-		text += fmt.Sprint("; `role` divergent in ", c.roleForks)
-	}
-	return text
+	return text + fmt.Sprintf(", %s, %d/%d", lag, c.moments, c.runs)
 }
 
 func row(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }

@@ -28,12 +28,12 @@ func TestThePagesShowTheStoredResults(t *testing.T) {
 
 func TestACellHasTheWorstOfItsRuns(t *testing.T) {
 	got := cellOf([]result{
-		{Run: "a", Broker: checker.ClassOrderedLag, WorstLagMS: 2500, MomentCame: true, Role: checker.ClassDivergent},
+		{Run: "a", Broker: checker.ClassOrderedLag, WorstLagMS: 2500, MomentCame: true},
 		{Run: "a", Broker: checker.ClassDivergent, WorstLagMS: 300, MomentCame: true},
 		{Run: "a", Broker: checker.ClassUndecided},
 		{Run: "b", Broker: checker.ClassDivergent, WorstLagMS: 9000},
 	}, "a").String()
-	if want := "**divergent** in 1, 2.5 s, 2/3; `role` divergent in 1"; got != want {
+	if want := "**divergent** in 1, 2.5 s, 2/3"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
