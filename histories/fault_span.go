@@ -24,6 +24,9 @@ type FaultSpan struct {
 	// Beginning is the first part of its time, in which the fault was being injected. It is 0 unless
 	// the start was recorded twice.
 	Beginning int64
+	// Exited is the position at which the targets of a fault that ShutsDown had exited. It is 0 unless the start of
+	// such a fault was recorded twice.
+	Exited int32
 }
 
 // FaultSpans pairs the events that start and stop faults, such as those of History.Faults,
@@ -120,6 +123,9 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 	s := live[i]
 	if s.starts == 1 && s.From != UnknownTime && e.Time != UnknownTime {
 		s.Beginning = max(0, e.Time-s.From)
+	}
+	if s.starts == 1 && s.ShutsDown {
+		s.Exited = int32(e.Index)
 	}
 	s.starts++
 	if len(s.Targets) == 0 {

@@ -62,8 +62,8 @@ func (a *Account) noteDeaths() {
 			if t := lastOf(recordedBy(n.terms, f.Start)); t != nil && f != t.Fault && f.Stop <= t.nextOfKey.recordedAt() {
 				continue
 			}
-			n.noteFollowing(a.instant(min(feltAt(f), healingFrom(f)), f.Start), returnsFollowing)
-			if t := n.tenureAt(f.Start); t != nil && t.killed == nil {
+			n.noteFollowing(a.instant(min(feltAt(f), healingFrom(f)), f.DeadFrom()), returnsFollowing)
+			if t := n.tenureAt(f.DeadFrom()); t != nil && t.killed == nil {
 				t.killed = f
 			}
 		}

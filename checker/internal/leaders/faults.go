@@ -83,7 +83,9 @@ func (a *Account) bypassed(f *recorded.Fault, write *histories.Operation) bool {
 
 // killAt returns the kill that had left a node dead at a position, or nil.
 func (a *Account) killAt(n *node, position int32) *recorded.Fault {
-	return a.firstFault(n, position, position, func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) })
+	return a.firstFault(n, position, position, func(f *recorded.Fault) bool {
+		return f.Kills() && f.Hits(n.name) && f.DeadFrom() <= position
+	})
 }
 
 // interruption returns the pause or kill that began while an operation was under way at a node, or nil. The node may
@@ -91,7 +93,7 @@ func (a *Account) killAt(n *node, position int32) *recorded.Fault {
 func (a *Account) interruption(n *node, op *histories.Operation) *recorded.Fault {
 	return a.firstFault(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
 		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
-		return wasSentBefore && f.Hits(n.name) && stopsProcess(f)
+		return wasSentBefore && f.DeadFrom() < op.Completed && f.Hits(n.name) && stopsProcess(f)
 	})
 }
 

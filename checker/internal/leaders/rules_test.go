@@ -193,3 +193,17 @@ func TestANodesOwnWriteHidesNoOtherThatItsReadMissed(t *testing.T) {
 		})
 	}
 }
+
+// A shutdown lasts from the first event of its start to the second. KAFKA-14296 is a leader that keeps its role meanwhile.
+func TestALeaderIsAliveDuringItsShutdown(t *testing.T) {
+	const (
+		fault    = `terminate a traits=[restarts] shuts-down=true what="a is shut down"; `
+		shutDown = "2s start-" + fault + "9s start-" + fault + "10s stop-" + fault + "11s stop-" + fault
+	)
+	tryRules(t, []rule{
+		{"it keeps its role", failedOver + shutDown + "7s a read 1; 8s a claims", "yes", "yes"},
+		{"nothing shows its role", failedOver + shutDown + "7s a read 1", "open", "open"},
+		{"it has resigned", failedOver + shutDown + "6s a resigns; 7s a read 1", "no", "no"},
+		{"it lags after its restart", failedOver + shutDown + "12s a read 1", "no returns-following", "no returns-following"},
+	})
+}

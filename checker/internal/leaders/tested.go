@@ -92,7 +92,7 @@ func (a *Account) couldCatchOldLeader(term *Term, read *histories.Operation) boo
 		return true
 	case isAnswered && a.inSameTenure(t, read)&unproven != 0 && t.next.notBegun(a.returned(read)) == unproven:
 		return false // the node may have answered in its next tenure
-	case t.killed != nil && t.killed.Start < read.Invoked && a.accepts(a.done(&t.gaveUp, a.sent(read))):
+	case t.killed != nil && t.killed.DeadFrom() < read.Invoked && a.accepts(a.done(&t.gaveUp, a.sent(read))):
 		return false // the node had come back as a follower
 	case term.Fault != nil && sentBy(term.Fault.Stop, term.Fault.To):
 		return true // the fault may have kept the news from the node

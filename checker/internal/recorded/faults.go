@@ -81,6 +81,10 @@ func (f *Fault) Kills() bool {
 	return f.Traits.Any(histories.Restarts | histories.Kills | histories.CutsPower | histories.Wipes | histories.Removes)
 }
 
+// DeadFrom returns the position from which the targets of a fault that Kills may be dead. A node that is being shut
+// down is alive until it exits, and may go on serving as a leader meanwhile.
+func (f *Fault) DeadFrom() int32 { return max(f.Start, f.Exited) }
+
 // MayKill is like Kills, and also true of a fault about which nothing is known.
 func (f *Fault) MayKill() bool { return f.Kills() || f.Traits == 0 }
 

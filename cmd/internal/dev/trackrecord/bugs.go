@@ -14,6 +14,7 @@ type bug struct {
 	symptom                 *regexp.Regexp  // see judge
 	warning                 checker.Code    // takes the place of the symptom, for a bug that no client sees
 	differs                 kafkameta.Field // takes the place of the symptom, for a bug that leaves a difference in Kafka's metadata
+	breaks                  checker.About   // takes the place of the symptom, for a bug that breaks a requirement in the schedule's command
 	unless                  *regexp.Regexp  // what the bug cannot cause, so that a run with it shows another bug
 	schedule                string          // in examples/schedules, if there is one
 	flags                   string          // of run, for a bug that needs no fault
@@ -89,6 +90,10 @@ var bugs = []bug{
 	{
 		id: "KAFKA-13972", source: kafkaIssues + "KAFKA-13972", effect: "a broker keeps the replica of a cancelled reassignment",
 		system: "kafka-zk", affected: "3.4.0", fixed: "3.4.1", schedule: "kafka-13972", differs: kafkameta.FieldReplicaLog,
+	},
+	{
+		id: "KAFKA-14296", source: kafkaIssues + "KAFKA-14296", effect: "a replaced leader keeps its role during its controlled shutdown",
+		system: "kafka-kraft", affected: "3.3.1", fixed: "3.3.2", schedule: "kafka-14296", breaks: checker.AboutOverlap,
 	},
 	{
 		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",

@@ -41,6 +41,11 @@ func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
 	if b.differs != "" {
 		return differsIn(v.Metadata, b.differs), false, nil
 	}
+	if b.breaks != "" {
+		return v.Final != nil && slices.ContainsFunc(v.Final.Requirements, func(r checker.Requirement) bool {
+			return r.About == b.breaks && r.Answer == checker.Violated
+		}), false, nil
+	}
 	var promises *policy.Policy
 	ruling := promises.Judge(&v, b.system, time.Now())
 	var wrong strings.Builder
