@@ -36,7 +36,7 @@ func apparentLossWarning(h *histories.History, d *descriptor, o *Options, v *Ver
 		example = fmt.Sprintf("At %.1f s, %s went back from %s to %s, and the newer values were never read again",
 			float64(first.Read.Return)/1e9, subject, h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
 	}
-	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set)"
+	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
 }
 
 // findApparentLoss returns the writes to registers that appear to be lost, by what a verdict has found.

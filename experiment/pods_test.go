@@ -43,7 +43,8 @@ func TestEachFaultOfPodsHasANeedAndAPlan(t *testing.T) {
 		x := inPods("kafka", f.Name())
 		var plan strings.Builder
 		must(t, x.Rehearse(t.Context(), []string{"a", "b"}, &plan))
-		if needs, _, _ := x.PodNeeds(); !needs.HasFaults() || !strings.Contains(plan.String(), f.Name()) {
+		touchesPods := f.Family() != nemesis.Topics // those faults only send requests to Kafka
+		if needs, _, _ := x.PodNeeds(); needs.HasFaults() != touchesPods || !strings.Contains(plan.String(), f.Name()) {
 			t.Errorf("%s needs %+v, and has the plan:\n%s", f.Name(), needs, &plan)
 		}
 	}

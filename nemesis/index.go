@@ -45,7 +45,7 @@ var descriptions = map[string]string{
 
 	RecreateTopic:      "deletes the idle topics of a run of Kafka, and creates them again when it ends",
 	ReassignPartitions: "moves the replicas of the run's partitions off one broker of Kafka",
-	CancelReassignment: "starts such a reassignment, and cancels it before the new replicas are in sync",
+	CancelReassignment: "starts to move the replicas off one broker of Kafka, and cancels that before the new ones are in sync",
 
 	ExpireStandbys: "in an election, cuts off the waiting instances for longer than a lease, and then kills the leader",
 

@@ -59,12 +59,13 @@ type Adopted struct {
 }
 
 var (
-	_ systems.Adopted    = (*Adopted)(nil)
-	_ systems.Site       = (*Adopted)(nil)
-	_ systems.Spreading  = (*Adopted)(nil)
-	_ systems.Supervised = (*Adopted)(nil)
-	_ systems.Warner     = (*Adopted)(nil)
-	_ systems.Logged     = (*Adopted)(nil)
+	_ systems.Adopted     = (*Adopted)(nil)
+	_ systems.Site        = (*Adopted)(nil)
+	_ systems.Spreading   = (*Adopted)(nil)
+	_ systems.Supervised  = (*Adopted)(nil)
+	_ systems.Terminating = (*Adopted)(nil)
+	_ systems.Warner      = (*Adopted)(nil)
+	_ systems.Logged      = (*Adopted)(nil)
 )
 
 // Adopt is AdoptFor a run without faults, or for that of WithRun.

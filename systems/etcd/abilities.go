@@ -14,6 +14,7 @@ var (
 
 	_ systems.Claiming      = (*cluster)(nil)
 	_ systems.Machines      = (*cluster)(nil)
+	_ systems.Terminating   = (*cluster)(nil)
 	_ systems.Messaging     = (*cluster)(nil)
 	_ systems.Reconfiguring = (*cluster)(nil)
 	_ systems.Registering   = (*cluster)(nil)

@@ -12,6 +12,7 @@ var (
 	_ systems.Versioned  = (*System)(nil)
 
 	_ systems.Machines    = (*cluster)(nil)
+	_ systems.Terminating = (*cluster)(nil)
 	_ systems.Governed    = (*cluster)(nil)
 	_ systems.Registering = (*cluster)(nil)
 	_ systems.Tidy        = (*cluster)(nil)

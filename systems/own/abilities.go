@@ -21,6 +21,7 @@ var (
 	_ systems.Electing     = (*cluster)(nil)
 	_ systems.Governed     = (*cluster)(nil)
 	_ systems.Machines     = (*cluster)(nil)
+	_ systems.Terminating  = (*cluster)(nil)
 	_ systems.Messaging    = (*cluster)(nil)
 	_ systems.Registering  = (*cluster)(nil)
 	_ systems.Specialized  = (*cluster)(nil)

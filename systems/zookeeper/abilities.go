@@ -28,6 +28,7 @@ var (
 
 	_ systems.Claiming      = (*running)(nil)
 	_ systems.Machines      = (*running)(nil)
+	_ systems.Terminating   = (*running)(nil)
 	_ systems.Reconfiguring = (*running)(nil)
 	_ systems.Registering   = (*running)(nil)
 	_ systems.Ticking       = (*running)(nil)

@@ -31,6 +31,7 @@ var declaredElsewhere = []string{"nemesis.Faulting", "tree.System", "experiment.
 var namesakes = []string{
 	"docker.Engine.Remove", "kafka.abortLog.Log", "links.socket.Reset", "links.tcpEnd.Reset", "own.System.Client", "places.Node.Client",
 	"processes.Settings.Topic", "systems.Credentials.Explain", "systems.Equipment.Lacks", "toys.Trial.Explain",
+	"docker.Member.Terminate", "local.Member.Terminate", "local.Process.Terminate",
 }
 
 // noAbilities are the types of package systems that code may assert.
