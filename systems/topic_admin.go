@@ -20,7 +20,7 @@ type TopicAdmin interface {
 	// Prepare creates the idle topics, and waits until all brokers know them.
 	Prepare(ctx context.Context) error
 	// DeleteIdleTopics returns once the controller has accepted the deletion. CreateIdleTopics creates the topics
-	// again, under the same names and with another number of partitions.
+	// again, under the same names and with another number of partitions. Between the two, another deletion fails.
 	DeleteIdleTopics(ctx context.Context) error
 	CreateIdleTopics(ctx context.Context) error
 	// MoveReplicas starts reassignments that move the replicas off a broker. If no other broker can take a replica,

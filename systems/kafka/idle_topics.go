@@ -79,8 +79,24 @@ func (a *topicAdmin) allBrokersKnowIdleTopics(ctx context.Context) bool {
 	return len(views) == len(a.at)
 }
 
+// errBeingRecreated is why a second re-creation that overlaps with the first has no effect.
+var errBeingRecreated = errors.New("the idle topics have not been created again since their last deletion")
+
 // DeleteIdleTopics implements systems.TopicAdmin.
 func (a *topicAdmin) DeleteIdleTopics(ctx context.Context) error {
+	if !a.mu.TryLock() { // a creation can wait for minutes
+		return errBeingRecreated
+	}
+	defer a.mu.Unlock()
+	if a.areIdleTopicsDeleted {
+		return errBeingRecreated
+	}
+	err := a.requestDeletion(ctx)
+	a.areIdleTopicsDeleted = err == nil
+	return err
+}
+
+func (a *topicAdmin) requestDeletion(ctx context.Context) error {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.Version = 4
 	request.TimeoutMillis = int32(controllerTimeout.Milliseconds())
@@ -114,9 +130,12 @@ func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
 	missing := a.idleAssignments()
 	err := a.tryBrokers(ctx, func(b *broker, view brokerView) error {
 		err := b.createTopics(ctx, missing, partitions)
-		// Kafka says this while the deletion is pending, but also if an earlier try has timed out and then succeeded.
+		// An earlier try may have timed out and then succeeded. With ZooKeeper, the old topic may also still await its deletion.
 		if errors.Is(err, kerr.TopicAlreadyExists) {
-			maps.DeleteFunc(missing, func(topic string, _ []int32) bool { return len(view.partitionsOf(topic)) == partitions })
+			maps.DeleteFunc(missing, func(topic string, _ []int32) bool {
+				listed := len(view.partitionsOf(topic))
+				return listed == partitions || (a.mode == KRaft && listed > 0)
+			})
 		}
 		if len(missing) == 0 {
 			return nil
@@ -127,6 +146,7 @@ func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
 		return fmt.Errorf("creating the idle topics: %w", err)
 	}
 	a.idlePartitions = partitions
+	a.areIdleTopicsDeleted = false
 	return nil
 }
 

@@ -39,7 +39,8 @@ type topicAdmin struct {
 
 	mu sync.Mutex
 	// idlePartitions is how many partitions the idle topics had when they were last created.
-	idlePartitions int
+	idlePartitions       int
+	areIdleTopicsDeleted bool
 }
 
 // TopicAdmin implements systems.Administered.

@@ -141,3 +141,26 @@ func TestAChangeThatIsNotAllowedIsNotRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestOverlappingRecreationsDeleteAndCreateOnce(t *testing.T) {
+	var deletions atomic.Int32
+	deletes := brokerThatDeletes([]int32{1}, 0, &deletions)
+	admin := newTestAdmin(1, brokersThat(t, func(request kmsg.Request) kmsg.Response {
+		if _, isCreation := request.(*kmsg.CreateTopicsRequest); isCreation {
+			return &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "t-idle1"}}}
+		}
+		return deletes(request)
+	}))
+	admin.access = patientAccess()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	must(t, admin.DeleteIdleTopics(ctx))
+	if err := admin.DeleteIdleTopics(ctx); !errors.Is(err, errBeingRecreated) {
+		t.Errorf("the second deletion returned %v", err)
+	}
+	must(t, admin.CreateIdleTopics(ctx))
+	must(t, admin.DeleteIdleTopics(ctx))
+	if deletions.Load() != 2 {
+		t.Errorf("Kafka got %d deletions, want 2", deletions.Load())
+	}
+}
