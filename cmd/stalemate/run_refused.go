@@ -35,8 +35,8 @@ func withCommandsThatWork(c *cobra.Command, x experiment.Experiment, err error) 
 	return fmt.Errorf("%w%s", err, advice.String())
 }
 
-// similarOwnClusters names the built-in systems that start a cluster like that of an experiment, which has some
-// shape. With their default settings, these can have every trouble and a stale leader.
+// similarOwnClusters names the built-in systems that start the same kind of cluster as the experiment tests.
+// With their default settings, these systems can have every trouble and a stale leader.
 func similarOwnClusters(x experiment.Experiment, shape systems.Shape) []string {
 	name := x.System.Describe().Name
 	switch {

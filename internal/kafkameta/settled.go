@@ -18,9 +18,9 @@ type Cluster interface {
 
 // SettledOptions are what a run tells Cluster.CompareMetadata.
 type SettledOptions struct {
-	// Run is the name from which those of the run's topics are made, if the cluster is somebody else's.
+	// Run is the run's name. In somebody else's cluster, the names of the run's topics contain it.
 	Run string
-	// MaxDelay and HealedFor are those of a Tracker.
+	// MaxDelay is how long a difference may last, and HealedFor how long ago the last fault ended. See Tracker.
 	MaxDelay, HealedFor time.Duration
 	// Waiting, if it is not nil, is called with what keeps the comparison from ending, each time before it reads again.
 	Waiting func(what string)

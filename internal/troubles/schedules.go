@@ -128,9 +128,9 @@ func (t Trouble) possible(shape systems.Shape) error {
 // ImpossibleError says why a cluster cannot have a trouble, and which others it can have.
 type ImpossibleError struct {
 	Reason error
-	// Shape is that of the cluster.
+	// Shape describes the cluster that cannot have the trouble.
 	Shape systems.Shape
-	// Possible has the names of those others.
+	// Possible names the troubles that the cluster can have.
 	Possible []string
 }
 

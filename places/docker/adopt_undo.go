@@ -25,7 +25,7 @@ type undoFile struct {
 	Engine string `json:"engine"`
 	// Broken are the ids of containers that may be paused or killed.
 	Broken []string `json:"broken,omitempty"`
-	// Stopping are those of them that were told to stop, and may not have exited yet.
+	// Stopping lists the containers in Broken that were told to stop, and may not have exited yet.
 	Stopping []string `json:"stopping,omitempty"`
 	// Compose is the first file of a project that was started, and Containers and Volumes are those
 	// that the project had before. If its nodes were created too, Project is its name.

@@ -54,7 +54,7 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 }
 
 // configIn returns the settings in the variables of a container. The images of Confluent and Apache spell process.roles
-// as KAFKA_PROCESS_ROLES, and those of Bitnami as KAFKA_CFG_PROCESS_ROLES. If both are set, the latter counts.
+// as KAFKA_PROCESS_ROLES, and Bitnami's images as KAFKA_CFG_PROCESS_ROLES. If both are set, Bitnami's spelling wins.
 func configIn(environment map[string]string) map[string]string {
 	config := map[string]string{}
 	for _, prefix := range []string{"KAFKA_", "KAFKA_CFG_"} {

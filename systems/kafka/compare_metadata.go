@@ -114,7 +114,7 @@ func (e *existing) copiesInBrokers(run string) kafkacompare.Cluster {
 	return copiesInBrokers(e.at, e.access, ownPrefix+run)
 }
 
-// copiesInBrokers describes some brokers. The name of each topic that a run creates begins with that of its main topic.
+// copiesInBrokers describes some brokers. The main topic's name is a prefix of every topic that the run creates.
 func copiesInBrokers(at map[protocol.ID]string, access *Access, mainTopic string) kafkacompare.Cluster {
 	copies := kafkacompare.Cluster{Brokers: map[int32]string{}}
 	copies.BrokerNames = map[int32]string{}

@@ -115,7 +115,7 @@ func (a *topicAdmin) connect(id protocol.ID, timeout time.Duration) *broker {
 	return &broker{newRequests(a.at, a.access, "admin"), id, a.access.limit(timeout)}
 }
 
-// views returns the views of the brokers that answer. Those of the brokers that most others list as up come first: a
+// views returns the views of the brokers that answer. The brokers that most others list as up come first, because a
 // broker that is cut off has an old view, and it would hold a request for the controller until the cut heals.
 func (a *topicAdmin) views(ctx context.Context) []brokerView {
 	views := make([]brokerView, len(a.at))

@@ -21,7 +21,7 @@ import (
 //   - Another leader of its epoch is confirmed: it was committed, or returned on another path, or by two brokers.
 //   - The broker returned it only in one unbroken sequence of answers, which took at most maxTornTime.
 //   - It is not a final read, and the broker's epochs before and after it are in order.
-//   - Its leader is that of a change which the broker applied between the answer before and the answer after.
+//   - It names a leader from a change that the broker applied between its previous answer and its next one.
 //
 // So two leaders in one epoch still count if the wrong one lasts, comes back, spreads, or comes from nowhere.
 

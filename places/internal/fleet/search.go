@@ -20,7 +20,7 @@ type Search struct {
 	// Candidates are the hosts that may be nodes, and Named is true if the user has named them.
 	Candidates []string
 	Named      bool
-	// Likely are the candidates whose configuration looks like that of a node.
+	// Likely are the candidates that are configured like a node.
 	Likely []string
 	// Follow is called for a host that does not serve yet, and calls Set if that has restarted. It returns
 	// ErrFinished or another error if the host has ended for good.
@@ -347,7 +347,7 @@ func (s *search) hasYetToOpenPorts(name string) bool {
 	if len(h.view.Listening) == 0 {
 		return isExpected || noneServes // then nothing tells yet which hosts are the nodes
 	}
-	// A JVM opens the port of JMX long before that of clients.
+	// A JVM opens its JMX port long before its port for clients.
 	isClosed := func(port int) bool { return !h.listensAt(port) }
 	return isExpected && noneServes && slices.ContainsFunc(h.Declared, isClosed)
 }
