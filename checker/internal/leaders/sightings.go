@@ -22,20 +22,17 @@ import (
 //	write 2 at c    times out, but c passes it on to a
 //	b leads
 //	read 2 at b     shows no write under b
+//
+// A sighting is ambiguous if the key had that value before, as after most deletes. Such a sighting proves no overlap, but
+// an overlap may have begun with it.
 
 func (a *Account) fileSightings() {
 	a.sightedBy = map[*histories.Operation]*histories.Operation{}
 	a.unacknowledgedUntil = map[*histories.Operation]int32{}
 	for key, s := range a.values.Sightings {
-		if len(s.Writes) == 1 {
-			write := s.Writes[0].Operation
-			a.sightedBy[write] = written.FirstToComplete(a.sightedBy[write], s.Read)
+		if !s.IsAmbiguous {
+			a.noteCertainSighting(s)
 		}
-		acknowledged := histories.Open
-		for _, write := range s.Writes {
-			acknowledged = min(acknowledged, write.Completed)
-		}
-		a.unacknowledgedUntil[s.Read] = max(a.unacknowledgedUntil[s.Read], acknowledged)
 		l := a.leaderships[cmp.Or(a.h.ShardOf(s.Writes[0].Operation), a.Scopes.LedKeyFor(key))]
 		isForeign := func(write written.Entry) bool { return l.nodes[a.nodeOf(write.Operation)] == nil }
 		if l != nil && !slices.ContainsFunc(s.Writes, isForeign) {
@@ -45,6 +42,18 @@ func (a *Account) fileSightings() {
 	for _, l := range a.leaderships {
 		slices.SortFunc(l.sightings, func(a, b written.Sighting) int { return cmp.Compare(a.Read.Completed, b.Read.Completed) })
 	}
+}
+
+func (a *Account) noteCertainSighting(s written.Sighting) {
+	if len(s.Writes) == 1 {
+		write := s.Writes[0].Operation
+		a.sightedBy[write] = written.FirstToComplete(a.sightedBy[write], s.Read)
+	}
+	acknowledged := histories.Open
+	for _, write := range s.Writes {
+		acknowledged = min(acknowledged, write.Completed)
+	}
+	a.unacknowledgedUntil[s.Read] = max(a.unacknowledgedUntil[s.Read], acknowledged)
 }
 
 // sightingsBetween returns those after an instant and before a position.
@@ -82,6 +91,9 @@ func (a *Account) firstSightingElsewhere(n *node, t *Term, after instant, before
 // term. It returns the zero value if there is none.
 func (a *Account) firstSightingUnderLaterLeader(t *Term, until int32) provenWrite {
 	for _, s := range a.sightingsBetween(t.node.of, t.ReplacedBy.likelyEarliest, until) {
+		if s.IsAmbiguous {
+			continue
+		}
 		proof := fact
 		for _, attempt := range s.Writes {
 			write := acknowledgedBy(s.Read, attempt.Operation)

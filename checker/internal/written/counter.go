@@ -106,7 +106,7 @@ func (c *counter) sightings() (all []Sighting) {
 	for n, add := range c.adds {
 		read := firstAbove(c.up.known, c.up.begunBefore(add.Invoked))
 		if read != nil && read.F == histories.Read && add.Invoked < read.Completed && read.Completed < add.Completed && c.number(add.Datum) > 0 {
-			all = append(all, Sighting{read, c.adds[n:invokedBefore(c.adds, read.Completed)]})
+			all = append(all, Sighting{Read: read, Writes: c.adds[n:invokedBefore(c.adds, read.Completed)]})
 		}
 	}
 	return all

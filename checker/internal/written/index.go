@@ -137,6 +137,9 @@ type Sighting struct {
 	Read *histories.Operation
 	// Writes are those of which one must have taken effect. There are several if a client sent its write again.
 	Writes []Entry
+	// IsAmbiguous is set if the read may instead have returned an older write of the same value, or the initial value.
+	// The sighting then proves nothing, but the writes may have been known from the read on.
+	IsAmbiguous bool
 }
 
 // Sightings yields the sightings of all keys, in no order.

@@ -34,6 +34,7 @@ type Register struct {
 	// firstReads has the first early read of each value, or nil, by the index of its first write.
 	firstReads func() []*histories.Operation
 	values     func() []Value  // by number
+	table      func() []Write  // the initial value, and then by write
 	effects    func() []effect // by write
 	// replacements has for each write what a read of it would miss, or nil.
 	replacements func() []*histories.Operation
@@ -64,6 +65,7 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 	}
 	r.firstReads = sync.OnceValue(func() []*histories.Operation { return r.firstOfEachValue(earlyReads()) })
 	r.values = sync.OnceValue(r.followValues)
+	r.table = sync.OnceValue(r.buildTable)
 	r.effects = sync.OnceValue(r.findEffects)
 	r.replacements = sync.OnceValue(r.findReplacements)
 	return r
@@ -123,19 +125,24 @@ func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 	return first
 }
 
-// ownEffect returns the effect of the nth write, without regard to the others.
-func (r *Register) ownEffect(n int32) effect {
+// firstProofOf returns the first operation to show that the nth write took effect, or nil.
+func (r *Register) firstProofOf(n int32) *histories.Operation {
 	write := r.writes[n]
 	read := r.firstReads()[n]
-	known := write.acknowledgement()
-	e := effect{laterShown: FirstToComplete(known, read)}
 	// If the write had been sent again, the read shows that one attempt took effect, but not which.
 	if read != nil && len(r.candidates(Entry{read, write.Datum})) == 1 {
-		known = read
+		return read
 	}
-	e.mayComeLate = known == nil
-	if known != nil {
-		e.settled = known.Completed
+	return write.acknowledgement()
+}
+
+// ownEffect returns the effect of the nth write, without regard to the others.
+func (r *Register) ownEffect(n int32) effect {
+	e := effect{laterShown: FirstToComplete(r.writes[n].acknowledgement(), r.firstReads()[n])}
+	proof := r.firstProofOf(n)
+	e.mayComeLate = proof == nil
+	if proof != nil {
+		e.settled = proof.Completed
 	}
 	return e
 }
@@ -168,8 +175,11 @@ func (r *Register) findReplacements() []*histories.Operation {
 }
 
 // effectSeenBy returns the effect of the last write that a read may have seen. It is zero for the initial value.
-func (r *Register) effectSeenBy(read Entry) effect {
-	switch list := r.candidates(read); len(list) {
+func (r *Register) effectSeenBy(read Entry) effect { return r.effectOfLast(r.candidates(read)) }
+
+// effectOfLast returns the effect of the last of a read's candidates, which takes the earlier candidates into account.
+func (r *Register) effectOfLast(list []int32) effect {
+	switch len(list) {
 	case 0:
 		return effect{}
 	case 1:

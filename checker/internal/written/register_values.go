@@ -1,10 +1,6 @@
 package written
 
-import (
-	"slices"
-
-	"github.com/stalemate-io/stalemate/histories"
-)
+import "github.com/stalemate-io/stalemate/histories"
 
 // Value is what became of one value of a register. Its numbers are positions.
 type Value struct {
@@ -53,23 +49,6 @@ func (r *Register) followValues() []Value {
 		v.LastRead = read.Invoked
 		if v.Write != nil && v.Write.Node != read.Node {
 			v.LastReadElsewhere = read.Invoked
-		}
-	}
-	return all
-}
-
-func (r *Register) sightings() (all []Sighting) {
-	for n, read := range r.firstReads() {
-		if read == nil {
-			continue
-		}
-		s := Sighting{Read: read}
-		for _, i := range r.candidates(Entry{s.Read, r.writes[n].Datum}) {
-			s.Writes = append(s.Writes, r.writes[i])
-		}
-		wasAcknowledged := func(attempt Entry) bool { return attempt.Completed < s.Read.Completed }
-		if !slices.ContainsFunc(s.Writes, wasAcknowledged) {
-			all = append(all, s)
 		}
 	}
 	return all

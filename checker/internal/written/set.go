@@ -76,7 +76,7 @@ func (*set) mayHideMiss(Entry) bool { return false }
 func (s *set) sightings() (all []Sighting) {
 	for _, e := range s.shown {
 		if adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)]; e.shownBy.F == histories.Read && len(adds) > 0 {
-			all = append(all, Sighting{e.shownBy, adds})
+			all = append(all, Sighting{Read: e.shownBy, Writes: adds})
 		}
 	}
 	return all

@@ -1,0 +1,86 @@
+package written
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+func (r *Register) sightings() []Sighting {
+	return append(r.sightingsOfNewValues(), r.sightingsOfRepeatedValues()...)
+}
+
+// sightingsOfNewValues returns the first read of each value, if no write of the value had been acknowledged by then.
+func (r *Register) sightingsOfNewValues() (all []Sighting) {
+	for n, read := range r.firstReads() {
+		if read == nil {
+			continue
+		}
+		attempts := r.entriesOf(r.candidates(Entry{read, r.writes[n].Datum}))
+		wasAcknowledged := func(attempt Entry) bool { return attempt.Completed < read.Completed }
+		if !slices.ContainsFunc(attempts, wasAcknowledged) {
+			all = append(all, Sighting{Read: read, Writes: attempts})
+		}
+	}
+	return all
+}
+
+// sightingsOfRepeatedValues returns the reads that may be the first sign of a write whose value the key has had before:
+//
+//	write 1; delete, which times out; read nil
+//
+// The read shows either the delete, or a node that never got the write of 1. A write that directly follows another write
+// of the same value is left out, because no read can tell the two apart.
+func (r *Register) sightingsOfRepeatedValues() (all []Sighting) {
+	if len(r.repeated) == 0 {
+		return nil
+	}
+	for n, read := range r.firstReadsBeforeAcknowledgement() {
+		value := r.writes[n].Datum
+		isFirstOfValue := r.numberOf(value) == int32(n+1)
+		if read == nil || isFirstOfValue || value == r.valueWrittenBefore(n) {
+			continue
+		}
+		candidates := r.candidates(Entry{read, value})
+		first, _ := slices.BinarySearch(candidates, int32(n))
+		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfSighting)]
+		all = append(all, Sighting{Read: read, Writes: r.entriesOf(attempts), IsAmbiguous: true})
+	}
+	return all
+}
+
+// maxAttemptsOfSighting keeps the work linear during an outage in which thousands of writes of a few values time out.
+// Each later write that follows another value has a sighting of its own.
+const maxAttemptsOfSighting = 64
+
+// firstReadsBeforeAcknowledgement returns, for each write, the first read that returned its value while the write was
+// unacknowledged. A read does not count if a later write of the value had been acknowledged, since that write explains it.
+func (r *Register) firstReadsBeforeAcknowledgement() []*histories.Operation {
+	first := make([]*histories.Operation, len(r.writes))
+	for _, read := range r.reads() {
+		for _, n := range slices.Backward(r.candidates(read)) {
+			wasAcknowledged := r.writes[n].Completed < read.Completed
+			if wasAcknowledged || FirstToComplete(first[n], read.Operation) != read.Operation {
+				break
+			}
+			first[n] = read.Operation
+		}
+	}
+	return first
+}
+
+// valueWrittenBefore returns the value of the write that was sent before the nth, or the initial value.
+func (r *Register) valueWrittenBefore(n int) histories.Datum {
+	if n == 0 {
+		return r.initial
+	}
+	return r.writes[n-1].Datum
+}
+
+func (r *Register) entriesOf(indexes []int32) []Entry {
+	entries := make([]Entry, len(indexes))
+	for i, n := range indexes {
+		entries[i] = r.writes[n]
+	}
+	return entries
+}

@@ -1,0 +1,189 @@
+package written
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Write is what became of one write of a register. Two writes of the same value are two Writes, and a delete is a write
+// of nil. The initial value has a Write too, which has no operation. All numbers are positions in the history.
+type Write struct {
+	Entry
+	// Shown is the first operation to prove that the write took effect: its acknowledgement, or a read that no other
+	// write explains. It is nil if there is no such operation.
+	Shown *histories.Operation
+	// Begun is when the write was sent. Known is when Shown completed, or histories.Open. Both are -1 for the initial
+	// value.
+	Begun, Known int32
+	// LastRead is when the last read began that may have returned this write. LastReadElsewhere is the same for reads at
+	// other nodes than the write's. Each is 0 if there is no such read.
+	LastRead, LastReadElsewhere int32
+}
+
+// IsInitial reports whether the Write stands for the initial value.
+func (w *Write) IsInitial() bool { return w.Operation == nil }
+
+// Candidates are the writes that a read may have returned: every write of the read's value that began before the read
+// completed, in order of invocation. The initial value comes first if it is the same value.
+//
+// Ambiguity therefore belongs to one read. Here only the last read has two candidates:
+//
+//	write 1; read 1; write 2; read 2; write 1; read 1
+type Candidates struct {
+	register *Register
+	// MayBeInitial is set if the read returned the initial value of the key.
+	MayBeInitial bool
+	indexes      []int32 // into register.writes
+}
+
+// Candidates returns the writes that a read may have returned. There are none if nobody had written its value.
+func (r *Register) Candidates(read Entry) Candidates {
+	return Candidates{register: r, MayBeInitial: read.Datum == r.initial, indexes: r.candidates(read)}
+}
+
+// Len counts the candidates, including the initial value.
+func (c Candidates) Len() int {
+	if c.MayBeInitial {
+		return len(c.indexes) + 1
+	}
+	return len(c.indexes)
+}
+
+// At returns the ith candidate. The first is the oldest.
+func (c Candidates) At(i int) *Write {
+	table := c.register.table()
+	if c.MayBeInitial {
+		if i == 0 {
+			return &table[0]
+		}
+		i--
+	}
+	return &table[c.indexes[i]+1]
+}
+
+// NewestFirst yields the candidates, beginning with the last to be sent. There may be very many if values repeat.
+func (c Candidates) NewestFirst() iter.Seq[*Write] {
+	return func(yield func(*Write) bool) {
+		for i := c.Len() - 1; i >= 0; i-- {
+			if !yield(c.At(i)) {
+				return
+			}
+		}
+	}
+}
+
+// Only returns the write that the read returned, or nil if there are several candidates or none.
+func (c Candidates) Only() *Write {
+	if c.Len() != 1 {
+		return nil
+	}
+	return c.At(0)
+}
+
+// Begun returns when the oldest candidate was sent, so the read's state is at least as new as that position. It returns
+// -1 if the read may have returned the initial value, or has no candidate.
+func (c Candidates) Begun() int32 {
+	if c.MayBeInitial || len(c.indexes) == 0 {
+		return -1
+	}
+	return c.register.writes[c.indexes[0]].Invoked
+}
+
+// Known returns the position by which all candidates had taken effect, so the read lacks every write that began later.
+// It returns histories.Open if a candidate may take effect at any time, and -1 if no operation is a candidate.
+func (c Candidates) Known() int32 {
+	if len(c.indexes) == 0 {
+		return -1
+	}
+	last := c.register.effectOfLast(c.indexes)
+	if last.mayComeLate {
+		return histories.Open
+	}
+	return last.settled
+}
+
+// WriteOf returns the write that an operation made to this register, or nil if it made none or failed. If a transaction
+// wrote the key several times, the result is its last write.
+func (r *Register) WriteOf(op *histories.Operation) *Write {
+	count := invokedBefore(r.writes, op.Invoked+1)
+	if count == 0 || r.writes[count-1].Invoked != op.Invoked {
+		return nil
+	}
+	return &r.table()[count]
+}
+
+// Writes returns all writes that did not fail, in order of invocation and without the initial value.
+func (r *Register) Writes() []Write { return r.table()[1:] }
+
+// buildTable returns the initial value, followed by the writes.
+func (r *Register) buildTable() []Write {
+	table := make([]Write, len(r.writes)+1)
+	table[0] = Write{Entry: Entry{Datum: r.initial}, Begun: -1, Known: -1}
+	for n, entry := range r.writes {
+		write := Write{Entry: entry, Shown: r.firstProofOf(int32(n)), Begun: entry.Invoked, Known: histories.Open}
+		if write.Shown != nil {
+			write.Known = write.Shown.Completed
+		}
+		table[n+1] = write
+	}
+	r.noteLastReads(table)
+	return table
+}
+
+// noteLastReads fills in LastRead and LastReadElsewhere. A read that may have returned a write may also have returned
+// every earlier write of the same value. So each read is noted only at its newest candidate, and then passed on to the
+// earlier ones, which keeps the work linear when values repeat.
+func (r *Register) noteLastReads(table []Write) {
+	last := make([]lastReads, len(r.writes))
+	for _, read := range r.reads() {
+		if read.Datum == r.initial {
+			table[0].LastRead = read.Invoked
+		}
+		if list := r.candidates(read); len(list) > 0 {
+			last[list[len(list)-1]].add(read.Invoked, read.Node)
+		}
+	}
+	for _, list := range r.repeated {
+		for i, n := range slices.Backward(list[:len(list)-1]) {
+			last[n].addAll(last[list[i+1]])
+		}
+	}
+	for n, reads := range last {
+		write := &table[n+1]
+		write.LastRead = reads.position
+		write.LastReadElsewhere = reads.lastOutside(write.Node)
+	}
+}
+
+// lastReads has the last of some reads, and the last at any other node.
+type lastReads struct {
+	position, positionElsewhere int32
+	node, nodeElsewhere         int16
+}
+
+func (l *lastReads) add(position int32, node int16) {
+	switch {
+	case node == l.node:
+		l.position = max(l.position, position)
+	case position > l.position:
+		*l = lastReads{position: position, node: node, positionElsewhere: l.position, nodeElsewhere: l.node}
+	case position > l.positionElsewhere:
+		l.positionElsewhere = position
+		l.nodeElsewhere = node
+	}
+}
+
+func (l *lastReads) addAll(other lastReads) {
+	l.add(other.position, other.node)
+	l.add(other.positionElsewhere, other.nodeElsewhere)
+}
+
+// lastOutside returns when the last read began that was not at the given node, or 0.
+func (l *lastReads) lastOutside(node int16) int32 {
+	if node == l.node {
+		return l.positionElsewhere
+	}
+	return l.position
+}
