@@ -1,0 +1,353 @@
+package requirementtest
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// storeDefect is what is wrong with a simulated store.
+type storeDefect string
+
+const (
+	healthyStore storeDefect = "no defect"
+	// A leader that is cut off goes on serving reads until it hears of its successor. In a split brain it takes writes too.
+	leaderNeverGivesUp storeDefect = "a leader that never gives up"
+	splitBrain         storeDefect = "a split brain"
+	// The leader acknowledges a write that it has not replicated, and is then cut off.
+	losesWrite storeDefect = "a lost write"
+	// The node c stops applying changes for good.
+	stuckReplica storeDefect = "a stuck replica"
+)
+
+// A store works in ticks. The time before the first tick is kept for irrelevant operations.
+const (
+	tickLength = 500 // milliseconds
+	firstTick  = 2
+	// ticksUntilStuck is how long a connected node must have lacked a write before the lag counts as evidence of a defect.
+	ticksUntilStuck = 24
+)
+
+var (
+	staleLeader = checker.Requirement{About: checker.AboutStaleLeader}
+	divergence  = checker.Requirement{About: checker.AboutDivergence}
+	lostWrites  = checker.Requirement{About: checker.AboutLostWrites}
+	untested    = checker.Requirement{About: checker.AboutUntested}
+)
+
+// storeSettings say what happens to a store, and what its history records. Times are ticks.
+type storeSettings struct {
+	Defect storeDefect
+	Data   dataType
+	Keys   []string
+	// OnlyLeadersRead is set if followers refuse reads. Otherwise they answer, and may lag by one tick.
+	OnlyLeadersRead bool
+
+	// The leader a is cut off from Cut to Heal, and b is elected at Election. The fault names the nodes of CutSide.
+	Cut, Election, Heal int
+	CutSide             string
+	// The node SecondTarget, if there is one, is cut off later, too briefly for another election.
+	SecondTarget          string
+	SecondCut, SecondHeal int
+	// End is the last tick that is recorded.
+	End int
+
+	RecordsLeaders, RecordsResignations, RecordsFaults, HasFinalReads bool
+}
+
+func drawStoreSettings(random *rand.Rand) storeSettings {
+	s := storeSettings{
+		Defect:              oneOf(random, healthyStore, leaderNeverGivesUp, splitBrain, losesWrite, stuckReplica),
+		Data:                oneOf(random, registers, registersWithVersions, registersWithDeletes, sets, counters, lists),
+		Keys:                oneOf(random, []string{"x"}, []string{"x", "y"}),
+		Cut:                 firstTick + 2 + random.IntN(3),
+		CutSide:             oneOf(random, "a", "a", "b c"),
+		RecordsLeaders:      chance(random, 85),
+		RecordsResignations: chance(random, 70),
+		RecordsFaults:       chance(random, 80),
+	}
+	s.OnlyLeadersRead = s.Defect != stuckReplica && chance(random, 40)
+	s.Election = s.Cut + 2
+	s.Heal = s.Election + 1 + random.IntN(8)
+	s.SecondTarget = oneOf(random, "", "", "b", "c")
+	s.SecondCut = s.Election + 1 + random.IntN(4)
+	s.SecondHeal = s.SecondCut + 1 + random.IntN(2)
+	lastHeal := max(s.Heal, s.SecondHeal)
+	s.End = s.Election + random.IntN(lastHeal-s.Election+6)
+	if s.Defect == stuckReplica {
+		s.End = lastHeal + random.IntN(ticksUntilStuck+8)
+	}
+	s.HasFinalReads = s.End > lastHeal && chance(random, 50)
+	return s
+}
+
+// store simulates three nodes, of which a leads first and b next.
+type store struct {
+	recording
+	storeSettings
+	random     *rand.Rand
+	maxOverlap checker.Requirement
+
+	tick     int
+	replicas map[string]replica
+	changes  int
+	// lost has, for each acknowledged write that b never gets, the replica of a right after that write.
+	lost []replica
+	// successorHasWritten is set once b has acknowledged a write.
+	successorHasWritten bool
+}
+
+func simulateStore(seed uint64) *recording {
+	random := rand.New(rand.NewPCG(seed, 1))
+	s := &store{storeSettings: drawStoreSettings(random), random: random, replicas: map[string]replica{}}
+	s.about = fmt.Sprintf("store %d: %+v", seed, s.storeSettings)
+	s.isHealthy = s.Defect == healthyStore
+	s.maxOverlap = checker.Requirement{About: checker.AboutOverlap, Limit: drawOverlapLimit(random)}
+	s.requirements = []checker.Requirement{staleLeader, divergence, lostWrites, untested, s.maxOverlap}
+
+	s.start()
+	for s.tick = firstTick; s.tick <= s.End; s.tick++ {
+		s.recordFaults()
+		s.recordRoles()
+		s.write()
+		s.replicate()
+		s.read()
+	}
+	if s.HasFinalReads {
+		s.readFinally()
+	}
+	s.irrelevant = s.irrelevantSteps()
+	return &s.recording
+}
+
+// at returns a time within the current tick, in milliseconds.
+func (s *store) at(offset int) int { return s.tick*tickLength + offset }
+
+func (s *store) start() {
+	s.record(0, "members a b c")
+	if s.RecordsLeaders {
+		s.record(0, "a leads epoch=1 earliest=0s")
+	}
+	if s.OnlyLeadersRead {
+		s.record(0, "leader-only main writes=true")
+	}
+	for i, key := range s.Keys {
+		s.apply("a", change{key: key}, firstTick*tickLength-100+10*i)
+	}
+	s.replicas["b"] = s.replicas["a"]
+	s.replicas["c"] = s.replicas["a"]
+}
+
+func (s *store) isCutOff(node string) bool {
+	if node == "a" {
+		return s.Cut <= s.tick && s.tick < s.Heal
+	}
+	return node == s.SecondTarget && s.SecondCut <= s.tick && s.tick < s.SecondHeal
+}
+
+// resignation returns the tick at which a gives up its role.
+func (s *store) resignation() int {
+	if s.Defect == leaderNeverGivesUp || s.Defect == splitBrain {
+		return s.Heal
+	}
+	return s.Cut + 1
+}
+
+// leader returns the node that can commit writes now, or "".
+func (s *store) leader() string {
+	switch {
+	case s.tick < s.Cut:
+		return "a"
+	case s.tick >= s.Election && !s.isCutOff("b"):
+		return "b"
+	}
+	return ""
+}
+
+func (s *store) recordFaults() {
+	if !s.RecordsFaults {
+		return
+	}
+	if s.tick == s.Cut {
+		s.record(s.at(0), "start-partition %s", s.CutSide)
+	}
+	if s.tick == s.Heal {
+		s.record(s.at(0), "stop-partition %s", s.CutSide)
+	}
+	if s.SecondTarget != "" && s.tick == s.SecondCut {
+		s.record(s.at(5), "start-isolate %s", s.SecondTarget)
+	}
+	if s.SecondTarget != "" && s.tick == s.SecondHeal {
+		s.record(s.at(5), "stop-isolate %s", s.SecondTarget)
+	}
+}
+
+func (s *store) recordRoles() {
+	if s.RecordsLeaders && s.tick == s.Election {
+		s.record(s.at(40), "b leads epoch=2 earliest=%dms", s.at(20))
+	}
+	if s.RecordsLeaders && s.RecordsResignations && s.tick == s.resignation() {
+		s.record(s.at(30), "a resigns earliest=%dms", s.at(10))
+	}
+}
+
+func (s *store) write() {
+	isLastBeforeLoss := s.Defect == losesWrite && s.tick == s.Cut-1
+	if leader := s.leader(); leader != "" && (isLastBeforeLoss || chance(s.random, 60)) {
+		s.apply(leader, s.drawChange(), s.at(100))
+		s.successorHasWritten = s.successorHasWritten || leader == "b"
+	}
+	writesWhileCutOff := s.Defect == splitBrain && s.isCutOff("a") && chance(s.random, 50)
+	if writesWhileCutOff {
+		s.apply("a", s.drawChange(), s.at(150))
+	}
+	if isLastBeforeLoss || writesWhileCutOff {
+		s.lost = append(s.lost, s.replicas["a"])
+	}
+}
+
+func (s *store) drawChange() change {
+	return change{key: oneOf(s.random, s.Keys...), isDelete: s.Data == registersWithDeletes && chance(s.random, 25)}
+}
+
+func (s *store) apply(node string, c change, at int) {
+	s.changes++
+	c.number = s.changes
+	c.acknowledgedAt = at
+	s.replicas[node] = append(slices.Clip(s.replicas[node]), c)
+	s.record(at, "%s %s", node, s.Data.writeText(s.replicas[node]))
+}
+
+// replicate copies the leader's changes to its followers. The successor b never lags, except for the write that is to be lost.
+func (s *store) replicate() {
+	leader := s.leader()
+	if leader == "" || (s.Defect == losesWrite && s.tick == s.Cut-1) {
+		return
+	}
+	for _, follower := range []string{"a", "b", "c"} {
+		lags := follower == "c" && s.tick%2 == 0 && chance(s.random, 50)
+		if !lags && !s.isCutOff(follower) && !s.isStuck(follower) {
+			s.replicas[follower] = s.replicas[leader]
+		}
+	}
+}
+
+func (s *store) isStuck(node string) bool {
+	return s.Defect == stuckReplica && node == "c" && s.tick >= s.Cut
+}
+
+func (s *store) read() {
+	for i, node := range []string{"a", "b", "c"} {
+		key := oneOf(s.random, s.Keys...)
+		at := s.at(200 + 20*i)
+		actsAsLeader := node == s.leader() || (node == "a" && s.tick < s.resignation())
+		switch {
+		case node != "a" && chance(s.random, 30):
+		case actsAsLeader || (!s.OnlyLeadersRead && !s.isCutOff(node) && s.leader() != ""):
+			s.recordRead(at, node, key)
+			s.noteWhatReadShows(node, key, actsAsLeader)
+		case s.Data == lists:
+			s.record(at, "%s txn [[:r %s nil]] fail path=main", node, key)
+		default:
+			s.record(at, "%s read %s nil fail path=main", node, key)
+		}
+	}
+}
+
+func (s *store) recordRead(at int, node, key string) {
+	s.record(at, "%s %s path=main", node, s.Data.readText(s.replicas[node], key))
+}
+
+// noteWhatReadShows decides, from the true state of the store, which defect a read reveals.
+func (s *store) noteWhatReadShows(node, key string, actsAsLeader bool) {
+	switch {
+	case node == "a" && actsAsLeader && s.successorHasWritten:
+		s.noteEvidence(s.maxOverlap)
+		if s.lacksWriteOfSuccessor("a", key, s.at(0)+tickLength) {
+			s.noteEvidence(staleLeader)
+		}
+	case node == "b" && actsAsLeader && s.RecordsLeaders && s.lacksLostWrite("b", key):
+		s.noteEvidence(lostWrites)
+	case s.isStuck(node) && s.tick >= max(s.Heal, s.SecondHeal)+ticksUntilStuck && s.lacksWriteOfSuccessor(node, key, s.at(-ticksUntilStuck*tickLength)):
+		s.noteEvidence(divergence)
+	}
+}
+
+// lacksWriteOfSuccessor reports whether a read of a key at a node reveals the lack of a write that b acknowledged before a time.
+func (s *store) lacksWriteOfSuccessor(node, key string, before int) bool {
+	atSuccessor := s.replicas["b"]
+	for i, c := range atSuccessor {
+		isOfSuccessor := c.acknowledgedAt > s.Election*tickLength
+		if c.key == key && isOfSuccessor && c.acknowledgedAt < before && s.Data.showsLackOf(s.replicas[node], atSuccessor[:i+1]) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *store) lacksLostWrite(node, key string) bool {
+	return slices.ContainsFunc(s.lost, func(upToLost replica) bool {
+		return upToLost[len(upToLost)-1].key == key && s.Data.showsLackOf(s.replicas[node], upToLost)
+	})
+}
+
+// finalReaders returns the nodes that answer final reads.
+func (s *store) finalReaders() []string {
+	if s.OnlyLeadersRead {
+		return []string{"b"}
+	}
+	return slices.Sorted(maps.Keys(s.replicas))
+}
+
+func (s *store) readFinally() {
+	s.record(s.at(0), "final-reads")
+	for i, node := range s.finalReaders() {
+		if !s.isStuck(node) {
+			s.replicas[node] = s.replicas["b"]
+		}
+		for j, key := range s.Keys {
+			s.recordRead(s.at(10+20*i+5*j), node, key)
+			if s.lacksLostWrite(node, key) {
+				s.noteEvidence(lostWrites)
+			}
+			if s.lacksWriteOfSuccessor(node, key, s.at(0)) {
+				s.noteEvidence(divergence)
+			}
+		}
+	}
+}
+
+// irrelevantSteps returns operations that are over before the first tick, and whose values are never read again.
+func (s *store) irrelevantSteps() map[string][]string {
+	all := map[string][]string{"a healthy key": s.stepsOfHealthyKey()}
+	if s.Data != registers && s.Data != registersWithDeletes {
+		return all
+	}
+	all["a retry"] = []string{step(100, "a write x 100 info"), step(200, "a write x 100"), step(300, "a read x 100 path=main")}
+	all["a reused value"] = []string{step(100, "a write x 100"), step(200, "a write x 101"), step(300, "a write x 100")}
+	all["a delete of another key"] = []string{step(100, "a write z 100"), step(200, "a delete key=z"), step(300, "a read z nil path=main")}
+	if s.Data == registers {
+		all["an early delete"] = []string{step(100, "a write x 100"), step(200, "a delete key=x"), step(300, "a read x nil path=main")}
+	}
+	if s.HasFinalReads {
+		for i, node := range s.finalReaders() {
+			all["a delete of another key"] = append(all["a delete of another key"], step(s.at(100+10*i), "%s read z nil path=main", node))
+		}
+	}
+	return all
+}
+
+func (s *store) stepsOfHealthyKey() []string {
+	state := replica{{key: "z", number: 100}}
+	read := s.Data.readText(state, "z")
+	steps := []string{step(100, "a %s", s.Data.writeText(state)), step(200, "a %s path=main", read)}
+	if s.HasFinalReads {
+		for i, node := range s.finalReaders() {
+			steps = append(steps, step(s.at(100+10*i), "%s %s path=main", node, read))
+		}
+	}
+	return steps
+}
