@@ -32,6 +32,9 @@ func signalGroup(leader int, m mark, s signal) (outside []int, err error) {
 		outside = family(leader, m)
 	}
 	err = syscall.Kill(-leader, s)
+	if err != nil && isGone(leader) {
+		err = ErrExited
+	}
 	outside = append(outside, family(leader, m)...)
 	err = errors.Join(err, signalEach(outside, s))
 	if len(outside) == 0 || (s != signalStop && s != signalKill) {
@@ -48,6 +51,16 @@ func signalGroup(leader int, m mark, s signal) (outside []int, err error) {
 		err = signalEach(born, s)
 	}
 	return outside, err
+}
+
+// isGone reports whether the system no longer knows a process.
+//
+// Outside Linux, a leader can be gone before Process knows of its end. For example, Terminate sends SIGTERM, the leader
+// exits, and the SIGCONT that follows finds no group. The error of kill does not reliably say so: it is ESRCH once the
+// leader was reaped, but macOS gives EPERM until then.
+func isGone(pid int) bool {
+	_, err := syscall.Getpgid(pid)
+	return errors.Is(err, syscall.ESRCH)
 }
 
 // stopTimeout limits how long processes are waited for that somebody else keeps continuing.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -205,6 +206,15 @@ func TestANodeThatIsEndingIsStillKnown(t *testing.T) {
 	}
 }
 
+func TestASignalToAGroupThatWasJustReapedIsErrExited(t *testing.T) {
+	p := run(t, "true")
+	ended(t, p)
+	const noSignal = 0 // only checks the group, in case another process has its id by now
+	if _, err := signalGroup(p.Pid(), 0, noSignal); !errors.Is(err, ErrExited) {
+		t.Errorf("got %v: want ErrExited", err)
+	}
+}
+
 func TestTerminateKillsAProcessThatDoesNotEnd(t *testing.T) {
 	p := run(t, "trap '' TERM; echo ready; while :; do sleep 600; done")
 	await(t, "the script to begin", func() bool { return p.Tail(1) == "ready" })
@@ -321,9 +331,11 @@ func TestWhatAProcessStartedInOtherSessionsIsPausedAndKilledWithIt(t *testing.T)
 	if err := p.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if s := state(other); s != "" {
+	// Only on Linux does this program adopt it, and reap it before Close returns.
+	if s := state(other); s != "" && runtime.GOOS == "linux" {
 		t.Errorf("the other is still there: %s", s)
 	}
+	await(t, "the other to end", func() bool { return !alive(other) })
 }
 
 func TestTheWatchdogKillsWhatIsPausedInOtherSessions(t *testing.T) {

@@ -3,8 +3,10 @@
 package local
 
 // reap waits until the process has ended, then ends what it left behind in its group.
-// Between the two the group's id may be free; only a group that got the same id
-// within that instant could be hit.
+//
+// These systems have no portable way to wait without reaping, so the process is gone before mu is taken. A signal that
+// is sent in between gets ErrExited from signalGroup. The group's id may then be free, but only a group that got the same
+// id within that instant could be hit.
 func (p *Process) reap() {
 	err := p.cmd.Wait()
 	p.mu.Lock()

@@ -14,18 +14,21 @@ import (
 // the end of the pipe. The leader's children in other groups are killed too. They would
 // end by themselves without their leader, but not while they are paused. So is whatever
 // has the mark, several times, since it may just be forking. The arguments are Command.Litter.
+// It prefers /proc to ps, because macOS has only ps, and many Linux containers have only /proc.
 const watchdog = `read -r leader mark || exit 0
 read -r _
-all=-$leader
-find_children() {
-for stat in /proc/[0-9]*/stat; do
-	{ read -r line <"$stat"; } 2>/dev/null || continue
-	set -- ${line##*) } # state parent group …
-	if [ "$2" = "$leader" ] && [ "$3" != "$leader" ]; then all="$all ${line%% *}"; fi
-done
+list_processes() { # id parent group
+	[ -e /proc/self/stat ] || exec ps -A -o pid= -o ppid= -o pgid=
+	for stat in /proc/[0-9]*/stat; do
+		{ read -r line <"$stat"; } 2>/dev/null || continue
+		set -- ${line##*) } # state parent group …
+		echo "${line%% *} $2 $3"
+	done
 }
-find_children
-kill -9 $all
+children=$(list_processes | while read -r pid parent group; do
+	if [ "$parent" = "$leader" ] && [ "$group" != "$leader" ]; then echo "$pid"; fi
+done)
+kill -9 -$leader $children
 [ "$mark" = 0 ] || for _ in 1 2 3; do
 	for file in $(grep -ls "$mark" /proc/[0-9]*/limits /proc/[0-9]*/environ); do
 		file=${file#/proc/}
