@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -46,7 +47,12 @@ func TestTheFaultsThatTestAFailoverAreAccepted(t *testing.T) {
 	for _, s := range Systems() {
 		var experiments []Experiment
 		if s.Describe().Places[0] != systems.Connected {
-			experiments = append(experiments, New(s))
+			x := New(s)
+			// Outside Linux, the nodes of some systems can be partitioned only in containers.
+			if !local.TellsDiallers && slices.Contains(s.Describe().Places, systems.Containers) {
+				x.Place = systems.Containers
+			}
+			experiments = append(experiments, x)
 		}
 		if _, ok := s.(systems.Adopting); ok {
 			x := New(s)

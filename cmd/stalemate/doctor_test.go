@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"debug/elf"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"io"
@@ -37,7 +39,7 @@ func machine(t *testing.T, java, jars, docker bool) {
 		write("zookeeper/lib/zookeeper-3.9.3.jar", "")
 		write("zookeeper/lib/logback-classic-1.2.13.jar", "")
 	}
-	socket := filepath.Join(dir, "docker.sock")
+	socket := socketPath(t)
 	if docker {
 		l, err := net.Listen("unix", socket)
 		if err != nil {
@@ -53,11 +55,41 @@ func machine(t *testing.T, java, jars, docker bool) {
 		})}
 		go server.Serve(l)
 		t.Cleanup(func() { server.Close() })
+		// Containers need stalemate for Linux. On another system, doctor would look for Go to build it.
+		write("stalemate-for-linux", emptyLinuxProgram(t))
+		t.Setenv("STALEMATE_CONTAINER_PROGRAM", filepath.Join(dir, "stalemate-for-linux"))
 	}
 	t.Setenv("PATH", filepath.Join(dir, "bin"))
 	t.Setenv("JAVA_HOME", filepath.Join(dir, "java"))
 	t.Setenv("ZOOKEEPER_HOME", filepath.Join(dir, "zookeeper"))
 	t.Setenv("DOCKER_HOST", "unix://"+socket)
+}
+
+// emptyLinuxProgram returns a static ELF program that consists only of its header.
+func emptyLinuxProgram(t *testing.T) string {
+	t.Helper()
+	header := elf.Header64{Type: uint16(elf.ET_EXEC), Version: uint32(elf.EV_CURRENT)}
+	copy(header.Ident[:], elf.ELFMAG)
+	header.Ident[elf.EI_CLASS] = byte(elf.ELFCLASS64)
+	header.Ident[elf.EI_DATA] = byte(elf.ELFDATA2LSB)
+	header.Ident[elf.EI_VERSION] = byte(elf.EV_CURRENT)
+	program, err := binary.Append(nil, binary.LittleEndian, header)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(program)
+}
+
+// socketPath returns a path for a Unix socket. Such a path is limited to about 100 bytes. That is too few for t.TempDir,
+// which contains the test's name, if TMPDIR is as long as on a Mac.
+func socketPath(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "socket-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return filepath.Join(dir, "docker.sock")
 }
 
 // doctor runs the command and gives what it prints and its exit code.
@@ -120,7 +152,8 @@ func TestDoctorAsJSON(t *testing.T) {
 	found := make(map[string]bool)
 	for _, f := range d.Findings {
 		found[f.Name] = f.Found
-		if !f.Found && f.Get == "" {
+		needsAnotherSystem := strings.Contains(f.Note, "Linux") // as disk faults do, also on an old Linux
+		if !f.Found && f.Get == "" && !needsAnotherSystem {
 			t.Errorf("%s is not found, and nothing says how to get it", f.Name)
 		}
 	}

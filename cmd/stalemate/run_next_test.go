@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -128,6 +129,9 @@ func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
 					t.Errorf("no fault reaches such a cluster, but got %q", next)
 				}
 				continue
+			}
+			if next == "" && place == systems.Processes && !local.TellsDiallers {
+				continue // outside Linux, the local nodes of some systems cannot be partitioned
 			}
 			again := experiment.New(s)
 			c = newRunOf(&again)
