@@ -10,8 +10,8 @@ troubles: build kafka ## each trouble on the models and on Kafka: 35 minutes; TR
 NATS := github.com/nats-io/nats-server/v2@v2.15.3
 atlas: build kafka ## what each system does under each fault: hours; ATLAS="-only redis -for 50m" does a part
 	$(GET) java,zookeeper,postgres,etcd,redis
-	GOBIN=$(CURDIR)/bin/servers CGO_ENABLED=0 $(GO) install $(NATS)
-	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
+	GOBIN="$(CURDIR)/bin/servers" CGO_ENABLED=0 $(GO) install $(NATS)
+	PATH="$(CURDIR)/bin/servers:$$PATH" $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
 
 # DETECTION="-sample 3" only prints three runs of each.
 detection: build ## how often a stale leader is caught; DETECTION="-only etcd" does a part

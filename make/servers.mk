@@ -2,10 +2,11 @@
 
 test-containers test-kafka-short test-migration bench-watch: export CGO_ENABLED = 0
 
-# Tests of Redis and NATS are skipped on distributions without them.
+# These come from the distribution's packages, which doctor cannot get on every system. The tests that need a missing one are skipped.
+OPTIONAL_SERVERS := etcd postgres redis nats libfaketime
 servers: build ## get the servers that make test uses
-	$(GET) java,zookeeper,etcd,postgres
-	-$(GET) redis,nats,libfaketime
+	$(GET) java,zookeeper
+	@for name in $(OPTIONAL_SERVERS); do $(GET) $$name || echo "The tests that need $$name will be skipped."; done
 
 kafka: build ## get Kafka with ZooKeeper and with KRaft
 	$(GET) kafka
@@ -81,9 +82,9 @@ SEED ?= 1
 # Nothing recorded may be lost, stalemate's memory must stay flat, and kraft must keep its promise. The runs are kept in store.
 endurance: build ## push and kraft under all faults, for TIME each
 	$(GET) java,zookeeper
-	STALEMATE_ENDURANCE=$(TIME) STALEMATE_ENDURANCE_STORE=$(CURDIR)/store $(GO) test -count=1 -timeout 90m -run TestEndurance -v ./experiment
+	STALEMATE_ENDURANCE=$(TIME) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 90m -run TestEndurance -v ./experiment
 
 # It fails if an alarm had no cause, or if a problem was not found in time. KAFKA=kafka-zk, kafka-kraft or upgrade does one
 # cluster, and SEED chooses what happens. Logs and tables are kept in store.
 endurance-watch: kafka ## stalemate watch kafka beside three real clusters, for TIME each; it needs libfaketime
-	STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE=$(CURDIR)/store $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./systems/kafka
+	STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./systems/kafka

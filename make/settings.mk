@@ -28,7 +28,7 @@ export RAPID_SEED ?= 1
 TARGET_SCALE = 100
 export STALEMATE_SCALE ?= $(TARGET_SCALE)
 
-test unit: TARGET_SCALE = $(if $(SLOW),10,2)
+test unit test-as-mac: TARGET_SCALE = $(if $(SLOW),10,2)
 test-in-process test-tools test-next-go: TARGET_SCALE = 10
 
 # Go builds faster without DWARF, which only debuggers read. All targets leave it out, so that they share their compiled
@@ -39,8 +39,8 @@ export GOFLAGS = $(NO_DWARF) $(GIVEN_GOFLAGS)
 test-debugger: NO_DWARF =
 
 # Without cgo, tests reuse the packages compiled for the program. The compiler is faster with less garbage collection.
-test unit compat: export CGO_ENABLED = 0
-test test-long test-in-process test-tools examples platforms lint-go: export GOGC = 400
+test unit test-as-mac compat: export CGO_ENABLED = 0
+test test-as-mac test-long test-in-process test-tools examples platforms lint-go: export GOGC = 400
 compat: export GOGC = 200
 
 GOLANGCI_LINT := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
@@ -51,10 +51,13 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.10.0
 # What precedes the line of a target in make help.
 HELP_MARK := \#\#
 
-# The recipe of make test. Many tests wait for servers, so more of them run at once than there are processors.
+# Many tests wait for servers, so more of them run at once than there are processors.
+QUICK_TEST_FLAGS := -vet=off -p 6 -parallel 8 -timeout 20m
+
+# The recipe of make test.
 define run-tests
 @$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
-  $(GO) test -json -vet=off -p 6 -parallel 8 -timeout 20m $(TESTED); \
+  $(GO) test -json $(QUICK_TEST_FLAGS) $(TESTED); \
 status=$$?; \
 $(GOTESTSUM) --format none --hide-summary failed,errors --raw-command -- cat $(TEST_EVENTS) >$(SKIPPED); \
 echo "$(SKIPPED) says why each test was skipped.$(if $(SLOW),, make test SLOW=1 adds the slow tests and the other stores.) make test-long runs the rest."; \
@@ -64,4 +67,4 @@ endef
 $(BIN): build
 
 $(GOTESTSUM):
-	GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install gotest.tools/gotestsum@v1.13.0
+	GOBIN="$(CURDIR)/bin" CGO_ENABLED=0 $(GO) install gotest.tools/gotestsum@v1.13.0

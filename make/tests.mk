@@ -39,6 +39,9 @@ PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 win
 platforms: ## that the program and its tests compile on all other platforms
 	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
 
+test-as-mac: $(if $(ONLY),,servers) ## the quick tests on Linux, with the code for macOS and a long TMPDIR; ONLY=./places/... does a part
+	$(GO) run ./cmd/internal/dev/imitatemac $(or $(ONLY),$(TESTED)) -- $(QUICK_TEST_FLAGS)
+
 # How long each fuzz target runs, how many of their cases the checker's random tests try, in percent,
 # and how often each property is tried.
 FUZZTIME ?= 30s
@@ -62,7 +65,7 @@ mutants: ## the tests of the checks; FILES=checker/logs or PART=2/8 does a part
 # Add each new minor release of Kafka to scripts/kafka-sources.
 kafka-wordings: ## the reader of Kafka's logs against Kafka's source; it needs Maven
 	scripts/kafka-sources bin/kafka-sources
-	KAFKA_SOURCES=$(CURDIR)/bin/kafka-sources $(GO) test -count=1 -run Wording ./histories/kafkalogs
+	KAFKA_SOURCES="$(CURDIR)/bin/kafka-sources" $(GO) test -count=1 -run Wording ./histories/kafkalogs
 
 MODULES = . $(dir $(shell find examples -name go.mod))
 # gofmt also reads the files of other platforms and of the seeded runtime, which golangci-lint does not load.

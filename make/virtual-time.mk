@@ -17,7 +17,7 @@ test-unchanged: ## unchanged etcd and nats-server, which take minutes to compile
 	$(GO) test -C examples/in-process/nats -timeout 30m -p 1 -v ./...
 
 test-debugger: ## a finding under Delve
-	GOBIN=$(CURDIR)/bin $(GO) install github.com/go-delve/delve/cmd/dlv@v1.28.0
+	GOBIN="$(CURDIR)/bin" $(GO) install github.com/go-delve/delve/cmd/dlv@v1.28.0
 	PATH="$(CURDIR)/bin:$$PATH" STALEMATE_DELVE=1 $(GO) test -count 1 -v -run ABreakpoint ./experiment/inprocess
 
 test-released-examples: ## each release's light examples against this source; it needs their commits
@@ -35,4 +35,4 @@ next-go: ## build the seeded runtime of NEXT_GO in advance
 # The overlay is kept in bin/_port.
 port-go: ## list what a port to NEXT_GO has to mend or read again; RECORD=1 notes that you have read it
 	mkdir -p bin/_port
-	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/internal/seeded -run TestPort -port $(CURDIR)/bin/_port $(if $(RECORD),-record)
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/internal/seeded -run TestPort -port "$(CURDIR)/bin/_port" $(if $(RECORD),-record)

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"go/build"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// keptPackage is built as on Linux. Its only difference on macOS is that it does not ask for huge pages. Nearly every
+// package imports it, so substituting that file would mean compiling and testing the whole module again.
+const keptPackage = "github.com/stalemate-io/stalemate/histories"
+
+// overlay is the file that the go command reads for its flag -overlay.
+type overlay struct {
+	// Replace maps a source file to the file that is compiled in its place, or to "" if it is left out.
+	Replace map[string]string
+}
+
+// writeOverlay writes an overlay for the whole module into the folder work, and returns its path. It also returns the
+// import paths of the packages that it changes, and of the packages that use Unix sockets, whose paths may get too long.
+func writeOverlay(work string) (path string, affected map[string]bool, err error) {
+	list, err := goOutput("list", "-f", "{{.ImportPath}} {{.Dir}}", "./...")
+	if err != nil {
+		return "", nil, err
+	}
+	o := overlay{Replace: map[string]string{}}
+	affected = map[string]bool{}
+	for line := range strings.SplitSeq(list, "\n") {
+		importPath, dir, _ := strings.Cut(line, " ")
+		if importPath == keptPackage {
+			continue
+		}
+		affected[importPath], err = o.addPackage(dir, work)
+		if err != nil {
+			return "", nil, err
+		}
+	}
+	text, err := json.Marshal(o)
+	if err != nil {
+		return "", nil, err
+	}
+	path = filepath.Join(work, "overlay.json")
+	return path, affected, os.WriteFile(path, text, 0o644)
+}
+
+// addPackage adds the substitutions for the files in dir, and writes the substitutes into the folder work.
+func (o overlay) addPackage(dir, work string) (isAffected bool, err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return false, err
+	}
+	for _, entry := range entries {
+		name := entry.Name()
+		path := filepath.Join(dir, name)
+		if !isBuiltOn("darwin", dir, name) {
+			if isBuiltOn("linux", dir, name) {
+				o.Replace[path] = ""
+				isAffected = true
+			}
+			continue
+		}
+		source, err := os.ReadFile(path)
+		if err != nil {
+			return false, err
+		}
+		text := imitateMac(string(source))
+		if !isBuiltOn("linux", dir, name) {
+			text = buildConstraint.ReplaceAllString(text, "")
+			path = filepath.Join(dir, strings.ReplaceAll(name, "_darwin", "-darwin"))
+		} else if text == string(source) {
+			isAffected = isAffected || unixSocket.MatchString(text)
+			continue
+		}
+		isAffected = true
+		o.Replace[path] = filepath.Join(work, fmt.Sprintf("%d-%s", len(o.Replace), name))
+		if err := os.WriteFile(o.Replace[path], []byte(text), 0o644); err != nil {
+			return false, err
+		}
+	}
+	return isAffected, nil
+}
+
+// isBuiltOn reports whether the name and the build constraint of a file select it for an operating system.
+func isBuiltOn(goos, dir, name string) bool {
+	context := build.Default
+	context.GOOS = goos
+	matches, err := context.MatchFile(dir, name)
+	return err == nil && matches
+}
+
+var (
+	buildConstraint = regexp.MustCompile(`(?m)^//go:build .*$`)
+	unixSocket      = regexp.MustCompile(`"unix(gram)?"`)
+	procFolder      = regexp.MustCompile(`/proc\b`)
+	goosUse         = regexp.MustCompile(`runtime\.GOOS( [!=]= "windows")?`)
+)
+
+// imitateMac returns Go source in which runtime.GOOS is "darwin" and /proc does not exist. Line numbers stay the same.
+func imitateMac(source string) string {
+	text := goosUse.ReplaceAllStringFunc(source, func(use string) string {
+		if strings.HasSuffix(use, `"windows"`) { // the result is the same, so the package need not be compiled again
+			return use
+		}
+		return `"darwin"`
+	})
+	if text != source && strings.Contains(source, `"runtime"`) {
+		text += "\nvar _ = runtime.GOOS\n" // keeps the import in use
+	}
+	return procFolder.ReplaceAllString(text, "/no-proc")
+}
