@@ -2,11 +2,10 @@
 
 test-containers test-kafka-short test-migration bench-watch: export CGO_ENABLED = 0
 
-# These come from the distribution's packages, which doctor cannot get on every system. The tests that need a missing one are skipped.
-OPTIONAL_SERVERS := etcd postgres redis nats libfaketime
+# Only Java and ZooKeeper are required. The others come from the distribution's packages, which doctor cannot get on every system.
 servers: build ## get the servers that make test uses
 	$(GET) java,zookeeper
-	@for name in $(OPTIONAL_SERVERS); do $(GET) $$name || echo "The tests that need $$name will be skipped."; done
+	@for name in etcd postgres redis nats libfaketime; do $(GET) $$name || echo "The tests that need $$name will be skipped."; done
 
 kafka: build ## get Kafka with ZooKeeper and with KRaft
 	$(GET) kafka
