@@ -1,6 +1,9 @@
 package checker
 
 import (
+	"slices"
+	"sort"
+
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
@@ -19,6 +22,11 @@ type Convergence struct {
 // convergence measures the time for every healed fault, in a history with times.
 func convergence(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
 	var out []Convergence
+	reads := make([]int32, len(stale))
+	for i := range stale {
+		reads[i] = stale[i].Op
+	}
+	slices.Sort(reads) // operations are in order of invocation
 	for k := range faults {
 		f := &faults[k]
 		if f.Stop == histories.Open || f.To == histories.UnknownTime {
@@ -26,9 +34,13 @@ func convergence(h *histories.History, faults []recorded.Fault, stale []order.St
 		}
 		until := recorded.NextFaultStart(faults, f.Stop)
 		c := Convergence{Fault: f.String(), HealedMS: ms(f.To)}
-		for i := range stale {
-			op := &h.Operations[stale[i].Op]
-			if op.Invoked > f.Stop && op.Invoked < until && op.Call != histories.UnknownTime {
+		first := sort.Search(len(reads), func(i int) bool { return h.Operations[reads[i]].Invoked > f.Stop })
+		for _, read := range reads[first:] {
+			op := &h.Operations[read]
+			if op.Invoked >= until {
+				break
+			}
+			if op.Call != histories.UnknownTime {
 				c.ConvergedMS = max(c.ConvergedMS, ms(op.Call-f.To))
 			}
 		}

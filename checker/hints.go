@@ -34,7 +34,7 @@ func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) 
 		v.Warn(CodeTryInitial, hint)
 	} else if hint := initialExpected(ctx, h, index, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
-	} else if hint := nilReads(ctx, h, d, o, v); hint != "" {
+	} else if hint := nilReads(ctx, h, index, d, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	}
 	if hint := otherQueue(ctx, h, d, o, v); hint != "" {

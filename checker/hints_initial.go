@@ -78,7 +78,7 @@ func firstOfSteps(h *histories.History) histories.Value {
 }
 
 // nilReads explains why Knossos passes a history that fails only because of reads that found nothing.
-func nilReads(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
+func nilReads(ctx context.Context, h *histories.History, index func() *written.Index, d *descriptor, o Options, v *Verdict) string {
 	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || !d.mayBeZero {
 		return ""
 	}
@@ -104,10 +104,30 @@ func nilReads(ctx context.Context, h *histories.History, d *descriptor, o Option
 	if v.Engine == EngineFast && len(h.Operations) >= longHistory && isWritten(h, o.Default) {
 		return "" // values would repeat, and the search would take many times as long as the check did
 	}
+	if len(o.Paths)+len(o.Allowed) == 0 && hasStaleReadOfWrittenValue(h, index()) {
+		return "" // a second check would only find that read again
+	}
 	if again, err := checkOnce(ctx, h, o); err != nil || again.Verdict != ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value, where Knossos lets it match any; if nil means that the result is unknown, the verdict is linearizable; try --initial 0"
+}
+
+// hasStaleReadOfWrittenValue reports whether a read of a register returned a value other than nil and 0, although a newer
+// write had been acknowledged. Such a read stays stale if the keys begin with 0 and reads of nil are ignored.
+func hasStaleReadOfWrittenValue(h *histories.History, index *written.Index) bool {
+	zero, _ := h.Data.Find(histories.Int(0))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F != histories.Read || op.Outcome != histories.Happened || op.Result == nilDatum || op.Result == zero {
+			continue
+		}
+		register := index.Register(written.Key(op.Key))
+		if register != nil && register.MissedAcknowledgement(written.Entry{Operation: op, Datum: op.Result}) != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // longHistory is the number of operations from which a hint is not worth every second check.

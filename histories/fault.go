@@ -113,7 +113,7 @@ func stringList(texts []string) Value {
 
 // faultOf is the inverse of Fault.Event. It also reads the events of other tools: see
 // fault_foreign.go. A single target may be the event's node.
-func faultOf(name string, e *Event) Fault {
+func faultOf(name string, e *Event, guessed guessedTraits) Fault {
 	f := Fault{Name: name, Deposes: e.extraField(fieldDeposes) == Bool(true), Leaked: e.extraField(fieldLeaked) == Bool(true)}
 	f.What, _ = e.extraField(fieldWhat).AsString()
 	f.NoEffect, _ = e.extraField(fieldNoEffect).AsString()
@@ -121,7 +121,7 @@ func faultOf(name string, e *Event) Fault {
 	f.ShutsDown = e.extraField(fieldShutsDown) == Bool(true)
 	f.Disks = lossesOf(e.extraField(fieldDisks))
 	if f.Traits, f.Declared = traitsOf(e.extraField(fieldTraits)); !f.Declared {
-		f.Traits = guessTraits(name)
+		f.Traits = guessed.of(name)
 	}
 	if f.Targets = cutOffBy(grudgeOf(e.Value)); f.Targets == nil {
 		f.Targets = targetsOf(e.Value)

@@ -28,6 +28,18 @@ var tellingWords = []struct {
 	{"isolate isolated halves", Cuts},
 }
 
+// guessedTraits remembers the results of guessTraits, which is slow. A history has many faults with few names.
+type guessedTraits map[string]Traits
+
+func (g guessedTraits) of(name string) Traits {
+	traits, isKnown := g[name]
+	if !isKnown {
+		traits = guessTraits(name)
+		g[name] = traits
+	}
+	return traits
+}
+
 // guessTraits returns the traits that the name of a fault suggests.
 func guessTraits(name string) (t Traits) {
 	name = "-" + strings.ToLower(strings.Join(wordInName.FindAllString(name, -1), "-")) + "-"

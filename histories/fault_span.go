@@ -43,7 +43,7 @@ func FaultSpans(events []Event) []FaultSpan {
 		stops = stops || events[i].F == "stop"
 		named = named || (name != "" && name != lexicon.UnnamedFault && !lexicon.HealsAny(events[i].F))
 	}
-	p := spanPairing{live: map[string][]*liveSpan{}, electedAt: map[string]int32{}}
+	p := spanPairing{live: map[string][]*liveSpan{}, electedAt: map[string]int32{}, guessed: guessedTraits{}}
 	for i := range events {
 		e := &events[i]
 		name, ends := lexicon.FaultMoment(e.F)
@@ -58,9 +58,9 @@ func FaultSpans(events []Event) []FaultSpan {
 			p.electedAt[e.Node] = int32(e.Index)
 		case name == "":
 		case ends:
-			p.stopFault(faultOf(name, e), e)
+			p.stopFault(faultOf(name, e, p.guessed), e)
 		default:
-			p.startFault(faultOf(name, e), e)
+			p.startFault(faultOf(name, e, p.guessed), e)
 		}
 	}
 	spans := make([]FaultSpan, len(p.all))
@@ -75,6 +75,7 @@ type spanPairing struct {
 	live map[string][]*liveSpan // by name: those that further events may belong to
 	// electedAt has the position of each node's last event "leads".
 	electedAt map[string]int32
+	guessed   guessedTraits
 }
 
 // isOutlived reports whether a node was elected after a fault had killed or paused it. A supervisor has then restarted
@@ -179,7 +180,7 @@ func (p *spanPairing) healUnnamed(e *Event) {
 		names = append(names, ofProcesses...)
 	}
 	for _, name := range names {
-		p.stopFault(faultOf(name, e), e)
+		p.stopFault(faultOf(name, e, p.guessed), e)
 	}
 }
 

@@ -98,6 +98,14 @@ func newTermsByKey(h *histories.History) termsByKey {
 	return termsByKey{scopes: leaders.ScopesOf(h, false), terms: terms} // what leads a key is the same in every model
 }
 
+// terms returns the terms of the cluster's history, which it sorts by key only once.
+func (c *Cluster) terms() termsByKey {
+	if c.sortedTerms.terms == nil {
+		c.sortedTerms = newTermsByKey(c.History)
+	}
+	return c.sortedTerms
+}
+
 // leadersDuring returns the nodes that led the key of an operation at some time between two positions.
 func (l termsByKey) leadersDuring(op *histories.Operation, from, to int32) (nodes []string) {
 	terms := l.termsOf(op)

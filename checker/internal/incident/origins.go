@@ -76,7 +76,7 @@ func (c *Cluster) traceOrigins(wrong []WrongRead) {
 	}
 	h := c.History
 	q := &originFinder{
-		h: h, index: c.Index, faults: c.Faults, leaders: newTermsByKey(h), registers: c.OfRegisters,
+		h: h, index: c.Index, faults: c.Faults, leaders: c.terms(), registers: c.OfRegisters,
 		messages: slices.ContainsFunc(c.Faults, func(f recorded.Fault) bool { return f.OfMessage() }),
 		answers:  make([]*nodeAnswers, len(h.Nodes)*len(h.Paths)),
 	}

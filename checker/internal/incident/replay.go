@@ -123,7 +123,7 @@ func (c *Cluster) replayText(p *Period) string {
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
 	story := c.stories(read.Key)
-	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, newTermsByKey(c.History), read); keeper != "" {
+	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, c.terms(), read); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
 	if !story.HasRepeats() && story.ValueOf(from.Result).LastRead > read.Completed {

@@ -22,6 +22,8 @@ type keyCheck struct {
 	memory int64 // that searches may use
 	share  int64 // by which the limits are divided
 	zones  *model.Zones
+	// skipsProofs is set if earlier keys have given enoughProofs.
+	skipsProofs bool
 	// original, if not nil, is the key from which this one was rewritten, and source holds the
 	// index that each operation has there.
 	original *keyCheck
@@ -140,6 +142,13 @@ func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 	}
 	out.answer = Violated
 	out.kind = violation.Kind
+	if k.skipsProofs && k.original == nil {
+		out.proofSkipped = true
+		out.failure = Failure{Key: k.key, Kind: cmp.Or(out.kind, model.ViolationOrder), Anchor: noAnchor}
+		violation.AsWrite = nil // only a search could tell whether that weaker form is still a violation
+		k.setWitness(&out, &model.Program{}, k.zones.Calls(violation))
+		return out, true
+	}
 	p := model.Program{Machine: model.RegisterMachine{Initial: uint64(k.spec.Start(k.key))}}
 	out.fails = k.reducedZoneViolation(violation, &p)
 	k.buildProof(&out, &p)

@@ -65,7 +65,7 @@ type Result struct {
 	// Engine names the engine that decided; if several did (one per key), their names
 	// joined by "+".
 	Engine Engine
-	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable.
+	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable, up to enoughProofs at least.
 	ConfirmedBy Engine
 	// Keys, Operations count what was checked. Operations excludes those that constrain
 	// nothing: failed operations and unknown reads.
@@ -141,28 +141,53 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 	// more get more, fewer at a time, unless a violation was found: then there is nothing
 	// to gain. The shares are the same on every machine, so that the verdict is too.
 	for share := firstShare; share >= 1 && len(keys) > 0; share /= 4 {
-		var next atomic.Int64
-		var workers sync.WaitGroup
-		for range min(o.Workers, len(keys), share) {
-			workers.Go(func() {
-				var zones model.Zones
-				for n := next.Add(1) - 1; n < int64(len(keys)); n = next.Add(1) - 1 {
-					key := keys[n]
-					k := keyCheck{
-						ctx: ctx, h: h, ops: byKey[key], spec: &spec, key: int32(key),
-						engine: o.Engine, memory: o.Memory, share: int64(share), zones: &zones,
-					}
-					outcomes[key] = k.decideKey()
+		violations := 0
+		for batch := range slices.Chunk(keys, keysPerBatch) {
+			template := keyCheck{
+				ctx: ctx, h: h, spec: &spec, engine: o.Engine, memory: o.Memory, share: int64(share),
+				skipsProofs: violations >= enoughProofs,
+			}
+			template.decideKeys(batch, byKey, min(o.Workers, share), outcomes)
+			for _, key := range batch {
+				if outcomes[key].answer == Violated {
+					violations++
 				}
-			})
+			}
 		}
-		workers.Wait()
 		if ctx.Err() != nil || slices.ContainsFunc(keys, func(key int) bool { return outcomes[key].answer == Violated }) {
 			break
 		}
 		keys = slices.DeleteFunc(keys, func(key int) bool { return !outcomes[key].starved })
 	}
 	return Summarize(outcomes)
+}
+
+// A replica that is stuck breaks every key, but reports show only the first few proofs. So once enoughProofs keys are
+// violated, the violations that zones find in later batches are neither minimized nor confirmed. Counting between
+// batches makes that independent of how the workers are scheduled.
+const (
+	keysPerBatch = 1024
+	enoughProofs = 100
+)
+
+// decideKeys checks some keys in parallel, each with a copy of k, and stores their outcomes.
+func (k keyCheck) decideKeys(keys []int, byKey [][]int32, maxWorkers int, outcomes []keyOutcome) {
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(maxWorkers, len(keys)) {
+		workers.Go(func() {
+			var zones model.Zones
+			for n := next.Add(1) - 1; n < int64(len(keys)); n = next.Add(1) - 1 {
+				key := keys[n]
+				own := k
+				own.key = int32(key)
+				own.ops = byKey[key]
+				own.zones = &zones
+				outcomes[key] = own.decideKey()
+			}
+		})
+	}
+	workers.Wait()
 }
 
 // CheckKey is like Check for the operations of one key. Its cost does not depend on the number of keys.
@@ -211,6 +236,8 @@ type keyOutcome struct {
 	failure    Failure
 	confirmed  bool
 	operations int
+	// proofSkipped is set if the witness was left as the zones found it; see enoughProofs.
+	proofSkipped bool
 }
 
 // Answer returns whether the key is linearizable.
@@ -249,7 +276,7 @@ func Summarize(keys []keyOutcome) Result {
 		case Violated:
 			r.Answer = Violated
 			r.Failures = append(r.Failures, k.failure)
-			confirmed = confirmed && k.confirmed
+			confirmed = confirmed && (k.confirmed || k.proofSkipped)
 		case Undecided:
 			if r.Reason == "" {
 				r.Reason = k.reason

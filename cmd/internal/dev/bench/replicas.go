@@ -1,0 +1,114 @@
+//go:build unix
+
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+)
+
+// replicas records the history of three nodes that hold registers without versions. Each round has one write at the
+// leader, and one read at every node.
+type replicas struct {
+	out    *bufio.Writer
+	random *rand.Rand
+	now    int64
+	keys   int
+	leader int
+	values [3]map[int]int // by node and key
+}
+
+const operationsPerRound = 4
+
+// writeStuckFollower writes a history in which one follower stops applying writes, so that nearly every key is violated.
+func writeStuckFollower(out *bufio.Writer, operations int) error {
+	const stuckNode, lastAppliedRound = 2, 50
+	r := newReplicas(out, operations/10)
+	for round := 1; round < operations/operationsPerRound; round++ {
+		r.runRound(round, func(node int) bool { return node != stuckNode || round <= lastAppliedRound })
+	}
+	r.readFinalValues()
+	return nil
+}
+
+// writeLossyFailovers writes a history in which each leader is killed before it has replicated its last writes.
+func writeLossyFailovers(out *bufio.Writer, operations int) error {
+	const keys, roundsPerTerm, replicatedRounds = 20, 50, 46
+	r := newReplicas(out, keys)
+	for round := 1; round < operations/operationsPerRound; round++ {
+		r.runRound(round, func(node int) bool { return node == r.leader || round%roundsPerTerm < replicatedRounds })
+		if round%roundsPerTerm == roundsPerTerm-1 {
+			r.failOver()
+		}
+	}
+	r.readFinalValues()
+	return nil
+}
+
+func newReplicas(out *bufio.Writer, keys int) *replicas {
+	r := &replicas{out: out, random: rand.New(rand.NewPCG(1, 1)), keys: keys, values: [3]map[int]int{{}, {}, {}}}
+	r.recordLeader()
+	return r
+}
+
+// runRound writes a value, which only the nodes that apply it will have, and then reads at every node.
+func (r *replicas) runRound(value int, applies func(node int) bool) {
+	key := r.random.IntN(r.keys)
+	r.recordOperation(r.leader, "write", key, strconv.Itoa(value), strconv.Itoa(value))
+	for node := range r.values {
+		if applies(node) {
+			r.values[node][key] = value
+		}
+		if r.random.IntN(2) == 0 {
+			r.read(node, key)
+		} else {
+			r.read(node, r.random.IntN(r.keys))
+		}
+	}
+}
+
+func (r *replicas) failOver() {
+	killed := r.leader
+	r.leader = (r.leader + 1) % len(r.values)
+	r.recordEvent(`"process":"nemesis","type":"info","f":"kill","value":["n%d"]`, killed)
+	r.recordLeader()
+	r.recordEvent(`"process":"nemesis","type":"info","f":"start","value":["n%d"]`, killed)
+	r.values[killed] = maps.Clone(r.values[r.leader])
+}
+
+func (r *replicas) readFinalValues() {
+	r.recordEvent(`"process":"nemesis","type":"info","f":"final-reads"`)
+	keys := slices.Sorted(maps.Keys(r.values[r.leader]))
+	for node := range r.values {
+		for _, key := range keys {
+			r.read(node, key)
+		}
+	}
+}
+
+func (r *replicas) read(node, key int) {
+	result := "null"
+	if value, exists := r.values[node][key]; exists {
+		result = strconv.Itoa(value)
+	}
+	r.recordOperation(node, "read", key, "null", result)
+}
+
+func (r *replicas) recordLeader() {
+	r.recordEvent(`"process":"cluster","type":"info","f":"leads","node":"n%d"`, r.leader)
+}
+
+func (r *replicas) recordOperation(node int, function string, key int, argument, result string) {
+	const format = `"process":%d,"type":"%s","f":"%s","node":"n%d","key":%d,"value":%s`
+	r.recordEvent(format, node, "invoke", function, node, key, argument)
+	r.recordEvent(format, node, "ok", function, node, key, result)
+}
+
+func (r *replicas) recordEvent(fields string, arguments ...any) {
+	r.now += 5e6
+	fmt.Fprintf(r.out, "{\"time\":%d,%s}\n", r.now, fmt.Sprintf(fields, arguments...))
+}
