@@ -128,7 +128,11 @@ func (v *Verdict) WhyUntested() string {
 		onlyCluster = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
 	}
 	switch {
-	case asked || slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
+	case slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
+		return ""
+	case v.Warns(CodeLeaderSilenced):
+		return "the run's own write kept the old leader from answering any read"
+	case asked:
 		return ""
 	case v.MissingLeader != "":
 		return v.MissingLeader

@@ -76,6 +76,7 @@ const (
 	CodeTryLoad         Code = "try-load"
 	CodeUnsent          Code = "unsent"
 	CodeLeaderUnchanged Code = "leader-unchanged"
+	CodeLeaderSilenced  Code = "leader-silenced"
 	CodeSingleBroker    Code = "single-broker"
 	CodeNoRecoverySeen  Code = "no-recovery-seen"
 	CodeSettledLate     Code = "settled-late"

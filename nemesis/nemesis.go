@@ -33,6 +33,9 @@ type Nemesis struct {
 	// AwaitVictims, if not nil, is called when the fault of a window has healed. It returns when the targets are back,
 	// and reports whether more faults may follow.
 	AwaitVictims func(context.Context, histories.Fault) (goOn bool)
+	// BeforeFault, if not nil, is called just before a fault begins, unless an event has triggered it. inForce is called
+	// when it has begun, and healed is closed when it is over.
+	BeforeFault func(ctx context.Context, f histories.Fault, healed <-chan struct{}) (inForce func())
 	// KeyLeaders, if not nil, returns the leader of each key that has one of its own.
 	KeyLeaders func() map[string]string
 

@@ -164,6 +164,10 @@ func (p *player) inject(ctx context.Context, f *injected) {
 		f.begun = time.Now()
 		return
 	}
+	if p.BeforeFault != nil && f.step.on == nil {
+		inForce := p.BeforeFault(ctx, f.record, f.healed)
+		defer inForce()
+	}
 	err := f.record.Begin(p.Note, func() error {
 		p.mu.Lock()
 		for _, other := range p.live {

@@ -70,6 +70,8 @@ type ClusterAbilities struct {
 	BrokerLeads   func() bool                                                                 // Unsharded
 	Aliases       func() map[string]string                                                    // Aliased
 
+	WriteBlocksReads func() bool // Blocking
+
 	// What can be broken.
 
 	Dependencies func() []string                              // Dependent

@@ -208,6 +208,13 @@ type Ticking interface {
 	Tick(context.Context) time.Duration
 }
 
+// Blocking is a Cluster whose leader may answer no read while a write is pending. A run then keeps its writes
+// away from the old leader in most failovers, since they would hide its stale reads.
+type Blocking interface {
+	// WriteBlocksReads reports whether the running version behaves like that.
+	WriteBlocksReads() bool
+}
+
 // Led is Logs whose leaders can be found out.
 type Led interface {
 	Logs
@@ -603,6 +610,9 @@ func (can *ClusterAbilities) addLeaders(c Cluster) {
 	}
 	if has, ok := c.(Ticking); ok {
 		can.Tick = has.Tick
+	}
+	if has, ok := c.(Blocking); ok {
+		can.WriteBlocksReads = has.WriteBlocksReads
 	}
 	if has, ok := c.(Specialized); ok {
 		can.NodesOf = has.NodesOf

@@ -26,6 +26,8 @@ type Path struct {
 	// KnownStale is a path that is taken for linearizable, and that the system's makers know not to be.
 	// A hunt reports its stale reads, but does not shrink them.
 	KnownStale bool
+	// Writes is a path on which each read sends a write first.
+	Writes bool
 }
 
 // Promises returns the promise of each path to clients of this many keys.

@@ -3,6 +3,7 @@ package workloads
 import (
 	"cmp"
 	"context"
+	"errors"
 	"hash/fnv"
 	"math/rand/v2"
 	"sync"
@@ -32,7 +33,12 @@ type Load struct {
 	// Eager makes each agent send one operation at the start. At a low rate, some agents might
 	// otherwise wait for longer than a short run lasts.
 	Eager bool
+	// Admit, if not nil, is asked before each operation. One that it refuses is neither sent nor recorded. For the
+	// others, done is called when they have ended.
+	Admit func(node string, op systems.Op) (done func(), ok bool)
 }
+
+var errNotAdmitted = errors.New("the operation was held back")
 
 // Run sends operations until stop is closed, waits for those in progress, and returns. If
 // ctx is done before that, those in progress are abandoned, and their outcome is unknown.
@@ -147,6 +153,13 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 			s.load.Tally.unsent.Add(1)
 			return systems.Outcome{Type: histories.Fail, Err: err}
 		}
+	}
+	if s.load.Admit != nil {
+		done, ok := s.load.Admit(s.node, op)
+		if !ok {
+			return systems.Outcome{Type: histories.Fail, Err: errNotAdmitted}
+		}
+		defer done()
 	}
 	function := functions.Named(op.F)
 	reads := function.Reads() && !function.HasSteps() // steps are always a part of the request

@@ -26,6 +26,7 @@ var (
 
 	_ systems.Claiming = (*adopted)(nil)
 
+	_ systems.Blocking      = (*running)(nil)
 	_ systems.Claiming      = (*running)(nil)
 	_ systems.Machines      = (*running)(nil)
 	_ systems.Terminating   = (*running)(nil)

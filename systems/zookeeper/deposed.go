@@ -1,6 +1,9 @@
 package zookeeper
 
-import "github.com/stalemate-io/stalemate/systems"
+import (
+	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/systems"
+)
 
 // deposedLeader says what a leader does once it is replaced.
 var deposedLeader = systems.Failover{
@@ -10,3 +13,6 @@ var deposedLeader = systems.Failover{
 		"have left it, or after it wakes from a pause.",
 	Fault: "isolate-leader",
 }
+
+// WriteBlocksReads implements systems.Blocking.
+func (r *running) WriteBlocksReads() bool { return fourletter.WriteBlocksReads(r.Version()) }

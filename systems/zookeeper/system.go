@@ -338,8 +338,8 @@ var paths = []systems.Path{
 		"a leader answers it at once, even if it was replaced or has not applied the latest commits yet. " +
 		"Do a write or a version check before the get (paths write and check). A " +
 		"quorum orders these, and such reads were never stale."},
-	{Name: PathWrite, Promise: "linearizable", Text: "a write to another znode, then a get"},
-	{Name: PathCheck, Promise: "linearizable", Text: "a multi with a version check, then a get (assumed)"},
+	{Name: PathWrite, Promise: "linearizable", Writes: true, Text: "a write to another znode, then a get"},
+	{Name: PathCheck, Promise: "linearizable", Writes: true, Text: "a multi with a version check, then a get (assumed)"},
 	{Name: PathWatch, Promise: "ordered-lag", Across: "monotonic-reads", Text: "a cache in the client, updated by watches", Cached: true},
 }
 

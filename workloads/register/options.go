@@ -32,6 +32,8 @@ type Options struct {
 	// InTurn makes writers take the keys in turn, so that no write is overwritten until all keys have
 	// been written. Half of the reads then ask for a key that was written lately.
 	InTurn bool
+	// Admit is passed on to workloads.Load.
+	Admit func(node string, op systems.Op) (done func(), ok bool)
 
 	turns *atomic.Int64 // taken so far, if InTurn
 }

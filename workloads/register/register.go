@@ -72,6 +72,7 @@ func New(system System, rec *histories.Recorder, o Options) (*Workload, error) {
 		Values:   func(systems.Op) histories.Value { return w.kind.value(w.value.Add(1) - 1) },
 		Tally:    &w.tally,
 		Forwards: systems.DataAbilitiesOf(system).Forwards,
+		Admit:    o.Admit,
 	}
 	return w, nil
 }

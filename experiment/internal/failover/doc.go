@@ -24,5 +24,5 @@
 // server answers that the outcome is unknown, because such writes make the check slower.
 //
 // watch.go hands the events to the scopes, scope.go follows one leadership, aim.go drives the
-// clients, and timing.go finds the moment for a fault.
+// clients, timing.go finds the moment for a fault, and write_gate.go keeps writes away from an old leader.
 package failover

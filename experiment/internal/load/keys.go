@@ -123,7 +123,9 @@ func beginRegisters(_ context.Context, e *Env) (Work, error) {
 		return nil, err
 	}
 	of := e.Cluster.Can.Registers(name, e.Offer.Model)
-	w, err := register.New(of, e.Recorder, e.registerOptions())
+	o := e.registerOptions()
+	o.Admit = e.gateWrites()
+	w, err := register.New(of, e.Recorder, o)
 	return &onKeys{w, e, of}, err
 }
 

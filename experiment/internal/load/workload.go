@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/failover"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
@@ -118,6 +119,8 @@ type Env struct {
 
 	// Spares is filled by the work.
 	Spares Spares
+	// WriteGate is set by the work if its writes must be kept away from an old leader. The run closes it.
+	WriteGate *failover.WriteGate
 	// Election is set by the work of an election. The run sets its Note, and has it follow the instances.
 	Election *roles.Election
 

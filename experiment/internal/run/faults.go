@@ -34,7 +34,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
 		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout,
-		Await: r.followAwait, AwaitingSync: r.showSyncWait,
+		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader,
 		Rolled: func(result nemesis.RollingRestartResult) {
 			seen.noteRoll()
 			shutdowns.noteRoll(result)

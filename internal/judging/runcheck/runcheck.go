@@ -99,7 +99,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
-	for _, n := range slices.Concat(unguarded(info), recorded, whyNotDeposed(info, h, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
+	for _, n := range slices.Concat(unguarded(info), recorded, whyNotDeposed(info, h, v.Tested), silencedLeader(info, h, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
 		v.Warn(n.Code, n.Text)
 	}
 	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
