@@ -107,7 +107,12 @@ func (c *check) chainText(ops []int32) string {
 var pastVerbs = map[histories.Func]string{histories.Read: "read ", histories.Write: "wrote ", histories.CAS: "changed "}
 
 // didText says what an operation or a transaction did, as in "wrote x=1".
-func (c *check) didText(op *histories.Operation) string { return pastVerbs[op.F] + c.objectText(op) }
+func (c *check) didText(op *histories.Operation) string {
+	if isDelete(c.h, op) {
+		return "deleted " + c.objectText(op)
+	}
+	return pastVerbs[op.F] + c.objectText(op)
+}
 
 // objectText is what follows the verb in didText.
 func (c *check) objectText(op *histories.Operation) (text string) {
@@ -119,8 +124,13 @@ func (c *check) objectText(op *histories.Operation) (text string) {
 		text = assignmentText(key, c.h.Data.Unpack(op.Argument))
 	case histories.CAS:
 		text = assignmentText(key, c.h.Data.Unpack(op.Argument)) + " to " + short(c.h.Data.Unpack(op.Result))
-	default:
+	case histories.Txn:
 		text = c.transactionText(op)
+	default: // a delete
+		text = "the value"
+		if !key.IsNil() {
+			text = short(key)
+		}
 	}
 	if op.Version != histories.UnknownVersion {
 		text += fmt.Sprintf(" (version %d)", op.Version)

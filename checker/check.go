@@ -91,7 +91,9 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if err != nil {
 		return nil, err
 	}
+	h, withIgnoredVersions := withDeletesAsWrites(h, &s)
 	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
+	c.withIgnoredVersions = withIgnoredVersions
 	c.clients = recorded.ClientOrderOf(h)
 	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.leaders) })
 	c.account = sync.OnceValue(func() *leaders.Account { return o.accountOf(given, Model{d}) })
@@ -220,6 +222,8 @@ type check struct {
 	clients recorded.ClientOrder
 	// versions reports whether the system returned any.
 	versions bool
+	// withIgnoredVersions has the versions that withDeletesAsWrites took out of h. It is nil if there are none.
+	withIgnoredVersions *histories.History
 	// partial is set if the reads of some paths are left out of transactions.
 	partial bool
 }
@@ -343,6 +347,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	j.findStuck(ctx)
 	j.findTooStale()
 	j.byVersions(ctx)
+	j.searchWithinBound(ctx)
 	j.byRevisions()
 	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason

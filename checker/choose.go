@@ -151,7 +151,8 @@ func newSpec(h *histories.History, o *Options) (*descriptor, model.Spec, error) 
 	if o.MaxStaleness > 0 && !m.IsRegister() && !m.d.hasStaleValues {
 		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
-	return m.d, specOf(h, m.d.object, o), nil
+	d := m.d.variantFor(h)
+	return d, specOf(h, d.object, o), nil
 }
 
 // specOf adds the initial values to an object. It may add them to the data of h.
@@ -202,11 +203,11 @@ func initialOfSteps(h *histories.History, o *Options) map[int32]histories.Datum 
 	return initial
 }
 
-// modelOf returns the model of a verdict that was made with these options.
-func (o Options) modelOf(v *Verdict) *descriptor {
+// modelOf returns the model of a verdict that was made about a history with these options.
+func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
 	m := o.Model
 	if m == (Model{}) {
 		m, _ = ParseModel(v.Model)
 	}
-	return m.d
+	return m.d.variantFor(h)
 }

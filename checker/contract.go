@@ -81,7 +81,7 @@ func (c *check) revealedBy(op *histories.Operation, act model.Action) model.Evid
 	switch {
 	case model.SkipsRead(s, op, act):
 		return model.NoEvidence
-	case op.F == histories.Write, op.F == histories.Add, op.F == histories.Enqueue, op.F == histories.Push:
+	case act == model.ActWrite, op.F == histories.Write, op.F == histories.Add, op.F == histories.Enqueue, op.F == histories.Push:
 		if !s.Model.Register || op.Version == histories.UnknownVersion {
 			return model.NoEvidence
 		}
@@ -115,10 +115,14 @@ func (c *check) unearned() error {
 func (c *check) unused(v *Verdict) error {
 	s := &c.spec
 	isOfWholeTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
+	unchecked := c.withIgnoredVersions
 	if c.versions && !s.Model.Register && !isOfWholeTransactions {
-		if i := c.oddVersion(); i != noOp && !c.model.users {
+		unchecked = c.h
+	}
+	if unchecked != nil {
+		if i := c.oddVersion(unchecked); i != noOp && !c.model.users {
 			if v.Kept != Violated {
-				return model.Malformed(c.h, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, c.h.Operations[i].Version)
+				return model.Malformed(unchecked, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, unchecked.Operations[i].Version)
 			}
 			v.MayHide = true // apart from what was found, the history would be refused
 			for _, path := range v.Paths {
@@ -138,11 +142,11 @@ func (c *check) unused(v *Verdict) error {
 
 // oddVersion returns an operation whose version may show a violation, or noOp: one that is lower
 // than that of an earlier change of its key, or the same for another change.
-func (c *check) oddVersion() int32 {
-	newest := make([]*histories.Operation, len(c.h.Keys))
-	roles := Model{c.model}.rolesIn(c.h)
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
+func (c *check) oddVersion(h *histories.History) int32 {
+	newest := make([]*histories.Operation, len(h.Keys))
+	roles := Model{c.model}.rolesIn(h)
+	for i := range h.Operations {
+		op := &h.Operations[i]
 		if op.Version == histories.UnknownVersion {
 			continue
 		}

@@ -20,7 +20,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 	if lacksRealTime(h) {
 		return
 	}
-	d := o.modelOf(v)
+	d := o.modelOf(h, v)
 	if text := apparentLossWarning(h, d, &o, v); text != "" {
 		v.Warn(CodeMaybeLost, text)
 	}

@@ -170,6 +170,9 @@ func (x *explainer) deed(op *histories.Operation) string {
 	case histories.Txn:
 		return "transaction " + short(x.value(op))
 	}
+	if isDelete(x.h, op) && op.Argument == nilDatum && op.Result == nilDatum {
+		return "delete" + prefixed(" of ", to)
+	}
 	if x.returnedSum(op) {
 		return "add of " + show(op.Argument) + prefixed(" to ", to) + " that returned " + show(op.Result)
 	}
@@ -207,7 +210,7 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	var b strings.Builder
 	b.WriteString(x.text(s.Op))
 	known := fmt.Sprintf(", though %s had been", short(h.Data.Unpack(order.WroteOrSaw(&x.h.Operations[s.Missed]))))
-	if h.Functions[missed.F] == functions.Delete.Name() {
+	if isDelete(h, missed) {
 		known = ", though a delete had been"
 	}
 	if missed.F == histories.Read {
@@ -244,18 +247,24 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	return Anomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
 }
 
-// sightingOf returns the read which shows that the first write of a stale value came before the missed one, if the value
-// itself does not name its write, and no acknowledgement shows that.
+// sightingOf returns the operations which show that the writes of a stale value came before the missed write, where no
+// acknowledgement shows that. If the order of writes names the write that the read returned, ProofOfOrder has them.
 func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
 	values := x.index.Register(written.Key(read.Key))
-	if x.order != nil && !values.IsRepeated(read.Result) {
+	candidates := values.Candidates(written.Entry{Operation: read, Datum: read.Result})
+	if candidates.Len() == 0 || (x.order != nil && x.order.Identifies(recorded.IndexOf(x.h, read))) {
 		return nil
 	}
-	v := values.ValueOf(read.Result)
-	if v.Shown == nil || v.Write.Precedes(missed) {
-		return nil
+	var proof []int32
+	for write := range candidates.NewestFirst() {
+		if write.IsInitial() || len(proof) >= maxListed {
+			break
+		}
+		if write.Shown != nil && !write.Precedes(missed) {
+			proof = append(proof, recorded.IndexOf(x.h, write.Operation), recorded.IndexOf(x.h, write.Shown))
+		}
 	}
-	return []int32{recorded.IndexOf(x.h, v.Write), recorded.IndexOf(x.h, v.Shown)}
+	return proof
 }
 
 // writerOf returns the write whose value an operation has, or noOp.
@@ -339,7 +348,7 @@ func (x *explainer) failedWrites(f *order.Flaw) (failed []int32) {
 	read := &x.h.Operations[f.Ops[len(f.Ops)-1]]
 	for j := 0; j < len(x.h.Operations) && f.Why == "" && len(failed) < maxListed; j++ {
 		w := &x.h.Operations[j]
-		if w.Outcome == histories.Failed && w.Key == read.Key && (w.F == histories.Write || w.F == histories.CAS) && model.Written(w) == read.Result {
+		if w.Outcome == histories.Failed && w.Key == read.Key && w.F != histories.Read && model.Written(w) == read.Result {
 			failed = append(failed, int32(j))
 		}
 	}

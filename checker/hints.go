@@ -16,7 +16,7 @@ import (
 
 // addHints adds what a reader of the verdict should know or try.
 func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) {
-	d := o.modelOf(v)
+	d := o.modelOf(h, v)
 	if v.Verdict == ClassLinearizable && !overlaps(h) {
 		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so this verdict says little; record several clients at once")
 	}
@@ -92,8 +92,8 @@ func (j *judgement) lateWrite() string {
 	again := make(map[int32]bool) // writes whose value another one wrote too
 	for i, op := range j.view.Operations {
 		value := op.Result
-		if op.F == histories.Write {
-			value = op.Argument
+		if op.F != histories.Read {
+			value = model.Written(op)
 		}
 		if !some.has(value) || op.Outcome == histories.Failed {
 			continue

@@ -28,8 +28,9 @@ var (
 	PriorityQueue     = Model{objects(model.PriorityQueue, descriptor{})}
 	Stack             = Model{objects(model.Stack, descriptor{})}
 	// KeyValue is the value of a key that can be read, written, deleted and appended to:
-	// strings to strings, and elements to lists. A cas works as on a register.
-	KeyValue = Model{objects(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true})}
+	// strings to strings, and elements to lists. A cas works as on a register. A history
+	// without appends gets all checks of a register, and a delete counts as a write of nil.
+	KeyValue = Model{objects(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objects(model.KeyValueRegister, register)})}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
 	Registers = Model{objects(model.Registers, descriptor{values: written.Registers, firstState: firstOfSteps, causal: true})}
@@ -110,6 +111,8 @@ type descriptor struct {
 	ambiguous func(*histories.History) error
 	// withSums takes the place of the model if some additions return the sum.
 	withSums *descriptor
+	// withoutAppends takes the place of the model if the history only reads, writes and deletes.
+	withoutAppends *descriptor
 	// For hints: whether tests often start every key at 0, what the whole object seems to have held at
 	// first, and the same model without its order.
 	mayBeZero  bool

@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// measureByValue finds the stale reads of keys that can be deleted. All deletes leave the same value, so a read does not
-// always show which change it saw. The ages are therefore lower bounds, and it takes a search to show that a limit on
+// measureByValue finds the stale reads in a key-value history with appends, on the keys that have none. A read does not
+// always show which write it saw. The ages are therefore lower bounds, and it takes a search to show that a limit on
 // them was kept.
 func (j *judgement) measureByValue(ctx context.Context) {
 	if j.linear.Answer != linear.Violated {
@@ -24,13 +24,24 @@ func (j *judgement) measureByValue(ctx context.Context) {
 	}
 	slices.SortFunc(j.stale.Stale, func(a, b order.StaleRead) int { return cmp.Compare(a.Op, b.Op) })
 	j.findTooStale()
-	if j.options.MaxStaleness <= 0 || len(j.tooStale) > 0 {
+	j.searchWithinBound(ctx)
+}
+
+// searchWithinBound looks for an order in which no read is staler than the limit, if the measured lags leave that open.
+func (j *judgement) searchWithinBound(ctx context.Context) {
+	if j.bound() != Undecided {
 		return
 	}
+	spec := j.searched()
+	if j.versions {
+		spec = j.withVersions()
+	}
 	early := withEarlierReads(j.h, j.options.MaxStaleness)
-	j.fitsBound = linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, j.searched(), j.searchOptions()).Answer == linear.Holds
-	if !j.fitsBound {
-		j.boundOpen = "no order of the changes was found in which every read keeps it"
+	j.fitsBound = linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, j.searchOptions()).Answer == linear.Holds
+	if j.fitsBound {
+		j.boundOpen = ""
+	} else {
+		j.boundOpen = cmp.Or(j.boundOpen, "no order of the changes was found in which every read keeps it")
 	}
 }
 

@@ -36,7 +36,7 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Ve
 	if showsLoss {
 		named, complete = namedLosses(h, log, o, v)
 	}
-	roles := Model{o.modelOf(v)}.rolesIn(h)
+	roles := Model{o.modelOf(h, v)}.rolesIn(h)
 	endless := map[string]bool{} // by title
 	for _, f := range recorded.Faults(h) {
 		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !cutsOffMinority(&f, h))) {

@@ -98,6 +98,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if !s.Model.Register {
 		return t, nil
 	}
+	h, _ = withDeletesAsWrites(h, &s)
 	t.place(h, &s)
 	paths := readPaths(h)
 	if len(paths) < 2 || tooManyPaths(h, paths) {

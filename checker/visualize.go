@@ -39,6 +39,7 @@ func Visualize(h *histories.History, o Options, operations []int32) ([]byte, err
 	if m.subject != OfObjects {
 		return nil, fmt.Errorf("porcupine cannot draw the model %s", s.Model)
 	}
+	h, _ = withDeletesAsWrites(h, &s)
 	s.Model = cmp.Or(s.Model.ByValue, s.Model) // a few operations skip versions, which it may not allow
 	operations = withWriters(h, operations)
 	if len(operations) > maxVisualized {

@@ -80,7 +80,7 @@ func (j *judge) onLevelOf(p *part, v *checker.Verdict, level checker.Level, from
 func (j *judge) limits(p *part, v *checker.Verdict) (out []Finding) {
 	for _, a := range p.required.limits {
 		f := a.measure(p.name, v)
-		if f.Answer == checker.Undecided && !v.Measured && j.KeepsStaleness != nil && j.KeepsStaleness(p.paths, a.limit) {
+		if f.Answer == checker.Undecided && j.KeepsStaleness != nil && j.KeepsStaleness(p.paths, a.limit) {
 			f.conclude(checker.Holds, "it was at least "+ms(v.StalenessMS.Max)+", and within the limit")
 		}
 		j.excuse(&f, p.allowedAs...)

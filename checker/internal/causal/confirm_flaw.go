@@ -34,7 +34,7 @@ func accessesOf(h *histories.History, i int32, visit func(access)) {
 	case op.F == histories.CAS:
 		visit(access{op: i, key: op.Key, values: []histories.Datum{op.Argument}, version: noVersion})
 		fallthrough
-	case op.F == histories.Write:
+	case !op.F.HasSteps(): // a write or a delete
 		visit(access{op: i, key: op.Key, isWrite: true, values: []histories.Datum{model.Written(op)}, version: op.Version})
 	}
 	from, to, isAnswered := h.Data.Steps(op.Result)

@@ -178,7 +178,7 @@ func (s *search) isPossible(i int32) bool {
 	current := s.current[op.Key]
 	readers := s.readers[s.stateOf(op.Key, current)]
 	switch {
-	case op.F == histories.Write:
+	case op.F != histories.Read && op.F != histories.CAS: // a write or a delete
 	case s.hasOneSource(i):
 		readers--
 	case current == none && seenBy(op) != s.spec.Start(op.Key), current != none && seenBy(op) != model.Written(s.operation(current)):

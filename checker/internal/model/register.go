@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // The registers.
@@ -18,14 +19,32 @@ var (
 	// returns value and version of the same state. For an operation without a version
 	// only the value is checked, and the first version returned sets the start of the
 	// count.
-	VersionedRegister = versionedModel("versioned-register", true, CASRegister)
+	VersionedRegister = versionedModel("versioned-register", casActions, true, CASRegister)
 	// RisingRegister is a cas-register whose versions rise with each change by any
 	// amount. It is used to search a register with versions, and cannot be requested by
 	// name.
-	RisingRegister = versionedModel("register with rising versions", false, nil)
+	RisingRegister = versionedModel("register with rising versions", actionsWithDeletes(), false, nil)
+	// KeyValueRegister takes the place of KeyValue in a history without appends. It is a cas-register
+	// in which a delete is a write of nil, so each delete must have nil as its argument.
+	KeyValueRegister = withDeletes(plainRegisterModel(keyValue.Name, actionsWithDeletes()))
 )
 
 var casActions = &actionTable{histories.Read: ActRead, histories.Write: ActWrite, histories.CAS: ActCAS}
+
+// actionsWithDeletes returns the actions of a cas-register that can be deleted. Delete has no fixed number, so every
+// function without one counts as a write. The caller must know that a history has no other such function.
+func actionsWithDeletes() *actionTable {
+	actions := *casActions
+	for f := int(histories.Batch) + 1; f < len(actions); f++ {
+		actions[f] = ActWrite
+	}
+	return &actions
+}
+
+func withDeletes(m *Model) *Model {
+	m.Erases = functions.Delete.Name()
+	return m
+}
 
 func plainRegisterModel(name string, actions *actionTable) *Model {
 	return &Model{
@@ -39,9 +58,9 @@ func plainRegisterModel(name string, actions *actionTable) *Model {
 	}
 }
 
-func versionedModel(name string, counts bool, byValue *Model) *Model {
+func versionedModel(name string, actions *actionTable, counts bool, byValue *Model) *Model {
 	return &Model{
-		Name: name, actions: casActions, Register: true, CountsVersions: counts, ByValue: byValue, rule: ruleVersions,
+		Name: name, actions: actions, Register: true, CountsVersions: counts, ByValue: byValue, rule: ruleVersions,
 		machine: func(_ *histories.History, initial histories.Datum, _ []Call) (Machine, error) {
 			return NewVersionedMachine(uint64(initial), counts), nil
 		},

@@ -166,7 +166,7 @@ func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 				continue
 			}
 			hasCAS = true
-		case op.F != histories.Write:
+		case z.spec.Model.actions[op.F] != ActWrite:
 			return false, &UnsupportedError{z.spec.Model, FunctionName(z.h, op.F)}
 		}
 		z.Counted++

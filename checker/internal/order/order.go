@@ -200,6 +200,12 @@ func (res *Result) Writer(i int32) int32 {
 	return noOp
 }
 
+// Identifies reports whether the rules, without a search, show which state a read returned.
+func (res *Result) Identifies(read int32) bool {
+	reg := res.Registers[res.resolver.v.History.Operations[read].Key]
+	return reg.before == nil && (reg.Undecided == "" || reg.relation != nil) && res.resolver.seen[read] != noState
+}
+
 // Proof returns the operations of a flaw, and those that show the places of the states that they
 // wrote or saw.
 func (res *Result) Proof(f *Flaw) []int32 {

@@ -6,19 +6,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// MeasureByValue looks again for stale reads on a key on which the rules of stale.go found none, and reports whether
-// there are any. index has the reads of the view.
+// MeasureByValue looks again for stale reads on a key on which the rules of stale.go may have missed some, and reports
+// whether it found any. index has the reads of the view.
 func (res *Result) MeasureByValue(index *written.Index, key int32) bool {
 	reg := res.Registers[key].byRules()
-	if reg == nil || len(reg.stale) > 0 || (!reg.chosen && reg.Undecided == "") {
+	if reg == nil {
 		return false
 	}
-	reg.stale = StaleByValue(res.resolver.v.History, index, key, reg.successors(index.Register(written.Key(key))))
-	return len(reg.stale) > 0
+	hasOpenOrder := reg.chosen || reg.Undecided != ""
+	if reg.unplaced == "" && (len(reg.stale) > 0 || !hasOpenOrder) {
+		return false
+	}
+	h := res.resolver.v.History
+	isFound := make(map[int32]bool, len(reg.stale))
+	for _, s := range reg.stale {
+		isFound[s.Op] = true
+	}
+	for _, s := range StaleByValue(h, index, key, reg.successors(h, index.Register(written.Key(key)))) {
+		if !isFound[s.Op] {
+			reg.stale = append(reg.stale, s)
+		}
+	}
+	return len(reg.stale) > len(isFound)
 }
 
-// Successors has, for some values, the first operation to show a value that certainly follows.
-type Successors map[histories.Datum]*histories.Operation
+// Successors has, for some writes, the first operation to show a write that certainly follows.
+type Successors map[*written.Write]*histories.Operation
 
 // StaleByValue returns the reads of a key whose values show that they were stale. Their lags are lower bounds.
 // successors may be nil.
@@ -28,7 +41,10 @@ func StaleByValue(h *histories.History, index *written.Index, key int32, success
 		return nil
 	}
 	for _, read := range index.Reads(written.Key(key)) {
-		missed := written.FirstToComplete(values.Missed(read), successors[read.Datum])
+		missed := values.Missed(read)
+		if len(successors) > 0 {
+			missed = written.FirstToComplete(missed, successors[values.Candidates(read).Only()])
+		}
 		if missed != nil && missed.Precedes(read.Operation) && values.Explains(read) {
 			stale = append(stale, NewStaleRead(h, read.Operation, missed))
 		}
@@ -43,9 +59,9 @@ func NewStaleRead(h *histories.History, read, missed *histories.Operation) Stale
 	return s
 }
 
-// successors finds the values that were replaced by a compare-and-set, or before the eyes of one observer. That shows
+// successors finds the writes that were replaced by a compare-and-set, or before the eyes of one observer. That shows
 // the order even of writes that overlap.
-func (reg *keyOrder) successors(values *written.Register) Successors {
+func (reg *keyOrder) successors(h *histories.History, values *written.Register) Successors {
 	if reg.relation == nil || reg.Undecided != "" {
 		return nil
 	}
@@ -54,11 +70,13 @@ func (reg *keyOrder) successors(values *written.Register) Successors {
 		if int(max(e.from, e.to)) >= reg.relation.states {
 			continue
 		}
-		older := reg.states[e.from].Value
-		newer := reg.states[e.to].Value
-		if !values.IsRepeated(older) && !values.IsRepeated(newer) {
-			found[older] = written.FirstToComplete(found[older], values.ValueOf(newer).Shown)
+		older := reg.states[e.from].Op
+		newer := reg.states[e.to].Op
+		if older == noOp || newer == noOp { // Register.Missed already knows that every write follows the initial value
+			continue
 		}
+		write := values.WriteOf(&h.Operations[older])
+		found[write] = written.FirstToComplete(found[write], values.WriteOf(&h.Operations[newer]).Shown)
 	}
 	return found
 }

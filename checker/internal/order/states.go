@@ -171,9 +171,10 @@ func (r *resolver) otherMaker(reg *keyOrder, s int32) bool {
 	})
 }
 
-// Writes reports whether an operation that did not fail changes a register.
+// Writes reports whether an operation that did not fail changes a register: a write, a compare-and-set or a
+// delete. A delete is the only function of a register that has no fixed number.
 func Writes(op *histories.Operation) bool {
-	return op.Outcome != histories.Failed && (op.F == histories.Write || op.F == histories.CAS)
+	return op.Outcome != histories.Failed && (op.F == histories.Write || op.F == histories.CAS || op.F > histories.Batch)
 }
 
 // WroteOrSaw returns the value that an operation wrote or saw.

@@ -197,9 +197,9 @@ func (r *Result) recheck(ctx context.Context) policy.Recheck {
 	}
 }
 
-// keepsStaleness is that of policy.Request. Only recorded histories have deletes.
+// keepsStaleness implements policy.Request.KeepsStaleness. Only recorded histories have deletes or repeated values.
 func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.Duration) bool {
-	if r.Subject.History == nil || r.Verdict.Model != checker.KeyValue.String() {
+	if r.Subject.History == nil {
 		return false
 	}
 	o := r.checkOptions()

@@ -1,0 +1,137 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
+)
+
+// A key that is only read, written and deleted is a register in which a delete writes nil. This file prepares such
+// histories for the checks of registers.
+
+// variantFor returns the descriptor by which a history of the model is checked. d may be nil.
+func (d *descriptor) variantFor(h *histories.History) *descriptor {
+	if d == nil || d.withoutAppends == nil {
+		return d
+	}
+	deletes := slices.Index(h.Functions, functions.Delete.Name())
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		fitsRegister := op.F == histories.Read || op.F == histories.Write || op.F == histories.CAS || int(op.F) == deletes
+		if !fitsRegister && op.Outcome != histories.Failed {
+			return d
+		}
+	}
+	return d.withoutAppends
+}
+
+func isDelete(h *histories.History, op *histories.Operation) bool {
+	return model.FunctionName(h, op.F) == functions.Delete.Name()
+}
+
+// withDeletesAsWrites returns a history in which each delete has the argument nil, and each version means what it means
+// for a register. It returns h itself if nothing needs to change, as for every other model.
+//
+// A read of a missing key loses its version, since stores return 0, the version of the delete or their current revision
+// for it. A key loses all its versions if they do not identify its writes. The second result has only these ignored
+// versions, and is nil if there are none.
+func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, withIgnoredVersions *histories.History) {
+	if spec.Model != model.KeyValueRegister {
+		return h, nil
+	}
+	isDeleteWithArgument := func(op histories.Operation) bool { return op.Argument != nilDatum && isDelete(h, &op) }
+	if !recorded.HasVersions(h) && !slices.ContainsFunc(h.Operations, isDeleteWithArgument) {
+		return h, nil
+	}
+	prepared = without(h, nil)
+	for i := range prepared.Operations {
+		switch op := &prepared.Operations[i]; {
+		case isDelete(h, op):
+			op.Argument = nilDatum
+		case op.F == histories.Read && op.Result == nilDatum:
+			op.Version = histories.UnknownVersion
+		}
+	}
+	isIgnored := keysWithForeignVersions(prepared, spec)
+	if !slices.Contains(isIgnored, true) {
+		return prepared, nil
+	}
+	withIgnoredVersions = without(h, nil)
+	for i := range h.Operations {
+		if isIgnored[h.Operations[i].Key] {
+			prepared.Operations[i].Version = histories.UnknownVersion
+		} else {
+			withIgnoredVersions.Operations[i].Version = histories.UnknownVersion
+		}
+	}
+	return prepared, withIgnoredVersions
+}
+
+// keysWithForeignVersions reports for each key whether its versions may mean something else than the order of its writes.
+// Some stores answer a read with their current revision, which no write of the key was told. Others, such as ZooKeeper,
+// count from 0 again after a delete:
+//
+//	write "a" (version 0); write "b" (version 1); delete; write "c" (version 0)
+func keysWithForeignVersions(h *histories.History, spec *model.Spec) []bool {
+	type versionedValue struct {
+		keyedDatum
+		version int64
+	}
+	isAcknowledged := map[versionedValue]bool{}
+	hasWriteWithoutVersion := map[keyedDatum]bool{}
+	isDeleted := make([]bool, len(h.Keys))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F == histories.Read || op.Outcome == histories.Failed {
+			continue
+		}
+		value := keyedDatum{op.Key, model.Written(op)}
+		if op.Version == histories.UnknownVersion {
+			hasWriteWithoutVersion[value] = true
+		} else {
+			isAcknowledged[versionedValue{value, op.Version}] = true
+		}
+		isDeleted[op.Key] = isDeleted[op.Key] || isDelete(h, op)
+	}
+
+	isForeign := make([]bool, len(h.Keys))
+	readVersions := map[keyedDatum]int64{} // of the values whose writes returned none
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		value := keyedDatum{op.Key, op.Result}
+		switch {
+		case op.F != histories.Read || op.Version == histories.UnknownVersion || isAcknowledged[versionedValue{value, op.Version}]:
+		case hasWriteWithoutVersion[value]:
+			readVersions[value] = op.Version
+		case op.Result != spec.Start(op.Key):
+			isForeign[op.Key] = true
+		}
+	}
+
+	newest := make([]*histories.Operation, len(h.Keys)) // the write with the highest version so far
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F == histories.Read || op.Outcome == histories.Failed || !isDeleted[op.Key] {
+			continue
+		}
+		version := op.Version
+		if read, wasRead := readVersions[keyedDatum{op.Key, model.Written(op)}]; wasRead && version == histories.UnknownVersion {
+			version = read
+		}
+		last := newest[op.Key]
+		switch {
+		case version == histories.UnknownVersion:
+		case last == nil || version > last.Version:
+			if op.Version != histories.UnknownVersion {
+				newest[op.Key] = op
+			}
+		case version == last.Version && op.Argument == nilDatum && model.Written(last) == nilDatum: // a second delete changes nothing
+		case version == last.Version || last.Precedes(op):
+			isForeign[op.Key] = true
+		}
+	}
+	return isForeign
+}
