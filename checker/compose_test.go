@@ -77,7 +77,7 @@ linearizable holds, by fast
 2 operations, 0 reads, 0 stale, 0 unknown
 warning: no two operations overlapped in time, so this verdict says little; record several clients at once
 `},
-		{"the search finds no order, and nothing more is known", "0ms 1: write x 1; 2ms 1: read x 2", checker.Options{Model: checker.KeyValue, Engine: checker.EngineWindowed}, `
+		{"the search finds no order, and nothing more is known", "0ms 1: append x 1; 2ms 1: read x [2]", checker.Options{Model: checker.KeyValue, Engine: checker.EngineWindowed}, `
 divergent: no single order explains what was observed
 linearizable violated, by windowed
 2 operations, 1 reads, 0 stale, 0 unknown

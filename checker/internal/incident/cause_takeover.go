@@ -54,7 +54,7 @@ func (c *Cluster) lastWrite(term *leaders.Term, before int32) int32 {
 		if op.Invoked < term.Began.Position || op.Call < led-leaders.LongestElection {
 			break
 		}
-		isAcknowledged := order.Writes(op) && op.Outcome == histories.Happened && op.Completed < before
+		isAcknowledged := order.Writes(op) && c.Roles.Writes(op) && op.Outcome == histories.Happened && op.Completed < before
 		if !isAcknowledged {
 			continue
 		}
