@@ -270,7 +270,9 @@ func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
 // writerOf returns the write whose value an operation has, or noOp.
 func (x *explainer) writerOf(i int32) int32 {
 	if x.order != nil {
-		return x.order.Writer(i)
+		if write := x.order.Writer(i); write != noOp || x.order.Identifies(i) {
+			return write
+		}
 	}
 	read := &x.h.Operations[i]
 	if write := x.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, read.Completed); write != nil && read.F == histories.Read {

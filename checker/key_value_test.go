@@ -10,42 +10,42 @@ func TestKeysWithDeletesAreRegisters(t *testing.T) {
 	lag := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
 		// The samples lag-and-a-delete and lag-beside-delete.
-		{"n1 write x 1; n2 read x nil; n1 write y 1; n1 delete y; final-reads; n1 read x 1; n1 read y nil; n2 read x 1; n2 read y nil", lag, "holds, model key-value, 1 stale"},
-		{"a write y 1; a delete y; a write x 1; a write x 2; b read x 1", lag, "holds, model key-value, 1 stale"},
+		{"n1 write x 1; n2 read x nil; n1 write y 1; n1 delete y nil; final-reads; n1 read x 1; n1 read y nil; n2 read x 1; n2 read y nil", lag, "holds, model key-value, 1 stale"},
+		{"a write y 1; a delete y nil; a write x 1; a write x 2; b read x 1", lag, "holds, model key-value, 1 stale"},
 		// The samples skip-and-a-delete and skip-beside-delete.
-		{"n1 write x 1; n1 write x 2; n1 write y 7; n2 read y 7; n2 read x 1; n1 delete z", lag, "violated, model key-value, fork"},
-		{"a write z 1; a delete z; a write x 1; a write x 2; a write y 1; b read y 1; b read x 1", lag, "violated, fork"},
+		{"n1 write x 1; n1 write x 2; n1 write y 7; n2 read y 7; n2 read x 1; n1 delete z nil", lag, "violated, model key-value, fork"},
+		{"a write z 1; a delete z nil; a write x 1; a write x 2; a write y 1; b read y 1; b read x 1", lag, "violated, fork"},
 		// The sample final-beside-delete.
-		{"a write y 0; a delete y; a write x 0; a write x 1; a write x 2; start-kill a; stop-kill a; final-reads; a read x 1; b read x 1", lag, "violated, stuck, 1 writes lost"},
+		{"a write y 0; a delete y nil; a write x 0; a write x 1; a write x 2; start-kill a; stop-kill a; final-reads; a read x 1; b read x 1", lag, "violated, stuck, 1 writes lost"},
 
-		{"a write x 1; a delete x; a write y 1; b read y 1; b read x 1", lag, "violated, fork, says delete of x"},
-		{"a write x 1; a delete x; b read x 1", lag, "holds, says though a delete had been acknowledged"},
-		{"a write x 1; a delete x; final-reads; b read x 1", lag, "violated, stuck"},
+		{"a write x 1; a delete x nil; a write y 1; b read y 1; b read x 1", lag, "violated, fork, says delete of x"},
+		{"a write x 1; a delete x nil; b read x 1", lag, "holds, says though a delete had been acknowledged"},
+		{"a write x 1; a delete x nil; final-reads; b read x 1", lag, "violated, stuck"},
 		{"a write x 1; a delete x x; a read x nil", Options{}, "holds"},
-		{"a write x 1; a delete x; a cas x [nil 2]; b read x nil; b read x 1", lag, "holds"},
-		{"a write x 1; a delete x", Options{}, "nothing"},
-		{"a write x 1; a delete x; b read x 1; final-reads; a read x nil; b read x nil", Options{Promise: Eventual}, "holds"},
-		{"a write x 1; a delete x; a read x 1", Options{Promise: Causal}, "violated, says deleted x"},
-		{"0s a write x 1; 1s a delete x; 2s a write x 2; 2.1s b read x nil", Options{Promise: None, MaxStaleness: time.Second}, "holds"},
-		{"0s a write x 1; 1s a delete x; 2s a write x 2; 4s b read x nil", Options{Promise: None, MaxStaleness: time.Second}, "violated"},
+		{"a write x 1; a delete x nil; a cas x [nil 2]; b read x nil; b read x 1", lag, "holds"},
+		{"a write x 1; a delete x nil", Options{}, "nothing"},
+		{"a write x 1; a delete x nil; b read x 1; final-reads; a read x nil; b read x nil", Options{Promise: Eventual}, "holds"},
+		{"a write x 1; a delete x nil; a read x 1", Options{Promise: Causal}, "violated, says deleted x"},
+		{"0s a write x 1; 1s a delete x nil; 2s a write x 2; 2.1s b read x nil", Options{Promise: None, MaxStaleness: time.Second}, "holds"},
+		{"0s a write x 1; 1s a delete x nil; 2s a write x 2; 4s b read x nil", Options{Promise: None, MaxStaleness: time.Second}, "violated"},
 	})
 }
 
 func TestVersionsOfKeysWithDeletes(t *testing.T) {
 	lag := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
-		{"a write x 1 version=1; a delete x version=2; a write x 2 version=3; b read x 1 version=1; b read x nil version=0", lag, "holds, no warning versions-unused"},
-		{"a write x 1 version=2; b write x 2 version=2; a delete y", lag, "violated, conflict"},
+		{"a write x 1 version=1; a delete x nil version=2; a write x 2 version=3; b read x 1 version=1; b read x nil version=0", lag, "holds, no warning versions-unused"},
+		{"a write x 1 version=2; b write x 2 version=2; a delete y nil", lag, "violated, conflict"},
 		// Each read returns the revision of the store.
-		{"write x 1 version=1; delete y version=2; read x 1 version=2; read y nil version=2", Options{}, "holds, warning versions-unused"},
+		{"write x 1 version=1; delete y nil version=2; read x 1 version=2; read y nil version=2", Options{}, "holds, warning versions-unused"},
 		// The count starts again after a delete.
-		{"write x 1 version=0; write x 2 version=1; delete x; write x 3 version=0; read x 3 version=0", Options{}, "refused: expected no field version"},
-		{"write x 1 version=0; write x 2 version=1; delete x; write x 3 info; read x 3 version=0", Options{}, "refused: expected no field version"},
+		{"write x 1 version=0; write x 2 version=1; delete x nil; write x 3 version=0; read x 3 version=0", Options{}, "refused: expected no field version"},
+		{"write x 1 version=0; write x 2 version=1; delete x nil; write x 3 info; read x 3 version=0", Options{}, "refused: expected no field version"},
 	})
 }
 
 func TestWitnessKeepsTheNameOfADelete(t *testing.T) {
-	v, err := Check(scripted(t, "a write x 1; a delete x; b read x 1"), Options{})
+	v, err := Check(scripted(t, "a write x 1; a delete x nil; b read x 1"), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
