@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/stalemate-io/stalemate/internal/nodeclock"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/internal/bypass"
 	"github.com/stalemate-io/stalemate/places/links"
@@ -40,6 +41,9 @@ type Layout struct {
 	// WithHardware systems.Dials, even a short connection or a datagram across a cut is noticed.
 	// That delays each of their dials a little.
 	WatchDials bool
+	// MeasureClocks is for a system that reads times which its nodes have recorded. Containers may
+	// have other clocks than this program, so their offset is then measured, and stored in Dir.
+	MeasureClocks bool
 }
 
 // Group is the nodes of one system in a place. It is the part of a systems.Cluster
@@ -54,6 +58,8 @@ type Group struct {
 	// monitor watches the sockets of processes that have proxies; otherwise it is nil.
 	monitor    *bypass.Monitor
 	oneAddress bool // see Layout
+	// clockOffset is nil unless the clocks of containers are measured.
+	clockOffset *nodeclock.Meter
 	// started is set when every node is installed. Until then every dialler is unknown.
 	started *atomic.Bool
 }
@@ -77,6 +83,9 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 			n.host, err = p.space.Host(ctx, n.Name, n.ports[0])
 			return err
 		})
+		if err == nil && l.MeasureClocks {
+			err = g.measureClocks(ctx, l.Dir)
+		}
 		if err != nil || !l.Proxied {
 			return g, err
 		}
@@ -99,6 +108,13 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 	}
 	g.mesh = links.New(host, append(slices.Clone(l.Names), l.Others...)...)
 	return g, nil
+}
+
+func (g *Group) measureClocks(ctx context.Context, dir string) (err error) {
+	if g.clockOffset, err = nodeclock.Start(ctx, dir, g.place.space.ReadClock); err != nil {
+		return err
+	}
+	return g.clockOffset.Err()
 }
 
 // Nodes lists the nodes, always in the same order.
@@ -230,5 +246,5 @@ func (g *Group) Close() error {
 	if g.mesh != nil {
 		err = errors.Join(err, g.mesh.Close())
 	}
-	return err
+	return errors.Join(err, g.clockOffset.Close())
 }

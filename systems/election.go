@@ -46,6 +46,9 @@ type Instances struct {
 	// Asked, if not nil, is called before the place asks for the lines that it lacks, and for all further ones. answered
 	// is called when that stream ends, with whether it had all lines up to the question.
 	Asked func(name string) (answered func(isComplete bool))
+	// Polled, if not nil, is called when Printed has been given all lines that the engine had at some time. A place
+	// polls instead of calling Asked if its engine's timestamps are too coarse.
+	Polled func(name string, completeUntil time.Time)
 	// StartWithin is for how long instances that the place starts may keep exiting, as they do without their store.
 	StartWithin time.Duration
 	// APIServer, if not empty, is a name under which the API server of Kubernetes gets links from the pods.

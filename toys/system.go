@@ -230,8 +230,23 @@ func (t *System) connect(ctx context.Context) (*processes.Remote, error) {
 
 // Left returns the changes of leadership that a cluster has committed, from its folder.
 func (t *System) Left(_ context.Context, dir string, began clock.Moment) ([]protocol.Change, error) {
-	changes, _, err := t.left(dir).Truth(began)
-	return changes, err
+	changes, trace, err := t.left(dir).Truth(began)
+	if err != nil {
+		return nil, err
+	}
+	return changes, errIfOtherClock(trace, began.Mono)
+}
+
+// errIfOtherClock rejects a trace that cannot be on the clock of the clients. Earlier releases did not
+// measure the clock of containers. The nodes elect a leader just before the clients begin, so a trace
+// cannot start after that moment, nor end long before it.
+func errIfOtherClock(trace []tcp.Entry, began time.Duration) error {
+	const maxSilence = time.Minute
+	if len(trace) == 0 || (trace[0].Time <= began && trace[len(trace)-1].Time >= began-maxSilence) {
+		return nil
+	}
+	return fmt.Errorf("the nodes had another clock than the clients, and the run has no measurement of its offset: "+
+		"their traces begin %v from the start of the load. Repeat the run", (trace[0].Time - began).Abs().Round(time.Second))
 }
 
 func (t *System) left(dir string) processes.Remains {

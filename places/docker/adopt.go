@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/nodeclock"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
@@ -40,6 +41,8 @@ type Adopted struct {
 	undo    *undoFile
 
 	outputs []*output
+	// clockOffset measures the engine's clock. It is nil unless there are instances.
+	clockOffset *nodeclock.Meter
 
 	unwatch  func() // ends watching
 	watching sync.WaitGroup
@@ -90,7 +93,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	if a.undo, err = newUndoFile(dir, a.engine.Host()); err != nil {
 		return nil, errors.Join(err, a.engine.Close())
 	}
-	for _, step := range []func(context.Context) error{a.findContainers, a.traceFound, a.startHelpers, a.findCluster, a.followOutputs, a.openLinks} {
+	for _, step := range []func(context.Context) error{a.findContainers, a.traceFound, a.startHelpers, a.findCluster, a.measureClock, a.followOutputs, a.openLinks} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, a.Close())
 		}
@@ -109,7 +112,7 @@ func (a *Adopted) Count() int { return len(a.all) }
 func (a *Adopted) Created() bool { return a.undo.Project != "" }
 
 // Warnings implements systems.Warner.
-func (a *Adopted) Warnings() []string { return slices.Clone(a.warnings) }
+func (a *Adopted) Warnings() []string { return slices.Concat(a.warnings, a.clockWarnings()) }
 
 // Engine returns the version of the engine.
 func (a *Adopted) Engine() string { return a.engine.Version() }
@@ -292,14 +295,8 @@ func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, ru
 
 // followOutputs begins to copy what the members have printed since Adopt was called. The engine's
 // clock may be another than ours, as in a virtual machine.
-func (a *Adopted) followOutputs(ctx context.Context) error {
-	since := a.began
-	asked := time.Now()
-	info, _ := a.engine.api.Info(ctx, client.InfoOptions{}) // an error leaves no time to parse
-	showed, unknownClock := time.Parse(time.RFC3339Nano, info.Info.SystemTime)
-	if unknownClock == nil {
-		since = showed.Add(-time.Since(a.began))
-	}
+func (a *Adopted) followOutputs(context.Context) error {
+	since := a.began.Add(-a.engine.maxClockLag)
 	for _, name := range a.cluster.Members() {
 		c := a.all[name]
 		after := since
@@ -308,10 +305,7 @@ func (a *Adopted) followOutputs(ctx context.Context) error {
 			after = a.endOfEarlierProcess(c)
 			ended = func() { instances.Ended(name) }
 		}
-		instance := stamped.NewInstance(name, a.choice.Instances)
-		if unknownClock == nil {
-			instance.SetClock(showed, asked)
-		}
+		instance := stamped.NewInstance(name, a.choice.Instances, a.clockOffset)
 		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, after, a.Log(name), ended, instance)
 		if err != nil {
 			return err
@@ -342,7 +336,7 @@ func (a *Adopted) Close() (err error) {
 			wait.Go(func() { _ = followed.Close(ctx) }) // not every logging driver keeps one
 		}
 		wait.Wait()
-		err = errors.Join(a.engine.awaitRemoval(ctx, a.name), a.undo.restore(ctx, a.engine, nil), a.engine.Close())
+		err = errors.Join(a.clockOffset.Close(), a.engine.awaitRemoval(ctx, a.name), a.undo.restore(ctx, a.engine, nil), a.engine.Close())
 	})
 	return err
 }

@@ -20,7 +20,9 @@ import (
 // describe returns what a fleet has to know about a container.
 func (e *Engine) describe(ctx context.Context, name string, c container.InspectResponse) (fleet.Host, error) {
 	h := fleet.Host{Name: name, Aliases: aliasesOf(c), Published: published(c), Shares: sharedNetwork(c)}
-	h.Started, _ = time.Parse(time.RFC3339Nano, c.State.StartedAt)
+	if started, err := time.Parse(time.RFC3339Nano, c.State.StartedAt); err == nil {
+		h.Started = started.Add(e.maxClockLag)
+	}
 	for _, key := range slices.Sorted(maps.Keys(c.NetworkSettings.Networks)) {
 		n := c.NetworkSettings.Networks[key]
 		h.Addresses = append(h.Addresses, n.IPAddress, n.GlobalIPv6Address)

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,9 @@ type Engine struct {
 	// userns is the user namespace of our containers. It exempts them from the engine's
 	// userns-remap, under which user would be another one, who may not write into those folders.
 	userns container.UsernsMode
+	// maxClockLag is by how much the engine's wall clock was at most behind ours when we connected. It is
+	// negative if that clock is ahead. It is precise enough for the age of a container, but not for a verdict.
+	maxClockLag time.Duration
 }
 
 const (
@@ -38,6 +42,9 @@ const (
 	actTimeout = 30 * time.Second
 )
 
+// errBusy is the error of an engine that responds to a ping, but not to the next requests.
+var errBusy = fmt.Errorf("it runs, but did not respond within %v; try again when it is less busy, or restart it", actTimeout)
+
 // AbsentError reports that no Docker engine can be used, and why. It wraps fs.ErrPermission if
 // this user may not use the engine.
 type AbsentError struct {
@@ -46,7 +53,7 @@ type AbsentError struct {
 }
 
 func (e *AbsentError) Error() string {
-	if errors.Is(e.Err, fs.ErrPermission) {
+	if errors.Is(e.Err, fs.ErrPermission) || errors.Is(e.Err, errBusy) {
 		return fmt.Sprintf("the Docker engine at %s: %v", e.Host, e.Err)
 	}
 	return fmt.Sprintf("no Docker engine at %s (%v); start one, or set DOCKER_HOST to where it listens", e.Host, e.Err)
@@ -63,8 +70,6 @@ func Connect(ctx context.Context) (*Engine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the settings of the Docker engine (DOCKER_HOST, DOCKER_CONTEXT, …): %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
 	e, err := ask(ctx, api)
 	if err != nil {
 		return nil, &AbsentError{Host: api.DaemonHost(), Err: errors.Join(err, api.Close())}
@@ -73,11 +78,13 @@ func Connect(ctx context.Context) (*Engine, error) {
 }
 
 func ask(ctx context.Context, api *client.Client) (*Engine, error) {
-	ping, err := api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})
+	pingCtx, cancelPing := context.WithTimeout(ctx, answerTimeout)
+	defer cancelPing()
+	ping, err := api.Ping(pingCtx, client.PingOptions{NegotiateAPIVersion: true})
 	switch {
 	case errdefs.IsPermissionDenied(err):
 		return nil, fmt.Errorf("%w: the engine refuses this user (%v); ask its administrator", fs.ErrPermission, err)
-	case err != nil && forbidden(ctx, api):
+	case err != nil && forbidden(pingCtx, api):
 		return nil, fmt.Errorf("%w: this user may not use the socket; join its group (sudo usermod -aG docker $USER) and log in again, "+
 			"or set DOCKER_HOST to a rootless engine", fs.ErrPermission)
 	case err != nil:
@@ -85,17 +92,23 @@ func ask(ctx context.Context, api *client.Client) (*Engine, error) {
 	case ping.OSType != "linux":
 		return nil, fmt.Errorf("it runs %q containers: expected linux", ping.OSType)
 	}
+	// The ping has rejected an engine that is too old. This one gets more time: a busy Podman takes many seconds.
+	ctx, cancel := context.WithTimeoutCause(ctx, actTimeout, errBusy)
+	defer cancel()
 	v, err := api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("it is too old or not a Docker engine: expected API %s or newer, found %q: %w", client.MinAPIVersion, ping.APIVersion, err)
+		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("it did not tell its version: %w", err))
 	}
 	info, err := api.Info(ctx, client.InfoOptions{})
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	// In containers of a rootless engine, root is the user who runs the engine.
 	e := &Engine{api: api, version: v.Version, arch: v.Arch, user: "0:0"}
 	e.program = program.This()
+	if showed, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
+		e.maxClockLag = time.Since(showed)
+	}
 	if uid := os.Getuid(); uid > 0 && !slices.Contains(info.Info.SecurityOptions, "name=rootless") {
 		e.user = fmt.Sprintf("%d:%d", uid, os.Getgid())
 	}

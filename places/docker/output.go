@@ -24,8 +24,8 @@ type output struct {
 	// ended, if not nil, is called when the file has all lines of a process.
 	ended    func()
 	instance *stamped.Instance
-	// stdout and stderr are when the engine received the last line of each stream that the file has.
-	stdout, stderr time.Time
+	// stdout and stderr are the last line of each stream that the file has.
+	stdout, stderr stamped.Position
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -33,6 +33,9 @@ type output struct {
 
 // restartPoll is how often an output asks whether a container that has ended runs again.
 const restartPoll = 50 * time.Millisecond
+
+// logPollInterval is the pause between two requests for a log that is polled.
+const logPollInterval = 100 * time.Millisecond
 
 // followOutput copies what a container prints after a time of the engine's clock, until Close.
 func (e *Engine) followOutput(id string, tty bool, after time.Time, path string, ended func(), instance *stamped.Instance) (*output, error) {
@@ -44,7 +47,8 @@ func (e *Engine) followOutput(id string, tty bool, after time.Time, path string,
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	o := &output{engine: e, id: id, tty: tty, file: file, stdout: after, stderr: after, stop: stop, ended: ended, instance: instance}
+	start := stamped.Position{Time: after}
+	o := &output{engine: e, id: id, tty: tty, file: file, stdout: start, stderr: start, stop: stop, ended: ended, instance: instance}
 	o.running.Go(func() { o.follow(ctx) })
 	return o, nil
 }
@@ -73,7 +77,13 @@ func (o *output) followProcess(ctx context.Context, startedAt string) bool {
 		return err == nil && (!now.State.Running || now.State.Restarting || now.State.StartedAt != startedAt)
 	}
 	for ctx.Err() == nil {
+		if o.instance.HasWholeSeconds() {
+			return o.pollProcess(ctx, hasEnded)
+		}
 		_ = o.instance.Stream(func() error { return o.copy(ctx, true) }) // Close fetches what is missing, and reports the error
+		if o.instance.HasWholeSeconds() {                                // the stream was cut short, so lines may be missing even if the process has ended
+			continue
+		}
 		// The engine may end the stream before it shows the end. Without a second look, the next stream could be that of
 		// a process which a restart policy has begun meanwhile.
 		if hasEnded() || (sleep.For(ctx, restartPoll) && hasEnded()) {
@@ -83,12 +93,24 @@ func (o *output) followProcess(ctx context.Context, startedAt string) bool {
 	return false
 }
 
+// pollProcess is like followProcess for an engine whose stamps are too coarse: see stamped.Instance.
+func (o *output) pollProcess(ctx context.Context, hasEnded func() bool) bool {
+	for ; ctx.Err() == nil; sleep.For(ctx, logPollInterval) {
+		isLastPoll := hasEnded()
+		_ = o.instance.Poll(func() error { return o.copy(ctx, false) }) // the next poll or Close fetches what is missing
+		if isLastPoll {
+			return true
+		}
+	}
+	return false
+}
+
 // copy appends the lines that the file lacks.
 func (o *output) copy(ctx context.Context, follow bool) error {
 	options := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: follow}
-	latest := o.stdout
-	if o.stderr.After(latest) {
-		latest = o.stderr
+	latest := o.stdout.Time
+	if o.stderr.Time.After(latest) {
+		latest = o.stderr.Time
 	}
 	if !latest.IsZero() { // the two streams may overtake each other
 		options.Since = latest.Add(-time.Second).Format(time.RFC3339Nano)

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 const (
@@ -109,6 +110,9 @@ func (s *Space) host(node string) (*Host, error) {
 // Links returns the directed links between the hosts of the space. No host can be added after their
 // first fault.
 func (s *Space) Links() systems.Links { return s.links }
+
+// ReadClock returns what the clocks of the space's containers show. The space must have a host.
+func (s *Space) ReadClock(ctx context.Context) (clock.Moment, error) { return s.fleet.ReadClock(ctx) }
 
 // Close removes everything that has the space's label. It is safe to call twice.
 func (s *Space) Close() error {

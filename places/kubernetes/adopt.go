@@ -170,7 +170,7 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 		return err
 	}
 	for _, n := range a.all {
-		o, err := n.newOutput()
+		o, err := n.newOutput(ctx)
 		if err != nil {
 			return err
 		}

@@ -2,35 +2,64 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/nodeclock"
 	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
+
+// maxClockWait limits the wait for the clock of a new machine. After it, only the arrival of a line tells its time.
+const maxClockWait = 15 * time.Second
 
 // An output appends what a server prints to its log, also after its restarts and in the pods that replace its own.
 type output struct {
 	*node
 	file *os.File
-	// The file has the lines of this pod and container up to the time last.
+	// The file has the lines of this pod and container up to last.
 	uid, container string
-	last           time.Time
+	last           stamped.Position
 	// reported is the last container whose end an instance has been told of.
 	reported string
 	instance *stamped.Instance
+	// clockOffset measures the clock of the pod's machine. It is nil unless the node is an instance.
+	clockOffset *nodeclock.Meter
+	machine     netip.Addr
 }
 
-func (n *node) newOutput() (*output, error) {
+func (n *node) newOutput(ctx context.Context) (*output, error) {
 	path := n.Log(n.name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
-	return &output{node: n, file: file}, err
+	if err != nil {
+		return nil, err
+	}
+	o := &output{node: n, file: file, machine: n.pod().Status.HostIP}
+	if n.isInstance() {
+		if o.clockOffset, err = nodeclock.Start(ctx, filepath.Dir(path), n.readClock); err != nil {
+			return nil, errors.Join(err, file.Close())
+		}
+		o.instance = stamped.NewInstance(n.name, n.adoption.Instances, o.clockOffset)
+	}
+	return o, nil
+}
+
+// readClock reads the clock of the machine that the node's present pod is on.
+func (n *node) readClock(ctx context.Context) (clock.Moment, error) {
+	network, _ := n.helpers()
+	if network.Client == nil || network.beside != n.pod().Metadata.UID {
+		return clock.Moment{}, errors.New("the pod has no helper")
+	}
+	return network.ReadClock(ctx)
 }
 
 // follow asks again whenever an answer ends, which it does with the container.
@@ -43,9 +72,22 @@ func (o *output) follow(ctx context.Context) {
 			o.reportEnd()
 			continue
 		}
+		o.followToMachine(ctx)
 		o.catchUp(ctx, "--follow")
 		await(ctx, retryAfter, func() bool { return o.running() != o.container })
 	}
+}
+
+// followToMachine measures the clock again if the pod is now on another machine. The new pod's lines wait in its
+// log until its helper has responded, since they cannot be dated before.
+func (o *output) followToMachine(ctx context.Context) {
+	machine := o.pod().Status.HostIP
+	if o.clockOffset == nil || machine == o.machine {
+		return
+	}
+	o.machine = machine
+	o.clockOffset.Reset()
+	await(ctx, maxClockWait, func() bool { return o.clockOffset.Err() == nil })
 }
 
 func (n *node) isInstance() bool { return slices.Contains(n.adoption.Instances.Names, n.name) }
@@ -62,10 +104,9 @@ func (o *output) reportEnd() {
 func (o *output) catchUp(ctx context.Context, flags ...string) {
 	now := o.pod()
 	s := now.statusOf(o.server.Name)
-	if now.Metadata.UID != o.uid { // it may be on a machine with another clock
+	if now.Metadata.UID != o.uid {
 		o.uid = now.Metadata.UID
-		o.last = time.Time{}
-		o.instance = stamped.NewInstance(o.name, o.adoption.Instances)
+		o.last = stamped.Position{}
 	}
 	if s.ContainerID != o.container {
 		if s.LastState.Terminated != nil && (o.container != "" || !o.isInstance()) {
@@ -82,8 +123,8 @@ func (o *output) copy(ctx context.Context, of pod, flags ...string) error {
 	if o.isInstance() { // it may have been elected long ago
 		since = "--tail=-1"
 	}
-	if !o.last.IsZero() {
-		since = "--since-time=" + o.last.Format(time.RFC3339)
+	if !o.last.Time.IsZero() {
+		since = "--since-time=" + o.last.Time.Format(time.RFC3339)
 	}
 	args := append([]string{"logs", of.Metadata.Name, "--container=" + o.server.Name, "--timestamps", since}, flags...)
 	return o.pods.kubectl.stream(ctx, nil, stamped.NewWriter(o.file, &o.last, o.instance).CopyLines, args...)
@@ -94,5 +135,5 @@ func (o *output) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), noticeTime)
 	defer cancel()
 	o.catchUp(ctx)
-	return o.file.Close()
+	return errors.Join(o.clockOffset.Close(), o.file.Close())
 }

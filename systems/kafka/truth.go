@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/nodeclock"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -61,21 +62,21 @@ func (r Remains) Truth(ctx context.Context) ([]protocol.Change, error) {
 
 // truth leaves out the other topics, such as the idle ones, whose epochs begin again when they are created again.
 func (r Remains) truth(ctx context.Context, place *places.Place) (changes []protocol.Change, err error) {
-	clocks, err := clock.Read(r.Options.Dir, r.Began)
+	offsets, err := nodeclock.Read(r.Options.Dir, r.Began)
 	if err != nil {
 		return nil, err
 	}
 	if r.Options.Mode == ZooKeeper {
-		changes, err = storeTruth(r.Options, clocks)
+		changes, err = storeTruth(r.Options, offsets)
 	} else {
-		changes, err = r.logTruth(ctx, clocks, place)
+		changes, err = r.logTruth(ctx, offsets, place)
 	}
 	return slices.DeleteFunc(changes, func(c protocol.Change) bool { return c.Partition.Topic != Topic }), err
 }
 
 // logTruth returns the changes in the metadata log that a majority of the controllers
 // have on disk.
-func (r Remains) logTruth(ctx context.Context, clocks clock.Clocks, place *places.Place) ([]protocol.Change, error) {
+func (r Remains) logTruth(ctx context.Context, offsets nodeclock.Offsets, place *places.Place) ([]protocol.Change, error) {
 	ids := r.Options.ControllerIDs()
 	logs := make([][]kafkalogs.Fact, len(ids))
 	errs := make([]error, len(ids))
@@ -117,16 +118,18 @@ func (r Remains) logTruth(ctx context.Context, clocks clock.Clocks, place *place
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, change(p, f.State.Leader, f.State.LeaderEpoch, f.Offset, clocks.At(time.UnixMilli(ms))))
+		out = append(out, change(p, f.State.Leader, f.State.LeaderEpoch, f.Offset, offsets.FromWall(time.UnixMilli(ms))))
 	}
 	return out, nil
 }
 
 // change returns a change that the cluster committed. Its time is that of the record
 // or the transaction, in whole milliseconds: the moment when a node wrote it, before
-// all nodes had it, and only as accurate as that node's clock.
-func change(p protocol.Partition, leader, epoch int32, order int64, at time.Duration) protocol.Change {
-	return protocol.Change{Partition: p, Leader: leader, Epoch: epoch, Order: order, At: at, Wall: true}
+// all nodes had it, and only as accurate as that node's clock. The change gets the
+// latest time that the clock's offset allows, since an earlier one could make a fresh
+// read look stale.
+func change(p protocol.Partition, leader, epoch int32, order int64, at nodeclock.Range) protocol.Change {
+	return protocol.Change{Partition: p, Leader: leader, Epoch: epoch, Order: order, At: at.Latest, Wall: true}
 }
 
 // dumpTools are the classes of kafka-dump-log in Kafka 4.3 and in 4.0. An image does not tell its
@@ -168,7 +171,7 @@ func storeIn(dir string) string { return filepath.Join(dir, "zookeeper") }
 
 // storeTruth returns the changes of partition states in the transaction logs of
 // ZooKeeper's servers.
-func storeTruth(o Options, clocks clock.Clocks) ([]protocol.Change, error) {
+func storeTruth(o Options, offsets nodeclock.Offsets) ([]protocol.Change, error) {
 	const topics = "/brokers/topics/"
 	dirs, err := zookeeper.DataDirs(storeIn(o.Dir))
 	if err != nil {
@@ -203,7 +206,7 @@ func storeTruth(o Options, clocks clock.Clocks) ([]protocol.Change, error) {
 			continue // only the in-sync replicas changed
 		}
 		last[p] = *s.LeaderEpoch
-		out = append(out, change(p, *s.Leader, *s.LeaderEpoch, w.Zxid, clocks.At(w.Time)))
+		out = append(out, change(p, *s.Leader, *s.LeaderEpoch, w.Zxid, offsets.FromWall(w.Time)))
 	}
 	return out, nil
 }

@@ -46,6 +46,7 @@ func (all contenders) forPlace(f *file) systems.Instances {
 		Names: slices.Sorted(maps.Keys(all)), APIServer: f.store.outside, StartWithin: f.startLimit(), Ended: all.containerEnded,
 		Printed: func(name, line string, from, to time.Time) { all[name].TakeStamped(line, from, to) },
 		Asked:   func(name string) func(bool) { return all[name].NoteStream() },
+		Polled:  func(name string, completeUntil time.Time) { all[name].NotePoll(completeUntil) },
 	}
 }
 

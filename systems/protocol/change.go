@@ -20,6 +20,9 @@ type Change struct {
 	Early time.Duration
 	// Wall says that a wall clock told At, which may be wrong.
 	Wall bool
+	// ClockError is by how much At may be too late because it was translated from a
+	// node's clock. It is 0 if the node has the clock of the clients.
+	ClockError time.Duration
 }
 
 // Since gives changes with times since a start. What was committed before then was so at

@@ -21,6 +21,7 @@ func diskIn(dir string) string  { return filepath.Join(dir, "disk") }
 func (c *Cluster) install(ctx context.Context) (err error) {
 	layout := places.Layout{
 		Dir: c.options.Dir, Ports: []int{9092}, Log: "node.log", Others: c.Dependencies(), Proxied: c.options.Proxied,
+		MeasureClocks: true,
 	}
 	for _, id := range c.ids {
 		layout.Names = append(layout.Names, string(id))

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/nodeclock"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -25,28 +26,39 @@ import (
 //
 // It also returns an error if a node learned of a change that was never committed.
 func (r Remains) Truth(began clock.Moment) ([]protocol.Change, []tcp.Entry, error) {
-	trace, err := r.Trace()
+	offsets, err := nodeclock.Read(r.Dir, began)
 	if err != nil {
 		return nil, nil, err
 	}
-	if r.Settings.System == "kraft" {
-		changes, err := r.kraftTruth(trace)
-		return changes, trace, err
+	trace, err := r.readTrace(offsets)
+	if err != nil {
+		return nil, nil, err
 	}
+	var changes []protocol.Change
+	if r.Settings.System == "kraft" {
+		changes, err = r.kraftTruth(trace)
+	} else {
+		changes, err = r.pushTruth(trace, offsets)
+	}
+	clockError := offsets.MaxMonotonicError()
+	for i := range changes {
+		changes[i].ClockError = clockError
+	}
+	return changes, trace, err
+}
+
+// pushTruth returns all changes of leadership that the store of push has committed.
+func (r Remains) pushTruth(trace []tcp.Entry, offsets nodeclock.Offsets) ([]protocol.Change, error) {
 	dirs, err := zookeeper.DataDirs(storeIn(r.Dir))
 	if err != nil {
-		return nil, trace, err
-	}
-	clocks, err := clock.Read(r.Dir, began)
-	if err != nil {
-		return nil, trace, err
+		return nil, err
 	}
 	logged, err := zookeeper.Writes(dirs, push.IsStatePath)
 	if err != nil {
-		return nil, trace, err
+		return nil, err
 	}
-	changes, err := datePush(logged, trace, clocks.At)
-	return push.Moves(changes), trace, err
+	changes, err := datePush(logged, trace, func(t time.Time) time.Duration { return offsets.FromWall(t).Latest })
+	return push.Moves(changes), err
 }
 
 // kraftTruth returns all changes of leadership that a stopped cluster of kraft has

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/toys/node"
 )
 
-// Entry is a line of a node's trace. Time is that of clock.Now.
+// Entry is a line of a node's trace. Time is what clock.Now showed on the node's machine.
 type Entry struct {
 	Time    time.Duration `json:"time"` // nanoseconds
 	Node    node.ID       `json:"node"`

@@ -73,6 +73,9 @@ func dataKeys(events []histories.Event) map[string]bool {
 // bound moves changes that were dated by a wall clock to where their order allows them:
 // not after an answer that reports them or a later change, and not before the change that
 // they follow. Then a wrong clock affects only lags.
+//
+// A change with a ClockError is moved likewise, but by at most that error. An answer that
+// came even earlier did report a change that was not committed yet.
 func bound(truth []protocol.Change, events []histories.Event) {
 	told := map[string]time.Duration{} // when a client was first told
 	for i := range events {
@@ -92,10 +95,12 @@ func bound(truth []protocol.Change, events []histories.Event) {
 		}
 		if c.Wall {
 			c.At = min(c.At, latest)
+		} else {
+			c.At = min(c.At, max(latest, c.At-c.ClockError))
 		}
 	}
 	for i := 1; i < len(truth); i++ {
-		if truth[i].Wall {
+		if truth[i].Wall || truth[i].ClockError > 0 {
 			truth[i].At = max(truth[i].At, truth[i-1].At)
 		}
 	}

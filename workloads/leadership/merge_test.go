@@ -36,6 +36,12 @@ func wall(at int64, leader, epoch int32) protocol.Change {
 	return c
 }
 
+func translated(at, clockError int64, leader, epoch int32) protocol.Change {
+	c := change(at, leader, epoch)
+	c.ClockError = time.Duration(clockError)
+	return c
+}
+
 func TestMerge(t *testing.T) {
 	const (
 		invoke, ok, fail, info = histories.Invoke, histories.OK, histories.Fail, histories.Info
@@ -105,6 +111,18 @@ func TestMerge(t *testing.T) {
 			nil,
 			[]protocol.Change{wall(40, 2, 1), {Leader: 3, Epoch: 2, Order: 41, At: 20, Wall: true, Partition: wall(0, 0, 0).Partition}},
 			"40 0 invoke b2/1; 40 0 ok b2/1; 40 0 invoke b3/2; 40 0 ok b3/2",
+		},
+		{
+			"a change on another clock is as late as it can have been, but not after its reads",
+			[]histories.Event{event(10, 0, invoke, "read", "", 0), event(30, 0, ok, "read", "b2/1", 0)},
+			[]protocol.Change{translated(34, 5, 2, 1), translated(50, 5, 3, 2)},
+			"10 0 invoke ; 30 1 invoke b2/1; 30 1 ok b2/1; 30 0 ok b2/1; 50 1 invoke b3/2; 50 1 ok b3/2",
+		},
+		{
+			"a read that precedes its change by more than the clock's error still does",
+			[]histories.Event{event(10, 0, invoke, "read", "", 0), event(30, 0, ok, "read", "b2/1", 0)},
+			[]protocol.Change{translated(40, 5, 2, 1)},
+			"10 0 invoke ; 30 0 ok b2/1; 35 1 invoke b2/1; 35 1 ok b2/1",
 		},
 		{
 			"an acknowledged write that the system lost stays",

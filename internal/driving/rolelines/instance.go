@@ -170,6 +170,13 @@ func (in *Instance) NoteStream() (answered func(isComplete bool)) {
 	}
 }
 
+// NotePoll is systems.Instances.Polled.
+func (in *Instance) NotePoll(completeUntil time.Time) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.completeUntil = completeUntil
+}
+
 // BeginRun forgets what went wrong before it. It shows the leader's last work again, since the next may come only
 // after the first fault.
 func (in *Instance) BeginRun() {

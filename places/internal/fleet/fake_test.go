@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/internal/helper"
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 // fake is the helper of a container whose ports answer each connection with a word.
@@ -86,6 +87,7 @@ func (f *fake) Count(context.Context) (counts map[string]helper.Counts, err erro
 	return counts, err
 }
 
+func (f *fake) ReadClock(context.Context) (clock.Moment, error)     { return clock.ThisMoment(), nil }
 func (f *fake) ReadFile(context.Context, string) ([]byte, error)    { return nil, errors.ErrUnsupported }
 func (f *fake) Reset(context.Context, string) (int, error)          { return 1, f.do(func() {}) }
 func (f *fake) Hold(context.Context, string, *helper.Message) error { return f.do(func() {}) }

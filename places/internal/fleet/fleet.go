@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/internal/helper"
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 // Host is what a place knows about a container that runs.
@@ -46,6 +47,7 @@ type Helper interface {
 	Look(ctx context.Context, ownPorts bool) (helper.View, error)
 	Dial(ctx context.Context, address string) (helper.Conn, error)
 	ReadFile(ctx context.Context, path string) ([]byte, error)
+	ReadClock(ctx context.Context) (clock.Moment, error)
 	Shape(ctx context.Context, peers map[string]helper.Peer) error
 	Reset(ctx context.Context, peer string) (int, error)
 	Hold(ctx context.Context, peer string, m *helper.Message) error
@@ -185,6 +187,20 @@ func (f *Fleet) Keep(names []string) {
 // members lists the hosts that belong to the cluster, which all do until Keep.
 func (f *Fleet) members() []string {
 	return slices.DeleteFunc(f.names(), func(name string) bool { return f.get(name).outside })
+}
+
+// ReadClock returns what the clocks of the hosts show, by asking the first helper that responds. The hosts must be on
+// one machine.
+func (f *Fleet) ReadClock(ctx context.Context) (reading clock.Moment, err error) {
+	err = errors.New("no container has a helper")
+	for _, name := range f.names() {
+		if with := f.get(name).helper; with != nil {
+			if reading, err = with.ReadClock(ctx); err == nil {
+				break
+			}
+		}
+	}
+	return reading, err
 }
 
 // Close ends all helpers, which heals all links, and all connections of clients.

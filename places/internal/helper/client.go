@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/yamux"
+
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 // Flag, as the only argument, makes any program for Linux that imports this package the helper.
@@ -93,6 +95,15 @@ func (c *Client) Dial(ctx context.Context, address string) (Conn, error) {
 func (c *Client) ReadFile(ctx context.Context, path string) ([]byte, error) {
 	a, err := c.ask(ctx, request{Do: doRead, Name: path})
 	return a.File, err
+}
+
+// ReadClock returns what the clocks of the helper's kernel show.
+func (c *Client) ReadClock(ctx context.Context) (clock.Moment, error) {
+	a, err := c.ask(ctx, request{Do: doClock})
+	if err == nil && a.Clock.Wall.IsZero() {
+		err = errors.New("the helper is of an older version of stalemate")
+	}
+	return a.Clock, err
 }
 
 // SetPaused stops or continues all other processes of a container in which the helper is the first.

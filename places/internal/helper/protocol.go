@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/yamux"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 // Each request has a stream of its own, on which it and its answer are one line of JSON each. After
@@ -42,6 +43,7 @@ const (
 	doFreeze  action = "freeze"
 	doThaw    action = "thaw"
 	doKill    action = "kill"
+	doClock   action = "clock"
 )
 
 type answer struct {
@@ -50,6 +52,7 @@ type answer struct {
 	File   []byte            `json:",omitempty"`
 	Reset  int               `json:",omitempty"`
 	Counts map[string]Counts `json:",omitempty"`
+	Clock  clock.Moment      `json:",omitzero"`
 }
 
 // View is what a helper sees of its container.

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/yamux"
+
+	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 // The helper is here and not a command, so that it also works in tests and in users' programs.
@@ -84,6 +86,8 @@ func serveStream(stream *yamux.Stream, s *shaper, t *target) {
 		server, err = net.DialTimeout("tcp", r.Name, dialTime)
 	case doRead:
 		a.File, err = t.readFile(r.Name)
+	case doClock:
+		a.Clock = clock.ThisMoment()
 	case doClaim:
 		err = claim()
 	case doAttach:

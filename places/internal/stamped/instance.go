@@ -1,78 +1,101 @@
 package stamped
 
 import (
+	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/nodeclock"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Instance tells an application what one of its instances has printed, and when by this machine's clock. A nil
 // Instance does nothing.
 //
-// The offset is what has to be added to a time of the engine to get ours. No line arrives before it was printed, so
-// each line gives an upper bound on the offset.
+// Podman before 5.8 rounds its stamps down to whole seconds. They cannot show whether a stream is late, nor which of
+// two lines came first. So such an engine is polled: a line that one response lacks was printed after that request.
 type Instance struct {
-	name string
-	of   systems.Instances
+	name   string
+	of     systems.Instances
+	offset *nodeclock.Meter
 
-	leastOffset, mostOffset time.Duration
-	knowsLeast, knowsMost   bool
-	// asked is when the present stream was asked for, or zero. hasFreshLine is set once a line came that was no part of a backlog.
-	asked        time.Time
-	hasFreshLine bool
+	isStreaming     bool
+	hasWholeSeconds atomic.Bool
+	// polledAt is when the last successful poll was sent, or zero.
+	polledAt time.Time
 }
 
-const (
-	// backlogTime is how long a new stream may take to bring the lines that were waiting.
-	backlogTime = 3 * time.Second
-	// longestDelay is how late the quickest line of an open stream may be. Any more is the error of a clock.
-	longestDelay = 300 * time.Millisecond
-)
+// errMustPoll ends the stream that brought the first stamp in whole seconds.
+var errMustPoll = errors.New("the engine stamps lines in whole seconds")
 
-// NewInstance returns nil unless a name is that of an instance whose lines are wanted.
-func NewInstance(name string, of systems.Instances) *Instance {
+// NewInstance returns nil unless a name is that of an instance whose lines are wanted. offset measures the clock that
+// stamps its lines.
+func NewInstance(name string, of systems.Instances, offset *nodeclock.Meter) *Instance {
 	if !slices.Contains(of.Names, name) || of.Printed == nil || of.Asked == nil {
 		return nil
 	}
-	return &Instance{name: name, of: of}
+	return &Instance{name: name, of: of, offset: offset}
 }
 
-// SetClock says that the engine's clock showed a time when it was asked at a time of ours.
-func (in *Instance) SetClock(showed, asked time.Time) {
-	if in != nil {
-		in.leastOffset = asked.Sub(showed)
-		in.knowsLeast = true
-	}
-}
+// HasWholeSeconds reports whether the engine's stamps lack a fraction. Poll then gives better times than Stream.
+func (in *Instance) HasWholeSeconds() bool { return in != nil && in.hasWholeSeconds.Load() }
 
 // Stream calls copyLines, which asks for the lines that are missing, and perhaps for all further ones.
 func (in *Instance) Stream(copyLines func() error) error {
 	if in == nil {
 		return copyLines()
 	}
-	in.asked = time.Now()
+	in.isStreaming = true
 	answered := in.of.Asked(in.name)
 	err := copyLines()
 	answered(err == nil)
-	in.asked = time.Time{}
+	in.isStreaming = false
 	return err
 }
 
-func (in *Instance) take(line string, stamp time.Time) {
+// Poll calls copyLines, which asks only for the lines that the engine has now.
+func (in *Instance) Poll(copyLines func() error) error {
+	sent := time.Now()
+	if err := copyLines(); err != nil || in == nil {
+		return err
+	}
+	in.polledAt = sent
+	if in.of.Polled != nil {
+		in.of.Polled(in.name, sent)
+	}
+	return nil
+}
+
+// take passes on a line. It returns errMustPoll if the present stream should end.
+func (in *Instance) take(line string, stamp time.Time, isWholeSecond bool) error {
 	if in == nil {
-		return
+		return nil
+	}
+	from, to := in.timeOf(stamp, isWholeSecond)
+	in.of.Printed(in.name, line, from, to)
+	if isWholeSecond && !in.hasWholeSeconds.Swap(true) && in.isStreaming {
+		return errMustPoll
+	}
+	return nil
+}
+
+// timeOf returns between which times of this machine the engine received a line that has just arrived.
+func (in *Instance) timeOf(stamp time.Time, isWholeSecond bool) (from, to time.Time) {
+	from, to, isKnown := in.offset.FromWall(stamp)
+	if isWholeSecond {
+		_, to, isKnown = in.offset.FromWall(stamp.Add(time.Second))
 	}
 	now := time.Now()
-	age := now.Sub(stamp)
-	if !in.knowsMost || age < in.mostOffset {
-		in.mostOffset = age
-		in.knowsMost = true
+	if !isKnown || to.After(now) {
+		to = now
 	}
-	in.hasFreshLine = in.hasFreshLine || (!in.asked.IsZero() && now.Sub(in.asked) > backlogTime)
-	least := in.leastOffset // if that is not known, the clocks are taken to agree until a line shows otherwise
-	if isBehind := in.hasFreshLine && in.mostOffset > longestDelay; !in.knowsLeast && (isBehind || in.mostOffset < 0) {
-		least = in.mostOffset - longestDelay
+	// A clock that has jumped ahead since its last sample puts the line into the future. Its stamp then shows nothing.
+	if from.After(now) {
+		from = time.Time{}
 	}
-	in.of.Printed(in.name, line, now.Add(min(least, in.mostOffset)-age), now.Add(in.mostOffset-age))
+	if from.Before(in.polledAt) && in.polledAt.Before(to) {
+		from = in.polledAt
+	}
+	return from, to
 }

@@ -10,17 +10,25 @@ import (
 	"time"
 )
 
+// Position is how much of a log has been copied: all messages before Time, and some with exactly that time.
+type Position struct {
+	Time time.Time
+	// count matters if stamps are whole seconds, since a part may then end between two messages of one second.
+	count int
+}
+
 // Writer takes messages that begin with a time, one in each Write.
 type Writer struct {
-	to       io.Writer
-	after    time.Time
-	last     *time.Time
+	to io.Writer
+	// skip is the position at which this part began. Its count goes down as those messages come again.
+	skip     Position
+	last     *Position
 	instance *Instance
 }
 
-// NewWriter returns a writer that passes on the text of the messages after *last, and keeps the time of
+// NewWriter returns a writer that passes on the text of the messages after *last, and keeps the position of
 // the latest one there. It also tells instance of them, unless that is nil.
-func NewWriter(to io.Writer, last *time.Time, instance *Instance) *Writer {
+func NewWriter(to io.Writer, last *Position, instance *Instance) *Writer {
 	return &Writer{to, *last, last, instance}
 }
 
@@ -29,15 +37,21 @@ func (w *Writer) Write(message []byte) (int, error) {
 	at, err := time.Parse(time.RFC3339Nano, string(stamp))
 	switch {
 	case err != nil:
-		text = message
-	case at.After(w.after):
-		*w.last = at
-		w.instance.take(string(text), at)
-	default:
+		return w.to.Write(message)
+	case at.Before(w.skip.Time):
+		return len(message), nil
+	case at.Equal(w.skip.Time) && w.skip.count > 0:
+		w.skip.count--
 		return len(message), nil
 	}
+	if !at.Equal(w.last.Time) {
+		*w.last = Position{Time: at}
+	}
+	w.last.count++
+	isWholeSecond := !bytes.ContainsRune(stamp, '.')
+	mustPoll := w.instance.take(string(text), at, isWholeSecond)
 	_, err = w.to.Write(text)
-	return len(message), err
+	return len(message), errors.Join(err, mustPoll)
 }
 
 // CopyLines takes each line of r as a message.

@@ -27,7 +27,7 @@ var layers = []string{
 	"internal/troubles internal/driving/rolelines internal/kafkacompare",
 	"workloads/... nemesis policy internal/reading/formats internal/driving/release internal/reading/serverlog internal/driving/preflight",
 	"places/... internal/driving/keyops internal/driving/roles internal/driving/settle",
-	"systems checker/... runs",
+	"systems checker/... runs internal/nodeclock",
 	"systems/clock systems/protocol internal/stored/former internal/stored/repeat internal/testing/reference internal/testing/script",
 	"histories/...",
 	"internal/...",
