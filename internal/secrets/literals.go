@@ -28,11 +28,24 @@ func literalsInFile(text string) []literal {
 	return literalsBelow(&document)
 }
 
+// patternKeys are the keys of an experiment file whose values are regular expressions, such as "job token=[0-9]+".
+var patternKeys = []string{"leads", "resigns", "works"}
+
+// wildcard matches a value that is a regular expression for any value, as in grep 'token=[0-9]+'.
+var wildcard = regexp.MustCompile(`^(?:\\?\()?(?:\[[^\]]+\]\]?|\\[dwS]|\.)\\?(?:[*+]|\{\d)[^A-Za-z]*$`)
+
 func literalsBelow(node *yaml.Node) []literal {
 	all := literalsIn(node.Value)
 	for i, child := range node.Content {
-		if node.Kind == yaml.MappingNode && i%2 == 1 && IsSecretKey(node.Content[i-1].Value) && mayBeSecret(child.Value) {
-			all = append(all, literal{key: node.Content[i-1].Value, value: child.Value})
+		key := ""
+		if node.Kind == yaml.MappingNode && i%2 == 1 {
+			key = node.Content[i-1].Value
+		}
+		if slices.Contains(patternKeys, key) {
+			continue
+		}
+		if IsSecretKey(key) && mayBeSecret(child.Value) {
+			all = append(all, literal{key: key, value: child.Value})
 		}
 		all = append(all, literalsBelow(child)...)
 	}
@@ -54,8 +67,11 @@ func literalsIn(text string) []literal {
 			}
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(l literal) bool { return wildcard.MatchString(l.value) })
 }
+
+// switchFlag matches a flag that names a secret but takes no value, such as --no-password.
+var switchFlag = regexp.MustCompile(`(?i)^--?(?:(?:no|skip|without|prompt)[_-]|(?:no|ask)-?pass)`)
 
 // assignment matches a word up to the value of a secret, as in --password= and --set=db.password=.
 var assignment = regexp.MustCompile(`(?i)^\S*?([\w.-]*` + secretWords + `)=`)
@@ -63,7 +79,7 @@ var assignment = regexp.MustCompile(`(?i)^\S*?([\w.-]*` + secretWords + `)=`)
 // literalsInWords takes the whole shell word of a value, whatever it contains.
 func literalsInWords(text string) []literal {
 	words := shellWords(text)
-	all := quotedRedisPasswords(words)
+	all := slices.Concat(quotedRedisPasswords(words), passwordsOfClients(words))
 	flag := ""
 	for _, word := range words {
 		l := literal{key: flag, value: word.text, asTyped: word.raw}
@@ -84,7 +100,7 @@ func literalsInWords(text string) []literal {
 			all = append(all, literalsInWords(word.text)...)
 		}
 		flag = ""
-		if strings.HasPrefix(word.text, "-") && !strings.Contains(word.text, "=") {
+		if strings.HasPrefix(word.text, "-") && !strings.Contains(word.text, "=") && !switchFlag.MatchString(word.text) {
 			flag = word.text
 		}
 	}
@@ -124,13 +140,14 @@ type shellWord struct{ raw, text string }
 const wordPart = `'[^']*'|"(?:[^"\\]|\\.)*"|\\.`
 
 var (
-	// Each operator counts as a word, so that it separates a flag from what follows.
-	anyWord       = regexp.MustCompile(`(?:` + wordPart + `|[^\s;&|<>()\\])+|[;&|<>()]`)
+	// Each operator and each end of a line counts as a word, so that it separates a flag from what follows.
+	anyWord       = regexp.MustCompile(`(?:` + wordPart + `|[^\s;&|<>()\\])+|[;&|<>()\n]`)
 	quotedPart    = regexp.MustCompile(wordPart)
 	inDoubleQuote = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\$`, `$`, "\\`", "`")
 )
 
 func shellWords(text string) (words []shellWord) {
+	text = strings.ReplaceAll(text, "\\\n", " ") // a continued line
 	for _, raw := range anyWord.FindAllString(text, -1) {
 		words = append(words, shellWord{raw, quotedPart.ReplaceAllStringFunc(raw, unquote)})
 	}

@@ -13,7 +13,12 @@ import (
 const shortest = 4
 
 // Mask replaces secrets with their references. The zero value has none.
-type Mask struct{ replacer *strings.Replacer }
+type Mask struct {
+	// replacer has the secrets that are hidden wherever they occur.
+	replacer *strings.Replacer
+	// words has the references of the secrets that are hidden only where they stand alone: see ordinaryWord.
+	words map[string]string
+}
 
 // IsZero reports whether the mask hides nothing.
 func (m Mask) IsZero() bool { return m.replacer == nil }
@@ -23,7 +28,11 @@ func (m Mask) Hide(text string) string {
 	if m.IsZero() {
 		return text
 	}
-	return m.replacer.Replace(text)
+	text = m.replacer.Replace(text)
+	for word, reference := range m.words {
+		text = replaceWord(text, word, reference)
+	}
+	return text
 }
 
 // Of returns the mask for all secrets of some texts, such as an experiment file.
@@ -39,14 +48,20 @@ func Of(texts ...string) Mask {
 func OfVariables(text string) Mask { return maskOf(variables(text)) }
 func OfLiterals(text string) Mask  { return maskOf(written(text)) }
 
-type secret struct{ reference, value string }
+type secret struct {
+	reference, value string
+	// isEmbedded is set if the user has put it into a longer word or a path, as in -p${PW}. It is then hidden there too.
+	isEmbedded bool
+}
 
 func variables(text string) (all []secret) {
-	for _, ref := range reference.FindAllStringSubmatch(strings.ReplaceAll(text, "$$", ""), -1) {
-		value, _ := lookUp(ref[1])
-		all = append(all, secret{ref[0], strings.TrimSpace(value)})
+	text = strings.ReplaceAll(text, "$$", "")
+	for _, at := range reference.FindAllStringSubmatchIndex(text, -1) {
+		ref := text[at[0]:at[1]]
+		value, _ := lookUp(text[at[2]:at[3]])
+		all = append(all, secret{reference: ref, value: strings.TrimSpace(value), isEmbedded: !standsAlone(text, at[0], at[1])})
 		for _, part := range literalsIn(value) { // a server may repeat only the password of a URL
-			all = append(all, secret{ref[0], part.value})
+			all = append(all, secret{reference: ref, value: part.value})
 		}
 	}
 	return all
@@ -54,8 +69,11 @@ func variables(text string) (all []secret) {
 
 func written(text string) (all []secret) {
 	for _, l := range literalsInFile(text) {
-		ref := referenceTo(l.key, strings.ReplaceAll(l.value, "$$", "$"))
-		all = append(all, secret{ref, l.value}, secret{ref, strings.ReplaceAll(l.value, "$$", "$")}, secret{ref, l.asTyped})
+		unescaped := strings.ReplaceAll(l.value, "$$", "$")
+		ref := referenceTo(l.key, unescaped)
+		for _, value := range []string{l.value, unescaped, l.asTyped} {
+			all = append(all, secret{reference: ref, value: value})
+		}
 	}
 	return all
 }
@@ -63,6 +81,7 @@ func written(text string) (all []secret) {
 // maskOf hides secrets in each form in which a server may repeat them.
 func maskOf(all []secret) Mask {
 	references := map[string]string{}
+	words := map[string]string{}
 	for _, s := range all {
 		inQuery, _ := url.QueryUnescape(s.value)
 		inPath, _ := url.PathUnescape(s.value)
@@ -70,6 +89,10 @@ func maskOf(all []secret) Mask {
 		lines := strings.FieldsFunc(s.value, func(r rune) bool { return r == '\n' || r == '\r' }) // logs are masked line by line
 		for _, v := range append(lines, s.value, inQuery, inPath, token) {
 			if len(v) < shortest {
+				continue
+			}
+			if ordinaryWord.MatchString(v) && !s.isEmbedded {
+				words[v] = s.reference
 				continue
 			}
 			quoted := strconv.Quote(v)
@@ -83,7 +106,7 @@ func maskOf(all []secret) Mask {
 			}
 		}
 	}
-	if len(references) == 0 {
+	if len(references) == 0 && len(words) == 0 {
 		return Mask{}
 	}
 	var pairs []string
@@ -93,7 +116,7 @@ func maskOf(all []secret) Mask {
 	for _, form := range slices.Backward(slices.Sorted(maps.Keys(references))) { // a value before its prefixes
 		pairs = append(pairs, form, references[form])
 	}
-	return Mask{strings.NewReplacer(pairs...)}
+	return Mask{strings.NewReplacer(pairs...), words}
 }
 
 var htmlInJSON = strings.NewReplacer("&", `\u0026`, "<", `\u003c`, ">", `\u003e`)

@@ -65,6 +65,52 @@ func TestSecretsThatAFileWritesOut(t *testing.T) {
 	}
 }
 
+func TestPasswordsOfClients(t *testing.T) {
+	for _, command := range []string{
+		"redis-cli -a hunter2 ping", "docker exec db /usr/bin/redis-cli -p $(cat port | head -1) 2>&1 -a 'hunter2' ping", "redis-cli \\\n  -a hunter2",
+		"curl -u admin:hunter2 http://host", "curl -fsSu 'admin:hunter2' host", "curl -uadmin:hunter2 host", "curl --user ${NAME}:hunter2 host",
+		"etcdctl --user root:hunter2 get k", "etcdctl get k --user=root:hunter2", `sh -c "etcdctl --user root:hunter2 get k"`,
+	} {
+		text := "ready: |\n  " + strings.ReplaceAll(command, "\n", "\n  ")
+		if hidden := OfLiterals(text).Hide(text); strings.Contains(hidden, "hunter2") || Expand(hidden) != text {
+			t.Errorf("%s became %s", text, hidden)
+		}
+	}
+}
+
+func TestTextWithoutASecretStays(t *testing.T) {
+	for _, text := range []string{
+		"works: ran job token=[0-9]+", "leads: elected token=a1[0-9a-f]* now", "ready: grep -E 'token=[0-9]+' log", `ready: sed 's/x/y/' log | grep 'token=.*'`,
+		"ready: psql --no-password shop", "ready: redis-cli --askpass ping", "ready: redis-cli ping; ls -a /data", "ready: |\n  redis-cli ping\n  ls -a /data",
+		"ready: redis-cli -a $PASSWORD ping", `ready: curl -u "admin:$PASSWORD" host`, "ready: curl -u admin host", "ready: docker run --user 1000:1000 curl host",
+		"ready: etcdctl --user root get k",
+	} {
+		if mask := OfLiterals(text); !mask.IsZero() {
+			t.Errorf("%s became %s", text, mask.Hide(text))
+		}
+	}
+}
+
+func TestAnOrdinaryWordIsMaskedOnlyWhereItStandsAlone(t *testing.T) {
+	t.Setenv("DB_PASSWORD", "postgres")
+	for _, source := range []string{"n1: DB_PASSWORD=postgres /usr/lib/postgresql/99/bin/postgres", "n1: psql password=${DB_PASSWORD}"} {
+		mask := Of(source)
+		for _, want := range []string{
+			"DB_PASSWORD=${DB_PASSWORD} /usr/lib/postgresql/99/bin/postgres -D data", "postgres://app:${DB_PASSWORD}@db/postgres", "postgres.conf of postgres-17",
+			`{"password":"${DB_PASSWORD}"}`, "wrong password ${DB_PASSWORD}.", "password%3D${DB_PASSWORD}&a", `AUTH\r\n${DB_PASSWORD}\r\n`,
+		} {
+			if got := mask.Hide(Expand(want)); got != want || mask.Hide(got) != want {
+				t.Errorf("expected %s, found %s", want, got)
+			}
+		}
+	}
+	for _, embedded := range []string{"mysql -p${DB_PASSWORD}", "GET /${DB_PASSWORD}/key"} {
+		if got := Of(embedded).Hide(Expand(embedded)); got != embedded {
+			t.Errorf("expected %s, found %s", embedded, got)
+		}
+	}
+}
+
 func TestOnlyTextFilesInTheFolderAreChanged(t *testing.T) {
 	t.Setenv("PW", "hunter2")
 	dir := t.TempDir()
