@@ -1,0 +1,50 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/places/docker/dockertest"
+)
+
+// inTimeNamespace returns a command of the built program whose monotonic clock is shifted by some seconds. The engine
+// and its containers keep their clock, as if they were in a virtual machine.
+func inTimeNamespace(t *testing.T, seconds string, args ...string) *exec.Cmd {
+	t.Helper()
+	unshare := []string{"--time", "--monotonic=" + seconds, "--fork", "--kill-child"}
+	if os.Geteuid() != 0 {
+		unshare = append(unshare, "--map-current-user")
+	}
+	if out, err := exec.Command("unshare", append(unshare, "true")...).CombinedOutput(); err != nil {
+		t.Skipf("no time namespace: %v: %s", err, out)
+	}
+	plain := program(t, args...)
+	c := exec.CommandContext(t.Context(), "unshare", slices.Concat(unshare, plain.Args)...)
+	c.Dir = plain.Dir
+	return c
+}
+
+func TestContainersWithAnotherClock(t *testing.T) {
+	dockertest.Need(t)
+	const (
+		healthy = "run kraft --on docker --size 3 --clients 4 --faults none --time 3s --fail-on divergence"
+		broken  = "run push --on docker --size 3 --clients 4 --trouble write-then-crash --time 12s --settle 3s --fail-on divergence"
+	)
+	// A clock cannot be shifted to before the kernel's start, which may be only a minute ago.
+	for _, seconds := range []string{"90000", "-30"} {
+		t.Run("kraft does not diverge at "+seconds, func(t *testing.T) {
+			if out, said, code := outcome(t, inTimeNamespace(t, seconds, strings.Fields(healthy)...)); code != 0 {
+				t.Errorf("exit code %d:\n%s%s", code, said, out)
+			}
+		})
+		t.Run("push diverges at "+seconds, func(t *testing.T) {
+			out, said, code := outcome(t, inTimeNamespace(t, seconds, strings.Fields(broken)...))
+			if text := strings.Join(strings.Fields(out), " "); code != 1 || !strings.Contains(text, "is divergent on path broker") {
+				t.Errorf("exit code %d:\n%s%s", code, said, out)
+			}
+		})
+	}
+}
