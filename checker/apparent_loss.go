@@ -5,46 +5,66 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// apparentLossWarning returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
-func apparentLossWarning(h *histories.History, d *descriptor, o *Options, v *Verdict) string {
-	if v.Lost != nil || !d.object.Register || d.leaders {
-		return ""
-	}
-	loss := findApparentLoss(h, d, o, v)
-	lost := loss.Writes
-	if len(lost) == 0 {
-		return ""
-	}
-	count := fmt.Sprintf("%d acknowledged writes appear", len(lost))
-	if len(lost) == 1 {
-		count = "1 acknowledged write appears"
-	}
-	var example string
-	if write := loss.FirstStranded; write != nil {
-		example = fmt.Sprintf("At %s, %s acknowledged the first that its successor never returned", words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]))
-	} else {
-		first := loss.FirstSetback
-		subject := "the value"
-		if key := h.Keys[first.Read.Key]; !key.IsNil() {
-			subject = key.String()
-		}
-		example = fmt.Sprintf("At %.1f s, %s went back from %s to %s, and the newer values were never read again",
-			float64(first.Read.Return)/1e9, subject, h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
-	}
-	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
+// hasRegistersAsKeys reports whether each key of the model's operations is a register, unless it has appends.
+func (d *descriptor) hasRegistersAsKeys() bool {
+	return d.subject == OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
 }
 
-// findApparentLoss returns the writes to registers that appear to be lost, by what a verdict has found.
+// findApparentLoss returns the writes that may be lost although nothing proves it.
 func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdict) incident.ApparentLoss {
-	var brokePromise func(path string) bool
-	if wentBack := v.Levels[Linearizable] != Holds && (v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds); wentBack {
-		brokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }
+	if v.Levels[Linearizable] == Holds || (d.subject != OfObjects && d.subject != OfTransactions) || d.valueKind() == written.Opaque {
+		return incident.ApparentLoss{}
 	}
-	account := func() *leaders.Account { return o.accountOf(h, Model{d}) }
-	return incident.FindApparentLoss(h, o.indexOf(h, Model{d}), account, v.episodesWithoutStory(), brokePromise)
+	search := incident.LossSearch{
+		History: h.Fork(), Index: o.indexOf(h, Model{d}), Kind: d.valueKind(), HasLists: d.collects && d.subject == OfTransactions,
+		ValuesAreLeaders: d.leaders, IsCovered: keysCoveredByStore(h, o, v), IsLinearizable: linearizablePaths(h, v),
+	}
+	wentBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
+	if wentBack && d.hasRegistersAsKeys() && !d.leaders {
+		search.BrokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }
+	}
+	return search.Run()
+}
+
+// keysCoveredByStore returns a function that reports whether the system's own log or the event "store-has" says which
+// writes to a key are lost. Reads add nothing to that.
+func keysCoveredByStore(h *histories.History, o *Options, v *Verdict) func(written.Key) bool {
+	if v.WithLog != nil && v.WithLog.Complete && !o.hasOnlyLastLists {
+		return func(written.Key) bool { return true }
+	}
+	named := map[histories.Value]bool{}
+	for _, key := range h.StoreHas().Keys {
+		named[key] = true
+	}
+	return func(key written.Key) bool { return key >= 0 && named[h.Keys[key]] }
+}
+
+// describeApparentLoss counts the writes that appear to be lost, and gives an example.
+func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) string {
+	count := fmt.Sprintf("%d acknowledged writes appear", len(loss.Writes))
+	if len(loss.Writes) == 1 {
+		count = "1 acknowledged write appears"
+	}
+	if write := loss.FirstLacked; write != nil {
+		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged the first that its successor never returned",
+			count, words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]))
+	}
+	first := loss.FirstSetback
+	subject := "the value"
+	if key := h.Keys[first.Read.Key]; !key.IsNil() {
+		subject = key.String()
+	}
+	return fmt.Sprintf("%s to be lost. At %.1f s, %s went back from %s to %s, and the newer values were never read again",
+		count, float64(first.Read.Return)/1e9, subject, h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
+}
+
+func describeUnconfirmedWrite(h *histories.History, u *incident.UnconfirmedWrite) string {
+	return fmt.Sprintf("a write that was acknowledged at %s may be lost: %s still lacked it at %s, and no later read shows that it was kept",
+		words.Moment(u.Write.Return, u.Write.Completed), cmp.Or(words.Prefixed("node ", h.Nodes[u.Read.Node]), "a read"), words.Moment(u.Read.Call, u.Read.Invoked))
 }

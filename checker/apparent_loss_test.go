@@ -4,8 +4,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
+
+func warningOfApparentLoss(h *histories.History, v *Verdict) string {
+	loss := findApparentLoss(h, Register.d, &Options{}, v)
+	if len(loss.Writes) == 0 {
+		return ""
+	}
+	return describeApparentLoss(h, loss)
+}
 
 func TestWritesThatAppearToBeLost(t *testing.T) {
 	// Client 0 uses the node a, and client 1 uses b.
@@ -23,12 +32,12 @@ func TestWritesThatAppearToBeLost(t *testing.T) {
 		{"the first of two is named", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 3; a write 4; 1: b read 4; 1: b read 3; a write 5; 1: b read 5", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 2 to 1"},
 		{"unless it undid nothing", "a write 1; start-isolate; a write 2; 1: b read 2; a write 3; 1: b read 1; a read 3; a write 4; a write 5; 1: b read 5; 1: b read 4; a write 6; 1: b read 6", "1 acknowledged write appears to be lost. At 0.0 s, k went back from 5 to 4"},
 		{"another node replays", "a write 1; a write 2; start-isolate; a write 3; 1: b read 3; a read 2; 1: b read 1; a write 4; 1: b read 4", ""},
-		{"some value is written twice", "a write 5; a write 5; a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 4; 1: b read 4", ""},
+		{"some value is written twice", "a write 5; a write 5; a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 4; 1: b read 4", "1 acknowledged write appears to be lost"},
 		{"a value is written again", "a write 1; start-isolate; a write 2; 1: b read 2; a write 1; 1: b read 1", ""},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			h := script.History(t, "default process=0 key=k every=0s lasts=0s", test.steps)
-			got := apparentLossWarning(h, Register.d, &Options{}, &Verdict{Kept: Violated, Model: "register"})
+			got := warningOfApparentLoss(h, &Verdict{Kept: Violated, Model: "register"})
 			if !strings.HasPrefix(got, test.want) || (got == "") != (test.want == "") {
 				t.Error(got)
 			}
@@ -46,7 +55,7 @@ func TestOnlyPathsThatWentBackAppearToLoseWrites(t *testing.T) {
 		{Holds, Holds, Violated, false}, {Holds, Violated, Violated, true}, {Violated, Holds, Violated, true}, {Violated, Violated, Holds, false},
 	} {
 		v := &Verdict{Kept: Violated, Levels: map[Level]Answer{OrderedLag: c.lag, MonotonicReads: c.monotonic}, Paths: map[string]*Verdict{"p": {Kept: c.path}}}
-		if got := apparentLossWarning(scripted(t, script), Register.d, &Options{}, v); (got != "") != c.warns {
+		if got := warningOfApparentLoss(scripted(t, script), v); (got != "") != c.warns {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
@@ -56,7 +65,7 @@ func TestTheUnnamedPathAppearsToLoseWritesOnlyIfItBrokeItsPromise(t *testing.T) 
 	h := scripted(t, "write 1; start-kill a; write 2; 1: read 2; 1: read 1; write 3")
 	for _, kept := range []Answer{Holds, Violated} {
 		v := &Verdict{Kept: Violated, Paths: map[string]*Verdict{"unnamed": {Kept: kept}, "p": {Kept: Violated}}}
-		if got := apparentLossWarning(h, Register.d, &Options{}, v); (got != "") != (kept == Violated) {
+		if got := warningOfApparentLoss(h, v); (got != "") != (kept == Violated) {
 			t.Errorf("%s: got %q", kept, got)
 		}
 	}

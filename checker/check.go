@@ -59,6 +59,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 		v.review(ctx, h, nil, o)
 		return v, err
 	}
+	o.hasOnlyLastLists = true
 	v, err := CheckWithLog(ctx, h, log, o)
 	if err == nil && v.Lost != nil && v.Lost.Writes > 0 {
 		v.Warn(CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")

@@ -302,6 +302,7 @@ func (v *Verdict) Doubt(code Code, text string) {
 		v.Warn(code, text)
 	}
 	v.Final = nil
+	v.doubtLossDecision()
 	v.markUnsettled(Note{Code: code, Text: text})
 	if code == CodeRunFailed || code == CodeNotRestarted {
 		v.DoubtMajorities()

@@ -21,11 +21,10 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		return
 	}
 	d := o.modelOf(h, v)
-	if text := apparentLossWarning(h, d, &o, v); text != "" {
-		v.Warn(CodeMaybeLost, text)
-	}
-	v.LossOpen = leavesLossOpen(h, o.indexOf(h, Model{d}), v.CompletedByLog())
-	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
+	end := newEnding(h, d, o, v)
+	apparent := findApparentLoss(h, d, &o, v)
+	v.reviewLoss(ctx, end, apparent)
+	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v, apparent.Writes))
 	if failed := safely(func() { v.setFailovers(h, o.accountOf(h, Model{d})) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
@@ -40,10 +39,6 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
 	v.reviewSilentPaths(h, o, Model{d})
-	end := newEnding(h, d, o, v)
-	if text := end.unseenWriteWarning(ctx, v); text != "" {
-		v.Warn(CodeMaybeLost, text)
-	}
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
 	}

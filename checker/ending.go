@@ -116,6 +116,14 @@ func (e *ending) addSteps() {
 	}
 }
 
+// keyOf returns how the index of writes names a key.
+func (e *ending) keyOf(k *keyAccesses) written.Key {
+	if e.hasSteps() {
+		return ^written.Key(k.index)
+	}
+	return written.Key(k.index)
+}
+
 func (e *ending) operation(a keyAccess) *histories.Operation { return &e.h.Operations[a.op] }
 
 // wasDue reports whether a change was acknowledged before a read began.
@@ -171,11 +179,7 @@ func (e *ending) firstAbsent(k *keyAccesses, read keyAccess) int32 {
 
 // firstNewer is missedBy for registers.
 func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
-	key := written.Key(k.index)
-	if e.hasSteps() {
-		key = ^key
-	}
-	missed := e.writes.Register(key).MissedAcknowledgement(written.Entry{Operation: e.operation(read), Datum: read.state.value})
+	missed := e.writes.Register(e.keyOf(k)).MissedAcknowledgement(written.Entry{Operation: e.operation(read), Datum: read.state.value})
 	if missed == nil {
 		return noOp
 	}

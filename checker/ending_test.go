@@ -122,7 +122,7 @@ func TestALastReadThatWasNotExaminedDoesNotCountAsFresh(t *testing.T) {
 		}
 		e := newEnding(h, o.modelOf(h, v), o, v)
 		e.work = work
-		lost := e.unseenWriteWarning(t.Context(), v)
+		lost, _ := e.findUnseenWrite(t.Context(), v)
 		e.reviewUnreadNodes(t.Context(), v)
 		if (lost != "") != wantWarnings || v.Warns(CodeNoFinalReads) != wantWarnings {
 			t.Errorf("after the work %d: %q, %v", work, lost, v.Notes)

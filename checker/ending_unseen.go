@@ -37,29 +37,31 @@ const (
 // mostStatesTried is how many different results at the end of a key are looked at.
 const mostStatesTried = 16
 
-// unseenWriteWarning returns that warning, if the verdict does not fail or tell of a loss anyway.
-func (e *ending) unseenWriteWarning(ctx context.Context, v *Verdict) string {
-	if e.model.leaders || v.Kept != Holds || v.Lost != nil || v.ProvenLosses() > 0 || v.Warns(CodeMaybeLost) {
-		return ""
-	}
+// findUnseenWrite returns why a write may be lost, and what would decide that. Both are empty if the last reads of
+// every key are fresh, or show only ordinary lag.
+func (e *ending) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
 	terms := e.h.Terms()
+	isCovered := keysCoveredByStore(e.h, e.options, v)
 	for n := range e.keys {
 		k := &e.keys[n]
+		if isCovered(e.keyOf(k)) {
+			continue
+		}
 		tail, decided := e.staleTailOf(ctx, k)
 		if !decided {
-			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey() + " were stale"
+			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey() + " were stale", ""
 		}
 		if len(tail.reads) == 0 || e.isOrdinaryLag(k, tail, terms) {
 			continue
 		}
 		first := e.operation(tail.reads[0])
-		text := fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(), words.Moment(first.Call, first.Invoked))
+		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(), words.Moment(first.Call, first.Invoked))
 		if e.final == histories.Open {
-			text += ". To tell, record the event final-reads, and read again after it"
+			remedy = recordFinalReads
 		}
-		return text
+		return reason, remedy
 	}
-	return ""
+	return "", ""
 }
 
 // staleTail is the stale reads with which a key ends.

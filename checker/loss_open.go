@@ -20,11 +20,7 @@ import (
 // A linearizable read returns each earlier write or a later one. So it is enough that such a read of the key begins after
 // each node has last come to lack a write.
 func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool {
-	var isLinearizable []bool
-	for _, name := range h.Paths {
-		path := v.Paths[pathName(name)]
-		isLinearizable = append(isLinearizable, path != nil && path.Levels[Linearizable] == Holds)
-	}
+	isLinearizable := linearizablePaths(h, v)
 	if v.Levels[OrderedLag] == Holds || !slices.Contains(isLinearizable, true) {
 		return false
 	}
@@ -64,4 +60,13 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 		}
 	}
 	return false
+}
+
+// linearizablePaths reports for each of History.Paths whether it has a verdict of its own that finds it linearizable.
+func linearizablePaths(h *histories.History, v *Verdict) (isLinearizable []bool) {
+	for _, name := range h.Paths {
+		path := v.Paths[pathName(name)]
+		isLinearizable = append(isLinearizable, path != nil && path.Levels[Linearizable] == Holds)
+	}
+	return isLinearizable
 }

@@ -45,9 +45,11 @@ type Options struct {
 	Timeout  time.Duration
 	MemoryMB int
 
-	logged  bool    // the system's own log may contradict the history
-	lost    []int32 // the invocations of writes that count as failed because they were lost, in order
-	account *sharedAccount
-	index   *sharedIndex
-	losses  *narrate.Losses // gets the lost writes, unless it is nil
+	logged bool // the system's own log may contradict the history
+	// hasOnlyLastLists is set if LastLists stands in for that log, which then covers only some keys.
+	hasOnlyLastLists bool
+	lost             []int32 // the invocations of writes that count as failed because they were lost, in order
+	account          *sharedAccount
+	index            *sharedIndex
+	losses           *narrate.Losses // gets the lost writes, unless it is nil
 }

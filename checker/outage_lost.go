@@ -27,14 +27,17 @@ type cutOffWrites struct {
 	lost, maybeLost map[int32]bool
 }
 
-// findCutOffWrites takes the losses from a verdict. The log may be nil.
-func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Verdict) cutOffWrites {
+// findCutOffWrites takes the proven losses from a verdict, and adds the writes that appear to be lost. The log may be nil.
+func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	var named map[int32]bool
 	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
-	showsLoss := v.ProvenLosses() > 0 || v.Warns(CodeMaybeLost)
+	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	if showsLoss {
 		named, complete = namedLosses(h, log, o, v)
+		for write := range apparent {
+			named[write.Invoked] = true
+		}
 	}
 	roles := Model{o.modelOf(h, v)}.rolesIn(h)
 	endless := map[string]bool{} // by title
@@ -115,11 +118,8 @@ func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict
 	case spec.Model == model.Set:
 		lost = addsInNoFinalRead(h)
 		complete = true
-	case spec.Model.Register && !d.leaders:
+	case d.hasRegistersAsKeys() && !d.leaders:
 		lost = slices.Collect(maps.Keys(findRolledBack(h, o.indexOf(h, Model{d})).lost))
-		for write := range findApparentLoss(h, d, &o, v).Writes {
-			invoked[write.Invoked] = true
-		}
 	}
 	for _, i := range lost {
 		invoked[h.Operations[i].Invoked] = true

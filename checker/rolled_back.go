@@ -7,7 +7,6 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -20,14 +19,14 @@ func (c *check) nameRolledBack(v *Verdict) {
 	case c.options.logged:
 	case c.model.growth != nil:
 		c.countLostAdds(v)
-	case c.spec.Model.Register:
+	case c.model.hasRegistersAsKeys():
 		c.countLostWrites(v)
 	}
 }
 
 // mayShowRollback reports whether a verdict is bad enough for its reads to show that a write was rolled back.
 func mayShowRollback(v *Verdict) bool {
-	return v.Verdict != ClassOrderedLag && (v.Kept == Violated || v.Verdict == ClassDivergent)
+	return v.Verdict != ClassOrderedLag && (v.Kept == Violated || v.Verdict == ClassDivergent || v.Levels[Linearizable] == Violated)
 }
 
 // countLostAdds is nameRolledBack for objects that only grow.
@@ -63,6 +62,11 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 	if namesLeaders([]int32{first}) {
 		return fmt.Sprintf("the change of leader in event %d counts as a lost write, since later answers lack it; the store behind the nodes may still have it", write.Completed)
 	}
+	if read.F != histories.Read {
+		return fmt.Sprintf(
+			"the first lost write has the value %s, and was acknowledged in event %d with version %d; after a change of leader, event %d gave that version to the write of %s",
+			h.Data.Unpack(model.Written(write)), write.Completed, write.Version, read.Completed, h.Data.Unpack(model.Written(read)))
+	}
 	return fmt.Sprintf(
 		"the first lost write is that of %s, acknowledged in event %d; the read in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
 		h.Data.Unpack(model.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
@@ -77,24 +81,25 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 //     system went on without the write: a node has already returned a later write, or a
 //     compare-and-set has succeeded on the older value, or
 //   - a later leader does so, which has never returned a newer value, although it has already
-//     returned a later write of its own.
+//     returned a later write of its own, or
+//   - a later leader gives the version of the write to another write.
 type rollbackFinder struct {
 	h            *histories.History
 	writes       [][]int32                // the acknowledged ones, by key
 	reads        []int32                  // of values whose write is known
-	values       []*written.Value         // of these reads and of the writes, by index into History.Operations
-	lastSwaps    map[*written.Value]int32 // when the last compare-and-set that succeeded on a value began
+	values       []written.State          // of these reads and of the writes, by index into History.Operations
+	lastSwaps    map[*written.Write]int32 // when the last compare-and-set that succeeded on a value began
 	acknowledged int
-	lost         map[int32]int32      // for each write, a read that shows its loss
+	lost         map[int32]int32      // for each write, a read or write that shows its loss
 	disruptions  [][]histories.Moment // by node
 }
 
 func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
-	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Value]int32{}}
+	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Write]int32{}}
 	if len(h.Faults) == 0 {
 		return r
 	}
-	r.values = make([]*written.Value, len(h.Operations))
+	r.values = make([]written.State, len(h.Operations))
 	for i := range int32(len(h.Operations)) {
 		r.addOperation(index, i)
 	}
@@ -102,24 +107,31 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 	r.findLostAtNextLeader()
 	r.findLostAfterFault()
 	r.findLostAtFinalReads()
+	r.findLostAtReusedVersions()
 	return r
 }
 
-// addOperation looks up the value of a successful operation. It leaves out the reads of keys whose values repeat.
+// addOperation looks up what a successful operation wrote or returned.
 func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 	op := &r.h.Operations[i]
-	if op.Outcome != histories.Happened {
+	register := index.Register(written.Key(op.Key))
+	if op.Outcome != histories.Happened || register == nil {
 		return
 	}
-	register := index.Register(written.Key(op.Key))
-	r.values[i] = register.ValueOf(order.WroteOrSaw(op))
 	if op.F == histories.CAS {
-		r.lastSwaps[register.ValueOf(op.Argument)] = op.Invoked
+		if swapped := register.Candidates(written.Entry{Operation: op, Datum: op.Argument}).Only(); swapped != nil {
+			r.lastSwaps[swapped] = op.Invoked
+		}
 	}
-	if order.Writes(op) {
+	if write := register.WriteOf(op); write != nil {
+		r.values[i] = write.State()
 		r.acknowledged++
 		r.writes[op.Key] = append(r.writes[op.Key], i)
-	} else if !register.HasRepeats() && index.IsInformative(op) && register.Explains(written.Entry{Operation: op, Datum: op.Result}) {
+		return
+	}
+	read := written.Entry{Operation: op, Datum: op.Result}
+	if op.F == histories.Read && index.IsInformative(op) && register.Explains(read) {
+		r.values[i] = register.StateReadBy(read)
 		r.reads = append(r.reads, i)
 	}
 }
@@ -185,15 +197,15 @@ func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (
 // markLost records the writes that are certainly newer than what a read returned, and were
 // acknowledged before a position. It goes backwards, and stops at one that survived, which may
 // have overwritten the earlier ones.
-func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Value) bool) {
+func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Write) bool) {
 	all, known := r.writes[r.h.Operations[read].Key], r.values[read].Known
 	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
 	for _, write := range slices.Backward(all[:n]) {
-		f := r.values[write]
+		f := r.values[write].Write
 		if _, done := r.lost[write]; done || f.Begun <= known || survived(f) {
 			return
 		}
-		if f.Write.Completed < before {
+		if f.Completed < before {
 			r.lost[write] = read
 		}
 	}
@@ -221,8 +233,8 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		op, f := &r.h.Operations[i], r.values[i]
 		at := nodeAndKey{op.Node, op.Key}
 		newest := shown[at]
-		if f.Begun > newest {
-			shown[at] = f.Begun
+		if f.Write.Begun > newest {
+			shown[at] = f.Write.Begun
 		}
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
 			clear(proofs)
@@ -230,11 +242,11 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		if now == 0 || cached[op.Path] || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		readsOwnWrite := f.Write != nil && f.Write.Node == op.Node
+		readsOwnWrite := !f.IsInitial() && !f.IsAmbiguous() && f.Node == op.Node
 		neverShowedNewer := newest == 0 || newest <= f.Known
 		if passed := r.appliedBefore(proofs, i, readsOwnWrite); passed > 0 && neverShowedNewer {
-			r.markLost(i, passed, func(f *written.Value) bool {
-				return r.h.Nodes[f.Write.Node] != terms[now-1].Node || f.LastReadElsewhere > op.Invoked
+			r.markLost(i, passed, func(f *written.Write) bool {
+				return r.h.Nodes[f.Node] != terms[now-1].Node || f.LastReadElsewhere > op.Invoked
 			})
 		}
 	}
@@ -272,7 +284,7 @@ func (r *rollbackFinder) findLostAfterFault() {
 		}
 		if last, known := reg.last[at]; known && r.h.Operations[last].Precedes(op) {
 			had := r.values[last]
-			undidOwnWrite := r.values[i].Known < had.Begun && had.Write.Node == op.Node
+			undidOwnWrite := r.values[i].Known < had.Begun && !had.IsAmbiguous() && had.Node == op.Node
 			meanwhile := func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.Begun < f.Stop }
 			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
 				reg.back = op.Invoked
@@ -292,7 +304,7 @@ func (r *rollbackFinder) findLostAfterFault() {
 			all = all && r.h.Operations[read].Invoked >= reg.back
 		}
 		if all {
-			r.markLost(newest, min(reg.back, max(passed, r.lastSwaps[r.values[newest]])), func(f *written.Value) bool { return f.LastRead > op.Invoked })
+			r.markLost(newest, min(reg.back, max(passed, r.lastSwaps[r.values[newest].Write])), func(f *written.Write) bool { return f.LastRead > op.Invoked })
 		}
 	}
 }
@@ -312,8 +324,8 @@ func (r *rollbackFinder) maybeNewerRead(a, b int32) int32 {
 //	the system settles
 //	read x 1
 //
-// Nothing lags once the system has settled. No write can have replaced 2 by 1 either, since 1 was
-// written only once, and before 2.
+// Nothing lags once the system has settled. No write can have replaced 2 by 1 either, since every write
+// of 1 took effect before the write of 2 began.
 func (r *rollbackFinder) findLostAtFinalReads() {
 	if !settled(r.h) {
 		return
@@ -329,6 +341,6 @@ func (r *rollbackFinder) findLostAtFinalReads() {
 		}
 	}
 	for _, read := range newest {
-		r.markLost(read, final+1, func(*written.Value) bool { return false })
+		r.markLost(read, final+1, func(*written.Write) bool { return false })
 	}
 }

@@ -160,6 +160,9 @@ type Verdict struct {
 	// Advice suggests what to do about broken promises, written by people who know the
 	// system. The checks add none.
 	Advice []string `json:"advice,omitempty"`
+	// LossDecision says whether any acknowledged write was lost. The verdicts in Paths and the verdicts of earlier releases have
+	// none, so read it through JudgeLoss.
+	LossDecision *LossDecision `json:"loss_decision,omitempty"`
 	// Lost counts acknowledged writes that are lost; nil if that cannot be known.
 	Lost *Lost `json:"lost,omitempty"`
 	// LostAtLeast is set if more writes may be lost than Lost counts.

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -39,35 +38,17 @@ func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 	return checker.Holds, "one order explains all reads"
 }
 
-func appearsToLose(v *checker.Verdict) bool {
-	return slices.ContainsFunc(append(pathVerdicts(v), v), func(p *checker.Verdict) bool { return p.Warns(checker.CodeMaybeLost) })
-}
+func appearsToLose(v *checker.Verdict) bool { return v.JudgeLoss().Status == checker.LossSuspected }
 
 func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
-	logged := v.CompletedByLog()
-	isLinearizable := func(p *checker.Verdict) bool { return p.Levels[checker.Linearizable] == checker.Holds }
-	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
-	case v.LostText() != "":
-		return checker.Violated, v.LostText()
-	case lost == 1:
-		return checker.Violated, "an acknowledged write is lost"
-	case lost > 1:
-		return checker.Violated, fmt.Sprintf("at least %d acknowledged writes are lost", lost)
-	case v.Lost != nil && v.WithLog == nil: // only the event "store-has" gives such a count
-		return checker.Holds, "the system's store has the writes, whatever its caches show"
-	case v.Lost != nil:
-		return checker.Holds, "the system's own log has every acknowledged write"
-	case appearsToLose(v):
-		return checker.Undecided, "acknowledged writes appear to be lost, which the history does not prove"
-	case logged.Levels[checker.AtLeastOnce] == checker.Holds:
-		return checker.Holds, "every acknowledged message was delivered"
-	case logged.Levels[checker.AtLeastOnce] != "":
-		return checker.Undecided, "not every acknowledged message is shown to have been delivered"
-	case logged.Levels[checker.OrderedLag] == checker.Holds, logged.Verdict == checker.ClassOrderedLag,
-		slices.ContainsFunc(pathVerdicts(logged), isLinearizable) && !v.LossOpen:
-		return checker.Holds, "no read shows a loss"
-	case logged.Levels[checker.OrderedLag] != checker.Violated:
-		return checker.Undecided, "the history does not show whether any write is lost"
+	switch loss := v.JudgeLoss(); {
+	case loss.Status == checker.LossProven:
+		return checker.Violated, loss.Reason
+	case loss.Status == checker.LossNone:
+		return checker.Holds, loss.Reason
+	case loss.Status == checker.LossUnknown && loss.Remedy != "": // a suspected loss has its remedy in a warning
+		return checker.Undecided, loss.Reason + "; " + loss.Remedy
+	default:
+		return checker.Undecided, loss.Reason
 	}
-	return checker.Undecided, "the history breaks the order of writes, and does not show whether any is lost"
 }

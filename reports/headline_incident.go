@@ -24,7 +24,7 @@ func (j *Judged) incidentIsReason() bool {
 		return false
 	case f.About == checker.AboutStaleLeader:
 		return incident.DeposedLeader
-	case v.LostText() != "", v.ProvenLosses() > 0, breaksStrongerLevel(v):
+	case v.JudgeLoss().Status == checker.LossProven, breaksStrongerLevel(v):
 		return false
 	case f.About == checker.AboutDivergence:
 		return contradicts

@@ -125,8 +125,9 @@ func (h *headline) failingFlag() string {
 	if HadDeposedLeader(v) {
 		conditions = append(conditions, string(checker.AboutStaleLeader))
 	}
-	losesWrites := v.ProvenLosses() > 0 && !h.onlyCachesLack()
-	if losesWrites || v.Warns(checker.CodeMaybeLost) {
+	loss := v.JudgeLoss().Status
+	losesWrites := loss == checker.LossProven && !h.onlyCachesLack()
+	if losesWrites || loss == checker.LossSuspected {
 		conditions = append(conditions, string(checker.AboutLostWrites))
 	}
 	if h.final.Class == checker.ClassDivergent && !losesWrites {

@@ -114,7 +114,7 @@ func Finding(v *checker.Verdict) string {
 	switch {
 	case v.Verdict == checker.ClassDivergent, v.Metadata.Differs(), v.Final != nil && v.Final.Class == checker.ClassDivergent:
 		return "divergent"
-	case v.ProvenLosses() > 0:
+	case v.JudgeLoss().Status == checker.LossProven:
 		return "with lost writes"
 	case v.Verdict == checker.ClassTwoLeaders:
 		return "with two leaders"

@@ -10,30 +10,38 @@ type keyStory struct {
 	*written.Register
 	reads, writes []storyStep
 	// oldest has, for each read, the two oldest values that it or a later read returned.
-	oldest [][2]*written.Value
+	oldest [][2]written.State
 }
 
 // storyStep is an operation, and the value that it wrote or returned.
 type storyStep struct {
 	*histories.Operation
-	value *written.Value
+	value written.State
 }
 
 func newKeyStory(index *written.Index, key written.Key) *keyStory {
 	k := &keyStory{Register: index.Register(key)}
-	k.reads = k.successful(index.Reads(key))
-	k.writes = k.successful(index.Writes(key))
+	reads := index.Reads(key)
+	k.reads = make([]storyStep, 0, len(reads))
+	for _, read := range reads {
+		k.reads = append(k.reads, storyStep{read.Operation, k.StateReadBy(read)})
+	}
+	writes := k.Writes()
+	k.writes = make([]storyStep, 0, len(writes))
+	for i := range writes {
+		if write := &writes[i]; write.Outcome == histories.Happened {
+			k.writes = append(k.writes, storyStep{write.Operation, write.State()})
+		}
+	}
 	return k
 }
 
-func (k *keyStory) successful(entries []written.Entry) []storyStep {
-	steps := make([]storyStep, 0, len(entries))
-	for _, e := range entries {
-		if e.Outcome == histories.Happened {
-			steps = append(steps, storyStep{e.Operation, k.ValueOf(e.Datum)})
-		}
+// stateOf returns what a successful operation wrote or returned.
+func (k *keyStory) stateOf(op *histories.Operation) written.State {
+	if write := k.WriteOf(op); write != nil {
+		return write.State()
 	}
-	return steps
+	return k.StateReadBy(written.Entry{Operation: op, Datum: op.Result})
 }
 
 // storiesOnDemand returns a function that gives the story of a key, and makes each only once.

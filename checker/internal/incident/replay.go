@@ -39,9 +39,9 @@ func restartBefore(h *histories.History, faults []recorded.Fault, since int32, r
 // nodeThatKeptWrites returns a node that still had the writes which a read missed after a restart of its own node.
 // It returns "" if there was no restart, or no node is known to have had them.
 func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, read *histories.Operation) string {
-	old := k.ValueOf(read.Result)
+	old := k.stateOf(read)
 	restart := restartBefore(h, faults, old.Begun, read)
-	if restart == nil || k.HasRepeats() {
+	if restart == nil {
 		return ""
 	}
 	// A value will do if it is newer than the old one, and not older than the last write before the restart.
@@ -52,7 +52,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 			break
 		}
 	}
-	kept := func(v *written.Value) bool { return v.Begun > old.Known && v.Known > newest && v.Begun < read.Invoked }
+	kept := func(v written.State) bool { return v.Begun > old.Known && v.Known > newest && v.Begun < read.Invoked }
 	// The best evidence is another node whose next read still returns such a value.
 	later := k.reads[invokedBefore(k.reads, read.Completed):]
 	next := firstAtEachNode(slices.All(later), len(h.Nodes))
@@ -126,7 +126,7 @@ func (c *Cluster) replayText(p *Period) string {
 	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, c.terms(), read); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
-	if !story.HasRepeats() && story.ValueOf(from.Result).LastRead > read.Completed {
+	if story.stateOf(from).LastRead > read.Completed {
 		return text // the newer value came back
 	}
 	return ""

@@ -1,11 +1,9 @@
 package incident
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -34,47 +32,20 @@ import (
 //	read 4 at b
 //
 // That is no proof, since a may have held 3 until the write of 4. So it gives only a warning, and
-// never changes whether a promise was kept. The warning also counts the writes of stranded.go.
-
-// ApparentLoss is the writes to registers that appear to be lost, with an example of each way to see that.
-type ApparentLoss struct {
-	Writes        map[*histories.Operation]bool
-	FirstStranded *histories.Operation
-	FirstSetback  Setback
-}
-
-// FindApparentLoss looks for writes that appear to be lost. episodes are those of the verdict. brokePromise reports
-// whether a read path broke its promise. It is nil if no node or client went back.
-func FindApparentLoss(h *histories.History, index *written.Index, account func() *leaders.Account, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
-	loss := ApparentLoss{Writes: map[*histories.Operation]bool{}}
-	faults := recorded.Faults(h)
-	if len(faults) == 0 {
-		return loss
-	}
-	for _, write := range strandedAcknowledgements(h, index, account, episodes) {
-		loss.FirstStranded = cmp.Or(loss.FirstStranded, write)
-		loss.Writes[write] = true
-	}
-	for _, s := range lastingSetbacks(h, index, faults, brokePromise) {
-		if first := loss.FirstSetback.Read; first == nil || s.Read.Invoked < first.Invoked {
-			loss.FirstSetback = s
-		}
-		for _, write := range s.writes {
-			loss.Writes[write] = true
-		}
-	}
-	return loss
-}
+// never changes whether a promise was kept. The warning also counts the writes of lapses.go.
 
 // lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients
 // may go back whenever they change nodes. There a setback counts only if a node went back, or if a node
 // that was cut off had the newer value and the one without it went on to take the writes.
 func lastingSetbacks(h *histories.History, index *written.Index, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
-	if brokePromise == nil {
+	if brokePromise == nil || len(faults) == 0 {
 		return nil
 	}
 	terms := newTermsByKey(h)
 	for key := range written.Key(len(h.Keys)) {
+		if index.Register(key) == nil { // the key has appends
+			continue
+		}
 		story := newKeyStory(index, key)
 		counts := func(from, read *storyStep) bool {
 			switch {
@@ -84,7 +55,7 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 				return true
 			}
 			later := story.writes[invokedBefore(story.writes, read.Completed):]
-			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Write)
+			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Operation)
 		}
 		for _, s := range story.firstSetbacks(h, counts) {
 			if story.nodeThatKeptWrites(h, faults, terms, s.Read) == "" && !story.writerKeptWrites(h, faults, terms, s) {
@@ -116,8 +87,8 @@ func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Faul
 	mayHaveCostIt := func(f recorded.Fault) bool {
 		return f.Overlaps(last.Invoked, next.Completed) && (f.MayKill() || f.MayHit(h.Nodes[writer]))
 	}
-	old := k.ValueOf(s.Read.Result)
-	wentBack := func(read storyStep) bool { return read.value == old && read.Node == writer }
+	old := k.stateOf(s.Read)
+	wentBack := func(read storyStep) bool { return read.value.Write == old.Write && read.Node == writer }
 	sinceLast := k.reads[invokedBefore(k.reads, last.Completed):invokedBefore(k.reads, old.LastRead+1)]
 	return !slices.ContainsFunc(faults, mayHaveCostIt) && !slices.ContainsFunc(sinceLast, wentBack)
 }
@@ -150,13 +121,9 @@ func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
 	return last
 }
 
-// firstSetbacks returns the first setback to each value, among the reads that count. It returns none if a
-// value was written twice.
+// firstSetbacks returns the first setback to each value, among the reads that count.
 func (k *keyStory) firstSetbacks(h *histories.History, counts func(from, read *storyStep) bool) (all []Setback) {
-	if k.HasRepeats() {
-		return nil
-	}
-	tried := map[*written.Value]bool{}
+	tried := map[*written.Write]bool{}
 	var atNode, ofClient readsSoFar
 	for i := range k.reads {
 		read := &k.reads[i]
@@ -164,18 +131,18 @@ func (k *keyStory) firstSetbacks(h *histories.History, counts func(from, read *s
 		place := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
 		for _, from := range [...]*storyStep{atNode.swap(place, read), ofClient.swap(read.Process, read)} {
 			// One value is older than another if it was known before the write of the other began.
-			if from == nil || old.Write == nil || old.Known >= from.value.Begun {
+			if from == nil || old.IsInitial() || old.Known >= from.value.Begun {
 				continue
 			}
-			if tried[old] || !from.Precedes(read.Operation) || !counts(from, read) {
+			if tried[old.Write] || !from.Precedes(read.Operation) || !counts(from, read) {
 				continue
 			}
-			tried[old] = true
+			tried[old.Write] = true
 			// Nothing seems lost if the newer value is read again.
 			if from.value.LastRead >= read.Completed || k.looksLikeReplay(from, old) {
 				continue
 			}
-			if writes := k.undoneWrites(old.Write, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
+			if writes := k.undoneWrites(old.Operation, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
 				all = append(all, Setback{from.Operation, read.Operation, writes})
 			}
 		}
@@ -203,27 +170,27 @@ func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histo
 
 // looksLikeReplay reports whether a value other than old, and older than that of from, was returned
 // after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
-func (k *keyStory) looksLikeReplay(from *storyStep, old *written.Value) bool {
+func (k *keyStory) looksLikeReplay(from *storyStep, old written.State) bool {
 	if k.oldest == nil {
 		k.findOldest()
 	}
 	oldest := k.oldest[sort.Search(len(k.reads), func(i int) bool { return from.Precedes(k.reads[i].Operation) })]
 	other := oldest[0]
-	if other == old {
+	if other.Write == old.Write {
 		other = oldest[1]
 	}
-	return other != nil && other.Known < from.value.Begun
+	return other.Write != nil && other.Known < from.value.Begun
 }
 
 func (k *keyStory) findOldest() {
-	k.oldest = make([][2]*written.Value, len(k.reads)+1)
+	k.oldest = make([][2]written.State, len(k.reads)+1)
 	for i, read := range slices.Backward(k.reads) {
 		v := read.value
 		two := k.oldest[i+1]
 		switch {
-		case two[0] == nil || v.Known < two[0].Known:
-			two = [2]*written.Value{v, two[0]}
-		case v != two[0] && (two[1] == nil || v.Known < two[1].Known):
+		case two[0].Write == nil || v.Known < two[0].Known:
+			two = [2]written.State{v, two[0]}
+		case v.Write != two[0].Write && (two[1].Write == nil || v.Known < two[1].Known):
 			two[1] = v
 		}
 		k.oldest[i] = two
@@ -239,7 +206,7 @@ func (k *keyStory) looksStuck(i int) bool {
 		if later.Invoked >= last {
 			break
 		}
-		if write := later.value.Write; write != nil && read.Precedes(write) && later.Completed < last {
+		if write := later.value.Operation; write != nil && read.Precedes(write) && later.Completed < last {
 			return true
 		}
 	}

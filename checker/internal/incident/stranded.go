@@ -6,7 +6,6 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -40,7 +39,7 @@ type strandedWrites struct {
 	story *keyStory
 	// side are the nodes that were cut off together with the leader, and the leader itself.
 	side   []string
-	values map[*written.Value]bool
+	values map[*written.Write]bool
 	// first and last are the operations with which that side first and last showed one of the values.
 	first, last *histories.Operation
 }
@@ -79,13 +78,14 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 		return nil
 	}
 	s := f.strandedIn(term, read.Key)
-	if !s.values[s.story.ValueOf(order.WroteOrSaw(missed))] || s.onOldLeadersSide(f.h, read) {
+	if !s.values[s.story.stateOf(missed).Write] || s.onOldLeadersSide(f.h, read) {
 		return nil
 	}
 	// If the read also missed a write that is not stranded, its own node was behind.
-	newer := s.story.writes[invokedBefore(s.story.writes, s.story.ValueOf(read.Result).Known):]
+	old := s.story.stateOf(read)
+	newer := s.story.writes[invokedBefore(s.story.writes, old.Known):]
 	for _, write := range newer[:min(searchLimit, invokedBefore(newer, read.Invoked))] {
-		if write.Precedes(read) && !s.values[write.value] && write.value != s.story.ValueOf(read.Result) {
+		if write.Precedes(read) && !s.values[write.value.Write] && write.value.Write != old.Write {
 			return nil
 		}
 	}
@@ -102,13 +102,10 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	if s := f.found[termAndKey{term, key}]; s != nil {
 		return s
 	}
-	s := &strandedWrites{term: term, story: f.stories(key), side: []string{term.Node}, values: map[*written.Value]bool{}}
+	s := &strandedWrites{term: term, story: f.stories(key), side: []string{term.Node}, values: map[*written.Write]bool{}}
 	f.found[termAndKey{term, key}] = s
 	if term.CutOffUntilReplaced() {
 		s.side = term.Fault.Targets
-	}
-	if s.story.HasRepeats() {
-		return s
 	}
 	end := histories.Open
 	if next := term.ReplacedBy; next.ReplacedBy != nil {
@@ -132,7 +129,7 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	s.first = shown[first].Operation
 	for _, step := range shown[first:] {
 		if step.value.Known > shown[first].value.Begun {
-			s.values[step.value] = true
+			s.values[step.value.Write] = true
 			s.last = step.Operation
 		}
 	}
@@ -144,21 +141,21 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep, end int32) []storyStep {
 	h := f.h
 	term := s.term
-	isOwn := func(v *written.Value) bool {
-		w := v.Write
+	isOwn := func(v written.State) bool {
+		w := v.Operation
 		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
 			return false
 		}
 		inFault := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
 		return inFault || f.WasServedIn(term, w)
 	}
-	arrived := map[*written.Value]bool{}
+	arrived := map[*written.Write]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
 	for _, read := range reads {
 		if s.onOldLeadersSide(h, read.Operation) || !isOwn(read.value) {
 			continue
 		}
-		arrived[read.value] = true
+		arrived[read.value.Write] = true
 		if read.value.Begun < term.ReplacedBy.Began.Position {
 			arrivedUpTo = max(arrivedUpTo, read.value.Begun)
 		}
@@ -166,11 +163,11 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 	writes := s.story.writes[invokedBefore(s.story.writes, term.Began.Position):invokedBefore(s.story.writes, end)]
 	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(step storyStep) bool {
 		v := step.value
-		if !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) {
+		if !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) || v.IsAmbiguous() {
 			return true
 		}
 		// A value that is still read after the successor's term has survived too.
-		return arrived[v] || v.Begun < arrivedUpTo || v.LastRead > end
+		return arrived[v.Write] || v.Begun < arrivedUpTo || v.LastRead > end
 	})
 	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
 	return shown
@@ -179,7 +176,7 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 // showedWhileCutOff reports whether a value was both written and shown inside the partition.
 func showedWhileCutOff(term *leaders.Term, shown storyStep) bool {
 	f := term.Fault
-	write := shown.value.Write
+	write := shown.value.Operation
 	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
 }
 
@@ -188,33 +185,6 @@ func showedWhileCutOff(term *leaders.Term, shown storyStep) bool {
 func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
 	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < shown.value.Begun
-}
-
-// strandedAcknowledgements returns the stranded writes that were acknowledged, of the terms that some
-// episodes blame. The first is the earliest.
-func strandedAcknowledgements(h *histories.History, index *written.Index, account func() *leaders.Account, episodes []Episode) (writes []*histories.Operation) {
-	var f *strandedFinder
-	for _, e := range episodes {
-		if e.Kind != RolledBack {
-			continue
-		}
-		if f == nil {
-			f = newStrandedFinder(h, account(), storiesOnDemand(index), recorded.HasVersions(h))
-		}
-		for key := range f.h.Keys {
-			term := f.LastTerm(e.Node, f.Scopes.LedKeyFor(written.Key(key)), int32(e.FirstEvent))
-			if term == nil || !term.LostToFault() || term.KeyName() != e.Key {
-				continue
-			}
-			for value := range f.strandedIn(term, int32(key)).values {
-				if value.Write.Outcome == histories.Happened {
-					writes = append(writes, value.Write)
-				}
-			}
-		}
-	}
-	sort.Slice(writes, func(i, j int) bool { return writes[i].Invoked < writes[j].Invoked })
-	return slices.Compact(writes)
 }
 
 // strandedText tells the part of a rolled-back episode that follows the takeover.

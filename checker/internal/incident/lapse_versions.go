@@ -1,0 +1,74 @@
+package incident
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// nextVersionFollows reports whether versions count writes, as offsets and revisions do, and the count went on from a
+// write that is in doubt:
+//
+//	write 1 at a, version 7
+//	write 2 at b, version 8
+//
+// A node without the first write would have given version 7 to the second. If the second had version 300, the versions
+// might be times, which show nothing. A gap counts as filled if there were enough writes that could have those versions.
+func (f *lapseFinder) nextVersionFollows(l *lapse, d doubt) bool {
+	write := d.write
+	if write.Version == histories.UnknownVersion || f.Kind != written.Registers || f.HasLists {
+		return false
+	}
+	var next *histories.Operation
+	for _, later := range f.writes[f.writesBefore(l.read.Invoked):] {
+		// A deposed leader counts on too, which shows nothing.
+		mayBeDeposed := later.Node == write.Node && later.Node != l.read.Node && (d.isAtSuccessor || wasCutOff(f.History, f.faults, later.Operation))
+		if later.Outcome == histories.Happened && !mayBeDeposed {
+			next = later.Operation
+			break
+		}
+	}
+	if next == nil || next.Version == histories.UnknownVersion || next.Version <= write.Version {
+		return false
+	}
+	gap := next.Version - write.Version - 1
+	operations := f.History.Operations
+	first := max(0, int(recorded.IndexOf(f.History, write))-concurrentOperations)
+	for i := first; gap > 0 && i < len(operations) && operations[i].Invoked < next.Completed; i++ {
+		op := &operations[i]
+		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !f.hasGlobalVersions()) {
+			continue
+		}
+		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
+		if isInGap || op.Outcome == histories.Unknown {
+			gap--
+		}
+	}
+	return gap == 0
+}
+
+// concurrentOperations is how many operations before a write may still take effect after it.
+const concurrentOperations = 100
+
+// hasGlobalVersions reports whether no two keys were written with the same version.
+func (f *lapseFinder) hasGlobalVersions() bool {
+	if f.versionsAreGlobal == nil {
+		f.versionsAreGlobal = new(!keysShareVersion(f.History))
+	}
+	return *f.versionsAreGlobal
+}
+
+func keysShareVersion(h *histories.History) bool {
+	keys := map[int64]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F == histories.Read || op.Outcome != histories.Happened || op.Version == histories.UnknownVersion {
+			continue
+		}
+		if key, isUsed := keys[op.Version]; isUsed && key != op.Key {
+			return true
+		}
+		keys[op.Version] = op.Key
+	}
+	return false
+}

@@ -1,0 +1,276 @@
+package incident
+
+import (
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A lapse is a read that lacks acknowledged writes, after which its node never shows that it got them:
+//
+//	write 1 at a
+//	write 2 at a
+//	read 1 at b
+//	write 3
+//	read 3 at b
+//
+// Most lapses are harmless: b is a follower that lags, and 2 was overwritten before anybody asked again. But if a was
+// killed and b took the write of 3, then 2 may never have left a. This file finds the lapses of each kind of object, and
+// lapse_doubts.go tells the two cases apart.
+type lapse struct {
+	read *histories.Operation
+	// lacked are the writes that the read lacks, in order of invocation. Not all of them were acknowledged before it.
+	lacked []written.Entry
+	// next is the write with which the key went on, or nil.
+	next *histories.Operation
+	// readsWith returns the reads that show that their node had the nth of the lacked writes.
+	readsWith func(n int) []*histories.Operation
+	// lacksOnlySome is set if the read does not show which of the writes it lacks, as with a counter.
+	lacksOnlySome bool
+}
+
+// lapseFinder adds the lapses of a history to an ApparentLoss.
+type lapseFinder struct {
+	LossSearch
+	faults           []recorded.Fault
+	terms            termsByKey
+	scopes           *leaders.Scopes
+	onlyLeadersWrite bool
+	loss             ApparentLoss
+	// versionsAreGlobal caches whether one counter gives versions to all keys.
+	versionsAreGlobal *bool
+
+	// The other fields are about the key that is being searched.
+	key           written.Key
+	reads, writes []written.Entry
+	keyTerms      []histories.Term
+}
+
+func (f *lapseFinder) searchKey(key written.Key) {
+	f.key = key
+	f.reads = f.Index.Reads(key)
+	f.writes = f.Index.Writes(key)
+	f.keyTerms = f.terms.terms[f.scopes.LedKeyFor(key)]
+	switch {
+	case len(f.reads) == 0 || len(f.writes) == 0:
+	case f.Kind == written.Counters:
+		f.searchCounter()
+	case f.Kind == written.Sets || f.HasLists:
+		f.searchCollection()
+	case f.Index.Register(key) != nil:
+		f.searchRegister(f.Index.Register(key))
+	}
+}
+
+// searchRegister examines the last read of each value at each node and path, once under each leader.
+func (f *lapseFinder) searchRegister(register *written.Register) {
+	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
+		all := map[*written.Write][]*histories.Operation{}
+		for _, read := range f.reads {
+			write := register.StateReadBy(read).Write
+			all[write] = append(all[write], read.Operation)
+		}
+		return all
+	})
+	// Without nodes, the reads of one stuck replica alternate with fresh reads. One explanation serves for all of them.
+	type stateAtNode struct {
+		node  int16
+		write *written.Write
+	}
+	explained := map[stateAtNode]bool{}
+	examine := func(read, following written.Entry) {
+		if missed := register.Missed(read); missed == nil || !missed.Precedes(read.Operation) || !register.Explains(read) {
+			return
+		}
+		old := register.StateReadBy(read)
+		first := f.writesBefore(old.Known)
+		last := f.writesBefore(read.Invoked)
+		if first >= last || explained[stateAtNode{read.Node, old.Write}] {
+			return
+		}
+		l := lapse{read: read.Operation, lacked: f.writes[first:last], next: firstAcknowledged(f.writes[last:])}
+		if following.Operation != nil && following.Datum != read.Datum {
+			l.next = register.StateReadBy(following).Operation
+		}
+		l.readsWith = func(n int) []*histories.Operation { return readsByWrite()[&register.Writes()[first+n]] }
+		if f.judge(&l) {
+			explained[stateAtNode{read.Node, old.Write}] = true
+		}
+	}
+	paths := len(f.History.Paths)
+	previous := make([]written.Entry, len(f.History.Nodes)*paths)
+	termBegan := int32(-1)
+	laterTerms := f.keyTerms
+	for _, read := range f.reads {
+		for len(laterTerms) > 0 && laterTerms[0].Began.Position < read.Invoked {
+			termBegan = laterTerms[0].Began.Position
+			laterTerms = laterTerms[1:]
+		}
+		before := &previous[int(read.Node)*paths+int(read.Path)]
+		if before.Operation != nil && (before.Datum != read.Datum || before.Invoked < termBegan) {
+			examine(*before, read)
+		}
+		*before = read
+	}
+	for _, read := range previous {
+		if read.Operation != nil {
+			examine(read, written.Entry{})
+		}
+	}
+}
+
+// searchCollection examines the last read of a set or list at each node and path. Nothing overwrites an element, so
+// earlier reads do not matter.
+func (f *lapseFinder) searchCollection() {
+	h := f.History
+	var lastReads []*histories.Operation
+	var elements []map[histories.Value]bool
+	for _, reads := range f.readsByCopy() {
+		last := reads[len(reads)-1]
+		lastReads = append(lastReads, last.Operation)
+		elements = append(elements, f.elementsOf(last))
+	}
+	for i, read := range lastReads {
+		l := lapse{read: read, next: f.lastWriteIfAt(read.Node)}
+		for _, write := range f.writes[:f.writesBefore(read.Invoked)] {
+			if write.Precedes(read) && !elements[i][h.Data.Unpack(write.Datum)] {
+				l.lacked = append(l.lacked, write)
+			}
+		}
+		l.readsWith = func(n int) (reads []*histories.Operation) {
+			for j, other := range lastReads {
+				if elements[j][h.Data.Unpack(l.lacked[n].Datum)] {
+					reads = append(reads, other)
+				}
+			}
+			return reads
+		}
+		f.judge(&l)
+	}
+}
+
+func (f *lapseFinder) elementsOf(read written.Entry) map[histories.Value]bool {
+	data := f.History.Data
+	elements := map[histories.Value]bool{}
+	if !f.HasLists {
+		data.Unpack(read.Datum).EachElement(func(element histories.Value) { elements[element] = true })
+		return elements
+	}
+	for step := range written.Accesses(f.History, read.Operation) {
+		if step.Key != f.key || step.Kind != histories.StepList || step.Length == 0 {
+			continue
+		}
+		data.EachOfList(step.List, func(element histories.Datum, isKnown bool, length uint32) {
+			if isKnown && length <= step.Length {
+				elements[data.Unpack(element)] = true
+			}
+		})
+	}
+	return elements
+}
+
+// searchCounter examines each node and path whose sum stays short until the end. Any addition since its last complete
+// sum may be the one that it lacks.
+func (f *lapseFinder) searchCounter() {
+	var lapses []lapse
+	var completeReads []*histories.Operation
+	for _, reads := range f.readsByCopy() {
+		complete, firstShort, lastShort := f.findShortSums(reads)
+		first := 0
+		if complete != nil {
+			completeReads = append(completeReads, complete)
+			first = f.writesBefore(complete.Invoked)
+		}
+		if lastShort != nil {
+			lacked := f.writes[first:f.writesBefore(firstShort.Invoked)]
+			lapses = append(lapses, lapse{read: lastShort, lacked: lacked, next: f.lastWriteIfAt(lastShort.Node), lacksOnlySome: true})
+		}
+	}
+	for _, l := range lapses {
+		l.readsWith = func(n int) []*histories.Operation {
+			return slices.DeleteFunc(slices.Clone(completeReads), func(read *histories.Operation) bool { return !l.lacked[n].Precedes(read) })
+		}
+		f.judge(&l)
+	}
+}
+
+// freshSumsForComplete is how many sums in a row must be large enough to count as complete in a busy history. In a single
+// sum, an addition that is under way can make up for one that is lost.
+const freshSumsForComplete = 16
+
+// findShortSums returns the last of some reads that had every addition, and the first and last stale read after it. Each
+// is nil if there is none.
+func (f *lapseFinder) findShortSums(reads []written.Entry) (complete, firstShort, lastShort *histories.Operation) {
+	fresh := 0
+	for _, read := range slices.Backward(reads) {
+		if missed := f.Index.FirstMissed(read.Operation); missed != nil && missed.Precedes(read.Operation) {
+			firstShort = read.Operation
+			if lastShort == nil {
+				lastShort = read.Operation
+			}
+			fresh = 0
+			continue
+		}
+		fresh++
+		if fresh == freshSumsForComplete || !f.overlapsAcknowledgedWrite(read.Operation) {
+			return read.Operation, firstShort, lastShort
+		}
+	}
+	return nil, firstShort, lastShort
+}
+
+func (f *lapseFinder) overlapsAcknowledgedWrite(read *histories.Operation) bool {
+	begun := f.writes[:f.writesBefore(read.Completed)]
+	return slices.ContainsFunc(begun[max(0, len(begun)-searchLimit):], func(write written.Entry) bool {
+		return write.Outcome == histories.Happened && !write.Precedes(read)
+	})
+}
+
+// readsByCopy groups the reads of the key by node and path.
+func (f *lapseFinder) readsByCopy() (groups [][]written.Entry) {
+	indexes := map[recorded.NodeAndPath]int{}
+	for _, read := range f.reads {
+		at := recorded.NodeAndPath{Node: read.Node, Path: read.Path}
+		i, isKnown := indexes[at]
+		if !isKnown {
+			i = len(groups)
+			indexes[at] = i
+			groups = append(groups, nil)
+		}
+		groups[i] = append(groups[i], read)
+	}
+	return groups
+}
+
+// writesBefore counts the writes of the key that began before a position.
+func (f *lapseFinder) writesBefore(position int32) int {
+	return sort.Search(len(f.writes), func(i int) bool { return f.writes[i].Invoked >= position })
+}
+
+func firstAcknowledged(writes []written.Entry) *histories.Operation {
+	for _, write := range writes {
+		if write.Outcome == histories.Happened {
+			return write.Operation
+		}
+	}
+	return nil
+}
+
+// lastWriteIfAt returns the last acknowledged write of the key if a node took it, and otherwise nil.
+func (f *lapseFinder) lastWriteIfAt(node int16) *histories.Operation {
+	for _, write := range slices.Backward(f.writes) {
+		switch {
+		case write.Outcome != histories.Happened:
+		case write.Node == node:
+			return write.Operation
+		default:
+			return nil
+		}
+	}
+	return nil
+}

@@ -1,0 +1,52 @@
+package storytest
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// successorLacksLostWrite reports whether some new leader answered a read without a write that was acknowledged and lost.
+func (w *world) successorLacksLostWrite() bool {
+	return slices.ContainsFunc(w.failovers, func(f *trueFailover) bool { return f.lostAcks > 0 && f.firstWrite > f.elected+w.step })
+}
+
+// A world that loses nothing is never accused, and is decided. A loss that the new leader shows is never ruled out.
+func TestLossesOfWorlds(t *testing.T) {
+	t.Parallel()
+	withoutFaults := func(e histories.Event) bool { return e.Process == histories.Nemesis }
+	withoutLeaders := func(e histories.Event) bool { return e.F == "leads" || e.F == "resigns" }
+	for seed := range uint64(scale.Count(t, 400)) {
+		random := rand.New(rand.NewPCG(seed, 5))
+		either := func() bool { return random.IntN(2) == 0 }
+		w := playWorld(random, worldRules{
+			keyed: either(), followersAnswer: either(), followersLag: either(), followersForward: either(), losesWrites: either(),
+			step: 20, rounds: 1 + random.IntN(2), faults: []string{"isolate", "isolate", "kill", "pause", ""},
+			recordsResignations: either(), recordsEpochs: either(), noticeWithin: 1 + 400*random.Int64N(2),
+		})
+		w.sorted(t)
+		losesNothing := !slices.ContainsFunc(w.failovers, func(f *trueFailover) bool { return f.lostAcks > 0 || f.takesWrites == histories.Info })
+		records := map[string][]histories.Event{
+			"everything": w.events,
+			"no faults":  slices.DeleteFunc(slices.Clone(w.events), withoutFaults),
+			"no leaders": slices.DeleteFunc(slices.Clone(w.events), withoutLeaders),
+		}
+		for name, d := range dialects {
+			if losesNothing && !strings.Contains(name, "transactions") && seed%8 == 0 {
+				records[name] = d.rewrite(w.events)
+			}
+		}
+		for name, events := range records {
+			loss := verdictOfEvents(t, seed, events).JudgeLoss()
+			isNone := loss.Status == checker.LossNone
+			if (losesNothing && !isNone) || (isNone && w.successorLacksLostWrite()) {
+				t.Errorf("seed %d, %s: %+v; %+v\n%s", seed, name, loss, w.worldRules, faultsAndLeaders(w.events))
+			}
+		}
+	}
+}

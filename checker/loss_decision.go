@@ -1,0 +1,213 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
+)
+
+// This is the only file that decides whether writes were lost. Other files collect the evidence:
+//
+//	lost*.go, rolled_back*.go   proofs, from the system's own log or from what clients saw
+//	apparent_loss.go            writes that a node lacked or took back, and that were not seen again
+//	ending_unseen.go            keys whose last reads were stale
+//	loss_open.go                whether a linearizable path answers for a divergent path
+
+// LossStatus says how much a history shows about lost writes.
+type LossStatus string
+
+// The statuses, from worst to best.
+const (
+	// LossProven means that an acknowledged write is gone.
+	LossProven LossStatus = "proven"
+	// LossSuspected means that the reads look like a loss, although lag could explain them too. The verdict or one of
+	// its paths then has the warning CodeMaybeLost.
+	LossSuspected LossStatus = "suspected"
+	// LossUnknown means that the history cannot rule out a loss.
+	LossUnknown LossStatus = "unknown"
+	// LossNone means that the system's own record has every write, or that lag explains every write that a read lacked.
+	LossNone LossStatus = "none"
+)
+
+// LossDecision is the answer to whether any acknowledged write was lost.
+type LossDecision struct {
+	Status LossStatus `json:"status"`
+	Reason string     `json:"reason"`
+	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// JudgeLoss returns whether any acknowledged write was lost. For a verdict without a LossDecision, such as one that an
+// earlier release stored, it decides by the counts, warnings and levels.
+func (v *Verdict) JudgeLoss() LossDecision {
+	if v.LossDecision != nil {
+		return *v.LossDecision
+	}
+	return v.decideLoss(lossEvidence{})
+}
+
+const (
+	recordFinalReads = "to tell, record the event final-reads, and read again after it"
+	keepEveryWrite   = "to prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
+)
+
+// lossEvidence is what a history shows about lost writes, besides the counts, warnings and levels of its verdict.
+type lossEvidence struct {
+	// doubt describes a write that may be lost. It is empty if there is none.
+	doubt string
+	// isSuspected is set if the doubt is strong enough for a warning.
+	isSuspected bool
+	remedy      string
+	// finalReadsHaveAll is set if writes only add to their keys, and the final reads include all of them.
+	finalReadsHaveAll bool
+}
+
+// reviewLoss sets LossDecision, and with it LossOpen and the warning CodeMaybeLost.
+func (v *Verdict) reviewLoss(ctx context.Context, end *ending, apparent incident.ApparentLoss) {
+	if end.writes != nil {
+		v.LossOpen = leavesLossOpen(end.h, end.writes, v.CompletedByLog())
+	}
+	evidence := v.collectLossEvidence(ctx, end, apparent)
+	decision := v.decideLoss(evidence)
+	v.LossDecision = &decision
+	if !evidence.isSuspected {
+		return
+	}
+	warning := evidence.doubt
+	if evidence.remedy != "" {
+		warning += ". " + english.Capitalized(evidence.remedy)
+	}
+	v.Warn(CodeMaybeLost, warning)
+}
+
+// collectLossEvidence returns the strongest doubt about the writes of a history in which no loss is proven.
+func (v *Verdict) collectLossEvidence(ctx context.Context, end *ending, apparent incident.ApparentLoss) lossEvidence {
+	if v.JudgeLoss().Status == LossProven {
+		return lossEvidence{}
+	}
+	evidence := lossEvidence{remedy: end.lossRemedy(), finalReadsHaveAll: end.finalReadsHaveEveryAddition()}
+	if len(apparent.Writes) > 0 {
+		evidence.doubt = describeApparentLoss(end.h, apparent)
+		evidence.isSuspected = true
+		return evidence
+	}
+	// Stale reads at the end deserve a warning only in a pass. In any other verdict they still must not be taken for
+	// evidence that nothing was lost.
+	mayWarn := v.Kept == Holds && v.Lost == nil && !end.model.leaders && !v.Warns(CodeMaybeLost)
+	if mayWarn || v.decideLoss(evidence).Status == LossNone {
+		if reason, remedy := end.findUnseenWrite(ctx, v); reason != "" {
+			return lossEvidence{doubt: reason, isSuspected: mayWarn, remedy: remedy}
+		}
+	}
+	if lapse := apparent.Unconfirmed; lapse != nil {
+		evidence.doubt = describeUnconfirmedWrite(end.h, lapse)
+	}
+	return evidence
+}
+
+func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
+	logged := v.CompletedByLog()
+	// The log or the event "store-has" gives a count of zero. A doubt is about a key that it does not cover.
+	isRuledOut := v.Lost != nil && evidence.doubt == ""
+	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
+	case v.LostText() != "":
+		return LossDecision{Status: LossProven, Reason: v.LostText()}
+	case lost == 1:
+		return LossDecision{Status: LossProven, Reason: "an acknowledged write is lost"}
+	case lost > 1:
+		return LossDecision{Status: LossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
+	case isRuledOut && v.WithLog == nil:
+		return v.noLoss("the system's store has the writes, whatever its caches show")
+	case isRuledOut:
+		return v.noLoss("the system's own log has every acknowledged write")
+	case evidence.isSuspected, v.Warns(CodeMaybeLost), v.hasPath(func(p *Verdict) bool { return p.Warns(CodeMaybeLost) }):
+		return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: evidence.remedy}
+	case evidence.doubt != "":
+		return LossDecision{Status: LossUnknown, Reason: evidence.doubt, Remedy: evidence.remedy}
+	case logged.Levels[AtLeastOnce] == Holds:
+		return v.noLoss("every acknowledged message was delivered")
+	case logged.Levels[AtLeastOnce] != "":
+		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
+	case logged.Levels[OrderedLag] == Holds, logged.Verdict == ClassOrderedLag, logged.hasLinearizableReads() && !v.LossOpen:
+		return v.noLoss("no read shows a loss")
+	case evidence.finalReadsHaveAll:
+		return v.noLoss("the final reads include every acknowledged write")
+	case logged.Levels[OrderedLag] == Violated:
+		return LossDecision{Status: LossUnknown, Reason: "the history breaks the order of writes, and does not show whether any is lost", Remedy: evidence.remedy}
+	}
+	return LossDecision{Status: LossUnknown, Reason: "the history does not show whether any write is lost", Remedy: evidence.remedy}
+}
+
+// lossInDoubt replaces LossNone if the history shows less than it seems to.
+var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
+
+// noLoss returns the decision that nothing was lost, unless the verdict has a doubt.
+func (v *Verdict) noLoss(reason string) LossDecision {
+	if v.CompletedByLog().Levels[None] == Undecided {
+		return lossInDoubt
+	}
+	return LossDecision{Status: LossNone, Reason: reason}
+}
+
+// doubtLossDecision takes back a decision that nothing was lost.
+func (v *Verdict) doubtLossDecision() {
+	if v.LossDecision != nil && v.LossDecision.Status == LossNone {
+		v.LossDecision = new(lossInDoubt)
+	}
+}
+
+func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), matches)
+}
+
+// hasLinearizableReads reports whether the history, or any one of its paths, is linearizable.
+func (v *Verdict) hasLinearizableReads() bool {
+	isLinearizable := func(p *Verdict) bool { return p.Levels[Linearizable] == Holds }
+	return isLinearizable(v) || v.hasPath(isLinearizable)
+}
+
+// lossRemedy says what would decide a loss in a history like this one. It is empty if nothing is known to.
+func (e *ending) lossRemedy() string {
+	switch {
+	case e.writes == nil:
+		return ""
+	case e.model.leaders:
+		return "to tell, record which changes the store has, with the event store-has"
+	case e.model.hasRegistersAsKeys():
+		return keepEveryWrite
+	case e.final == histories.Open:
+		return recordFinalReads
+	}
+	return ""
+}
+
+// finalReadsHaveEveryAddition reports whether all sets or counters were read after the system had settled, and none of
+// those reads lacks an acknowledged addition. Nothing was lost then, whatever the order of the earlier reads.
+func (e *ending) finalReadsHaveEveryAddition() bool {
+	if e.writes == nil || e.model.growth == nil || e.final == histories.Open {
+		return false
+	}
+	mayHideLoss := func(change keyAccess) bool {
+		op := e.operation(change)
+		return op.F != histories.Add || e.model.growth.shrinks(e.h.Data.Unpack(op.Argument))
+	}
+	for n := range e.keys {
+		k := &e.keys[n]
+		if len(k.changes) == 0 {
+			continue
+		}
+		first := slices.IndexFunc(k.reads, func(read keyAccess) bool { return e.operation(read).Invoked > e.final })
+		if first < 0 || slices.ContainsFunc(k.changes, mayHideLoss) {
+			return false
+		}
+		if slices.ContainsFunc(k.reads[first:], func(read keyAccess) bool { return e.writes.AnyMayBeStale(e.operation(read)) }) {
+			return false
+		}
+	}
+	return true
+}

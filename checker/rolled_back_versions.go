@@ -1,0 +1,84 @@
+package checker
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as Kafka does with
+// offsets after an unclean election:
+//
+//	a leads
+//	write 1 at a, version 7
+//	b leads
+//	write 2 at b, version 7
+//
+// A version is a place in the order of a key's writes, and only one write can keep it. This proof needs no read, so it
+// also finds the writes that were overwritten at once.
+func (r *rollbackFinder) findLostAtReusedVersions() {
+	terms := map[histories.Value][]histories.Term{}
+	for _, t := range r.h.Terms() {
+		terms[t.Key] = append(terms[t.Key], t)
+	}
+	if len(terms) == 0 {
+		return
+	}
+	scopes := leaders.ScopesOf(r.h, false)
+	for key, writes := range r.writes {
+		ofKey := terms[scopes.LedKeyFor(written.Key(key))]
+		holders := map[int64]int32{} // the write that has each version
+		for _, i := range writes {
+			write := &r.h.Operations[i]
+			holder, isReused := holders[write.Version]
+			switch {
+			case r.values[i].Datum == nilDatum: // versions may start again after a delete
+				clear(holders)
+			case write.Version == histories.UnknownVersion:
+			case isReused:
+				holders[write.Version] = r.markLoserOfVersion(ofKey, holder, i)
+			default:
+				holders[write.Version] = i
+			}
+		}
+	}
+}
+
+// markLoserOfVersion takes two writes with one version. It records the write of the earlier leader as lost, and returns
+// the other. It records nothing if both may be the same write, or have the same leader.
+func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, second int32) (winner int32) {
+	loser := first
+	winner = second
+	if r.termOfWriter(terms, first) > r.termOfWriter(terms, second) { // a deposed leader acknowledged the second
+		loser, winner = winner, loser
+	}
+	oldTerm := r.termOfWriter(terms, loser)
+	newTerm := r.termOfWriter(terms, winner)
+	if oldTerm < 0 || newTerm != oldTerm+1 || r.values[loser].Datum == r.values[winner].Datum {
+		return winner
+	}
+	// The old leader may have won in the end, if its write is still read under a third leader.
+	cameBack := newTerm+1 < len(terms) && r.values[loser].LastRead > terms[newTerm+1].Began.Position
+	if _, isKnown := r.lost[loser]; !isKnown && !cameBack {
+		r.lost[loser] = winner
+	}
+	return winner
+}
+
+// termOfWriter returns the index of the last term of a write's node that may have begun before the acknowledgement, or -1.
+func (r *rollbackFinder) termOfWriter(terms []histories.Term, write int32) int {
+	op := &r.h.Operations[write]
+	begun := sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > op.Completed })
+	if begun < len(terms) && terms[begun].Began.Earliest < op.Return { // it was noticed late
+		begun++
+	}
+	for i, term := range slices.Backward(terms[:begun]) {
+		if term.Node == r.h.Nodes[op.Node] {
+			return i
+		}
+	}
+	return -1
+}
