@@ -108,10 +108,10 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 	}{
 		"the new leader lacks it":         {plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
 		"after a retry":                   {"0s a write x 0 info; 0.5s a write x 0; " + plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
-		"only in its first moment":        {plain + "4.01s b read x 1; 4.02s b write x 3", checker.LossUnknown},
+		"only in its first moment":        {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", checker.LossUnknown},
 		"only a follower is asked":        {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossUnknown},
 		"but another follower has it":     {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossNone},
-		"the next version follows":        {killed + "4.5s b read x 1 version=1; 5s b write x 3 version=3", checker.LossNone},
+		"the next version follows":        {killed + "4.5s b read x 1 version=1; 5s b write x 3 version=3; 6s b read x 3 version=3", checker.LossNone},
 		"the version is used again":       {killed + "5s b write x 3 version=2; 6s b read x 3 version=2", checker.LossProven},
 		"a retry gets the same version":   {killed + "5s b write x 2 version=2; 6s b read x 2 version=2", checker.LossNone},
 		"one leader uses a version twice": {"a leads; a write x 1 version=1; a write x 2 version=1; a read x 2 version=1", checker.LossUnknown},
@@ -136,10 +136,10 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 func TestAStoredVerdictKeepsItsDecisionAboutLostWrites(t *testing.T) {
 	const begun = "0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 4s b leads; "
 	for steps, wantWithoutField := range map[string]checker.LossStatus{
-		"5s b read x 2":                    checker.LossNone,
-		"4.01s b read x 1; 5s b write x 3": checker.LossNone, // only the field has the doubt
-		"5s b read x 1; 6s b write x 3":    checker.LossSuspected,
-		"5s final-reads; 6s b read x 1":    checker.LossProven,
+		"5s b read x 2": checker.LossNone,
+		"4.01s b read x 1; 5s b write x 3; 6s b read x 3": checker.LossNone, // only the field has the doubt
+		"5s b read x 1; 6s b write x 3":                   checker.LossSuspected,
+		"5s final-reads; 6s b read x 1":                   checker.LossProven,
 	} {
 		v, err := checker.Check(script.History(t, begun+steps), checker.Options{Promise: checker.None})
 		if err != nil {

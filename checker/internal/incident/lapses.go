@@ -67,7 +67,7 @@ func (f *lapseFinder) searchKey(key written.Key) {
 	}
 }
 
-// searchRegister examines the last read of each value at each node and path, once under each leader.
+// searchRegister examines the last read of each state at each node and path, once under each leader.
 func (f *lapseFinder) searchRegister(register *written.Register) {
 	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
 		all := map[*written.Write][]*histories.Operation{}
@@ -83,7 +83,8 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 		write *written.Write
 	}
 	explained := map[stateAtNode]bool{}
-	examine := func(read, following written.Entry) {
+	// following is the read that shows the next state at the same node and path. It may be nil.
+	examine := func(read written.Entry, following *written.Entry) {
 		if missed := register.Missed(read); missed == nil || !missed.Precedes(read.Operation) || !register.Explains(read) {
 			return
 		}
@@ -94,32 +95,41 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 			return
 		}
 		l := lapse{read: read.Operation, lacked: f.writes[first:last], next: firstAcknowledged(f.writes[last:])}
-		if following.Operation != nil && following.Datum != read.Datum {
-			l.next = register.StateReadBy(following).Operation
+		if following != nil {
+			l.next = register.StateReadBy(*following).Operation
 		}
 		l.readsWith = func(n int) []*histories.Operation { return readsByWrite()[&register.Writes()[first+n]] }
 		if f.judge(&l) {
 			explained[stateAtNode{read.Node, old.Write}] = true
 		}
 	}
+	type lastRead struct {
+		written.Entry
+		candidates int // grows if the value is written again
+	}
 	paths := len(f.History.Paths)
-	previous := make([]written.Entry, len(f.History.Nodes)*paths)
+	lastReads := make([]lastRead, len(f.History.Nodes)*paths)
 	termBegan := int32(-1)
 	laterTerms := f.keyTerms
-	for _, read := range f.reads {
+	for i, read := range f.reads {
 		for len(laterTerms) > 0 && laterTerms[0].Began.Position < read.Invoked {
 			termBegan = laterTerms[0].Began.Position
 			laterTerms = laterTerms[1:]
 		}
-		before := &previous[int(read.Node)*paths+int(read.Path)]
-		if before.Operation != nil && (before.Datum != read.Datum || before.Invoked < termBegan) {
-			examine(*before, read)
+		last := &lastReads[int(read.Node)*paths+int(read.Path)]
+		candidates := register.Candidates(read).Len()
+		switch {
+		case last.Operation == nil:
+		case last.Datum != read.Datum || last.candidates != candidates:
+			examine(last.Entry, &f.reads[i])
+		case last.Invoked < termBegan:
+			examine(last.Entry, nil)
 		}
-		*before = read
+		*last = lastRead{read, candidates}
 	}
-	for _, read := range previous {
-		if read.Operation != nil {
-			examine(read, written.Entry{})
+	for _, last := range lastReads {
+		if last.Operation != nil {
+			examine(last.Entry, nil)
 		}
 	}
 }

@@ -265,7 +265,7 @@ func TestATakeoverOfItsShardMayHaveLostTheLastWrite(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(fmt.Sprint(v.Warnings), "may be lost") != warns {
+		if v.Warns(checker.CodeMaybeLost) != warns {
 			t.Errorf("%s: %v", takeover, v.Warnings)
 		}
 	}
