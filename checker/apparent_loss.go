@@ -51,7 +51,11 @@ func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) stri
 	if len(loss.Writes) == 1 {
 		count = "1 acknowledged write appears"
 	}
-	if write := loss.FirstLacked; write != nil {
+	if lacked := loss.FirstLacked; lacked != nil {
+		if lacked.IsOfSum {
+			return describeLackedWrite(h, lacked)
+		}
+		write := lacked.Write
 		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged the first that its successor never returned",
 			count, words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]))
 	}
@@ -64,7 +68,12 @@ func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) stri
 		count, float64(first.Read.Return)/1e9, subject, h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
 }
 
-func describeUnconfirmedWrite(h *histories.History, u *incident.UnconfirmedWrite) string {
-	return fmt.Sprintf("a write that was acknowledged at %s may be lost: %s still lacked it at %s, and no later read shows that it was kept",
-		words.Moment(u.Write.Return, u.Write.Completed), cmp.Or(words.Prefixed("node ", h.Nodes[u.Read.Node]), "a read"), words.Moment(u.Read.Call, u.Read.Invoked))
+func describeLackedWrite(h *histories.History, lacked *incident.LackedWrite) string {
+	reader := "a read" + words.Prefixed(" at ", h.Nodes[lacked.Read.Node])
+	readAt := words.Moment(lacked.Read.Call, lacked.Read.Invoked)
+	if lacked.IsOfSum {
+		return fmt.Sprintf("an acknowledged addition may be lost: at %s, %s still returned too small a sum, and no later read shows that the addition was kept", readAt, reader)
+	}
+	return fmt.Sprintf("a write that was acknowledged at %s may be lost: at %s, %s still lacked it, and no later read shows that it was kept",
+		words.Moment(lacked.Write.Return, lacked.Write.Completed), readAt, reader)
 }

@@ -104,8 +104,8 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *ending, apparent
 			return lossEvidence{doubt: reason, isSuspected: mayWarn, remedy: remedy}
 		}
 	}
-	if lapse := apparent.Unconfirmed; lapse != nil {
-		evidence.doubt = describeUnconfirmedWrite(end.h, lapse)
+	if apparent.Unconfirmed != nil {
+		evidence.doubt = describeLackedWrite(end.h, apparent.Unconfirmed)
 	}
 	return evidence
 }

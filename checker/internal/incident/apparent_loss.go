@@ -30,21 +30,25 @@ type ApparentLoss struct {
 	// Writes appear to be lost. FirstLacked is the first that a node never showed, or nil. If it is nil and there are
 	// Writes, FirstSetback is the first read that took some back.
 	Writes       map[*histories.Operation]bool
-	FirstLacked  *histories.Operation
+	FirstLacked  *LackedWrite
 	FirstSetback Setback
 	// Unconfirmed is the first write for which lag is as likely as a loss, or nil.
-	Unconfirmed *UnconfirmedWrite
+	Unconfirmed *LackedWrite
 }
 
-// UnconfirmedWrite is an acknowledged write, and the last read at some node that lacked it.
-type UnconfirmedWrite struct{ Write, Read *histories.Operation }
+// LackedWrite is an acknowledged write, and the last read at some node that lacked it.
+type LackedWrite struct {
+	Write, Read *histories.Operation
+	// IsOfSum is set for a counter. The read may then lack another addition than Write.
+	IsOfSum bool
+}
 
 // Run searches all keys.
 func (s LossSearch) Run() ApparentLoss {
 	h := s.History
 	f := &lapseFinder{
 		LossSearch: s, faults: recorded.Faults(h), terms: newTermsByKey(h), scopes: leaders.ScopesOf(h, s.ValuesAreLeaders),
-		onlyLeadersWrite: h.LeaderOnly().Writes, loss: ApparentLoss{Writes: map[*histories.Operation]bool{}},
+		onlyLeadersWrite: h.LeaderOnly().Writes, followsFrom: map[int]int32{}, loss: ApparentLoss{Writes: map[*histories.Operation]bool{}},
 	}
 	for key := written.Key(-len(h.Data.StepKeys())); key < written.Key(len(h.Keys)); key++ {
 		if !s.IsCovered(key) {

@@ -68,7 +68,7 @@ func (f *lapseFinder) judge(l *lapse) (isExplained bool) {
 		return false
 	}
 	last := doubts[len(doubts)-1]
-	if l.lacksOnlySome {
+	if l.isOfSum {
 		doubts = []doubt{slices.MaxFunc(doubts, func(a, b doubt) int { return int(a.level - b.level) })}
 	}
 	versionsFollow := f.nextVersionFollows(l, last)
@@ -78,13 +78,19 @@ func (f *lapseFinder) judge(l *lapse) (isExplained bool) {
 	for _, d := range doubts {
 		// The store behind a controller may still have a change of leader that no node shows.
 		if d.level == appearsLost && !versionsFollow && !f.scopes.NamesLeaders(l.read) {
-			f.loss.Writes[d.write] = true
-			f.loss.FirstLacked = written.FirstToComplete(f.loss.FirstLacked, d.write)
+			f.addApparentlyLost(l, d)
 		} else {
 			f.addUnconfirmed(l, d)
 		}
 	}
 	return false
+}
+
+func (f *lapseFinder) addApparentlyLost(l *lapse, d doubt) {
+	f.loss.Writes[d.write] = true
+	if known := f.loss.FirstLacked; known == nil || d.write.Invoked < known.Write.Invoked {
+		f.loss.FirstLacked = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isOfSum}
+	}
 }
 
 func (f *lapseFinder) addUnconfirmed(l *lapse, d doubt) {
@@ -93,7 +99,7 @@ func (f *lapseFinder) addUnconfirmed(l *lapse, d doubt) {
 	}
 	isClear := d.level == appearsLost || (d.isAtSuccessor && d.lasted >= longLapse)
 	if isClear || !f.isReadLinearizablyAfter(l.read) {
-		f.loss.Unconfirmed = &UnconfirmedWrite{Write: d.write, Read: l.read}
+		f.loss.Unconfirmed = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isOfSum}
 	}
 }
 
@@ -122,7 +128,28 @@ func (f *lapseFinder) isOfEarlierLeader(l *lapse, write *histories.Operation, te
 		return false
 	}
 	// An old leader that has become a follower may pass a write on, and acknowledge it just before the leader applies it.
-	return f.onlyLeadersWrite || wasCutOff(f.History, f.faults, write) || timeBetween(write.Return, l.read) >= recorded.Reaction
+	return f.onlyLeadersWrite || write.Invoked < f.oldLeaderFollowsFrom(term)
+}
+
+// oldLeaderFollowsFrom returns where the leader before a term first returned a write that another node took in that term
+// or later. It returns histories.Open if it never did.
+func (f *lapseFinder) oldLeaderFollowsFrom(term int) int32 {
+	if position, isKnown := f.followsFrom[term]; isKnown {
+		return position
+	}
+	began := f.keyTerms[term].Began.Position
+	f.followsFrom[term] = histories.Open
+	for _, read := range f.readsAfter(began) {
+		if f.nodeOf(read.Operation) != f.keyTerms[term-1].Node {
+			continue
+		}
+		source := f.Index.Source(read.Operation, written.Access{Step: histories.Step{Kind: histories.StepRead, Value: read.Datum}, Key: f.key})
+		if source != nil && source.Node != read.Node && source.Invoked > began {
+			f.followsFrom[term] = read.Completed
+			break
+		}
+	}
+	return f.followsFrom[term]
 }
 
 func (f *lapseFinder) doubtAtNewLeader(l *lapse, write *histories.Operation, term int) doubt {
@@ -131,8 +158,9 @@ func (f *lapseFinder) doubtAtNewLeader(l *lapse, write *histories.Operation, ter
 	}
 	began := f.keyTerms[term].Began
 	d := doubt{level: unconfirmed, since: began.Position, lasted: timeBetween(max(began.Latest, write.Return), l.read), isAtSuccessor: true}
-	// In its first moment, a leader may only be applying its log.
-	if timeBetween(began.Latest, l.read) >= recorded.Reaction || wasCutOff(f.History, f.faults, write) {
+	// For a moment, a leader may only be applying its log. But it cannot have what a deposed leader took by itself.
+	isOfDeposedLeader := f.onlyLeadersWrite && write.Invoked > began.Position
+	if d.lasted >= recorded.Reaction || isOfDeposedLeader || wasCutOff(f.History, f.faults, write) {
 		d.level = appearsLost
 	}
 	return d
@@ -229,8 +257,7 @@ func (f *lapseFinder) isReadLinearizablyAfter(stale *histories.Operation) bool {
 	if !slices.Contains(f.IsLinearizable, true) {
 		return false
 	}
-	later := f.reads[sort.Search(len(f.reads), func(i int) bool { return f.reads[i].Invoked > stale.Completed }):]
-	return slices.ContainsFunc(later, func(read written.Entry) bool { return f.IsLinearizable[read.Path] })
+	return slices.ContainsFunc(f.readsAfter(stale.Completed), func(read written.Entry) bool { return f.IsLinearizable[read.Path] })
 }
 
 // faultOn returns the first fault that may have taken a node out of the cluster between a write and a position, or nil.

@@ -30,8 +30,8 @@ type lapse struct {
 	next *histories.Operation
 	// readsWith returns the reads that show that their node had the nth of the lacked writes.
 	readsWith func(n int) []*histories.Operation
-	// lacksOnlySome is set if the read does not show which of the writes it lacks, as with a counter.
-	lacksOnlySome bool
+	// isOfSum is set for a counter, whose read lacks only some of the writes, and does not show which.
+	isOfSum bool
 }
 
 // lapseFinder adds the lapses of a history to an ApparentLoss.
@@ -49,10 +49,12 @@ type lapseFinder struct {
 	key           written.Key
 	reads, writes []written.Entry
 	keyTerms      []histories.Term
+	followsFrom   map[int]int32 // caches oldLeaderFollowsFrom
 }
 
 func (f *lapseFinder) searchKey(key written.Key) {
 	f.key = key
+	clear(f.followsFrom)
 	f.reads = f.Index.Reads(key)
 	f.writes = f.Index.Writes(key)
 	f.keyTerms = f.terms.terms[f.scopes.LedKeyFor(key)]
@@ -198,7 +200,7 @@ func (f *lapseFinder) searchCounter() {
 		}
 		if lastShort != nil {
 			lacked := f.writes[first:f.writesBefore(firstShort.Invoked)]
-			lapses = append(lapses, lapse{read: lastShort, lacked: lacked, next: f.lastWriteIfAt(lastShort.Node), lacksOnlySome: true})
+			lapses = append(lapses, lapse{read: lastShort, lacked: lacked, next: f.lastWriteIfAt(lastShort.Node), isOfSum: true})
 		}
 	}
 	for _, l := range lapses {
@@ -260,6 +262,11 @@ func (f *lapseFinder) readsByCopy() (groups [][]written.Entry) {
 // writesBefore counts the writes of the key that began before a position.
 func (f *lapseFinder) writesBefore(position int32) int {
 	return sort.Search(len(f.writes), func(i int) bool { return f.writes[i].Invoked >= position })
+}
+
+// readsAfter returns the reads of the key that began after a position.
+func (f *lapseFinder) readsAfter(position int32) []written.Entry {
+	return f.reads[sort.Search(len(f.reads), func(i int) bool { return f.reads[i].Invoked > position }):]
 }
 
 func firstAcknowledged(writes []written.Entry) *histories.Operation {
