@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -60,41 +61,8 @@ func (c *Cluster) awaitAnswer(ctx context.Context, id node.ID) error {
 	})
 }
 
-// Leader returns the active controller. In kraft, a majority confirms it. In push, it is a
-// controller that believes that it is active.
+// Leader returns the controller that says that it is active, or the one with the highest epoch if several do. A
+// controller that is cut off does not notice for a while that it was replaced.
 func (c *Cluster) Leader(ctx context.Context) (string, error) {
-	path := protocol.ReadLeader
-	if c.options.System == "kraft" {
-		path = protocol.ReadQuorum
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	ids := c.options.ControllerIDs()
-	type answer struct {
-		id  node.ID
-		err error
-	}
-	answers := make(chan answer, len(ids))
-	for _, id := range ids {
-		go func() { answers <- answer{id, c.active(ctx, id, path)} }()
-	}
-	err := errors.New("no controller reports that it is active")
-	for range ids {
-		a := <-answers
-		if a.err == nil {
-			return string(a.id), nil
-		}
-		err = fmt.Errorf("%w; %s: %w", err, a.id, a.err)
-	}
-	return "", err
-}
-
-// active returns nil if a controller reports that it is the active one, and otherwise an
-// error with the reason.
-func (c *Cluster) active(ctx context.Context, id node.ID, path protocol.ReadPath) error {
-	a, err := c.believes(ctx, id, protocol.Partition{Topic: "t"}, path)
-	if err == nil && a.Error == protocol.NotController {
-		err = errors.New(string(a.Error))
-	}
-	return err
+	return new(roles.Claimants).AskAll(ctx, protocol.Names(c.options.ControllerIDs()), c.Claim)
 }
