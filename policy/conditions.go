@@ -121,6 +121,8 @@ func (f *Finding) measureCondition(byWork bool) {
 		f.conclude(c.ofData(f.Verdict))
 	case f.Verdict.Election != nil:
 		f.measureElection(byWork)
+	case f.About == checker.AboutUntested && missedTrouble(f.Verdict) != "":
+		f.conclude(checker.Violated, missedTrouble(f.Verdict))
 	default:
 		f.Answer, f.Why, f.Assumes = f.Verdict.JudgeLeaders(f.About, f.Limit)
 	}

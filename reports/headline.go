@@ -221,7 +221,8 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 	if f.Outage == nil {
 		h.addSentence(h.outageSentence())
 	}
-	h.reserve(misleadingConditions(v)...)
+	isTheFinding := func(condition string) bool { return condition == f.Why }
+	h.reserve(slices.DeleteFunc(misleadingConditions(v), isTheFinding)...)
 	if v.Unfinished != nil {
 		h.reserve(v.Unfinished.String())
 	}

@@ -58,12 +58,16 @@ func (c *compared) addMoment(t troubleRun, v *checker.Verdict) {
 }
 
 // addSimulated judges one simulation.
-func (c *compared) addSimulated(ctx context.Context, t troubleRun, outcome *toys.Outcome) {
+func (c *compared) addSimulated(ctx context.Context, t troubleRun, outcome *toys.Outcome, moment *checker.TestedTrouble) {
 	if c.requiresSomething() {
+		v := *outcome.Verdict
+		if moment != nil && !moment.MomentCame { // which breaks the condition untested
+			v.Tested = &checker.Tested{Trouble: moment}
+		}
 		s := judge.Subject{Events: outcome.Events, Simulated: t.system()}
 		o := c.options
 		o.Check.Model = checker.Leadership
-		c.add(t.contender(), uint64(t.Seed), judge.Rule(ctx, s, outcome.Verdict, o).Ruling)
+		c.add(t.contender(), uint64(t.Seed), judge.Rule(ctx, s, &v, o).Ruling)
 	}
 }
 

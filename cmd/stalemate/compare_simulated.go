@@ -52,8 +52,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	}
 	s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
 		t := s.runsOf(family, system, seed)[0]
-		s.count(t, o)
-		asked.addSimulated(c.Context(), t, o)
+		moment := s.count(t, o)
+		asked.addSimulated(c.Context(), t, o, moment)
 	}
 	start := time.Now()
 	r, err := s.Run(c.Context())
@@ -87,12 +87,13 @@ func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []trou
 	return all
 }
 
-// count confirms the moment of a trial, and adds it to the table.
-func (s *simulatedComparison) count(t troubleRun, o *toys.Outcome) {
+// count confirms the moment of a trial, and adds it to the table. It returns nil for a trouble without a moment.
+func (s *simulatedComparison) count(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
 	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
 	v := *o.Verdict
 	v.Tested = &checker.Tested{Trouble: (*checker.TestedTrouble)(family.Confirm(o))}
 	s.table.add(t, experiment.Result{Verdict: &v})
+	return v.Tested.Trouble
 }
 
 // addGuarded simulates with all guards what has run without one. These runs are only in the table of troubles: pipelines rely on
