@@ -67,6 +67,7 @@ func TestABugOfTheFirstStartIsFoundAndPlayedAgain(t *testing.T) {
 		return start(ctx, n)
 	}
 	c.Faults = "power-loss-node"
+	c.Settings = map[string]string{"fail-on-first-start": "true"}
 	found := c.Search(t, 2*time.Minute).Findings
 	if len(found) != 1 || !found[0].Exact || !strings.Contains(found[0].Symptom, "the id is empty") || !strings.Contains(found[0].Text, "its first start") {
 		t.Fatalf("%+v", found)

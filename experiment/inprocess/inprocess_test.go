@@ -26,6 +26,12 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+func setFlag(t *testing.T, name, value string) {
+	before := flag.Lookup(name).Value.String()
+	t.Cleanup(func() { must(0, flag.Set(name, before)) })
+	must(0, flag.Set(name, value))
+}
+
 // keepReportsAside returns the folder to which the test's reports then go.
 func keepReportsAside(t *testing.T) string {
 	dir := t.TempDir()

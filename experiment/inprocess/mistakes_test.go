@@ -98,10 +98,11 @@ var mistakes = map[string]mistake{
 	"a read that returns nothing": {want: []string{"preflight: after the write of 7, no read by get returns 7", "skip-preflight", "started with 0 bytes"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Do = func(context.Context, *primary, inprocess.Op) (string, error) { return "", nil }
 	}},
-	"a follower that does not refuse": {want: []string{"should return ErrRefused"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
-		c.Do = func(_ context.Context, p *primary, op inprocess.Op) (string, error) {
+	"a follower that does not answer": {want: []string{"should return ErrRefused"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Do = func(ctx context.Context, p *primary, op inprocess.Op) (string, error) {
 			if p.node.Name != "n1" {
-				return "", errors.New("not the leader")
+				<-ctx.Done()
+				return "", ctx.Err()
 			}
 			return p.do("register", op)
 		}

@@ -385,12 +385,6 @@ func TestOnlyAOnceValueFromBeforeTheRunServesAllNodes(t *testing.T) {
 	expectLogged(t, c, "kill-all", "number 6 false")
 }
 
-func setFlag(t *testing.T, name, value string) {
-	before := flag.Lookup(name).Value.String()
-	t.Cleanup(func() { must(0, flag.Set(name, before)) })
-	must(0, flag.Set(name, value))
-}
-
 func TestASavedFindingStaysAndCanBeShrunkLater(t *testing.T) {
 	t.Parallel()
 	reports := t.TempDir()

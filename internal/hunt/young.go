@@ -3,6 +3,7 @@ package hunt
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
@@ -58,14 +59,31 @@ func (d *drawer) interruptedRestart() []Fault {
 	return []Fault{d.opening(), first, d.atSync(second, cmp.Or(follower, "*"))}
 }
 
-// assessUnformed completes the outcome of a trial whose cluster did not come up. The steps that form a cluster need not
-// bear a second try, so that is a finding only if the user has asked for the crash.
+// assessUnformed completes the outcome of a trial whose cluster did not come up after a crash in a first start. The
+// steps that form a cluster need not bear a second try, so that is a finding only if the user has asked for it.
 func (h *Hunt) assessUnformed(o *outcome, r lab.Ended) {
 	o.result = unformed
 	o.why = r.Failure.Error()
-	if h.Given != nil || h.given(Flag{Name: lab.FirstStartSetting}) {
-		o.symptoms = []Symptom{{What: noRecovery}}
-		o.stuck = true
-		o.markUnchecked(r.Run)
+	if !h.failsOnFirstStart() {
+		return
 	}
+	if r.Run.Info.Crashes != nil && !r.GaveUpOnPeer {
+		o.addUnchecked(r)
+		return
+	}
+	o.symptoms = []Symptom{{What: noRecovery}}
+	o.stuck = true
+	o.markUnchecked(r.Run)
+}
+
+// failsOnFirstStart reports whether the user has asked that a cluster comes up after a crash in a first start. Unless a
+// setting says otherwise, choosing such a crash or playing a schedule does that.
+func (h *Hunt) failsOnFirstStart() bool {
+	for _, f := range slices.Backward(h.Flags) {
+		if f.Name == lab.FailOnFirstStartSetting {
+			fails, _ := strconv.ParseBool(f.Value) // the lab has accepted the value
+			return fails
+		}
+	}
+	return h.Given != nil || h.given(Flag{Name: lab.FirstStartSetting})
 }

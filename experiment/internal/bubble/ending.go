@@ -60,10 +60,13 @@ func (a *attempt) fatalCall(d death) string {
 	return ""
 }
 
+// endedAfterEarlyCrash reports whether a worker that has died did so between an early crash and the load.
+func (a *attempt) endedAfterEarlyCrash() bool { return a.earlyCrash != nil && !a.loadBegan }
+
 // gaveUpOnCrashedPeer reports whether a node has exited while another was down from an early crash, as one does that
 // cannot join it.
 func (a *attempt) gaveUpOnCrashedPeer() bool {
-	return a.earlyCrash != nil && a.exitedBeforeLoad && !a.exiting.IsCrash && a.exiting.Node != a.earlyCrash.Node
+	return a.endedAfterEarlyCrash() && a.exiting != nil && !a.exiting.IsCrash && a.exiting.Node != a.earlyCrash.Node
 }
 
 // unknownNode stands for the node of a goroutine without labels, such as that of time.AfterFunc.

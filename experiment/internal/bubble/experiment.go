@@ -26,6 +26,8 @@ type experiment struct {
 	// date is the day on which the clock of the seeded runtime starts.
 	date       string
 	earlyCrash string
+	// failOnFirstStart is only accepted here. The hunt acts on it.
+	failOnFirstStart bool
 	// moves is after how many recoveries a schedule ends, or 0.
 	moves                      int
 	invariantEvery, leadsEvery time.Duration
@@ -93,6 +95,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "leads-every", To: &x.leadsEvery},
 		{Name: lab.MovesSetting, To: &x.moves},
 		{Name: lab.FirstStartSetting, To: &x.earlyCrash},
+		{Name: lab.FailOnFirstStartSetting, To: &x.failOnFirstStart},
 
 		{Name: "latency", To: &c.Latency},
 		{Name: "late", To: &c.Late},

@@ -250,7 +250,10 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 			if !r.Surveyed {
 				failure = errors.Join(failure, l.adviceOnFirstExit(a.exiting))
 			}
-			return lab.Ended{Run: run, Failure: failure, Unformed: a.gaveUpOnCrashedPeer(), Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true}}
+			return lab.Ended{
+				Run: run, Failure: failure, Unformed: a.endedAfterEarlyCrash(), GaveUpOnPeer: a.gaveUpOnCrashedPeer(),
+				Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true},
+			}
 		case tries == mostTriesToStop:
 			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
 		default:
@@ -288,6 +291,7 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	l.updateKnowledge(func(k *knowledge) {
 		k.Surveyed = a.done.Facts.Surveyed
 		k.LeaderOnly = a.done.Facts.LeaderOnly
+		k.VagueFollowers = a.done.Facts.VagueFollowers
 		k.left = cmp.Or(k.left, a.done.Left)
 	})
 	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, IgnoredInvariant: a.done.IgnoredInvariant, FailedTest: a.done.TestFailed, Chosen: a.chosenSettings()}

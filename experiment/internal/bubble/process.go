@@ -68,14 +68,14 @@ type attempt struct {
 	dir     string
 	crashed map[virtual.Start]bool
 	// erred has the calls that got an injected error, in their order.
-	erred            []erredCall
-	exiting          *virtual.Exit
-	stalled          *stalled
-	done             *done
-	cutAfter         int
-	earlyCrash       *earlyCrash
-	exitedBeforeLoad bool
-	remarks          []kernel.Remark
+	erred      []erredCall
+	exiting    *virtual.Exit
+	stalled    *stalled
+	done       *done
+	cutAfter   int
+	earlyCrash *earlyCrash
+	loadBegan  bool
+	remarks    []kernel.Remark
 	// printed is the end of all else that the worker printed.
 	printed []byte
 	// exit is how the worker ended, if the run is not done.
@@ -142,7 +142,7 @@ func (a *attempt) takeLine(line []byte) {
 	a.stalled = cmp.Or(n.Stalled, a.stalled)
 	a.cutAfter = cmp.Or(n.CutAfter, a.cutAfter)
 	a.earlyCrash = cmp.Or(n.EarlyCrash, a.earlyCrash)
-	a.exitedBeforeLoad = a.exitedBeforeLoad || n.BeforeLoad
+	a.loadBegan = a.loadBegan || n.LoadBegan
 	a.done = n.Done
 	if n.Ready {
 		a.printed = nil

@@ -67,11 +67,11 @@ type note struct {
 	Crashed    *virtual.Start `json:",omitempty"`
 	Erred      *erredCall     `json:",omitempty"`
 	Exiting    *virtual.Exit  `json:",omitempty"`
-	// BeforeLoad may come with Exiting.
-	BeforeLoad bool           `json:",omitempty"`
-	Remark     *kernel.Remark `json:",omitempty"`
-	Stalled    *stalled       `json:",omitempty"`
-	Done       *done          `json:",omitempty"`
+	// LoadBegan tells that the cluster has formed.
+	LoadBegan bool           `json:",omitempty"`
+	Remark    *kernel.Remark `json:",omitempty"`
+	Stalled   *stalled       `json:",omitempty"`
+	Done      *done          `json:",omitempty"`
 }
 
 type earlyCrash struct{ Node, Story string }

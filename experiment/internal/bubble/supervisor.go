@@ -35,7 +35,7 @@ func (w *worker) Exited(e virtual.Exit) {
 	stopDebugger(e.Node + " ends: " + e.Line)
 	_ = w.messages.save() // the exit matters more
 	w.kernel.KillPrograms()
-	sendNote(note{Exiting: &e, BeforeLoad: !w.HasLoadBegun()})
+	sendNote(note{Exiting: &e})
 	os.Exit(e.Status)
 }
 

@@ -218,6 +218,7 @@ func (w *worker) beginHistory() {
 	seeded.BeginHistory()
 	w.messages.beginHistory()
 	w.remarkOnRealResources()
+	sendNote(note{LoadBegan: true})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.historyBegan = time.Now()

@@ -96,6 +96,9 @@ const MovesSetting = "moves"
 // FirstStartSetting crashes a node in virtual time before the load.
 const FirstStartSetting = "first-start"
 
+// FailOnFirstStartSetting says whether it is a finding if the cluster does not come up after such a crash.
+const FailOnFirstStartSetting = "fail-on-first-start"
+
 // Traits are what a hunt may rely on in a lab. Real servers have none of them.
 type Traits struct {
 	// Cheap is true if a new cluster costs almost nothing, so that a hunt has thousands of trials.
@@ -139,6 +142,8 @@ type Ended struct {
 	IgnoredInvariant string
 	// Unformed is set if the failure is that the cluster did not come up after a fault of FirstStartFaults.
 	Unformed bool
+	// GaveUpOnPeer is set if, besides, another node has exited, as one does that cannot join the node that crashed.
+	GaveUpOnPeer bool
 	// FailedTest is set if a node has called a method such as Error of its Go test.
 	FailedTest bool
 	// Chosen are the settings that the lab has chosen, and that the same run needs.

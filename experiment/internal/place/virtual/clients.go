@@ -172,7 +172,7 @@ func (k *keys) Open(_ context.Context, node, path string) (systems.Client, error
 
 // OpenAt implements systems.Routed.
 func (k *keys) OpenAt(_ context.Context, node, path string) (systems.Client, error) {
-	return &client{keys: k, home: node, node: node, path: path}, nil
+	return &client{keys: k, home: node, node: node, path: path, isPinned: true}, nil
 }
 
 func (k *keys) newClient(node, path string) *client {
@@ -188,6 +188,11 @@ type client struct {
 	follows bool
 	moves   int
 	left    time.Time // its home
+	// isPinned is set if it never leaves its home.
+	isPinned bool
+	// failedWrites counts its last writes that did not succeed. isSearching is set while it tries each node in turn.
+	failedWrites int
+	isSearching  bool
 }
 
 // homesick is after how long a writer tries its home again. That is how a new leader is found.
@@ -195,7 +200,7 @@ const homesick = 200 * time.Millisecond
 
 // chooseNode chooses the node of the next operation. refused says whether the present one has just done that.
 func (c *client) chooseNode(refused bool) {
-	if !c.follows || (c.node == c.home && !refused) {
+	if !c.follows || c.isSearching || (c.node == c.home && !refused) {
 		return
 	}
 	if c.node == c.home {
@@ -208,9 +213,18 @@ func (c *client) chooseNode(refused bool) {
 	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.place.Store.Facts.LeaderOnly, ""):
 		next = leader
 	case refused:
-		nodes := c.keys.cluster.place.Store.Nodes
-		next = nodes[(slices.Index(nodes, c.node)+1)%len(nodes)]
+		next = c.nextNode()
 	}
+	c.moveTo(next)
+}
+
+// nextNode returns the node that follows the client's in the list of nodes.
+func (c *client) nextNode() string {
+	nodes := c.keys.cluster.place.Store.Nodes
+	return nodes[(slices.Index(nodes, c.node)+1)%len(nodes)]
+}
+
+func (c *client) moveTo(next string) {
 	if next != c.node {
 		c.node = next
 		c.moves++
@@ -238,7 +252,11 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	if c.follows && c.path != "" && ctx.Err() == nil {
 		c.keys.cluster.writer.noteRead(c.node, o.Type == histories.OK)
 	}
-	c.chooseNode(o.Type != histories.OK && !o.Conflict && ctx.Err() == nil)
+	hasFailed := o.Type != histories.OK && !o.Conflict
+	if op.Path == "" && keyops.Changes(op.F, op.Value) {
+		c.searchForLeader(hasFailed)
+	}
+	c.chooseNode(hasFailed && ctx.Err() == nil)
 	return o
 }
 

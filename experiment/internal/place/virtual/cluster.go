@@ -46,6 +46,7 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 		c.nodes[name] = n
 		c.writer.noteRefused(name, time.Now())
 	}
+	c.writer.restartStall()
 	c.followRoleLines()
 	return c, nil
 }
@@ -83,6 +84,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 func (c *cluster) setTroubled(troubled bool) {
 	c.network.SetTroubled(troubled)
 	c.troubled.Store(troubled)
+	c.writer.restartStall()
 	c.updatePreemption()
 }
 

@@ -115,6 +115,8 @@ type writeFollower struct {
 	// accepting has the nodes that have accepted a write since they last refused one. tookOver tells of each new one.
 	accepting roles.Claimants
 	tookOver  chan struct{}
+	// stallBegan is when a write was last accepted, or the faults last changed.
+	stallBegan time.Time
 }
 
 func (w *writeFollower) currentNode() string {
@@ -149,6 +151,7 @@ func (w *writeFollower) noteRead(node string, served bool) {
 func (w *writeFollower) noteAccepted(node string, sent time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.stallBegan = time.Now()
 	if sent.After(w.sent) && !sent.Before(w.refused[node]) {
 		w.name = node
 		w.forReaders = node

@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -30,9 +31,13 @@ func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight b
 		if only {
 			store.Facts.LeaderOnly = append(store.Facts.LeaderOnly, op.Path)
 		}
-		if unclear != nil && !skipPreflight {
+		if unclear == nil || skipPreflight {
+			continue
+		}
+		if errors.Is(unclear, context.DeadlineExceeded) { // every client at a follower would spend its time waiting
 			return &PreflightError{unclear}
 		}
+		store.Facts.VagueFollowers = true
 	}
 	store.Facts.Surveyed = true
 	k.creator = k.newClient(k.creator.node, "")
@@ -77,7 +82,7 @@ func (k *keys) onlyOneServes(ctx context.Context, op systems.Op) (only bool, unc
 		for _, o := range outcomes {
 			if o.Type == histories.OK {
 				served++
-			} else if o.Type == histories.Info {
+			} else if o.Type == histories.Info && !errors.Is(unclear, context.DeadlineExceeded) {
 				unclear = fmt.Errorf("one node accepts writes, but a %s at %s has an unknown outcome: %w\n"+
 					"Do should return ErrRefused at once if its node does not lead", op.F, o.Node, o.Err)
 			}

@@ -82,6 +82,8 @@ type Facts struct {
 	// for writes.
 	Surveyed   bool
 	LeaderOnly []string
+	// VagueFollowers is set if the preflight has seen followers answer a write with an error that leaves its outcome unknown.
+	VagueFollowers bool
 	// LocksDisk is set if a node holds a mutex while it uses its disk: see memdisk.Options.Freeze.
 	LocksDisk bool
 	// ClosedInput is set if the nodes serve only once their standard input has ended.

@@ -17,7 +17,11 @@ import (
 
 // Raft returns the Raft store with a bug. Like zoo.yaml, it does not say who leads.
 func Raft(bug planted.Bug) inprocess.Cluster[host.Store] {
-	return inprocess.Cluster[host.Store]{Workload: "cas", Do: do, Start: starter(bug, raft.Start), Invariant: raft.Invariant}
+	c := inprocess.Cluster[host.Store]{Workload: "cas", Do: do, Start: starter(bug, raft.Start), Invariant: raft.Invariant}
+	if bug == planted.EmptyIdentity { // which shows only while the cluster forms
+		c.Settings = map[string]string{"fail-on-first-start": "true"}
+	}
+	return c
 }
 
 // Paxos returns the Multi-Paxos store with a bug.
