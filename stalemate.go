@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
@@ -143,7 +144,7 @@ func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	run, failure := x.Record(ctx)
+	run, failure := x.Record(overlap.WithRequired(ctx, required.Required()))
 	if failure != nil && (run == nil || (run.Info.Crashes == nil && run.Info.BrokenInvariant == "")) {
 		return nil, failure
 	}

@@ -94,7 +94,8 @@ type Experiment struct {
 	SimulateFaults bool
 	// SkipPreflight omits the checks that precede the load of an experiment file: see own.Preflight.
 	SkipPreflight bool
-	// Required, if not nil, is kept with the run, and decides its final answer together with the promises.
+	// Required, if not nil, is kept with the run, and decides its final answer together with the promises. If it
+	// limits overlaps or judges by work, each fault lasts until that can be decided, unless FaultFor or Schedule is set.
 	Required *runs.Required
 
 	flagged    flagged          // which of the lists for Compose a setting has replaced
@@ -105,6 +106,9 @@ type Experiment struct {
 	// optionalFaults is set if nobody has asked for Faults, so that containers that cannot have them run without.
 	optionalFaults bool
 	untilPlayed    bool // Load is only a limit: clients stop soon after the schedule has ended
+	// heldFaults is runs.Info.HoldsFaults of the run that is repeated, or nil. The settings cannot tell that, because
+	// run.json has a value for FaultFor even if the user gave none.
+	heldFaults *bool
 }
 
 // New returns the default experiment on a system.
@@ -189,7 +193,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		{Name: "fault-every", To: &x.FaultEvery, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "time from one fault to the next (default: depends on how fast the cluster recovers)"},
 		{Name: "fault-for", To: &x.FaultFor, Places: ours, Beside: "faults", Unsaid: true,
-			Usage: "how long a fault lasts (default: at the leader, until a new leader acknowledges writes; elsewhere, at most " + d.Usual.FaultFor.String() + ")"},
+			Usage: "how long a fault lasts (default: at the leader, until a new leader acknowledges writes; elsewhere, at most " + d.Usual.FaultFor.String() + "; longer if --max-overlap or --by-work needs it)"},
 		{Name: "depose-within", To: &x.DeposeWithin, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long a fault at the leader waits for a new leader (default: " + plan.DeposeLimit(d.Usual).String() + "; no wait with --fault-for)"},
 		{Name: "restart-within", To: &x.RestartWithin, Places: ours, Unsaid: true,

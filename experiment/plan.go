@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 )
 
 // RefusedError reports an experiment that cannot be done as it is described.
@@ -55,6 +56,11 @@ func (x Experiment) planSettings() plan.Settings {
 		DeposeWithin: x.DeposeWithin, RestartWithin: x.RestartWithin,
 		Fitted: x.fitted, UntilPlayed: x.untilPlayed, OptionalFaults: x.optionalFaults,
 		FaultsChosen: x.Faults != "" && x.Faults != "none" && (x.flagged.faults || x.Faults != usual.Faults),
+	}
+	s.Overlaps = overlap.GoalOf(x.Required, x.System.Describe().Name, s.IsElection())
+	s.FixedFaults = x.FaultFor != 0
+	if x.heldFaults != nil {
+		s.FixedFaults = !*x.heldFaults
 	}
 	if x.promises != nil {
 		s.Promises = *x.promises

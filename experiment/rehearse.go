@@ -35,6 +35,9 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		}
 		return p.Script.CheckNodes(nodes)
 	}
+	if p.HoldsFaults() {
+		fmt.Fprintf(w, "While two leaders overlap, a fault lasts up to %v longer, so that the overlap can be measured.\n", p.Overlaps.MaxWait())
+	}
 	if p.Site.Guessed {
 		return outline(p, w)
 	}

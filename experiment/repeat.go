@@ -26,6 +26,7 @@ func Repeat(info runs.Info) (x Experiment, err error) {
 	}
 	x.Place, x.Seed = systems.Place(info.Deployment), info.Seed
 	x.Required = info.Required
+	x.heldFaults = &info.HoldsFaults
 	x.SimulateFaults = x.Place == systems.Simulator && info.Settings["faults"] != ""
 	return x, nil
 }

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
+	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -75,6 +77,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
 // Record is like Run, but does not judge. It lets package stalemate run an experiment as the command does, so
 // a Load that has its default is fitted to the faults.
 func (x Experiment) Record(ctx context.Context) (*runs.Run, error) {
+	x.Required = cmp.Or(x.Required, overlap.RequiredIn(ctx))
 	if x.Load == x.System.Describe().Usual.Load {
 		x.FitLoad()
 	}

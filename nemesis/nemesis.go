@@ -51,6 +51,9 @@ type Nemesis struct {
 	// Await, if not nil, is called when a script begins to await a state. done is called when it goes on, and is
 	// told whether that is because the time limit has passed.
 	Await func(state State, limit time.Duration) (done func(expired bool))
+	// WriteAtEveryNode, if not nil, is called when no write has succeeded within the time limit of Recovered. It reports
+	// whether some node accepts one after all, which the clients may just not have tried.
+	WriteAtEveryNode func(context.Context) bool
 	// Overdue, if not nil, is asked whether to await Recovered for another time limit.
 	Overdue func() (again bool)
 	// Enough, if not nil, is asked whenever the script has reached Recovered and no fault is in force. If
@@ -98,6 +101,9 @@ func (p *player) playWindows(ctx context.Context) {
 		if !sleepUntil(ctx, p.start.Add(w.Start)) || !sleepUntil(ctx, free) {
 			return
 		}
+		if pace == nil && p.Succession.measuresOverlaps() && time.Since(p.start) > p.Succession.End {
+			return
+		}
 		name := w.Fault.name
 		f, err := p.plan(ctx, w.step(), "")
 		switch {
@@ -120,8 +126,10 @@ func (p *player) playWindows(ctx context.Context) {
 					end = p.Succession.await(ctx, p.start, f, end)
 				}
 				sleepUntil(ctx, end)
+				p.Succession.holdFault(ctx, name)
 			}
 			p.end(ctx, f)()
+			p.awaitOverlaps(ctx)
 			if p.AwaitVictims != nil && !p.AwaitVictims(ctx, f.record) {
 				return
 			}
@@ -129,6 +137,14 @@ func (p *player) playWindows(ctx context.Context) {
 		if pace == nil {
 			free = time.Now().Add(p.Healthy)
 		}
+	}
+}
+
+// awaitOverlaps keeps the next fault from cutting short an overlap that goes on after a heal, as when a paused
+// leader wakes and does not resign.
+func (p *player) awaitOverlaps(ctx context.Context) {
+	if p.Script == nil && p.Succession.measuresOverlaps() {
+		p.Succession.AwaitOverlaps(ctx)
 	}
 }
 

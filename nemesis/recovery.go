@@ -28,6 +28,9 @@ func (p *player) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 		p.Writes.AwaitWrite(limited, 1)
 		written := limited.Err() == nil
 		cancel()
+		if !written && p.WriteAtEveryNode != nil {
+			written = p.WriteAtEveryNode(ctx)
+		}
 		if after, _ := p.activity(); after != before || ctx.Err() != nil {
 			continue
 		}

@@ -91,6 +91,7 @@ func (p *player) killLeaderAfter(ctx context.Context, cut *injected) {
 	if cut.failed || !sleepUntil(ctx, time.Now().Add(reconnectTime)) {
 		return
 	}
+	p.awaitOverlaps(ctx)
 	kill, err := p.begin(ctx, Step{fault: basicFault("kill-leader")}, "")
 	if err != nil {
 		p.miss(cut.step, err)
@@ -101,6 +102,7 @@ func (p *player) killLeaderAfter(ctx context.Context, cut *injected) {
 	defer cancel()
 	for (p.Writes == nil || !p.Writes.Replaced(kill.Targets[0])) && sleepUntil(limited, time.Now().Add(successionPoll)) {
 	}
+	p.awaitOverlaps(ctx) // two standbys may both have taken over
 	p.end(ctx, kill)()
 	sleepUntil(ctx, time.Now().Add(reconnectTime)) // in which it may take the lead beside a standby that has no right to it
 }

@@ -16,8 +16,34 @@ type Succession struct {
 	// Pace, if not nil, takes the place of the windows. A fault then ends soon after the leader is
 	// replaced.
 	Pace *Pace
+	// AwaitOverlaps, if not nil, returns once no two leaders overlap in a way that is still to be measured. It is
+	// called before each fault is healed, and again before the next one. End then only limits when a fault may begin,
+	// so the caller has to keep its clients working until Run returns.
+	AwaitOverlaps func(context.Context)
 
 	needed map[string]time.Duration // by the last fault of each name that deposed a leader
+	// hasDelayedEnd has the names of the faults whose wait for overlaps was added to End.
+	hasDelayedEnd map[string]bool
+}
+
+// measuresOverlaps reports whether faults wait for overlaps. s may be nil.
+func (s *Succession) measuresOverlaps() bool { return s != nil && s.AwaitOverlaps != nil }
+
+// holdFault keeps a fault in force until its overlaps are measured. The first wait of each kind of fault postpones End,
+// so that one long wait does not take the turn of the other kinds. s may be nil.
+func (s *Succession) holdFault(ctx context.Context, name string) {
+	if !s.measuresOverlaps() {
+		return
+	}
+	began := time.Now()
+	s.AwaitOverlaps(ctx)
+	if s.hasDelayedEnd == nil {
+		s.hasDelayedEnd = map[string]bool{}
+	}
+	if !s.hasDelayedEnd[name] {
+		s.hasDelayedEnd[name] = true
+		s.End += time.Since(began)
+	}
 }
 
 // overlap is how long a fault goes on after the successor's first write, so that the old leader
@@ -36,7 +62,11 @@ const successionPoll = 10 * time.Millisecond
 // await waits until a fault that has just hit the leader has deposed it, and returns when the fault
 // may end. planned is the end of its window.
 func (s *Succession) await(ctx context.Context, start time.Time, f *injected, planned time.Time) time.Time {
-	limited, cancel := context.WithTimeout(ctx, min(s.Limit, s.End-time.Since(start)))
+	limit := s.Limit
+	if !s.measuresOverlaps() {
+		limit = min(limit, s.End-time.Since(start))
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	name := f.record.Name
 	replaced := f.replaced

@@ -85,6 +85,9 @@ type Info struct {
 	Trouble *Trouble `json:"trouble,omitempty"`
 	// Metadata is the comparison with which a run of Kafka ends. Earlier releases did not write it.
 	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
+	// HoldsFaults is set if faults stayed in force for as long as Required needed to measure the overlaps of leaders.
+	// Earlier releases never did that.
+	HoldsFaults bool `json:"holds_faults,omitempty"`
 }
 
 // Trouble says whether a run has brought about the trouble that it played, such as write-then-crash.

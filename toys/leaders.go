@@ -42,6 +42,16 @@ func isActive(m node.Machine) (active bool) {
 	return active
 }
 
+// HistoryWithLeaders returns the history so far. It says which controllers led, and with ofPartitions also which
+// brokers did.
+func (k *Cluster) HistoryWithLeaders(ofPartitions bool) ([]histories.Event, error) {
+	if !ofPartitions {
+		return k.History(), nil
+	}
+	truth, err := k.Truth()
+	return withPartitionLeaders(k.History(), truth), err
+}
+
 // withPartitionLeaders adds to a history who led each partition.
 func withPartitionLeaders(events []histories.Event, truth []protocol.Change) []histories.Event {
 	last := map[protocol.Partition]int32{}

@@ -26,8 +26,8 @@ const (
 // offerConditions adds --fail-on, --max-overlap and --by-work to some flags of a command.
 func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(&conditionsValue{}, failOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
-	f.Var(new(limitValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s")
-	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work")
+	f.Var(new(limitValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s; a run keeps each fault until that is decided")
+	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work; a run keeps each fault until that leader's next job was due, for up to 3m")
 	inGroup(f, groupCheck, failOnFlag, maxOverlapFlag, byWorkFlag)
 	var names []string
 	for _, about := range policy.Conditions() {

@@ -131,6 +131,11 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 		if (x.Schedule != "" || of.IsElection()) && !f.Changed("time") {
 			x.FitLoad()
 		}
+		required, err := judgeOptions(c, checker.Options{})
+		if err != nil {
+			return err
+		}
+		x.Required = required.Required() // a dry run shows that these can lengthen the faults
 		if _, err := x.FindPods(c.Context()); err != nil {
 			return &exitError{failureCode(err), err}
 		}
@@ -188,17 +193,17 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if !c.Flags().Changed("time") {
 				x.FitLoad()
 			}
+			o, err := judgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})
+			if err != nil {
+				return err
+			}
+			x.Required = o.Required()
 			if err := allowKills(c, *x); err != nil {
 				return err
 			}
 			if goOn, err := allowRunInPods(c, x); !goOn {
 				return err
 			}
-			o, err := judgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})
-			if err != nil {
-				return err
-			}
-			x.Required = o.Required()
 			r, err := conduct(c.Context(), newProgress(c.ErrOrStderr()), *x)
 			return announce(c, *x, o, r, err, asJSON)
 		},

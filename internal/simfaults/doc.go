@@ -5,5 +5,5 @@
 // step. Nothing depends on real time or on the order of goroutines, so a seed determines the run.
 //
 // cluster.go has that cluster, inject.go begins one fault, play.go decides when those of a run begin and
-// end, and spare.go has the client that writes to a new leader.
+// end, overlaps.go prolongs them for a limit on overlaps, and spare.go has the client that writes to a new leader.
 package simfaults

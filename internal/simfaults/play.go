@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -16,14 +17,14 @@ import (
 const (
 	// poll is how often a fault looks for a leader, or for its successor.
 	poll = 10 * time.Millisecond
-	// overlap is how long a fault goes on after the leader was replaced, so that the old one has
+	// afterTakeover is how long a fault goes on after the leader was replaced, so that the old one has
 	// something to miss.
-	overlap = time.Second
+	afterTakeover = time.Second
 )
 
 // Player plays windows on one cluster, one after the other.
 type Player struct {
-	// Windows count from From. No fault is in force after Until.
+	// Windows count from From. No fault is in force after Until, unless Overlaps is set.
 	Windows     []nemesis.Window
 	From, Until time.Duration
 	// Healthy is how long the cluster is left alone between two faults.
@@ -36,7 +37,11 @@ type Player struct {
 	Moves bool
 	// Rand chooses targets.
 	Rand *rand.Rand
+	// Overlaps, if it is set, keeps each fault in force until its overlaps are measured.
+	Overlaps overlap.Goal
 
+	// Overtime is how much longer the clients have to work for that purpose.
+	Overtime time.Duration
 	// Played are the faults that began, under the names that package nemesis has for them.
 	Played []sim.Fault
 	// Err says why faults could not be played.
@@ -44,12 +49,16 @@ type Player struct {
 
 	cluster *toys.Cluster
 	needed  map[string]time.Duration // by the last fault of each name that deposed a leader
+	// delays has the first wait for overlaps of each kind of fault. These waits postpone Until, so that one long wait
+	// does not take the turn of the other kinds.
+	delays map[string]time.Duration
 }
 
 // Start makes the faults happen when the cluster runs.
 func (p *Player) Start(k *toys.Cluster) {
 	p.cluster = k
 	p.needed = map[string]time.Duration{}
+	p.delays = map[string]time.Duration{}
 	p.playWindows(p.Windows, 0)
 }
 
@@ -64,7 +73,7 @@ func (p *Player) beginWindows(windows []nemesis.Window) {
 	k := p.cluster
 	w := windows[0]
 	length := w.End - w.Start
-	if k.Now()+max(length, p.needed[w.Fault.Name()]) > p.Until {
+	if k.Now()+max(length, p.needed[w.Fault.Name()]) > p.Until+p.totalDelay() {
 		p.playWindows(windows[1:], 0)
 		return
 	}
@@ -81,7 +90,7 @@ func (p *Player) beginWindows(windows []nemesis.Window) {
 	if whole.Deposes {
 		f.awaitSuccessor()
 	} else {
-		k.At(f.planned, f.end)
+		k.At(f.planned, f.endWhenMeasured)
 	}
 }
 
@@ -99,15 +108,20 @@ type inForce struct {
 // awaitSuccessor keeps a fault at the leader in force until that was replaced, or time is up.
 func (f *inForce) awaitSuccessor() {
 	k := f.cluster
-	limit := max(f.planned, min(f.begun+f.DeposeWithin, f.Until))
+	limit := f.begun + f.DeposeWithin
+	if !f.Overlaps.IsSet() {
+		limit = min(limit, f.Until)
+	}
+	limit = max(limit, f.planned)
+	f.noteOvertime()
 	switch {
 	case f.isReplaced():
 		if f.DeposeWithin > 0 {
 			f.needed[f.whole.Name] = k.Now() - f.begun
 		}
-		k.At(min(max(f.planned, k.Now()+overlap), limit), f.end)
+		k.At(min(max(f.planned, k.Now()+afterTakeover), limit), f.endWhenMeasured)
 	case k.Now() >= limit:
-		f.end()
+		f.endWhenMeasured()
 	default:
 		k.At(min(k.Now()+poll, limit), f.awaitSuccessor)
 	}

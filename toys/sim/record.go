@@ -11,6 +11,7 @@ type recorder struct {
 	chunks  [][]histories.Event // events are large, so growing must not copy them
 	count   int
 	clients int // the next process number
+	observe func(histories.Event)
 }
 
 const chunk = 256
@@ -19,12 +20,18 @@ const chunk = 256
 // Config.Record is set.
 func (w *World) History() []histories.Event { return slices.Concat(w.recorder.chunks...) }
 
+// OnRecord has f called with each further event of the history, in place of any earlier function. f may be nil.
+func (w *World) OnRecord(f func(histories.Event)) { w.recorder.observe = f }
+
 // Record adds an event to the history. It sets the index and the time.
 func (w *World) Record(e histories.Event) {
 	r := &w.recorder
 	e.Index = r.count
 	e.Time = int64(w.now)
 	r.count++
+	if r.observe != nil {
+		r.observe(e)
+	}
 	if w.config.Record != nil {
 		w.config.Record(&e)
 		return

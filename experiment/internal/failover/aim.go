@@ -71,6 +71,8 @@ type spare struct {
 	sent    int
 	// failed and succeeded count its last operations that did so in a row.
 	failed, succeeded int
+	// round is the round of Watch.WriteAtEveryNode that its operation belongs to, or nil.
+	round *writeRound
 }
 
 // Aim drives the clients until stop is closed, and waits for the operations in flight. If ctx is
@@ -109,6 +111,7 @@ func (w *Watch) aimsOfKeys(clients []Client) map[string]*aim {
 		}
 		if c.Path == "" {
 			aims[c.Key].writers[c.Node]++
+			w.writingNodes[c.Node] = true
 		}
 	}
 	return aims
@@ -129,6 +132,7 @@ func (a *aim) driveClient(ctx context.Context, stop <-chan struct{}, s *spare) {
 		s.done = time.Now()
 		s.took = time.Since(begun)
 		s.sent++
+		s.finishRound()
 		if s.outcome == histories.OK {
 			s.failed = 0
 			s.succeeded++
@@ -182,7 +186,10 @@ func (a *aim) nextKey(s *spare) (key string, pause time.Duration, changed <-chan
 		}
 		return key, pause, a.changed.next()
 	}
-	if pause = a.nextWrite(s, now); pause <= 0 {
+	if !a.joinRound(s) {
+		pause = a.nextWrite(s, now)
+	}
+	if pause <= 0 {
 		a.tried = now
 	}
 	return a.inheritedKeys().keyForRead(0), pause, a.changed.next()

@@ -32,6 +32,9 @@ type Watch struct {
 	// scopes has the leadership of each key that has a leader of its own, and under wholeCluster
 	// that of the cluster.
 	scopes map[string]*scope
+
+	writingNodes map[string]bool // have spare writers
+	round        *writeRound     // nil unless WriteAtEveryNode is waiting
 }
 
 // wholeCluster stands for the cluster among the keys.
@@ -39,7 +42,7 @@ const wholeCluster = ""
 
 // NewWatch returns a Watch for clients that wait for an answer for at most timeout.
 func NewWatch(timeout time.Duration) *Watch {
-	w := &Watch{timeout: timeout, sent: map[histories.Process]time.Time{}, scopes: map[string]*scope{}}
+	w := &Watch{timeout: timeout, sent: map[histories.Process]time.Time{}, scopes: map[string]*scope{}, writingNodes: map[string]bool{}}
 	w.scopeOf(wholeCluster)
 	return w
 }

@@ -166,6 +166,11 @@ func (p *Plan) checkUpgrade() error {
 	return errors.New("--upgrade-to needs a fault that upgrades, such as --faults rolling-upgrade, and enough --time for it")
 }
 
+// HoldsFaults reports whether each fault stays in force until its overlaps are measured.
+func (p *Plan) HoldsFaults() bool {
+	return p.Overlaps.IsSet() && !p.FixedFaults && p.Script == nil && len(p.Windows) > 0
+}
+
 // HasFaults reports whether anything is to be broken.
 func (p *Plan) HasFaults() bool { return len(p.Windows)+len(p.Script) > 0 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
@@ -39,6 +40,12 @@ type Settings struct {
 	OptionalFaults bool
 	// FaultsChosen says that Faults are the user's, and no default.
 	FaultsChosen bool
+
+	// Overlaps says what the requirements of the run need to know about overlaps of leaders. If it is set, the load goes
+	// on until the last overlap is measured.
+	Overlaps overlap.Goal
+	// FixedFaults says that no fault may last longer for that purpose, since the user has chosen its length.
+	FixedFaults bool
 }
 
 // Place is what a plan needs to know about the place of a system. It is part of place.Place.
@@ -161,6 +168,13 @@ func (p *Plan) Again(found systems.Shape) (*Plan, error) {
 		again.LeftOut = p.leftOutAt(site)
 	}
 	return again, err
+}
+
+// WithSeed plans the same experiment with another seed.
+func (p *Plan) WithSeed(seed int64) (*Plan, error) {
+	given := p.given
+	given.Seed = seed
+	return makeAt(given, p.place, p.Site)
 }
 
 // leftOutAt returns LeftOut for the cluster that was found. The usual faults stay out, since the place was started without

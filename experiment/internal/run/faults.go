@@ -34,7 +34,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
 		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout,
-		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader,
+		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
 		Rolled: func(result nemesis.RollingRestartResult) {
 			seen.noteRoll()
 			shutdowns.noteRoll(result)
@@ -70,11 +70,13 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		wait   sync.WaitGroup
 		broken error
 		done   = make(chan struct{})
+		played = make(chan struct{})
 	)
 	wait.Go(func() { r.failovers.Follow(breaking) })
 	wait.Go(func() { r.failovers.Aim(ctx, breaking.Done(), r.clients.Spares.Clients, r.clients.Spares.Probe) })
 	wait.Go(func() {
 		broken = n.Run(breaking)
+		close(played)
 		died := r.cluster.Died()
 		if r.notRestarted = notRestarted(broken, died); r.notRestarted != nil {
 			broken, r.died = nil, died
@@ -83,6 +85,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 			if !r.IsElection() { // which is waited for as it settles
 				awaitService(breaking, w.Counts, r.Healthy)
 			}
+			r.awaitOverlaps(breaking)
 			cancel(nil)
 		}
 	})
@@ -91,7 +94,15 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	if r.StopOnViolation {
 		wait.Go(func() { r.stopEarly(breaking, func() { cancel(errStopped) }) })
 	}
-	err = w.Load(ctx, r.Load)
+	length := r.Load
+	if r.overlaps != nil {
+		length = untilCancelled
+		wait.Go(func() {
+			r.awaitEndOfLoad(breaking, n, played)
+			cancel(nil)
+		})
+	}
+	err = w.Load(ctx, length)
 	seen.end()
 	heal()
 	close(done)
@@ -124,8 +135,12 @@ func (r *recording) reportProgress(done <-chan struct{}, w load.Work, cancel con
 			if err := r.rec.Err(); err != nil {
 				cancel(err)
 			}
+			length := r.Load
+			if r.overlaps != nil { // the load may outlast its time
+				length = max(length, now.Sub(start))
+			}
 			if r.watch.Load != nil {
-				r.watch.Load(now.Sub(start), r.Load, w.Counts())
+				r.watch.Load(now.Sub(start), length, w.Counts())
 			}
 		}
 	}

@@ -8,7 +8,8 @@
 //
 // Up to the final reads, leaders.go has package roles record who leads. Package failover watches the
 // history for the new leader's first write. That ends a fault aimed at the old one (succession.go), and
-// tells the spare clients what to send.
+// tells the spare clients what to send. With --max-overlap or --by-work, overlaps.go lets the faults and the load
+// last until the old leader has stopped or has exceeded the limit.
 //
 // With --stop-on-violation, stop.go checks the history from time to time while it is recorded. It ignores
 // violations that may still turn out to be delays. For the workload leadership it uses the changes that
@@ -31,6 +32,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/secrets"
@@ -88,6 +90,7 @@ type recording struct {
 	start     atomic.Pointer[clock.Moment] // of the load; nil until then
 
 	failovers *failover.Watch
+	overlaps  *overlap.Watch // nil unless the requirements need overlaps to be measured
 	// whyAwayByRole is roles.Follower.WhyAway.
 	whyAwayByRole func(node string, healed time.Time) string
 	elections     nemesis.Elections
@@ -305,7 +308,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	}
 	r.failovers = failover.NewWatch(r.Timeout)
 	if r.HasFaults() { // it works on every event, under the recorder's lock
-		r.rec.Observe(r.failovers.Observe)
+		r.observeHistory()
 	}
 	r.noteMembers()
 	for _, e := range r.Declarations() {

@@ -22,7 +22,11 @@ func (r *recording) awaitSuccession(ctx context.Context) *nemesis.Succession {
 			r.Pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick) }
 		}
 	}
-	return &nemesis.Succession{Replaced: r.service().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
+	s := &nemesis.Succession{Replaced: r.service().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
+	if r.HoldsFaults() {
+		s.AwaitOverlaps = r.awaitOverlaps
+	}
+	return s
 }
 
 // service tells the nemesis when a leader is replaced, and when the cluster works.

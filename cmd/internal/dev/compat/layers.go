@@ -24,7 +24,7 @@ var layers = []string{
 	"internal/judging/judge internal/hunt/lab internal/simfaults",
 	"toys/... fromfile fromporcupine internal/judging/runcheck internal/reading/folders",
 	"systems/... reports/...",
-	"internal/troubles internal/driving/rolelines internal/kafkacompare",
+	"internal/troubles internal/driving/overlap internal/driving/rolelines internal/kafkacompare",
 	"workloads/... nemesis policy internal/reading/formats internal/driving/release internal/reading/serverlog internal/driving/preflight",
 	"places/... internal/driving/keyops internal/driving/roles internal/driving/settle",
 	"systems checker/... runs internal/nodeclock",

@@ -129,11 +129,15 @@ func notTested(fault string, why error) string {
 
 // newPlayer returns what plays the faults in one trial.
 func newPlayer(p *plan.Plan) *simfaults.Player {
-	return &simfaults.Player{
+	player := &simfaults.Player{
 		Windows: p.Windows, From: warmup, Until: warmup + p.Load - p.Healthy,
 		Healthy: p.Healthy, DeposeWithin: p.DeposeWithin, Moves: p.Workload == toys.Leadership,
 		Rand: workloads.Rand(uint64(p.Seed), "fault targets"),
 	}
+	if p.HoldsFaults() {
+		player.Overlaps = p.Overlaps
+	}
+	return player
 }
 
 // unplayedFaults returns a warning for each fault that was asked for, and is not among those played.

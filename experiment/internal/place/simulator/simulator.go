@@ -83,12 +83,36 @@ func newTrial(p *plan.Plan, player *simfaults.Player) toys.Trial {
 	return t
 }
 
+// playedTrial is a trial that has been simulated.
+type playedTrial struct {
+	trial   toys.Trial
+	player  *simfaults.Player
+	outcome *toys.Outcome
+}
+
+// playTrial simulates a plan. The length of the load is fixed before a simulation begins. So if faults were held for
+// longer than that allowed, it simulates again with a longer load, which repeats everything up to the old end.
+func playTrial(ctx context.Context, p *plan.Plan, trace bool) (playedTrial, error) {
+	for overtime := time.Duration(0); ; {
+		player := newPlayer(p)
+		trial := newTrial(p, player)
+		trial.Trace = trace
+		trial.Load += overtime
+		outcome, err := trial.Run(ctx)
+		if err != nil || player.Overtime <= overtime {
+			return playedTrial{trial, player, outcome}, errors.Join(player.Err, err)
+		}
+		overtime = max(player.Overtime, 2*overtime)
+	}
+}
+
 func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)) (behind map[string]int64, err error) {
-	player := newPlayer(p)
-	o, err := newTrial(p, player).Run(ctx)
-	if err := errors.Join(player.Err, err); err != nil {
+	played, err := playTrial(ctx, p, false)
+	if err != nil {
 		return nil, err
 	}
+	player := played.player
+	o := played.outcome
 	unplayed := unplayedFaults(p, player.Played)
 	for _, n := range unplayed {
 		say("warning: " + n.Text)
@@ -97,7 +121,7 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 		return nil, err
 	}
 	if trouble := troubleNamed(p.Trouble); trouble != nil && p.Workload == toys.Leadership {
-		if err := folder.KeepTrouble(run, trouble.Confirm(o)); err != nil {
+		if err := folder.KeepTrouble(run, confirmTrouble(ctx, p, trouble, o)); err != nil {
 			return nil, err
 		}
 	}
@@ -155,12 +179,11 @@ func GuardsOffUnder(name string, c toys.Config) []string {
 // kept, since running it again takes less time than reading a trace would. It explains nothing if clients
 // do not see the same again because the code of the system has changed.
 func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdict) error {
-	t := newTrial(p, newPlayer(p))
-	t.Trace = true
-	o, err := t.Run(ctx)
+	played, err := playTrial(ctx, p, true)
 	if err != nil {
 		return err
 	}
+	o := played.outcome
 	recorded, err := digestOf(run)
 	if err != nil {
 		return err
@@ -172,7 +195,7 @@ func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdic
 	if !same {
 		return errors.New("the simulator cannot repeat the run exactly: another version of stalemate made it")
 	}
-	t.Explain(v, o)
+	played.trial.Explain(v, o)
 	return nil
 }
 
