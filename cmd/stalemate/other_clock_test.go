@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +28,9 @@ func inTimeNamespace(t *testing.T, seconds string, args ...string) *exec.Cmd {
 	return c
 }
 
+// divergentBrokers matches the row of the path broker in the table of paths.
+var divergentBrokers = regexp.MustCompile(`(?m)^broker +none .* divergent `)
+
 func TestContainersWithAnotherClock(t *testing.T) {
 	dockertest.Need(t)
 	const (
@@ -42,7 +46,7 @@ func TestContainersWithAnotherClock(t *testing.T) {
 		})
 		t.Run("push diverges at "+seconds, func(t *testing.T) {
 			out, said, code := outcome(t, inTimeNamespace(t, seconds, strings.Fields(broken)...))
-			if text := strings.Join(strings.Fields(out), " "); code != 1 || !strings.Contains(text, "is divergent on path broker") {
+			if code != 1 || !divergentBrokers.MatchString(out) {
 				t.Errorf("exit code %d:\n%s%s", code, said, out)
 			}
 		})
