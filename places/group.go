@@ -76,6 +76,11 @@ func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
 		dir := filepath.Join(l.Dir, name)
 		g.Members[name] = &Node{Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: p}
 	}
+	if l.MeasureClocks { // processes must not get the offsets of containers that used this folder before
+		if err := nodeclock.RemoveSamples(l.Dir); err != nil {
+			return g, err
+		}
+	}
 	host := loopback
 	if p.space != nil {
 		err := systems.Each(g.Members, func(n *Node) (err error) {

@@ -144,6 +144,9 @@ func (m *Meter) Close() (err error) {
 	return err
 }
 
+// RemoveSamples removes what a Meter of an earlier cluster has left in a folder.
+func RemoveSamples(dir string) error { return os.RemoveAll(filepath.Join(dir, samplesFile)) }
+
 // Read returns the offsets of the cluster whose folder is dir. Without samples, the nodes count as having our clocks:
 // they were processes of this machine, or an earlier release recorded the run. began is as in clock.Read.
 func Read(dir string, began clock.Moment) (Offsets, error) {

@@ -81,7 +81,8 @@ func (o *output) followProcess(ctx context.Context, startedAt string) bool {
 			return o.pollProcess(ctx, hasEnded)
 		}
 		_ = o.instance.Stream(func() error { return o.copy(ctx, true) }) // Close fetches what is missing, and reports the error
-		if o.instance.HasWholeSeconds() {                                // the stream was cut short, so lines may be missing even if the process has ended
+		// A stamp in whole seconds cuts the stream short, so lines may be missing even if the process has ended.
+		if o.instance.HasWholeSeconds() {
 			continue
 		}
 		// The engine may end the stream before it shows the end. Without a second look, the next stream could be that of
