@@ -37,7 +37,8 @@ var Faketime = packages.Software{
 // FindFaketime returns the library's file.
 func FindFaketime() (string, error) {
 	if runtime.GOOS != "linux" {
-		return "", errors.New("clock faults of real servers need Linux, and this is " + runtime.GOOS)
+		return "", errors.New("clock faults of real servers need Linux, and this is " + runtime.GOOS +
+			"; they work everywhere in the simulator: stalemate run kraft --faults clock-ahead")
 	}
 	if path := os.Getenv(faketimeVariable); path != "" {
 		if _, err := os.Stat(path); err != nil {

@@ -56,7 +56,10 @@ Each experiment is saved as a run below --store, so you can check it again:
 
   # With ZooKeeper a broker goes back to an old leader. With KRaft it only lags.
   stalemate doctor --get kafka
-  stalemate demo kafka`,
+  stalemate demo kafka
+
+  # The same in containers. Use this outside Linux.
+  stalemate demo kafka --on docker`,
 		ValidArgs: sceneNames(),
 		Args:      cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, names []string) error {
@@ -118,9 +121,6 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	for _, name := range names {
 		if !slices.Contains(sceneNames(), name) {
 			return &exitError{exitUsage, fmt.Errorf("no scene %q: %s", name, suggest.Among(name, sceneNames()))}
-		}
-		if name == kafkaScene && d.place != systems.Processes {
-			return &exitError{exitUsage, errors.New("the scene kafka delays messages, which works only with --on local")}
 		}
 		if name == divergenceScene && d.place != systems.Processes {
 			return &exitError{exitUsage, errors.New("the scene divergence is simulated, so it cannot run with --on docker")}

@@ -108,10 +108,10 @@ func TestOnlyAViolationInAReplacedTryFailsTheDemo(t *testing.T) {
 
 func TestTheRealTroublesOfTheDemoCanBePlayed(t *testing.T) {
 	t.Parallel()
-	for place, names := range map[systems.Place][]string{systems.Processes: {"push", "kraft", "kafka-zk", "kafka-kraft"}, systems.Containers: {"push", "kraft"}} {
-		for _, name := range names {
+	for _, place := range []systems.Place{systems.Processes, systems.Containers} {
+		for _, name := range []string{"push", "kraft", "kafka-zk", "kafka-kraft"} {
 			run := newTroubleRun(troubles.ReorderedPush, name, place, 1, nil)
-			if err := run.Check(); err != nil && runtime.GOOS == "linux" {
+			if err := run.Check(); err != nil && (runtime.GOOS == "linux" || place == systems.Containers) {
 				t.Errorf("%s --on %s: %v", name, place, err)
 			}
 			if run.shouldDiverge() == strings.HasSuffix(name, "kraft") {

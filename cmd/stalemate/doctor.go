@@ -52,14 +52,18 @@ func newDoctor(all []systems.System) *cobra.Command {
 others. It looks for their servers, and for Java, Go, kcat and a Docker engine.
 The simulator and "stalemate check" need none of these.
 
---get gets the software that you list, if it is missing. On Debian, Ubuntu and
-similar systems, it unpacks the distribution's packages into a folder of yours.
-That does not need root, and starts no service. With Homebrew, it installs the
-packages. On other systems, it prints what to do.
+--get gets the software that you list, if it is missing. It downloads ZooKeeper
+and Kafka as jars, and verifies their checksums. That uses Maven if it is
+installed, else the repository in MVNW_REPOURL or the mirror in your Maven
+settings.
 
-Kafka is downloaded with Maven. "--get kafka" gets both kafka-zk and kafka-kraft,
-and the Java and ZooKeeper that they need. To choose other versions, set
-KAFKA_ZK_VERSION and KAFKA_KRAFT_VERSION.
+Other software comes as packages. On Debian, Ubuntu and similar systems, --get
+unpacks them into a folder of yours. That does not need root, and starts no
+service. With Homebrew, it installs them. On other systems, it prints the command.
+
+"--get kafka" gets both kafka-zk and kafka-kraft, and the Java and ZooKeeper that
+they need. Kafka 4 needs Java 17. To choose other versions, set KAFKA_ZK_VERSION
+and KAFKA_KRAFT_VERSION.
 
 The exit code is 0 if ZooKeeper can run on this machine, and 3 if it cannot. With
 --get, it is 0 if all the software that you listed is available afterwards.

@@ -26,7 +26,7 @@ type guard struct{}
 // newGuard is not supported: without process groups and signals a process could
 // neither be paused nor be kept from outliving this program.
 func newGuard(...string) (*guard, error) {
-	return nil, fmt.Errorf("nodes run as processes on Linux, macOS and other Unix systems, found %s: %w", runtime.GOOS, errors.ErrUnsupported)
+	return nil, fmt.Errorf("nodes run as processes on Linux, macOS and other Unix systems, found %s; use --on docker: %w", runtime.GOOS, errors.ErrUnsupported)
 }
 
 func (*guard) watch(int, mark) error { return errors.ErrUnsupported }

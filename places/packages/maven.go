@@ -11,12 +11,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 )
 
 var maven = Software{
 	Name: "maven", Title: "Maven",
-	Packages:  map[string]string{apt: "maven", "dnf": "maven", "apk": "maven", brew: "maven"},
+	Packages:  map[string]string{apt: "maven", "dnf": "maven", "apk": "maven", "pacman": "maven", brew: "maven"},
 	Otherwise: "install it (https://maven.apache.org)",
 }
 
@@ -25,7 +26,34 @@ type Artifact struct {
 	Group   string `xml:"groupId"`
 	Name    string `xml:"artifactId"`
 	Version string `xml:"version"`
+	// Alone leaves out the jars that it depends on.
+	Alone bool `xml:"-"`
 }
+
+// dependency is an Artifact in a pom.xml.
+type dependency struct {
+	Artifact
+	Exclusions []exclusion `xml:"exclusions>exclusion"`
+}
+
+type exclusion struct {
+	Group string `xml:"groupId"`
+	Name  string `xml:"artifactId"`
+}
+
+func dependenciesOn(jars []Artifact) (all []dependency) {
+	for _, jar := range jars {
+		d := dependency{Artifact: jar}
+		if jar.Alone {
+			d.Exclusions = []exclusion{{"*", "*"}}
+		}
+		all = append(all, d)
+	}
+	return all
+}
+
+// credentialsInURL matches the user and password in the address of a mirror, which Maven's errors quote.
+var credentialsInURL = regexp.MustCompile(`://[^/\s]*@`)
 
 // GetJars downloads jars, and those that they need, into a folder. It runs Maven with the given
 // java command, so the user's mirrors and proxies apply, and gets Maven first if it is missing.
@@ -48,8 +76,8 @@ func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func
 		XMLName xml.Name `xml:"project"`
 		Model   string   `xml:"modelVersion"`
 		Artifact
-		Jars []Artifact `xml:"dependencies>dependency"`
-	}{Model: "4.0.0", Artifact: Artifact{"stalemate", "jars", "1"}, Jars: jars})
+		Jars []dependency `xml:"dependencies>dependency"`
+	}{Model: "4.0.0", Artifact: Artifact{Group: "stalemate", Name: "jars", Version: "1"}, Jars: dependenciesOn(jars)})
 	if err != nil {
 		return err
 	}
@@ -71,7 +99,7 @@ func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		cause, _, _ := bytes.Cut(out, []byte("-> [Help")) // the rest is about Maven's own flags
-		return fmt.Errorf("%s: %w: %s", mvn, err, bytes.TrimSpace(cause))
+		return fmt.Errorf("%s: %w: %s", mvn, err, credentialsInURL.ReplaceAll(bytes.TrimSpace(cause), []byte("://")))
 	}
 	return nil
 }

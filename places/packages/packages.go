@@ -20,7 +20,7 @@ type Software struct {
 	// sentences.
 	Name, Title string
 	// Packages are the names of its packages, by the command that installs them:
-	// apt-get, dnf, apk or brew.
+	// apt-get, dnf, apk, pacman or brew.
 	Packages map[string]string
 	// Otherwise says what to do if there is no package.
 	Otherwise string
@@ -44,7 +44,7 @@ func (e *MissingError) Error() string {
 // installers are the commands that install packages, each with the arguments before
 // the packages' names.
 var installers = []struct{ command, install string }{
-	{apt, ""}, {"dnf", "dnf install -y "}, {"apk", "apk add "}, {brew, "brew install "},
+	{apt, ""}, {"dnf", "dnf install -y "}, {"apk", "apk add "}, {"pacman", "pacman -S --needed "}, {brew, "brew install "},
 }
 
 const (
@@ -57,7 +57,11 @@ const (
 func (s Software) installer() (command, install string) {
 	for _, i := range installers {
 		if _, err := exec.LookPath(i.command); err == nil && s.Packages[i.command] != "" {
-			return i.command, i.install + s.Packages[i.command]
+			install = i.install + s.Packages[i.command]
+			if i.command != brew && os.Getuid() != 0 {
+				install = "sudo " + install
+			}
+			return i.command, install
 		}
 	}
 	return "", s.Otherwise

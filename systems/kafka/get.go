@@ -3,37 +3,46 @@ package kafka
 import (
 	"cmp"
 	"context"
+	_ "embed" // for the checksums
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/places/packages"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
+
+// The jars of the default versions.
+var (
+	//go:embed jars-3.9.2.sha256
+	zooKeeperModePins string
+	//go:embed jars-4.3.1.sha256
+	kraftModePins string
 )
 
 // releases are what Get downloads for each mode: a version, unless the environment variable
-// names another, and the binding without which it writes no log.
+// names another, its pinned jars, and the binding without which it writes no log.
 var releases = map[Mode]struct {
-	variable, version string
-	logging           packages.Artifact
+	variable, version, pins string
+	logging                 packages.Artifact
 }{
-	ZooKeeper: {"KAFKA_ZK_VERSION", "3.9.2", packages.Artifact{Group: "org.slf4j", Name: "slf4j-reload4j", Version: "1.7.36"}},
-	KRaft:     {"KAFKA_KRAFT_VERSION", "4.3.1", packages.Artifact{Group: "org.apache.logging.log4j", Name: "log4j-slf4j-impl", Version: "2.25.4"}},
+	ZooKeeper: {"KAFKA_ZK_VERSION", "3.9.2", zooKeeperModePins, packages.Artifact{Group: "org.slf4j", Name: "slf4j-reload4j", Version: "1.7.36"}},
+	KRaft:     {"KAFKA_KRAFT_VERSION", "4.3.1", kraftModePins, packages.Artifact{Group: "org.apache.logging.log4j", Name: "log4j-slf4j-impl", Version: "2.25.4"}},
 }
 
 var releaseVersion = regexp.MustCompile(`^\d+(\.\d+)+$`)
 
 // Get downloads the jars of a Kafka that supports the mode into the cache that Find searches,
-// unless they are there. It needs Java. say is called before anything that takes a while.
+// unless they are there. say is called before anything that takes a while.
 func Get(ctx context.Context, mode Mode, say func(string)) error {
-	release := releases[mode]
-	version := cmp.Or(os.Getenv(release.variable), release.version)
+	usual := releases[mode]
+	version := cmp.Or(os.Getenv(usual.variable), usual.version)
 	if !releaseVersion.MatchString(version) || !has(version, mode) || usualMode(version) != mode {
-		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", release.variable, version, mode, release.version)
+		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", usual.variable, version, mode, usual.version)
 	}
 	if _, err := GetVersion(ctx, mode, version, say); err != nil {
-		return fmt.Errorf("%w\n%s chooses another version, and KAFKA_HOME an unpacked release", err, release.variable)
+		return fmt.Errorf("%w\n%s chooses another version, and KAFKA_HOME an unpacked release", err, usual.variable)
 	}
 	return nil
 }
@@ -43,31 +52,47 @@ func GetVersion(ctx context.Context, mode Mode, version string, say func(string)
 	if !releaseVersion.MatchString(version) || !has(version, mode) {
 		return "", fmt.Errorf("expected a version for %s, such as %s", mode, releases[mode].version)
 	}
-	cache, err := os.UserCacheDir()
+	jars, err := cachedJars(version)
 	if err != nil {
 		return "", err
 	}
-	folder := filepath.Join(cache, "stalemate", "kafka-"+version)
-	libs := filepath.Join(folder, "libs")
+	folder := filepath.Dir(jars.Folder)
 	complete := filepath.Join(folder, "complete")
-	if _, err := os.Stat(complete); err == nil && versionIn(libs) == version {
+	if _, err := os.Stat(complete); err == nil && versionIn(jars.Folder) == version && jars.Verify() == nil {
 		return folder, nil
 	}
-	java, err := zookeeper.FindJava(ctx, "")
-	if err != nil {
+	if err := jars.Download(ctx, say); err != nil {
 		return "", err
-	}
-	if err := os.RemoveAll(folder); err != nil { // an interrupted download may have left half a jar
-		return "", err
-	}
-	say(fmt.Sprintf("downloading Kafka %s into %s", version, folder))
-	err = packages.GetJars(ctx, java.Java, libs, []packages.Artifact{
-		{Group: "org.apache.kafka", Name: "kafka_2.13", Version: version},
-		{Group: "org.apache.kafka", Name: "kafka-tools", Version: version},
-		releases[usualMode(version)].logging,
-	}, say)
-	if err != nil {
-		return "", fmt.Errorf("getting Kafka %s: %w", version, err)
 	}
 	return folder, os.WriteFile(complete, nil, 0o644)
+}
+
+// cachedJars describes the jars of a version in the cache. They need not be there.
+func cachedJars(version string) (release.Jars, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return release.Jars{}, err
+	}
+	usual := releases[usualMode(version)]
+	jars := release.Jars{
+		Title: "Kafka " + version, Folder: filepath.Join(cache, "stalemate", "kafka-"+version, "libs"),
+		Roots: []packages.Artifact{
+			{Group: "org.apache.kafka", Name: "kafka_2.13", Version: version},
+			{Group: "org.apache.kafka", Name: "kafka-tools", Version: version},
+			usual.logging,
+		},
+	}
+	if version == usual.version {
+		jars.Pins = usual.pins
+	}
+	return jars, nil
+}
+
+// verifyCached returns an error if a version in the cache is pinned, and one of its jars is damaged.
+func verifyCached(version string) error {
+	jars, err := cachedJars(version)
+	if err != nil {
+		return err
+	}
+	return jars.Verify()
 }

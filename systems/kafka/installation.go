@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -8,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
-	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
 // Installation is a Java and the jars of Kafka, on this machine or in an image.
@@ -33,14 +34,29 @@ func missing(mode Mode, looked string) error {
 }
 
 // Find finds the jars of a Kafka that supports the mode: in home, else in KAFKA_HOME,
-// else in the cache that Get fills.
+// else in the cache that Get fills. It also finds a Java that is new enough for them.
 func Find(ctx context.Context, mode Mode, home, java string) (Installation, error) {
-	var in Installation
-	found, err := zookeeper.FindJava(ctx, java)
+	in, jarsErr := findJars(mode, home)
+	found, err := release.FindJava(ctx, java, minJava(cmp.Or(in.Version, releases[mode].version)))
 	if err != nil {
 		return in, err
 	}
-	in.Java, in.JavaVersion = found.Java, found.JavaVersion
+	in.Java = found.Path
+	in.JavaVersion = found.Version
+	return in, jarsErr
+}
+
+// minJava returns the oldest major version of Java on which the brokers of a version run (KIP-1013).
+func minJava(version string) int {
+	if numbersOf(version)[0] >= 4 {
+		return 17
+	}
+	return release.MinJava
+}
+
+// findJars is like Find, without Java.
+func findJars(mode Mode, home string) (Installation, error) {
+	var in Installation
 	if home == "" {
 		home = os.Getenv("KAFKA_HOME")
 	}
@@ -69,6 +85,11 @@ func Find(ctx context.Context, mode Mode, home, java string) (Installation, erro
 	}
 	if in.Libs == "" {
 		return in, missing(mode, looked)
+	}
+	if home == "" {
+		if err := verifyCached(in.Version); err != nil {
+			return in, missing(mode, err.Error())
+		}
 	}
 	return in, nil
 }

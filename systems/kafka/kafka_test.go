@@ -51,10 +51,14 @@ func TestTheNewestKafkaWithTheModeIsFound(t *testing.T) {
 	add("3.9.2", true)
 	add("3.10.0", true)
 	add("4.1.0", true)
-	add("4.3.1", true)
+	add("4.2.0", true)
 	add("4.4.0", false) // half brought
-	if zk, kraft := find(ZooKeeper), find(KRaft); zk != "3.10.0" || kraft != "4.3.1" {
+	if zk, kraft := find(ZooKeeper), find(KRaft); zk != "3.10.0" || kraft != "4.2.0" {
 		t.Errorf("found %s with ZooKeeper and %s with the log", zk, kraft)
+	}
+	add(releases[KRaft].version, true)
+	if got := find(KRaft); got != "missing" {
+		t.Errorf("found %s, although its jars are not the pinned ones", got)
 	}
 	t.Setenv("KAFKA_HOME", filepath.Join(root, "stalemate", "kafka-4.1.0"))
 	if zk, kraft := find(ZooKeeper), find(KRaft); zk != "missing" || kraft != "4.1.0" {

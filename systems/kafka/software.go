@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -17,9 +18,16 @@ func (k *System) Software() []systems.Software {
 	}
 	find := func(ctx context.Context) (systems.Installed, error) {
 		in, err := Find(ctx, k.Mode, "", "")
-		return systems.Installed{Version: in.Version, Where: in.Libs}, err
+		found := systems.Installed{Version: in.Version, Where: in.Libs}
+		if usual, _ := zookeeper.FindJava(ctx, ""); err == nil && usual.Java != in.Java {
+			found.Note = fmt.Sprintf("needs Java %d, so it runs on %s", minJava(in.Version), in.Java)
+		}
+		return found, err
 	}
 	get := func(ctx context.Context, say func(string)) error {
+		if err := release.GetJava(ctx, minJava(releases[k.Mode].version), say); err != nil {
+			return err
+		}
 		for _, s := range needs {
 			if err := s.Get(ctx, say); err != nil {
 				return err

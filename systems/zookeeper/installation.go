@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
-	"time"
 
+	"github.com/stalemate-io/stalemate/internal/driving/release"
+	"github.com/stalemate-io/stalemate/internal/fourletter"
 	"github.com/stalemate-io/stalemate/places/packages"
 )
 
@@ -34,13 +33,8 @@ type Installation struct {
 
 // Java and Jars are what local servers need.
 var (
-	Java = packages.Software{
-		Name: "java", Title: "Java",
-		Packages: map[string]string{
-			"apt-get": "default-jre-headless", "dnf": "java-17-openjdk-headless", "apk": "openjdk17-jre-headless", "brew": "openjdk",
-		},
-		Otherwise: "install a Java runtime, version 11 or newer (https://adoptium.net)",
-	}
+	Java = release.JavaPackages
+	// Jars are the packages in which an installed ZooKeeper may come. stalemate itself downloads the jars instead.
 	Jars = packages.Software{
 		Name: "zookeeper", Title: "ZooKeeper's jars",
 		// Without the second package the servers run, but write no log.
@@ -48,10 +42,6 @@ var (
 		Otherwise: "unpack a release from https://zookeeper.apache.org/releases.html and set ZOOKEEPER_HOME to its folder",
 	}
 )
-
-// minJava is the oldest major version of Java that ZooKeeper 3.5 and later
-// servers run on.
-const minJava = 8
 
 // Find finds Java and ZooKeeper. home and java override the environment and may be
 // empty. The error joins a packages.MissingError for each of the two that is missing;
@@ -76,81 +66,11 @@ func FindJars(home string) (Installation, error) {
 	return in, err
 }
 
-// keptJava is where Homebrew keeps the Java that its ZooKeeper depends on, which is
-// not in PATH.
-var keptJava = []string{
-	"/opt/homebrew/opt/openjdk/bin/java",
-	"/usr/local/opt/openjdk/bin/java",
-	"/home/linuxbrew/.linuxbrew/opt/openjdk/bin/java",
-}
-
-// findJava tries the given java command, else that of JAVA_HOME, else those that it
-// may find.
-func (in *Installation) findJava(ctx context.Context, java string) error {
-	var candidates []string
-	looked := "in PATH; JAVA_HOME is not set"
-	switch home := os.Getenv("JAVA_HOME"); {
-	case java != "":
-		candidates, looked = []string{java}, "as "+java
-	case home != "":
-		candidates, looked = []string{filepath.Join(home, "bin", "java")}, "in JAVA_HOME="+home
-	default:
-		candidates = append([]string{"java"}, keptJava...)
-		for _, f := range Java.Files("usr/lib/jvm/*/bin/java") {
-			candidates = append(candidates, f.Path)
-		}
-	}
-	missing := &packages.MissingError{What: Java.Title, Looked: looked, Get: Java.Advice()}
-	for _, c := range candidates {
-		path, err := exec.LookPath(c)
-		if err != nil {
-			continue
-		}
-		version, major, err := askJava(ctx, path)
-		switch {
-		case err != nil:
-			missing.What, missing.Looked = "a Java that runs", err.Error()
-		case major < minJava:
-			missing.What, missing.Looked = fmt.Sprintf("Java %d or newer", minJava), fmt.Sprintf("%s is version %q", path, version)
-		default:
-			in.Java, in.JavaVersion = path, version
-			return nil
-		}
-	}
-	return missing
-}
-
-// askJava runs java -version. macOS has a java command that only reports that there
-// is no Java.
-func askJava(ctx context.Context, path string) (version string, major int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	out, err := exec.CommandContext(ctx, path, "-version").CombinedOutput()
-	if err != nil {
-		first, _, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
-		return "", 0, fmt.Errorf("%s -version: %w: %s", path, err, first)
-	}
-	version, major = javaVersion(string(out))
-	return version, major, nil
-}
-
-var javaVersionPattern = regexp.MustCompile(`version "([^"]+)"`)
-
-// javaVersion parses the output of java -version. Until Java 8 the major version was
-// the second number ("1.8.0_392"), since then it is the first.
-func javaVersion(out string) (version string, major int) {
-	m := javaVersionPattern.FindStringSubmatch(out)
-	if m == nil {
-		return "", 0
-	}
-	numbers := strings.FieldsFunc(m[1], func(r rune) bool { return r < '0' || r > '9' })
-	if len(numbers) > 1 && numbers[0] == "1" {
-		numbers = numbers[1:]
-	}
-	if len(numbers) > 0 {
-		major, _ = strconv.Atoi(numbers[0])
-	}
-	return m[1], major
+func (in *Installation) findJava(ctx context.Context, given string) error {
+	java, err := release.FindJava(ctx, given, release.MinJava)
+	in.Java = java.Path
+	in.JavaVersion = java.Version
+	return err
 }
 
 // These are where Debian and its derivatives install ZooKeeper's jar and a logging
@@ -184,17 +104,44 @@ func (in *Installation) findJars(home string) error {
 		}
 		return nil
 	}
-	if jars := Jars.Files(distributionJar); len(jars) > 0 {
-		return in.useDistribution(jars[0])
+	isInstalled := in.useInstalled()
+	if isInstalled && in.isSuitable() {
+		return nil
+	}
+	downloaded, err := cachedJars(defaultVersion)
+	if err == nil && in.useHome(filepath.Dir(downloaded.Folder)) == nil {
+		if err := downloaded.Verify(); err != nil {
+			return &packages.MissingError{What: Jars.Title, Looked: err.Error(), Get: getAdvice}
+		}
+		return nil
+	}
+	if isInstalled {
+		return nil
+	}
+	return &packages.MissingError{
+		What: Jars.Title, Looked: "in /" + distributionJar + ", " + strings.Join(homeFolders, ", ") + " and the cache; ZOOKEEPER_HOME is not set", Get: getAdvice,
+	}
+}
+
+const getAdvice = "stalemate doctor --get zookeeper"
+
+// useInstalled uses the ZooKeeper of the distribution or of one of homeFolders, and reports whether there is one.
+func (in *Installation) useInstalled() bool {
+	if jars := Jars.Files(distributionJar); len(jars) > 0 && in.useDistribution(jars[0]) == nil {
+		return true
 	}
 	for _, folder := range homeFolders {
 		if in.useHome(folder) == nil {
-			return nil
+			return true
 		}
 	}
-	return &packages.MissingError{
-		What: Jars.Title, Looked: "in /" + distributionJar + " and " + strings.Join(homeFolders, ", ") + "; ZOOKEEPER_HOME is not set", Get: Jars.Advice(),
-	}
+	return false
+}
+
+// isSuitable reports whether an installed ZooKeeper is as good as the default version. It is not if it writes no log,
+// or is from before 3.6, as on Ubuntu 22.04: a single write then hides its stale reads.
+func (in *Installation) isSuitable() bool {
+	return in.Logs && !fourletter.WriteBlocksReads(in.Version)
 }
 
 // useDistribution uses the jar of a distribution's package, and those that its manifest

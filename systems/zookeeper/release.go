@@ -2,58 +2,67 @@ package zookeeper
 
 import (
 	"context"
+	_ "embed" // for the checksums
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/places/packages"
 )
 
+// defaultVersion is what doctor --get downloads, and defaultPins are its jars.
+const defaultVersion = "3.8.4"
+
+//go:embed jars-3.8.4.sha256
+var defaultPins string
+
 var releaseVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-alpha|-beta)?$`)
 
-// releaseHome returns the folder of a release, which is given as a folder or as a version. A
-// version is downloaded into the cache, unless it is there.
-func releaseHome(ctx context.Context, release, java string) (string, error) {
-	if !releaseVersion.MatchString(release) {
-		return filepath.Abs(release)
-	}
+// cachedJars describes the jars of a version in the cache. They need not be there.
+func cachedJars(version string) (release.Jars, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
+		return release.Jars{}, err
+	}
+	jars := release.Jars{
+		Title: "ZooKeeper " + version, Folder: filepath.Join(cache, "stalemate", "zookeeper-"+version, "lib"),
+		Roots: []packages.Artifact{
+			{Group: "org.apache.zookeeper", Name: "zookeeper", Version: version},
+			// Servers need these, and the jar does not ask for them.
+			{Group: "io.dropwizard.metrics", Name: "metrics-core", Version: "4.1.12.1"},
+			{Group: "org.xerial.snappy", Name: "snappy-java", Version: "1.1.10.5"},
+			{Group: "org.slf4j", Name: "slf4j-api", Version: "2.0.13"},
+			{Group: "org.slf4j", Name: "slf4j-simple", Version: "2.0.13"},
+		},
+	}
+	if version == defaultVersion {
+		jars.Pins = defaultPins
+	}
+	return jars, nil
+}
+
+// getVersion returns the folder of a version in the cache. It downloads the version unless it is there and intact.
+func getVersion(ctx context.Context, version, java string, say func(string)) (string, error) {
+	jars, err := cachedJars(version)
+	if err != nil {
 		return "", err
 	}
-	home := filepath.Join(cache, "stalemate", "zookeeper-"+release)
-	if _, err := FindJars(home); err == nil {
+	home := filepath.Dir(jars.Folder)
+	if _, err := FindJars(home); err == nil && jars.Verify() == nil {
 		return home, nil
 	}
-	in, err := FindJava(ctx, java)
-	if err != nil {
-		return "", err
+	jars.Java = java
+	return home, jars.Download(ctx, say)
+}
+
+// releaseHome returns the folder of a release, which is given as a folder or as a version.
+func releaseHome(ctx context.Context, folderOrVersion, java string) (string, error) {
+	if !releaseVersion.MatchString(folderOrVersion) {
+		return filepath.Abs(folderOrVersion)
 	}
-	if err := os.MkdirAll(home, 0o755); err != nil {
-		return "", err
-	}
-	defer os.Remove(home) // if it stays empty
-	partial, err := os.MkdirTemp(home, "partial-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(partial)
-	err = packages.GetJars(ctx, in.Java, partial, []packages.Artifact{
-		{Group: "org.apache.zookeeper", Name: "zookeeper", Version: release},
-		// Servers need these, and the jar does not ask for them.
-		{Group: "io.dropwizard.metrics", Name: "metrics-core", Version: "4.1.12.1"},
-		{Group: "org.xerial.snappy", Name: "snappy-java", Version: "1.1.10.5"},
-		{Group: "org.slf4j", Name: "slf4j-api", Version: "2.0.13"},
-		{Group: "org.slf4j", Name: "slf4j-simple", Version: "2.0.13"},
-	}, func(string) {})
-	if err == nil {
-		err = os.Rename(partial, filepath.Join(home, "lib"))
-	}
-	if err != nil && !os.IsExist(err) { // another run may have been faster
-		return "", fmt.Errorf("getting ZooKeeper %s: %w", release, err)
-	}
-	return home, nil
+	return getVersion(ctx, folderOrVersion, java, func(string) {})
 }
 
 // findRelease is like Find for a release as in releaseHome, or for Home if there is none.

@@ -2,6 +2,9 @@ package zookeeper
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -15,33 +18,50 @@ func (*System) Software() []systems.Software {
 
 // JavaSoftware returns Java, which other systems need too.
 func JavaSoftware() systems.Software {
-	s := release.Packaged(Java, func(ctx context.Context) (systems.Installed, error) {
-		in, err := FindJava(ctx, "")
-		return systems.Installed{Version: in.JavaVersion, Where: in.Java}, err
-	})
-	s.Title = "Java"
-	s.Required = true
-	return s
+	return systems.Software{
+		Name: Java.Name, Title: "Java", Required: true,
+		Find: func(ctx context.Context) (systems.Installed, error) {
+			in, err := FindJava(ctx, "")
+			return systems.Installed{Version: in.JavaVersion, Where: in.Java}, err
+		},
+		Get: func(ctx context.Context, say func(string)) error { return release.GetJava(ctx, release.MinJava, say) },
+	}
 }
 
 // JarsSoftware returns ZooKeeper itself, which other systems need too.
 func JarsSoftware() systems.Software {
-	s := release.Packaged(Jars, func(context.Context) (systems.Installed, error) {
-		in, err := FindJars("")
-		found := systems.Installed{Version: in.Version}
-		if err != nil {
-			return found, err
+	return systems.Software{Name: Jars.Name, Title: "ZooKeeper", Required: true, Find: describeJars, Get: getJars}
+}
+
+func describeJars(context.Context) (systems.Installed, error) {
+	in, err := FindJars("")
+	if err != nil {
+		return systems.Installed{}, err
+	}
+	found := systems.Installed{Version: in.Version, Where: in.ClassPath[0], Files: in.ClassPath}
+	for _, jar := range in.ClassPath {
+		if zookeeperJar.MatchString(filepath.Base(jar)) {
+			found.Where = jar
 		}
-		found.Where = in.ClassPath[0]
-		found.Files = in.ClassPath
-		if !in.Logs {
-			found.Note = "no logging back end (slf4j-simple.jar): the servers' logs will be empty"
-		}
-		return found, nil
-	})
-	s.Title = "ZooKeeper"
-	s.Required = true
-	return s
+	}
+	if !in.Logs {
+		found.Note = "no logging back end (slf4j-simple.jar): the servers' logs will be empty"
+	}
+	return found, nil
+}
+
+// getJars downloads the default version, unless the user has selected a ZooKeeper or a suitable one is installed.
+func getJars(ctx context.Context, say func(string)) error {
+	in, missing := FindJars("")
+	if os.Getenv("ZOOKEEPER_HOME") != "" || (missing == nil && in.isSuitable()) {
+		return missing
+	}
+	_, err := getVersion(ctx, defaultVersion, "", say)
+	if err != nil && missing == nil && ctx.Err() == nil {
+		say(fmt.Sprintf("%v\nRuns will use the installed ZooKeeper %s instead.", err, in.Version))
+		return nil
+	}
+	return err
 }
 
 // Releases implements systems.Versioned.

@@ -110,7 +110,7 @@ func (s *System) Settings() []systems.Setting {
 	image := ImageSetting(&s.Image)
 	image.Flag, image.Usual = "image", true // these servers are the nodes under test
 	return append([]systems.Setting{
-		{Name: "zookeeper", Group: systems.GroupCluster, To: &s.release, Usage: "`release` to run: its folder, or a version such as 3.9.4 for Maven to download (default: ZOOKEEPER_HOME, else the installed one)", Places: ours[:1], Instead: "image"},
+		{Name: "zookeeper", Group: systems.GroupCluster, To: &s.release, Usage: "`release` to run: its folder, or a version such as 3.9.4 for Maven to download (default: ZOOKEEPER_HOME, else the one that doctor shows)", Places: ours[:1], Instead: "image"},
 		image,
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &s.Addresses, Usage: "client addresses of the servers, host:port,…[/path]", Places: []systems.Place{systems.Connected}},
 		{Name: "servers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &s.Servers, Usage: "number of servers: 1, 3 or 5", Places: ours},

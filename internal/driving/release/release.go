@@ -1,5 +1,6 @@
 // Package release gets the software of servers: any version from its package registry, or the one that
-// this machine's distribution has. Each system says what it needs.
+// this machine's distribution has. It also finds the Java that some of them run on.
+// Each system says what it needs.
 package release
 
 import (

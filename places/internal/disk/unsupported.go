@@ -11,7 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-var errPlatform = errors.New("disk faults need Linux on amd64 or arm64, and this is " + runtime.GOOS + " on " + runtime.GOARCH)
+var errPlatform = errors.New("disk faults need Linux on amd64 or arm64, and this is " + runtime.GOOS + " on " + runtime.GOARCH +
+	"; they work everywhere in the simulator: stalemate run kraft --faults power-loss-all")
 
 // Disk is not supported on this system: no program starts on it.
 type Disk struct{}
