@@ -46,10 +46,14 @@ func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMea
 	}
 	ops := c.h.Operations
 	values := c.index()
+	isListed := make([]bool, len(ops))
+	for _, s := range stale {
+		isListed[s.Op] = true
+	}
 	stale = slices.Clip(stale)
 	for i := range int32(len(ops)) {
 		read := &ops[i]
-		if (path != order.EveryPath && read.Path != path) || (isMeasured && !account.MayBeStaleByOtherPath(read)) {
+		if isListed[i] || (path != order.EveryPath && read.Path != path) || (isMeasured && !account.MayBeStaleByOtherPath(read)) {
 			continue
 		}
 		if missed := values.FirstMissed(read); missed != nil && missed.Precedes(read) && !account.Blame(read, missed).IsCleared() {

@@ -64,7 +64,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
-	isMeasured := j.stale.Measured || j.answers[Linearizable] == Holds
+	isMeasured := j.answers[Linearizable] == Holds || (j.stale.Measured && j.answers[OrderedLag] != Violated) // see hasAllStaleReads
 	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}

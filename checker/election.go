@@ -29,7 +29,7 @@ type (
 	Takeover = leaders.Takeover
 	// Fencing says whether a resource could have refused an old leader's work.
 	Fencing = leaders.Fencing
-	// Cut is what ended an overlap before the instances did.
+	// Cut is what ended an overlap before the leaders did.
 	Cut = leaders.Cut
 	// Crowd describes an overlap in which more than two instances took part.
 	// For its fields, see [leaders.Crowd]:
@@ -55,9 +55,9 @@ const (
 
 // The values of Cut.
 const (
-	// CutByHeal is the end of the fault that had caused the overlap.
+	// CutByHeal is the end of a fault that may have kept one leader from noticing the other.
 	CutByHeal = leaders.CutByHeal
-	// CutByFault is a kill or a pause of one of the instances.
+	// CutByFault is a kill or a pause of one of the leaders.
 	CutByFault = leaders.CutByFault
 	// CutByEnd is the end of the history.
 	CutByEnd = leaders.CutByEnd
@@ -143,6 +143,10 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: Evidence(leaders.Claimed),
 		FromMS: new(ms(o.From)), ToMS: new(ms(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
 		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Text: o.Text, Assumes: assumes,
+	}
+	if o.NewWasCutOff { // the earlier leader was the rightful one
+		e.Node = o.New
+		e.Successor = &Term{Node: o.Old}
 	}
 	e.setCause(o.Faults)
 	return e

@@ -51,7 +51,7 @@ func electionQuestions(limit int) []electionQuestion {
 		},
 		{
 			"max-overlap", AboutOverlap, (*Verdict).JudgeLeaders,
-			func(c truth) bool { return c.Longest > limit }, func(c truth) bool { return c.Longest > limit || c.EndsInOverlap },
+			func(c truth) bool { return c.Longest > limit }, func(c truth) bool { return c.Longest > limit || c.EndsInOverlap || c.LongestHealed > unseenSteps },
 		},
 		{
 			"stale-leader by work", AboutStaleLeader, (*Verdict).JudgeWork,
@@ -102,8 +102,8 @@ func (q electionQuestion) mistakeIn(answer Answer, course reference.ElectionTrut
 	case !isExact:
 	case answer == Holds && q.breaks(course):
 		return "a false pass of an exact record"
-	case answer == Holds && q.about == AboutOverlap && course.Interrupted:
-		return "a pass of an overlap that a fault ended"
+	case answer == Holds && q.about == AboutOverlap && (course.Interrupted || course.LongestHealed > 0):
+		return "a pass of an overlap that a fault or a heal ended"
 	case answer == Undecided && !course.Overlapped:
 		return "no answer on an exact record without an overlap"
 	case answer == Undecided && q.about != AboutOneLeader && q.breaks(course):

@@ -98,7 +98,7 @@ func TestElections(t *testing.T) {
 
 		{"0s a leads; 1s a resigns; 2s b leads; 5s a works; 9s b resigns", Violated, Violated, "a had given up at 1.0 s, but still worked as leader at 5.0 s"},
 		{"0s a leads; 1s a resigns; 2s b leads; 4s b resigns; 5s a works; 5.5s a leads", Holds, Holds, "no two instances"},
-		{"0s a leads; 1s c works; 2s a resigns; 3s b leads", Violated, Holds, "c worked as leader, without having said that it leads"},
+		{"0s a leads; 1s c works; 2s a resigns; 3s b leads", Violated, Undecided, "c worked as leader, without having said that it leads"},
 	} {
 		v := toldElection(t, c.story)
 		said := v.Reason

@@ -72,7 +72,7 @@ type Episode struct {
 	Fault *Fault `json:"fault"`
 	// Candidates is a pointer so that episodes can be compared. Faults is easier to use.
 	Candidates *[]Fault `json:"candidates,omitempty"`
-	// Successor is who had taken over from a deposed leader.
+	// Successor is who had taken over from a deposed leader. If Takeover.NewWasCutOff is set, it is the rightful leader.
 	Successor *Term `json:"successor,omitempty"`
 	// Takeover is set for EpisodeTwoLeaders.
 	Takeover *Takeover `json:"takeover,omitempty"`

@@ -28,6 +28,12 @@ type Failover struct {
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
 	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
 	UntilHealed bool `json:"until_healed,omitempty"`
+	// CutBy is set if Old may have answered as leader after the first write, and was not seen to stop by itself. It
+	// says what ended the measurement. The overlap then has no upper bound.
+	CutBy Cut `json:"cut_by,omitempty"`
+	// FaultAgeMS is set with CutBy if a longer fault could decide the matter. It is for how long that fault had
+	// lasted at the first write.
+	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
 	// Reads and Answered are as in LeaderChange, for this path.
 	Reads    int `json:"reads"`
 	Answered int `json:"answered"`
@@ -50,6 +56,7 @@ func failoverOf(f leaders.Failover) Failover {
 		FirstWriteMS: f.FirstWriteMS, LastAnswerMS: f.LastAnswerMS, OverlapMS: f.OverlapMS,
 		UntilHealed: f.UntilHealed, OfWrites: f.OfWrites, Open: (*OpenRead)(f.Open),
 		Reads: f.Reads, Answered: f.Answered, StaleReads: f.StaleReads, Writes: f.Writes,
+		CutBy: f.CutBy, FaultAgeMS: f.FaultAgeMS,
 	}
 }
 
@@ -58,6 +65,7 @@ func (f *Failover) forConditions() leaders.Failover {
 	return leaders.Failover{
 		Old: f.Old, New: f.New, Path: f.Path, FirstWriteUnder: f.FirstWriteUnder, LastAnswerMS: f.LastAnswerMS,
 		OverlapMS: f.OverlapMS, UntilHealed: f.UntilHealed, OfWrites: f.OfWrites, Open: (*leaders.OpenRead)(f.Open),
+		CutBy: f.CutBy, FaultAgeMS: f.FaultAgeMS,
 	}
 }
 
@@ -93,7 +101,12 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 	}
 }
 
-func (v *Verdict) hasAllStaleReads() bool { return v.Measured || v.Levels[Linearizable] == Holds }
+// hasAllStaleReads reports whether the measurement of staleness cannot have overlooked a stale read. That measurement
+// follows one order of versions or elements. In a split brain there is no such order, and the old leader's branch lies
+// outside the one that was followed.
+func (v *Verdict) hasAllStaleReads() bool {
+	return v.Levels[Linearizable] == Holds || (v.Measured && v.Levels[OrderedLag] != Violated)
+}
 
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
 func (v *Verdict) WorstFailover() (worst *Failover) {

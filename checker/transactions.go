@@ -86,8 +86,8 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 			contradictory = append(contradictory, s.Op)
 		}
 	}
-	if !found.Measured {
-		stale = c.withStaleAtOldLeaders(nil, order.EveryPath, false)
+	if !found.Measured || !v.hasAllStaleReads() {
+		stale = c.withStaleAtOldLeaders(stale, order.EveryPath, false)
 	}
 	// A lost write breaks linearizability too, but perhaps by a cycle that is allowed.
 	if !c.partial && !c.allows(KindLostCommit) && (v.Levels[Linearizable] != Holds || len(c.options.Allowed) > 0) {

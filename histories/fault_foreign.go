@@ -40,6 +40,9 @@ func (g guessedTraits) of(name string) Traits {
 	return traits
 }
 
+// killOfNoProcess matches names such as kill-session and kill-zk-connections, whose targets stay alive.
+var killOfNoProcess = regexp.MustCompile(`-(session|connection|lease)s?-`)
+
 // guessTraits returns the traits that the name of a fault suggests.
 func guessTraits(name string) (t Traits) {
 	name = "-" + strings.ToLower(strings.Join(wordInName.FindAllString(name, -1), "-")) + "-"
@@ -49,6 +52,9 @@ func guessTraits(name string) (t Traits) {
 				t |= telling.traits
 			}
 		}
+	}
+	if t == Restarts|Kills && killOfNoProcess.MatchString(name) {
+		t = 0
 	}
 	if name != "-cut-" && name != "-power-cut-" && strings.HasSuffix(name, "-cut-") { // as in broker-cut
 		t |= Cuts

@@ -59,7 +59,7 @@ func TestTraitsSurviveEveryFormat(t *testing.T) {
 
 func TestTraitsAreGuessedFromWholeWords(t *testing.T) {
 	for want, names := range map[string]string{
-		"":                                   "skill-test unpause-x shortcut cut-one-way power-cut slow-link fail-disk irreplaceable fault",
+		"":                                   "skill-test unpause-x shortcut cut-one-way power-cut slow-link fail-disk irreplaceable fault kill-session killConnections",
 		"restarts, kills":                    "kill kill-leader broker-kill kill_node killNode SIGKILL node-killer kill9",
 		"restarts, kills, cuts-power":        "power-loss-all folder-power-loss-node",
 		"restarts, kills, cuts-power, tears": "torn-power-loss-leader",

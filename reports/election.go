@@ -85,21 +85,31 @@ func meets(v *checker.Verdict, r checker.Requirement) bool {
 	return policy.Measure(r, v) == checker.Holds
 }
 
+// briefOverlapMS is how long a careful leader on a busy machine may need to resign when it wakes.
+const briefOverlapMS = 2000
+
 // overlapAdvice names a setting only if this very election would pass with it.
 func (j *Judged) overlapAdvice() string {
 	v := j.Verdict
+	worst := v.Episodes[0].Takeover
+	if worst.NewWasCutOff {
+		return "An instance must not take the lead while it cannot reach its store."
+	}
 	var advice []string
+	if worst.AfterPause && !worst.CutShort && worst.OverlapMS <= briefOverlapMS {
+		advice = append(advice, "No election can prevent a brief overlap after a pause: a leader that wakes needs time to notice that it was replaced.")
+	}
 	switch {
 	case meets(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
-		return "If an old leader may keep its role as long as it does no work, add --by-work."
+		return strings.Join(append(advice, "If an old leader may keep its role as long as it does no work, add --by-work."), " ")
 	case meets(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
 		advice = append(advice, "If that is acceptable, allow it with --max-overlap.")
-	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.CutBy == checker.CutByHeal }):
+	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.Overlapped && t.CutBy == checker.CutByHeal && !t.NewWasCutOff }):
 		advice = append(advice, "The old leader went on for as long as the fault did. It has to stop by itself when it cannot reach its store.")
 	}
 	if v.Election.Work == 0 {
 		advice = append(advice, "No work was recorded, so the old leader may only have kept its role. Show a leader's work with works, and its fencing token if it has one.")
-	} else if v.Episodes[0].Takeover.Fencing == "" {
+	} else if worst.Fencing == "" {
 		advice = append(advice, "If a leader's work has a fencing token, show it with works.")
 	}
 	return strings.Join(advice, " ")

@@ -24,7 +24,7 @@ func TestEveryReportTellsTheOverlapOfAnElection(t *testing.T) {
 		}
 	}
 	checkLeaders(t, "", curatorElection+" --strict-input", exitViolated, "had two leaders at once", story)
-	checkLeaders(t, "", curatorElection+" --max-overlap 1m", exitUndecided, "until the fault ended, so no limit can excuse it")
+	checkLeaders(t, "", curatorElection+" --max-overlap 1m", exitUndecided, "not seen to end before the fault ended")
 	checkLeaders(t, "", curatorElection+" --require linearizable", exitFailed, "it is an election")
 }
 

@@ -150,7 +150,8 @@ func TestWhatEachConditionFailsOn(t *testing.T) {
 		file  string
 		codes []int // for each of the flags
 	}{
-		"a deposed leader answers":    {failover(t, elected+"6s 1: n1 read 1"), []int{1, 0, 0, 0, 1, 0}},
+		"a deposed leader answers":    {failover(t, elected+"6s 1: n1 read 1; 7s 1: n1 read fail"), []int{1, 0, 0, 0, 1, 0}},
+		"it answers until the end":    {failover(t, elected+"6s 1: n1 read 1"), []int{1, 0, 0, 0, 1, 2}},
 		"only a follower lags":        {failover(t, elected+"5s 1: n1 read fail; 6s 3: n3 read 1"), []int{0, 0, 0, 0, 0, 0}},
 		"nobody asks the old leader":  {failover(t, elected+"6s 3: n3 read 1"), []int{0, 0, 0, 1, 0, 0}},
 		"the leader stays":            {failover(t, "3s 1: n1 write 2; 4s 3: n3 read 1; 5s 3: n3 read 2"), []int{0, 0, 0, 1, 0, 0}},

@@ -27,6 +27,8 @@ type Account struct {
 	knowsMembers, hasResignations bool
 	// isPolled is set if the recorder says that it may have missed a short term.
 	isPolled bool
+	// recordEnd returns the time of the last event. Only a history with an overlap needs it.
+	recordEnd func() int64
 
 	// A sighting is a read that returned a write before the write was acknowledged: see sightings.go. sightedBy maps
 	// a write to its sighting, unless the write was sent more than once.
@@ -89,8 +91,9 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 		return a
 	}
 	a.shownWrites = sync.OnceValue(a.collectShownWrites)
+	a.recordEnd = sync.OnceValue(a.findRecordEnd)
 	reports := h.RoleReports()
-	a.faults = recorded.Faults(h)
+	a.faults = faultsOf(h, reports)
 	a.timed = hasAllTimes(h, a.faults, reports)
 	a.knowsMembers = len(h.Groups()) > 0 || ofLeaders
 	a.isPolled = slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return recorded.HasFlag(&e, lexicon.Polled) })

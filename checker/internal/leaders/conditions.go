@@ -157,7 +157,7 @@ func (f *Findings) Tested() Answer {
 }
 
 // OverlapWithin checks that every old leader stopped acting as leader within a time after the first write under a
-// later one.
+// later one. It holds only if each old leader that went on was also seen to stop by itself: see cut_short.go.
 func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	limitMS := words.MS(int64(limit))
 	worst := f.Worst
@@ -180,15 +180,26 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, func(c Failover) bool { return c.LastAnswerMS != nil }):
 		return f.lacks(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
 	}
+	for i := range f.Failovers {
+		if c := &f.Failovers[i]; c.CutBy != "" || c.UntilHealed { // earlier releases recorded only UntilHealed
+			return undecidedByCut(c.overlapOrOpenText(), cmp.Or(c.CutBy, CutByHeal), faultLengthToExceed(limitMS, c.FaultAgeMS))
+		}
+	}
 	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
+}
+
+// overlapOrOpenText describes the overlap of a failover, or else the one that its open operation allows.
+func (f *Failover) overlapOrOpenText() string {
+	if f.OverlapMS != nil && *f.OverlapMS > 0 {
+		return overlapText(f)
+	}
+	return fmt.Sprintf("%s may still have answered as leader after the first write under %s", f.Old, cmp.Or(f.FirstWriteUnder, f.New))
 }
 
 func (f *Findings) whyWithin(worst *Failover) string {
 	switch {
 	case len(f.Failovers) == 0:
 		return neverChanged
-	case slices.ContainsFunc(f.Failovers, func(c Failover) bool { return c.UntilHealed }):
-		return overlapText(worst) + "; a longer fault may give a longer overlap"
 	case worst != nil && *worst.OverlapMS > 0:
 		return overlapText(worst)
 	case f.openBeyond(0) != nil:

@@ -16,6 +16,8 @@
 //   - A stale-leader read is a stale read that is a deposed leader's.
 //   - The overlap of a term runs from when the first write under any later leader is known, to the last read or write that is the deposed
 //     leader's. It ends when the node resigns. A later answer counts, up to that moment, only if only leaders give it.
+//   - An overlap keeps a limit only if the leader was seen to stop by itself, before a heal, a kill, a pause or the end
+//     of the history could stop it. cut_short.go has that rule, for stores and for elections.
 //
 // The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide
 // it, and the answer names those that it needs. If they do not decide it either, the operation is open.
@@ -41,6 +43,7 @@
 // last word. The events "claims" and "resigns" speak of the node's last recorded term. No term is missing between
 // consecutive epochs. Nor is one missing if the history lists its members and dates each "leads", unless the recorder
 // says that it polled. If a node is seen with the role after it resigned, it has resumed the role.
+// A kill that is only guessed from the name of a fault does not count if its target goes on answering (guessed_kills.go).
 //
 // # Assumptions
 //
@@ -77,6 +80,7 @@
 //	recorded.Reaction  100 ms  a fault may take this long to be felt; an operation that takes longer has waited
 //	promptNotice       250 ms  an up-to-date answer longer before an undated "resigns" contradicts up-to-date-follows
 //	longestNotice      1 s     a recorder may notice a takeover or a resignation this late
+//	nextRequest        200 ms  an old leader that leaves a request unanswered for longer has stopped
 //	longestLull        1 s     a leader that serves nothing for longer may have lost the role
 //	LongestElection    1 s     a takeover may come this long after the end of its fault, or before its earliest
 //	fewestPolls        3       this many claims in a term show that the recorder kept asking
@@ -100,8 +104,9 @@
 //	blurMS             1 s     an overlap that was not seen may be this long in a pass
 //	wakeTime           100 ms  a woken leader may take this long to resign
 //	recorded.Reaction  100 ms  work may come this long before its election, and a fault this long before its effect
-//	quietTime                  work has stopped after twice the usual time between two pieces, and at least 200 ms
-//	LongestElection    1 s     a fault that ended this long before a takeover may still have caused it
+//	quietTime                  work has stopped after twice the longest time between two jobs (election_jobs.go)
+//	LongestElection    1 s     a fault that ended this long before a takeover may still have caused it, and a
+//	                           history whose first election comes this soon has no earlier leader
 //	mostRivals         8       with more leaders beside one, tokens excuse nothing
 //
 // # Where things are

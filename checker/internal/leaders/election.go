@@ -29,8 +29,8 @@ type Takeover struct {
 	New string `json:"new"`
 	// AtMS is when New was seen to lead.
 	AtMS float64 `json:"at_ms"`
-	// Fault names what had hit Old or else the store, if that is one fault. FailoverMS is the time from its start
-	// to AtMS.
+	// Fault names what had hit Old, or else what had cut off New or hit the store, if that is one fault. FailoverMS is the
+	// time from its start to AtMS.
 	Fault      string   `json:"fault,omitempty"`
 	FailoverMS *float64 `json:"failover_ms,omitempty"`
 	// Overlapped is set if both surely acted as leader at some moment. That overlap, in which others may
@@ -41,9 +41,19 @@ type Takeover struct {
 	// MarginMS is set if Old surely gave up before New took over, and is the least time between the two.
 	MarginMS *float64 `json:"margin_ms,omitempty"`
 	// CutShort is set if the overlap could have gone on, so that it has no upper bound. CutBy says what ended it.
-	CutShort bool   `json:"cut_short,omitempty"`
-	CutBy    Cut    `json:"cut_by,omitempty"`
-	Crowd    *Crowd `json:"crowd,omitempty"`
+	CutShort bool `json:"cut_short,omitempty"`
+	CutBy    Cut  `json:"cut_by,omitempty"`
+	// FaultAgeMS is set with CutShort if a longer fault could decide the matter. It is for how long that fault had lasted
+	// when the overlap began. If an instance worked without the role, NextJobMS is for how long the fault would have had
+	// to last for that instance's next job to be overdue.
+	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
+	NextJobMS  float64  `json:"next_job_ms,omitempty"`
+	// NewWasCutOff is set if New took the lead while it was cut off, and no fault had hit Old. Old was then the rightful
+	// leader.
+	NewWasCutOff bool `json:"new_was_cut_off,omitempty"`
+	// AfterPause is set if the overlap began when Old woke from a pause.
+	AfterPause bool   `json:"after_pause,omitempty"`
+	Crowd      *Crowd `json:"crowd,omitempty"`
 	// DoubleWork is nil unless they may have overlapped, and both worked at some time of their tenures.
 	DoubleWork *DoubleWork `json:"double_work,omitempty"`
 	// Work counts what Old surely did as leader while New led.
@@ -54,16 +64,6 @@ type Takeover struct {
 	OldToken *int64  `json:"old_token,omitempty"`
 	NewToken *int64  `json:"new_token,omitempty"`
 }
-
-// Cut is what ended an overlap before the instances did.
-type Cut string
-
-// Package checker explains these.
-const (
-	CutByHeal  Cut = "heal"
-	CutByFault Cut = "fault"
-	CutByEnd   Cut = "end"
-)
 
 // Crowd describes an overlap in which more than two instances took part.
 type Crowd struct {
@@ -80,6 +80,9 @@ type DoubleWork struct {
 	LengthMS float64 `json:"length_ms"`
 	MostMS   float64 `json:"most_ms"`
 	CutShort bool    `json:"cut_short,omitempty"`
+	// NextJobMS is set with CutShort if the history shows how often a leader works. It is for how long the fault would
+	// have had to last for the old leader's next job to be overdue.
+	NextJobMS float64 `json:"next_job_ms,omitempty"`
 }
 
 // IsDoubleWork reports whether the old leader surely worked on after it had been replaced.
@@ -99,6 +102,7 @@ func (t Takeover) ByWork() Takeover {
 		t.OverlapMS = d.LengthMS
 		t.MostOverlapMS = d.MostMS
 		t.CutShort = d.CutShort
+		t.NextJobMS = d.NextJobMS
 	}
 	return t
 }

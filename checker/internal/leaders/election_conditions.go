@@ -80,6 +80,9 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
 	return f.unlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }
 
+// isOpenEnded reports whether the overlap may have outlasted the history. Earlier releases did not record CutBy.
+func (t Takeover) isOpenEnded() bool { return t.CutShort && (t.CutBy == CutByEnd || t.CutBy == "") }
+
 func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostOverlapMS > limitMS }
 
 // unlessOpen answers a condition that nothing is known to violate. It holds if each takeover is excused, or leaves no
@@ -93,9 +96,9 @@ func (f ElectionFindings) unlessOpen(limitMS float64, isExcused func(Takeover) b
 	case t == nil:
 		return f.holds(excuse)
 	case t.CutShort && t.Overlapped:
-		return Answer{Result: "undecided", Why: f.summary(t) + ". " + t.whyUnbounded()}
+		return undecidedByCut(f.summary(t), t.CutBy, max(t.NextJobMS, faultLengthToExceed(limitMS, t.FaultAgeMS)))
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
-		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", "let a leader work more often")
+		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", t.nextJobRemedy())
 	default:
 		return f.open(t)
 	}
@@ -140,7 +143,7 @@ func (f ElectionFindings) holds(excuse string) Answer {
 
 func (f ElectionFindings) open(t *Takeover) Answer {
 	switch {
-	case f.Recorder == UsersRecorder && t.CutShort:
+	case f.Recorder == UsersRecorder && t.isOpenEnded():
 		return undecided(t.possibility(), recordResignations+", and go on recording after the last takeover")
 	case f.Recorder == UsersRecorder:
 		return undecided(t.possibility(), "record each election and resignation, and the event claims while a node leads")
@@ -162,15 +165,14 @@ func (t *Takeover) tokenRemedy() string {
 	return workAtOnce + ", and run again"
 }
 
-// whyUnbounded explains an overlap that was cut short, in sentences without the last full stop.
-func (t *Takeover) whyUnbounded() string {
-	switch t.CutBy {
-	case CutByHeal:
-		return "That went on until the fault ended, so no limit can excuse it: a leader has to stop by itself when it cannot reach its store"
-	case CutByFault:
-		return "A kill or a pause ended that, so it could have lasted longer. Leave more time between the faults"
-	case CutByEnd:
-		return "That went on until the history ended, so no limit can excuse it"
+// nextJobRemedy says how to find out whether an old leader that kept its role would have done its next job.
+func (t *Takeover) nextJobRemedy() string {
+	const orWorkMoreOften = ", or let a leader work more often"
+	switch {
+	case t.CutBy == CutByFault:
+		return spreadFaults + orWorkMoreOften
+	case t.NextJobMS > 0:
+		return longerFaultRemedy(t.NextJobMS) + orWorkMoreOften
 	}
-	return "That went on until the fault or the run ended" // earlier releases did not record which
+	return "let the fault last for over twice the time between two jobs, with --fault-for" + orWorkMoreOften
 }

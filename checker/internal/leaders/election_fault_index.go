@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
 )
 
 // listedFaults limits the lists of faults in force. Faults whose ends are not recorded would otherwise pile up, and
@@ -35,11 +34,6 @@ func newFaultIndex(faults []*recorded.Fault) faultIndex {
 	}
 	slices.SortFunc(heals, func(a, b *recorded.Fault) int { return cmp.Compare(healingFrom(a), healingFrom(b)) })
 	return faultIndex{kills: newFaultTree(kills), others: newFaultTree(others), heals: newFaultTree(heals)}
-}
-
-// mayEndOverlapByHeal is false for a pause or a kill, since its end only lets an overlap begin.
-func mayEndOverlapByHeal(f *recorded.Fault) bool {
-	return !stopsProcess(f) && f.To != histories.OpenTime
 }
 
 // inForceDuring returns the faults that were in force at some moment of a span, in the order in which they began.

@@ -11,7 +11,9 @@ import (
 type electionFaults struct {
 	all faultIndex
 	// elsewhere are those that name no instance, such as the faults of the store.
+	// ofStore has the same faults, in the order in which they began.
 	elsewhere faultIndex
+	ofStore   []*recorded.Fault
 }
 
 func (a *Account) electionFaults(instances []string) electionFaults {
@@ -30,30 +32,48 @@ func (a *Account) electionFaults(instances []string) electionFaults {
 			elsewhere = append(elsewhere, f)
 		}
 	}
-	return electionFaults{all: newFaultIndex(all), elsewhere: newFaultIndex(elsewhere)}
+	return electionFaults{all: newFaultIndex(all), elsewhere: newFaultIndex(elsewhere), ofStore: elsewhere}
 }
 
-// before returns the faults that were in force when a leader lost the lead. If none hit the leader itself, it returns
-// those that hit no instance.
-func (all electionFaults) before(p tenurePair) []*recorded.Fault {
-	lost := min(p.old.endedBy, p.next.began.Latest)
-	losing := span{max(p.old.began.Latest, min(lost, p.next.began.Earliest)-LongestElection), lost}
-	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < p.old.noticedAt }
-	if own := slices.DeleteFunc(p.old.faultIndex.inForceDuring(losing), killedEarlierProcess); len(own) > 0 {
-		return own
+// findCauses sets the faults of a meeting to those that were in force when the old leader lost the lead. If none hit that
+// leader, they are the cut under which the next one took the lead, or else the faults that hit no instance.
+func (all electionFaults) findCauses(m *meeting) {
+	lost := min(m.old.endedBy, m.next.began.Latest)
+	losing := span{max(m.old.began.Latest, min(lost, m.next.began.Earliest)-LongestElection), lost}
+	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < m.old.noticedAt }
+	m.faults = slices.DeleteFunc(m.old.faultIndex.inForceDuring(losing), killedEarlierProcess)
+	if len(m.faults) > 0 {
+		return
 	}
-	return all.elsewhere.inForceDuring(losing)
+	if cut := m.next.cutAtElection(); cut != nil && m.sure != nil {
+		m.faults = []*recorded.Fault{cut}
+		m.nextWasCutOff = true
+		return
+	}
+	m.faults = all.elsewhere.inForceDuring(losing)
 }
 
-// sustaining returns the faults that hit no instance, and were in force when an overlap began. A partition of the store
-// may keep the news from the old leader, even if that was also paused. It adds nothing if the leader itself was cut off.
-func (all electionFaults) sustaining(m *meeting) []*recorded.Fault {
-	cuts := func(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
-	if m.sure == nil || slices.ContainsFunc(m.faults, cuts) {
-		return nil
+func cutsOff(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
+
+// cutAtElection returns the fault that had cut the instance off for all the time in which it may have taken the lead, or nil.
+func (t *instanceTenure) cutAtElection() *recorded.Fault {
+	for _, f := range t.faultIndex.inForceDuring(span{t.noticedAt, t.noticedAt}) {
+		if cutsOff(f) && !f.Leaked && feltAt(f) < t.began.Earliest && t.noticedAt < healingFrom(f) {
+			return f
+		}
 	}
-	began := m.sureSpan().from
-	return all.elsewhere.inForceDuring(span{began, began})
+	return nil
+}
+
+// sustaining returns the faults that may have kept either leader from noticing the other during an overlap. That includes
+// the faults of the store, unless the old leader was itself cut off from the store.
+func (all electionFaults) sustaining(m *meeting, overlap span) []*recorded.Fault {
+	ofStore := all.elsewhere.inForceDuring(overlap)
+	if slices.ContainsFunc(m.faults, cutsOff) {
+		ofStore = slices.DeleteFunc(ofStore, func(f *recorded.Fault) bool { return len(f.Targets) > 0 })
+	}
+	sinceTakeover := span{min(overlap.from, m.next.began.Earliest), overlap.to}
+	return slices.Concat(m.faults, m.old.faultIndex.inForceDuring(overlap), m.next.faultIndex.inForceDuring(sinceTakeover), ofStore)
 }
 
 // replacesLivingLeader reports whether the old leader had the chance to go on beside the new one.

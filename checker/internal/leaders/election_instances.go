@@ -133,15 +133,15 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ sign, 
 	return sign{}, false
 }
 
-// isStoppedIn reports whether a fault began to kill or pause the instance in some time.
-func (in *instance) isStoppedIn(s span) bool {
+// firstStopIn returns when a fault first began to kill or pause the instance in some time, or histories.OpenTime.
+func (in *instance) firstStopIn(s span) int64 {
 	for _, f := range in.faults[sort.Search(len(in.faults), func(i int) bool { return in.faults[i].From+in.faults[i].Beginning >= s.from }):] {
 		if f.From > s.to {
 			break
 		}
 		if stopsProcess(f) {
-			return true
+			return f.From
 		}
 	}
-	return false
+	return histories.OpenTime
 }

@@ -40,7 +40,7 @@ type MeasuredElection struct {
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
 	// The passes of NewAccount are about operations, and an election has none.
-	a := &Account{h: h, faults: recorded.Faults(h), hasResignations: anyResigned(h.Terms()), guaranteed: assumptionsNamed(h.Guarantees())}
+	a := &Account{h: h, faults: faultsOf(h, h.RoleReports()), hasResignations: anyResigned(h.Terms()), guaranteed: assumptionsNamed(h.Guarantees())}
 	m := &MeasuredElection{Election: Election{Instances: a.h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
 	record := span{histories.OpenTime, 0}
 	for i := range a.h.Faults {
@@ -48,31 +48,46 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 		record.to = max(record.to, a.h.Faults[i].Time)
 	}
 	m.Length = record.to - record.from
-	tenures := a.instanceTenures(record)
+	faults := a.electionFaults(m.Instances)
+	tenures := a.instanceTenures(record, faults)
 	for _, t := range tenures {
 		m.addTenure(t)
 	}
 	m.Assumes = a.toName(m.Assumes)
 	m.OverlapsAssume = ofOverlap(m.Assumes)
-	faults := a.electionFaults(m.Instances)
 	m.addTakeovers(tenures, faults, record.to+int64(a.h.ClockError))
 	m.addVacancies(tenures, faults, record.to)
 	return m
 }
 
 // instanceTenures returns those of all instances, in the order in which they were seen to begin.
-func (a *Account) instanceTenures(record span) (all []*instanceTenure) {
-	for _, in := range a.instances() {
-		finder := tenureFinder{instance: in, record: record, hasResignations: a.hasResignations}
+func (a *Account) instanceTenures(record span, faults electionFaults) (all []*instanceTenure) {
+	instances := a.instances()
+	isLedFromStart := hasElectionBy(instances, record.from+LongestElection)
+	var assumes Assumptions
+	for _, in := range instances {
+		finder := tenureFinder{instance: in, record: record, hasResignations: a.hasResignations, isLedFromStart: isLedFromStart}
 		all = append(all, finder.find()...)
+		assumes |= finder.assumes
 	}
 	slices.SortFunc(all, func(a, b *instanceTenure) int { return noticedFirst(a.began, b.began) })
 	for i, t := range all {
 		t.rank = i
-		t.measureQuietTime()
+		t.assumes |= assumes
 	}
+	measureQuietTimes(all, faults.ofStore, record.to)
 	findDisturbances(all)
 	return all
+}
+
+// hasElectionBy reports whether some instance was seen to lead by a time.
+func hasElectionBy(instances map[string]*instance, at int64) bool {
+	for _, in := range instances {
+		if slices.ContainsFunc(in.signs, func(s sign) bool { return s.kind == isElected && s.noticed <= at }) {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *MeasuredElection) addTenure(t *instanceTenure) {
@@ -90,9 +105,14 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
 	hasTokens := noteLaterTokens(tenures)
 	worst := worstOverlaps{places: map[int64]int{}}
+	electedAfter := map[*instanceTenure][]*recorded.Fault{}
 	for _, met := range meetingsOf(tenures, end) {
-		met.faults = faults.before(met.tenurePair)
-		met.sustaining = faults.sustaining(met)
+		faults.findCauses(met)
+		met.earlierFaults = electedAfter[met.old]
+		if met.isChange {
+			electedAfter[met.next] = met.faults
+		}
+		met.cutoff = met.findCutoff(faults, end)
 		t := met.takeover(end, hasTokens)
 		if met.isChange {
 			m.Changes++

@@ -18,10 +18,11 @@ type meeting struct {
 	// In the sure contests both surely acted as leader, and in the possible ones both may have. election_sweep.go
 	// defines a contest.
 	sure, possible []*contest
-	// faults may have ended the older tenure.
-	faults []*recorded.Fault
-	// sustaining are further faults, which may have kept the old leader from noticing the next.
-	sustaining []*recorded.Fault
+	// faults may have ended the older tenure, and earlierFaults the one before it.
+	faults, earlierFaults []*recorded.Fault
+	// nextWasCutOff is as NewWasCutOff in Takeover.
+	nextWasCutOff bool
+	cutoff        cutoff
 }
 
 // meetingsOf sweeps twice: over the times in which instances surely acted as leader, and over those in which they may
@@ -91,19 +92,26 @@ func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
 	t.Overlapped = m.sure != nil
 	t.OverlapMS = lengthUntil(m.sure, end)
 	t.MostOverlapMS = max(t.OverlapMS, lengthUntil(m.possible, end))
-	var cutAt int64
-	t.CutBy, cutAt = m.cutShortBy(end)
-	t.CutShort = t.CutBy != ""
-	for _, s := range m.oldWorkBesideNext() {
-		if t.Overlapped && m.isSurelyBesideNext(s) {
-			t.Work++
+	if t.Overlapped {
+		t.Work = m.countOldWorkBesideNext()
+		t.NewWasCutOff = m.nextWasCutOff
+		_, t.AfterPause = m.pauseAtTakeover()
+	}
+	if m.cutoff.by != "" {
+		t.CutShort = true
+		t.CutBy = m.cutoff.by
+		t.FaultAgeMS = m.cutoff.faultAgeMS(m.knownSpan().from)
+		for _, stray := range []*instanceTenure{old, next} {
+			if stray.mayHaveDisturbed > 0 {
+				t.NextJobMS = max(t.NextJobMS, m.faultLengthUntilOverdue(stray, stray.mayHaveDisturbed))
+			}
 		}
 	}
 	// If some tenures were not compared, this pair can still show double work. But it cannot show that there was none,
 	// or that tokens fenced all of it.
 	lacksPairs := slices.ContainsFunc(m.possible, func(c *contest) bool { return c.lacksPairs })
 	if len(old.work) > 0 && len(next.work) > 0 && (!lacksPairs || t.Work > 0) {
-		t.DoubleWork = m.doubleWork(&t, cutAt)
+		t.DoubleWork = m.doubleWork(&t)
 	}
 	if hasTokens {
 		m.compareTokens(&t)
@@ -124,44 +132,71 @@ func lengthUntil(contests []*contest, at int64) float64 {
 	return words.MS(length)
 }
 
-// cutShortBy returns what ended the overlap before the instances did, if anything, and when.
-//
-// The length of such an overlap depends on the test, so it does not show that the application keeps any limit. Each
-// example follows "2 s a is cut off; 4 s b leads":
-//
-//	4.6 s a resigns; 8 s the fault ends      a stopped by itself, after 600 ms
-//	4.5 s the fault ends; 4.6 s a resigns    a longer fault might have given a longer overlap
-func (m *meeting) cutShortBy(end int64) (_ Cut, at int64) {
-	seenToEnd := min(m.old.seenToStopAt(), m.next.seenToStopAt())
-	if len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && (m.sure != nil || seenToEnd > end) {
-		return CutByEnd, end
+// knownSpan returns the time of the sure contests, or else of the possible ones. The meeting must have some.
+func (m *meeting) knownSpan() span {
+	if m.sure != nil {
+		return m.sureSpan()
 	}
-	if m.sure == nil {
-		return "", 0
-	}
-	if f := m.healedAtEnd(); f != nil {
-		return CutByHeal, healingFrom(f)
-	}
-	if unseen := (span{m.sureSpan().to, seenToEnd}); m.old.isStoppedIn(unseen) || m.next.isStoppedIn(unseen) {
-		return CutByFault, unseen.from
-	}
-	return "", 0
+	return span{m.possible[0].from, m.possible[len(m.possible)-1].to}
 }
 
-// healedAtEnd returns the fault, if any, whose end may be why an overlap ended.
-func (m *meeting) healedAtEnd() *recorded.Fault {
-	until := m.old.heldUntil + recorded.Reaction
-	if m.old.surelyDisturbed > 0 { // the heal may have come between two pieces of work
-		until = m.old.surelyDisturbed + m.old.quietTime/2
+// findCutoff says whether the test ended the overlap, in a history that ends at some time.
+func (m *meeting) findCutoff(faults electionFaults, recordEnd int64) cutoff {
+	if m.sure == nil && m.possible == nil {
+		return cutoff{}
 	}
-	until = max(m.sure[0].from, min(until, m.next.lastedUntil()+recorded.Reaction))
-	for _, f := range slices.Concat(m.faults, m.sustaining) {
-		if mayEndOverlapByHeal(f) && until >= healingFrom(f) {
-			return f
+	seenToEnd := min(m.old.seenToStopAt(), m.next.seenToStopAt())
+	isOpenEnded := len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && (m.sure != nil || seenToEnd > recordEnd)
+	switch {
+	case m.sure != nil:
+	case isOpenEnded:
+		return cutoff{by: CutByEnd, at: recordEnd}
+	case lengthUntil(m.possible, recordEnd) <= blurMS:
+		// A clean handover leaves room for a brief overlap too, and may well coincide with a heal.
+		return cutoff{}
+	}
+	overlap := m.knownSpan()
+	end := overlapEnd{stoppedBy: min(seenToEnd, recordEnd), interruptedAt: histories.OpenTime, recordEnd: recordEnd}
+	end.sustaining = faults.sustaining(m, span{overlap.from, end.stoppedBy})
+	if m.sure != nil {
+		// The event of a heal may come a little after its first effects.
+		lastedUntil := max(overlap.from, min(m.old.lastedUntil(), m.next.lastedUntil()))
+		end.stoppedBy = min(recordEnd, max(seenToEnd, lastedUntil+recorded.Reaction))
+		unseen := span{overlap.to, seenToEnd}
+		end.interruptedAt = min(m.old.firstStopIn(unseen), m.next.firstStopIn(unseen))
+	}
+	if isOpenEnded {
+		end.stoppedBy = histories.OpenTime
+	}
+	return end.findCutoff()
+}
+
+// faultLengthUntilOverdue returns for how many milliseconds the fault of the cutoff would have had to last for a job to
+// be overdue. It returns 0 if that is not known.
+func (m *meeting) faultLengthUntilOverdue(t *instanceTenure, lastJob int64) float64 {
+	overdue := t.overdueAt(lastJob)
+	if overdue == histories.OpenTime || m.cutoff.fault == nil {
+		return 0
+	}
+	return *m.cutoff.faultAgeMS(overdue)
+}
+
+// pauseAtTakeover returns the pause in which the old leader was when the next took over.
+func (p tenurePair) pauseAtTakeover() (_ span, found bool) {
+	return p.old.maybePaused.around(span{p.next.began.Latest, p.next.began.Latest})
+}
+
+// countOldWorkBesideNext counts the pieces of work that the old leader surely did during the tenure of the next.
+func (p tenurePair) countOldWorkBesideNext() (count int) {
+	for _, s := range p.oldWorkBesideNext() {
+		if p.isSurelyBesideNext(s) {
+			count++
 		}
 	}
-	return nil
+	return count
 }
+
+func (p tenurePair) reversed() tenurePair { return tenurePair{p.next, p.old} }
 
 // oldWorkBesideNext returns what the old leader may have done during the tenure of the next.
 func (p tenurePair) oldWorkBesideNext() []sign {
@@ -173,7 +208,7 @@ func (p tenurePair) isSurelyBesideNext(work sign) bool {
 }
 
 // doubleWork measures the overlap of two tenures that have both worked, up to the last work of the old one.
-func (m *meeting) doubleWork(t *Takeover, cutAt int64) *DoubleWork {
+func (m *meeting) doubleWork(t *Takeover) *DoubleWork {
 	if m.next.isUnelected { // then its own work is what should not have been done
 		return &DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
 	}
@@ -186,11 +221,13 @@ func (m *meeting) doubleWork(t *Takeover, cutAt int64) *DoubleWork {
 		d.MostMS = max(d.LengthMS, lengthUntil(m.possible, last.to))
 	}
 	// An old leader with a job for each minute proves nothing by resting for ten seconds.
-	rested := between(last.to, cutAt).without(m.old.maybePaused).length()
-	d.CutShort = t.CutShort && rested < m.old.quietTime
+	rested := m.old.awakeTimeIn(span{last.to, m.cutoff.at})
+	if t.CutShort && int64(rested) < m.old.quietTime {
+		d.CutShort = true
+		d.NextJobMS = m.faultLengthUntilOverdue(m.old, last.to)
+	}
 	if m.hasLowerSuccessor() { // then it may be the later one that was replaced
-		reversed := tenurePair{m.next, m.old}
-		d.Seen = d.Seen || (t.Overlapped && slices.ContainsFunc(reversed.oldWorkBesideNext(), reversed.isSurelyBesideNext))
+		d.Seen = d.Seen || (t.Overlapped && m.reversed().countOldWorkBesideNext() > 0)
 		d.MostMS = t.MostOverlapMS
 		d.CutShort = t.CutShort
 	}

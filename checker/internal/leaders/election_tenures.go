@@ -52,6 +52,10 @@ type tenureFinder struct {
 	// says otherwise.
 	record          span
 	hasResignations bool
+	// isLedFromStart is set if some instance is elected as the history begins.
+	isLedFromStart bool
+	// assumes is what it takes to say that the instance had no further tenure.
+	assumes Assumptions
 
 	all []*instanceTenure
 	// present is the last tenure of the process that runs, or nil. deathsPassed counts the processes before it.
@@ -229,12 +233,22 @@ func (f *tenureFinder) takeResignation(s sign) {
 
 // takeResignationWithoutRole handles a resignation that follows no election. If it is the instance's first word on
 // its role, the history may have begun while the instance led. Any later one is taken for a repetition.
+//
+// But many applications print the same line when they begin to wait, or are shut down. So if the history begins with a
+// leader, and the instance has not worked, it is assumed never to have led:
+//
+//	0 s the history begins; 9 s b leads; 40 s a resigns    b may have replaced a, which went on for 31 s
+//	0 s b leads; 2 s a resigns                             a says that it waits
 func (f *tenureFinder) takeResignationWithoutRole(s sign) {
 	t := f.present
 	if f.hasShownRole || f.deathsPassed > 0 {
 		if t != nil {
 			t.assumes |= allTakeovers
 		}
+		return
+	}
+	if t == nil && f.isLedFromStart {
+		f.assumes |= allTakeovers
 		return
 	}
 	if t == nil {

@@ -2,6 +2,7 @@ package leaders
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -13,14 +14,9 @@ const toldFaults = 3
 
 // tell returns the story of an overlap.
 func (m *meeting) tell(o *Overlap) string {
-	var sentences []string
-	for _, f := range m.faults[max(0, len(m.faults)-toldFaults):] {
-		sentences = append(sentences, faultSentence(f))
-	}
-	for _, t := range []*instanceTenure{m.old, m.next} {
-		if f := t.faultWhileWaiting(); f != nil && len(m.faults) == 0 {
-			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
-		}
+	sentences := m.tellCauses()
+	if m.nextWasCutOff {
+		return strings.Join(append(sentences, m.tellOfCutOffSuccessor(o)...), " ")
 	}
 	began := "took over"
 	if m.next.isUnelected {
@@ -38,6 +34,71 @@ func (m *meeting) tell(o *Overlap) string {
 	return strings.Join(sentences, " ") + words.Prefixed(" ", o.workSentence())
 }
 
+// tellCauses returns the sentences about the faults that led to an overlap.
+func (m *meeting) tellCauses() (sentences []string) {
+	for _, f := range m.faults[max(0, len(m.faults)-toldFaults):] {
+		sentences = append(sentences, faultSentence(f))
+	}
+	if cut := m.next.cutAtElection(); cut != nil && !slices.Contains(m.faults, cut) {
+		sentences = append(sentences, faultSentence(cut))
+	}
+	if len(m.faults) > 0 {
+		return sentences
+	}
+	for _, t := range []*instanceTenure{m.old, m.next} {
+		if f := t.faultWhileWaiting(); f != nil {
+			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
+		}
+	}
+	// If both had been away, the overlap began with the change of leader before this one.
+	if m.old.faultWhileWaiting() != nil && m.next.faultWhileWaiting() != nil {
+		sentences = append(sentences, "Both leases may have expired in that time.")
+		for _, f := range m.earlierFaults[max(0, len(m.earlierFaults)-toldFaults):] {
+			sentences = append(sentences, faultSentence(f))
+		}
+		sentences = append(sentences, fmt.Sprintf("%s took over at %s.", words.Node(m.old.name), timeText(m.old.began.Latest)))
+	}
+	return sentences
+}
+
+// tellOfCutOffSuccessor returns the sentences about an instance that took the lead although it could not reach its store.
+func (m *meeting) tellOfCutOffSuccessor(o *Overlap) []string {
+	rightful, intruder := words.Node(o.Old), words.Node(o.New)
+	end := m.endOfPair(o)
+	wentOn := "went on until " + timeText(end)
+	if m.next.isOpen() {
+		wentOn = "never gave up the lead"
+	}
+	sentences := []string{
+		fmt.Sprintf("It took the lead at %s, while it was cut off and %s still led.", timeText(m.next.began.Latest), rightful),
+		fmt.Sprintf("%s %s%s: two leaders %s.", intruder, wentOn, m.healClause(end), o.lengthText()),
+	}
+	if work := m.reversed().countOldWorkBesideNext(); work > 0 {
+		sentences = append(sentences, workedClause(intruder, work)+".")
+	}
+	return sentences
+}
+
+// endOfPair returns when the two stopped acting together. Other instances of the overlap may have gone on.
+func (m *meeting) endOfPair(o *Overlap) int64 {
+	return max(o.From, min(o.To, m.old.lastedUntil(), m.next.lastedUntil()))
+}
+
+// healClause names the heal that came before the end of an overlap, if there was one.
+func (m *meeting) healClause(end int64) string {
+	if m.cutoff.by != CutByHeal || m.cutoff.at > end+recorded.Reaction {
+		return ""
+	}
+	return ", after the fault had ended at " + timeText(min(m.cutoff.at, end))
+}
+
+func workedClause(node string, pieces int) string {
+	if pieces == 1 {
+		return "In that time " + node + " worked once"
+	}
+	return "In that time " + node + " worked " + words.Plural(pieces, "time")
+}
+
 func (t *instanceTenure) keepsEarlierToken() bool {
 	return t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil && *t.earlier.tokens.highest == *t.tokens.first
 }
@@ -51,9 +112,9 @@ func faultSentence(f *recorded.Fault) string {
 
 func (m *meeting) oldLeaderClause(o *Overlap) string {
 	old := m.old
-	end := max(o.From, min(o.To, old.lastedUntil(), m.next.lastedUntil())) // others may have gone on
+	end := m.endOfPair(o)
 	woke := ""
-	if pause, found := old.maybePaused.around(span{m.next.began.Latest, m.next.began.Latest}); found {
+	if pause, found := m.pauseAtTakeover(); found {
 		woke = "woke at " + timeText(min(pause.to, end)) + ", and "
 	}
 	switch {
@@ -68,21 +129,14 @@ func (m *meeting) oldLeaderClause(o *Overlap) string {
 	case timeText(o.From) == timeText(end):
 		return woke + "still acted as leader"
 	}
-	until := woke + "went on as leader until " + timeText(end)
-	if f := m.healedAtEnd(); f != nil {
-		return until + ", after the fault had ended at " + timeText(min(healingFrom(f), end))
-	}
-	return until
+	return woke + "went on as leader until " + timeText(end) + m.healClause(end)
 }
 
 func (t *Takeover) workSentence() string {
 	old, next := words.Node(t.Old), words.Node(t.New)
 	did := old + " last worked"
 	if t.Work > 0 {
-		did = "In that time " + old + " worked " + words.Plural(t.Work, "time")
-	}
-	if t.Work == 1 {
-		did = "In that time " + old + " worked once"
+		did = workedClause(old, t.Work)
 	}
 	hasBoth := t.OldToken != nil && t.NewToken != nil
 	switch {
@@ -113,6 +167,8 @@ func (t *Takeover) Summary() string {
 		return fmt.Sprintf("two or more of %s acted as leader %s, up to %d of them at once%s", words.Nodes(t.Crowd.Nodes), t.lengthText(), t.Crowd.AtOnce, t.crowdWorkClause())
 	case t.Crowd != nil:
 		return fmt.Sprintf("two of %s acted as leader %s%s", words.Nodes(t.Crowd.Nodes), t.lengthText(), t.crowdWorkClause())
+	case t.NewWasCutOff:
+		return fmt.Sprintf("%s took the lead while it was cut off, and acted beside %s %s", words.Node(t.New), words.Node(t.Old), t.lengthText())
 	case t.IsKeptRole():
 		return fmt.Sprintf("%s kept the role beside %s %s, without doing any work", words.Node(t.Old), words.Node(t.New), t.lengthText())
 	case t.IsDoubleWork():
@@ -132,7 +188,7 @@ func (t *Takeover) crowdWorkClause() string {
 
 // possibility says in a clause what the history leaves open.
 func (t *Takeover) possibility() string {
-	if t.CutShort {
+	if t.isOpenEnded() {
 		return fmt.Sprintf("%s may both have acted as leader from %.1f s on, and beyond the end of the history", t.both(), t.AtMS/1000)
 	}
 	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %.1f s", t.both(), lengthText(t.MostOverlapMS), t.AtMS/1000)

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -23,7 +22,8 @@ type tenureWork struct {
 	// The last stray piece that surely disturbed another instance was not before surelyDisturbed, and none did so after
 	// mayHaveDisturbed. Each is 0 if there is no such piece.
 	surelyDisturbed, mayHaveDisturbed int64
-	// quietTime is how long the instance has to be without work before that shows that it has stopped.
+	// quietTime is how long the instance has to be without work before that shows that it has stopped. It is
+	// histories.OpenTime if the history does not show how often a leader works.
 	quietTime int64
 	tokens    tenureTokens
 }
@@ -47,27 +47,6 @@ func (w *tenureWork) countNoticedBefore(at int64) int {
 func (w *tenureWork) workAround(s span) []sign {
 	work := w.work[w.countNoticedBefore(s.from):]
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
-}
-
-// measureQuietTime sets quietTime to twice the median time between two pieces. A stray piece that came after a longer
-// wait shows that the next may take as long.
-func (t *instanceTenure) measureQuietTime() {
-	awakeBetween := func(from, to int64) int64 { return between(from, to).without(t.maybePaused).length() }
-	var gaps []int64
-	for i := 1; i < len(t.work); i++ {
-		gaps = append(gaps, awakeBetween(t.work[i-1].noticed, t.work[i].noticed))
-	}
-	wait := recorded.Reaction
-	if len(gaps) > 0 {
-		slices.Sort(gaps)
-		wait = max(wait, gaps[(len(gaps)-1)/2])
-	}
-	since := t.endedBy
-	for _, s := range t.strayWork() {
-		wait = max(wait, awakeBetween(since, s.at.Latest))
-		since = s.at.Latest
-	}
-	t.quietTime = 2 * wait
 }
 
 // findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece disturbs another instance that leads at
@@ -144,7 +123,7 @@ func (t *instanceTenure) seenToStopAt() int64 {
 	if t.mayHaveDisturbed == 0 {
 		return t.endedBy
 	}
-	return max(t.endedBy, t.mayHaveDisturbed+t.quietTime)
+	return max(t.endedBy, t.overdueAt(t.mayHaveDisturbed))
 }
 
 // idleFrom returns a time after which the instance neither had the role nor worked.

@@ -76,11 +76,25 @@ func (a *Account) laterTermShown(n *node, op *histories.Operation) (latest *Term
 			continue
 		}
 		t := a.termOfWrite(n.of, write)
-		if t.isAfter(latest) && t.isAfter(own) && t.node != n && !n.hasGap(write.Invoked, write.Completed) {
+		isLater := t.isAfter(latest) && t.isAfter(own) && t.node != n && !n.hasGap(write.Invoked, write.Completed)
+		if isLater && !a.mayCountOwnIncrement(n, op, read, write) {
 			latest = t
 		}
 	}
 	return latest
+}
+
+// mayCountOwnIncrement reports whether a read of a counter may lack the increment that it seems to show, because its
+// node took a later one itself:
+//
+//	a leads; b leads; add 1 at b; add 1 at a; read 1 at a    a need not have heard of b
+func (a *Account) mayCountOwnIncrement(n *node, op *histories.Operation, read written.Access, increment *histories.Operation) bool {
+	if _, isNumber := a.h.Data.Unpack(read.Value).AsInt(); !isNumber || increment.F != histories.Add {
+		return false
+	}
+	return slices.ContainsFunc(sentBetween(n.operations, increment.Invoked, op.Completed), func(own *histories.Operation) bool {
+		return own.F == histories.Add && own.Key == increment.Key && own.Outcome != histories.Failed
+	})
 }
 
 // termOfWrite returns the term whose leader took a write. It returns nil if a deposed leader may have taken it.

@@ -24,6 +24,8 @@ type Failover struct {
 	UntilHealed, OfWrites                 bool
 	Reads, Answered, StaleReads, Writes   int
 	Open                                  *OpenRead
+	CutBy                                 Cut
+	FaultAgeMS                            *float64
 }
 
 const (
@@ -182,24 +184,26 @@ func (m *measurement) rowsOf(f *failover) (rows []Failover) {
 
 // withOverlap completes a row. There is no margin if there may have been an overlap.
 func (m *measurement) withOverlap(row Failover, f *failover, list *answers) Failover {
-	t := f.term
 	row.StaleReads = list.staleReads
 	row.Open = m.openOverlap(f, list)
 	if list.last != nil {
 		row.LastAnswerMS = words.KnownMS(list.lastAt)
 	}
-	if row.LastAnswerMS == nil || row.FirstWriteMS == nil {
+	if row.LastAnswerMS != nil && row.FirstWriteMS != nil {
+		overlap := words.MS(list.lastAt - firstWrite(f.firstWrites).Return)
+		if overlap > 0 || (list.stopped && row.Open == nil) {
+			row.OverlapMS = &overlap
+		}
+	}
+	overlapped := row.OverlapMS != nil && *row.OverlapMS > 0
+	begin := cmp.Or(firstWrite(f.firstWrites), f.likelyWrite.Operation)
+	if begin == nil || (!overlapped && row.Open == nil) {
 		return row
 	}
-	overlap := words.MS(list.lastAt - firstWrite(f.firstWrites).Return)
-	if overlap <= 0 && (!list.stopped || row.Open != nil) {
-		return row
-	}
-	row.OverlapMS = &overlap
-	if overlap > 0 && t.CutOffUntilReplaced() && t.Fault.To != histories.OpenTime {
-		healed := healingFrom(t.Fault)
-		row.UntilHealed = list.lastAt >= healed-nextRequest && (t.Resigned == nil || t.Resigned.Latest >= healed)
-	}
+	cut := m.findCutoff(f.term, begin, lastToReturn(list.last, list.open))
+	row.CutBy = cut.by
+	row.FaultAgeMS = cut.faultAgeMS(begin.Return)
+	row.UntilHealed = overlapped && cut.by == CutByHeal && list.lastAt >= cut.at-nextRequest && cut.at > f.term.ReplacedBy.Began.Earliest
 	return row
 }
 

@@ -50,7 +50,7 @@ func TestFacts(t *testing.T) {
 		{"a resignation", failedOver + "6s a resigns; 7s a read 1", "no", "no"},
 		{"a later resignation", bareFailedOver + "7s a read 1; 8s a resigns earliest=7.9s", "yes", "yes"},
 		{"a leader's answer", declared + failedOver + "7s a read 1 path=primary", "yes", "yes"},
-		{"a later leader's answer", declared + failedOver + "5.5s a read 1; 5.6s a write 3", "yes", "no"},
+		{"a later leader's answer", declared + failedOver + "5.5s a read 1; 5.6s a write 3; 5.7s a resigns earliest=2s", "yes", "no"},
 		{"a leader's answer after a fresh one", declared + failedOver + "5.1s a read 2; 7s a read 2 path=primary", "no", "yes"},
 		{"a claim after fresh answers", failedOver + "5.1s a read 2; 7s a read 2; 8s a claims", "no", "yes"},
 		{"a write", declared + failedOver + "7s a write 3", "no", "yes"},
@@ -70,7 +70,7 @@ func TestFacts(t *testing.T) {
 func TestWhereAnOverlapBeginsAndEnds(t *testing.T) {
 	const answers = "7s a read 1; 8s a resigns earliest=7.9s"
 	tryRules(t, []rule{
-		{"just at the limit", failedOver + "6s a read 1; 8s a claims", "yes", "no"},
+		{"just at the limit", failedOver + "6s a read 1; 8s a resigns earliest=7.9s", "yes", "no"},
 		{"a silent successor", watched + "3s b leads epoch=2 earliest=3s; 4s c leads epoch=3 earliest=4s; 5s c write 2; " + answers, "yes", "yes"},
 		{"a write of unknown outcome that is read", watched + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; 5s b read 2; " + answers, "yes", "yes"},
 		{"one that is sent before the takeover is noticed", watched + "4s b write 2 info; 4.5s b leads epoch=2 earliest=3s; 5s b read 2; " + answers, "yes", "yes rightful-writes"},

@@ -83,9 +83,13 @@ func (a *Account) surveyFollower(n *node, op *histories.Operation, next *tenure)
 
 // isRefusal reports whether an operation failed although no fault or conflict with another client explains that.
 func (a *Account) isRefusal(n *node, op *histories.Operation) bool {
-	isUnconditional := op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || a.roles.Reads(op)
-	return op.Outcome == histories.Failed && isUnconditional &&
+	return op.Outcome == histories.Failed && a.isUnconditional(op) &&
 		a.firstFault(n, op.Invoked, op.Completed, (*recorded.Fault).Acted) == nil
+}
+
+// isUnconditional is false for an operation that a healthy leader may fail, such as a compare-and-set.
+func (a *Account) isUnconditional(op *histories.Operation) bool {
+	return op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || a.roles.Reads(op)
 }
 
 // onlyLeaderServes proves that a node needed the role to serve an operation, which was sent during or after a tenure.

@@ -70,3 +70,14 @@ func (all spans) longest() (length int64) {
 	}
 	return length
 }
+
+// longestWithin returns the length of the longest part of any span that lies within a window.
+func (all spans) longestWithin(window span) (length int64) {
+	for _, s := range all.endingAfter(window.from) {
+		if s.from >= window.to {
+			break
+		}
+		length = max(length, min(s.to, window.to)-max(s.from, window.from))
+	}
+	return length
+}

@@ -33,8 +33,12 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 		complete := verdictOfWorld(t, seed, w.Complete)
 		partial := verdictOfWorld(t, seed, w.Partial)
 		for r, truth := range truthsOf(w, seed) {
-			if got := policy.Measure(r, complete); got != truth {
-				t.Errorf("seed %d: complete %s: got %s, want %s; %s", seed, r.About, got, truth, w.About)
+			want := truth
+			if r.About == checker.AboutOverlap && truth == checker.Holds && w.HealEndedOverlap {
+				want = checker.Undecided
+			}
+			if got := policy.Measure(r, complete); got != want {
+				t.Errorf("seed %d: complete %s: got %s, want %s; %s", seed, r.About, got, want, w.About)
 			}
 			got := policy.Measure(r, partial)
 			answers[got]++

@@ -25,6 +25,8 @@ type ForgetfulWorld struct {
 
 	HadStaleLeader bool
 	Overlap        time.Duration
+	// HealEndedOverlap is set if some old leader kept its role until its partition was healed.
+	HealEndedOverlap bool
 }
 
 // NewForgetfulWorld returns a world of any kind.
@@ -40,6 +42,9 @@ func NewForgetfulWorld(t *testing.T, seed uint64) (f ForgetfulWorld) {
 	for _, failover := range w.failovers {
 		f.HadStaleLeader = f.HadStaleLeader || failover.staleReads > 0
 		f.Overlap = max(f.Overlap, time.Duration(failover.lastAnswer-failover.firstWrite)*time.Millisecond)
+		if failover.fault == "isolate" && failover.stopped == failover.healed && failover.lastAnswer > failover.firstWrite {
+			f.HealEndedOverlap = true
+		}
 	}
 	if !w.losesWrites && either() {
 		w.useLists()

@@ -41,10 +41,20 @@ type happening struct {
 	isMissing bool
 }
 
+// cut is a partition. It begins and ends just after a step, and changes nothing about what the instances do.
+type cut struct {
+	// instance is the one that is cut off, or unnamed if the record does not say.
+	instance      int
+	began, healed int
+}
+
+const unnamed = -1
+
 // Election is the record of an election.
 type Election struct {
 	// happenings has those of each instance, in their true order.
 	happenings [instanceCount][]happening
+	cuts       []cut
 	end        int
 	isPolled   bool
 	// ClockError is the number of steps by which the clock of an instance may be behind.
@@ -58,7 +68,7 @@ func (e Election) Courses() iter.Seq[ElectionTruth] {
 		for _, a := range ofA {
 			for _, b := range ofB {
 				for _, c := range ofC {
-					if !yield(truthOfCourse(slices.Concat(a, b, c), e.end+e.ClockError)) {
+					if !yield(truthOfCourse(slices.Concat(a, b, c), e.cuts, e.end+e.ClockError)) {
 						return
 					}
 				}

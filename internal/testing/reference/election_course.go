@@ -58,9 +58,12 @@ type ElectionTruth struct {
 	// EndsInOverlap is set if two act as leader in the last step, and Interrupted if a kill or a pause ended an overlap
 	// for good.
 	EndsInOverlap, Interrupted bool
+	// LongestHealed is for how long two leaders acted together, if a cut of either, or of no named instance, was healed
+	// in that time.
+	LongestHealed int
 }
 
-func truthOfCourse(reigns []reign, end int) (truth ElectionTruth) {
+func truthOfCourse(reigns []reign, cuts []cut, end int) (truth ElectionTruth) {
 	slices.SortStableFunc(reigns, func(a, b reign) int { return a.noticed - b.noticed })
 	for i := range reigns {
 		reigns[i].lasts = lasting(reigns[i], reigns) &^ stepsFrom(end)
@@ -69,10 +72,18 @@ func truthOfCourse(reigns []reign, end int) (truth ElectionTruth) {
 	for i, next := range reigns {
 		for _, old := range reigns[:i] {
 			truth.addPair(old, next, contested)
+			if slices.ContainsFunc(cuts, func(c cut) bool { return c.isHealedBetween(old, next) }) {
+				truth.LongestHealed = max(truth.LongestHealed, (old.acts() & next.acts()).count())
+			}
 		}
 	}
 	truth.EndsInOverlap = contested.has(end - 1)
 	return truth
+}
+
+func (c cut) isHealedBetween(old, next reign) bool {
+	hitsOne := c.instance == unnamed || c.instance == old.instance || c.instance == next.instance
+	return hitsOne && (old.acts() & next.acts()).has(c.healed)
 }
 
 // lasting returns reign.lasts. Work without the role disturbs an instance that has the role. Where none has, it

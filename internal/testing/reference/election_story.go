@@ -29,7 +29,18 @@ func DrawElection(rng *rand.Rand) Election {
 			e.ClockError = ElectionRound
 		}
 		if count := e.countCourses(); count > 0 && count <= mostCourses {
+			e.drawCuts(rng)
 			return e
+		}
+	}
+}
+
+// drawCuts cuts off and heals some instances, whatever their roles.
+func (e *Election) drawCuts(rng *rand.Rand) {
+	for instance := unnamed; instance < instanceCount; instance++ {
+		if rng.IntN(5) == 0 {
+			began := rng.IntN(e.end - 1)
+			e.cuts = append(e.cuts, cut{instance: instance, began: began, healed: began + 1 + rng.IntN(e.end-began-1)})
 		}
 	}
 }
@@ -131,10 +142,13 @@ func (e *Election) loseResignations() {
 	}
 }
 
-// loseFirstElection takes away the first line of an instance, if the next one shows that it is missing.
+// loseFirstElection takes away the first line of an instance, if the next one shows that it is missing. A resignation
+// shows that only if no other election is recorded in the first second, since it may otherwise be that of a standby.
 func (e *Election) loseFirstElection() {
+	isEarlyElection := func(h happening) bool { return h.deed == leads && h.latest*ElectionStepMS <= 1000 }
 	for i, all := range e.happenings {
-		if len(all) > 1 && all[0].deed == leads && all[1].deed == resigns {
+		others := slices.Concat(slices.Concat(e.happenings[:i]...), slices.Concat(e.happenings[i+1:]...))
+		if len(all) > 1 && all[0].deed == leads && all[1].deed == resigns && !slices.ContainsFunc(slices.Concat(others, all[1:]), isEarlyElection) {
 			all[0] = happening{deed: leads, earliest: i, latest: all[1].latest, isMissing: true}
 			return
 		}
@@ -186,7 +200,21 @@ func (e Election) Story(withTokens bool) string {
 			lines = append(lines, e.linesOf(h, "abc"[i:i+1])...)
 		}
 	}
+	for _, c := range e.cuts {
+		lines = append(lines, c.lines()...)
+	}
 	return strings.Join(append(lines, fmt.Sprintf("%dms final-reads settled=true", e.end*ElectionStepMS)), "; ")
+}
+
+func (c cut) lines() []string {
+	fault := "split"
+	if c.instance != unnamed {
+		fault = "isolate " + "abc"[c.instance:c.instance+1]
+	}
+	return []string{
+		fmt.Sprintf("%dms start-%s", c.began*ElectionStepMS+1, fault),
+		fmt.Sprintf("%dms stop-%s", c.healed*ElectionStepMS+1, fault),
+	}
 }
 
 func (e Election) linesOf(h happening, node string) []string {

@@ -1,0 +1,125 @@
+package leaders
+
+import (
+	"sort"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/jobinterval"
+)
+
+// measureQuietTimes sets quietTime for all tenures, which are in order of rank. storeFaults are those that hit no
+// instance.
+//
+// All leaders show the rhythm of the application, for as long as they are rightful. A replaced leader may have a slower
+// one, for example if each of its jobs first waits for a timeout, so its own later gaps count for it alone.
+func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault, recordEnd int64) {
+	var shared jobinterval.Estimator
+	replacedAt := func(t *instanceTenure) int64 {
+		if t.rank+1 < len(tenures) {
+			return tenures[t.rank+1].noticedAt
+		}
+		return histories.OpenTime
+	}
+	for _, t := range tenures {
+		if t.isUnelected {
+			continue
+		}
+		hindered, nextFaultAt := t.findHindrances(storeFaults)
+		undisturbed := between(t.noticedAt, min(replacedAt(t), t.endedBy, recordEnd)).without(hindered)
+		t.addGaps(&shared, undisturbed)
+		// If the leader lost the lead without a recorded fault, an unrecorded one may have blocked its work.
+		isExplained := t.rank+1 == len(tenures) || nextFaultAt < replacedAt(t) || tenures[t.rank+1].cutAtElection() != nil
+		if isExplained {
+			addIdle(&shared, undisturbed.longestWithin(span{t.lastJobAt(), nextFaultAt}))
+		}
+	}
+	for _, t := range tenures {
+		own := shared
+		for i, rest := range t.restsBeforeJobs() {
+			length := t.awakeTimeIn(rest)
+			switch {
+			case rest.to <= min(replacedAt(t), t.endedBy) && !t.isUnelected: // shared has it already
+			case i == 0:
+				own.AddFirstWait(length)
+			default:
+				own.AddGap(length)
+			}
+		}
+		quiet, isKnown := own.QuietTime()
+		t.quietTime = histories.OpenTime
+		if isKnown {
+			t.quietTime = int64(quiet)
+		}
+	}
+}
+
+// restsBeforeJobs returns, for each piece of work, the time since the piece before it or else since the election.
+func (t *instanceTenure) restsBeforeJobs() []span {
+	rests := make([]span, len(t.work))
+	since := t.noticedAt
+	for i, job := range t.work {
+		rests[i] = span{since, job.noticed}
+		since = job.noticed
+	}
+	return rests
+}
+
+func (t *instanceTenure) awakeTimeIn(s span) time.Duration {
+	return time.Duration(between(s.from, s.to).without(t.maybePaused).length())
+}
+
+// lastJobAt returns the time of the last work, or else of the election.
+func (t *instanceTenure) lastJobAt() int64 {
+	if len(t.work) == 0 {
+		return t.noticedAt
+	}
+	return t.work[len(t.work)-1].noticed
+}
+
+// addGaps tells an estimator how long the tenure waited before each job. undisturbed is when it was the rightful leader,
+// and no fault hindered it.
+func (t *instanceTenure) addGaps(e *jobinterval.Estimator, undisturbed spans) {
+	for i, rest := range t.restsBeforeJobs() {
+		switch idle := undisturbed.longestWithin(rest); {
+		case i == 0:
+			e.AddFirstWait(time.Duration(idle))
+		case idle == rest.to-rest.from:
+			e.AddGap(time.Duration(idle))
+		default:
+			e.AddDelayedGap(t.awakeTimeIn(rest))
+			addIdle(e, idle)
+		}
+	}
+}
+
+// addIdle leaves out the first second, since a healthy leader may stall briefly, or wind down before it resigns.
+func addIdle(e *jobinterval.Estimator, idle int64) { e.AddIdle(time.Duration(idle - longestLull)) }
+
+// findHindrances returns the times of the faults that began between the election and the last job, and hit the
+// instance or its store. nextFaultAt is when the next such fault began, or histories.OpenTime. A fault from before the
+// election does not count, since the instance could reach its store in spite of it.
+func (t *instanceTenure) findHindrances(storeFaults []*recorded.Fault) (hindered spans, nextFaultAt int64) {
+	nextFaultAt = histories.OpenTime
+	var all []span
+	for _, faults := range [][]*recorded.Fault{t.faults, storeFaults} {
+		for _, f := range faults[sort.Search(len(faults), func(i int) bool { return faults[i].From >= t.noticedAt }):] {
+			if f.From > t.lastJobAt() {
+				nextFaultAt = min(nextFaultAt, f.From)
+				break
+			}
+			all = append(all, span{f.From, f.To})
+		}
+	}
+	return union(all), nextFaultAt
+}
+
+// overdueAt returns from when the absence of further work shows that the instance has stopped, if it last worked at a
+// time. It returns histories.OpenTime if the history does not show how often a leader works.
+func (t *instanceTenure) overdueAt(lastJob int64) int64 {
+	if t.quietTime == histories.OpenTime {
+		return histories.OpenTime
+	}
+	return lastJob + t.quietTime
+}
