@@ -12,8 +12,8 @@ import (
 // measureQuietTimes sets quietTime for all tenures, which are in order of rank. storeFaults are those that hit no
 // instance.
 //
-// All leaders show the rhythm of the application, for as long as they are rightful. A replaced leader may have a slower
-// one, for example if each of its jobs first waits for a timeout, so its own later gaps count for it alone.
+// All leaders show the rhythm of the application, for as long as they are rightful. A leader that is losing the lead
+// may have a slower one, for example if each of its jobs first waits for a timeout. Those gaps count for it alone.
 func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault, recordEnd int64) {
 	var shared jobinterval.Estimator
 	replacedAt := func(t *instanceTenure) int64 {
@@ -22,12 +22,19 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 		}
 		return histories.OpenTime
 	}
+	// ownFrom has, by rank, the time from which a tenure may have had a rhythm of its own.
+	ownFrom := make([]int64, len(tenures))
 	for _, t := range tenures {
 		if t.isUnelected {
 			continue
 		}
 		hindered, nextFaultAt := t.findHindrances(storeFaults)
-		undisturbed := between(t.noticedAt, min(replacedAt(t), t.endedBy, recordEnd)).without(hindered)
+		rightfulUntil := min(replacedAt(t), t.endedBy, recordEnd)
+		ownFrom[t.rank] = rightfulUntil
+		if last := hindered.endingAfter(rightfulUntil - LongestElection); len(last) > 0 {
+			ownFrom[t.rank] = min(rightfulUntil, last[0].from)
+		}
+		undisturbed := between(t.noticedAt, rightfulUntil).without(hindered)
 		t.addGaps(&shared, undisturbed)
 		// If the leader lost the lead without a recorded fault, an unrecorded one may have blocked its work.
 		isExplained := t.rank+1 == len(tenures) || nextFaultAt < replacedAt(t) || tenures[t.rank+1].cutAtElection() != nil
@@ -40,7 +47,7 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 		for i, rest := range t.restsBeforeJobs() {
 			length := t.awakeTimeIn(rest)
 			switch {
-			case rest.to <= min(replacedAt(t), t.endedBy) && !t.isUnelected: // shared has it already
+			case rest.to <= ownFrom[t.rank]: // shared has it already
 			case i == 0:
 				own.AddFirstWait(length)
 			default:
