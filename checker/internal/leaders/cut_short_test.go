@@ -46,6 +46,7 @@ func TestAStoreKeepsALimitOnlyIfItsOldLeaderStoppedByItself(t *testing.T) {
 		{"the successor's heal", overlap + "2s start-split b c; 6.1s stop-split b c; 6.2s a resigns", "undecided...before the fault ended"},
 		{"a heal of no named node", overlap + "2s start-split; 6.1s stop-split; 6.2s a resigns", "undecided...before the fault ended"},
 		{"a bystander's heal", cut + "3s start-slow c; 6.1s stop-slow c; 6.5s a resigns; 9s stop-isolate a", "holds"},
+		{"it is right about a key that has not changed", "0s a leads; 1s a write x 1; 2s start-split b c; 4s b leads; 5s b write x 2; 6s a read x 1; 6.5s a read other nil; 9s stop-split b c", "undecided"},
 		{"a kill", cut + "6.1s start-kill a; " + refuses + "9s stop-isolate a", "undecided...A kill or a pause"},
 		{"the end", cut, "undecided...before the history ended...--fault-for 10s"},
 	})

@@ -31,8 +31,9 @@ func (a *Account) findCutoff(t *Term, firstWrite, last *histories.Operation) cut
 }
 
 // seenToStopAt returns the time by which a node had shown that it no longer served requests like last as leader, or
-// histories.OpenTime. It shows that by giving up the role, or by what it does with a later request: it refuses the
-// request, leaves it unanswered, or answers it as a follower. The silence of a node that nobody asks shows nothing.
+// histories.OpenTime. It shows that by giving up the role, by refusing a later request, or by leaving one unanswered. The
+// silence of a node that nobody asks shows nothing. Nor does a right answer, unless it has a later leader's write, and
+// so is among the evidence that the node gave up.
 func (a *Account) seenToStopAt(n *node, firstWrite, last *histories.Operation) int64 {
 	stopped := histories.OpenTime
 	t := n.tenureAt(last.Invoked)
@@ -62,9 +63,10 @@ func (a *Account) seenToStopAt(n *node, firstWrite, last *histories.Operation) i
 		if op.Call > stopped {
 			break
 		}
-		if isAlike(op) && op.Completed > last.Completed {
-			shownAt := min(op.Return, max(op.Call, last.Return)+patience)
-			stopped = min(stopped, max(shownAt, notBefore))
+		overdue := max(op.Call, last.Return) + patience
+		wasServed := op.Outcome == histories.Happened && op.Return <= overdue
+		if isAlike(op) && op.Completed > last.Completed && !wasServed {
+			stopped = min(stopped, max(min(op.Return, overdue), notBefore))
 		}
 	}
 	return stopped
