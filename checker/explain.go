@@ -379,8 +379,11 @@ func (x *explainer) phantom(f *order.Flaw, failed []int32) string {
 	return x.text(i) + ", a value that was never written"
 }
 
-// fork describes a cycle across keys, starting with its earliest operation.
+// fork describes a flaw across keys. A cycle starts with its earliest operation.
 func (x *explainer) fork(f *order.Flaw) string {
+	if f.Searched {
+		return x.list(f.Why, f.Ops)
+	}
 	first := 0
 	for n, i := range f.Ops {
 		if x.h.Operations[i].Invoked < x.h.Operations[f.Ops[first]].Invoked {

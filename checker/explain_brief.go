@@ -47,7 +47,11 @@ func (x *explainer) briefFlaw(f *order.Flaw, kind Kind) Anomaly {
 			"each write of %s was over before these began, or came too late for its %s",
 			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), short(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
 	}
-	return Anomaly{Kind: kind, Key: x.key(f.Key), Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.during(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
+	key := ""
+	if f.Key != order.NoKey {
+		key = x.key(f.Key)
+	}
+	return Anomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.during(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
 }
 
 // mostStates is how many states a text lists.

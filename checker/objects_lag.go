@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,7 +13,7 @@ import (
 )
 
 // lagOfObjects reports whether reads of objects other than registers were merely old.
-// Across objects it can only show that they were not. Reads after final must not be old.
+// It looks at each key alone first, which gives the better proof. Reads after final must not be old.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 	answers := j.lagOfGrowing(ctx, final)
 	if slices.Contains(answers, Violated) {
@@ -27,9 +28,31 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 		}
 	}
 	if j.linear.Keys > 1 || slices.Contains(answers, Undecided) {
-		return Undecided
+		return j.searchCommonOrder(ctx, final)
 	}
 	return Holds
+}
+
+// searchCommonOrder is lagOfObjects for all keys together.
+func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
+	limits := j.searchOptions()
+	found := order.FindCommonOrder(j.view, &j.spec, final, func(held int64) bool { return limits.Exceeded(ctx, held) != "" })
+	j.reason = cmp.Or(found.Bug, j.reason)
+	if found.Answer != linear.Violated {
+		return Answer(found.Answer)
+	}
+	kind := KindFork
+	why := "no single order of the changes explains these operations, however old the reads are"
+	if final != histories.Open {
+		kind = KindStuck
+		why = "in every order of the changes, a read after the system had settled did not return the newest state"
+	}
+	if found.OmitsUpdates {
+		why += " (the changes are too many to show)"
+	}
+	// The read is repeated at the end, since an anomaly is about its last operation.
+	j.flaw(kind, why+", up to", append(found.Proof, found.LastRead(j.h))...)
+	return Violated
 }
 
 // searchLag is lagOfObjects for one key of any model.

@@ -54,6 +54,21 @@ func Certify(h *histories.History, ops []int32, s *Spec, key int32, order []int3
 	return nil
 }
 
+// Replay executes operations of a key in the given order, and returns an error if one cannot have returned what it did.
+// Unlike Certify, it does not compare the order with real time.
+func Replay(h *histories.History, s *Spec, key int32, order []int32) error {
+	object, err := newObject(h, s, key)
+	if err != nil {
+		return err
+	}
+	for _, i := range order {
+		if err := object.take(&h.Operations[i]); err != nil {
+			return fmt.Errorf("operation %d %w", i, err)
+		}
+	}
+	return nil
+}
+
 // placedOperations returns which operations of a key are in an order, and an error unless each is
 // there at most once and no others are.
 func placedOperations(ops []int32, key int32, order []int32) ([]bool, error) {

@@ -125,6 +125,9 @@ func NewVersionedMachine(initial uint64, counted bool) *VersionedMachine {
 func (m *VersionedMachine) Start() uint64 { return 0 }
 func (m *VersionedMachine) Bytes() int64  { return int64(len(m.states)) * 80 }
 
+// Value returns the value that the register has in a state.
+func (m *VersionedMachine) Value(state uint64) uint64 { return m.states[state].value }
+
 func (m *VersionedMachine) numberOfState(s versioned) uint64 {
 	n, ok := m.index[s]
 	if !ok {

@@ -14,6 +14,8 @@
 //     order. That search also serves other objects. proof.go and leap.go explain why it found none.
 //   - key.go has the rules for one key, and graph.go and cycle.go those across keys. skew.go is about paths
 //     that are ordered only per key.
+//   - ambiguous.go takes up what all these leave undecided. common.go and the files named after it search for an order
+//     of all keys together, for registers and for every other object.
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.
 //   - final.go chooses an order in which the final reads are not stale.
 //   - stale.go and stale_values.go measure staleness, and session.go checks the session guarantees.

@@ -74,7 +74,7 @@ func (r *resolver) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stu
 	slices.Sort(proof)
 	for _, read := range slices.Backward(proof) {
 		for _, missed := range slices.Backward(proof) {
-			if a, b := &h.Operations[missed], &h.Operations[read]; r.isRead(read) && b.Invoked > final && a.Precedes(b) && WroteOrSaw(a) != b.Result {
+			if a, b := &h.Operations[missed], &h.Operations[read]; r.isRead(read) && b.Invoked > final && a.Key == b.Key && a.Precedes(b) && WroteOrSaw(a) != b.Result {
 				return &Stuck{StaleRead{Op: read, Missed: missed, Lag: Lag(h, missed, read)}, proof}
 			}
 		}

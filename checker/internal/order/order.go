@@ -31,7 +31,8 @@ type Result struct {
 
 // Find reports whether one order of all writes explains what every observer saw; see
 // graph for what that means. On one key that key's rules alone decide it; across keys the
-// graph does. Reads that begin after the position final should not be stale in that order.
+// graph does. What these leave open goes to FindCommonOrder.
+// Reads that begin after the position final should not be stale in that order.
 func Find(v *View, s *model.Spec, final int32) *Result {
 	return FindContext(context.Background(), v, s, final)
 }
@@ -40,15 +41,24 @@ func Find(v *View, s *model.Spec, final int32) *Result {
 func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Result {
 	r := newResolver(v, s)
 	r.ctx = ctx
-	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*keyOrder, len(v.Keys))}
-	v.eachKey(func(key int32) {
+	res := r.findOrder(func(reg *keyOrder) *keyOrder { return r.orderWithFreshFinalReads(r.searchOrder(reg), final) })
+	if res.Answer == linear.Undecided {
+		res.decideDespiteAmbiguity(final)
+	}
+	return res
+}
+
+// findOrder applies the rules to each key, lets complete add to what they found, and then sorts the graph of all keys.
+func (r *resolver) findOrder(complete func(*keyOrder) *keyOrder) *Result {
+	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*keyOrder, len(r.v.Keys))}
+	r.v.eachKey(func(key int32) {
 		reg := r.resolveKey(key)
 		if reg.relation == nil { // a relation has these rules among its edges
 			r.checkKey(reg)
 		}
 		// Done here, while the key's operations are in the processor's cache.
 		reg.stale, reg.sessions = r.staleReads(reg), r.sessionsOnKey(reg)
-		res.Registers[key] = r.orderWithFreshFinalReads(r.searchOrder(reg), final)
+		res.Registers[key] = complete(reg)
 	})
 	busy := 0
 	for _, reg := range res.Registers {
@@ -209,6 +219,7 @@ func (res *Result) Identifies(read int32) bool {
 // Proof returns the operations of a flaw, and those that show the places of the states that they
 // wrote or saw.
 func (res *Result) Proof(f *Flaw) []int32 {
+	res = cmp.Or(f.foundIn, res)
 	ops := slices.Clone(f.Ops)
 	r := res.resolver
 	for _, i := range f.Ops {

@@ -16,9 +16,11 @@ import (
 //   - An observer reads a value although its earlier reads had passed every write of that value
 //	(leap.go).
 
+const noOrderOfThese = "no order of these operations agrees with what each observer saw"
+
 // noOrder returns the flaw of a key for which a search has found no order.
 func (r *resolver) noOrder(reg *keyOrder, failed *Search) Flaw {
-	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: "no order of these operations agrees with what each observer saw"}
+	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
 	calls := failed.calls
 	if len(calls) > model.MostShown {
 		calls = r.failingPrefix(reg, failed)

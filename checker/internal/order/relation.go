@@ -69,8 +69,8 @@ func (r *resolver) byRelation(reg *keyOrder) {
 
 // statesByValue lists the states that certainly existed: the initial one, those left by
 // acknowledged writes, and those that were read. For each state made by a
-// compare-and-set, it returns the state before it. It fails if a value that was read was
-// written twice, since it is then unknown which write was seen.
+// compare-and-set, it returns the state before it. It fails if several writes can explain
+// a read, since it is then unknown which write was seen.
 func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
 	ops := r.v.History.Operations
 	reg.values = r.valuesOf(reg.key)
@@ -94,7 +94,10 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 				continue
 			}
 			n := values.number(op.Result)
-			if values.isRepeated(n) {
+			if values.isAmbiguous(r.v.History, op, n) {
+				if r.skipsAmbiguous {
+					continue
+				}
 				reg.Undecided = r.writtenTwice(reg, op.Result)
 				return nil, false
 			}
@@ -114,7 +117,10 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 			continue
 		}
 		n := values.number(ops[i].Argument)
-		if values.isRepeated(n) {
+		if values.isAmbiguous(r.v.History, &ops[i], n) {
+			if r.skipsAmbiguous {
+				continue
+			}
 			reg.Undecided = r.writtenTwice(reg, ops[i].Argument)
 			return nil, false
 		}
@@ -144,10 +150,13 @@ func newValueStates(reg *keyOrder) *valueStates {
 	return w
 }
 
-// stateOf returns the state with a value that was written once; noState if nobody wrote it.
+// stateOf returns the state that the first write of a value left; noState if nobody wrote it.
 func (w *valueStates) stateOf(number int32, v histories.Datum) int32 {
 	if number == noValue {
 		return noState
+	}
+	if number > 0 && w.isRepeated(number) {
+		return w.leftBy(w.writes[number], v)
 	}
 	if w.states[number] == noState {
 		w.states[number] = w.add(v, w.writes[number])
@@ -432,7 +441,7 @@ func (r *resolver) adoptOrder(reg *keyOrder, order []int32) {
 	}
 	states := reg.states
 	reg.chosen = !reg.relation.isTotal()
-	for s := 1; reg.values.hasCAS && s < len(states); s++ {
+	for s := 1; reg.values.hasCAS && !r.skipsAmbiguous && s < len(states); s++ {
 		op := &r.v.History.Operations[states[s].Op]
 		if op.F == histories.CAS && states[s-1].Value != op.Argument {
 			reg.Undecided = fmt.Sprintf("the order of writes is not decided: %s, and no order was found in which the compare-and-set of event %d meets the value it expected%s",

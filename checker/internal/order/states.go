@@ -87,6 +87,8 @@ type Flaw struct {
 	Leap *Leap
 	// Searched is set if a search found that Ops have no order. They may be many.
 	Searched bool
+	// foundIn is the result that knows the states of Ops, if it is another than the one that lists the flaw.
+	foundIn *Result
 }
 
 // resolver builds the orders of the keys of a view.
@@ -99,6 +101,9 @@ type resolver struct {
 	seen []int32
 	// final is the position after which reads must not be stale, or histories.Open.
 	final int32
+	// skipsAmbiguous leaves out what a read or a compare-and-set found, if several writes explain it. The order of a key
+	// then proves only violations.
+	skipsAmbiguous bool
 	// ctx ends the searches.
 	ctx context.Context
 }

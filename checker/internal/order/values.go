@@ -13,8 +13,8 @@ type keyValues struct {
 	// invoked has the positions of the writes, without the initial value.
 	invoked []int32
 	hasCAS  bool
-	// last has, by number, the last write of the value.
-	last []int32
+	// second and last have, by number, the second and the last write of the value. second is set only if it repeats.
+	second, last []int32
 	// number returns noValue for a value that nobody wrote.
 	number func(histories.Datum) int32
 }
@@ -37,12 +37,18 @@ func (r *resolver) valuesOf(key int32) *keyValues {
 	v.number, repeats = model.FirstPlaces(written)
 	v.numbers = make([]int32, len(written))
 	v.last = make([]int32, len(written))
+	if repeats {
+		v.second = make([]int32, len(written))
+	}
 	for place, value := range written {
 		n := int32(place)
 		if repeats {
 			n = v.number(value)
 		}
 		v.numbers[place] = n
+		if int(n) != place && !v.isRepeated(n) {
+			v.second[n] = v.writes[place]
+		}
 		v.last[n] = v.writes[place]
 	}
 	return v
@@ -50,6 +56,12 @@ func (r *resolver) valuesOf(key int32) *keyValues {
 
 // isRepeated reports whether the value with a number has several writes. The initial value counts as one.
 func (v *keyValues) isRepeated(n int32) bool { return n != noValue && v.last[n] != v.writes[n] }
+
+// isAmbiguous reports whether several writes can explain that an operation found the value with a number. A write that
+// began after the operation cannot.
+func (v *keyValues) isAmbiguous(h *histories.History, op *histories.Operation, n int32) bool {
+	return v.isRepeated(n) && !op.Precedes(&h.Operations[v.second[n]])
+}
 
 // findPhantoms records the operations that saw a value before any write of it had begun. That needs no
 // order of the writes, and so works if values repeat:

@@ -1,0 +1,166 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+)
+
+// Leaving out a read, or forgetting the outcome of an update, only allows more orders. So a part of a history that has no
+// order proves that the whole has none, even if the search of the whole gave up. This file finds a small such part.
+
+// findProof returns the result of a search that found no order. answer says whether it has tried all orders.
+func (f *commonFinder) findProof(failed *commonSearch, answer linear.Answer) CommonOrder {
+	calls := f.calls
+	for _, distance := range []int{8, 128} {
+		if near := f.refute(failed.callsNearDeadEnd(distance), failed.final); near != nil {
+			calls = near
+			answer = linear.Violated
+			break
+		}
+	}
+	if answer != linear.Violated {
+		return CommonOrder{Answer: linear.Undecided}
+	}
+	calls = f.shrink(calls, isRead, failed.final)
+	calls = f.shrink(calls, isKnownUpdate, failed.final)
+	result := CommonOrder{Answer: linear.Violated}
+	reads := operationsOf(calls, isRead)
+	result.Proof = append(operationsOf(calls, isKnownUpdate), reads...)
+	if len(result.Proof) <= model.MostShown {
+		result.Proof = append(result.Proof, f.updatesSeenBy(calls, failed.final)...)
+	}
+	slices.Sort(result.Proof)
+	result.Proof = slices.Compact(result.Proof)
+	if len(result.Proof) > model.MostShown && len(reads) > 0 {
+		result.Proof = reads
+		result.OmitsUpdates = true
+	}
+	return result
+}
+
+// refute returns nil unless a search shows that some calls have no order. Then it returns them without the useless ones.
+func (f *commonFinder) refute(calls []keyedCall, final int32) (refuted []keyedCall) {
+	s := f.newSearch(calls, final)
+	answer := s.run(f.steps)
+	f.steps = s.steps - setupStepsPerCall*len(calls)
+	if answer != linear.Violated {
+		return nil
+	}
+	for i, c := range calls {
+		if !s.isUseless[i] {
+			refuted = append(refuted, c)
+		}
+	}
+	return refuted
+}
+
+func isRead(c *keyedCall) bool        { return c.IsRead() }
+func isKnownUpdate(c *keyedCall) bool { return c.Known && !c.IsRead() }
+
+func operationsOf(calls []keyedCall, wanted func(*keyedCall) bool) (ops []int32) {
+	for i := range calls {
+		if wanted(&calls[i]) {
+			ops = append(ops, calls[i].Op)
+		}
+	}
+	return ops
+}
+
+// callsNearDeadEnd returns the reads that blocked the longest order, a number of reads of the same observers before and
+// after each, and the updates that can matter to these.
+func (s *commonSearch) callsNearDeadEnd(distance int) []keyedCall {
+	isNear := make([]bool, len(s.calls))
+	for _, blocked := range s.blocked {
+		for _, direction := range []int32{-1, 1} {
+			count := 0
+			for i := blocked; i >= 0 && int(i) < len(s.calls) && count <= distance; i += direction {
+				if s.calls[i].IsRead() && (!s.calls[blocked].IsRead() || s.calls[i].observer == s.calls[blocked].observer) {
+					isNear[i] = true
+					count++
+				}
+			}
+		}
+	}
+	var calls []keyedCall
+	for i, c := range s.calls {
+		if isNear[i] || !c.IsRead() {
+			calls = append(calls, c)
+		}
+	}
+	return withoutUnreadUpdates(calls)
+}
+
+// withoutUnreadUpdates removes the updates that no read can have seen: those of keys without reads, and those that began
+// after the last read. An earlier update may have depended on a later one, so it loses its outcome if the two overlap.
+func withoutUnreadUpdates(calls []keyedCall) []keyedCall {
+	lastRead := int32(-1)
+	isKeyRead := map[int32]bool{}
+	for i := range calls {
+		if c := &calls[i]; c.IsRead() {
+			isKeyRead[c.key] = true
+			lastRead = max(lastRead, c.Completed)
+		}
+	}
+	calls = slices.DeleteFunc(calls, func(c keyedCall) bool { return !isKeyRead[c.key] || c.Invoked > lastRead })
+	for i := range calls {
+		if c := &calls[i]; c.Completed > lastRead {
+			c.Forget()
+		}
+	}
+	return calls
+}
+
+// shrink forgets as many of the selected calls as it can while the rest has no order. It tries all of them, then each
+// half, each quarter and so on, and stops when it has had to keep more parts than a report can show.
+func (f *commonFinder) shrink(calls []keyedCall, isSelected func(*keyedCall) bool, final int32) []keyedCall {
+	kept := 0
+	for size := len(operationsOf(calls, isSelected)); size >= 1 && kept <= model.MostShown; size /= 2 {
+		kept = 0
+		for part := range slices.Chunk(operationsOf(calls, isSelected), size) {
+			if f.steps <= 0 {
+				return calls
+			}
+			rest := forget(calls, func(c *keyedCall) bool { return isSelected(c) && part[0] <= c.Op && c.Op <= part[len(part)-1] })
+			if refuted := f.refute(rest, final); refuted != nil {
+				calls = refuted
+			} else {
+				kept++
+			}
+		}
+	}
+	return calls
+}
+
+// forget returns a copy of calls without some reads, and without the outcomes of some updates.
+func forget(calls []keyedCall, isForgotten func(*keyedCall) bool) []keyedCall {
+	rest := make([]keyedCall, 0, len(calls))
+	for i := range calls {
+		c := calls[i]
+		if isForgotten(&calls[i]) {
+			if c.IsRead() {
+				continue
+			}
+			c.Forget()
+		}
+		rest = append(rest, c)
+	}
+	return withoutUnreadUpdates(rest)
+}
+
+// updatesSeenBy returns an update for each read of a proof that makes the state which the read returned. A proof needs
+// only the invocation of such an update, but nobody could follow it without.
+func (f *commonFinder) updatesSeenBy(proof []keyedCall, final int32) (updates []int32) {
+	for _, read := range operationsOf(proof, isRead) {
+		s := f.newSearch(forget(proof, func(c *keyedCall) bool { return c.IsRead() && c.Op != read }), final)
+		if s.run(commonSteps) != linear.Holds {
+			continue
+		}
+		at := slices.IndexFunc(s.placements, func(p placement) bool { return s.calls[p.call].Op == read })
+		if at > 0 {
+			updates = append(updates, s.calls[s.placements[at-1].call].Op)
+		}
+	}
+	return updates
+}
