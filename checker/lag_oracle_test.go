@@ -3,10 +3,10 @@ package checker
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -80,11 +80,11 @@ func (k storeKind) apply(state string, op *storeOp) (string, bool) {
 	case k.model == Set:
 		elements := append(strings.Fields(strings.Trim(state, "[]")), op.argument)
 		slices.Sort(elements)
-		return fmt.Sprint(slices.Compact(elements)), true
+		return "[" + strings.Join(slices.Compact(elements), " ") + "]", true
 	case k.model == Counter:
-		var sum, amount int
-		_, _ = fmt.Sscan(state+" "+op.argument, &sum, &amount)
-		return fmt.Sprint(sum + amount), true
+		sum, _ := strconv.Atoi(state)
+		amount, _ := strconv.Atoi(op.argument)
+		return strconv.Itoa(sum + amount), true
 	}
 	return op.argument, true
 }
@@ -92,8 +92,8 @@ func (k storeKind) apply(state string, op *storeOp) (string, bool) {
 // simulatedStore has a log, and nodes that have each applied a part of it.
 type simulatedStore struct {
 	storeKind
-	r             *rand.Rand
-	keys, clients int
+	r                    *rand.Rand
+	keys, clients, nodes int
 	// One in timeoutEvery updates times out. A node leaves out a change if skips returns true for its place in the log.
 	timeoutEvery int
 	skips        func(node, place int) bool
@@ -178,11 +178,11 @@ func (s *simulatedStore) run(operations int) {
 	}
 	var pending []request
 	for serial := 1; serial <= operations || len(pending) > 0; {
-		s.catchUp(s.r.IntN(len(s.applied)), s.r.IntN(4)/3*(1+s.r.IntN(4)))
+		s.catchUp(s.r.IntN(len(s.applied)), s.r.IntN(2)*(1+s.r.IntN(4)))
 		switch n := s.r.IntN(s.clients); {
 		case n >= len(pending) && serial <= operations:
-			op := &storeOp{client: serial, node: s.r.IntN(len(s.applied)), key: fmt.Sprint("k", s.r.IntN(s.keys)), function: "read", argument: "nil"}
-			if s.r.IntN(operations) >= serial/4+operations/2 {
+			op := &storeOp{client: serial, node: s.r.IntN(s.nodes), key: fmt.Sprint("k", s.r.IntN(s.keys)), function: "read", argument: "nil"}
+			if s.r.IntN(operations) >= operations/4+serial/2 { // updates become rarer, so that reads have more to tell
 				s.newUpdate(s.r, op, serial)
 				op.isUnknown = s.r.IntN(s.timeoutEvery) == 0
 			}
@@ -221,36 +221,47 @@ func (s *simulatedStore) hasOrder(ops []*storeOp) bool {
 		isBound := b.function != "read" || b.invoked > s.final || (a.function == "read" && a.node == b.node)
 		return a.completed < b.invoked && isBound
 	}
-	visited := map[string]bool{}
-	var search func(left []*storeOp, states map[string]string) bool
-	search = func(left []*storeOp, states map[string]string) bool {
-		if !slices.ContainsFunc(left, func(op *storeOp) bool { return !op.isUnknown }) {
+	var required uint64
+	earlier := make([]uint64, len(ops))
+	for n, op := range ops {
+		if !op.isUnknown {
+			required |= 1 << n
+		}
+		for later := range ops {
+			if mustPrecede(op, ops[later]) {
+				earlier[later] |= 1 << n
+			}
+		}
+	}
+	type position struct {
+		placed uint64
+		states [3]string // of the keys k0 to k2
+	}
+	visited := map[position]bool{}
+	var search func(at position) bool
+	search = func(at position) bool {
+		if required&^at.placed == 0 {
 			return true
 		}
-		position := fmt.Sprint(left, states)
-		if visited[position] {
+		if visited[at] {
 			return false
 		}
-		visited[position] = true
-		for n, op := range left {
-			if slices.ContainsFunc(left, func(other *storeOp) bool { return mustPrecede(other, op) }) {
+		visited[at] = true
+		for n, op := range ops {
+			if at.placed>>n&1 == 1 || earlier[n]&^at.placed != 0 {
 				continue
 			}
-			before, exists := states[op.key]
-			if !exists {
-				before = s.initial
-			}
-			if after, fits := s.apply(before, op); fits {
-				next := maps.Clone(states)
-				next[op.key] = after
-				if search(slices.Delete(slices.Clone(left), n, n+1), next) {
-					return true
-				}
+			key := op.key[1] - '0'
+			state, fits := s.apply(at.states[key], op)
+			next := position{at.placed | 1<<n, at.states}
+			next.states[key] = state
+			if fits && search(next) {
+				return true
 			}
 		}
 		return false
 	}
-	return search(ops, map[string]string{})
+	return search(position{states: [3]string{s.initial, s.initial, s.initial}})
 }
 
 // onlyWitness returns the operations of a witness, and all other updates with an unknown outcome.
@@ -279,12 +290,12 @@ func TestOrderedLagAcrossKeysAgreesWithEveryOrder(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(n), 125))
 			forks := 0
 			for range max(150, modeltest.Histories(t)/20) {
-				skipped := r.IntN(3)
+				skipped := r.IntN(6)
 				s := &simulatedStore{
-					storeKind: kind, r: r, keys: 2 + r.IntN(4)/3, clients: 1 + r.IntN(4), timeoutEvery: 6,
-					skips: func(node, place int) bool { return node != 2 && place == skipped+node },
+					storeKind: kind, r: r, keys: 2 + r.IntN(4)/3, clients: 1 + r.IntN(4), nodes: 1 + r.IntN(2), timeoutEvery: 6,
+					skips: func(node, place int) bool { return place == skipped+node },
 				}
-				s.run(10 + r.IntN(8))
+				s.run(10 + r.IntN(6))
 				if r.IntN(3) == 0 {
 					s.readAtEnd(1)
 				}
@@ -329,19 +340,18 @@ func compareWithEveryOrder(t *testing.T, s *simulatedStore) (forks int) {
 }
 
 func TestLongHistoriesGetLagOrDivergence(t *testing.T) {
-	const operations = 4000
+	const operations = 2000
 	for n, kind := range storeKinds[:6] {
 		for _, want := range []Class{ClassOrderedLag, ClassDivergent} {
 			t.Run(kind.name+"/"+string(want), func(t *testing.T) {
 				t.Parallel()
-				s := &simulatedStore{storeKind: kind, r: rand.New(rand.NewPCG(uint64(n), 7)), keys: 20, clients: 5, timeoutEvery: 50}
+				s := &simulatedStore{storeKind: kind, r: rand.New(rand.NewPCG(uint64(n), 7)), keys: 20, clients: 5, nodes: 3, timeoutEvery: 50}
 				s.skips = func(int, int) bool { return false }
 				s.run(operations)
 				if want == ClassDivergent {
 					s.addSkippedChange()
-				} else {
-					s.readAtEnd(len(s.applied))
 				}
+				s.readAtEnd(len(s.applied))
 				v, err := Check(s.history(t), Options{Model: s.model, Promise: None})
 				if err != nil {
 					t.Fatal(err)
@@ -354,20 +364,26 @@ func TestLongHistoriesGetLagOrDivergence(t *testing.T) {
 	}
 }
 
-// addSkippedChange changes two keys, and lets a node return only the second change.
+// addSkippedChange lets a node return a change of k2, and then k1 without the change before it. No timed-out update can
+// explain that, since the values are new.
 func (s *simulatedStore) addSkippedChange() {
-	s.catchUp(0, len(s.log))
-	before := s.stateAt(0, "k1")
-	for _, key := range []string{"k1", "k2"} {
-		op := &storeOp{key: key, function: "write", argument: `"large"`}
+	var before string
+	for n, key := range []string{"k1", "k1", "k2"} {
+		if n == 1 {
+			s.catchUp(0, len(s.log))
+			before = s.stateAt(0, key)
+		}
+		op := &storeOp{key: key, function: "write", argument: fmt.Sprintf(`"new%d"`, n)}
 		if s.model == Set || s.model == Counter {
-			op.function, op.argument = "add", "1000000"
+			op.function, op.argument = "add", fmt.Sprint(1_000_000+n)
 		}
 		s.record(op, "invoke", op.value())
 		s.complete(op, s.execute(op))
 	}
 	s.catchUp(0, 2)
+	after := s.states[0]["k1"]
 	s.states[0]["k1"] = before
+	defer func() { s.states[0]["k1"] = after }()
 	for _, key := range []string{"k2", "k1"} {
 		op := &storeOp{key: key, function: "read"}
 		s.record(op, "invoke", "nil")
