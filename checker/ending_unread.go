@@ -27,7 +27,7 @@ const mostUnreadNamed = 6
 //	read 1 at a
 //
 // Nothing shows that b caught up. That is a warning, and a doubt if b looks stuck on a path that promises to
-// catch up. A pass without any final reads gets only the warning.
+// catch up. A pass without any final reads gets only the warning. In any case, Verdict.LookStuck names b.
 func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	hasFinalReads := e.final != histories.Open
 	if (!hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))) || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
@@ -49,15 +49,22 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			if !decided {
 				stale = "possibly stale"
 			}
-			switch {
-			case missed == noOp:
-			case hasFinalReads && e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && e.promise(path).Implies(OrderedLag) && !e.allows(KindStuck):
+			if missed == noOp {
+				continue
+			}
+			looksStuck := e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && !e.allows(KindStuck)
+			if looksStuck {
+				v.LookStuck = append(v.LookStuck, name)
+			}
+			if looksStuck && hasFinalReads && e.promise(path).Implies(OrderedLag) {
 				stuck = append(stuck, name)
-			default:
+			} else {
 				lagging = append(lagging, name)
 			}
 		}
 	}
+	slices.Sort(v.LookStuck)
+	v.LookStuck = slices.Compact(v.LookStuck)
 	const text = "no final read shows whether %s caught up after %s"
 	switch {
 	case len(stuck) > 0:

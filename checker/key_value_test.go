@@ -31,6 +31,28 @@ func TestKeysWithDeletesAreRegisters(t *testing.T) {
 	})
 }
 
+func TestOneOrderSpansAllKeys(t *testing.T) {
+	lag := Options{Promise: OrderedLag}
+	checkScripts(t, []scriptCase{
+		// The sample two-sets.
+		{"n1 add x 1; n2 read x []; n1 add y 2; final-reads; n1 read x [1]; n1 read y [2]; n2 read x [1]; n2 read y [2]", lag, "holds"},
+		{"a add x 1; a add y 2; b read y [2]; b read x []", lag, "violated, fork"},
+		{"a add x 1; a add y 2; b read x 0; b read y 2; b read x 1", lag, "holds, model counter"},
+		{"a add x 1; a add y 2; b read y 2; b read x 0", lag, "violated, fork"},
+		{`a "add-and-get" 1 -> 1 key=x; a "add-and-get" 2 -> 2 key=y; b read y 2; b read x 0`, lag, "violated, fork"},
+		{`a "add-and-get" 1 -> 1 key=x; a "add-and-get" 2 -> 2 key=y; b read y 0; b read x 0`, lag, "holds"},
+		{`a append x "a"; a write y 1; b read y 1; b read x nil`, lag, "violated, fork"},
+		{`a append x "a"; a write y 1; a delete y nil; b read y 1; b read x "a"`, lag, "holds"},
+		// Both nil of x are older than the write of 1.
+		{"a delete x nil; a write x 1; a write y 1; b read y 1; b read x nil", lag, "violated, fork"},
+		// Only the second nil of x fits.
+		{"a write x 1; a write y 1; a delete x nil; a write y 2; b read y 1; b read x nil", lag, "holds"},
+		// An ambiguous read of z hides nothing about x and y.
+		{"a write z 1; a delete z nil; b read z nil; a write x 1; a write y 1; b read y 1; b read x nil", lag, "violated, fork, says each of these must come before the next"},
+		{"ordered-per-key p; a add x 1; a add y 2; b read y [2] path=p; b read x [] path=p", lag, "no fail"},
+	})
+}
+
 func TestVersionsOfKeysWithDeletes(t *testing.T) {
 	lag := Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -29,9 +28,8 @@ func (j *judgement) measureByValue(ctx context.Context) {
 }
 
 // searchWithinBound looks for an order in which no read is staler than the limit, if the measured lags leave that open.
-// For the register models, the limit stays undecided if reads contradict each other.
 func (j *judgement) searchWithinBound(ctx context.Context) {
-	if j.bound() != Undecided || (j.stale.NoOrder != "" && j.spec.Model != model.KeyValueRegister) {
+	if j.bound() != Undecided {
 		return
 	}
 	spec := j.searched()

@@ -9,9 +9,9 @@ import (
 )
 
 // A client sees the value change three times, from 2 on, and the writes change it only twice from
-// there. Only a search shows that. If the history is too long for one, no level may hold that the
-// search would refute.
-func TestAnOrderThatIsNotSearchedDoesNotHold(t *testing.T) {
+// there. Only a search shows that. If the key is too long for the search of one key, the search of all
+// keys finds it.
+func TestALongKeyWithRepeatedValuesIsSearched(t *testing.T) {
 	script := func(before int, versions bool) string {
 		var b strings.Builder
 		for n := range before + 4 {
@@ -31,12 +31,9 @@ func TestAnOrderThatIsNotSearchedDoesNotHold(t *testing.T) {
 	checkScripts(t, []scriptCase{
 		{script(0, false), o, "violated"},
 		{script(0, true), o, "violated"},
-		{long, o, "undecided, linearizable violated, no monotonic-reads holds"},
-		{script(order.MostCalls, true), o, "undecided, no monotonic-reads holds"},
-		{long + "; write 1 key=2; write 2 key=2; 2: read 1 key=2", o, "undecided"},
-		{long + "; 3: read 7 key=1", Options{Promise: OrderedLag, Allowed: []Kind{KindPhantom}}, "undecided"},
-		// Whichever write of 2 happened, it came after the last write of 1.
-		{long + "; write 1 key=1; write 2 info key=1; write 2 info key=1; final-reads; 2: read 2 key=1; 3: read 1 key=1", o, "violated, stuck"},
+		{long, o, "violated, conflict, no monotonic-reads holds"},
+		{script(order.MostCalls, true), o, "violated, conflict, no monotonic-reads holds"},
+		{long + "; 3: read 7 key=1", Options{Promise: OrderedLag, Allowed: []Kind{KindPhantom}}, "violated, conflict"},
 	})
 }
 

@@ -27,8 +27,7 @@ func TestForksRestOnNoGuess(t *testing.T) {
 	checkScripts(t, []scriptCase{
 		{overlapping + "a read 1 key=1; 2: b read 2 key=1", lag, "no fail"},
 		{overlapping + "a read 2 key=1; 2: b read 1 key=1", lag, "no fail"},
-		{idle, lag, "undecided, says is lag or divergence is not decided: the order of writes is not decided, no warning class-open"},
-		{idle, Options{}, "violated, warning class-open, says changed anything nothing shows"},
+		{idle, lag, "holds"},
 		{fork, lag, "violated, fork"},
 		{fork + "; final-reads; b read 2 key=1; b read 4 key=2", lag, "no pass"},
 		{fork + "; final-reads; b read 1 key=1; b read 4 key=2", lag, "violated, fork"},

@@ -281,7 +281,7 @@ func TestAllowedAnomaliesHideNoOthers(t *testing.T) {
 		{lost + "; 3: read [2 9]", allow(Linearizable, KindLost), "violated"},
 		{"add 1; add 1; 1: read 1", allow(Linearizable, old...), "holds"},
 		{"add 1; add 1; 1: read 2; 1: read 1", allow(Linearizable, old...), "violated"},
-		{"add 1 key=1; add 1 key=2; 1: read 0 key=1; 1: read 1 key=2", allow(OrderedLag, old...), "undecided"},
+		{"add 1 key=1; add 1 key=2; 1: read 0 key=1; 1: read 1 key=2", allow(OrderedLag, old...), "holds"},
 	})
 }
 

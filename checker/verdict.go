@@ -157,6 +157,9 @@ type Verdict struct {
 	LossOpen bool `json:"loss_open,omitempty"`
 	// BoundUndecided is set if it is not known whether Options.MaxStaleness was kept.
 	BoundUndecided bool `json:"bound_undecided,omitempty"`
+	// LookStuck names the nodes whose last read had been stale for seconds with no fault in force, if no final read shows
+	// that they caught up. It does not depend on the promise.
+	LookStuck []string `json:"look_stuck,omitempty"`
 	// Advice suggests what to do about broken promises, written by people who know the
 	// system. The checks add none.
 	Advice []string `json:"advice,omitempty"`

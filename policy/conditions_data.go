@@ -34,6 +34,8 @@ func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 		return kept, why
 	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
 		return checker.Undecided, "the history does not show whether one order explains it"
+	case len(v.LookStuck) > 0:
+		return checker.Undecided, v.LookStuck[0] + " looks stuck: its last read had been stale for seconds with no fault in force; record the event final-reads, and read from every node after it"
 	}
 	return checker.Holds, "one order explains all reads"
 }

@@ -1,6 +1,8 @@
 package order
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -29,6 +31,9 @@ func prepareKey(v *View, spec *model.Spec, key int32) (preparedKey, []model.Call
 	case spec.Model == model.Set:
 		return prepareSet(h, calls, spec.Start(key)), calls, nil
 	case spec.Model == model.Counter, spec.Model == model.CounterWithSums:
+		if _, err := model.NewProgram(h, slices.Clone(calls), spec, key); err != nil { // such as a sum that may overflow
+			return preparedKey{}, nil, err
+		}
 		return prepareCounter(h, calls, spec.Start(key), spec.Model == model.CounterWithSums), calls, nil
 	case spec.Model.Rewrite != nil:
 		if register, _, err := spec.Model.Rewrite(h, calls, spec, key); register != nil && err == nil {

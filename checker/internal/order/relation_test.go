@@ -60,7 +60,7 @@ func TestTheOrderByValues(t *testing.T) {
 			nothing + "the order of writes is not decided: not every write has a version (the one of event 2 has none), and value 1 was written by event 0 and written again by event 4"},
 		{"or the read was over before",
 			"0s..1s read nil version=1; 2s..3s write nil version=1; 4s..5s write 2",
-			nothing + "the order of writes is not decided: not every write has a version (the one of event 4 has none), and value nil is the initial value and written again by event 2"},
+			"the order of writes is not decided: not every write has a version (the one of event 4 has none), and whether a second write of nil changed anything nothing shows"},
 		{"versions leave room for some orders only",
 			"0s..1s write 1 version=1; 2s..11s write 2; 3s..5s write 3; 4s..12s write 4 version=3; 6s..7s 7: read 2; 8s..9s 7: read 4; 10s..13s read 3", "nil 1 2 4 3, or another"},
 		{"where one has room, a compare-and-set need not wait",

@@ -1,0 +1,34 @@
+package policy
+
+import (
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+)
+
+func TestNoDivergenceDoesNotHoldBesideANodeThatLooksStuck(t *testing.T) {
+	const (
+		writes    = "1s n1 write x 1; 2s n1 write x 2; 3s n1 read x 2; "
+		stuck     = "4s n2 read x 1; 59s n1 read x 2; 60s n2 read x 1; "
+		finalAtN1 = "70s final-reads; 71s n1 read x 2; "
+	)
+	for story, want := range map[string]checker.Answer{
+		writes + stuck + finalAtN1:                                         checker.Undecided, // the sample stuck-and-unread
+		writes + stuck:                                                     checker.Undecided,
+		writes + stuck + finalAtN1 + "72s n2 read x 1":                     checker.Violated,
+		writes + stuck + finalAtN1 + "72s n2 read x 2":                     checker.Holds,
+		writes + "3.5s n2 read x 1; " + finalAtN1:                          checker.Holds,
+		writes + "3.5s start-isolate n2; " + stuck + "61s stop-isolate n2": checker.Holds,
+	} {
+		for _, promise := range []checker.Level{checker.None, checker.Eventual, checker.OrderedLag} {
+			v, err := checker.Check(script.History(t, story), checker.Options{Promise: promise})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, why := noDivergence(v); got != want {
+				t.Errorf("%s\nwith the promise %s, no divergence is %s (%s), want %s", story, promise, got, why, want)
+			}
+		}
+	}
+}
