@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -30,7 +31,8 @@ const mostUnreadNamed = 6
 // catch up. A pass without any final reads gets only the warning. In any case, Verdict.LookStuck names b.
 func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	hasFinalReads := e.final != histories.Open
-	if (!hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))) || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
+	needsNoWarning := !hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))
+	if (needsNoWarning && v.Verdict == ClassDivergent) || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
 		return
 	}
 	ofLeaders := pathsOfLeaders(e.h, false)
@@ -52,7 +54,7 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			if missed == noOp {
 				continue
 			}
-			looksStuck := e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && !e.allows(KindStuck)
+			looksStuck := e.calmTimeBetween(e.firstMissedChange(op, missed), op) >= looksStuckAfter && !e.allows(KindStuck)
 			if looksStuck {
 				v.LookStuck = append(v.LookStuck, name)
 			}
@@ -67,11 +69,21 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	v.LookStuck = slices.Compact(v.LookStuck)
 	const text = "no final read shows whether %s caught up after %s"
 	switch {
+	case needsNoWarning:
 	case len(stuck) > 0:
 		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, someOf(stuck), "being "+stale+" for seconds with no fault in force"))
 	case len(lagging) > 0:
 		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, someOf(lagging), "a last read that was "+stale))
 	}
+}
+
+// firstMissedChange returns the operation since which a read was stale. For a counter, missedBy names only the last
+// change that was due, so a stuck node would always seem to be only one change late.
+func (e *ending) firstMissedChange(read *histories.Operation, missed int32) *histories.Operation {
+	if e.namesMissedWrite() {
+		return &e.h.Operations[missed]
+	}
+	return written.FirstToComplete(&e.h.Operations[missed], e.writes.FirstMissed(read))
 }
 
 func someOf(names []string) string {
