@@ -16,7 +16,7 @@ const keptPackage = "github.com/stalemate-io/stalemate/histories"
 
 // overlay is the file that the go command reads for its flag -overlay.
 type overlay struct {
-	// Replace maps a source file to the file that is compiled in its place, or to "" if it is left out.
+	// Replace maps a source file to the file that is compiled in its place.
 	Replace map[string]string
 }
 
@@ -56,24 +56,29 @@ func (o overlay) addPackage(dir, work string) (isAffected bool, err error) {
 	for _, entry := range entries {
 		name := entry.Name()
 		path := filepath.Join(dir, name)
-		if !isBuiltOn("darwin", dir, name) {
-			if isBuiltOn("linux", dir, name) {
-				o.Replace[path] = ""
-				isAffected = true
-			}
+		isOnMac := isBuiltOn("darwin", dir, name)
+		isOnLinux := isBuiltOn("linux", dir, name)
+		if !isOnMac && !isOnLinux {
 			continue
 		}
-		source, err := os.ReadFile(path)
+		content, err := os.ReadFile(path)
 		if err != nil {
 			return false, err
 		}
-		text := imitateMac(string(source))
-		if !isBuiltOn("linux", dir, name) {
-			text = buildConstraint.ReplaceAllString(text, "")
+		source := string(content)
+		var text string
+		switch {
+		case !isOnMac: // the file is not removed, because another one may embed it
+			text = "//go:build ignore\n\n" + buildConstraint.ReplaceAllString(source, "")
+		case !isOnLinux:
+			text = buildConstraint.ReplaceAllString(imitateMac(source), "")
 			path = filepath.Join(dir, strings.ReplaceAll(name, "_darwin", "-darwin"))
-		} else if text == string(source) {
-			isAffected = isAffected || unixSocket.MatchString(text)
-			continue
+		default:
+			text = imitateMac(source)
+			if text == source {
+				isAffected = isAffected || unixSocket.MatchString(source)
+				continue
+			}
 		}
 		isAffected = true
 		o.Replace[path] = filepath.Join(work, fmt.Sprintf("%d-%s", len(o.Replace), name))
