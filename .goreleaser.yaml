@@ -85,7 +85,9 @@ checksum:
 
 dockers_v2:
   - images: [ghcr.io/stalemate-io/stalemate]
-    tags: ["{{ .Version }}", latest]
+    tags:
+      - "{{ .Version }}"
+      - "{{ if not .Prerelease }}latest{{ end }}" # an empty tag is ignored
     sbom: "false" # the image holds one binary, which has one
 
 # The notes are the section of CHANGELOG.md, which the Makefile passes on.

@@ -12,7 +12,7 @@ inputs:
     description: Folder for junit.xml, report.sarif and summary.md. diff writes diff-junit.xml and diff-summary.md.
     default: stalemate-reports
   store:
-    description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports, and so is the folder hunts.
+    description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports, and so is the folder hunts. The links named latest are left out.
     default: store
   artifact:
     description: Name of the artifact that contains the reports and the store. If the workflow already has one of that name, a suffix is added. In a matrix, give each job its own name. If empty, nothing is uploaded.
@@ -64,17 +64,24 @@ runs:
       shell: bash
       env:
         KEY: ${{ steps.program.outputs.key }}
+        SOURCE: ${{ github.action_path }}
         BIN: ${{ runner.temp }}/stalemate-bin
       run: |
         if [ "$(cat "$BIN/key" 2>/dev/null)" != "$KEY" ]; then
-          echo "build=yes" >>"$GITHUB_OUTPUT"
-          echo "goroot=$(GOTOOLCHAIN=local go env GOROOT 2>/dev/null)" >>"$GITHUB_OUTPUT"
+          {
+            echo "build=yes"
+            echo "goroot=$(GOTOOLCHAIN=local go env GOROOT 2>/dev/null)"
+            echo "toolchain=${GOTOOLCHAIN:-}"
+            sed -n 's/^go \([0-9]*\.[0-9]*\).*/go-version=\1.x/p' "$SOURCE/go.mod"
+          } >>"$GITHUB_OUTPUT"
         fi
-    # From v6 on it also sets GOTOOLCHAIN for the rest of the job. Its cache cannot depend on a file of an action.
-    - uses: actions/setup-go@v5
+    # With go-version-file it would take exactly the version in go.mod, which lacks Go's later fixes.
+    # Its cache cannot depend on a file of an action.
+    - uses: actions/setup-go@v6
       if: ${{ steps.job.outputs.build == 'yes' }}
       with:
-        go-version-file: ${{ github.action_path }}/go.mod
+        go-version: ${{ steps.job.outputs.go-version }}
+        check-latest: true
         cache: false
     - name: Build stalemate
       id: build
@@ -109,13 +116,17 @@ runs:
       env:
         BIN: ${{ runner.temp }}/stalemate-bin
       run: echo "$BIN" >>"$GITHUB_PATH"
-    # The folder that was added last comes first in PATH.
+    # setup-go changes PATH and GOTOOLCHAIN for the rest of the job. The folder that was added last comes first in PATH,
+    # and Go treats an empty variable as unset.
     - name: Give the job its Go back
-      if: ${{ always() && steps.job.outputs.goroot != '' }}
+      if: ${{ always() && steps.job.outputs.build == 'yes' }}
       shell: bash
       env:
         ROOT: ${{ steps.job.outputs.goroot }}
-      run: echo "$ROOT/bin" >>"$GITHUB_PATH"
+        TOOLCHAIN: ${{ steps.job.outputs.toolchain }}
+      run: |
+        if [ -n "$ROOT" ]; then echo "$ROOT/bin" >>"$GITHUB_PATH"; fi
+        echo "GOTOOLCHAIN=$TOOLCHAIN" >>"$GITHUB_ENV"
     - name: Run stalemate
       id: stalemate
       shell: bash
@@ -141,6 +152,7 @@ runs:
         uses=$(grep -c -x -F -e "$NAME" "$USED")
         [ "$uses" = 1 ] || NAME=$NAME-$uses
         printf 'first=%s\nsecond=%s-%s-%04x%04x\n' "$NAME" "$NAME" "$GITHUB_JOB" "$RANDOM" "$RANDOM" >>"$GITHUB_OUTPUT"
+    # The upload follows symbolic links, so the links "latest" would add further copies of the newest runs.
     - name: Keep reports and runs
       id: first
       if: ${{ always() && inputs.artifact != '' }}
@@ -152,6 +164,8 @@ runs:
           ${{ inputs.reports }}
           ${{ inputs.store }}
           hunts
+          !${{ inputs.store }}/**/latest
+          !hunts/**/latest
         if-no-files-found: ignore
     - name: Keep them under another name
       id: second
@@ -163,6 +177,8 @@ runs:
           ${{ inputs.reports }}
           ${{ inputs.store }}
           hunts
+          !${{ inputs.store }}/**/latest
+          !hunts/**/latest
         if-no-files-found: ignore
     - name: Say which name it has
       id: kept

@@ -37,6 +37,7 @@ type runner struct {
 	failed  int // the exit code of the first step that failed
 
 	path      []string        // what steps have put before PATH, the first in front
+	exported  []string        // the variables that steps have set for later steps, as NAME=value
 	artifacts map[string]bool // of the workflow, by name
 	caches    string          // a folder with those of the repository, by key
 }
@@ -53,7 +54,11 @@ func (r *runner) use(action, id string, with map[string]string) bool {
 		}
 	case "actions/cache/save@v5":
 		return os.CopyFS(cache, os.DirFS(folder)) == nil
-	case "actions/setup-go@v5":
+	case "actions/setup-go@v6":
+		if version := r.fill(with["go-version"]); !regexp.MustCompile(`^1\.\d+\.x$`).MatchString(version) {
+			r.t.Errorf("the action asks for Go %q, expected the newest patch of a version", version)
+		}
+		r.exported = append(r.exported, "GOTOOLCHAIN=local")
 		r.path = slices.Insert(r.path, 0, filepath.Join(r.context["runner.temp"], "another-go"))
 	case "actions/upload-artifact@v6":
 		if r.artifacts[name] {
@@ -128,7 +133,7 @@ func (r *runner) run(a *action) (outputs map[string]string, summary string) {
 		}
 		script := filepath.Join(r.context["runner.temp"], "step.sh")
 		files := map[string]string{}
-		for _, name := range []string{"GITHUB_OUTPUT", "GITHUB_STEP_SUMMARY", "GITHUB_PATH"} {
+		for _, name := range []string{"GITHUB_OUTPUT", "GITHUB_STEP_SUMMARY", "GITHUB_PATH", "GITHUB_ENV"} {
 			files[name] = filepath.Join(r.dir, fmt.Sprint(".", name, i))
 			os.Remove(files[name]) // of an earlier use
 		}
@@ -137,7 +142,7 @@ func (r *runner) run(a *action) (outputs map[string]string, summary string) {
 		}
 		c := exec.CommandContext(r.t.Context(), "bash", "--noprofile", "--norc", "-e", "-o", "pipefail", script)
 		c.Dir = r.dir
-		c.Env = append(os.Environ(), r.env...)
+		c.Env = slices.Concat(os.Environ(), r.env, r.exported)
 		for name, file := range files {
 			c.Env = append(c.Env, name+"="+file)
 		}
@@ -163,6 +168,8 @@ func (r *runner) run(a *action) (outputs map[string]string, summary string) {
 		for line := range strings.Lines(string(added)) {
 			r.path = slices.Insert(r.path, 0, strings.TrimSpace(line))
 		}
+		exported, _ := os.ReadFile(files["GITHUB_ENV"])
+		r.exported = append(r.exported, strings.Fields(string(exported))...)
 		text, _ := os.ReadFile(files["GITHUB_STEP_SUMMARY"])
 		summary += string(text)
 	}
@@ -223,7 +230,7 @@ func TestTheStepsOfTheAction(t *testing.T) {
 		"download/v1.2.4": {archive: released, "checksums.txt": []byte(strings.Repeat("0", 64) + "  " + archive + "\n")},
 		"latest/download": {archive: released},
 	})
-	env := []string{"RUNNER_OS=Linux", "RUNNER_ARCH=X64", "STALEMATE_RELEASES=" + releases, "BUILT=" + program}
+	env := []string{"RUNNER_OS=Linux", "RUNNER_ARCH=X64", "STALEMATE_RELEASES=" + releases, "BUILT=" + program, "GOTOOLCHAIN=path"}
 	verdict := filepath.Join(t.TempDir(), "verdict.json")
 	stalemate(t, lagging, "check", "-", "--report", "json="+verdict)
 	reports := map[string]string{"junit": "stalemate-reports/junit.xml", "sarif": "stalemate-reports/report.sarif"}
@@ -336,6 +343,9 @@ func TestTheStepsOfTheAction(t *testing.T) {
 			if !test.released && r.path[0] != strings.TrimSpace(string(goroot))+"/bin" {
 				t.Errorf("later steps have %q before their PATH, expected the job's Go first", r.path)
 			}
+			if n := len(r.exported); n > 0 && r.exported[n-1] != "GOTOOLCHAIN=path" {
+				t.Errorf("later steps get %q, expected the job's own GOTOOLCHAIN last", r.exported)
+			}
 			if bin := filepath.Join(r.context["runner.temp"], "stalemate-bin"); outputs["exit-code"] != "" && !slices.Contains(r.path, bin) {
 				t.Errorf("later steps have %q before their PATH, expected the program", r.path)
 			}
@@ -349,8 +359,9 @@ func TestTheStepsOfTheAction(t *testing.T) {
 					t.Error(err)
 				}
 			}
+			withoutLinks := "!" + r.context["inputs.store"] + "/**/latest\n!hunts/**/latest\n"
 			kept := slices.IndexFunc(r.used, func(s string) bool { return strings.HasPrefix(s, "actions/upload-artifact@") })
-			if (kept >= 0) != (test.kept != "") || kept >= 0 && !strings.HasSuffix(r.used[kept], " "+test.kept+"hunts\n") {
+			if (kept >= 0) != (test.kept != "") || kept >= 0 && !strings.HasSuffix(r.used[kept], " "+test.kept+"hunts\n"+withoutLinks) {
 				t.Errorf("used %q, expected to keep %q", r.used, test.kept)
 			}
 			if _, err := os.Stat(filepath.Join(dir, "hacked")); err == nil {
