@@ -40,7 +40,11 @@ platforms: ## that the program and its tests compile on all other platforms
 	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
 
 test-as-mac: $(if $(ONLY),,servers) ## the quick tests on Linux, with the code for macOS and a long TMPDIR; ONLY=./places/... does a part
-	$(GO) run ./cmd/internal/dev/imitatemac $(or $(ONLY),$(TESTED)) -- $(QUICK_TEST_FLAGS)
+	@$(GO) run ./cmd/internal/dev/imitatemac $(or $(ONLY),$(TESTED)) -- $(QUICK_TEST_FLAGS)
+
+# It needs Linux, and root or sudo.
+test-first-run: ## make demo and make test for a new user without root, caches, apt or Maven; TARGETS=build makes others
+	scripts/test-first-run $(TARGETS)
 
 # How long each fuzz target runs, how many of their cases the checker's random tests try, in percent,
 # and how often each property is tried.
