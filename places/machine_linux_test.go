@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -75,9 +76,8 @@ func TestANodeThatEndsOnAnInjectedErrorHasNotDied(t *testing.T) {
 	n, m := scripted(t, systems.Disks, "echo a >f")
 	_, heal, err := m.BreakDisk(systems.DiskFault{Full: true})
 	for _, died := range []bool{false, true} {
-		for noError(t, err, n.Start()); n.Asleep() == nil; {
-			time.Sleep(time.Millisecond)
-		}
+		noError(t, err, n.Start())
+		patience.Until(t, "the node to end", func() bool { return n.Asleep() != nil })
 		heal()
 		if (n.Died() != nil) != died {
 			t.Errorf("Died() = %v, want an error: %v", n.Died(), died)
@@ -105,7 +105,7 @@ func TestANodeReportsItsDialsWithoutADisk(t *testing.T) {
 	at := server.LocalAddr().String()
 	script := "echo a >/dev/udp/" + strings.Replace(at, ":", "/", 1)
 	noError(t, n.Install(WithHardware(t.Context(), systems.Dials), nil, Command{Path: "bash", Args: []string{"-c", script}}), n.Start())
-	if to := <-dials; to.String() != at || !n.dialsWatched() {
+	if to := patience.Receive(t, dials); to.String() != at || !n.dialsWatched() {
 		t.Errorf("dialled %v, want %s; watched: %v", to, at, n.dialsWatched())
 	}
 	if _, _, err := n.machine.BreakDisk(systems.DiskFault{Full: true}); !errors.Is(err, errNoDisk) {

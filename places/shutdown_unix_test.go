@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -30,7 +31,7 @@ func TestOnlyANodeThatOutlastsItsGracePeriodIsReported(t *testing.T) {
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
-		err := systems.Await(t.Context(), n, "the trap", func() error {
+		err := systems.Await(patience.Context(t), n, "the trap", func() error {
 			if printed, _ := os.ReadFile(log); len(printed) == 0 {
 				return errors.New("it has printed nothing")
 			}

@@ -83,13 +83,34 @@ func TestALaterPowerLossIsNotBlamedForAnUncleanElection(t *testing.T) {
 	}
 	t.Setenv("BUG", "unclean")
 	out, code := stalemate(t, "", "run", "isr.yaml", "--schedule", "later.txt", "--settle", "3s", "--op-timeout", "1s", "--time", "9s", "--store", "store")
-	if code != exitViolated {
+	if (code == exitHolds || code == exitUndecided) && !electedB3OutsideTheISR(t, "store/latest/nodes/c/server.log") {
 		t.Skipf("the bad election did not take place: %s", out)
+	}
+	if code != exitViolated {
+		t.Fatalf("exit code %d: %s", code, out)
 	}
 	texts := strings.Join(explanations(readVerdict(t, "store/latest")), "\n")
 	if strings.Contains(texts, "power") || !strings.Contains(texts, "kill-node") {
 		t.Error(texts)
 	}
+}
+
+// electedB3OutsideTheISR reports whether the controller of the sample planted-isr made b3 the leader while b3 was not
+// in sync. On a busy machine, b3 may not have left the ISR by the time that the other brokers are killed.
+func electedB3OutsideTheISR(t *testing.T, controllerLog string) bool {
+	t.Helper()
+	states := regexp.MustCompile(`leader "(\w*)", ISR \[(.*)\]`).FindAllStringSubmatch(fileIn(t, ".", controllerLog), -1)
+	if len(states) == 0 {
+		t.Fatalf("%s names no leader", controllerLog)
+	}
+	for i, state := range states[1:] {
+		leader := state[1]
+		previousISR := states[i][2]
+		if leader == "b3" && !strings.Contains(previousISR, "b3") {
+			return true
+		}
+	}
+	return false
 }
 
 func TestOnlyMessagesToABrokerSetItBack(t *testing.T) {

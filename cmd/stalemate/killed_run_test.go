@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -85,7 +86,7 @@ func killAndCheck(t *testing.T, system, on string) {
 	if err := c.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	<-ended
+	patience.Receive(t, ended)
 	if on == "docker" {
 		awaitEndInContainers(t)
 	}

@@ -62,11 +62,11 @@ func TestTheProcessKeepsToItsMemory(t *testing.T) {
 				most = max(most, kilobytes>>10)
 			}
 			_ = p.Wait()
+			if p.ProcessState.ExitCode() != exitUndecided || !strings.Contains(out.String(), "MB of memory") || most > limit+own {
+				t.Fatalf("%v with %d MB: %.300s", p.ProcessState, most, &out)
+			}
 			if most == 0 {
 				t.Skip("/proc does not show the memory of a process")
-			}
-			if p.ProcessState.ExitCode() != exitUndecided || !strings.Contains(out.String(), "MB of memory") || most > limit+own {
-				t.Errorf("%v with %d MB: %.300s", p.ProcessState, most, &out)
 			}
 		})
 	}

@@ -73,7 +73,7 @@ func TestThePipelinesOfTheManualInContainers(t *testing.T) {
 			t.Errorf("exit code %d, want %d and %q", c.ProcessState.ExitCode(), code, says)
 		}
 	}
-	action := func(command string) string { return "STALEMATE_COMMAND='" + command + "' " + runInCI }
+	action := func(command string) string { return "STALEMATE_COMMAND='" + command + "' '" + runInCI + "'" }
 	commands, script := manualPipelines(t)
 	job := strings.Join(script[1:], "\n") // the first line builds the program
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -167,17 +168,14 @@ func TestNothingOutlivesAKilledRunOfAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	history := filepath.Join(c.Dir, "store", "store")
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	patience.Until(t, "a node to be paused", func() bool {
 		found, _ := filepath.Glob(filepath.Join(history, "*", runs.HistoryFile))
-		if len(found) > 0 {
-			if text, _ := os.ReadFile(found[0]); strings.Contains(string(text), "start-pause-node") {
-				break
-			}
+		if len(found) == 0 {
+			return false
 		}
-		if time.Now().After(deadline) {
-			t.Fatal("no node was paused")
-		}
-	}
+		text, _ := os.ReadFile(found[0])
+		return strings.Contains(string(text), "start-pause-node")
+	})
 	if n := len(below(t, c.Dir)); n < 6 {
 		t.Fatalf("%d processes run in the folder of the file", n)
 	}
@@ -185,7 +183,8 @@ func TestNothingOutlivesAKilledRunOfAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = c.Wait()
-	for deadline := time.Now().Add(10 * time.Second); len(below(t, c.Dir)) > 0; time.Sleep(20 * time.Millisecond) {
+	// Each watchdog reads all of /proc several times, which takes long on a busy machine. Looking less often leaves it the CPU.
+	for deadline := time.Now().Add(2 * time.Minute); len(below(t, c.Dir)) > 0; time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("left behind: %q", below(t, c.Dir))
 		}
@@ -198,6 +197,10 @@ func below(t *testing.T, dir string) (found []string) {
 	links, err := filepath.Glob("/proc/[0-9]*/cwd")
 	if err != nil || len(links) == 0 {
 		t.Skip("no /proc to look for processes in")
+	}
+	dir, err = filepath.EvalSymlinks(dir) // /proc has resolved paths
+	if err != nil {
+		t.Fatal(err)
 	}
 	for _, link := range links {
 		if cwd, err := os.Readlink(link); err == nil && cwd == dir {

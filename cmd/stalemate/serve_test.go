@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
@@ -54,7 +55,7 @@ func serving(t *testing.T, store string) (home string, get func(t *testing.T, ur
 	ended := make(chan error, 1)
 	go func() { ended <- root.ExecuteContext(t.Context()) }()
 	t.Cleanup(func() { // by now the context has ended, as after an interrupt
-		if err := <-ended; err != nil {
+		if err := patience.Receive(t, ended); err != nil {
 			t.Error("an interrupt ends it in order, found", err)
 		}
 	})

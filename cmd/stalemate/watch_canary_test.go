@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -88,7 +89,7 @@ func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
 	}
 	await(addresses[2] + " answers again")
 	close(stop)
-	<-ended
+	patience.Receive(t, ended)
 	if wrong, _ := w.Verdict(); len(wrong) > 0 {
 		t.Errorf("etcd kept its promises, but: %q", wrong)
 	}

@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 )
 
 func TestAnEngineThatIsNotThereIsNamed(t *testing.T) {
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none.sock"))
+	t.Chdir(t.TempDir()) // the path of a socket must be short
+	t.Setenv("DOCKER_HOST", "unix://none.sock")
 	_, err := Connect(t.Context())
 	var absent *AbsentError
 	if !errors.As(err, &absent) || !strings.Contains(err.Error(), "none.sock") || !strings.Contains(err.Error(), "DOCKER_HOST") {
@@ -36,8 +39,11 @@ func need(t *testing.T) *Engine {
 		t.Setenv(ProgramVariable, program)
 	}
 	e, err := Connect(t.Context())
-	if err != nil {
+	if _, isAbsent := errors.AsType[*AbsentError](err); isAbsent {
 		t.Skip(err)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if err := e.Close(); err != nil {
@@ -183,7 +189,7 @@ func TestANodeThatEndsByItselfSaysHow(t *testing.T) {
 	if err := m.Start(); err != nil {
 		t.Fatal(err)
 	}
-	<-m.exit.done
+	patience.Receive(t, m.exit.done)
 	if err := m.Died(); err == nil || !strings.Contains(err.Error(), "exit status 254") {
 		t.Errorf("died: %v: want the exit status", err)
 	}

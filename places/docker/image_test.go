@@ -35,7 +35,7 @@ func TestProgramsThatContainersCannotRun(t *testing.T) {
 // dynamicShell makes the machine's shell stand in for a dynamic build of this program.
 func dynamicShell(t *testing.T) {
 	t.Helper()
-	if loader, err := program.LoaderOf("/bin/sh", runtime.GOARCH); loader == "" {
+	if loader, err := program.LoaderOf("/bin/sh", runtime.GOARCH); loader == "" || runtime.GOOS != "linux" {
 		t.Skip("/bin/sh is not a dynamic Linux program: ", err)
 	}
 	t.Setenv(ProgramVariable, "/bin/sh")

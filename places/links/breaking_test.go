@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 )
 
 // carriers are the ways in which a connection gets from one node to another.
@@ -124,7 +126,7 @@ func TestNoTrafficMeetsAPartOfChangesMadeTogether(t *testing.T) {
 		time.Sleep(quiet)
 		return m.Cut("b", "a")
 	}))
-	<-done
+	patience.Receive(t, done)
 	if !seen.Load() {
 		t.Error("one link was seen cut without the other")
 	}

@@ -22,7 +22,7 @@ func TestACrashIsExplainedByItsOwnLife(t *testing.T) {
 		if err := m.Start(); err != nil {
 			t.Fatal(err)
 		}
-		<-m.process.Done()
+		ended(t, m.process)
 		// A fault that meets the dead node has to tell, since it will restart the node.
 		for _, err := range []error{m.Died(), m.Kill(t.Context()), m.Pause(), m.Resume()} {
 			died, ok := errors.AsType[*DiedError](err)

@@ -2,11 +2,12 @@ package local
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 )
 
 // The daemon is like PostgreSQL under Patroni: it has left its group, and so does each of its workers.
@@ -18,9 +19,7 @@ func TestAPauseStopsProcessesThatAreBornAsItBegins(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer m.Close()
-	for text, _ := os.ReadFile(log); len(text) == 0; text, _ = os.ReadFile(log) {
-		time.Sleep(time.Millisecond)
-	}
+	patience.Until(t, "the daemon to start", func() bool { return Tail(log, 1) != "" })
 	sleeps := func(pid int) bool {
 		fields := statFields(fmt.Sprint("/proc/", pid))
 		return len(fields) > 0 && fields[0] == "S"

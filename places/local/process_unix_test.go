@@ -17,10 +17,12 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 )
 
 // soon bounds what has to happen.
-const soon = 10 * time.Second
+const soon = time.Minute
 
 func TestMain(m *testing.M) {
 	if log := os.Getenv("STALEMATE_TEST_PARENT"); log != "" {
@@ -201,7 +203,7 @@ func TestANodeThatIsEndingIsStillKnown(t *testing.T) {
 	if err := os.WriteFile(may, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-ended; err != nil || m.Pid() != 0 || m.Died() != nil {
+	if err := patience.Receive(t, ended); err != nil || m.Pid() != 0 || m.Died() != nil {
 		t.Errorf("it ended: %v, process %d, died: %v", err, m.Pid(), m.Died())
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/launch"
@@ -97,7 +98,7 @@ func TestForeignWatchesAfterCompaction(t *testing.T) {
 
 	f := (&changes{registers: r, keys: 1}).follow(operator.name)
 	defer f.Close()
-	<-f.ended
+	patience.Receive(t, f.ended)
 	if d := f.Do(t.Context(), true, nil); d.Type != histories.Fail || !errors.Is(d.Err, errCompacted) || len(r.Remarks()) != 1 {
 		t.Errorf("a client that needs every change got %+v; remarks %q", d, r.Remarks())
 	}

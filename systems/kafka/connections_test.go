@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -81,7 +82,7 @@ func TestAConnectionThatStaysSilentIsGivenUp(t *testing.T) {
 	defer p.close()
 	c, err := p.take(t.Context(), nil, new(guarded).open(t))
 	must(t, err)
-	<-p.putWhenAnswered(c, time.Millisecond)
+	patience.Receive(t, p.putWhenAnswered(c, time.Millisecond))
 	if _, open := <-c.answers; open || len(p.brokers[c.address].idle) > 0 {
 		t.Error("the connection was kept")
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -151,7 +152,7 @@ func TestTheRedisClient(t *testing.T) {
 			done <- wordsOf("register").outcome(op, a, err)
 		}()
 		if server == nil {
-			server = <-accepted
+			server = patience.Receive(t, accepted)
 		}
 		sent, more := "", 1
 		for lines := bufio.NewReader(server); more > 0; more-- {
@@ -163,7 +164,7 @@ func TestTheRedisClient(t *testing.T) {
 		}
 		_, err := io.WriteString(server, test.reply)
 		must(t, err)
-		o := <-done
+		o := patience.Receive(t, done)
 		cancel()
 		if o.Type != test.want || o.Value != test.read && (test.f == "read" || test.f == "poll") || test.sent != "" && sent != test.sent {
 			t.Errorf("%s answered %q is %v, %v, %v; sent %s", test.f, test.reply, o.Type, o.Value, o.Err, sent)

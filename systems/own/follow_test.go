@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -77,7 +78,7 @@ func (l *led) clients(t *testing.T, op systems.Op, homes ...string) func() strin
 func (l *led) change(t *testing.T, serving string, state func() string, want string) {
 	t.Helper()
 	l.serving.Store(&serving)
-	must(t, systems.Await(t.Context(), l, want, func() error {
+	must(t, systems.Await(patience.Context(t), l, want, func() error {
 		if got := state(); got != want {
 			return fmt.Errorf("found %s", got)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -42,7 +43,7 @@ func TestAFailedSearchForTheWriterShowsEachAnswer(t *testing.T) {
 		found := make(chan error)
 		go func() { found <- keys.begin(t.Context(), "n1") }()
 		defer func() { // so that the searches wait side by side
-			expectParts(t, <-found, test.want...)
+			expectParts(t, patience.Receive(t, found), test.want...)
 			must(t, errors.Join(keys.Close(), r.Close()))
 		}()
 	}

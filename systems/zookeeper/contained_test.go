@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
@@ -37,7 +38,7 @@ func TestContainedEnsemble(t *testing.T) {
 	})
 	await := func(want string, cond func(Roles) bool) Roles {
 		t.Helper()
-		roles, err := e.Await(t.Context(), want, cond)
+		roles, err := e.Await(patience.Context(t), want, cond)
 		if err != nil {
 			t.Fatal(err)
 		}

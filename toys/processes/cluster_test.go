@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -194,7 +195,7 @@ func TestAClusterSurvivesFaults(t *testing.T) {
 		}
 		return links.Fate{}
 	})
-	if e := <-lost; e.Message.(*kraft.BrokerHeartbeatRequest).Broker != 1 {
+	if e := patience.Receive(t, lost); e.Message.(*kraft.BrokerHeartbeatRequest).Broker != 1 {
 		t.Errorf("lost %+v", e)
 	}
 	remove()

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -429,7 +430,7 @@ func ensemble(t *testing.T) *zookeeper.Ensemble {
 			t.Error(err)
 		}
 	})
-	if _, err := e.Await(t.Context(), "all to serve", zookeeper.Roles.AllServe); err != nil {
+	if _, err := e.Await(patience.Context(t), "all to serve", zookeeper.Roles.AllServe); err != nil {
 		t.Fatal(err)
 	}
 	return e

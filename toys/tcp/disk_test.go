@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 )
 
 // crashWriter is an environment variable that makes the test binary write to the disk in a
@@ -40,7 +42,7 @@ func await(t *testing.T, d *disk) {
 	t.Helper()
 	done := make(chan struct{})
 	d.Sync(func() { close(done) })
-	<-done
+	patience.Receive(t, done)
 }
 
 func TestSyncedDataSurvivesACrash(t *testing.T) {
@@ -138,7 +140,7 @@ func TestADiskThatCannotBeWrittenAcknowledgesNothing(t *testing.T) {
 	j.file.Close() // any error of the file will do
 	d.Append("log", []byte("lost"))
 	d.Sync(func() { t.Error("a Sync that failed was reported done") })
-	if err := <-failed; err == nil {
+	if err := patience.Receive(t, failed); err == nil {
 		t.Error("want the error")
 	}
 	j.close()

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -229,7 +230,7 @@ func TestThePeerDiesBeforeItAnswers(t *testing.T) {
 	held := ask(c, "slow", soon)
 	expect(t, held, "slow!", nil)
 	held = ask(c, "silence", soon)
-	<-arrived
+	patience.Receive(t, arrived)
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -242,7 +243,7 @@ func TestAnUnknownPeerIsUnreachable(t *testing.T) {
 	c.Post(func(m node.Machine) {
 		m.(idle).env.Call("nobody", "ping", soon, func(_ node.Message, err error) { got <- err })
 	})
-	if err := <-got; !errors.Is(err, node.ErrUnreachable) {
+	if err := patience.Receive(t, got); !errors.Is(err, node.ErrUnreachable) {
 		t.Error(err)
 	}
 }
@@ -261,7 +262,7 @@ func TestAStoppedTimerNeverFires(t *testing.T) {
 			env.After(time.Millisecond, func() { rang <- "later" })
 		})
 	})
-	if a, b := <-rang, <-rang; a != "soon" || b != "later" {
+	if a, b := patience.Receive(t, rang), patience.Receive(t, rang); a != "soon" || b != "later" {
 		t.Errorf("rang %s, %s", a, b)
 	}
 }
@@ -368,7 +369,7 @@ func TestAFrameThatArrivesTooSlowlyEndsTheConnection(t *testing.T) {
 	drip := []byte{0, 0x10, 0, 0}
 	for _, err := there.Write(drip); err == nil; _, err = there.Write(drip[:1]) {
 	}
-	if err := <-ended; !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := patience.Receive(t, ended); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("ended with %v", err)
 	}
 }

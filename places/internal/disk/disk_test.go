@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -178,6 +179,7 @@ func (b *bench) cut(name, want string) {
 	}
 }
 
+// until is for goroutines beside a test, whose own wait has a deadline.
 func until(cond func() bool) {
 	for !cond() {
 		time.Sleep(time.Millisecond)
@@ -244,7 +246,7 @@ func TestAStalledSyncCountsOnlyIfItEnds(t *testing.T) {
 		b := newBench(t)
 		hits, heal := b.Break(systems.DiskFault{Stalled: true})
 		cmd, _ := b.start("steps", "write=a sync")
-		until(func() bool { return hits() > 0 })
+		patience.Until(t, "the stalled sync", func() bool { return hits() > 0 })
 		if want == "" {
 			check(cmd.Process.Kill())
 			_ = cmd.Wait()
@@ -262,7 +264,7 @@ func TestPowerLossAtASync(t *testing.T) {
 		until(func() bool { b.mu.Lock(); defer b.mu.Unlock(); return len(b.watches) > 0 })
 		check(os.WriteFile(b.dir+"/go", nil, 0o644))
 	}()
-	release := must(b.AwaitSync(t.Context(), "*.wal", 2))
+	release := must(b.AwaitSync(patience.Context(t), "*.wal", 2))
 	check(cmd.Process.Kill())
 	_ = cmd.Wait()
 	release()

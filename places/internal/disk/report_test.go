@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -189,8 +190,8 @@ func TestATearWaitsForALongWrite(t *testing.T) {
 		until(func() bool { b.mu.Lock(); defer b.mu.Unlock(); return len(b.watches) > 0 })
 		check(os.WriteFile(b.dir+"/go", nil, 0o644))
 	}()
-	release := must(b.AwaitTear(t.Context()))
-	must(b.AwaitTear(t.Context()))() // at once, since a sync is held
+	release := must(b.AwaitTear(patience.Context(t)))
+	must(b.AwaitTear(patience.Context(t)))() // at once, since a sync is held
 	check(cmd.Process.Kill())
 	_ = cmd.Wait()
 	release()
@@ -202,7 +203,7 @@ func TestATearWaitsForALongWrite(t *testing.T) {
 func TestAProcessThatSurvivesIsNamed(t *testing.T) {
 	b := newBench(t)
 	cmd, _ := b.start("steps", "write=a await=never")
-	until(b.Used)
+	patience.Until(t, "the program to use the disk", b.Used)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := b.LosePower(ctx, systems.PowerCut{}); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), fmt.Sprintf("(process %d)", cmd.Process.Pid)) {

@@ -99,7 +99,7 @@ func runInside(t *testing.T) {
 	}
 	out, err := cmd.CombinedOutput()
 	switch {
-	case cmd.ProcessState == nil || bytes.Contains(out, []byte("--- SKIP")):
+	case cmd.ProcessState == nil, err == nil && bytes.Contains(out, []byte("--- SKIP")):
 		t.Skipf("no namespaces with IPv6: %v %s", err, out)
 	case err != nil:
 		t.Fatalf("%v: %s", err, out)
@@ -395,7 +395,12 @@ func TestNothingIsLeftWhenTheClientIsGone(t *testing.T) {
 	l.shape(true, 0)
 	l.send(c.near, "sent again")
 	l.must(l.Close())
-	l.must(<-l.served)
+	select {
+	case err := <-l.served:
+		l.must(err)
+	case <-time.After(patience):
+		t.Fatal("timed out waiting for the helper to end")
+	}
 	l.hear(c.far, "sent again")
 	if interfaces, _ := net.Interfaces(); len(interfaces) != 1+len(nearAddresses) {
 		t.Errorf("the interfaces are %v", interfaces)

@@ -126,7 +126,11 @@ func onLinuxNetwork(f func(world)) {
 		check(netlink.LinkSetUp(device))
 	}
 	for host, name := range hostNames {
+		deadline := time.Now().Add(time.Minute)
 		for l.device(host, name).Attrs().OperState != netlink.OperUp {
+			if time.Now().After(deadline) {
+				panic("timed out waiting for the device " + name + " to come up")
+			}
 			time.Sleep(10 * time.Millisecond)
 		}
 		l.setCut(host, false)
