@@ -24,6 +24,13 @@ import (
 // allows reports whether a kind of anomaly is left out.
 func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
 
+// allowsFlaw is like allows for a flaw in the order of writes. Earlier releases called every conflict among leaders
+// dual-leader, also epochs that fall. Policies that allow that name keep their meaning.
+func (c *check) allowsFlaw(f *order.Flaw) bool {
+	kind := c.kindOf(f)
+	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
+}
+
 // apartFrom returns the same question for transactions.
 func (c *check) apartFrom(promise Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
@@ -107,7 +114,7 @@ func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
 // reports whether there was any, and none that is not allowed.
 func (c *check) withoutAllowedResults(flaws []order.Flaw) (some bool) {
 	for _, f := range flaws {
-		if !c.allows(c.kindOf(&f)) || f.Key == order.NoKey {
+		if !c.allowsFlaw(&f) || f.Key == order.NoKey {
 			return false
 		}
 	}

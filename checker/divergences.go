@@ -18,7 +18,8 @@ import (
 
 // This file adds the stories of divergences to a verdict. That comes last, since a story must know which writes are lost.
 
-// mostStories is how many episodes get a story, besides the worst of each path. No report lists more.
+// mostStories is how many episodes get a story, besides the worst of each path. No report lists more. After a split
+// brain all get one, since any of them may be about a healthy node.
 const mostStories = 50
 
 // toldKinds are the anomalies that a story can stand for. Others, such as a cycle of transactions, have names of their
@@ -48,13 +49,20 @@ type storyteller struct {
 
 func (s storyteller) tellAll() {
 	v := s.v
+	splits := splitEpisodes{}
+	var merged []int
 	for i := range v.Episodes {
 		switch e := &v.Episodes[i]; {
-		case e.Divergence != nil && (e.Proof != nil || i < mostStories):
-			s.tellEpisode(e)
+		case e.Divergence != nil && (e.Proof != nil || i < mostStories || len(splits) > 0):
+			if s.tellEpisode(e, splits) {
+				merged = append(merged, i)
+			}
 		case e.Proof != nil && s.Data == narrate.Leaderships && !e.DeposedLeader:
 			s.showLag(e)
 		}
+	}
+	for _, i := range slices.Backward(merged) {
+		v.Episodes = slices.Delete(v.Episodes, i, i+1)
 	}
 	s.tellFirstLoss()
 	s.tellPath(cmp.Or(v.ReadPaths...), v)
@@ -63,7 +71,8 @@ func (s storyteller) tellAll() {
 	}
 }
 
-func (s storyteller) tellEpisode(e *Episode) {
+// tellEpisode adds the story of an episode. It reports whether the episode was merged into an earlier one.
+func (s storyteller) tellEpisode(e *Episode, splits splitEpisodes) (isMerged bool) {
 	wrong := e.Divergence.Facts[0].Index
 	proof := e.Proof
 	if proof == nil || !proof.Kind.Divergent() {
@@ -74,7 +83,15 @@ func (s storyteller) tellEpisode(e *Episode) {
 	if tale == nil && len(parts.Parts) > len(proof.Witness) && slices.Contains(toldKinds, proof.Kind) {
 		tale = s.Tell(parts)
 	}
-	if tale != nil {
+	// Deposed leaders and rolled-back writes have episodes of their own kinds, which already name the right node.
+	isOfSplit := func() bool { return tale != nil && tale.Split != nil && e.Kind == EpisodeContradiction }
+	if isOfSplit() {
+		tale = cmp.Or(s.ownFaultAfterSplit(e), tale)
+	}
+	switch {
+	case isOfSplit():
+		isMerged = splits.add(e, tale)
+	case tale != nil:
 		tale.Story.Before = e.Divergence.Before
 		tale.Story.After = e.Divergence.After
 		isOfTwo := tale.Story.Kind == divergence.OppositeOrders || tale.Story.Kind == divergence.TwoValues
@@ -82,13 +99,14 @@ func (s storyteller) tellEpisode(e *Episode) {
 			tale.Story.After = "" // it counts the reads of one of two nodes as wrong
 		}
 		e.setStory(tale.Story)
-	} else {
+	default:
 		tale = s.Untold(parts, wrong)
 	}
 	if e.Proof != nil {
 		tale.Include(s.partsOf(e.Path, e.Proof))
 		e.Copies = tale.Copies(s.causesOf(e))
 	}
+	return isMerged
 }
 
 // proofOfRead returns a divergent anomaly that has a read. If the verdict lists none, the read stands alone.
@@ -131,7 +149,7 @@ func (s storyteller) showLag(e *Episode) {
 
 // causesOf returns the faults that may have caused an episode, unless they are too many to show.
 func (s storyteller) causesOf(e *Episode) []histories.FaultSpan {
-	if len(e.Faults()) > 2 {
+	if len(e.Faults()) == 0 || len(e.Faults()) > 2 {
 		return nil
 	}
 	return slices.DeleteFunc(s.History.FaultSpans(), func(span histories.FaultSpan) bool {
@@ -246,7 +264,7 @@ func (s storyteller) addUntold(path string, proof *Anomaly) {
 
 func (s storyteller) addOther(path string, tale *narrate.Tale, proof *Anomaly) {
 	op := tale.Climax()
-	e := Episode{Node: tale.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof, Copies: tale.Copies(nil)}
+	e := Episode{Node: tale.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof}
 	e.FirstEvent = int(op.Completed)
 	e.FromMS = words.KnownMS(op.Return)
 	if op.Completed == histories.Open {
@@ -256,6 +274,10 @@ func (s storyteller) addOther(path string, tale *narrate.Tale, proof *Anomaly) {
 	e.LastEvent = e.FirstEvent
 	e.ToMS = e.FromMS
 	e.setStory(tale.Story)
+	if tale.Split != nil {
+		e.blameSplit(tale)
+	}
+	e.Copies = tale.Copies(s.causesOf(&e))
 	s.v.OtherDivergences = append(s.v.OtherDivergences, e)
 }
 

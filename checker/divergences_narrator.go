@@ -18,7 +18,9 @@ func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Option
 		return
 	}
 	h = h.Fork()
-	n := &narrate.Narrator{History: h, Data: data, Spec: specOf(h, d.object, o), Names: o.Names, Losses: *o.losses, IsSettled: settled(h)}
+	spec := specOf(h, d.object, o)
+	h, _ = withDeletesAsWrites(h, &spec)
+	n := &narrate.Narrator{History: h, Index: o.indexOf(h, Model{d}), Data: data, Spec: spec, Names: o.Names, Losses: *o.losses, IsSettled: settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
 	if d.leaders {
 		n.AsksBroker = leaders.ScopesOf(h, true).AsBroker

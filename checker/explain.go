@@ -308,7 +308,7 @@ func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 	default:
 		a.Text = x.list(f.Why, f.Ops)
 	}
-	cause := x.during(last, f.Ops...)
+	cause := x.causeOfFlaw(kind, last, f.Ops)
 	a.Text += cause
 	if f.Steps != nil {
 		a.Claim = claim + cause

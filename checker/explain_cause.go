@@ -18,6 +18,17 @@ func (x *explainer) during(last int32, proof ...int32) string {
 	return incident.CauseClause(o.Candidates(x.faults), op)
 }
 
+// causeOfFlaw is like during for a flaw in the order of writes. If one of two conflicting values comes from a node that
+// was cut off, that partition is the cause, whatever happened to the node that returned the other value.
+func (x *explainer) causeOfFlaw(kind Kind, last int32, proof []int32) string {
+	if kind == KindConflict || kind == KindDualLeader {
+		if cuts := incident.CutsDuring(x.h, x.faults, proof); len(cuts) > 0 {
+			return incident.CauseClause(cuts, &x.h.Operations[last])
+		}
+	}
+	return x.during(last, proof...)
+}
+
 func (x *explainer) onsetOf(proof []int32) incident.Onset { return incident.OnsetOfProof(x.h, proof) }
 
 func (x *explainer) lossOf(e element) incident.Onset {

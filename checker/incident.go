@@ -78,13 +78,41 @@ func (v *Verdict) episodesAndDivergences() []Episode {
 // v.Incident, unless answerOf puts another path first.
 func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	ranked := v.RankedEpisodes(answerOf)
-	switch old := v.Incident; {
-	case len(ranked) == 0:
+	if len(ranked) == 0 {
 		return nil
-	case old != nil && old.Path == ranked[0].Path && old.Node == ranked[0].Node && old.FirstEvent == ranked[0].FirstEvent:
+	}
+	e := v.withReadsOfEpisode(ranked[0])
+	if old := v.Incident; old != nil && old.Path == e.Path && old.Node == e.Node && old.FirstEvent == e.FirstEvent {
 		return old
 	}
-	return &Incident{Episode: ranked[0]}
+	return &Incident{Episode: e}
+}
+
+// withReadsOfEpisode completes one of the OtherDivergences, which counts no reads, from the worst episode of its path. If
+// the story blames a node, that must be an episode of the same node. Any other argument is returned as it is.
+func (v *Verdict) withReadsOfEpisode(story Episode) Episode {
+	n := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.Path == story.Path && (story.Node == "" || e.Node == story.Node) })
+	if !story.IsOnlyStory() || n < 0 {
+		return story
+	}
+	e := v.Episodes[n]
+	story.Node = e.Node
+	story.StaleReads = e.StaleReads
+	story.ContradictoryReads = e.ContradictoryReads
+	story.StalenessMS = e.StalenessMS
+	story.AnsweredAfterMS = e.AnsweredAfterMS
+	story.VersionsBehind = e.VersionsBehind
+	story.LowerBounds = e.LowerBounds
+	story.FromMS = e.FromMS
+	story.ToMS = e.ToMS
+	story.FirstEvent = e.FirstEvent
+	story.LastEvent = e.LastEvent
+	story.Proof = cmp.Or(story.Proof, e.Proof)
+	if story.Fault == nil {
+		story.Fault = e.Fault
+		story.Candidates = e.Candidates
+	}
+	return story
 }
 
 // Summary says in a clause what the node did: the deposed leader b2 served stale reads of t-4.

@@ -64,8 +64,9 @@ func (j *judge) allowedKinds(names []string) []checker.Kind {
 	})
 }
 
-// specialCases lists, for kinds of cycles, the narrower kinds that such a cycle may also be.
+// specialCases lists, for some kinds, the narrower kinds that such an anomaly may also be. A second check tells whether it is.
 var specialCases = map[checker.Kind][]checker.Kind{
+	checker.KindConflict:              {checker.KindDualLeader},
 	checker.Kind(isolation.ReadSkew):  {checker.Kind(isolation.LostUpdate), checker.Kind(isolation.FracturedRead)},
 	checker.Kind(isolation.WriteSkew): {checker.Kind(isolation.LostUpdate)},
 }

@@ -3,6 +3,7 @@ package toys
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,10 +36,18 @@ func CauseOf(a *checker.Anomaly) string {
 }
 
 // Explain sets the causes of a verdict's anomalies. It takes the stale read that proves an
-// anomaly, finds the newest change that the node should have known, and follows the way of
-// that change to the node in the trace.
+// anomaly, finds the change that the node skipped, or else the newest one that it should have known,
+// and follows the way of that change to the node in the trace.
 func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change) {
-	explainPaths(system, v, trace, truth, killsIn(trace, v.Tested))
+	kills := killsIn(trace, v.Tested)
+	explainPaths(system, v, trace, truth, kills)
+	causeOf := func(proof *checker.Anomaly) string { return cause(system, proof, trace, truth, kills) }
+	for i := range v.Episodes {
+		correctStory(&v.Episodes[i], causeOf)
+	}
+	if v.Incident != nil {
+		correctStory(&v.Incident.Episode, causeOf)
+	}
 }
 
 func explainPaths(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change, kills []kill) {
@@ -60,13 +69,25 @@ func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protoco
 		if late := latePush(&w, trace); late != "" {
 			return late
 		}
+		newest := skippedEpoch(a, &w)
 		for _, c := range slices.Backward(truth) {
-			if c.Partition.String() == w.Key && c.At <= at && int64(c.Epoch) > *w.Version {
+			if c.Partition.String() == w.Key && c.At <= at && int64(c.Epoch) > *w.Version && int64(c.Epoch) <= newest {
 				return explainRead(system, node.ID(w.Node), w.Key, c, at, trace, kills)
 			}
 		}
 	}
 	return ""
+}
+
+// skippedEpoch returns the epoch that a read lacks in the proof of a fork, or math.MaxInt64 for another anomaly. Newer
+// epochs may still be on their way, and do not explain why the node got a later change of another partition first.
+func skippedEpoch(a *checker.Anomaly, read *checker.Witness) int64 {
+	for _, w := range a.Witness {
+		if a.Kind == checker.KindFork && w.F != "read" && w.Key == read.Key && w.Version != nil && *w.Version > *read.Version {
+			return *w.Version
+		}
+	}
+	return math.MaxInt64
 }
 
 // explainRead returns why a node did not know the change missed when it returned an older

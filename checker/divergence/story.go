@@ -22,6 +22,9 @@ const (
 	// TwoValues is two values where there can be only one: in a version, at an offset, in a place of a list, or
 	// after the system had settled.
 	TwoValues Kind = "two-values"
+	// SplitBrain is a node that took a write while it was cut off or replaced, and other nodes that went on without that
+	// write. A split brain may also show as TwoValues, OppositeOrders or Lost, whose Blamed is then that node.
+	SplitBrain Kind = "split-brain"
 	// Lost is an acknowledged write that the system did not keep.
 	Lost Kind = "lost"
 	// NeverWritten is a read of a value that no write explains.

@@ -120,6 +120,8 @@ func (s *story) isMarkTrue(mark divergence.Mark, a *access) bool {
 		return true
 	case a.isWrite:
 		return slices.Contains(s.rivals, a) || (s.Kind == divergence.Lost && a == s.missed)
+	case s.isOfOtherKey(a):
+		return s.isStale(a)
 	case s.rivals != nil:
 		return s.culprit == nil || a == s.culprit || (sameCopy(a, s.culprit) && !slices.Contains(s.rivals, a))
 	}

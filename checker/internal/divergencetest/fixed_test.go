@@ -28,6 +28,8 @@ func statementsOf(v *checker.Verdict) string {
 }
 
 func TestStatementsThatAreEasyToGetWrong(t *testing.T) {
+	const restarted = `n1 write colour red; n1 write size small; n1 write colour blue; n1 write size large; n2 read colour blue
+		start-kill n2; stop-kill n2; n2 read colour red; n1 read colour blue; n2 read size small;`
 	for _, c := range []struct{ name, story, want, never string }{{
 		name:  "clients are in the order of their values",
 		story: `1s..2s write x 1; 1s..2s write x 2; 3s final-reads; 9: read x 1; 8: read x 2`,
@@ -92,6 +94,60 @@ func TestStatementsThatAreEasyToGetWrong(t *testing.T) {
 		name:  "a sum that fits no story has a table",
 		story: `add x 2; add x 3; add x 1; n1 read x 3`,
 		want:  "n1 x: 3 (evidence)",
+	}, {
+		name: "a write of unknown outcome is known from its first read, however late that comes",
+		story: `write x 1; write y 1; 7: invoke write x 2; 7: info write x 2;` + strings.Repeat(`c read x 1;`, 200) + `a read x 2
+			write y 2; b read y 2; b read x 1`,
+		want: "b skipped the change of x to 2",
+	}, {
+		name: "and so is an addition to a set",
+		story: `add x 1; 7: invoke add x 2; 7: info add x 2;` + strings.Repeat(`c read x #{1};`, 200) + `a read x #{1 2}
+			add x 3; b read x #{1 3}`,
+		want: "b skipped the addition of 2 to x",
+	}, {
+		name: "and an append, although it is never the last element",
+		story: `txn [[:append x 1]]; 7: invoke txn [[:append x 2]]; 7: info txn [[:append x 2]]; txn [[:append x 3]];` + strings.Repeat(`c txn [[:r x [1]]];`, 200) +
+			`a txn [[:r x [1 2 3]]]; final-reads; b txn [[:r x [1]]]; a txn [[:r x [1 2 3]]]`,
+		want: "b never caught up",
+	}, {
+		name:  "a delete is called one",
+		story: `write x 1; delete key=x; write y 2; n2 read y 2; n2 read x 1`,
+		want:  "it still had x = 1, although x was deleted at",
+	}, {
+		name:  "a deleted key comes back",
+		story: `write x 1; n2 read x 1; delete key=x; n2 read x nil; final-reads; n2 read x 1; n1 read x nil`,
+		want:  "n2 went back from x = nil to 1",
+	}, {
+		name:  "a node that stays wrong about another key has not healed",
+		story: restarted + `write colour green; n2 read colour green; final-reads; n2 read size small; n1 read size large`,
+		want:  "But n2 stayed wrong about size",
+		never: "healed",
+	}, {
+		name:  "nor has it only replayed its log",
+		story: restarted + `write colour green; n2 read colour green; final-reads; n2 read size small; n1 read size large`,
+		never: "only until it had caught up",
+	}, {
+		name:  "nor if it is not asked for that key again",
+		story: restarted + `n2 read colour blue`,
+		want:  "But n2 was still wrong in its last answer about size",
+	}, {
+		name:  "it has healed once the last key is right",
+		story: restarted + `n2 read colour blue; n2 read size small; 20s n2 read size large`,
+		want:  "This had healed by 20.0",
+	}, {
+		name:  "although a newer change is on its way",
+		story: restarted + `n2 read size large; n2 read colour blue; write size huge; n2 read size large`,
+		want:  "This had healed by",
+	}, {
+		name: "final reads that overlap show that two copies agree",
+		story: `n1 write x 2 version=2; n1 read x 2 version=2; n2 write x 3 version=2; 10s final-reads
+			13s..15s n2 read x 3 version=2; 14s..16s n1 read x 3 version=2`,
+		want: "They agreed again by 16.0",
+	}, {
+		name: "every read of a version with two values has a story",
+		story: `n1 write x 2 version=2; n2 write x 3 version=2
+			n2 read x 3 version=2; n3 read x 3 version=2; n4 read x 3 version=2; n5 read x 3 version=2; n6 read x 3 version=2`,
+		never: "no single order",
 	}} {
 		t.Run(c.name, func(t *testing.T) {
 			v, err := checker.Check(script.History(t, c.story), checker.Options{})

@@ -140,7 +140,7 @@ func (h *history) lacks(r, w *access) bool {
 		return true
 	}
 	sources := h.sources(r)
-	isOnce := len(those(h.writes, func(s *access) bool { return s.key == r.key && s.value == r.value })) == 1
+	isOnce := len(those(h.visible(w), func(s *access) bool { return s.value == r.value })) == 1
 	isReplaced := func(s *access) bool {
 		return h.precedes(s, w) || (isOnce && s != w && w.expected == s.value)
 	}
@@ -204,6 +204,19 @@ func (h *history) isShort(r *access) bool {
 		}
 	}
 	return h.data == counters && number(r.value) < least
+}
+
+// isStale reports whether a read lacks a change that was acknowledged or read before it began.
+func (h *history) isStale(r *access) bool {
+	earlier := those(h.readsOf(r.key), func(e *access) bool { return e.completed < r.invoked })
+	if h.data == counters {
+		hasMoved := some(earlier, func(e *access) bool { return e.value != r.value })
+		return hasMoved || number(r.value) != h.sumBy(r.key, r.invoked)
+	}
+	return some(h.writes, func(w *access) bool {
+		isKnown := (w.outcome == "ok" && w.completed < r.invoked) || some(earlier, func(e *access) bool { return h.shows(e, w) })
+		return isKnown && h.lacks(r, w)
+	})
 }
 
 // isDead reports whether a node was killed and not restarted, up to and including an event.

@@ -28,8 +28,11 @@ var phrases = map[string]phrase{
 	"at": {timePattern, func(s *story, text string, a *access) bool {
 		return a.outcome == "ok" && s.isTime(text, a.completed)
 	}},
-	"sent":   {timePattern, func(s *story, text string, a *access) bool { return s.isTime(text, a.invoked) }},
-	"key":    {keyPattern, func(_ *story, text string, a *access) bool { return isKey(text, a) }},
+	"sent": {timePattern, func(s *story, text string, a *access) bool { return s.isTime(text, a.invoked) }},
+	"key":  {keyPattern, func(_ *story, text string, a *access) bool { return isKey(text, a) }},
+	"deleted": {keyPattern, func(_ *story, text string, a *access) bool {
+		return isKey(text, a) && a.isWrite && a.value == "nil"
+	}},
 	"value":  {valuePattern, (*story).isValue},
 	"who":    {whoPattern, (*story).isOwner},
 	"client": {`\d+`, func(_ *story, text string, a *access) bool { return number(text) == a.client }},
@@ -42,9 +45,9 @@ var compounds = map[string]string{
 		`|(?:delivered|polled) {$.message})`,
 	"message": `message {$.value} at offset {$.number} of {$.key}`,
 	"change": `(?:the (?:change|move) of {$.key} to {$.value}|the (?:addition|append) of {$.value} to {$.key}` +
-		`|epoch {$.number} of {$.key} \(led by {$.value}\)|{$.message})`,
-	"when":     `(?:(?:written|added|appended) at {$.at}|sent at {$.sent})`,
-	"happened": `(?:the change to )?{$.value} was {$.when}`,
+		`|the deletion of {$.deleted}|epoch {$.number} of {$.key} \(led by {$.value}\)|{$.message})`,
+	"when":     `(?:(?:written|added|appended|deleted) at {$.at}|sent at {$.sent})`,
+	"happened": `(?:(?:the change to )?{$.value}|{$.deleted}|its deletion) was {$.when}`,
 }
 
 // isTime reports whether a text is the time of an event, as far as its digits go.
@@ -70,7 +73,7 @@ func (s *story) isOwner(text string, a *access) bool {
 	case hasPath && path != a.path:
 		return false
 	case name == "it":
-		return a.owner() == s.wrong.owner()
+		return a.owner() == s.wrong.owner() || s.isOfOtherKey(a)
 	case name == "the system":
 		return a.node == ""
 	}
@@ -90,7 +93,7 @@ func (s *story) isValue(text string, a *access) bool {
 	if strings.Contains(text, "…") {
 		return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(text), "…", ".+") + "$").MatchString(a.value)
 	}
-	return text == a.value || fmt.Sprint(text, "/", a.version) == a.value
+	return text == a.value || (text == "deleted" && a.isWrite && a.value == "nil") || fmt.Sprint(text, "/", a.version) == a.value
 }
 
 // sentence is a form of words, and what it claims besides that its phrases fit. In the form, {r.at} is the time of

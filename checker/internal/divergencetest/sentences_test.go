@@ -145,25 +145,44 @@ var commonSentences = []sentence{
 	says(`A list that only lags is the beginning of the newer one`, func(b binding) bool { return b.data == lists }),
 }
 
+// ownKeyHealed are the sentences which say that the story's own key was right again. Unless another ending follows
+// them, the outcome is Healed.
+var ownKeyHealed = []sentence{
+	says(`All copies agreed after the system had settled: each {a.had}`, func(b binding) bool {
+		return b.isFinal(b.a) && every(b.finals(), func(r *access) bool {
+			return r.value == b.a.value || some(b.finals(), func(later *access) bool { return sameCopy(r, later) && later.invoked > r.invoked })
+		})
+	}),
+	says(`By {h.at} {h.who} was right about {h.key} again: it {h.had}`, func(b binding) bool {
+		return follows(b.wrong, b.h) && b.isRight(b.h)
+	}),
+	says(`By {h.at} {h.who} had moved on: it {h.had}`, func(b binding) bool {
+		return every(b.rivals, func(r *access) bool { return r.version < b.h.version && (r.isWrite || follows(r, b.h)) })
+	}),
+	says(`They agreed again by {a.at}: both {b.had}`, func(b binding) bool {
+		return b.eachRivalReads(func(_, later *access) bool { return later.value == b.b.value })
+	}),
+	says(`By {a.at} each had got the other change too`, func(b binding) bool {
+		return b.eachRivalReads(func(r, later *access) bool {
+			return every(b.changes, func(w *access) bool { return !b.lacks(r, w) || b.has(later, w) })
+		})
+	}),
+}
+
 // endings are the sentences that tell each outcome.
 var endings = map[divergence.Outcome][]sentence{
 	divergence.Healed: {
 		says(`This had healed by {h.at}, when {h.who} {h.had}`, func(b binding) bool {
 			return follows(b.wrong, b.h) && b.isRight(b.h)
 		}),
-		says(`By {h.at} {h.who} had moved on: it {h.had}`, func(b binding) bool {
-			return every(b.rivals, func(r *access) bool { return r.version < b.h.version && (r.isWrite || follows(r, b.h)) })
-		}),
-		says(`They agreed again by {a.at}: both {b.had}`, func(b binding) bool {
-			return b.eachRivalReads(func(_, later *access) bool { return later.value == b.b.value })
-		}),
-		says(`By {a.at} each had got the other change too`, func(b binding) bool {
-			return b.eachRivalReads(func(r, later *access) bool {
-				return every(b.changes, func(w *access) bool { return !b.lacks(r, w) || b.has(later, w) })
-			})
+		says(`This had healed by {h.at}, when {h.who} had caught up on {h.key} too`, func(b binding) bool {
+			return b.isOfOtherKey(b.h) && b.isRight(b.h)
 		}),
 	},
 	divergence.Lasted: {
+		says(`But {l.who} stayed wrong about {l.key}: at {l.at}, after the system had settled, it {l.had}`, func(b binding) bool {
+			return b.isFinal(b.l) && b.isOfOtherKey(b.l) && b.staysWrong(b.l)
+		}),
 		says(`It was still wrong in the end, at {l.at}`, func(b binding) bool { return b.isFinal(b.l) && b.staysWrong(b.l) }),
 		says(`This never healed: the system had settled by then`, func(b binding) bool {
 			return b.isFinal(b.wrong) && b.staysWrong(b.wrong)
@@ -185,6 +204,9 @@ var endings = map[divergence.Outcome][]sentence{
 	},
 	divergence.Unknown: {
 		says(`It is not known whether this healed`, nil),
+		says(`But {l.who} was still wrong in its last answer about {l.key}: at {l.at} it {l.had}`, func(b binding) bool {
+			return b.isOfOtherKey(b.l) && b.staysWrong(b.l)
+		}),
 		says(`This had not healed by its last answer, at {l.at}`, func(b binding) bool { return b.staysWrong(b.l) }),
 	},
 }

@@ -100,16 +100,30 @@ func (s *story) confirmWords() {
 		isAmong := func(forms []sentence) bool {
 			return slices.ContainsFunc(forms, func(f sentence) bool { return f.confirms(s, text) })
 		}
-		if text != "" && !isAmong(sentences[s.Kind]) && !isAmong(commonSentences) {
+		if isAmong(ownKeyHealed) {
+			hasEnding = hasEnding || s.Outcome == divergence.Healed
+		} else if text != "" && !isAmong(sentences[s.Kind]) && !isAmong(commonSentences) {
 			s.require(isAmong(endings[s.Outcome]), "false or unknown: %s", text)
 			hasEnding = true
 		}
+	}
+	if s.Outcome == divergence.Healed {
+		s.require(!some(s.reads, s.showsOtherKeyWrongInTheEnd), "it has not healed on all keys")
 	}
 	implied := divergence.Unknown
 	if s.Kind == divergence.Lost || (s.IsTold() && s.isFinal(s.wrong)) {
 		implied = divergence.Lasted
 	}
 	s.require(hasEnding || s.Outcome == implied, "nothing shows the outcome %s", s.Outcome)
+}
+
+// showsOtherKeyWrongInTheEnd reports whether the last read of another key in a healed copy lacks an acknowledged write. It
+// is certain only for sets, whose elements are added once.
+func (s *story) showsOtherKeyWrongInTheEnd(r *access) bool {
+	isHealedCopy := some(s.candidates("h"), func(h *access) bool { return sameCopy(h, r) })
+	isOwnKey := some(s.candidates("r"), func(wrong *access) bool { return wrong.key == r.key })
+	isLast := !some(s.readsOf(r.key), func(later *access) bool { return sameCopy(later, r) && later.invoked > r.invoked })
+	return s.data == sets && isHealedCopy && !isOwnKey && isLast && s.isFinal(r) && follows(s.wrong, r) && s.isStale(r)
 }
 
 func (s *story) showsKind() bool {
@@ -225,11 +239,19 @@ func (s *story) noBrokerHadItBy(later *access) bool {
 	})
 }
 
+// isOfOtherKey reports whether the story cites a read only to say whether its copy was right about other keys too.
+func (s *story) isOfOtherKey(r *access) bool {
+	isOfSameKey := func(wrong *access) bool { return wrong.key == r.key && sameCopy(wrong, r) }
+	return slices.Contains(slices.Concat(s.candidates("l"), s.candidates("h")), r) && !some(s.candidates("r"), isOfSameKey)
+}
+
 // isWrong reports whether a read has the defect that the story is about.
 func (s *story) isWrong(r *access) bool {
 	switch {
 	case s.Kind == "": // a table of lag has no story
 		return some(s.writes, func(w *access) bool { return s.lacks(r, w) })
+	case s.isOfOtherKey(r):
+		return s.isStale(r)
 	case s.Kind == divergence.NeverWritten:
 		return s.isInvented(r)
 	case s.missed != nil && s.lacks(r, s.missed):
@@ -243,6 +265,10 @@ func (s *story) isWrong(r *access) bool {
 // isRight reports whether a read is without that defect. A set or a list may have others.
 func (s *story) isRight(r *access) bool {
 	switch {
+	case s.isOfOtherKey(r):
+		return !some(s.writes, func(w *access) bool {
+			return s.data != counters && w.outcome == "ok" && w.completed < s.wrong.invoked && s.lacks(r, w)
+		})
 	case s.missed != nil:
 		return s.has(r, s.missed)
 	case s.data.hasElements():
@@ -254,5 +280,6 @@ func (s *story) isRight(r *access) bool {
 // staysWrong reports whether a read is wrong, and the last one of the wrong copy.
 func (s *story) staysWrong(last *access) bool {
 	isLater := func(r *access) bool { return sameCopy(r, last) && follows(last, r) }
-	return last.owner() == s.wrong.owner() && s.isWrong(last) && !some(s.readsOf(last.key), isLater)
+	isOfWrongCopy := some(s.candidates("r"), func(r *access) bool { return r.owner() == last.owner() })
+	return isOfWrongCopy && s.isWrong(last) && !some(s.readsOf(last.key), isLater)
 }

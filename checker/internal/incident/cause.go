@@ -152,8 +152,29 @@ func begunBy(terms []histories.Term, at int32) int {
 
 // wasCutOff reports whether a partition separated the node of an operation from the others.
 func wasCutOff(h *histories.History, faults []recorded.Fault, op *histories.Operation) bool {
+	return len(cutsOfNode(h, faults, op)) > 0
+}
+
+// cutsOfNode returns the partitions that separated the node of an operation from the others while it ran.
+func cutsOfNode(h *histories.History, faults []recorded.Fault, op *histories.Operation) []*recorded.Fault {
 	at := Between(op.Invoked, op.Completed, h.Nodes[op.Node])
-	return slices.ContainsFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
-		return f.Traits.Any(histories.Cuts) && f.Hits(h.Nodes[op.Node])
+	return slices.DeleteFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
+		return !f.Traits.Any(histories.Cuts) || !f.Hits(h.Nodes[op.Node])
 	})
+}
+
+// CutsDuring returns the partitions during which nodes that were cut off acknowledged the writes among some operations.
+func CutsDuring(h *histories.History, faults []recorded.Fault, ops []int32) (cuts []*recorded.Fault) {
+	for _, i := range ops {
+		op := &h.Operations[i]
+		if op.F == histories.Read || op.Outcome != histories.Happened {
+			continue
+		}
+		for _, cut := range cutsOfNode(h, faults, op) {
+			if !slices.Contains(cuts, cut) {
+				cuts = append(cuts, cut)
+			}
+		}
+	}
+	return cuts
 }

@@ -177,6 +177,9 @@ func (q *originFinder) sawWrong(r *WrongRead) {
 		r.origin = &origin{first: read, from: last.Operation, candidates: q.causesOfSetback(r, last.Operation)}
 	case last.origin != nil && !last.origin.slight && (sameWrongValue || (!slight && missed.Precedes(last.Operation))):
 		r.origin = last.origin // it lacked that write then already
+		if r.contradictory && q.messages && len(r.origin.candidates) == 0 {
+			r.origin.candidates = q.messageFaultsSince(missed, read)
+		}
 	default:
 		// Slight lag is no bad observation yet, so a fault that began after it still counts.
 		candidates := q.causesOfLag(r, last, node, !slight && !sameWrongValue)
@@ -198,6 +201,14 @@ func (q *originFinder) sawWrong(r *WrongRead) {
 		t.lag = max(t.lag, r.Lag)
 	}
 	t.addRead(observedRead{read, missed, r.origin}, node)
+}
+
+// messageFaultsSince returns the faults of the messages to the node of a read, since a write that it missed. A change may
+// first be only late, and turn into a contradiction when the message with it is lost. Faults at the same time count once.
+func (q *originFinder) messageFaultsSince(missed, read *histories.Operation) []*recorded.Fault {
+	since := Between(missed.Invoked, read.Completed, q.h.Nodes[read.Node])
+	faults := slices.DeleteFunc(since.Candidates(q.faults), func(f *recorded.Fault) bool { return !f.OfMessage() })
+	return slices.CompactFunc(faults, func(a, b *recorded.Fault) bool { return a.From == b.From && a.Title() == b.Title() })
 }
 
 // wentBack reports whether a wrong read returned an older value than the last one.

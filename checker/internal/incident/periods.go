@@ -40,6 +40,8 @@ type Period struct {
 	lacking []string
 	// namedFormerLeader is set if a stale value of the model Leadership had another leader than the value that it missed.
 	namedFormerLeader bool
+	// staysWrong is set if the node did not recover from some contradiction on this path, in this period or a later one.
+	staysWrong bool
 	// elected is set if the node took over when the period began.
 	elected bool
 }
@@ -55,6 +57,8 @@ type periodKey struct {
 	contradicts bool
 	first, last *recorded.Fault // of the candidates
 }
+
+type nodeAndPath struct{ node, path string }
 
 // grouping puts the wrong reads of a history into periods.
 type grouping struct {
@@ -84,6 +88,12 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 			g.addRead(r, b)
 		}
 	}
+	lastUnrecovered := map[nodeAndPath]int{} // the position of the last contradictory read after which a key stayed wrong
+	for _, r := range reads {
+		if read := &c.History.Operations[r.Op]; r.contradictory && r.stale && !r.origin.caughtUp {
+			lastUnrecovered[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
+		}
+	}
 	takeovers := map[*leaders.Term]histories.Moment{} // the earliest bound that any period has found
 	for _, p := range g.periods {
 		if known, some := takeovers[p.lostTerm]; !some || p.takeover.Position < known.Position {
@@ -92,6 +102,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	for _, p := range g.periods {
 		p.takeover = takeovers[p.lostTerm]
+		p.staysWrong = lastUnrecovered[nodeAndPath{p.Node, p.Path}] >= p.FirstEvent
 		p.classify()
 		if p.lastOpen != nil {
 			p.Open = a.Describe(p.lastOpen, p.doubt)
@@ -225,9 +236,9 @@ func (p *Period) continuedBy(since int64, outdated int32, lost *leaders.Term, ca
 	return hitAlike && int(outdated) < p.LastEvent
 }
 
-// caughtUpAgain reports whether the node caught up on everything on which it went back.
+// caughtUpAgain reports whether the node caught up on everything on which it went back, and on all other keys.
 func (p *Period) caughtUpAgain() bool {
-	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.caughtUp })
+	return !p.staysWrong && !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.caughtUp })
 }
 
 func (p *Period) tookOverBefore(op *histories.Operation) {

@@ -37,7 +37,7 @@ func (c *Cluster) Tell(p *Period) Story {
 		candidates = c.possibleCauses(p.lostTerm, p.takeover)
 	}
 	if len(candidates) == 1 {
-		story = append(story, faultSentence(candidates[0], p.Node))
+		story = append(story, FaultSentence(candidates[0], p.Node))
 	}
 	if p.lostTerm != nil {
 		next := *p.lostTerm.ReplacedBy.Term
@@ -172,8 +172,8 @@ func nodeAsSubject(node string) string {
 	return node
 }
 
-// faultSentence says in a sentence when a fault began, in the episode of a node.
-func faultSentence(f *recorded.Fault, node string) string {
+// FaultSentence says in a sentence when a fault began, in the episode of a node.
+func FaultSentence(f *recorded.Fault, node string) string {
 	when := boundsText(f.From, f.From+f.Beginning, words.Moment(f.From, f.Start))
 	switch verb := f.PlainVerb(); {
 	case verb != "" && slices.Contains(f.Targets, node):

@@ -5,26 +5,24 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // access is a read of one key, or a write to one. Equal accesses are the same pointer.
 type access struct {
 	*histories.Operation
-	place
-	key     *key
+	key  *key
+	step int32
+	// source is the step as package written has it, and datum is its value.
+	source  written.Access
+	datum   histories.Datum
 	isWrite bool
 	// version is that of a register, or the offset of a message.
 	version int64
 
-	shown    *access // see shownBy
-	searched bool    // for shown
-}
-
-// place says where an access is in the history.
-type place struct {
-	op, step int32
-	datum    histories.Datum
+	shown      *access // see shownBy
+	knowsShown bool
 }
 
 // object says what is certain about the accesses to one key. Each method answers no, or nil, when in doubt.
@@ -35,8 +33,9 @@ type object interface {
 	// isOlder reports whether the read a lacks something that the read b has, and covers whether it has all of it.
 	isOlder(a, b *access) bool
 	covers(a, b *access) bool
-	// firstLacked returns the first write that took effect and that a read lacks, and newestHeld the last that it has.
-	firstLacked(read *access) *access
+	// firstLacked returns the first write that took effect, that fits, and that a read lacks.
+	firstLacked(read *access, fits func(write *access) bool) *access
+	// newestHeld returns the last write that a read has.
 	newestHeld(read *access) *access
 	// unwritten returns the value or element of a read that no write explains.
 	unwritten(read *access) (_ histories.Value, found bool)
@@ -50,19 +49,23 @@ func (a *access) has(write *access) bool { return a.mayShow(write) && a.key.has(
 func (a *access) lacks(write *access) bool { return a.mayShow(write) && a.key.lacks(a, write) }
 
 func (a *access) mayShow(write *access) bool {
-	return write != nil && write.key == a.key && write.op != a.op && write.Outcome != histories.Failed
+	return write != nil && write.key == a.key && write.Operation != a.Operation && write.Outcome != histories.Failed
 }
 
 func (a *access) observer() order.Observer { return order.ObserverOf(a.key.History, a.Operation) }
 
 func (a *access) node() string { return a.key.History.Nodes[a.Node] }
 
-func (a *access) isFinal() bool { return a.key.IsSettled && a.Invoked > a.key.final }
+func (a *access) isFinal() bool { return a.key.isAfterSettling(a.Operation) }
 
 func (a *access) isListedAsLost() bool {
-	_, found := slices.BinarySearch(a.key.Losses.Writes, a.op)
+	_, found := slices.BinarySearchFunc(a.key.Losses.Writes, a.Invoked, func(write, invoked int32) int {
+		return cmp.Compare(a.key.History.Operations[write].Invoked, invoked)
+	})
 	return found
 }
+
+func (a *access) isDeletion() bool { return a.key.isDelete(a.Operation) }
 
 func (a *access) hasVersion() bool { return a.version != histories.UnknownVersion }
 
@@ -76,26 +79,23 @@ func (a *access) value() histories.Value {
 	return steps[a.step].Value
 }
 
-// nearbyReads is how many reads are searched for the first sign of a write.
-const nearbyReads = 100
-
 // shownBy returns what first showed that a write took effect: its own acknowledgement, or a read. It may be nil.
 func (a *access) shownBy() *access {
-	if a.searched {
+	if a.knowsShown {
 		return a.shown
 	}
-	a.searched = true
+	a.knowsShown = true
 	if a.Outcome == histories.Happened {
 		a.shown = a
 	}
 	k := a.key
-	first := k.invokedBefore(k.reads, a.Invoked)
-	for _, p := range k.reads[first:min(first+nearbyReads, len(k.reads))] {
-		read := k.read(p)
-		if read.Invoked > a.knownAt() {
-			break
-		}
-		if read.Completed < a.knownAt() && k.returns(read, a) {
+	proof := k.Index.FirstProof(k.id, written.Entry{Operation: a.Operation, Datum: a.datum})
+	if proof == nil || proof == a.Operation {
+		return a.shown
+	}
+	for step, source := range k.stepsOf(proof) {
+		// The index compares only values, so the read may have another version.
+		if read := k.accessAt(proof, step, source); !read.isWrite && k.returns(read, a) {
 			a.shown = read
 		}
 	}

@@ -68,12 +68,12 @@ func (c *collection) isOlder(a, b *access) bool {
 
 func (c *collection) covers(a, b *access) bool { return !c.isOlder(a, b) }
 
-func (c *collection) firstLacked(read *access) *access {
+func (c *collection) firstLacked(read *access, fits func(*access) bool) *access {
 	k := c.key
 	has := c.elementsOf(read)
 	for _, p := range k.writes {
-		isAcknowledged := k.History.Operations[p.op].Outcome == histories.Happened
-		if isAcknowledged && p.op != read.op && !has[k.History.Data.Unpack(p.datum)] {
+		isAcknowledged := p.Outcome == histories.Happened
+		if isAcknowledged && p.Operation != read.Operation && !has[k.History.Data.Unpack(p.Datum)] && fits(k.write(p)) {
 			return k.write(p)
 		}
 	}
@@ -83,8 +83,8 @@ func (c *collection) firstLacked(read *access) *access {
 func (c *collection) newestHeld(read *access) *access {
 	k := c.key
 	has := c.elementsOf(read)
-	for _, p := range slices.Backward(k.invokedBetween(k.writes, 0, read.Completed)) {
-		if has[k.History.Data.Unpack(p.datum)] && read.has(k.write(p)) {
+	for _, p := range slices.Backward(invokedBetween(k.writes, 0, read.Completed)) {
+		if has[k.History.Data.Unpack(p.Datum)] && read.has(k.write(p)) {
 			return k.write(p)
 		}
 	}
@@ -94,10 +94,8 @@ func (c *collection) newestHeld(read *access) *access {
 func (c *collection) unwritten(read *access) (histories.Value, bool) {
 	k := c.key
 	added := elementSet{}
-	for _, p := range k.invokedBetween(k.writes, 0, read.Completed) {
-		if k.History.Operations[p.op].Outcome != histories.Failed {
-			added[k.History.Data.Unpack(p.datum)] = true
-		}
+	for _, p := range invokedBetween(k.writes, 0, read.Completed) {
+		added[k.History.Data.Unpack(p.Datum)] = true
 	}
 	elements, _ := read.value().Elements()
 	for _, e := range elements {

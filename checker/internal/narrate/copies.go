@@ -13,7 +13,6 @@ import (
 // table makes the Copies of a tale.
 type table struct {
 	*Tale
-	faults []recorded.Fault
 	// shown are the accesses of the story and its proof.
 	shown     []*access
 	shownKeys []*key
@@ -33,7 +32,7 @@ const (
 // Copies returns what was written and what the copies answered during a tale, or nil if its proof has no reads or
 // writes. causes are faults that get a moment.
 func (t *Tale) Copies(causes []histories.FaultSpan) *divergence.Copies {
-	b := &table{Tale: t, faults: recorded.Faults(t.History)}
+	b := &table{Tale: t}
 	b.chooseAccesses()
 	if len(b.shown) == 0 {
 		return nil
@@ -109,7 +108,7 @@ func (b *table) chooseAccesses() {
 	}
 	// The proof may be about another key than the story. Each of its transactions still needs a cell.
 	for _, a := range slices.Concat(b.reads, b.writes) {
-		if !slices.ContainsFunc(b.shown, func(other *access) bool { return other.op == a.op }) {
+		if !slices.ContainsFunc(b.shown, func(other *access) bool { return other.Operation == a.Operation }) {
 			show(a)
 		}
 	}

@@ -4,15 +4,15 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // counter is a key to which numbers are added. A sum does not name its additions, but among a few it may leave no
 // choice: after additions of 1, 10 and 100, the sum 101 lacks the 10.
 type counter struct {
-	key *key
-	// additions are those that did not fail.
-	additions              []place
+	key                    *key
+	additions              []written.Entry
 	onlyGrows, countsByOne bool
 	choices                map[*access]choice
 }
@@ -28,15 +28,11 @@ type choice struct {
 }
 
 func newCounter(k *key) *counter {
-	c := &counter{key: k, onlyGrows: true, choices: map[*access]choice{}, additions: make([]place, 0, len(k.writes))}
+	c := &counter{key: k, onlyGrows: true, choices: map[*access]choice{}, additions: k.writes}
 	c.countsByOne = true
 	sum := max(0, c.number(k.initial))
 	for _, p := range k.writes {
-		if k.History.Operations[p.op].Outcome == histories.Failed {
-			continue
-		}
-		c.additions = append(c.additions, p)
-		amount := c.number(p.datum)
+		amount := c.number(p.Datum)
 		sum += amount
 		c.countsByOne = c.countsByOne && amount == 1
 		c.onlyGrows = c.onlyGrows && amount >= 0 && sum >= 0 // a sum that overflows goes down
@@ -51,7 +47,7 @@ func (c *counter) number(x histories.Datum) int64 {
 
 func (c *counter) choiceOf(read *access) choice {
 	found, isKnown := c.choices[read]
-	begun := c.key.invokedBetween(c.additions, 0, read.Completed)
+	begun := invokedBetween(c.additions, 0, read.Completed)
 	if isKnown || len(begun) > mostCombined {
 		return found
 	}
@@ -59,7 +55,7 @@ func (c *counter) choiceOf(read *access) choice {
 	sums := []int64{c.number(c.key.initial)} // by combination
 	for _, p := range begun {
 		for _, sum := range sums {
-			sums = append(sums, sum+c.number(p.datum))
+			sums = append(sums, sum+c.number(p.Datum))
 		}
 	}
 	for combination, sum := range sums {
@@ -74,7 +70,7 @@ func (c *counter) choiceOf(read *access) choice {
 }
 
 func (c *counter) bitOf(write *access) uint {
-	return 1 << c.key.invokedBefore(c.additions, write.Invoked)
+	return 1 << invokedBefore(c.additions, write.Invoked)
 }
 
 func (c *counter) has(read, write *access) bool {
@@ -93,9 +89,9 @@ func (c *counter) isOlder(a, b *access) bool {
 
 func (c *counter) covers(a, b *access) bool { return c.onlyGrows && !c.isOlder(a, b) }
 
-func (c *counter) firstLacked(read *access) *access {
+func (c *counter) firstLacked(read *access, fits func(*access) bool) *access {
 	for _, p := range c.additions[:min(len(c.additions), mostCombined)] {
-		if write := c.key.write(p); read.lacks(write) && write.shownBy() != nil {
+		if write := c.key.write(p); read.lacks(write) && write.shownBy() != nil && fits(write) {
 			return write
 		}
 	}
@@ -119,17 +115,16 @@ func (c *counter) unwritten(read *access) (histories.Value, bool) {
 
 // mayFallAfter reports whether the sum can get below that of the additions which were acknowledged by a position.
 func (c *counter) mayFallAfter(position int32) bool {
-	return !c.onlyGrows && slices.ContainsFunc(c.additions, func(p place) bool {
-		op := &c.key.History.Operations[p.op]
-		return c.number(p.datum) < 0 && (op.Outcome != histories.Happened || op.Completed > position)
+	return !c.onlyGrows && slices.ContainsFunc(c.additions, func(p written.Entry) bool {
+		return c.number(p.Datum) < 0 && (p.Outcome != histories.Happened || p.Completed > position)
 	})
 }
 
 // sentBy returns the sum with all additions that began before a position.
 func (c *counter) sentBy(position int32) int64 {
 	sum := c.number(c.key.initial)
-	for _, p := range c.key.invokedBetween(c.additions, 0, position) {
-		sum += c.number(p.datum)
+	for _, p := range invokedBetween(c.additions, 0, position) {
+		sum += c.number(p.Datum)
 	}
 	return sum
 }
@@ -137,13 +132,12 @@ func (c *counter) sentBy(position int32) int64 {
 // acknowledgedBy returns the sum with the additions that were acknowledged by a position, and the last of them or nil.
 func (c *counter) acknowledgedBy(position int32) (sum int64, last *access) {
 	sum = c.number(c.key.initial)
-	for _, p := range slices.Backward(c.key.invokedBetween(c.additions, 0, position)) {
-		op := &c.key.History.Operations[p.op]
-		if op.Outcome != histories.Happened || op.Completed > position {
+	for _, p := range slices.Backward(invokedBetween(c.additions, 0, position)) {
+		if p.Outcome != histories.Happened || p.Completed > position {
 			continue
 		}
-		sum += c.number(p.datum)
-		if last == nil || op.Completed > last.Completed {
+		sum += c.number(p.Datum)
+		if last == nil || p.Completed > last.Completed {
 			last = c.key.write(p)
 		}
 	}

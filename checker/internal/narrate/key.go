@@ -2,6 +2,7 @@ package narrate
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"sort"
@@ -12,58 +13,34 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// key has the accesses to one key, in order of invocation. A story needs a few dozen of perhaps a million, so they are
-// only listed. Nothing is sorted or unpacked in advance.
+// key is a story's view of one key. Its reads and writes are the entries in the index of package written. A story needs
+// a few dozen of perhaps a million, so an entry becomes an access only when it is asked for.
 type key struct {
 	*Narrator
 	object
+	id      written.Key
 	value   histories.Value
 	initial histories.Datum
-	// writes includes those that failed.
-	reads, writes []place
+	// Both lists are in order of invocation. They have no failed operations, and must not be changed.
+	reads, writes []written.Entry
 
 	accesses   map[place]*access
-	byObserver map[order.Observer][]place
-	byValue    *valueTable
+	byObserver map[order.Observer][]written.Entry
 	// lastAcknowledged has, for each of the writes, the last position at which it or an earlier one was acknowledged.
 	lastAcknowledged []int32
 }
 
-func (n *Narrator) slotOf(id written.Key) int {
-	if id < 0 {
-		return len(n.History.Keys) + int(^id)
-	}
-	return int(id)
-}
-
-func (n *Narrator) indexOnce() {
-	if n.keys != nil {
-		return
-	}
-	h := n.History
-	n.final = recorded.FinalReads(h)
-	n.keys = map[written.Key]*key{}
-	n.isPerKey = h.OrderedPerKey()
-	n.operations = make([][]int32, len(h.Keys)+len(h.Data.StepKeys()))
-	for i := range int32(len(h.Operations)) {
-		for a := range written.Accesses(h, &h.Operations[i]) {
-			list := &n.operations[n.slotOf(a.Key)]
-			if len(*list) == 0 || (*list)[len(*list)-1] != i {
-				*list = append(*list, i)
-			}
-		}
-	}
-}
+// place identifies an access by the position at which its operation began, and by its step.
+type place struct{ invoked, step int32 }
 
 func (n *Narrator) keyOf(id written.Key) *key {
 	if k := n.keys[id]; k != nil {
 		return k
 	}
 	h := n.History
-	k := &key{Narrator: n, accesses: map[place]*access{}}
+	k := &key{Narrator: n, id: id, reads: n.Index.Reads(id), writes: n.Index.Writes(id), accesses: map[place]*access{}}
 	if id < 0 {
 		k.value = h.Data.Unpack(h.Data.StepKeys()[^id])
 		k.initial = n.Spec.InitialOfSteps[int32(^id)]
@@ -71,11 +48,8 @@ func (n *Narrator) keyOf(id written.Key) *key {
 		k.value = h.Keys[id]
 		k.initial = n.Spec.Start(int32(id))
 	}
-	operations := n.operations[n.slotOf(id)]
-	k.reads = make([]place, 0, len(operations))
-	k.writes = make([]place, 0, len(operations))
-	for _, i := range operations {
-		k.addOperation(id, i)
+	if id < 0 && n.Data == Registers {
+		k.reads = slices.DeleteFunc(slices.Clone(k.reads), k.isReadOfOwnWrite)
 	}
 	switch n.Data {
 	case Sets, Lists:
@@ -89,26 +63,41 @@ func (n *Narrator) keyOf(id written.Key) *key {
 	return k
 }
 
-func (k *key) addOperation(id written.Key, i int32) {
-	op := &k.History.Operations[i]
-	step := int32(-1)
-	hasWritten := false
-	for a := range written.Accesses(k.History, op) {
-		step++
-		switch {
-		case a.Key != id, a.Kind == histories.StepMoved:
-		case a.Changes():
-			if k.History.Functions[op.F] == functions.Delete.Name() {
-				a.Value = model.NilDatum
+// stepsOf yields the numbered steps in which an operation wrote the key, or got an answer from a copy of it.
+func (k *key) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Access] {
+	return func(yield func(int32, written.Access) bool) {
+		step := int32(-1)
+		hasWritten := false
+		for a := range written.Accesses(k.History, op) {
+			step++
+			counts := false
+			switch {
+			case a.Key != k.id, a.Kind == histories.StepMoved:
+			case a.Changes():
+				if k.isDelete(op) {
+					a.Value = model.NilDatum
+				}
+				counts = true
+				hasWritten = true
+			case op.Outcome != histories.Happened && k.Data != Logs:
+			case hasWritten && k.Data == Registers: // the transaction reads its own value, and not a copy's
+			default:
+				counts = op.F != histories.Read || k.Index.IsInformative(op)
 			}
-			k.writes = append(k.writes, place{i, step, a.Value})
-			hasWritten = true
-		case op.Outcome != histories.Happened && k.Data != Logs:
-		case hasWritten && k.Data == Registers: // the transaction reads its own value, and not that of a copy
-		case op.F != histories.Read || !model.SkipsRead(&k.Spec, op, model.ActRead):
-			k.reads = append(k.reads, place{i, step, a.Value})
+			if counts && !yield(step, a) {
+				return
+			}
 		}
 	}
+}
+
+func (k *key) isReadOfOwnWrite(read written.Entry) bool {
+	for _, a := range k.stepsOf(read.Operation) {
+		if !a.Changes() && a.Value == read.Datum {
+			return false
+		}
+	}
+	return true
 }
 
 // accessesOf returns what a part of a proof read and wrote.
@@ -121,11 +110,8 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 		}
 	}
 	for _, k := range keys {
-		for _, p := range k.invokedBetween(k.reads, op.Invoked, op.Invoked+1) {
-			all = append(all, k.read(p))
-		}
-		for _, p := range k.invokedBetween(k.writes, op.Invoked, op.Invoked+1) {
-			all = append(all, k.write(p))
+		for step, a := range k.stepsOf(op) {
+			all = append(all, k.accessAt(op, step, a))
 		}
 	}
 	if n.Data != Logs {
@@ -137,73 +123,83 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 	})
 }
 
-func (k *key) read(p place) *access  { return k.accessAt(p, false) }
-func (k *key) write(p place) *access { return k.accessAt(p, true) }
+// read returns the access behind one of the key's reads. If a transaction got that answer twice, or read a list twice,
+// the last step stands for both.
+func (k *key) read(e written.Entry) (found *access) {
+	for step, a := range k.stepsOf(e.Operation) {
+		if !a.Changes() && (a.Value == e.Datum || k.Data == Lists) {
+			found = k.accessAt(e.Operation, step, a)
+		}
+	}
+	return found
+}
 
-func (k *key) accessAt(p place, isWrite bool) *access {
-	if a := k.accesses[p]; a != nil {
+// write returns the access behind one of the key's writes.
+func (k *key) write(e written.Entry) (found *access) {
+	for step, a := range k.stepsOf(e.Operation) {
+		if a.Changes() && a.Value == e.Datum {
+			found = k.accessAt(e.Operation, step, a)
+		}
+	}
+	return found
+}
+
+func (k *key) accessAt(op *histories.Operation, step int32, source written.Access) *access {
+	at := place{op.Invoked, step}
+	if a := k.accesses[at]; a != nil {
 		return a
 	}
-	op := &k.History.Operations[p.op]
-	a := &access{Operation: op, place: p, key: k, isWrite: isWrite, version: histories.UnknownVersion}
+	a := &access{Operation: op, key: k, step: step, source: source, datum: source.Value, isWrite: source.Changes(), version: histories.UnknownVersion}
 	if first, _, hasSteps := k.History.Data.Steps(cmp.Or(op.Result, op.Argument)); hasSteps && k.Data == Logs {
-		if offset, ok := k.History.Data.StepVersion(first + uint32(p.step)).Get(); ok {
+		if offset, ok := k.History.Data.StepVersion(first + uint32(step)).Get(); ok {
 			a.version = offset
 		}
 	} else if k.Spec.Model.Register {
 		a.version = op.Version
 	}
-	k.accesses[p] = a
+	k.accesses[at] = a
 	return a
 }
 
-// invokedBefore counts the accesses that began before a position.
-func (k *key) invokedBefore(all []place, position int32) int {
-	return sort.Search(len(all), func(i int) bool { return k.History.Operations[all[i].op].Invoked >= position })
+// invokedBefore counts the entries that began before a position.
+func invokedBefore(all []written.Entry, position int32) int {
+	return sort.Search(len(all), func(i int) bool { return all[i].Invoked >= position })
 }
 
-func (k *key) invokedBetween(all []place, from, to int32) []place {
-	all = all[k.invokedBefore(all, from):]
-	return all[:k.invokedBefore(all, to)]
+func invokedBetween(all []written.Entry, from, to int32) []written.Entry {
+	all = all[invokedBefore(all, from):]
+	return all[:invokedBefore(all, to)]
 }
 
 // readsOf returns the reads of one copy.
-func (k *key) readsOf(o order.Observer) []place { return k.readsByObserver()[o] }
+func (k *key) readsOf(o order.Observer) []written.Entry { return k.readsByObserver()[o] }
 
 func (k *key) observers() []order.Observer { return slices.Sorted(maps.Keys(k.readsByObserver())) }
 
-func (k *key) readsByObserver() map[order.Observer][]place {
+func (k *key) readsByObserver() map[order.Observer][]written.Entry {
 	if k.byObserver == nil {
-		k.byObserver = map[order.Observer][]place{}
-		for _, p := range k.reads {
-			o := order.ObserverOf(k.History, &k.History.Operations[p.op])
-			k.byObserver[o] = append(k.byObserver[o], p)
+		k.byObserver = map[order.Observer][]written.Entry{}
+		for _, read := range k.reads {
+			o := order.ObserverOf(k.History, read.Operation)
+			k.byObserver[o] = append(k.byObserver[o], read)
 		}
 	}
 	return k.byObserver
 }
 
 // readsAfter returns the reads of one copy that began after a position.
-func (k *key) readsAfter(o order.Observer, position int32) []place {
+func (k *key) readsAfter(o order.Observer, position int32) []written.Entry {
 	all := k.readsOf(o)
-	return all[k.invokedBefore(all, position):]
-}
-
-// writesOf returns the writes of a value, failed ones too.
-func (k *key) writesOf(value histories.Datum) []place {
-	if k.byValue == nil {
-		k.byValue = newValueTable(k.writes)
-	}
-	return k.byValue.writesOf(value)
+	return all[invokedBefore(all, position):]
 }
 
 // lastAcknowledgedUpTo returns the last position at which one of the writes up to the nth was acknowledged, or -1.
 func (k *key) lastAcknowledgedUpTo(n int) int32 {
 	if k.lastAcknowledged == nil {
 		last := int32(-1)
-		for _, p := range k.writes {
-			if op := &k.History.Operations[p.op]; op.Outcome == histories.Happened {
-				last = max(last, op.Completed)
+		for _, write := range k.writes {
+			if write.Outcome == histories.Happened {
+				last = max(last, write.Completed)
 			}
 			k.lastAcknowledged = append(k.lastAcknowledged, last)
 		}
@@ -214,16 +210,10 @@ func (k *key) lastAcknowledgedUpTo(n int) int32 {
 // mostSources is the number of writes of one value beyond which a story does not ask which one a read saw.
 const mostSources = 64
 
-// sourcesOf returns the writes that may have given a read a value or an element, but at most mostSources.
-func (k *key) sourcesOf(value histories.Datum, read *access) (sources []*access) {
-	for _, p := range k.writesOf(value) {
-		op := &k.History.Operations[p.op]
-		if op.Invoked > read.Completed || len(sources) == mostSources {
-			break
-		}
-		if op.Outcome != histories.Failed {
-			sources = append(sources, k.write(p))
-		}
+// sourcesOf returns the writes that may have given an access a value or an element, but at most mostSources.
+func (k *key) sourcesOf(value histories.Datum, a *access) (sources []*access) {
+	for _, write := range k.Index.Sources(k.id, written.Entry{Operation: a.Operation, Datum: value}, mostSources) {
+		sources = append(sources, k.write(write))
 	}
 	return sources
 }
@@ -231,10 +221,12 @@ func (k *key) sourcesOf(value histories.Datum, read *access) (sources []*access)
 // returns reports whether a read shows a write itself, and not only something that replaced it.
 func (k *key) returns(read, write *access) bool {
 	if k.holdsOneValue() {
-		return read.datum == write.datum && read.op != write.op && k.newestHeld(read) == write
+		return read.datum == write.datum && read.Operation != write.Operation && k.newestHeld(read) == write
 	}
 	return read.has(write)
 }
 
 // holdsOneValue reports whether each write replaces the one before.
 func (n *Narrator) holdsOneValue() bool { return n.Data == Registers || n.Data == Leaderships }
+
+func (n *Narrator) isDelete(op *histories.Operation) bool { return int(op.F) == n.deleteFunction }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -74,7 +75,7 @@ func (b *table) cellOfWrite(write *access) divergence.Cell {
 	case Registers, Leaderships, Logs:
 	}
 	overlaps := func(other *access) bool {
-		isOther := other.isWrite && other.op != write.op && other.Outcome == histories.Happened
+		isOther := other.isWrite && other.Operation != write.Operation && other.Outcome == histories.Happened
 		return isOther && !other.Precedes(write.Operation) && !write.Precedes(other.Operation)
 	}
 	switch {
@@ -119,12 +120,12 @@ func (b *table) writtenBy(k *key, n int) divergence.Cell {
 // writes that began after it.
 func (b *table) lastWritesBy(k *key, n int) (writes []*access) {
 	const minWrites = 8
-	for i, p := range slices.Backward(k.writes[:b.begunBy(k, k.writes, n)]) {
+	for i, p := range slices.Backward(k.writes[:b.begunBy(k.writes, n)]) {
 		if len(writes) >= minWrites {
 			if k.lastAcknowledgedUpTo(i) < writes[0].Invoked {
 				break
 			}
-			if k.History.Operations[p.op].Precedes(writes[0].Operation) {
+			if p.Precedes(writes[0].Operation) {
 				continue
 			}
 		}
@@ -141,10 +142,10 @@ func (b *table) lastWritesBy(k *key, n int) (writes []*access) {
 }
 
 // begunBy counts the accesses that began early enough to end by the nth moment.
-func (b *table) begunBy(k *key, all []place, n int) int {
+func (b *table) begunBy(all []written.Entry, n int) int {
 	m := &b.moments[n]
 	return sort.Search(len(all), func(i int) bool {
-		op := &k.History.Operations[all[i].op]
+		op := all[i]
 		isAfterNext := n+1 < len(b.moments) && op.Invoked > b.moments[n+1].from
 		return op.Invoked > m.position && (isAfterNext || b.label(instant{op.Call, op.Invoked}) != b.label(m.instant))
 	})
@@ -185,9 +186,10 @@ func (b *table) lastAnswer(of *access, k *key, n int) (last *access) {
 	}
 	all := k.readsOf(of.observer())
 	// A slow read is answered after others that began later.
-	begun := b.begunBy(k, all, n)
-	for _, p := range slices.Backward(all[max(0, begun-nearbyReads):begun]) {
-		if last != nil && k.History.Operations[p.op].Completed <= last.Completed {
+	const maxOvertakingReads = 100
+	begun := b.begunBy(all, n)
+	for _, p := range slices.Backward(all[max(0, begun-maxOvertakingReads):begun]) {
+		if last != nil && p.Completed <= last.Completed {
 			continue
 		}
 		if read := k.read(p); b.isBy(read, n) && !slices.Contains(b.shown, read) {
@@ -204,6 +206,9 @@ func (b *table) plainCell(a *access) divergence.Cell {
 	cell := divergence.Cell{Text: b.bare(a), Index: new(int(a.Invoked))}
 	if leader, epoch, ok := a.leadership(); ok {
 		cell.Text = leader + " leads" + inEpoch(epoch)
+	}
+	if a.isDeletion() {
+		cell.Text = "deleted"
 	}
 	if records, ok := b.LogLag.RecordsBehind(a.Operation); ok {
 		cell.RecordsBehind = &records
@@ -224,6 +229,12 @@ func (b *table) cellOf(a *access) divergence.Cell {
 	// Of two conflicting answers, one is right if the story blames the other.
 	mayBeWrong := b.culprit == nil || b.culprit == a || (c.role == divergence.LastRead && b.culprit.observer() == a.observer())
 	switch {
+	case b.Story.Kind == divergence.SplitBrain: // the nodes that lack the write are right
+		if c.role == divergence.MissedWrite {
+			cell.Mark = divergence.Wrong
+		} else if slices.Contains(b.shown, a) {
+			cell.Mark = divergence.Evidence
+		}
 	case c.role == divergence.WrongRead, c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost:
 		cell.Mark = divergence.Wrong
 	case mayBeWrong && (c.role == divergence.Conflicting || c.role == divergence.LastRead):
@@ -231,7 +242,7 @@ func (b *table) cellOf(a *access) divergence.Cell {
 	case !a.isWrite && a.isFinal() && slices.ContainsFunc(b.cited, isMissed):
 		cell.Mark = divergence.Wrong
 		cell.Note = cmp.Or(cell.Note, "lacks the change too")
-	case !a.isWrite && a.isFinal() && b.holdsOneValue() && !b.Losses.ByLog && c.access == nil && b.missedBy(a) != nil:
+	case !a.isWrite && a.isFinal() && b.holdsOneValue() && !b.Losses.ByLog && c.access == nil && b.isStaleByOwnFault(a):
 		cell.Mark = divergence.Wrong
 		cell.Note = "stale in the end"
 	case !a.isWrite && slices.ContainsFunc(b.cited, isMissed):

@@ -31,7 +31,7 @@ func (b *table) setAccessMoments() {
 		at := b.instantOf(a)
 		needsOwn := func(other *access) bool {
 			isSameCopy := other.isWrite == a.isWrite && (a.isWrite || other.observer() == a.observer())
-			return isSameCopy && (other.op != a.op || other.key == a.key)
+			return isSameCopy && (other.Operation != a.Operation || other.key == a.key)
 		}
 		n := len(b.moments)
 		if n == 0 || b.label(b.moments[n-1].instant) != b.label(at) || slices.ContainsFunc(b.moments[n-1].accesses, needsOwn) {
@@ -92,14 +92,7 @@ func (b *table) addEvent(at instant, event string) {
 // firstTakeover returns the first term between two positions that follows one of another node, or nil. If the story's
 // first key has leaders of its own, only these count.
 func (b *table) firstTakeover(from, to int32) *histories.Term {
-	terms := b.History.Terms()
-	led := histories.Nil
-	for _, term := range terms {
-		if histories.LogKey(term.Key) == histories.LogKey(b.shownKeys[0].value) {
-			led = term.Key
-		}
-	}
-	terms = slices.DeleteFunc(terms, func(term histories.Term) bool { return term.Key != led })
+	terms := b.shownKeys[0].terms()
 	for i := 1; i < len(terms); i++ {
 		if at := terms[i].Began.Position; from < at && at < to && terms[i].Node != terms[i-1].Node {
 			return &terms[i]

@@ -9,7 +9,8 @@
 //
 // A pattern asks only what is certain in every order of the writes: whether a read has a write, lacks it, or is older
 // than another read. register.go, collection.go and counter.go answer that, and say no when in doubt. So a story may be
-// missing, but it is not false. Only that a write is lost is taken from the checks.
+// missing, but it is not false. Package written knows which writes a read may have returned, and from when each write was
+// known. Only that a write is lost is taken from the checks.
 //
 // The patterns are in the files story_*.go, wording.go has their phrases, and copies.go makes the table.
 package narrate
@@ -19,9 +20,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // Data says what the keys of a history hold.
@@ -40,7 +43,9 @@ const (
 // Narrator tells the divergences of one history. It is not safe for concurrent use.
 type Narrator struct {
 	History *histories.History
-	Data    Data
+	// Index has the reads and writes of History.
+	Index *written.Index
+	Data  Data
 	// Spec gives the initial values, and the meaning of a read of nil.
 	Spec   model.Spec
 	Names  divergence.Names
@@ -51,10 +56,41 @@ type Narrator struct {
 	// AsksBroker reports whether a read of Leaderships asks a broker, and not a controller.
 	AsksBroker func(*histories.Operation) bool
 
-	final      int32     // the position from which reads are final
-	operations [][]int32 // by slot, see slotOf
-	keys       map[written.Key]*key
-	isPerKey   []bool // by path, see History.OrderedPerKey
+	final          int32  // the position from which reads are final
+	isPerKey       []bool // by path, see History.OrderedPerKey
+	deleteFunction int    // an index into History.Functions, or -1
+	faults         []recorded.Fault
+	separations    map[string][]*recorded.Fault // the partitions and pauses of each node
+	termsByKey     map[histories.Value][]histories.Term
+	keys           map[written.Key]*key
+	staleReads     map[order.Observer][]staleRead
+}
+
+// prepare looks up what all stories need. A history without a divergence does not pay for that.
+func (n *Narrator) prepare() {
+	if n.keys != nil {
+		return
+	}
+	h := n.History
+	n.keys = map[written.Key]*key{}
+	n.staleReads = map[order.Observer][]staleRead{}
+	n.final = recorded.FinalReads(h)
+	n.isPerKey = h.OrderedPerKey()
+	n.deleteFunction = slices.Index(h.Functions, functions.Delete.Name())
+	n.faults = recorded.Faults(h)
+	n.separations = map[string][]*recorded.Fault{}
+	for i := range n.faults {
+		if f := &n.faults[i]; f.Acted() && f.Traits.Any(histories.Cuts|histories.Pauses) {
+			for _, node := range f.Targets {
+				n.separations[node] = append(n.separations[node], f)
+			}
+		}
+	}
+	n.termsByKey = map[histories.Value][]histories.Term{}
+	for _, term := range h.Terms() {
+		led := histories.LogKey(term.Key)
+		n.termsByKey[led] = append(n.termsByKey[led], term)
+	}
 }
 
 // isOfController reports whether a read asks a controller who leads a partition.
@@ -110,7 +146,8 @@ func (n *Narrator) Tell(p Proof) *Tale {
 	// The order decides between stories that are both true. A node that went back for good has never caught up either.
 	patterns := []func() *Tale{
 		s.lostWrite, s.twoValuesOfVersion, s.neverWritten, s.wentBack, s.cameBack, s.missedByAllBrokers, s.skipped,
-		s.forkedLists, s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.neverCaughtUp, s.shortSum, s.differentEnds,
+		s.forkedLists, s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.cameBackEarlier,
+		s.neverCaughtUp, s.shortSum, s.differentEnds, s.rivalOfVersion,
 	}
 	if n.Data == Logs {
 		patterns = []func() *Tale{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}
@@ -171,7 +208,7 @@ type scene struct {
 const mostAccesses = 24
 
 func (n *Narrator) newScene(p Proof) *scene {
-	n.indexOnce()
+	n.prepare()
 	s := &scene{Narrator: n, Proof: p}
 	matters := func(a *access) bool { return slices.Contains(p.Keys, a.key.value) }
 	for _, part := range p.Parts {
@@ -217,8 +254,12 @@ func (s *scene) successions(yield func(first, second *access) bool) {
 
 // lackedBy returns some writes that a read lacks, those of the proof first.
 func (s *scene) lackedBy(read *access) []*access {
-	return slices.DeleteFunc(append(slices.Clone(s.writes), read.key.firstLacked(read)), func(w *access) bool { return !read.lacks(w) })
+	first := read.key.firstLacked(read, anyWrite)
+	lacked := slices.DeleteFunc(append(slices.Clone(s.writes), first), func(w *access) bool { return !read.lacks(w) })
+	return withSplitWritesLast(lacked, read)
 }
+
+func anyWrite(*access) bool { return true }
 
 // heldBy returns some writes that a read has, the newest first.
 func (s *scene) heldBy(read *access) []*access {

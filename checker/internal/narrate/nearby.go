@@ -23,7 +23,7 @@ func (n *Narrator) TellNearby(p Proof) *Tale {
 	if n.Data == Logs || len(p.Parts) == 0 {
 		return nil
 	}
-	n.indexOnce()
+	n.prepare()
 	// A scene takes few reads. Scenes overlap by half, so that two neighbours are together in one of them.
 	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), mostAccesses/2):] {
 		s := &scene{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), mostAccesses)]}

@@ -23,7 +23,7 @@ func peerOf(wrong *access, fits func(*access) bool) (nearest *access) {
 // readAround returns the last read of a copy before a position if that fits, or else its next read if that does, or nil.
 func (k *key) readAround(o order.Observer, position int32, fits func(*access) bool) *access {
 	all := k.readsOf(o)
-	next := k.invokedBefore(all, position)
+	next := invokedBefore(all, position)
 	for _, p := range all[max(0, next-1):min(next+1, len(all))] {
 		if read := k.read(p); fits(read) {
 			return read
@@ -32,9 +32,9 @@ func (k *key) readAround(o order.Observer, position int32, fits func(*access) bo
 	return nil
 }
 
-// sayPeer says what another node had. The read may be nil.
+// sayPeer says what another node had. The read may be nil, or one that the story has told already.
 func (t *Tale) sayPeer(read *access) {
-	if read != nil {
+	if read != nil && !t.cites(read) {
 		t.sayOfPeer(read, "%s %s at %s.", t.subject(read), t.had(read), t.when(read))
 	}
 }

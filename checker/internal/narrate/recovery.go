@@ -5,6 +5,8 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // recovery is what became of a copy after a wrong read.
@@ -53,9 +55,14 @@ const unknownOutcome = "It is not known whether this healed."
 func (t *Tale) sayRecovery(r recovery) {
 	switch {
 	case r.isHealed:
-		t.Story.Outcome = divergence.Healed
 		t.cite(divergence.HealedRead, r.read, "healed")
-		t.say("This had healed by %s, when %s %s.", t.when(r.read), t.who(r.read), t.had(r.read))
+		others := t.recoveryOfOtherKeys(r.read, r.wrong)
+		if others == nil {
+			t.say("This had healed by %s, when %s %s.", t.when(r.read), t.who(r.read), t.had(r.read))
+		} else {
+			t.say("By %s %s was right about %s again: it %s.", t.when(r.read), t.who(r.read), r.read.key.name(), t.had(r.read))
+		}
+		t.sayOtherKeys(others)
 	case r.read == r.wrong && r.read.isFinal():
 		t.Story.Outcome = divergence.Lasted
 		t.say("This never healed: the system had settled by then.")
@@ -90,28 +97,56 @@ func (t *Tale) sayAgreement(a, b *access) {
 		t.say("They still differed after the system had settled.")
 		return
 	}
-	later := k.reads[k.invokedBefore(k.reads, max(a.Completed, b.Completed)):]
-	latest := func(reads []place, n int) *access {
+	later := k.reads[invokedBefore(k.reads, max(a.Completed, b.Completed)):]
+	latestBefore := func(reads []written.Entry, position int32) *access {
 		conflicting := k.read(reads[0])
-		if read := k.read(reads[k.invokedBefore(reads, k.read(later[n]).Invoked+1)-1]); conflicting.Precedes(read.Operation) {
+		if read := k.read(reads[invokedBefore(reads, position)-1]); conflicting.Precedes(read.Operation) {
 			return read
 		}
 		return conflicting // a read that overlaps it may show an earlier state
 	}
-	n := gallop(len(later), func(n int) bool { return latest(ofA, n).value() == latest(ofB, n).value() })
-	if n < 0 {
+	agreeBefore := func(position int32) bool {
+		return latestBefore(ofA, position).value() == latestBefore(ofB, position).value()
+	}
+	// One copy's last read may have begun before the other's conflicting read ended. So the end is tried too.
+	position := histories.Open
+	if n := gallop(len(later), func(n int) bool { return agreeBefore(later[n].Invoked + 1) }); n >= 0 {
+		position = later[n].Invoked + 1
+	}
+	if !agreeBefore(position) {
 		t.say(unknownOutcome)
 		return
 	}
-	agreeing := []*access{latest(ofA, n), latest(ofB, n)}
-	t.sayBothHealed(agreeing, "They agreed again by %s: both %s.", t.had(agreeing[0]))
+	agreeing := []*access{latestBefore(ofA, position), latestBefore(ofB, position)}
+	format := "They agreed again by %s: both %s."
+	if t.Split != nil { // the last sentence was about the split
+		format = "The two copies agreed again by %s: both %s."
+	}
+	t.sayBothHealed([]*access{a, b}, agreeing, format, t.had(agreeing[0]))
 }
 
-// sayBothHealed ends the story of two copies. The first %s of the format is the time of the later read.
-func (t *Tale) sayBothHealed(reads []*access, format string, parts ...string) {
-	t.Story.Outcome = divergence.Healed
-	for _, read := range reads {
+// sayFinalAgreement ends the story of a conflicting read, if its copy and all others returned one value in their final
+// reads. Otherwise the outcome is unknown.
+func (t *Tale) sayFinalAgreement(conflicting *access) {
+	finals := conflicting.key.finalReads()
+	own := slices.IndexFunc(finals, func(read *access) bool { return read.observer() == conflicting.observer() })
+	differs := func(read *access) bool { return read.datum != finals[own].datum || read.version != finals[own].version }
+	if t.Data == Logs || own < 0 || len(finals) < 2 || slices.ContainsFunc(finals, differs) {
+		t.say(unknownOutcome)
+		return
+	}
+	t.cite(divergence.HealedRead, finals[own], "healed")
+	t.say("All copies agreed after the system had settled: each %s.", t.had(finals[own]))
+	t.sayOtherKeys(t.recoveryOfOtherKeys(finals[own], conflicting))
+}
+
+// sayBothHealed ends the story of two copies, whose reads first conflicted and were then right. The first %s of the
+// format is the time of the later right read.
+func (t *Tale) sayBothHealed(conflicting, right []*access, format string, parts ...string) {
+	for _, read := range right {
 		t.cite(divergence.HealedRead, read, "healed")
 	}
-	t.say(format, append([]string{t.when(slices.MaxFunc(reads, byCompletion))}, parts...)...)
+	last := slices.MaxFunc(right, byCompletion)
+	t.say(format, append([]string{t.when(last)}, parts...)...)
+	t.sayOtherKeys(t.recoveryOfOtherKeys(last, conflicting...))
 }

@@ -71,7 +71,7 @@ func (r register) isReplacedBy(first, second *access) bool {
 		return first.version < second.version
 	}
 	swapsIt := second.F == histories.CAS && second.Argument == first.datum
-	if swapsIt && first.datum != r.key.initial && len(r.key.writesOf(first.datum)) == 1 {
+	if swapsIt && first.datum != r.key.initial && slices.Equal(r.key.sourcesOf(first.datum, second), []*access{first}) {
 		return true
 	}
 	return first.Precedes(second.Operation) || first.knownAt() < second.Invoked
@@ -103,15 +103,15 @@ func (r register) newestHeld(read *access) *access {
 // nearbyWrites is how many writes are searched for the next one that took effect.
 const nearbyWrites = 500
 
-func (r register) firstLacked(read *access) *access {
+func (r register) firstLacked(read *access, fits func(*access) bool) *access {
 	k := r.key
 	from := int32(0)
 	if writes, _ := r.makers(read); len(writes) > 0 {
 		from = writes[len(writes)-1].Invoked
 	}
-	later := k.invokedBetween(k.writes, from, histories.Open)
+	later := invokedBetween(k.writes, from, histories.Open)
 	for _, p := range later[:min(len(later), nearbyWrites)] {
-		if write := k.write(p); read.lacks(write) && write.shownBy() != nil {
+		if write := k.write(p); read.lacks(write) && write.shownBy() != nil && fits(write) {
 			return write
 		}
 	}

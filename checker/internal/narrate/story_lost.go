@@ -52,8 +52,8 @@ func firstLostBefore(write *access) *access {
 	if !k.holdsOneValue() || write.F.HasSteps() {
 		return write
 	}
-	for _, p := range slices.Backward(k.invokedBetween(k.writes, 0, write.Invoked)) {
-		if op := &k.History.Operations[p.op]; op.Node != write.Node || op.Outcome != histories.Happened {
+	for _, p := range slices.Backward(invokedBetween(k.writes, 0, write.Invoked)) {
+		if p.Node != write.Node || p.Outcome != histories.Happened {
 			continue
 		}
 		if !k.write(p).isListedAsLost() {
@@ -104,10 +104,10 @@ func (s *scene) tellLost(write *access) *Tale {
 // proof are preferred.
 func (s *scene) tracesOf(write *access) (seen, wrong *access) {
 	k := write.key
-	later := k.invokedBetween(k.reads, write.Completed, histories.Open)
-	nearby := nearbyReads / 10 // reads of sets are costly, and the final ones show their losses
+	later := invokedBetween(k.reads, write.Completed, histories.Open)
+	nearby := 10 // reads of sets are costly, and the final ones show their losses
 	if s.holdsOneValue() {
-		nearby = nearbyReads * 10
+		nearby = 1000
 	}
 	var reads []*access
 	for _, p := range later[:min(len(later), nearby)] {
@@ -138,22 +138,27 @@ func (t *Tale) beginLoss(write *access) {
 	t.Story.LostChange = t.change(write)
 	t.summarize("%s was acknowledged and then lost", t.Story.LostChange)
 	t.say("A write was lost.")
-	t.sayAcknowledged(write)
+	if split := splitBehind(write, nil); split != nil {
+		t.blameSplit(split, write)
+	} else {
+		t.say("%s.", t.acknowledged(write))
+	}
 }
 
-func (t *Tale) sayAcknowledged(write *access) {
+// acknowledged returns a sentence without its period: At 5.0 s n1 acknowledged the change of colour to blue.
+func (t *Tale) acknowledged(write *access) string {
+	preposition := "At "
 	if t.isDatedBySending(write) {
-		t.say("After %s %s acknowledged %s.", t.when(write), words.Node(write.node()), t.change(write))
-		return
+		preposition = "After "
 	}
-	t.say("At %s %s acknowledged %s.", t.when(write), words.Node(write.node()), t.change(write))
+	return preposition + t.when(write) + " " + words.Node(write.node()) + " acknowledged " + t.change(write)
 }
 
 // lostMessage tells of an acknowledged message that nobody got, although a consumer reached its offset.
 func (s *scene) lostMessage() *Tale {
 	for _, send := range s.writes {
 		k := send.key
-		if !s.ShowsLoss || !send.hasVersion() || slices.ContainsFunc(k.reads, func(p place) bool { return p.datum == send.datum }) {
+		if !s.ShowsLoss || !send.hasVersion() || wasEverPolled(send) {
 			continue
 		}
 		for _, poll := range s.reads {
@@ -174,4 +179,17 @@ func (s *scene) lostMessage() *Tale {
 		}
 	}
 	return nil
+}
+
+// wasEverPolled reports whether any consumer got a message. Unlike the index, it counts the polls of aborted transactions.
+func wasEverPolled(send *access) bool {
+	k := send.key
+	for i := range k.History.Operations {
+		for _, a := range k.stepsOf(&k.History.Operations[i]) {
+			if !a.Changes() && a.Value == send.datum {
+				return true
+			}
+		}
+	}
+	return false
 }

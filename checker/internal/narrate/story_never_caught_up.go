@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
 )
@@ -22,6 +23,9 @@ func (s *scene) neverCaughtUp() *Tale {
 		missed := s.missedBy(wrong)
 		if missed == nil || wrong.earlierRead(func(read *access) bool { return read.has(missed) }) != nil {
 			continue
+		}
+		if split := splitBehind(missed, wrong); split != nil {
+			return s.tellSplitBrain(split, missed, wrong, nil, nil)
 		}
 		t := s.begin(divergence.NeverCaughtUp, missed, wrong)
 		t.cite(divergence.MissedWrite, missed, "")
@@ -109,5 +113,5 @@ func (s *scene) shortSum() *Tale {
 }
 
 func (k *key) anyFinalRead(fits func(*access) bool) bool {
-	return slices.ContainsFunc(k.invokedBetween(k.reads, k.final+1, histories.Open), func(p place) bool { return fits(k.read(p)) })
+	return slices.ContainsFunc(invokedBetween(k.reads, k.final+1, histories.Open), func(p written.Entry) bool { return fits(k.read(p)) })
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -21,8 +22,10 @@ func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *Tale {
 	k := wrong.key
 	// An attempt to write the value has failed, or comes too late.
 	var attempt *access
-	if datum, ok := s.History.Data.Find(value); ok && s.Data != Counters && len(k.writesOf(datum)) > 0 {
-		attempt = k.write(k.writesOf(datum)[0])
+	if datum, ok := s.History.Data.Find(value); ok && s.Data != Counters {
+		if op := s.Index.FirstAttempt(k.id, datum); op != nil {
+			attempt = k.write(written.Entry{Operation: op, Datum: datum})
+		}
 	}
 	t := s.begin(divergence.NeverWritten, wrong, attempt)
 	t.watch(k, value)
@@ -73,8 +76,8 @@ func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *Tale {
 
 // lastWriteBefore returns the last write that was acknowledged before a read began, or nil.
 func (k *key) lastWriteBefore(read *access) *access {
-	for _, p := range slices.Backward(k.invokedBetween(k.writes, 0, read.Invoked)) {
-		if op := &k.History.Operations[p.op]; op.Outcome == histories.Happened && op.Precedes(read.Operation) {
+	for _, p := range slices.Backward(invokedBetween(k.writes, 0, read.Invoked)) {
+		if p.Outcome == histories.Happened && p.Precedes(read.Operation) {
 			return k.write(p)
 		}
 	}

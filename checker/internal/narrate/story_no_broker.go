@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
 )
@@ -67,7 +68,7 @@ func (s *scene) noBrokerHadBefore(missed, later *access) bool {
 		if s.isOfController(first) {
 			continue
 		}
-		next := k.invokedBefore(all, later.Completed)
+		next := invokedBefore(all, later.Completed)
 		if first.Node == 0 || next == len(all) || k.anyMayHave(all[:next+1], missed) {
 			return false
 		}
@@ -78,14 +79,17 @@ func (s *scene) noBrokerHadBefore(missed, later *access) bool {
 
 // anyMayHave reports whether the epochs leave it open that one of some reads has a change of leader. Comparing them is
 // much cheaper than asking each read whether it lacks the change.
-func (k *key) anyMayHave(reads []place, change *access) bool {
-	return !change.hasVersion() || slices.ContainsFunc(reads, func(p place) bool {
-		version := k.History.Operations[p.op].Version
-		return p.datum != k.initial && (version == histories.UnknownVersion || version >= change.version)
+func (k *key) anyMayHave(reads []written.Entry, change *access) bool {
+	return !change.hasVersion() || slices.ContainsFunc(reads, func(p written.Entry) bool {
+		version := p.Version
+		return p.Datum != k.initial && (version == histories.UnknownVersion || version >= change.version)
 	})
 }
 
 func (s *scene) tellMissedByAllBrokers(missed, wrong *access) *Tale {
+	if split := splitBehind(missed, wrong); split != nil {
+		return s.tellSplitBrain(split, missed, wrong, nil, nil)
+	}
 	t := s.begin(divergence.NeverCaughtUp, missed, wrong)
 	t.cite(divergence.MissedWrite, missed, "")
 	t.cite(divergence.WrongRead, wrong, "never caught up")

@@ -17,7 +17,7 @@ func (s *scene) views(yield func(first, second *access) bool) {
 		}
 	}
 	for a, b := range s.pairs {
-		isLater := (a.op == b.op && !b.isReadAgain()) || (a.observer() == b.observer() && a.Precedes(b.Operation))
+		isLater := (a.Operation == b.Operation && !b.isReadAgain()) || (a.observer() == b.observer() && a.Precedes(b.Operation))
 		maySkew := a.F == histories.Read && s.isPerKey[a.Path]
 		if isLater && a.key != b.key && !maySkew && !yield(a, b) {
 			return
@@ -27,15 +27,19 @@ func (s *scene) views(yield func(first, second *access) bool) {
 
 // isReadAgain reports whether a later step of the same transaction read the key, and so may have found more.
 func (a *access) isReadAgain() bool {
-	own := a.key.invokedBetween(a.key.reads, a.Invoked, a.Invoked+1)
-	return own[len(own)-1].step > a.step
+	for step, other := range a.key.stepsOf(a.Operation) {
+		if step > a.step && !other.Changes() {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *scene) skipped() *Tale {
 	for ahead, wrong := range s.views {
 		// A transaction need not be one snapshot. If it read the old value first, both changes may have come in between.
 		mayComeBetween := func(missed *access) bool {
-			return ahead.op == wrong.op && wrong.step < ahead.step && missed.knownAt() > wrong.Invoked
+			return ahead.Operation == wrong.Operation && wrong.step < ahead.step && missed.knownAt() > wrong.Invoked
 		}
 		lacked := slices.DeleteFunc(s.lackedBy(wrong), mayComeBetween)
 		for _, later := range s.heldBy(ahead) {
@@ -48,13 +52,16 @@ func (s *scene) skipped() *Tale {
 }
 
 func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *Tale {
+	if split := splitBehind(missed, wrong); split != nil {
+		return s.tellSplitBrain(split, missed, wrong, later, ahead)
+	}
 	r := recoveryOfChange(wrong, missed)
 	t := s.begin(divergence.Skipped, missed, later, ahead, wrong, r.read)
 	t.cite(divergence.MissedWrite, missed, "earlier change")
 	t.cite(divergence.OtherWrite, later, "later change")
 	t.blame(wrong, "skipped the earlier change")
 	t.cite(divergence.EarlierRead, ahead, "has the later change")
-	if ahead.op == wrong.op && ahead != wrong {
+	if ahead.Operation == wrong.Operation && ahead != wrong {
 		// Under read committed the node may be right, and have applied both changes between the two reads.
 		t.Story.Blamed = ""
 		t.summarize("a transaction of %s skipped %s", t.who(wrong), t.change(missed))
@@ -76,7 +83,7 @@ func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *Tale {
 	}
 	t.sayHowKnown(missed, later)
 	t.sayRecovery(r)
-	if ahead.op != wrong.op {
+	if ahead.Operation != wrong.Operation {
 		t.sayIfOnlyClient(wrong)
 	}
 	t.sayPeerWithBoth(wrong, missed, later)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -64,12 +65,12 @@ func (s *scene) oppositeChanges() *Tale {
 	}
 	for a1, a2 := range s.views {
 		for b1, b2 := range s.views {
-			if a1.observer() > b1.observer() || a1.op == b1.op {
+			if a1.observer() > b1.observer() || a1.Operation == b1.Operation {
 				continue
 			}
 			x := onlyIn(a1, b2)
 			y := onlyIn(b1, a2)
-			if b2.lacks(x) && a2.lacks(y) && x.op != y.op {
+			if b2.lacks(x) && a2.lacks(y) && x.Operation != y.Operation {
 				return s.tellOppositeChanges(side{a1, a2, x, y}, side{b1, b2, y, x})
 			}
 		}
@@ -104,7 +105,7 @@ func (s *scene) tellOppositeChanges(a, b side) *Tale {
 	t.sayWhoseOrderIsWrong(a, b)
 	switch {
 	case len(healed) == 2:
-		t.sayBothHealed(healed, "By %s each had got the other change too.")
+		t.sayBothHealed([]*access{a.behind, b.behind}, healed, "By %s each had got the other change too.")
 	case t.Story.Outcome == divergence.Lasted:
 		t.say("This never healed: a change was still missing after the system had settled.")
 	default:
@@ -114,8 +115,12 @@ func (s *scene) tellOppositeChanges(a, b side) *Tale {
 	return t
 }
 
-// sayWhoseOrderIsWrong blames the copy that had the later of two writes first, if their order is known. A write may be nil.
+// sayWhoseOrderIsWrong blames the copy that had the later of two writes first, if their order is known and no split
+// brain explains it. A write may be nil.
 func (t *Tale) sayWhoseOrderIsWrong(a, b side) {
+	if t.blameEitherSide(a, b) {
+		return
+	}
 	for _, of := range []side{a, b} {
 		if of.had != nil && of.lacked != nil && of.lacked.comesBefore(of.had) {
 			t.culprit = of.behind
@@ -182,20 +187,43 @@ func (s *scene) twoValuesOfVersion() *Tale {
 	for i, a := range all {
 		for _, b := range all[:i] {
 			if a.key == b.key && a.version == b.version && a.datum != b.datum {
-				pair := slices.SortedFunc(slices.Values([]*access{s.asRead(a), s.asRead(b)}), byCompletion)
-				return s.tellTwoValuesOfVersion(pair[0], pair[1])
+				return s.tellTwoValuesOfVersion(s.asRead(a), s.asRead(b))
 			}
 		}
 	}
 	return nil
 }
 
-// asRead returns a read of the version that a write made, since that shows which copy held it. If there is none nearby,
+// rivalOfVersion is like twoValuesOfVersion, but looks beyond the proof. A verdict lists only a few proofs, so a later
+// episode may have nothing but its read.
+func (s *scene) rivalOfVersion() *Tale {
+	for _, read := range slices.Backward(s.reads) {
+		if !read.hasVersion() {
+			continue
+		}
+		k := read.key
+		isRival := func(e written.Entry) bool { return e.Version == read.version && e.Datum != read.datum }
+		if n := slices.IndexFunc(k.writes, isRival); n >= 0 {
+			return s.tellTwoValuesOfVersion(s.asRead(k.write(k.writes[n])), read)
+		}
+		if n := slices.IndexFunc(k.reads, isRival); n >= 0 {
+			return s.tellTwoValuesOfVersion(k.read(k.reads[n]), read)
+		}
+	}
+	return nil
+}
+
+// asRead returns the first read of the version that a write made, since that shows which copy held it. If there is none,
 // or the access is a read, it returns the access itself.
 func (s *scene) asRead(a *access) *access {
-	later := a.key.invokedBetween(a.key.reads, a.Invoked, histories.Open)
-	for _, p := range later[:min(len(later), nearbyReads)] {
-		if read := a.key.read(p); a.isWrite && read.datum == a.datum && read.version == a.version && s.isOnPath(read) {
+	if !a.isWrite {
+		return a
+	}
+	for _, e := range invokedBetween(a.key.reads, a.Invoked, histories.Open) {
+		if e.Datum != a.datum {
+			continue
+		}
+		if read := a.key.read(e); read.version == a.version && s.isOnPath(read) {
 			return read
 		}
 	}
@@ -203,6 +231,9 @@ func (s *scene) asRead(a *access) *access {
 }
 
 func (s *scene) tellTwoValuesOfVersion(a, b *access) *Tale {
+	if b.Completed < a.Completed {
+		a, b = b, a
+	}
 	t := s.begin(divergence.TwoValues, a, b)
 	number := strconv.FormatInt(a.version, 10)
 	unit := "version"
@@ -225,12 +256,14 @@ func (s *scene) tellTwoValuesOfVersion(a, b *access) *Tale {
 	for _, of := range []*access{a, b} {
 		t.cite(divergence.Conflicting, of, "as "+unit+" "+number)
 		if of.isWrite {
-			t.sayAcknowledged(of)
+			t.say("%s.", t.acknowledged(of))
 		} else {
 			t.say("At %s %s %s.", t.when(of), t.who(of), t.had(of))
 		}
 	}
-	t.say("Only one of them can be right.")
+	if !t.blameEitherSide(sideOf(a), sideOf(b)) {
+		t.say("Only one of them can be right.")
+	}
 	if s.Data == Logs && !a.isWrite && !b.isWrite {
 		t.sayDelivered()
 	} else if a.isWrite != b.isWrite || (!a.isWrite && a.observer() == b.observer()) {
@@ -252,12 +285,12 @@ func (t *Tale) sayNewerVersion(a, b *access) {
 	isNewer := func(read *access) bool { return b.Precedes(read.Operation) && read.version > last.version }
 	r := recoveryAfter(last, isNewer, func(read *access) bool { return !isNewer(read) })
 	if t.Data == Logs || !r.isHealed {
-		t.say(unknownOutcome)
+		t.sayFinalAgreement(last)
 		return
 	}
-	t.Story.Outcome = divergence.Healed
 	t.cite(divergence.HealedRead, r.read, "healed")
 	t.say("By %s %s had moved on: it %s.", t.when(r.read), t.who(r.read), t.had(r.read))
+	t.sayOtherKeys(t.recoveryOfOtherKeys(r.read, last))
 }
 
 // differentEnds finds two final reads of a register that returned different writes, both of which had long been known.
@@ -278,7 +311,9 @@ func (s *scene) differentEnds() *Tale {
 			t.cite(divergence.Conflicting, read, "differs at the end")
 			t.say("At %s %s %s.", t.when(read), t.who(read), t.hadWith(read, k.newestHeld(read)))
 		}
-		t.say(blamesNeither)
+		if !t.blameEitherSide(sideOf(a), sideOf(b)) {
+			t.say(blamesNeither)
+		}
 		t.Story.Outcome = divergence.Lasted
 		t.Story.WhyNotLag = lagEnds
 		return t

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
@@ -39,7 +38,7 @@ func (s *scene) wentBackEarlier() *Tale {
 // earlierRead returns a recent read of the same copy that fits, or nil.
 func (a *access) earlierRead(fits func(*access) bool) *access {
 	k := a.key
-	earlier := k.invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
+	earlier := invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
 	back := gallop(len(earlier), func(i int) bool {
 		read := k.read(earlier[len(earlier)-1-i])
 		return read.Precedes(a.Operation) && fits(read)
@@ -99,7 +98,7 @@ func (t *Tale) summarizeSetback(from, to *access) {
 
 // restartBetween returns a clause if the node of two reads was killed between them.
 func (t *Tale) restartBetween(first, second *access) string {
-	for _, f := range recorded.Faults(t.History) {
+	for _, f := range t.faults {
 		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
 		if isBetween && f.Hits(second.node()) && stateUnder(&f) == divergence.Dead {
 			return ", after its restart,"
@@ -112,27 +111,61 @@ func (t *Tale) restartBetween(first, second *access) string {
 func (s *scene) cameBack() *Tale {
 	for first, middle := range s.successions {
 		for other, last := range s.successions {
-			if other != middle || !areOtherWrites(first, middle) || !areSameWrite(first, last) {
-				continue
+			if other == middle && returnsToWrite(first, middle, last) {
+				return s.tellCameBack(first, middle, last)
 			}
-			t := s.begin(divergence.WentBack, first, middle, last)
-			t.cite(divergence.EarlierRead, first, "")
-			t.cite(divergence.EarlierRead, middle, "")
-			t.blame(last, "went back")
-			t.cite(divergence.OtherWrite, last.key.newestHeld(last), "")
-			t.cite(divergence.OtherWrite, last.key.newestHeld(middle), "")
-			t.summarizeSetback(middle, last)
-			t.say("%s went back.", t.subject(last))
-			t.say("It %s at %s, and then %s at %s.", t.had(first), t.when(first), t.bare(middle), t.when(middle))
-			t.say("At %s it %s again, although that had been written only once.", t.when(last), t.had(last))
-			isRight := func(read *access) bool { return read.key.covers(read, middle) }
-			t.sayRecovery(recoveryAfter(last, isRight, func(read *access) bool { return areSameWrite(read, last) }))
-			t.sayIfOnlyClient(last)
-			t.Story.WhyNotLag = neverBack
-			return t
 		}
 	}
 	return nil
+}
+
+// cameBackEarlier is like cameBack, but looks beyond the proof. It finds a deleted key that is back, although the read
+// of nil may have been of the delete or of the initial state.
+func (s *scene) cameBackEarlier() *Tale {
+	for _, last := range slices.Backward(s.reads) {
+		if !s.holdsOneValue() || last.key.newestHeld(last) == nil {
+			continue
+		}
+		middle := last.earlierRead(func(read *access) bool { return read.datum != last.datum })
+		if middle == nil {
+			continue
+		}
+		if first := middle.earlierRead(func(read *access) bool { return returnsToWrite(read, middle, last) }); first != nil {
+			return s.tellCameBack(first, middle, last)
+		}
+	}
+	return nil
+}
+
+// returnsToWrite reports whether the first and the last of three reads returned one write, and the middle one another
+// state that the key has had.
+func returnsToWrite(first, middle, last *access) bool {
+	if !areSameWrite(first, last) || middle.key != first.key || middle.datum == first.datum {
+		return false
+	}
+	_, isInvented := middle.key.unwritten(middle)
+	return !isInvented
+}
+
+func (s *scene) tellCameBack(first, middle, last *access) *Tale {
+	k := last.key
+	t := s.begin(divergence.WentBack, first, middle, last)
+	t.cite(divergence.EarlierRead, first, "")
+	t.cite(divergence.EarlierRead, middle, "")
+	t.blame(last, "went back")
+	t.cite(divergence.OtherWrite, k.newestHeld(last), "")
+	if write := k.newestHeld(middle); write != nil {
+		t.cite(divergence.OtherWrite, write, "")
+	}
+	t.summarizeSetback(middle, last)
+	t.say("%s went back.", t.subject(last))
+	t.say("It %s at %s, and then %s at %s.", t.had(first), t.when(first), t.bare(middle), t.when(middle))
+	t.say("At %s it %s again, although that had been written only once.", t.when(last), t.had(last))
+	isRight := func(read *access) bool { return k.covers(read, middle) }
+	t.sayRecovery(recoveryAfter(last, isRight, func(read *access) bool { return areSameWrite(read, last) }))
+	t.sayIfOnlyClient(last)
+	t.Story.WhyNotLag = neverBack
+	return t
 }
 
 // areSameWrite reports whether two reads of a register certainly returned one write, and areOtherWrites whether they

@@ -12,6 +12,8 @@ import (
 // Tale is a story with the accesses behind it.
 type Tale struct {
 	Story divergence.Story
+	// Split is set if the story blames a node for a split brain.
+	Split *Split
 
 	*scene
 	// cast are the accesses whose order the story rests on. Their times get enough digits to differ.
@@ -113,7 +115,7 @@ func (t *Tale) when(a *access) string { return t.label(t.instantOf(a)) }
 
 // cite adds a fact, unless the story has that access already.
 func (t *Tale) cite(role divergence.Role, a *access, note string) {
-	if slices.ContainsFunc(t.cited, func(c citation) bool { return c.access == a }) {
+	if t.cites(a) {
 		return
 	}
 	t.cited = append(t.cited, citation{a, role, note})
@@ -122,6 +124,10 @@ func (t *Tale) cite(role divergence.Role, a *access, note string) {
 		fact.Value = a.value()
 	}
 	t.Story.Facts = append(t.Story.Facts, fact)
+}
+
+func (t *Tale) cites(a *access) bool {
+	return slices.ContainsFunc(t.cited, func(c citation) bool { return c.access == a })
 }
 
 // blame cites a read as wrong, and its node with it.

@@ -166,6 +166,9 @@ func (t *Tale) change(write *access) string {
 		}
 		return "epoch " + epoch + " of " + name + " (led by " + leader + ")"
 	}
+	if write.isDeletion() {
+		return "the deletion of " + name
+	}
 	switch write.key.Data {
 	case Sets, Counters:
 		return "the addition of " + t.bare(write) + " to " + name
@@ -196,6 +199,9 @@ func (t *Tale) made(write *access) string {
 	if t.isDatedBySending(write) {
 		return "sent at " + t.when(write)
 	}
+	if write.isDeletion() {
+		return "deleted at " + t.when(write)
+	}
 	return cmp.Or(participles[write.key.Data], "written") + " at " + t.when(write)
 }
 
@@ -214,6 +220,12 @@ func (t *Tale) hadWith(read, write *access) string {
 func (t *Tale) hadWithout(read, write *access) string {
 	if !t.holdsOneValue() {
 		return fmt.Sprintf("%s, although %s was %s", t.had(read), t.bare(write), t.made(write))
+	}
+	switch {
+	case write.isDeletion() && t.isDatedBySending(write):
+		return fmt.Sprintf("still %s, although its deletion was %s", t.had(read), t.made(write))
+	case write.isDeletion():
+		return fmt.Sprintf("still %s, although %s was %s", t.had(read), write.key.name(), t.made(write))
 	}
 	return fmt.Sprintf("still %s, although the change to %s was %s", t.had(read), t.bare(write), t.made(write))
 }

@@ -1,0 +1,109 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Episodes are found by the nodes that gave wrong answers. After a split brain these are mostly the healthy nodes, whose
+// answers contradict only the writes of the node that was cut off. This file gives such episodes to that node, and
+// merges those of one split into one.
+
+// splitEpisode is an episode that a split brain explains.
+type splitEpisode struct {
+	*Episode
+	// readers are the nodes that gave its answers.
+	readers []string
+}
+
+type splitKey struct {
+	blamed, path string
+	faultStart   int32
+}
+
+// splitEpisodes has the worst episode of each split brain on each path.
+type splitEpisodes map[splitKey]*splitEpisode
+
+// add gives an episode to the node that its tale blames. It reports whether the episode was merged into an earlier one,
+// and so has to be removed.
+func (all splitEpisodes) add(e *Episode, tale *narrate.Tale) (isMerged bool) {
+	key := splitKey{tale.Story.Blamed, e.Path, tale.Split.Fault.Start}
+	first, isMerged := all[key]
+	if isMerged {
+		first.include(e)
+	} else {
+		first = &splitEpisode{Episode: e}
+		all[key] = first
+	}
+	if !slices.Contains(first.readers, e.Node) {
+		first.readers = append(first.readers, e.Node)
+		slices.Sort(first.readers)
+	}
+	if !isMerged {
+		e.blameSplit(tale)
+	}
+	story := *first.Divergence
+	story.After = fmt.Sprintf("The split brain explains %s%s at %s.",
+		plural(first.ContradictoryReads, "contradictory read"), prefixed(" on path ", first.Path), words.Nodes(first.readers))
+	first.setStory(story)
+	return isMerged
+}
+
+// blameSplit makes an episode one of the node that took writes during a split, with that fault as its only cause.
+func (e *Episode) blameSplit(tale *narrate.Tale) {
+	e.Node = tale.Story.Blamed
+	e.Candidates = nil
+	e.Fault = new(faultOf(&tale.Split.Fault.FaultSpan))
+	story := tale.Story
+	story.Before = incident.FaultSentence(tale.Split.Fault, e.Node)
+	e.setStory(story)
+}
+
+// include adds the reads of another episode.
+func (e *Episode) include(other *Episode) {
+	e.StaleReads += other.StaleReads
+	e.ContradictoryReads += other.ContradictoryReads
+	e.VersionsBehind = max(e.VersionsBehind, other.VersionsBehind)
+	e.LowerBounds = e.LowerBounds || other.LowerBounds
+	if other.FirstEvent < e.FirstEvent {
+		e.FirstEvent = other.FirstEvent
+		e.FromMS = other.FromMS
+	}
+	if other.LastEvent > e.LastEvent {
+		e.LastEvent = other.LastEvent
+		e.ToMS = other.ToMS
+	}
+	if other.StalenessMS != nil && (e.StalenessMS == nil || *other.StalenessMS > *e.StalenessMS) {
+		e.StalenessMS = other.StalenessMS
+	}
+}
+
+// ownFaultAfterSplit returns the story of the last read of an episode, if that is wrong for another reason than a split
+// brain. For example, a node may first lack a write of a leader that was cut off, and then get stuck.
+func (s storyteller) ownFaultAfterSplit(e *Episode) *narrate.Tale {
+	last := operationCompletedAt(s.History, int32(e.LastEvent))
+	if e.ContradictoryReads < 2 || last == nil {
+		return nil
+	}
+	tale := s.tell(e.Path, s.proofOfRead(e.Path, int(last.Invoked)))
+	if tale == nil || tale.Split != nil || tale.Story.Blamed != e.Node {
+		return nil
+	}
+	return tale
+}
+
+// operationCompletedAt returns the operation that ended at a position, or nil.
+func operationCompletedAt(h *histories.History, position int32) *histories.Operation {
+	for i := len(h.Operations) - len(recorded.InvokedAfter(h, position)) - 1; i >= 0; i-- {
+		if op := &h.Operations[i]; op.Completed == position {
+			return op
+		}
+	}
+	return nil
+}

@@ -1,0 +1,154 @@
+package narrate
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A story follows one key, but a copy has healed only if it is right about all keys:
+//
+//	n2 restarts, and has lost the last changes of x and y
+//	write x 3
+//	n2 reads x 3      right again, but only because of a new write
+//	n2 reads y 1      and still wrong about y
+
+// staleRead is a read of one key that missed a change, which was known from the position missedAt on.
+type staleRead struct {
+	written.Entry
+	key      written.Key
+	missedAt int32
+}
+
+// staleReadsOf returns the stale reads of one copy, in order of invocation.
+func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
+	all, isKnown := n.staleReads[o]
+	if isKnown {
+		return all
+	}
+	h := n.History
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if order.ObserverOf(h, op) != o {
+			continue
+		}
+		for a := range written.Accesses(h, op) {
+			read := written.Entry{Operation: op, Datum: a.Value}
+			missedAt := n.missedAt(op, a)
+			// The index knows only the last element of a list, so it overlooks a gap.
+			if a.Kind == histories.StepList && op.Outcome == histories.Happened && n.isAfterSettling(op) {
+				missedAt = min(missedAt, n.keyOf(a.Key).read(read).firstLackedAt())
+			}
+			if missedAt < op.Invoked {
+				all = append(all, staleRead{read, a.Key, missedAt})
+			}
+		}
+	}
+	n.staleReads[o] = all
+	return all
+}
+
+// missedAt returns from when a change was known that a read lacks according to the index, or histories.Open.
+func (n *Narrator) missedAt(op *histories.Operation, read written.Access) int32 {
+	if missed := n.Index.Missed(op, read); missed != nil {
+		return missed.Completed
+	}
+	return histories.Open
+}
+
+// firstLackedAt returns from when the first write that a read lacks was known, or histories.Open.
+func (a *access) firstLackedAt() int32 {
+	if write := a.key.firstLacked(a, anyWrite); write != nil {
+		return write.knownAt()
+	}
+	return histories.Open
+}
+
+// recoveryOfOtherKeys returns the worst recovery among the other keys of some copies, each of which was wrong in one of the
+// reads. It returns nil if all other keys were right by the time of the read healed.
+func (s *scene) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (worst *recovery) {
+	if len(s.History.Keys)+len(s.History.Data.StepKeys()) < 2 {
+		return nil
+	}
+	for _, wrong := range wrongReads {
+		isDone := map[written.Key]bool{wrong.key.id: true}
+		for _, stale := range slices.Backward(s.staleReadsOf(wrong.observer())) {
+			if stale.Invoked < wrong.Invoked {
+				break
+			}
+			if isDone[stale.key] || stale.missedAt >= s.dueBy(stale.Operation, wrong) {
+				continue
+			}
+			isDone[stale.key] = true
+			read := s.keyOf(stale.key).read(stale.Entry)
+			if read == nil || !s.isStaleByOwnFault(read) {
+				continue
+			}
+			r := s.recoveryOfOtherKey(read, wrong)
+			if !r.isHealed {
+				return &r
+			}
+			if r.read.Completed > healed.Completed {
+				healed = r.read
+				worst = &r
+			}
+		}
+	}
+	return worst
+}
+
+// dueBy returns the position before which a change must have been known for a read of another key to count as wrong
+// without it. A final read needs all changes. Any other needs those from before the story's wrong read, since newer ones
+// may just be on their way.
+func (s *scene) dueBy(read *histories.Operation, wrong *access) int32 {
+	if s.isAfterSettling(read) {
+		return read.Invoked
+	}
+	return min(read.Invoked, wrong.Completed)
+}
+
+func (s *scene) recoveryOfOtherKey(stale, wrong *access) recovery {
+	missed := s.missedBy(stale)
+	isWrong := func(read *access) bool {
+		return min(s.missedAt(read.Operation, read.source), read.firstLackedAt()) < s.dueBy(read.Operation, wrong)
+	}
+	isRight := func(read *access) bool { return !isWrong(read) && (s.Data == Counters || read.has(missed)) }
+	return recoveryAfter(stale, isRight, isWrong)
+}
+
+// isStaleByOwnFault reports whether a stale read lacks a write that its copy should have got.
+func (s *scene) isStaleByOwnFault(read *access) bool {
+	missed := s.missedBy(read)
+	if missed == nil {
+		return s.Data == Counters // a sum may be too low without showing which addition it lacks
+	}
+	return !missed.isUnlogged() && splitBehind(missed, read) == nil
+}
+
+// sayOtherKeys sets the outcome of a story whose own key is right again, and says what became of the other keys.
+func (t *Tale) sayOtherKeys(r *recovery) {
+	switch {
+	case r == nil:
+		t.Story.Outcome = divergence.Healed
+	case r.read == nil:
+		t.say(unknownOutcome)
+	case r.isHealed:
+		t.Story.Outcome = divergence.Healed
+		t.cite(divergence.HealedRead, r.read, "healed")
+		t.say("This had healed by %s, when %s had caught up on %s too.", t.when(r.read), t.who(r.read), r.read.key.name())
+	case r.read.isFinal():
+		t.Story.Outcome = divergence.Lasted
+		t.cite(divergence.LastRead, r.read, "still wrong")
+		t.say("But %s stayed wrong about %s: at %s, after the system had settled, it %s.", t.who(r.read), r.read.key.name(), t.when(r.read), t.had(r.read))
+	default:
+		t.cite(divergence.LastRead, r.read, "still wrong")
+		t.say("But %s was still wrong in its last answer about %s: at %s it %s.", t.who(r.read), r.read.key.name(), t.when(r.read), t.had(r.read))
+	}
+}
+
+func (n *Narrator) isAfterSettling(op *histories.Operation) bool {
+	return n.IsSettled && op.Invoked > n.final
+}

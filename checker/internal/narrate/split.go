@@ -1,0 +1,157 @@
+package narrate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// In a split brain, the proof is made of the answers of healthy nodes:
+//
+//	a is cut off, and b takes over
+//	write x 2 at a
+//	write y 5 at b
+//	read y 5 at b
+//	read x 1 at b      b seems to have skipped a change
+//
+// But b never had a chance to get that change. This file finds such writes, so that stories blame the node that took them.
+
+// Split says why a node should not have taken a write.
+type Split struct {
+	// Fault separated the node from the others. Its targets are the node's side.
+	Fault *recorded.Fault
+	// wasCutOff is set if the node took the write during a partition.
+	wasCutOff bool
+	// successor had replaced the node as leader by then, or is "".
+	successor string
+}
+
+// splitBehind returns the split that kept a write from the other nodes, or nil if there is none. The write may be nil.
+// victim is the access that lacks the write or conflicts with it, or nil if the write is known to be lost.
+func splitBehind(write, victim *access) *Split {
+	if write == nil || write.Node == 0 {
+		return nil
+	}
+	k := write.key
+	if k.Data == Logs || (k.Losses.ByLog && !write.isListedAsLost()) { // the system's own log has the write
+		return nil
+	}
+	for _, fault := range k.separations[write.node()] {
+		if fault.Start > write.Invoked {
+			break
+		}
+		split := write.splitBy(fault)
+		if split == nil {
+			continue
+		}
+		// A write that arrives after the partition has healed still explains what was read during it.
+		end := histories.Open
+		if victim != nil && split.wasCutOff && victim.Completed < fault.Stop {
+			end = fault.Stop
+		}
+		// Something must show that the other side went on: the loss, an answer from there, or another value with that version.
+		showsOtherSide := victim == nil || !fault.Hits(victim.node()) || (write.hasVersion() && victim.version == write.version)
+		if wasAsked, mayHaveIt := write.findOutside(fault, end); !mayHaveIt && (wasAsked || showsOtherSide) {
+			return split
+		}
+	}
+	return nil
+}
+
+// maxTimeToStepDown is for how long after a fault a replaced leader may still take itself for the leader, unless its
+// resignation is recorded earlier. Later writes are taken for those that a follower forwards.
+const maxTimeToStepDown = int64(time.Second)
+
+// splitBy returns a split if a fault had cut off the node of a write, or had cost it the lead unnoticed, as a pause does.
+func (a *access) splitBy(fault *recorded.Fault) *Split {
+	isSoonAfter := a.Call != histories.UnknownTime && a.Call-maxTimeToStepDown < fault.To
+	if (a.Invoked > fault.Stop && !isSoonAfter) || a.shownBy() == nil {
+		return nil
+	}
+	split := &Split{Fault: fault, wasCutOff: fault.Traits.Any(histories.Cuts) && a.knownAt() < fault.Stop}
+	terms := a.key.terms()
+	next := slices.IndexFunc(terms, func(t histories.Term) bool { return t.Began.Position > fault.Start })
+	if next > 0 && terms[next-1].Node == a.node() && !fault.Hits(terms[next].Node) {
+		resigned := terms[next-1].Resigned
+		if terms[next].Began.Position < a.knownAt() && (resigned == nil || resigned.Position > a.Invoked) {
+			split.successor = terms[next].Node
+		}
+	}
+	if !split.wasCutOff && split.successor == "" {
+		return nil
+	}
+	return split
+}
+
+// findOutside looks at the reads that began before the position end, at nodes outside the targets of a fault. It reports
+// whether any of them asked for the key after the write was sent, and whether one may have returned the write.
+func (a *access) findOutside(fault *recorded.Fault, end int32) (wasAsked, mayHaveIt bool) {
+	k := a.key
+	for _, o := range k.observers() {
+		all := k.readsOf(o)
+		if fault.Hits(k.History.Nodes[all[0].Node]) {
+			continue
+		}
+		all = all[:invokedBefore(all, end)]
+		if len(all) == 0 || all[len(all)-1].Completed < a.Invoked {
+			continue
+		}
+		if a.mayBeReturnedBy(all) {
+			return true, true
+		}
+		wasAsked = true
+	}
+	return wasAsked, false
+}
+
+// mayBeReturnedBy reports whether one of a copy's reads may have returned a write. Sets, counters and lists keep what
+// they have got, so their last read decides.
+func (a *access) mayBeReturnedBy(reads []written.Entry) bool {
+	if !a.key.holdsOneValue() {
+		return !a.key.read(reads[len(reads)-1]).lacks(a)
+	}
+	return slices.ContainsFunc(reads, func(read written.Entry) bool {
+		hasOtherVersion := a.hasVersion() && read.Version != histories.UnknownVersion && read.Version != a.version
+		return read.Datum == a.datum && read.Completed > a.Invoked && !hasOtherVersion
+	})
+}
+
+// terms returns the terms of the key's own leaders, or the cluster's if it has none.
+func (k *key) terms() []histories.Term {
+	if own, isLed := k.termsByKey[histories.LogKey(k.value)]; isLed {
+		return own
+	}
+	return k.termsByKey[histories.LogKey(histories.Nil)]
+}
+
+// withSplitWritesLast sorts the writes that a read lacks. Those that a split kept from the read's node come last, after
+// one that should have reached it, if there is any. So a node that is stuck is blamed even after a split brain.
+func withSplitWritesLast(lacked []*access, read *access) []*access {
+	n := slices.IndexFunc(lacked, func(write *access) bool { return splitBehind(write, read) != nil })
+	if n < 0 {
+		return lacked
+	}
+	fault := splitBehind(lacked[n], read).Fault
+	// The writes from just before the fault may not have left that side either.
+	mayHaveArrived := func(write *access) bool {
+		if fault.Hits(write.node()) && write.Invoked < fault.Start {
+			_, mayHaveIt := write.findOutside(fault, histories.Open)
+			return mayHaveIt
+		}
+		return splitBehind(write, read) == nil
+	}
+	var sorted, ofSplit []*access
+	for _, write := range append(lacked, read.key.firstLacked(read, mayHaveArrived)) {
+		switch {
+		case write == nil:
+		case mayHaveArrived(write):
+			sorted = append(sorted, write)
+		case splitBehind(write, read) != nil:
+			ofSplit = append(ofSplit, write)
+		}
+	}
+	return append(sorted, ofSplit...)
+}

@@ -1,0 +1,123 @@
+package written
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file answers questions about one write, for every kind of object.
+
+// FirstProof returns the first operation to show that a write took effect: its acknowledgement, or a read that no other
+// write explains. It returns nil if there is no such operation.
+func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
+	if write.Outcome == histories.Failed {
+		return nil
+	}
+	var read *histories.Operation
+	switch object := x.objectOf(key).(type) {
+	case *set:
+		read = object.firstProofOf(write)
+	case *counter:
+		read = object.firstReadThatNeeds(write)
+	case *Register:
+		if key < 0 && len(x.h.Data.StepLists(int32(^key))) > 0 {
+			read = x.firstReadOfListWith(key, write)
+		} else if found := object.WriteOf(write.Operation); found != nil && found.Datum == write.Datum {
+			read = found.Shown
+		}
+	}
+	return FirstToComplete(write.acknowledgement(), read)
+}
+
+// Sources returns the writes from which a read may have got a value or an element, in order of invocation. If there are
+// more than limit, it returns only the first ones.
+func (x *Index) Sources(key Key, read Entry, limit int) (writes []Entry) {
+	switch object := x.objectOf(key).(type) {
+	case *set:
+		if e := object.elements[x.h.Data.Unpack(read.Datum)]; e != nil {
+			return e.adds[:min(limit, invokedBefore(e.adds, read.Completed))]
+		}
+	case *Register:
+		candidates := object.candidates(read)
+		for _, n := range candidates[:min(limit, len(candidates))] {
+			writes = append(writes, object.writes[n])
+		}
+	}
+	return writes
+}
+
+// FirstAttempt returns the first operation that tried to write a value, even if it failed, or nil. It searches the
+// history, since the index has no failed writes.
+func (x *Index) FirstAttempt(key Key, value histories.Datum) *histories.Operation {
+	var first *histories.Operation
+	writes := x.Writes(key)
+	if n := slices.IndexFunc(writes, func(write Entry) bool { return write.Datum == value }); n >= 0 {
+		first = writes[n].Operation
+	}
+	for i := range x.h.Operations {
+		op := &x.h.Operations[i]
+		if op == first {
+			break
+		}
+		if op.Outcome != histories.Failed {
+			continue
+		}
+		for a := range Accesses(x.h, op) {
+			if a.Key == key && a.Changes() && a.Value == value {
+				return op
+			}
+		}
+	}
+	return first
+}
+
+// firstProofOf returns the operation that first showed the element of an addition, or nil if another addition of that
+// element had begun by then.
+func (s *set) firstProofOf(add Entry) *histories.Operation {
+	e := s.elements[s.h.Data.Unpack(add.Datum)]
+	if e == nil || e.shownBy == nil || e.adds[0] != add || invokedBefore(e.adds, e.shownBy.Completed) != 1 {
+		return nil
+	}
+	return e.shownBy
+}
+
+// firstReadThatNeeds returns the first read whose value the other increments do not reach, or nil.
+func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
+	amount := c.number(add.Datum)
+	for _, known := range c.up.known {
+		isDuringAdd := add.Invoked < known.Completed && known.Completed < add.Completed
+		if isDuringAdd && known.F == histories.Read && amount > 0 && known.sum > c.up.begunBefore(known.Completed)-amount {
+			return known.Operation
+		}
+	}
+	return nil
+}
+
+// firstReadOfListWith returns the first read that has the element of an append anywhere in its list. It returns nil if
+// there is none, or if another append of that element had begun by then.
+func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Operation) {
+	minLengths := map[uint32]uint32{} // by list: how long a prefix must be to have the element
+	for _, list := range x.h.Data.StepLists(int32(^key)) {
+		x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
+			if known && element == write.Datum && minLengths[list] == 0 {
+				minLengths[list] = length
+			}
+		})
+	}
+	for _, read := range x.Reads(key) {
+		if read.Invoked > write.Completed || (first != nil && read.Invoked > first.Completed) {
+			break
+		}
+		for a := range Accesses(x.h, read.Operation) {
+			minLength, hasElement := minLengths[a.List]
+			if a.Key == key && a.Kind == histories.StepList && hasElement && a.Length >= minLength {
+				first = FirstToComplete(first, read.Operation)
+			}
+		}
+	}
+	if first == nil || !slices.Equal(x.Sources(key, Entry{first, write.Datum}, 2), []Entry{write}) {
+		return nil
+	}
+	return first
+}
