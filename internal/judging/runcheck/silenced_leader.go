@@ -3,6 +3,7 @@ package runcheck
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -16,6 +17,10 @@ var (
 	zookeeperWritingPaths = []string{"write", "check"}
 )
 
+// maxWriteTime is how long a write takes at most without a fault. A write of unknown outcome never completes in a history, so
+// one from an earlier failover would otherwise seem to be pending still.
+const maxWriteTime = time.Second
+
 // silencedLeader returns a warning if the run saw no stale leader only because of its own writes. A leader of ZooKeeper
 // before 3.6 answers no read while a write is pending, and a write at a cut-off leader stays pending. Reads that get no
 // answer there say nothing about what an application without that write would have read.
@@ -24,28 +29,33 @@ func silencedLeader(info *runs.Info, h *histories.History, t *checker.Tested) []
 	if info.System != "zookeeper" || !fourletter.WriteBlocksReads(version) {
 		return nil
 	}
-	if _, answered := t.OldLeaderReads(); answered > 0 {
-		return nil
-	}
 	terms := histories.Terms(h.Faults)
 	faults := histories.FaultSpans(h.Faults)
+	var warning []checker.Note
 	for _, change := range t.LeaderChanges {
 		if change.FirstWriteEvent == nil {
 			continue
 		}
 		firstWrite := int32(*change.FirstWriteEvent)
-		fault := lastFaultAt(faults, change.Old, firstWrite)
-		if fault == nil || resignedBefore(terms, change.Old, firstWrite) {
+		resigned := resignation(terms, change.Old, firstWrite)
+		if resigned < firstWrite { // it would have refused reads anyway
 			continue
 		}
-		if write := blockingWrite(h, change.Old, fault, firstWrite); write != nil && askedLocally(h, change.Old, fault) {
+		if answeredBetween(h, change.Old, firstWrite, resigned) {
+			return nil
+		}
+		fault := lastFaultAt(faults, change.Old, firstWrite)
+		if fault == nil || warning != nil || !askedLocally(h, change.Old, fault) {
+			continue
+		}
+		if write := blockingWrite(h, change.Old, fault, firstWrite); write != nil {
 			text := fmt.Sprintf("the run's own write silenced the old leader %s, so no stale-leader read was tested: ZooKeeper %s answers no read "+
-				"while a write is pending, and the one of event %d could not be committed. Runs keep writes away in two of three failovers, so run again with more of them",
+				"while a write is pending, and the write at event %d could not be committed. Runs keep writes away in two of three failovers, so run again with a longer --time",
 				change.Old, version, write.Invoked)
-			return []checker.Note{note(checker.CodeLeaderSilenced, text)}
+			warning = []checker.Note{note(checker.CodeLeaderSilenced, text)}
 		}
 	}
-	return nil
+	return warning
 }
 
 // lastFaultAt returns the last fault before a position that hit a node, if it cut off or paused that node.
@@ -62,14 +72,30 @@ func lastFaultAt(faults []histories.FaultSpan, node string, before int32) *histo
 	return nil
 }
 
-// resignedBefore reports whether a node had given up its last term by a position. It would then have refused reads anyway.
-func resignedBefore(terms []histories.Term, node string, position int32) bool {
+// resignation returns the position at which a node gave up the last term that it began before a position, or histories.Open.
+func resignation(terms []histories.Term, node string, before int32) int32 {
 	for _, term := range slices.Backward(terms) {
-		if term.Node == node && term.Began.Position < position {
-			return term.Resigned != nil && term.Resigned.Position < position
+		if term.Node != node || term.Began.Position > before {
+			continue
 		}
+		if term.Resigned == nil {
+			break
+		}
+		return term.Resigned.Position
 	}
-	return false
+	return histories.Open
+}
+
+// answeredBetween reports whether a node answered a read from its memory that was sent and answered between two positions.
+// LeaderChange.Answered does not do, since it includes reads that waited in the client until the node was a follower.
+func answeredBetween(h *histories.History, node string, from, to int32) bool {
+	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return op.Invoked > from && op.Completed < to && op.Outcome == histories.Happened && isLocalRead(h, &op, node)
+	})
+}
+
+func isLocalRead(h *histories.History, op *histories.Operation, node string) bool {
+	return h.Nodes[op.Node] == node && slices.Contains(zookeeperLocalPaths, h.Paths[op.Path])
 }
 
 // blockingWrite returns a write that was pending at the old leader before its successor's first write, or nil.
@@ -82,7 +108,8 @@ func blockingWrite(h *histories.History, old string, fault *histories.FaultSpan,
 		}
 		writes := h.Functions[op.F] != "read" || slices.Contains(zookeeperWritingPaths, h.Paths[op.Path])
 		reachedOld := h.Nodes[op.Node] == old || op.Call <= fault.From+fault.Beginning
-		if writes && reachedOld && op.Outcome != histories.Happened && op.Completed > fault.Start {
+		metFault := op.Completed > fault.Start && op.Call > fault.From-int64(maxWriteTime)
+		if writes && reachedOld && metFault && op.Outcome != histories.Happened {
 			return op
 		}
 	}
@@ -93,6 +120,6 @@ func blockingWrite(h *histories.History, old string, fault *histories.FaultSpan,
 func askedLocally(h *histories.History, node string, fault *histories.FaultSpan) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		duringFault := op.Completed > fault.Start && op.Invoked < fault.Stop
-		return duringFault && h.Nodes[op.Node] == node && slices.Contains(zookeeperLocalPaths, h.Paths[op.Path])
+		return duringFault && isLocalRead(h, &op, node)
 	})
 }
