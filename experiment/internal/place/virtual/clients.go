@@ -190,7 +190,7 @@ type client struct {
 	left    time.Time // its home
 	// isPinned is set if it never leaves its home.
 	isPinned bool
-	// failedWrites counts its last writes that did not succeed. isSearching is set while it tries each node in turn.
+	// failedWrites counts its last writes that did not succeed. leader_search.go explains isSearching.
 	failedWrites int
 	isSearching  bool
 }

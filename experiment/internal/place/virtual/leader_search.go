@@ -8,7 +8,9 @@ import "time"
 //	n1 loses the lead to n3, and from then on answers each write with an error that leaves the outcome unknown
 //	a writer at n1 tries n2, gets the same error, and returns to n1, which still counts as the leader
 //
-// No write ever reaches n3, and the cluster seems not to recover. So after several failures, a writer tries all nodes in turn.
+// No write ever reaches n3, and the cluster seems not to recover. So after several failures, a writer begins to search.
+// For the rest of the run it stays at a node for as long as its writes succeed there, and otherwise tries all nodes in
+// turn. If the preflight has seen such errors, writers search from the start.
 
 const (
 	// failuresBeforeSearch is how many writes of a client have to fail in a row.
@@ -18,24 +20,30 @@ const (
 	stallBeforeSearch = 10 * time.Second
 )
 
-// searchForLeader takes the outcome of a write, and moves the client to the next node while it searches.
+// searchForLeader takes the outcome of a write, and moves a client that searches if the write has failed.
 func (c *client) searchForLeader(hasFailed bool) {
 	c.failedWrites++
 	if !hasFailed {
 		c.failedWrites = 0
 	}
-	c.isSearching = !c.isPinned && c.failedWrites >= failuresBeforeSearch && c.keys.cluster.needsLeaderSearch()
-	if c.isSearching {
-		c.moveTo(c.nextNode())
+	c.isSearching = c.isSearching || (!c.isPinned && c.needsSearch())
+	if !c.isSearching || !hasFailed {
+		return
 	}
+	next := c.keys.cluster.writer.currentNode()
+	if next == "" || next == c.node || c.failedWrites > 1 {
+		next = c.nextNode()
+	}
+	c.moveTo(next)
 }
 
-// needsLeaderSearch reports whether writers cannot count on refusals to lead them to a node that accepts writes.
-func (c *cluster) needsLeaderSearch() bool {
-	if c.place.Store.Facts.VagueFollowers {
+// needsSearch reports whether a writer cannot count on refusals to lead it to a node that accepts writes.
+func (c *client) needsSearch() bool {
+	cluster := c.keys.cluster
+	if cluster.place.Store.Facts.VagueFollowers {
 		return true
 	}
-	return !c.troubled.Load() && c.writer.stalledFor() >= stallBeforeSearch
+	return c.failedWrites >= failuresBeforeSearch && !cluster.troubled.Load() && cluster.writer.stalledFor() >= stallBeforeSearch
 }
 
 // restartStall notes that the faults have changed, after which the cluster needs some time.
