@@ -289,7 +289,7 @@ func TestOrderedLagAcrossKeysAgreesWithEveryOrder(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(uint64(n), 125))
 			forks := 0
-			for range max(150, modeltest.Histories(t)/20) {
+			for range max(150, modeltest.Histories(t)) {
 				skipped := r.IntN(6)
 				s := &simulatedStore{
 					storeKind: kind, r: r, keys: 2 + r.IntN(4)/3, clients: 1 + r.IntN(4), nodes: 1 + r.IntN(2), timeoutEvery: 6,
