@@ -15,10 +15,9 @@ import (
 
 // askable returns an error for a promise that does not apply to the model, or a path that does not exist.
 func (c *check) askable() error {
-	m := Model{c.model}
-	err := m.Ask(c.promise(""))
+	err := c.validateLevel(c.promise(""))
 	for _, path := range slices.Sorted(maps.Keys(c.options.Promises)) {
-		err = cmp.Or(err, m.Ask(c.options.Promises[path]))
+		err = cmp.Or(err, c.validateLevel(c.options.Promises[path]))
 	}
 	named := map[string]bool{}
 	for _, name := range c.h.Paths {
@@ -28,6 +27,15 @@ func (c *check) askable() error {
 		if !named[path] {
 			err = cmp.Or(err, fmt.Errorf("%w: it has no read path %q", ErrNothingChecked, path))
 		}
+	}
+	return err
+}
+
+// validateLevel returns an error if the history cannot be checked against a level.
+func (c *check) validateLevel(l Level) error {
+	err := Model{c.model}.Ask(l)
+	if hasAppends := c.model.withoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
+		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.model.name, names(objectLevels))
 	}
 	return err
 }

@@ -25,6 +25,7 @@ func TestKeysWithDeletesAreRegisters(t *testing.T) {
 		{"a write x 1; a delete x nil; a cas x [nil 2]; b read x nil; b read x 1", lag, "holds"},
 		{"a write x 1; a delete x nil", Options{}, "nothing"},
 		{"a write x 1; a delete x nil; b read x 1; final-reads; a read x nil; b read x nil", Options{Promise: Eventual}, "holds"},
+		{`a append x "a"; final-reads; a read x "a"`, Options{Promise: Eventual}, "refused: eventual is not checked in a key-value history with appends"},
 		{"a write x 1; a delete x nil; a read x 1", Options{Promise: Causal}, "violated, says deleted x"},
 		{"0s a write x 1; 1s a delete x nil; 2s a write x 2; 2.1s b read x nil", Options{Promise: None, MaxStaleness: time.Second}, "holds"},
 		{"0s a write x 1; 1s a delete x nil; 2s a write x 2; 4s b read x nil", Options{Promise: None, MaxStaleness: time.Second}, "violated"},

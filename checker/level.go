@@ -113,8 +113,12 @@ func (f Subject) levels() []Level {
 }
 
 // Ask returns an error if histories of the model cannot be checked against a level, which
-// may be about something else.
+// may be about something else. KeyValue has the levels of a register, of which Check refuses
+// those that are only checked on request if the history has appends.
 func (m Model) Ask(l Level) error {
+	if register := m.described().withoutAppends; register != nil {
+		return Model{register}.Ask(l)
+	}
 	about := m.Subject()
 	if l == StrongSessionReadAtomic && about != OfTransactions {
 		return m.refuseLevelOf(OfTransactions, l)
