@@ -28,7 +28,7 @@ type commonSearch struct {
 	// The lists have the calls that are not placed yet. They are in order of invocation, unless their name says otherwise.
 	families     []*callLists
 	byCompletion callList // without the calls of unknown outcome
-	updates      callList // without those of unknown outcome
+	updates      callList // without the updates of unknown outcome
 	observers    []callList
 	observerOf   []int32                // by read: an index into observers
 	shapes       map[int32]unknownShape // by the last update of the shape
@@ -41,9 +41,9 @@ type commonSearch struct {
 	failed   map[fingerprint]bool
 
 	// steps is what remains of the limit on work. The search also gives up at giveUpAt, which it lowers with every
-	// call that it places for the first time.
+	// order that is longer than all before.
 	steps, giveUpAt int
-	mostPlaced      int
+	maxPlaced       int
 	isFull          func(held int64) bool
 	nextLimitCheck  int
 
@@ -261,8 +261,8 @@ func (s *commonSearch) tryEach(moves []int32) bool {
 
 func (s *commonSearch) isOverLimit() bool {
 	const stepsBetweenChecks, bytesPerPosition = 1 << 12, 48
-	if len(s.placements) > s.mostPlaced && s.steps >= s.giveUpAt {
-		s.mostPlaced = len(s.placements)
+	if len(s.placements) > s.maxPlaced && s.steps >= s.giveUpAt {
+		s.maxPlaced = len(s.placements)
 		s.giveUpAt = max(0, s.steps-maxStepsWithoutProgress)
 	}
 	if s.steps <= s.nextLimitCheck {
