@@ -1,6 +1,7 @@
 package leaders
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -15,10 +16,11 @@ func (a *Account) findCutoff(t *Term, firstWrite, last *histories.Operation) cut
 	if t.Fault != nil { // which may have ended just before the takeover
 		takeover = min(takeover, t.Fault.Stop-1)
 	}
+	latest := cmp.Or(a.termAt(t.node.of, a.returned(last)), t.ReplacedBy) // the successor may have been replaced in turn
 	faults := a.faultsAround(takeover, last.Completed)
 	for i := range faults {
 		f := &faults[i]
-		hitsLeader := f.MayHit(t.Node) || f.Hits(t.ReplacedBy.Node) || f.Hits(a.nodeOf(firstWrite))
+		hitsLeader := f.MayHit(t.Node) || f.Hits(t.ReplacedBy.Node) || f.Hits(latest.Node)
 		if hitsLeader && f.Acted() && f.Overlaps(takeover, last.Completed) {
 			end.sustaining = append(end.sustaining, f)
 		}
