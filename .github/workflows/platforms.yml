@@ -36,6 +36,10 @@ jobs:
           go-version: 1.26.x
       - run: make test-as-mac
   first-run:
+    # Without Maven, the download of ZooKeeper needs the address of Maven Central or of a mirror.
+    if: vars.MVNW_REPOURL != ''
+    env:
+      MVNW_REPOURL: ${{ vars.MVNW_REPOURL }}
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
