@@ -96,8 +96,6 @@ type store struct {
 	changes  int
 	// lost has, for each acknowledged write that b never gets, the replica of a right after that write.
 	lost []replica
-	// successorHasWritten is set once b has acknowledged a write.
-	successorHasWritten bool
 }
 
 func simulateStore(seed uint64) *recording {
@@ -198,7 +196,6 @@ func (s *store) write() {
 	isLastBeforeLoss := s.Defect == losesWrite && s.tick == s.Cut-1
 	if leader := s.leader(); leader != "" && (isLastBeforeLoss || chance(s.random, 60)) {
 		s.apply(leader, s.drawChange(), s.at(100))
-		s.successorHasWritten = s.successorHasWritten || leader == "b"
 	}
 	writesWhileCutOff := s.Defect == splitBrain && s.isCutOff("a") && chance(s.random, 50)
 	if writesWhileCutOff {
@@ -264,10 +261,11 @@ func (s *store) recordRead(at int, node, key string) {
 // noteWhatReadShows decides, from the true state of the store, which defect a read reveals.
 func (s *store) noteWhatReadShows(node, key string, actsAsLeader bool) {
 	switch {
-	case node == "a" && actsAsLeader && s.successorHasWritten:
-		s.noteEvidence(s.maxOverlap)
-		if s.lacksWriteOfSuccessor("a", key, s.at(0)+tickLength) {
-			s.noteEvidence(staleLeader)
+	case node == "a" && actsAsLeader && s.lacksWriteOfSuccessor("a", key, s.at(tickLength)):
+		s.noteEvidence(staleLeader)
+		// After a heal that is not recorded, the leader seems to have given up by itself.
+		if s.RecordsFaults || s.End < s.Heal {
+			s.noteEvidence(s.maxOverlap)
 		}
 	case node == "b" && actsAsLeader && s.RecordsLeaders && s.lacksLostWrite("b", key):
 		s.noteEvidence(lostWrites)
