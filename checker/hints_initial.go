@@ -206,7 +206,7 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 			}
 			read := written.Entry{Operation: op, Datum: a.Value}
 			values := index.Register(a.Key)
-			if values != nil && !values.Explains(read) && values.ValueOf(a.Value).Write != nil && values.MissedAcknowledgement(read) == nil {
+			if values != nil && !values.Explains(read) && values.LastWriteOf(a.Value, histories.Open) != nil && values.MissedAcknowledgement(read) == nil {
 				return h.Data.Unpack(a.Value)
 			}
 		}

@@ -30,6 +30,7 @@ type Index struct {
 
 	writes, reads, earlyReads func() [][]Entry // by slot
 	lastElements              func() map[histories.Prefix]histories.Datum
+	listGaps                  func() map[uint32]listGaps
 	objects                   func() []lazyObject
 }
 
@@ -70,6 +71,7 @@ func (x *Index) withReads(counts func(*histories.Operation) bool) *Index {
 	part := *x
 	part.reads = sync.OnceValue(func() [][]Entry { return x.collectReads(counts) })
 	part.earlyReads = sync.OnceValue(func() [][]Entry { return part.collectEarlyReads(counts) })
+	part.listGaps = sync.OnceValue(part.collectListGaps)
 	part.objects = sync.OnceValue(func() []lazyObject { return make([]lazyObject, x.slots()) })
 	return &part
 }
@@ -97,11 +99,15 @@ func (x *Index) Source(op *histories.Operation, read Access) *histories.Operatio
 // Missed returns the first operation to show a state of a key that is newer than the one that a read returned, or
 // nil. The read is stale if that operation precedes it.
 func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operation {
-	// A consumer of messages is always behind.
-	if e, ok := x.entryOfRead(op, read); ok && read.Kind != histories.StepPoll {
-		return x.objectOf(read.Key).Missed(e)
+	e, ok := x.entryOfRead(op, read)
+	if !ok || read.Kind == histories.StepPoll { // a consumer of messages is always behind
+		return nil
 	}
-	return nil
+	missed := x.objectOf(read.Key).Missed(e)
+	if read.Kind == histories.StepList && read.Length > 0 {
+		return FirstToComplete(missed, x.listGaps()[read.List].firstLackedBy(read.Length))
+	}
+	return missed
 }
 
 // FirstMissed is like Missed for all keys that an operation read.

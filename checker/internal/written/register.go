@@ -33,7 +33,6 @@ type Register struct {
 
 	// firstReads has the first early read of each value, or nil, by the index of its first write.
 	firstReads func() []*histories.Operation
-	values     func() []Value  // by number
 	table      func() []Write  // the initial value, and then by write
 	effects    func() []effect // by write
 	// replacements has for each write what a read of it would miss, or nil.
@@ -64,7 +63,6 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 		r.findRepeated()
 	}
 	r.firstReads = sync.OnceValue(func() []*histories.Operation { return r.firstOfEachValue(earlyReads()) })
-	r.values = sync.OnceValue(r.followValues)
 	r.table = sync.OnceValue(r.buildTable)
 	r.effects = sync.OnceValue(r.findEffects)
 	r.replacements = sync.OnceValue(r.findReplacements)

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // A store applies each change at one moment between its request and its answer, and keeps all its states.
@@ -102,5 +103,19 @@ func TestOnlyOldReadsAreCalledStale(t *testing.T) {
 		if found < 50 {
 			t.Errorf("%s: only %d stale reads among concurrent operations", name, found)
 		}
+	}
+}
+
+func TestAListMissesAnElementBeforeItsLast(t *testing.T) {
+	h := script.History(t, `
+		a txn [[:append x 1]]; b txn [[:append x 2]]; a txn [[:append x 3]]
+		a txn [[:r x nil]] -> [[:r x [1 3]]]
+		b txn [[:r x nil]] -> [[:r x [1 2 3]]]`)
+	index := written.NewIndex(h, recorded.RolesIn(h, nil, nil), written.Registers, model.Spec{})
+	if missed := index.FirstMissed(&h.Operations[3]); missed != &h.Operations[1] {
+		t.Errorf("[1 3] missed %+v, want the append of 2", missed)
+	}
+	if missed := index.FirstMissed(&h.Operations[4]); missed != nil {
+		t.Errorf("[1 2 3] missed %+v, want nothing", missed)
 	}
 }

@@ -1,0 +1,83 @@
+package written
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A list is mostly treated as a register that holds its last element. That overlooks a gap before the last element, as
+// in a split brain:
+//
+//	append 1 at a; append 2 at b; append 3 at a
+//	read [1 3] at a    ends with the newest element, but missed the append of 2
+//
+// This file finds such gaps.
+
+// listGaps has the appends to a key in the order in which they became known, as they relate to one list of that key.
+type listGaps []appendInList
+
+type appendInList struct {
+	shownBy *histories.Operation
+	// neededLength is how long a prefix of the list must be to contain this element, and all that were known earlier.
+	neededLength uint32
+}
+
+// notInList is the neededLength of an element that no prefix contains.
+const notInList = math.MaxUint32
+
+// firstLackedBy returns the first operation to show an element that a prefix of the list lacks, or nil.
+func (g listGaps) firstLackedBy(length uint32) *histories.Operation {
+	if i := sort.Search(len(g), func(i int) bool { return g[i].neededLength > length }); i < len(g) {
+		return g[i].shownBy
+	}
+	return nil
+}
+
+// collectListGaps returns the gaps of every list that was read.
+func (x *Index) collectListGaps() map[uint32]listGaps {
+	all := map[uint32]listGaps{}
+	for key := range int32(len(x.h.Data.StepKeys())) {
+		lists := x.h.Data.StepLists(key)
+		if len(lists) == 0 || x.Register(Key(^key)) == nil {
+			continue
+		}
+		appends := x.Register(Key(^key)).writesInOrderOfProof()
+		for _, list := range lists {
+			all[list] = x.findGaps(list, appends)
+		}
+	}
+	return all
+}
+
+// writesInOrderOfProof returns the values that are known to have been written, each with the operation that proves it.
+func (r *Register) writesInOrderOfProof() (proven []Entry) {
+	for n, write := range r.writes {
+		if proof := r.firstProofOf(int32(n)); proof != nil {
+			proven = append(proven, Entry{proof, write.Datum})
+		}
+	}
+	slices.SortFunc(proven, func(a, b Entry) int { return cmp.Compare(a.Completed, b.Completed) })
+	return proven
+}
+
+func (x *Index) findGaps(list uint32, appends []Entry) (gaps listGaps) {
+	lengthWith := map[histories.Datum]uint32{}
+	x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
+		if known && lengthWith[element] == 0 {
+			lengthWith[element] = length
+		}
+	})
+	needed := uint32(0)
+	for _, proven := range appends {
+		needed = max(needed, cmp.Or(lengthWith[proven.Datum], notInList))
+		gaps = append(gaps, appendInList{proven.Operation, needed})
+		if needed == notInList {
+			break
+		}
+	}
+	return gaps
+}
