@@ -137,10 +137,15 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 		return v.noLoss("no read shows a loss")
 	case evidence.finalReadsHaveAll:
 		return v.noLoss("the final reads include every acknowledged write")
-	case logged.Levels[OrderedLag] == Violated:
-		return LossDecision{Status: LossUnknown, Reason: "the history breaks the order of writes, and does not show whether any is lost", Remedy: evidence.remedy}
 	}
-	return LossDecision{Status: LossUnknown, Reason: "the history does not show whether any write is lost", Remedy: evidence.remedy}
+	unknown := LossDecision{Status: LossUnknown, Reason: "the history does not show whether any write is lost", Remedy: evidence.remedy}
+	if logged.Levels[OrderedLag] == Violated {
+		unknown.Reason = "the history breaks the order of writes, and does not show whether any is lost"
+	}
+	if v.LossOpen {
+		unknown.Remedy = "to tell, read every key on a linearizable path at the end"
+	}
+	return unknown
 }
 
 // lossInDoubt replaces LossNone if the history shows less than it seems to.

@@ -106,13 +106,17 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		steps string
 		want  checker.LossStatus
 	}{
-		"the new leader lacks it":         {plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
-		"after a retry":                   {"0s a write x 0 info; 0.5s a write x 0; " + plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
-		"only in its first moment":        {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", checker.LossUnknown},
-		"only a follower is asked":        {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossUnknown},
-		"but another follower has it":     {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossNone},
-		"a deposed leader takes it":       {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossUnknown},
-		"an old leader passes it on":      {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossNone},
+		"the new leader lacks it":                     {plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
+		"after a retry":                               {"0s a write x 0 info; 0.5s a write x 0; " + plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
+		"only in its first moment":                    {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", checker.LossUnknown},
+		"only a follower is asked":                    {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossUnknown},
+		"but another follower has it":                 {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossNone},
+		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossUnknown},
+		"an old leader passes it on":                  {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossNone},
+		"a later linearizable read does not clear it": {plain + "5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", checker.LossSuspected},
+		"unless the path is only a cache": {
+			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", checker.LossNone,
+		},
 		"the next version follows":        {killed + "4.5s b read x 1 version=1; 5s b write x 3 version=3; 6s b read x 3 version=3", checker.LossNone},
 		"the version is used again":       {killed + "5s b write x 3 version=2; 6s b read x 3 version=2", checker.LossProven},
 		"a retry gets the same version":   {killed + "5s b write x 2 version=2; 6s b read x 2 version=2", checker.LossNone},

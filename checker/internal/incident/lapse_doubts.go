@@ -47,6 +47,10 @@ type doubt struct {
 	isAtSuccessor bool
 }
 
+func (d doubt) isLongAtSuccessor() bool { return d.isAtSuccessor && d.lasted >= longLapse }
+
+func (d doubt) isClear() bool { return d.level == appearsLost || d.isLongAtSuccessor() }
+
 // judge adds the writes of a lapse that are in doubt to the result. It reports whether a read has explained the lapse.
 // A node applies writes in order, so one write that was kept speaks for the whole lapse.
 func (f *lapseFinder) judge(l *lapse) (isExplained bool) {
@@ -71,8 +75,12 @@ func (f *lapseFinder) judge(l *lapse) (isExplained bool) {
 	if l.isOfSum {
 		doubts = []doubt{slices.MaxFunc(doubts, func(a, b doubt) int { return int(a.level - b.level) })}
 	}
+	isClear := slices.ContainsFunc(doubts, doubt.isClear)
+	if f.isReadLinearizablyAfter(l.read) && (!isClear || f.isCache(l.read.Path)) {
+		return false
+	}
 	versionsFollow := f.nextVersionFollows(l, last)
-	if versionsFollow && !(last.isAtSuccessor && last.lasted >= longLapse) {
+	if versionsFollow && !last.isLongAtSuccessor() {
 		return false
 	}
 	for _, d := range doubts {
@@ -94,11 +102,7 @@ func (f *lapseFinder) addApparentlyLost(l *lapse, d doubt) {
 }
 
 func (f *lapseFinder) addUnconfirmed(l *lapse, d doubt) {
-	if known := f.loss.Unconfirmed; known != nil && known.Write.Invoked <= d.write.Invoked {
-		return
-	}
-	isClear := d.level == appearsLost || (d.isAtSuccessor && d.lasted >= longLapse)
-	if isClear || !f.isReadLinearizablyAfter(l.read) {
+	if known := f.loss.Unconfirmed; known == nil || d.write.Invoked < known.Write.Invoked {
 		f.loss.Unconfirmed = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isOfSum}
 	}
 }
@@ -258,6 +262,39 @@ func (f *lapseFinder) isReadLinearizablyAfter(stale *histories.Operation) bool {
 		return false
 	}
 	return slices.ContainsFunc(f.readsAfter(stale.Completed), func(read written.Entry) bool { return f.IsLinearizable[read.Path] })
+}
+
+// isCache reports whether a node has answered on a path without a write that it had shown on a linearizable path.
+// What such a path lacks says nothing about its node.
+func (f *lapseFinder) isCache(path int16) bool {
+	if f.caches == nil {
+		f.caches = f.findCaches()
+	}
+	return f.caches[path]
+}
+
+func (f *lapseFinder) findCaches() []bool {
+	type keyAtNode struct {
+		key  int32
+		node int16
+	}
+	h := f.History
+	caches := make([]bool, len(h.Paths))
+	lastLinearizable := map[keyAtNode]*histories.Operation{}
+	for i := range h.Operations {
+		read := &h.Operations[i]
+		if read.F != histories.Read || read.Outcome != histories.Happened || caches[read.Path] {
+			continue
+		}
+		at := keyAtNode{read.Key, read.Node}
+		if f.IsLinearizable[read.Path] {
+			lastLinearizable[at] = read
+		} else if fresh := lastLinearizable[at]; fresh != nil && fresh.Precedes(read) {
+			missed := f.Index.FirstMissed(read)
+			caches[read.Path] = missed != nil && (missed == fresh || missed.Precedes(fresh))
+		}
+	}
+	return caches
 }
 
 // faultOn returns the first fault that may have taken a node out of the cluster between a write and a position, or nil.

@@ -42,8 +42,10 @@ type lapseFinder struct {
 	scopes           *leaders.Scopes
 	onlyLeadersWrite bool
 	loss             ApparentLoss
-	// versionsAreGlobal caches whether one counter gives versions to all keys.
+	// versionsAreGlobal has the answer of hasGlobalVersions, or is nil until that is needed.
 	versionsAreGlobal *bool
+	// caches has the answers of isCache by path, or is nil until the first is needed.
+	caches []bool
 
 	// The other fields are about the key that is being searched.
 	key           written.Key
