@@ -117,6 +117,9 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		"unless the path is only a cache": {
 			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", checker.LossNone,
 		},
+		"a follower that has it does not help the new leader": {
+			"0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 3s c read x 2; 3.9s b read x 1; 4s b leads; 5s b read x 1; 6s b write x 3; 7s b read x 3", checker.LossSuspected,
+		},
 		"the next version follows":        {killed + "4.5s b read x 1 version=1; 5s b write x 3 version=3; 6s b read x 3 version=3", checker.LossNone},
 		"the version is used again":       {killed + "5s b write x 3 version=2; 6s b read x 3 version=2", checker.LossProven},
 		"a retry gets the same version":   {killed + "5s b write x 2 version=2; 6s b read x 2 version=2", checker.LossNone},

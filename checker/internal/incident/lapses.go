@@ -84,6 +84,7 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 	// Without nodes, the reads of one stuck replica alternate with fresh reads. One explanation serves for all of them.
 	type stateAtNode struct {
 		node  int16
+		term  int
 		write *written.Write
 	}
 	explained := map[stateAtNode]bool{}
@@ -95,7 +96,8 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 		old := register.StateReadBy(read)
 		first := f.writesBefore(old.Known)
 		last := f.writesBefore(read.Invoked)
-		if first >= last || explained[stateAtNode{read.Node, old.Write}] {
+		state := stateAtNode{read.Node, f.termAt(read.Operation), old.Write}
+		if first >= last || explained[state] {
 			return
 		}
 		l := lapse{read: read.Operation, lacked: f.writes[first:last], next: firstAcknowledged(f.writes[last:])}
@@ -104,7 +106,7 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 		}
 		l.readsWith = func(n int) []*histories.Operation { return readsByWrite()[&register.Writes()[first+n]] }
 		if f.judge(&l) {
-			explained[stateAtNode{read.Node, old.Write}] = true
+			explained[state] = true
 		}
 	}
 	type lastRead struct {
