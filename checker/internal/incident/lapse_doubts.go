@@ -197,11 +197,13 @@ func (f *lapseFinder) doubtAtNextWriter(l *lapse, write *histories.Operation) do
 }
 
 func (f *lapseFinder) doubtAtFollower(l *lapse, write *histories.Operation) doubt {
-	if timeBetween(write.Return, l.read) < noticeableLapse {
+	d, isAtRisk := f.findRisk(l, write, l.read.Completed)
+	if !isAtRisk {
 		return doubt{}
 	}
-	d, isAtRisk := f.findRisk(l, write, l.read.Completed)
-	if !isAtRisk || d.lasted < noticeableLapse {
+	// A node that is cut off is not replicating its writes, so there is nothing to wait for.
+	isStranded := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && wasAcknowledgedInCut(write, d.fault)
+	if d.lasted < noticeableLapse && !isStranded {
 		return doubt{}
 	}
 	if own := f.faultOn(f.nodeOf(l.read), write, l.read.Completed); own != nil && own.Hits(f.nodeOf(l.read)) {
@@ -225,6 +227,10 @@ func (f *lapseFinder) findRisk(l *lapse, write *histories.Operation, until int32
 	}
 	next := f.termAt(write) + 1
 	if next == len(f.keyTerms) || f.keyTerms[next].Began.Position > until || f.keyTerms[next].Node == f.nodeOf(write) {
+		return doubt{}, false
+	}
+	// If the replaced leader lacks the write of another node, its successor made that write before it was noticed.
+	if next > 0 && l.read.Node != write.Node && f.keyTerms[next-1].Node == f.nodeOf(l.read) {
 		return doubt{}, false
 	}
 	began := f.keyTerms[next].Began
