@@ -64,7 +64,9 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
-	isMeasured := j.answers[Linearizable] == Holds || (j.stale.Measured && j.answers[OrderedLag] != Violated) // see hasAllStaleReads
+	// See hasAllStaleReads. A node that is stuck breaks ordered lag, although the writes have one order.
+	mayHaveOneOrder := j.answers[OrderedLag] != Violated || (j.order != nil && j.order.Answer == linear.Holds && len(j.stuck) > 0)
+	isMeasured := j.answers[Linearizable] == Holds || (j.stale.Measured && mayHaveOneOrder)
 	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}

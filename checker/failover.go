@@ -105,7 +105,18 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 // follows one order of versions or elements. In a split brain there is no such order, and the old leader's branch lies
 // outside the one that was followed.
 func (v *Verdict) hasAllStaleReads() bool {
-	return v.Levels[Linearizable] == Holds || (v.Measured && v.Levels[OrderedLag] != Violated)
+	return v.Levels[Linearizable] == Holds || (v.Measured && (v.Levels[OrderedLag] != Violated || v.isOnlyStuck()))
+}
+
+// isOnlyStuck reports whether stale final reads are all that breaks ordered lag. The writes then still have one order.
+func (v *Verdict) isOnlyStuck() bool {
+	for kind := range v.AnomalyCounts {
+		isLag := kind == KindStale || kind == KindTooStale || kind == KindNotLinearizable || slices.Contains(sessionGuarantees, Level(kind))
+		if kind != KindStuck && !isLag {
+			return false
+		}
+	}
+	return v.AnomalyCounts[KindStuck] > 0
 }
 
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.

@@ -33,7 +33,8 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Ve
 	var named map[int32]bool
 	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
-	if showsLoss {
+	faults := recorded.Faults(h)
+	if showsLoss && slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }) {
 		named, complete = namedLosses(h, log, o, v)
 		for write := range apparent {
 			named[write.Invoked] = true
@@ -41,7 +42,7 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Ve
 	}
 	roles := Model{o.modelOf(h, v)}.rolesIn(h)
 	endless := map[string]bool{} // by title
-	for _, f := range recorded.Faults(h) {
+	for _, f := range faults {
 		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !cutsOffMinority(&f, h))) {
 			continue
 		}

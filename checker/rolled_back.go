@@ -85,6 +85,8 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 //   - a later leader gives the version of the write to another write.
 type rollbackFinder struct {
 	h            *histories.History
+	faults       []recorded.Fault
+	terms        []histories.Term
 	writes       [][]int32                // the acknowledged ones, by key
 	reads        []int32                  // of values whose write is known
 	values       []written.State          // of these reads and of the writes, by index into History.Operations
@@ -100,12 +102,21 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 		return r
 	}
 	r.values = make([]written.State, len(h.Operations))
+	r.faults = recorded.Faults(h)
+	r.terms = h.Terms()
+	// Without a fault or a change of leader, only the final reads can show a loss.
+	wasDisrupted := len(r.faults) > 0 || len(r.terms) > 1
+	final := recorded.FinalReads(h)
 	for i := range int32(len(h.Operations)) {
-		r.addOperation(index, i)
+		if op := &h.Operations[i]; wasDisrupted || op.F != histories.Read || op.Invoked > final {
+			r.addOperation(index, i)
+		}
 	}
-	r.findDisruptions()
-	r.findLostAtNextLeader()
-	r.findLostAfterFault()
+	if wasDisrupted {
+		r.findDisruptions()
+		r.findLostAtNextLeader()
+		r.findLostAfterFault()
+	}
 	r.findLostAtFinalReads()
 	r.findLostAtReusedVersions()
 	return r
@@ -139,14 +150,12 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 // findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
 func (r *rollbackFinder) findDisruptions() {
-	faults := recorded.Faults(r.h)
-	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
 		var all []histories.Moment
-		for _, t := range terms {
+		for _, t := range r.terms {
 			all = append(all, t.Began)
 		}
-		for _, f := range faults {
+		for _, f := range r.faults {
 			if !f.MayHit(node) {
 				continue
 			}
@@ -224,7 +233,7 @@ func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Wri
 // The read of y shows that b has applied its own write, which comes after every write of a that it
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
 func (r *rollbackFinder) findLostAtNextLeader() {
-	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
+	terms := slices.DeleteFunc(slices.Clone(r.terms), func(t histories.Term) bool { return !t.Key.IsNil() })
 	cached := r.pathsBehindTheirNodes()
 	now := 0
 	proofs := newestReads{}         // reads of the leader's own latest write
@@ -266,42 +275,44 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 // The read of y shows that a is past the write of 2, and yet a no longer has that value. Without the
 // read of y, a might still be replaying its log.
 func (r *rollbackFinder) findLostAfterFault() {
-	type register struct {
-		last   map[recorded.NodeAndPath]int32 // reads
-		back   int32                          // the position at which a node last went back; 0 if none did
-		passed map[recorded.NodeAndPath]int32 // of the last reads
+	// lastRead is the last read of a register at one node and path, and the result of appliedBefore for it.
+	type lastRead struct {
+		at           recorded.NodeAndPath
+		read, passed int32
 	}
-	faults := r.h.FaultSpans()
+	type register struct {
+		last []lastRead
+		back int32 // the position at which a node last went back; 0 if none did
+	}
 	registers := make([]register, len(r.h.Keys))
 	proofs := newestReads{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
 		reg := &registers[op.Key]
 		at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
-		if reg.last == nil {
-			reg.last = map[recorded.NodeAndPath]int32{}
-			reg.passed = map[recorded.NodeAndPath]int32{}
-		}
-		if last, known := reg.last[at]; known && r.h.Operations[last].Precedes(op) {
+		n := slices.IndexFunc(reg.last, func(last lastRead) bool { return last.at == at })
+		if n < 0 {
+			n = len(reg.last)
+			reg.last = append(reg.last, lastRead{})
+		} else if last := reg.last[n].read; r.h.Operations[last].Precedes(op) {
 			had := r.values[last]
 			undidOwnWrite := r.values[i].Known < had.Begun && !had.IsAmbiguous() && had.Node == op.Node
-			meanwhile := func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.Begun < f.Stop }
-			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
+			meanwhile := func(f recorded.Fault) bool { return f.Overlaps(had.Begun, op.Completed) }
+			if undidOwnWrite && slices.ContainsFunc(r.faults, meanwhile) {
 				reg.back = op.Invoked
 			}
 		}
-		reg.last[at] = i
-		reg.passed[at] = r.appliedBefore(proofs, i, true)
+		reg.last[n] = lastRead{at: at, read: i, passed: r.appliedBefore(proofs, i, true)}
 		if reg.back == 0 {
 			continue
 		}
 		newest := i
 		all := true
 		passed := int32(0)
-		for at, read := range reg.last {
-			passed = max(passed, reg.passed[at])
-			newest = r.maybeNewerRead(newest, read)
-			all = all && r.h.Operations[read].Invoked >= reg.back
+		for _, last := range reg.last {
+			passed = max(passed, last.passed)
+			newest = r.maybeNewerRead(newest, last.read)
+			all = all && r.h.Operations[last.read].Invoked >= reg.back
 		}
 		if all {
 			r.markLost(newest, min(reg.back, max(passed, r.lastSwaps[r.values[newest].Write])), func(f *written.Write) bool { return f.LastRead > op.Invoked })

@@ -2,6 +2,7 @@ package model
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -103,6 +104,14 @@ func (x *valueIndex) Find(v histories.Datum) int32 {
 // FirstPlaces returns a function that finds the first place of a value in a list, or -1. The list must
 // not change afterwards. repeats is set if some value has several places.
 func FirstPlaces(values []histories.Datum) (placeOf func(histories.Datum) int32, repeats bool) {
+	// Histories with many keys have few writes on each, for which a table costs more than it saves.
+	const maxWithoutTable = 16
+	if len(values) <= maxWithoutTable {
+		for i, v := range values {
+			repeats = repeats || slices.Contains(values[:i], v)
+		}
+		return func(v histories.Datum) int32 { return int32(slices.Index(values, v)) }, repeats
+	}
 	x := new(valueIndex)
 	repeats = x.build(values) != noPlace
 	return x.Find, repeats

@@ -51,13 +51,31 @@ func (x *Index) collectReads(counts func(*histories.Operation) bool) [][]Entry {
 // collectEarlyReads returns the reads of registers that came before the acknowledgement of their value's first write. Only
 // those few can make a write known.
 func (x *Index) collectEarlyReads(counts func(*histories.Operation) bool) [][]Entry {
+	// Most reads overlap no write of their key. Noticing that is much cheaper than looking up their values.
+	writingUntil := make([]int32, x.slots())
+	unseen := x.h.Operations
 	return x.appendReads(make([][]Entry, x.slots()), func(key Key, read Entry) bool {
-		if !counts(read.Operation) {
+		for ; len(unseen) > 0 && unseen[0].Invoked < read.Completed; unseen = unseen[1:] {
+			x.noteEndOfWrites(&unseen[0], writingUntil)
+		}
+		if writingUntil[x.slotOf(key)] <= read.Completed || !counts(read.Operation) {
 			return false
 		}
 		r := x.Register(key)
 		return r != nil && r.isEarly(read)
 	})
+}
+
+// noteEndOfWrites raises the position in each slot that an operation may have changed to the operation's completion.
+func (x *Index) noteEndOfWrites(op *histories.Operation, ends []int32) {
+	if op.F == histories.Read || op.Outcome == histories.Failed {
+		return
+	}
+	for a := range Accesses(x.h, op) {
+		if slot := x.slotOf(a.Key); a.Changes() {
+			ends[slot] = max(ends[slot], op.Completed)
+		}
+	}
 }
 
 func (x *Index) appendReads(all [][]Entry, wanted func(Key, Entry) bool) [][]Entry {
