@@ -50,6 +50,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	}
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
+	h = h.Fork() // so that all steps share what is derived from its faults
 	o.account = &sharedAccount{h: h}
 	o.index = &sharedIndex{h: h}
 	o.losses = &narrate.Losses{}

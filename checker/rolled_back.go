@@ -85,8 +85,6 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 //   - a later leader gives the version of the write to another write.
 type rollbackFinder struct {
 	h            *histories.History
-	faults       []recorded.Fault
-	terms        []histories.Term
 	writes       [][]int32                // the acknowledged ones, by key
 	reads        []int32                  // of values whose write is known
 	values       []written.State          // of these reads and of the writes, by index into History.Operations
@@ -102,10 +100,8 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 		return r
 	}
 	r.values = make([]written.State, len(h.Operations))
-	r.faults = recorded.Faults(h)
-	r.terms = h.Terms()
 	// Without a fault or a change of leader, only the final reads can show a loss.
-	wasDisrupted := len(r.faults) > 0 || len(r.terms) > 1
+	wasDisrupted := len(h.FaultSpans()) > 0 || len(h.Terms()) > 1
 	final := recorded.FinalReads(h)
 	for i := range int32(len(h.Operations)) {
 		if op := &h.Operations[i]; wasDisrupted || op.F != histories.Read || op.Invoked > final {
@@ -150,12 +146,14 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 // findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
 func (r *rollbackFinder) findDisruptions() {
+	faults := recorded.Faults(r.h)
+	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
 		var all []histories.Moment
-		for _, t := range r.terms {
+		for _, t := range terms {
 			all = append(all, t.Began)
 		}
-		for _, f := range r.faults {
+		for _, f := range faults {
 			if !f.MayHit(node) {
 				continue
 			}
@@ -233,7 +231,7 @@ func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Wri
 // The read of y shows that b has applied its own write, which comes after every write of a that it
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
 func (r *rollbackFinder) findLostAtNextLeader() {
-	terms := slices.DeleteFunc(slices.Clone(r.terms), func(t histories.Term) bool { return !t.Key.IsNil() })
+	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
 	cached := r.pathsBehindTheirNodes()
 	now := 0
 	proofs := newestReads{}         // reads of the leader's own latest write
@@ -284,6 +282,7 @@ func (r *rollbackFinder) findLostAfterFault() {
 		last []lastRead
 		back int32 // the position at which a node last went back; 0 if none did
 	}
+	faults := recorded.Faults(r.h)
 	registers := make([]register, len(r.h.Keys))
 	proofs := newestReads{}
 	for _, i := range r.reads {
@@ -298,7 +297,7 @@ func (r *rollbackFinder) findLostAfterFault() {
 			had := r.values[last]
 			undidOwnWrite := r.values[i].Known < had.Begun && !had.IsAmbiguous() && had.Node == op.Node
 			meanwhile := func(f recorded.Fault) bool { return f.Overlaps(had.Begun, op.Completed) }
-			if undidOwnWrite && slices.ContainsFunc(r.faults, meanwhile) {
+			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
 				reg.back = op.Invoked
 			}
 		}

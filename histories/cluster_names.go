@@ -14,7 +14,7 @@ import (
 // FaultSpans is like the function of that name for h.Faults. A target that is a host stands for all
 // nodes at that host.
 func (h *History) FaultSpans() []FaultSpan {
-	spans := FaultSpans(h.Faults)
+	spans := h.spans.faultSpans(h.Faults)
 	nodes := newNodeSpellings(h)
 	for i := range spans {
 		spans[i].Targets = nodes.ofAll(spans[i].Targets)

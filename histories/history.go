@@ -44,6 +44,8 @@ type History struct {
 	// shards is nil unless HasShards.
 	shards  *shardTable
 	offsets offsetTable
+	// spans is shared by all forks of a fork, and nil in any other history.
+	spans *spanCache
 }
 
 // WaitedUntil returns when the client of an operation got its answer, or gave up. It is OpenTime if
@@ -63,5 +65,8 @@ func (h *History) WaitedUntil(op *Operation) int64 {
 func (h *History) Fork() *History {
 	own := *h
 	own.Data = h.Data.Fork()
+	if own.spans == nil {
+		own.spans = &spanCache{}
+	}
 	return &own
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/push"
@@ -115,4 +117,51 @@ func TestExplainTopics(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Broker b3 returns epoch 1 of t-0, although epochs 2 and 3 were committed.
+func TestExplainFollowsWhatTheStoryIsAbout(t *testing.T) {
+	const um = "UpdateMetadata"
+	note := func(ms int, at node.ID, tr node.Trace) sim.Entry {
+		return sim.Entry{At: time.Duration(ms) * time.Millisecond, Kind: sim.Noted, Node: at, Trace: tr}
+	}
+	p := protocol.Partition{Topic: "t"}
+	truth := []protocol.Change{
+		{Partition: p, Leader: 1, Epoch: 1, At: time.Millisecond},
+		{Partition: p, Leader: 2, Epoch: 2, At: 10 * time.Millisecond},
+		{Partition: p, Leader: 3, Epoch: 3, At: 40 * time.Millisecond},
+	}
+	witness := []checker.Witness{
+		{F: "write", Key: "t-0", Version: new(int64(2))},
+		{F: "read", Key: "t-0", Node: "b3", CallMS: new(50.0), Version: new(int64(1))},
+	}
+
+	t.Run("the skipped change was lost, and the newest is still queued", func(t *testing.T) {
+		v := &checker.Verdict{Anomalies: []checker.Anomaly{{Kind: checker.KindFork, Witness: witness}}}
+		Explain("push", v, []sim.Entry{
+			note(12, "c1", node.Trace{What: "push-queued", Key: "t-0", Leader: 2, Epoch: 2, Peer: "b3", ID: 7, Why: um}),
+			note(13, "c1", node.Trace{What: "push-sent", Peer: "b3", ID: 7, Why: um}),
+			{At: 14 * time.Millisecond, Kind: sim.Lost, Node: "c1", To: "b3", Message: pushed{}},
+			note(41, "c1", node.Trace{What: "push-queued", Key: "t-0", Leader: 3, Epoch: 3, Peer: "b3", ID: 8, Why: um}),
+		}, truth)
+		if got := CauseOf(&v.Anomalies[0]); got != CauseLost {
+			t.Errorf("the cause is %q, want %q", got, CauseLost)
+		}
+	})
+
+	t.Run("the broker had caught up unseen", func(t *testing.T) {
+		story := &divergence.Story{
+			Kind: divergence.NeverCaughtUp, Blamed: "b3", Sentences: []string{"b3 never caught up."},
+			Facts: []divergence.Fact{{Role: divergence.WrongRead, Key: histories.String("t-0")}},
+		}
+		proof := &checker.Anomaly{Kind: checker.KindStuck, Witness: witness}
+		v := &checker.Verdict{Episodes: []checker.Episode{{Divergence: story, Text: story.Sentences[0], Proof: proof}}}
+		Explain("push", v, []sim.Entry{
+			note(42, "b3", node.Trace{What: "push-applied", Key: "t-0", Leader: 3, Epoch: 3, Peer: "c1", Why: um}),
+			note(45, "b3", node.Trace{What: "push-applied", Key: "t-0", Leader: 1, Epoch: 1, Peer: "c1", Why: um}),
+		}, truth)
+		if e := v.Episodes[0]; !strings.HasPrefix(e.Text, "b3 went back") || !strings.HasPrefix(e.Divergence.Summary, "b3 went back") {
+			t.Errorf("the story is %q, want that b3 went back", e.Text)
+		}
+	})
 }

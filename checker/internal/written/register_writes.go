@@ -107,6 +107,9 @@ func (c Candidates) Known() int32 {
 // WriteOf returns the write that an operation made to this register, or nil if it made none or failed. If a transaction
 // wrote the key several times, the result is its last write.
 func (r *Register) WriteOf(op *histories.Operation) *Write {
+	if op.F == histories.Read {
+		return nil
+	}
 	count := invokedBefore(r.writes, op.Invoked+1)
 	if count == 0 || r.writes[count-1].Invoked != op.Invoked {
 		return nil
