@@ -90,7 +90,8 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	lastUnrecovered := map[nodeAndPath]int{} // the position of the last contradictory read after which a key stayed wrong
 	for _, r := range reads {
-		if read := &c.History.Operations[r.Op]; r.contradictory && r.stale && !r.origin.caughtUp {
+		if r.contradictory && r.stale && !r.origin.caughtUp {
+			read := &c.History.Operations[r.Op]
 			lastUnrecovered[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
 		}
 	}

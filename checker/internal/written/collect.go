@@ -72,7 +72,8 @@ func (x *Index) noteEndOfWrites(op *histories.Operation, ends []int32) {
 		return
 	}
 	for a := range Accesses(x.h, op) {
-		if slot := x.slotOf(a.Key); a.Changes() {
+		if a.Changes() {
+			slot := x.slotOf(a.Key)
 			ends[slot] = max(ends[slot], op.Completed)
 		}
 	}
