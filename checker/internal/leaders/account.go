@@ -35,6 +35,8 @@ type Account struct {
 	sightedBy map[*histories.Operation]*histories.Operation
 	// unacknowledgedUntil maps a sighting to the position by which the writes that it showed were acknowledged.
 	unacknowledgedUntil map[*histories.Operation]int32
+	// ambiguousSightings has the sightings that may instead have returned an older write of the same value.
+	ambiguousSightings map[*histories.Operation]bool
 	// shownWrites collects on demand, since few histories need it.
 	shownWrites func() map[written.Key][]shownWrite
 

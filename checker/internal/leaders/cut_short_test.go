@@ -147,3 +147,17 @@ func TestTheStoryOfAnElectionBlamesTheRightInstance(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOverlapMayBeginWithAnUnacknowledgedWriteOfAnOldValue(t *testing.T) {
+	const (
+		before = "0s members a b c; 0s a leads epoch=1 earliest=0s; 0.5s a write 2; 1s a write 1; 1.5s b read 1; 2s start-isolate a; 3s b leads epoch=2 earliest=2.9s; "
+		after  = "; 12s a read 1; 12.5s a claims; 13s a resigns earliest=12.9s; 14s stop-isolate a; 15s b write 9"
+		open   = "undecided...overlap of up to 7000 ms...repeat a write until it is acknowledged"
+	)
+	expectAnswers(t, (*checker.Verdict).JudgeLeaders, checker.AboutOverlap, []answerCase{
+		{"a new value", before + "4s b write 3 info; 5s b read 3" + after, "violated"},
+		{"a delete", before + "4s b delete info; 5s b read nil" + after, open},
+		{"a repeated value", before + "4s b write 2 info; 5s b read 2" + after, open},
+		{"a delete that nobody sees", before + "4s b delete info; 5s b read 1" + after, "holds"},
+	})
+}

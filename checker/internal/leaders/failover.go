@@ -225,6 +225,11 @@ func (m *measurement) openOverlap(f *failover, list *answers) *OpenRead {
 		return nil
 	case op == list.open:
 		return m.describe(op, list.doubt, new(words.MS(op.Return-likely.Return)))
+	case likely != first && m.ambiguousSightings[likely]:
+		open := m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(list.lastAt-likely.Return)))
+		open.Why = "the first write under a later leader was not acknowledged, and the read that may show it could also have returned an older write of the same value"
+		open.Remedy = "after each takeover, write a new value, or repeat a write until it is acknowledged"
+		return open
 	case likely != first: // the end of the overlap is known, but an earlier write may have begun it
 		return m.describe(op, Doubt{MissingTakeover, f.term}, new(words.MS(list.lastAt-likely.Return)))
 	}

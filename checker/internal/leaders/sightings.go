@@ -29,8 +29,11 @@ import (
 func (a *Account) fileSightings() {
 	a.sightedBy = map[*histories.Operation]*histories.Operation{}
 	a.unacknowledgedUntil = map[*histories.Operation]int32{}
+	a.ambiguousSightings = map[*histories.Operation]bool{}
 	for key, s := range a.values.Sightings {
-		if !s.IsAmbiguous {
+		if s.IsAmbiguous {
+			a.ambiguousSightings[s.Read] = true
+		} else {
 			a.noteCertainSighting(s)
 		}
 		l := a.leaderships[cmp.Or(a.h.ShardOf(s.Writes[0].Operation), a.Scopes.LedKeyFor(key))]
