@@ -247,12 +247,12 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	return Anomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
 }
 
-// sightingOf returns the operations which show that the writes of a stale value came before the missed write, where no
-// acknowledgement shows that. If the order of writes names the write that the read returned, ProofOfOrder has them.
+// sightingOf returns the writes of a stale value, and the operations which show that they came before the missed write.
+// If the order of writes names the write that the read returned, ProofOfOrder has them.
 func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
 	values := x.index.Register(written.Key(read.Key))
 	candidates := values.Candidates(written.Entry{Operation: read, Datum: read.Result})
-	if candidates.Len() == 0 || (x.order != nil && x.order.Identifies(recorded.IndexOf(x.h, read))) {
+	if candidates.Len() == 0 || x.orderNamesWriteOf(read) {
 		return nil
 	}
 	var proof []int32
@@ -260,11 +260,23 @@ func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
 		if write.IsInitial() || len(proof) >= maxListed {
 			break
 		}
+		proof = append(proof, recorded.IndexOf(x.h, write.Operation))
 		if write.Shown != nil && !write.Precedes(missed) {
-			proof = append(proof, recorded.IndexOf(x.h, write.Operation), recorded.IndexOf(x.h, write.Shown))
+			proof = append(proof, recorded.IndexOf(x.h, write.Shown))
 		}
 	}
 	return proof
+}
+
+// orderNamesWriteOf reports whether the order of writes knows where the value of a read came from. It does not if the
+// read's version belongs to a write of another value.
+func (x *explainer) orderNamesWriteOf(read *histories.Operation) bool {
+	i := recorded.IndexOf(x.h, read)
+	if x.order == nil || !x.order.Identifies(i) {
+		return false
+	}
+	write := x.order.Writer(i)
+	return write == noOp || order.WroteOrSaw(&x.h.Operations[write]) == read.Result
 }
 
 // writerOf returns the write whose value an operation has, or noOp.

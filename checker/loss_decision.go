@@ -45,10 +45,11 @@ type LossDecision struct {
 // JudgeLoss returns whether any acknowledged write was lost. For a verdict without a LossDecision, such as one that an
 // earlier release stored, it decides by the counts, warnings and levels.
 func (v *Verdict) JudgeLoss() LossDecision {
-	if v.LossDecision != nil {
-		return *v.LossDecision
+	byFields := v.decideLoss(lossEvidence{})
+	if v.LossDecision == nil || byFields.Status == LossProven { // a caller may have added a proof after the check
+		return byFields
 	}
-	return v.decideLoss(lossEvidence{})
+	return *v.LossDecision
 }
 
 const (
@@ -138,14 +139,15 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	case evidence.finalReadsHaveAll:
 		return v.noLoss("the final reads include every acknowledged write")
 	}
-	unknown := LossDecision{Status: LossUnknown, Reason: "the history does not show whether any write is lost", Remedy: evidence.remedy}
+	reason := "the history does not show whether any write is lost"
 	if logged.Levels[OrderedLag] == Violated {
-		unknown.Reason = "the history breaks the order of writes, and does not show whether any is lost"
+		reason = "the history breaks the order of writes, and does not show whether any is lost"
 	}
+	remedy := evidence.remedy
 	if v.LossOpen {
-		unknown.Remedy = "to tell, read every key on a linearizable path at the end"
+		remedy = "to tell, read every key on a linearizable path at the end"
 	}
-	return unknown
+	return LossDecision{Status: LossUnknown, Reason: reason, Remedy: remedy}
 }
 
 // lossInDoubt replaces LossNone if the history shows less than it seems to.

@@ -42,6 +42,7 @@ func TestASimulatedFaultLastsUntilItsOverlapIsMeasured(t *testing.T) {
 			x.Trouble = ""
 			x.SimulateFaults = true
 			x.Faults = "isolate-leader"
+			x.Read = "leader"
 			x.FaultFor = c.faultFor
 			x.Required = &runs.Required{MaxOverlap: limit}
 			r := mustRun(t, x)

@@ -37,7 +37,7 @@ func TestFactsAboutLeadersOutrankAssumptions(t *testing.T) {
 		{"two-leaders-held.jsonl.gz", limit, exitViolated, "1070 ms after"},
 		{"cache-called-lost.jsonl.gz", "--fail-on lost-writes", exitHolds, "no read shows a loss"},
 		{"etcd-open-overlap.jsonl.gz", limit, exitHolds, "no old leader answered as leader"},
-		{"patroni-sync-undecided.jsonl.gz", "", exitHolds, "only p1 returned 138"},
+		{"patroni-sync-undecided.jsonl.gz", "", exitHolds, "p1 held the change of k1 to 136 after p3 had taken over"},
 	} {
 		checkLeaders(t, "", filepath.Join("testdata", "leaders", test.file)+" "+test.flags, test.code, test.says)
 	}

@@ -32,7 +32,7 @@ func TestConditionsOnLeadersRestOnEvidence(t *testing.T) {
 		{"noticed-late.jsonl", gate, exitViolated, "n2 took over at 4.2 s"},
 		{"paused-leader-answers.jsonl", limit, exitViolated, "n1 still answered 2491 ms after"},
 		{"resumed-primary.jsonl.gz", limit, exitViolated, "p1 still answered on path primary 1321 ms after"},
-		{"resumed-primary.jsonl.gz", "", exitHolds, "38 stale reads on path primary at p3"},
+		{"resumed-primary.jsonl.gz", "", exitHolds, "p1 acknowledged the change of k3 to 62 after p3 had taken over"},
 		{"demoted-standby.jsonl.gz", gate + " -v " + limit, exitHolds, "margin 17.7 s"},
 		{"leader-of-shard.jsonl", gate, exitUndecided, "give each operation the field shard"},
 		{"first-leader-unrecorded.jsonl", gate, exitUndecided, "record every leader, also the first"},

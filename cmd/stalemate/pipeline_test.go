@@ -92,7 +92,7 @@ func TestEveryEntryOfTheManualsPolicyHasAnEffect(t *testing.T) {
 	// That run read only get, sync and check.
 	entries := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool { return strings.Contains(line, `"*"`) })
 	file := policyFile(t, strings.Join(entries[1:], ""))
-	if out, code := stalemate(t, "", "policy", "check", file, run); code != exitHolds || !strings.Contains(out, ": held") || strings.Contains(out, "warning") {
+	if out, code := stalemate(t, "", "policy", "check", file, run); code != exitHolds || !strings.Contains(out, "Every entry for this system has an effect") || strings.Contains(out, "warning") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 	idle := policyFile(t, strings.Replace(strings.Join(entries[1:], ""), "sync: linearizable", "sync: ordered-lag\n    watch: none", 1))

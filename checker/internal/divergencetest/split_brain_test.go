@@ -51,7 +51,7 @@ func TestStoriesOfSplitBrains(t *testing.T) {
 		name:   "the write timed out, but the node showed it",
 		story:  `n1 write x 1; start-partition n1; 7: n1 invoke write x 2; 7: n1 info write x 2; n1 read x 2; n2 write y 3; n2 read y 3; n2 read x 1`,
 		blamed: "n1",
-		want:   "n1 applied the change of x to 2 while it was cut off",
+		want:   "n1 held the change of x to 2 while it was cut off",
 	}, {
 		name: "a paused leader wakes up",
 		story: `b1 leads; b1 write t-0 b1/1 version=1; start-pause b1; b2 leads; stop-pause b1; b1 write t-0 b3/2 version=2

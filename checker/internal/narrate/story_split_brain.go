@@ -47,7 +47,7 @@ func (t *Tale) blameSplit(split *Split, write *access) {
 	}
 	shown := write.shownBy()
 	t.cite(divergence.EarlierRead, shown, "")
-	t.say("%s applied %s %s: at %s %s %s.", t.subject(write), t.change(write), split.inFull(), t.when(shown), t.who(shown), t.had(shown))
+	t.say("%s held %s %s: at %s %s %s.", t.subject(write), t.change(write), split.inFull(), t.when(shown), t.who(shown), t.had(shown))
 }
 
 // blameEitherSide blames the node of one of two conflicting writes, if a split kept only that one from the other nodes.
@@ -103,10 +103,11 @@ func (s *Split) inFull() string {
 	return s.briefly()
 }
 
-// tookVerb says what a node did with a write that is known to have taken effect.
+// tookVerb says what a node did with a write that is known to have taken effect. Without an acknowledgement, the history
+// shows when the node had the write, but not when it applied it.
 func (a *access) tookVerb() string {
 	if a.Outcome == histories.Happened {
 		return "acknowledged"
 	}
-	return "applied"
+	return "held"
 }

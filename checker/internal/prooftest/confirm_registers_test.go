@@ -16,7 +16,10 @@ var ofRegisters = []confirmer{
 	claim(conflicts+" phantom fork regress", "", func(p *proof) bool {
 		return p.hasTrueSteps() && (p.showsPair(p.hasFallingRevisions) || !p.registersFit(reference.Question{Lag: true}))
 	}),
-	claim("fork", "", func(p *proof) bool { return len(p.Cycle) > 0 && p.Node == "" }),
+	claim("fork", "", func(p *proof) bool {
+		isFromSearch := strings.HasPrefix(p.Text, "no order of") // the claim above confirms such a proof, which has no cycle
+		return (len(p.Cycle) > 0 || isFromSearch) && p.Node == ""
+	}),
 	claim("dual-leader", "", pair(hasOneVersionAndTwoValues)),
 	claim(conflicts, "one version (has|and) two values|but another value", pair(hasOneVersionAndTwoValues)),
 	claim(conflicts, "two reads tell one version", pair(func(a, b *operation) bool {

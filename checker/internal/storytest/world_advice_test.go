@@ -64,6 +64,9 @@ func TestFollowingTheAdviceEndsInTheTrueAnswer(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 2000)) {
 		w := NewForgetfulWorld(t, seed)
 		for r, truth := range truthsOf(w, seed) {
+			if w.answerOfCompleteHistory(r, truth) != truth {
+				continue // the advice is a longer fault, which no habit of recording can give
+			}
 			random := rand.New(rand.NewPCG(seed, 6))
 			u := user{}
 			for _, habit := range habits {

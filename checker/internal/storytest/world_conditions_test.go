@@ -33,10 +33,7 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 		complete := verdictOfWorld(t, seed, w.Complete)
 		partial := verdictOfWorld(t, seed, w.Partial)
 		for r, truth := range truthsOf(w, seed) {
-			want := truth
-			if r.About == checker.AboutOverlap && truth == checker.Holds && w.HealEndedOverlap {
-				want = checker.Undecided
-			}
+			want := w.answerOfCompleteHistory(r, truth)
 			if got := policy.Measure(r, complete); got != want {
 				t.Errorf("seed %d: complete %s: got %s, want %s; %s", seed, r.About, got, want, w.About)
 			}
@@ -61,6 +58,15 @@ func truthsOf(w ForgetfulWorld, seed uint64) map[checker.Requirement]checker.Ans
 		{About: checker.AboutStaleLeader}:           violatedIf[w.HadStaleLeader],
 		{About: checker.AboutOverlap, Limit: limit}: violatedIf[w.Overlap > limit],
 	}
+}
+
+// answerOfCompleteHistory returns the true answer, unless a heal has kept an overlap within its limit. Even a complete
+// history cannot show that the system keeps the limit then.
+func (w ForgetfulWorld) answerOfCompleteHistory(r checker.Requirement, truth checker.Answer) checker.Answer {
+	if r.About == checker.AboutOverlap && truth == checker.Holds && w.HealEndedOverlap {
+		return checker.Undecided
+	}
+	return truth
 }
 
 func verdictOfEvents(t *testing.T, seed uint64, events []histories.Event) *checker.Verdict {

@@ -77,8 +77,9 @@ func TestEveryModelGetsTheTrueAnswerAboutLeaders(t *testing.T) {
 		for name, d := range dialects {
 			v := verdictOfEvents(t, seed, d.rewrite(w.CompleteEvents))
 			for r, truth := range truthsOf(w, seed) {
-				if got, why, _ := v.JudgeLeaders(r.About, r.Limit); got != truth {
-					t.Errorf("seed %d, %s: %s is %s, want %s: %s", seed, name, r.About, got, truth, why)
+				want := w.answerOfCompleteHistory(r, truth)
+				if got, why, _ := v.JudgeLeaders(r.About, r.Limit); got != want {
+					t.Errorf("seed %d, %s: %s is %s, want %s: %s", seed, name, r.About, got, want, why)
 				}
 			}
 		}
