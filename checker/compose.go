@@ -64,9 +64,10 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
-	// See hasAllStaleReads. A node that is stuck breaks ordered lag, although the writes have one order.
-	mayHaveOneOrder := j.answers[OrderedLag] != Violated || (j.order != nil && j.order.Answer == linear.Holds && len(j.stuck) > 0)
-	isMeasured := j.answers[Linearizable] == Holds || (j.stale.Measured && mayHaveOneOrder)
+	// This is hasAllStaleReads, before there is a verdict.
+	splitsVersions := func(f order.Flaw) bool { return mayShowTwoBranches(Kind(f.Kind)) }
+	hasOneBranch := j.answers[OrderedLag] != Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
+	isMeasured := j.answers[Linearizable] == Holds || (j.stale.Measured && hasOneBranch)
 	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}

@@ -25,7 +25,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 	apparent := findApparentLoss(h, d, &o, v)
 	v.reviewLoss(ctx, end, apparent)
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v, apparent.Writes))
-	if failed := safely(func() { v.setFailovers(h, o.accountOf(h, Model{d})) }); failed != "" {
+	if failed := safely(func() { v.setFailovers(h, d, o.accountOf(h, Model{d})) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
 	if d.leaders {

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
@@ -70,13 +71,13 @@ func (f *Failover) forConditions() leaders.Failover {
 }
 
 // setFailovers adds the failovers of a history with times, in order. v has its episodes.
-func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
+func (v *Verdict) setFailovers(h *histories.History, d *descriptor, account *leaders.Account) {
 	if !account.NamesLeaders() {
 		return
 	}
 	var measured []bool
 	for _, path := range h.Paths {
-		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads())
+		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads(d))
 	}
 	wrong := map[int32]leaders.WrongReads{}
 	for _, e := range v.Episodes {
@@ -104,19 +105,23 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 // hasAllStaleReads reports whether the measurement of staleness cannot have overlooked a stale read. That measurement
 // follows one order of versions or elements. In a split brain there is no such order, and the old leader's branch lies
 // outside the one that was followed.
-func (v *Verdict) hasAllStaleReads() bool {
-	return v.Levels[Linearizable] == Holds || (v.Measured && (v.Levels[OrderedLag] != Violated || v.isOnlyStuck()))
+func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
+	switch {
+	case v.Levels[Linearizable] == Holds:
+		return true
+	case !v.Measured:
+		return false
+	case v.Levels[OrderedLag] != Violated:
+		return true
+	}
+	return d.hasRegistersAsKeys() && !slices.ContainsFunc(slices.Collect(maps.Keys(v.AnomalyCounts)), mayShowTwoBranches)
 }
 
-// isOnlyStuck reports whether stale final reads are all that breaks ordered lag. The writes then still have one order.
-func (v *Verdict) isOnlyStuck() bool {
-	for kind := range v.AnomalyCounts {
-		isLag := kind == KindStale || kind == KindTooStale || kind == KindNotLinearizable || slices.Contains(sessionGuarantees, Level(kind))
-		if kind != KindStuck && !isLag {
-			return false
-		}
-	}
-	return v.AnomalyCounts[KindStuck] > 0
+// mayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are
+// about what one node or client saw, and when.
+func mayShowTwoBranches(kind Kind) bool {
+	isAboutObserver := []Kind{KindStale, KindTooStale, KindNotLinearizable, KindStuck, KindFork, KindRegress}
+	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(sessionGuarantees, Level(kind))
 }
 
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.

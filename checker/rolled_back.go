@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -100,22 +101,51 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 		return r
 	}
 	r.values = make([]written.State, len(h.Operations))
-	// Without a fault or a change of leader, only the final reads can show a loss.
-	wasDisrupted := len(h.FaultSpans()) > 0 || len(h.Terms()) > 1
-	final := recorded.FinalReads(h)
+	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 { // then only the final reads can show a loss
+		r.addKeysThatMayEndStale(index)
+		r.findLostAtFinalReads()
+		return r
+	}
 	for i := range int32(len(h.Operations)) {
-		if op := &h.Operations[i]; wasDisrupted || op.F != histories.Read || op.Invoked > final {
-			r.addOperation(index, i)
-		}
+		r.addOperation(index, i)
 	}
-	if wasDisrupted {
-		r.findDisruptions()
-		r.findLostAtNextLeader()
-		r.findLostAfterFault()
-	}
+	r.findDisruptions()
+	r.findLostAtNextLeader()
+	r.findLostAfterFault()
 	r.findLostAtFinalReads()
 	r.findLostAtReusedVersions()
 	return r
+}
+
+// addKeysThatMayEndStale adds the writes and final reads of some keys. It leaves out each key whose last acknowledged
+// write is in a final read, and only counts its writes. Beside one stuck node, those are nearly all keys.
+func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
+	ops := r.h.Operations
+	final := recorded.FinalReads(r.h)
+	lastWrites := make([]*histories.Operation, len(r.h.Keys))
+	endsFresh := make([]bool, len(r.h.Keys))
+	for i := range ops {
+		op := &ops[i]
+		last := lastWrites[op.Key]
+		switch {
+		case op.Outcome != histories.Happened:
+		case op.F != histories.Read:
+			lastWrites[op.Key] = op
+			endsFresh[op.Key] = false
+		case op.Invoked > final && last != nil && order.Writes(last) && op.Result == order.WroteOrSaw(last) && index.IsInformative(op):
+			endsFresh[op.Key] = index.Register(written.Key(op.Key)) != nil
+		}
+	}
+	for i := range int32(len(ops)) {
+		op := &ops[i]
+		isRead := op.F == histories.Read
+		switch {
+		case !endsFresh[op.Key] && (!isRead || op.Invoked > final):
+			r.addOperation(index, i)
+		case !isRead && op.Outcome == histories.Happened:
+			r.acknowledged++
+		}
+	}
 }
 
 // addOperation looks up what a successful operation wrote or returned.

@@ -55,6 +55,15 @@ func shares(v *order.View, stale []order.StaleRead, groups int, group func(*hist
 			reads[group(op)]++
 		}
 	}
+	counts := make([]int, groups)
+	for i := range stale {
+		counts[group(&v.History.Operations[stale[i].Op])]++
+	}
+	all := make([]order.StaleRead, len(stale))
+	for g, count := range counts {
+		split[g] = all[:0:count]
+		all = all[count:]
+	}
 	for i := range stale {
 		g := group(&v.History.Operations[stale[i].Op])
 		split[g] = append(split[g], stale[i])
@@ -63,6 +72,9 @@ func shares(v *order.View, stale []order.StaleRead, groups int, group func(*hist
 	for g := range groups {
 		if reads[g] == 0 {
 			continue
+		}
+		if out == nil {
+			out = make([]Share, 0, groups-g)
 		}
 		s := Share{Name: name(g), Reads: reads[g], StaleReads: len(split[g])}
 		s.StalenessMS, s.VersionsBehind = summary(split[g])

@@ -86,7 +86,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 			contradictory = append(contradictory, s.Op)
 		}
 	}
-	if !found.Measured || !v.hasAllStaleReads() {
+	if !found.Measured || !v.hasAllStaleReads(c.model) {
 		stale = c.withStaleAtOldLeaders(stale, order.EveryPath, false)
 	}
 	// A lost write breaks linearizability too, but perhaps by a cycle that is allowed.

@@ -23,8 +23,8 @@ func newKeyStory(index *written.Index, key written.Key) *keyStory {
 	k := &keyStory{Register: index.Register(key)}
 	reads := index.Reads(key)
 	k.reads = make([]storyStep, 0, len(reads))
-	for _, read := range reads {
-		k.reads = append(k.reads, storyStep{read.Operation, k.StateReadBy(read)})
+	for i, read := range reads {
+		k.reads = append(k.reads, storyStep{read.Operation, k.StateOfRead(i)})
 	}
 	writes := k.Writes()
 	k.writes = make([]storyStep, 0, len(writes))

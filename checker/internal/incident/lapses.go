@@ -66,17 +66,48 @@ func (f *lapseFinder) searchKey(key written.Key) {
 		f.searchCounter()
 	case f.Kind == written.Sets || f.HasLists:
 		f.searchCollection()
-	case f.Index.Register(key) != nil:
+	case f.Index.Register(key) != nil && !f.isOnlyLagOfFollowers(f.Index.Register(key)):
 		f.searchRegister(f.Index.Register(key))
 	}
+}
+
+// isOnlyLagOfFollowers is a quick test for the usual case. Without a fault or a change of leader, nothing puts a write at
+// risk, and only a node that may lead can raise a doubt by lacking one.
+func (f *lapseFinder) isOnlyLagOfFollowers(register *written.Register) bool {
+	hasOneTerm := f.termAt(f.writes[0].Operation) == len(f.keyTerms)-1 && len(f.keyTerms) <= 1
+	if len(f.faults) > 0 || !hasOneTerm {
+		return false
+	}
+	mayLead := make([]bool, len(f.History.Nodes))
+	for _, write := range f.writes {
+		mayLead[write.Node] = true
+	}
+	for _, term := range f.keyTerms {
+		if node := slices.Index(f.History.Nodes, term.Node); node >= 0 {
+			mayLead[node] = true
+		}
+	}
+	return !slices.ContainsFunc(f.reads, func(read written.Entry) bool {
+		if !mayLead[read.Node] {
+			return false
+		}
+		missed := register.Missed(read)
+		return missed != nil && missed.Precedes(read.Operation)
+	})
+}
+
+// lastRead is the last read so far of a register at one node and path.
+type lastRead struct {
+	written.Entry
+	state written.State
 }
 
 // searchRegister examines the last read of each state at each node and path, once under each leader.
 func (f *lapseFinder) searchRegister(register *written.Register) {
 	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
 		all := map[*written.Write][]*histories.Operation{}
-		for _, read := range f.reads {
-			write := register.StateReadBy(read).Write
+		for i, read := range f.reads {
+			write := register.StateOfRead(i).Write
 			all[write] = append(all[write], read.Operation)
 		}
 		return all
@@ -88,30 +119,27 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 		write *written.Write
 	}
 	explained := map[stateAtNode]bool{}
-	// following is the read that shows the next state at the same node and path. It may be nil.
-	examine := func(read written.Entry, following *written.Entry) {
-		if missed := register.Missed(read); missed == nil || !missed.Precedes(read.Operation) || !register.Explains(read) {
+	// next is the write of the next state that is read at the same node and path. It may be nil.
+	examine := func(last lastRead, next *written.Write) {
+		read := last.Entry
+		old := last.state
+		if missed := register.MissedBy(old); missed == nil || !missed.Precedes(read.Operation) || !register.Explains(read) {
 			return
 		}
-		old := register.StateReadBy(read)
 		first := f.writesBefore(old.Known)
-		last := f.writesBefore(read.Invoked)
+		end := f.writesBefore(read.Invoked)
 		state := stateAtNode{read.Node, f.termAt(read.Operation), old.Write}
-		if first >= last || explained[state] {
+		if first >= end || explained[state] {
 			return
 		}
-		l := lapse{read: read.Operation, lacked: f.writes[first:last], next: firstAcknowledged(f.writes[last:])}
-		if following != nil {
-			l.next = register.StateReadBy(*following).Operation
+		l := lapse{read: read.Operation, lacked: f.writes[first:end], next: firstAcknowledged(f.writes[end:])}
+		if next != nil {
+			l.next = next.Operation
 		}
 		l.readsWith = func(n int) []*histories.Operation { return readsByWrite()[&register.Writes()[first+n]] }
 		if f.judge(&l) {
 			explained[state] = true
 		}
-	}
-	type lastRead struct {
-		written.Entry
-		candidates int // grows if the value is written again
 	}
 	paths := len(f.History.Paths)
 	lastReads := make([]lastRead, len(f.History.Nodes)*paths)
@@ -123,19 +151,19 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 			laterTerms = laterTerms[1:]
 		}
 		last := &lastReads[int(read.Node)*paths+int(read.Path)]
-		candidates := register.Candidates(read).Len()
+		state := register.StateOfRead(i)
 		switch {
 		case last.Operation == nil:
-		case last.Datum != read.Datum || last.candidates != candidates:
-			examine(last.Entry, &f.reads[i])
+		case last.Datum != read.Datum || last.state.Write != state.Write:
+			examine(*last, state.Write)
 		case last.Invoked < termBegan:
-			examine(last.Entry, nil)
+			examine(*last, nil)
 		}
-		*last = lastRead{read, candidates}
+		*last = lastRead{read, state}
 	}
 	for _, last := range lastReads {
 		if last.Operation != nil {
-			examine(last.Entry, nil)
+			examine(last, nil)
 		}
 	}
 }

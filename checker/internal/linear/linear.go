@@ -170,6 +170,9 @@ const (
 	enoughProofs = 100
 )
 
+// manyFailures is the number of violated keys from which Summarize makes room for all remaining keys at once.
+const manyFailures = 1000
+
 // decideKeys checks some keys in parallel, each with a copy of k, and stores their outcomes.
 func (k keyCheck) decideKeys(keys []int, byKey [][]int32, maxWorkers int, outcomes []keyOutcome) {
 	var next atomic.Int64
@@ -275,6 +278,9 @@ func Summarize(keys []keyOutcome) Result {
 		case Holds: // the other keys decide
 		case Violated:
 			r.Answer = Violated
+			if len(r.Failures) == manyFailures {
+				r.Failures = slices.Grow(r.Failures, len(keys)-i)
+			}
 			r.Failures = append(r.Failures, k.failure)
 			confirmed = confirmed && (k.confirmed || k.proofSkipped)
 		case Undecided:

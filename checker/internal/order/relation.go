@@ -233,6 +233,10 @@ func (r *resolver) writtenTwice(reg *keyOrder, v histories.Datum) string {
 	h := r.v.History
 	n := reg.values.number(v)
 	first, last := reg.values.writes[n], reg.values.last[n]
+	if first == noOp && v == model.NilDatum {
+		return fmt.Sprintf("the order of writes is not decided: %s, and a read of nil may be from before the first write or from after event %d%s",
+			r.whyRelated(reg.key), h.Operations[last].Invoked, OnKey(h, reg.key))
+	}
 	by := "is the initial value"
 	if first != noOp {
 		by = fmt.Sprintf("was written by event %d", h.Operations[first].Invoked)

@@ -77,7 +77,7 @@ func TestTheOrderByValues(t *testing.T) {
 			nothing + none + "and value 1 was written by event 0 and written again by event 2"},
 		{"nor whether the initial value",
 			"0s..1s write nil; 2s..3s read nil",
-			nothing + none + "and value nil is the initial value and written again by event 0"},
+			nothing + none + "and a read of nil may be from before the first write or from after event 0"},
 		{"versions do not help where an acknowledged write has none",
 			"0s write 9 pending; 1s..2s write 1 version=1; 3s..4s write 2; 5s..6s write 2; 7s..8s read 2",
 			nothing + "the order of writes is not decided: not every write has a version (the one of event 3 has none), and value 2 was written by event 3 and written again by event 5"},

@@ -31,13 +31,19 @@ func (v *View) Operations(yield func(i int32, op *histories.Operation) bool) {
 	}
 }
 
+type operationBatch [128]histories.Operation
+
+// operationBatches spares onKey an allocation for each key, which adds up in a history with very many keys.
+var operationBatches = sync.Pool{New: func() any { return new(operationBatch) }}
+
 // onKey yields the operations of a key in order of invocation. Each is a copy that is valid only until the next.
 //
 // The operations of one key lie far apart, so each is a cache miss. Copying a batch in a tight loop lets the
 // processor wait for many of them at once.
 func (v *View) onKey(key int32) iter.Seq2[int32, *histories.Operation] {
 	return func(yield func(int32, *histories.Operation) bool) {
-		copies := make([]histories.Operation, min(len(v.Keys[key]), 128))
+		copies := operationBatches.Get().(*operationBatch)
+		defer operationBatches.Put(copies)
 		for rest := v.Keys[key]; len(rest) > 0; {
 			batch := rest[:min(len(rest), len(copies))]
 			rest = rest[len(batch):]

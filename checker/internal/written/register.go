@@ -35,6 +35,8 @@ type Register struct {
 	firstReads func() []*histories.Operation
 	table      func() []Write  // the initial value, and then by write
 	effects    func() []effect // by write
+	// newestCandidates has, for each of the reads, the index of its newest candidate in table.
+	newestCandidates func() []int32
 	// replacements has for each write what a read of it would miss, or nil.
 	replacements func() []*histories.Operation
 }
@@ -64,6 +66,7 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 	}
 	r.firstReads = sync.OnceValue(func() []*histories.Operation { return r.firstOfEachValue(earlyReads()) })
 	r.table = sync.OnceValue(r.buildTable)
+	r.newestCandidates = sync.OnceValue(r.findNewestCandidates)
 	r.effects = sync.OnceValue(r.findEffects)
 	r.replacements = sync.OnceValue(r.findReplacements)
 	return r
@@ -80,8 +83,8 @@ func (r *Register) findRepeated() {
 
 // writesOf returns the indexes of the writes of a value.
 func (r *Register) writesOf(value histories.Datum) []int32 {
-	if list := r.repeated[value]; list != nil {
-		return list
+	if r.repeated != nil && r.repeated[value] != nil {
+		return r.repeated[value]
 	}
 	if number := r.numberOf(value); number > 0 {
 		return slices.Clip(r.indexes[number-1 : number])
@@ -92,6 +95,9 @@ func (r *Register) writesOf(value histories.Datum) []int32 {
 // candidates returns the indexes of the writes that a read may have seen.
 func (r *Register) candidates(read Entry) []int32 {
 	list := r.writesOf(read.Datum)
+	if len(list) == 0 || r.writes[list[len(list)-1]].Invoked <= read.Completed {
+		return list // as for nearly all reads
+	}
 	return list[:sort.Search(len(list), func(i int) bool { return r.writes[list[i]].Invoked > read.Completed })]
 }
 

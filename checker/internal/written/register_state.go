@@ -1,5 +1,7 @@
 package written
 
+import "github.com/stalemate-io/stalemate/histories"
+
 // State is what is certain about the contents of a register that an operation wrote or returned.
 type State struct {
 	// Write is the operation's own write, or the newest candidate of a read. It is the initial value if a read has no
@@ -23,6 +25,34 @@ func (r *Register) StateReadBy(read Entry) State {
 		return c.At(0).State()
 	}
 	return State{Write: c.At(c.Len() - 1), Begun: c.Begun(), Known: c.Known()}
+}
+
+// StateOfRead is StateReadBy for the ith of Index.Reads. It is faster, because all passes over the reads share one lookup
+// of each value.
+func (r *Register) StateOfRead(i int) State {
+	if read := r.reads()[i]; r.repeated != nil && r.repeated[read.Datum] != nil {
+		return r.StateReadBy(read)
+	}
+	return r.table()[r.newestCandidates()[i]].State()
+}
+
+// MissedBy is Missed for a read whose state is known.
+func (r *Register) MissedBy(s State) *histories.Operation {
+	if s.IsInitial() {
+		return r.effects()[0].laterShown
+	}
+	return r.replacements()[s.index]
+}
+
+func (r *Register) findNewestCandidates() []int32 {
+	reads := r.reads()
+	newest := make([]int32, len(reads))
+	for i, read := range reads {
+		if list := r.candidates(read); len(list) > 0 {
+			newest[i] = list[len(list)-1] + 1
+		}
+	}
+	return newest
 }
 
 // IsAmbiguous reports whether an older write than Write may have made the state.

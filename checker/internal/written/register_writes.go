@@ -20,6 +20,8 @@ type Write struct {
 	// LastRead is when the last read began that may have returned this write. LastReadElsewhere is the same for reads at
 	// other nodes than the write's. Each is 0 if there is no such read.
 	LastRead, LastReadElsewhere int32
+
+	index int32 // into Register.writes, or -1 for the initial value
 }
 
 // IsInitial reports whether the Write stands for the initial value.
@@ -123,9 +125,9 @@ func (r *Register) Writes() []Write { return r.table()[1:] }
 // buildTable returns the initial value, followed by the writes.
 func (r *Register) buildTable() []Write {
 	table := make([]Write, len(r.writes)+1)
-	table[0] = Write{Entry: Entry{Datum: r.initial}, Begun: -1, Known: -1}
+	table[0] = Write{Entry: Entry{Datum: r.initial}, Begun: -1, Known: -1, index: -1}
 	for n, entry := range r.writes {
-		write := Write{Entry: entry, Shown: r.firstProofOf(int32(n)), Begun: entry.Invoked, Known: histories.Open}
+		write := Write{Entry: entry, Shown: r.firstProofOf(int32(n)), Begun: entry.Invoked, Known: histories.Open, index: int32(n)}
 		if write.Shown != nil {
 			write.Known = write.Shown.Completed
 		}
@@ -140,12 +142,13 @@ func (r *Register) buildTable() []Write {
 // earlier ones, which keeps the work linear when values repeat.
 func (r *Register) noteLastReads(table []Write) {
 	last := make([]lastReads, len(r.writes))
-	for _, read := range r.reads() {
+	newest := r.newestCandidates()
+	for i, read := range r.reads() {
 		if read.Datum == r.initial {
 			table[0].LastRead = read.Invoked
 		}
-		if list := r.candidates(read); len(list) > 0 {
-			last[list[len(list)-1]].add(read.Invoked, read.Node)
+		if newest[i] > 0 {
+			last[newest[i]-1].add(read.Invoked, read.Node)
 		}
 	}
 	for _, list := range r.repeated {

@@ -31,7 +31,10 @@ func TestTableOfWritesFollowsItsDefinitions(t *testing.T) {
 		index := written.NewIndex(h, recorded.RolesIn(h, nil, nil), s.kind, model.Spec{Fallback: initial, NilReads: model.NilAbsent})
 		register := index.Register(0)
 
-		for _, read := range index.Reads(0) {
+		for i, read := range index.Reads(0) {
+			if state := register.StateOfRead(i); state != register.StateReadBy(read) || register.MissedBy(state) != register.Missed(read) {
+				t.Fatalf("seed %d: the shared lookup of the read at %d gives another state", seed, read.Invoked)
+			}
 			candidates := register.Candidates(read)
 			want := candidatesByDefinition(register, read)
 			got := slices.DeleteFunc(slices.Collect(candidates.NewestFirst()), (*written.Write).IsInitial)
@@ -52,7 +55,8 @@ func TestTableOfWritesFollowsItsDefinitions(t *testing.T) {
 		}
 		for _, entry := range index.Writes(0) {
 			got := *register.WriteOf(entry.Operation)
-			if want := writeByDefinition(register, entry, index.Reads(0)); got != want {
+			want := writeByDefinition(register, entry, index.Reads(0))
+			if got.Known != want.Known || got.Shown != want.Shown || got.LastRead != want.LastRead || got.LastReadElsewhere != want.LastReadElsewhere {
 				t.Fatalf("seed %d: the write at %d is %+v, want %+v", seed, entry.Invoked, got, want)
 			}
 		}
