@@ -13,7 +13,7 @@ import (
 
 // Episodes are found by the nodes that gave wrong answers. After a split brain these are mostly the healthy nodes, whose
 // answers contradict only the writes of the node that was cut off. This file gives such episodes to that node, and
-// merges those of one split into one.
+// merges all episodes of one split.
 
 // splitEpisode is an episode that a split brain explains.
 type splitEpisode struct {

@@ -34,7 +34,7 @@ const (
 )
 
 // Episode is a period in which one node served stale or contradictory reads over one path.
-// In one of the kind EpisodeRolledBack, it made those of other nodes stale. Likewise, after a split brain
+// In an episode of the kind EpisodeRolledBack, the node made the reads of other nodes stale. Likewise, after a split brain
 // the node is the one that was cut off, and the reads may be at any node. Episodes explain a
 // verdict and never change it.
 type Episode struct {

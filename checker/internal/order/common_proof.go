@@ -92,7 +92,7 @@ func (s *commonSearch) callsNearDeadEnd(distance int) []keyedCall {
 	return withoutUnreadUpdates(calls)
 }
 
-// withoutUnreadUpdates removes the updates that no read can have seen: those of keys without reads, and those that began
+// withoutUnreadUpdates removes the updates that no read can have seen, because their key has no reads or because they began
 // after the last read. An earlier update may have depended on a later one, so it loses its outcome if the two overlap.
 func withoutUnreadUpdates(calls []keyedCall) []keyedCall {
 	lastRead := int32(-1)

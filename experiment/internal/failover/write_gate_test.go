@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// openNodes returns those of the nodes a and b at which the gate admits a write.
+// openNodes returns at which of the nodes a and b the gate admits a write.
 func openNodes(g *WriteGate) string {
 	var open []string
 	for _, node := range []string{"a", "b"} {

@@ -143,7 +143,7 @@ func (e *Election) loseResignations() {
 }
 
 // loseFirstElection takes away the first line of an instance, if the next one shows that it is missing. A resignation
-// shows that only if no other election is recorded in the first second, since it may otherwise be that of a standby.
+// shows that only if no other election is recorded in the first second, since a standby may otherwise have printed it.
 func (e *Election) loseFirstElection() {
 	isEarlyElection := func(h happening) bool { return h.deed == leads && h.latest*ElectionStepMS <= 1000 }
 	for i, all := range e.happenings {

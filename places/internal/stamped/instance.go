@@ -29,7 +29,7 @@ type Instance struct {
 // errMustPoll ends the stream that brought the first stamp in whole seconds.
 var errMustPoll = errors.New("the engine stamps lines in whole seconds")
 
-// NewInstance returns nil unless a name is that of an instance whose lines are wanted. offset measures the clock that
+// NewInstance returns nil unless the named instance is one whose lines are wanted. offset measures the clock that
 // stamps its lines.
 func NewInstance(name string, of systems.Instances, offset *nodeclock.Meter) *Instance {
 	if !slices.Contains(of.Names, name) || of.Printed == nil || of.Asked == nil {
