@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -85,6 +86,7 @@ func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func
 		return err
 	}
 	cmd := exec.CommandContext(ctx, mvn, "-q", "-B", "--strict-checksums", "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+folder)
+	cmd.Args = append(cmd.Args, flagsForAccountWithoutHome()...)
 	cmd.Dir = work
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(java)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	if trustsNobody(java) {
@@ -102,6 +104,22 @@ func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func
 		return fmt.Errorf("%s: %w: %s", mvn, err, credentialsInURL.ReplaceAll(bytes.TrimSpace(cause), []byte("://")))
 	}
 	return nil
+}
+
+// flagsForAccountWithoutHome points Maven at $HOME if the user's account has no home folder, as is common in containers. Java
+// ignores that variable, so Maven would otherwise fail to create its cache, and overlook the user's settings.
+func flagsForAccountWithoutHome() (flags []string) {
+	if account, err := user.LookupId(strconv.Itoa(os.Getuid())); err == nil && exists(account.HomeDir) {
+		return nil
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return nil
+	}
+	if settings := filepath.Join(home, ".m2", "settings.xml"); exists(settings) {
+		flags = append(flags, "--settings", settings)
+	}
+	return append(flags, "-Dmaven.repo.local="+filepath.Join(home, ".m2", "repository"))
 }
 
 // findMaven returns the command in PATH, else the one that was unpacked.
