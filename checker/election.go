@@ -146,7 +146,7 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 	}
 	if o.NewWasCutOff { // the earlier leader was the rightful one
 		e.Node = o.New
-		e.Successor = &Term{Node: o.Old}
+		e.Successor = &Term{Node: o.Old, FromMS: new(ms(o.OldElectedAt))}
 	}
 	e.setCause(o.Faults)
 	return e

@@ -109,7 +109,8 @@ func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories
 	}
 	lastRead := tail.reads[len(tail.reads)-1]
 	last := e.operation(lastRead)
-	holder := &e.h.Operations[tail.missed]
+	missed := e.firstMissedChange(last, tail.missed)
+	holder := missed
 	wasReturned := tail.fresh != noOp && holder.Precedes(&e.h.Operations[tail.fresh])
 	if wasReturned {
 		holder = &e.h.Operations[tail.fresh]
@@ -129,7 +130,10 @@ func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories
 	case wasReturned, len(tail.reads) == 1 && last.Node != holder.Node:
 		return true
 	}
-	lag := order.Lag(e.h, tail.missed, lastRead.op)
+	lag := order.Lag(e.h, recorded.IndexOf(e.h, missed), lastRead.op)
+	if lag >= 0 && !e.namesMissedWrite() { // a sum that has lost an addition always seems to lack only the latest one
+		lag = max(lag, last.Call-e.operation(tail.reads[0]).Call)
+	}
 	length := last.Call - e.h.Operations[0].Call
 	return lag >= 0 && lag < min(lastMoment, length/lastMomentPart)
 }

@@ -12,7 +12,9 @@ import (
 // Overlap is a time in which instances surely acted as leader at once, with the worst of its takeovers.
 type Overlap struct {
 	Takeover
-	From, To              int64
+	From, To int64
+	// OldElectedAt is when the election of Old was recorded.
+	OldElectedAt          int64
 	FirstEvent, LastEvent int32
 	Faults                []*recorded.Fault
 	Text                  string
@@ -144,6 +146,7 @@ func (w *worstOverlaps) add(m *meeting, t Takeover) {
 	}
 	began := m.next.began.Position
 	o := Overlap{Takeover: t, From: during.from, To: during.to, FirstEvent: began, LastEvent: max(m.old.lastPosition, began), Faults: m.faults}
+	o.OldElectedAt = m.old.began.Latest
 	o.Text = m.tell(&o)
 	if isListed {
 		w.overlaps[place] = o

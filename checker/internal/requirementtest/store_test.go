@@ -324,10 +324,12 @@ func (s *store) irrelevantSteps() map[string][]string {
 	if s.Data != registers && s.Data != registersWithDeletes {
 		return all
 	}
-	all["a retry"] = []string{step(100, "a write x 100 info"), step(200, "a write x 100"), step(300, "a read x 100 path=main")}
+	all["a retry"] = []string{step(100, "a write x 100 info"), step(200, "a write x 100")}
 	all["a reused value"] = []string{step(100, "a write x 100"), step(200, "a write x 101"), step(300, "a write x 100")}
 	all["a delete of another key"] = []string{step(100, "a write z 100"), step(200, "a delete key=z"), step(300, "a read z nil path=main")}
+	// If the store deletes x itself, an early read of x is relevant: it shows that a later nil is not the initial value.
 	if s.Data == registers {
+		all["a retry"] = append(all["a retry"], step(300, "a read x 100 path=main"))
 		all["an early delete"] = []string{step(100, "a write x 100"), step(200, "a delete key=x"), step(300, "a read x nil path=main")}
 	}
 	if s.HasFinalReads {
