@@ -188,13 +188,6 @@ func (e *Episode) withoutStory() *incident.Episode {
 	}
 }
 
-func (v *Verdict) episodesWithoutStory() (all []incident.Episode) {
-	for i := range v.Episodes {
-		all = append(all, *v.Episodes[i].withoutStory())
-	}
-	return all
-}
-
 // staleClause tells the worst episode of a verdict that has stale reads, and how many others there
 // are. It is empty if there is none.
 func staleClause(v *Verdict) string {

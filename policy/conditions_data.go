@@ -1,19 +1,6 @@
 package policy
 
-import (
-	"maps"
-	"slices"
-
-	"github.com/stalemate-io/stalemate/checker"
-)
-
-// pathVerdicts returns the verdicts of the paths, or the whole verdict if it has none.
-func pathVerdicts(v *checker.Verdict) []*checker.Verdict {
-	if len(v.Paths) == 0 {
-		return []*checker.Verdict{v}
-	}
-	return slices.Collect(maps.Values(v.Paths))
-}
+import "github.com/stalemate-io/stalemate/checker"
 
 func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 	for _, of := range []*checker.Verdict{v, v.CompletedByLog()} {

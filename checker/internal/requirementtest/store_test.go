@@ -132,6 +132,8 @@ func (s *store) start() {
 	if s.OnlyLeadersRead {
 		s.record(0, "leader-only main writes=true")
 	}
+	// What counts as the last moment of a short history depends on its length, which irrelevant operations must not change.
+	s.recordRefusal(50, "c", "x")
 	for i, key := range s.Keys {
 		s.apply("a", change{key: key}, firstTick*tickLength-100+10*i)
 	}
@@ -246,11 +248,17 @@ func (s *store) read() {
 		case actsAsLeader || (!s.OnlyLeadersRead && !s.isCutOff(node) && s.leader() != ""):
 			s.recordRead(at, node, key)
 			s.noteWhatReadShows(node, key, actsAsLeader)
-		case s.Data == lists:
-			s.record(at, "%s txn [[:r %s nil]] fail path=main", node, key)
 		default:
-			s.record(at, "%s read %s nil fail path=main", node, key)
+			s.recordRefusal(at, node, key)
 		}
+	}
+}
+
+func (s *store) recordRefusal(at int, node, key string) {
+	if s.Data == lists {
+		s.record(at, "%s txn [[:r %s nil]] fail path=main", node, key)
+	} else {
+		s.record(at, "%s read %s nil fail path=main", node, key)
 	}
 }
 

@@ -57,7 +57,7 @@ func serveJar(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	io.WriteString(w, jarContent)
+	_, _ = io.WriteString(w, jarContent) // the test notices a damaged jar
 }
 
 func mirrorAt(address string) string {
