@@ -21,6 +21,11 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdic
 	if v.Levels[Linearizable] == Holds || (d.subject != OfObjects && d.subject != OfTransactions) || d.valueKind() == written.Opaque {
 		return incident.ApparentLoss{}
 	}
+	// Such a history cannot rule out a loss anyway, and names no fault or change of leader that could have caused one.
+	isLossUnknown := v.Levels[OrderedLag] == Violated && v.Lost == nil && v.WithLog == nil && !v.hasLinearizableReads()
+	if isLossUnknown && d.hasRegistersAsKeys() && len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
+		return incident.ApparentLoss{}
+	}
 	search := incident.LossSearch{
 		History: h.Fork(), Index: o.indexOf(h, Model{d}), Kind: d.valueKind(), HasLists: d.collects && d.subject == OfTransactions,
 		ValuesAreLeaders: d.leaders, IsCovered: keysCoveredByStore(h, o, v), IsLinearizable: linearizablePaths(h, v),

@@ -21,13 +21,14 @@ import (
 // also finds the writes that were overwritten at once.
 func (r *rollbackFinder) findLostAtReusedVersions() {
 	terms := map[histories.Value][]histories.Term{}
-	for _, t := range r.h.Terms() {
+	all := r.h.Terms()
+	for _, t := range all {
 		terms[t.Key] = append(terms[t.Key], t)
 	}
 	if len(terms) == 0 {
 		return
 	}
-	scopes := leaders.ScopesOf(r.h, false)
+	scopes := leaders.ScopesOfTerms(r.h, all, false)
 	for key, writes := range r.writes {
 		ofKey := terms[scopes.LedKeyFor(written.Key(key))]
 		holders := map[int64]int32{} // the write that has each version

@@ -71,6 +71,7 @@ func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, re
 		return judge.Failed(s.Name, err), false
 	}
 	defer limitMemory(o.Check)()
+	defer collectLessUnlessLarge(got.History)()
 	return judge.Files(in.context(), s, got, o), got.Direct
 }
 
@@ -95,6 +96,7 @@ func (f *checkFlags) oneRun(in *inputs, s source, o judge.Options, read formats.
 		return &reported{Result: judge.Failed(s.Name, err), again: f.again(s.Name)}
 	}
 	defer limitMemory(o.Check)()
+	defer collectLessUnlessLarge(subject.History)()
 	r := &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
 	if r.Revised {
 		r.Unkept = renewReports(in.c, subject.Run)

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // limitMemory has garbage collected before the process grows by more than a check may use. The
@@ -24,6 +25,18 @@ func limitMemory(o checker.Options) (restore func()) {
 
 // defaultMemoryMB is what zero means in checker.Options.
 const defaultMemoryMB = 2048
+
+// minLargeHistory is the number of operations from which saving memory matters more than saving time.
+const minLargeHistory = 1_000_000
+
+// collectLessUnlessLarge restores Go's default rate of garbage collection for the check of a history. Explaining many
+// violations needs tables with many pointers, and scanning them more often takes a tenth of the time.
+func collectLessUnlessLarge(h *histories.History) (restore func()) {
+	if h == nil || len(h.Operations) >= minLargeHistory {
+		return func() {}
+	}
+	return setGCPercent(100)
+}
 
 // setGCPercent is like debug.SetGCPercent, but GOGC in the environment takes precedence. The returned
 // function restores the old setting.

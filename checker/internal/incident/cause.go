@@ -92,10 +92,11 @@ type termsByKey struct {
 
 func newTermsByKey(h *histories.History) termsByKey {
 	terms := map[histories.Value][]histories.Term{}
-	for _, t := range h.Terms() {
+	all := h.Terms()
+	for _, t := range all {
 		terms[t.Key] = append(terms[t.Key], t)
 	}
-	return termsByKey{scopes: leaders.ScopesOf(h, false), terms: terms} // what leads a key is the same in every model
+	return termsByKey{scopes: leaders.ScopesOfTerms(h, all, false), terms: terms} // what leads a key is the same in every model
 }
 
 // terms returns the terms of the cluster's history, which it sorts by key only once.

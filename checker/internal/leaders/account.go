@@ -85,7 +85,7 @@ type node struct {
 func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Index, ofLeaders bool) *Account {
 	terms := h.Terms()
 	a := &Account{
-		Scopes: newScopes(h, terms, ofLeaders), h: h, roles: roles, values: values, leaderships: map[histories.Value]*leadership{},
+		Scopes: ScopesOfTerms(h, terms, ofLeaders), h: h, roles: roles, values: values, leaderships: map[histories.Value]*leadership{},
 		contradicted: unproven, guaranteed: assumptionsNamed(h.Guarantees()),
 	}
 	// Without a term there is nothing to collect.

@@ -33,10 +33,11 @@ type Scopes struct {
 
 // ScopesOf returns the scopes of a history. ofLeaders is set for the model Leadership.
 func ScopesOf(h *histories.History, ofLeaders bool) *Scopes {
-	return newScopes(h, h.Terms(), ofLeaders)
+	return ScopesOfTerms(h, h.Terms(), ofLeaders)
 }
 
-func newScopes(h *histories.History, all []histories.Term, ofLeaders bool) *Scopes {
+// ScopesOfTerms is ScopesOf for a caller that already has the terms.
+func ScopesOfTerms(h *histories.History, all []histories.Term, ofLeaders bool) *Scopes {
 	s := &Scopes{h: h, led: map[histories.Value]bool{}, ofLeaders: ofLeaders}
 	for _, t := range all {
 		if !t.Key.IsNil() {

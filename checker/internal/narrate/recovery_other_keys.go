@@ -38,10 +38,6 @@ func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
 		for a := range written.Accesses(h, op) {
 			read := written.Entry{Operation: op, Datum: a.Value}
 			missedAt := n.missedAt(op, a)
-			// The index knows only the last element of a list, so it overlooks a gap.
-			if a.Kind == histories.StepList && op.Outcome == histories.Happened && n.isAfterSettling(op) {
-				missedAt = min(missedAt, n.keyOf(a.Key).read(read).firstLackedAt())
-			}
 			if missedAt < op.Invoked {
 				all = append(all, staleRead{read, a.Key, missedAt})
 			}
