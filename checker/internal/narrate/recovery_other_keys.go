@@ -29,18 +29,10 @@ func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
 	if isKnown {
 		return all
 	}
-	h := n.History
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if order.ObserverOf(h, op) != o {
-			continue
-		}
-		for a := range written.Accesses(h, op) {
-			read := written.Entry{Operation: op, Datum: a.Value}
-			missedAt := n.missedAt(op, a)
-			if missedAt < op.Invoked {
-				all = append(all, staleRead{read, a.Key, missedAt})
-			}
+	isOfCopy := func(op *histories.Operation) bool { return order.ObserverOf(n.History, op) == o }
+	for op, read := range n.Index.PossiblyStaleReads(isOfCopy) {
+		if missedAt := n.missedAt(op, read); missedAt < op.Invoked {
+			all = append(all, staleRead{written.Entry{Operation: op, Datum: read.Value}, read.Key, missedAt})
 		}
 	}
 	n.staleReads[o] = all

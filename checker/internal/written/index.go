@@ -1,6 +1,7 @@
 package written
 
 import (
+	"iter"
 	"slices"
 	"sort"
 	"sync"
@@ -108,6 +109,34 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 		return FirstToComplete(missed, x.listGaps()[read.List].firstLackedBy(read.Length))
 	}
 	return missed
+}
+
+// PossiblyStaleReads yields the reads of the wanted operations in order of invocation, but leaves out each read of a register
+// that returned the last write sent before it. Most reads are of that kind, and skipping them is much cheaper than Missed.
+func (x *Index) PossiblyStaleReads(wanted func(*histories.Operation) bool) iter.Seq2[*histories.Operation, Access] {
+	return func(yield func(*histories.Operation, Access) bool) {
+		sentWrites := make([]int, x.slots())
+		returnsLastWrite := func(op *histories.Operation, read Access) bool {
+			writes := x.Writes(read.Key)
+			sent := &sentWrites[x.slotOf(read.Key)]
+			for *sent < len(writes) && writes[*sent].Invoked < op.Invoked {
+				*sent++
+			}
+			return *sent > 0 && writes[*sent-1].Datum == read.Value
+		}
+		for i := range x.h.Operations {
+			op := &x.h.Operations[i]
+			if !wanted(op) {
+				continue
+			}
+			for a := range Accesses(x.h, op) {
+				isFresh := x.kind == Registers && a.Kind == histories.StepRead && returnsLastWrite(op, a)
+				if !a.Changes() && !isFresh && !yield(op, a) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // FirstMissed is like Missed for all keys that an operation read.

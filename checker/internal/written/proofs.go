@@ -23,8 +23,8 @@ func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 	case *Register:
 		if key < 0 && len(x.h.Data.StepLists(int32(^key))) > 0 {
 			read = x.firstReadOfListWith(key, write)
-		} else if found := object.WriteOf(write.Operation); found != nil && found.Datum == write.Datum {
-			read = found.Shown
+		} else if n := object.indexOfWrite(write.Operation); n >= 0 && object.writes[n].Datum == write.Datum {
+			read = object.firstProofOf(n)
 		}
 	}
 	return FirstToComplete(write.acknowledgement(), read)

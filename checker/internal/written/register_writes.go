@@ -112,11 +112,20 @@ func (r *Register) WriteOf(op *histories.Operation) *Write {
 	if op.F == histories.Read {
 		return nil
 	}
-	count := invokedBefore(r.writes, op.Invoked+1)
-	if count == 0 || r.writes[count-1].Invoked != op.Invoked {
+	n := r.indexOfWrite(op)
+	if n < 0 {
 		return nil
 	}
-	return &r.table()[count]
+	return &r.table()[n+1]
+}
+
+// indexOfWrite is like WriteOf, but returns an index into writes, or -1. It does not need the table.
+func (r *Register) indexOfWrite(op *histories.Operation) int32 {
+	n := invokedBefore(r.writes, op.Invoked+1) - 1
+	if n < 0 || r.writes[n].Invoked != op.Invoked {
+		return -1
+	}
+	return int32(n)
 }
 
 // Writes returns all writes that did not fail, in order of invocation and without the initial value.

@@ -93,6 +93,14 @@ func TestOnlyOldReadsAreCalledStale(t *testing.T) {
 				missed := x.FirstMissed(&op)
 				return missed != nil && missed.Precedes(&op)
 			})
+			isAmongSuspects := false
+			for op, read := range x.PossiblyStaleReads(func(*histories.Operation) bool { return true }) {
+				missed := x.Missed(op, read)
+				isAmongSuspects = isAmongSuspects || (missed != nil && missed.Precedes(op))
+			}
+			if isStale != isAmongSuspects {
+				t.Fatalf("%s, seed %d: PossiblyStaleReads leaves out a stale read", name, seed)
+			}
 			if (isStale && !isOld) || (isSequential && isOld && !isStale) {
 				t.Fatalf("%s, seed %d: stale is %v, but old is %v", name, seed, isStale, isOld)
 			}
