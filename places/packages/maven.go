@@ -85,8 +85,8 @@ func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func
 	if err := os.WriteFile(filepath.Join(work, "pom.xml"), pom, 0o644); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, mvn, "-q", "-B", "--strict-checksums", "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+folder)
-	cmd.Args = append(cmd.Args, flagsForAccountWithoutHome()...)
+	arguments := append(flagsForAccountWithoutHome(), "-q", "-B", "--strict-checksums", "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+folder)
+	cmd := exec.CommandContext(ctx, mvn, arguments...)
 	cmd.Dir = work
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(java)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	if trustsNobody(java) {

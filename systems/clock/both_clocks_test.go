@@ -1,0 +1,26 @@
+package clock
+
+import (
+	"testing"
+	"time"
+)
+
+func TestADelayBetweenTwoReadingsDoesNotShiftTheClock(t *testing.T) {
+	start := time.Unix(1000, 0)
+	for delayed := range 3 { // the process is descheduled after this many calls
+		elapsed := time.Duration(0)
+		calls := 0
+		read := func() time.Duration {
+			elapsed += time.Microsecond
+			if calls == delayed {
+				elapsed += 20 * time.Millisecond
+			}
+			calls++
+			return elapsed
+		}
+		onMachine, inGo := readBothClocks(read, func() time.Time { return start.Add(read()) })
+		if shift := (onMachine - inGo.Sub(start)).Abs(); shift > maxReadingTime {
+			t.Errorf("a delay after %d calls shifts the clock by %v", delayed, shift)
+		}
+	}
+}
