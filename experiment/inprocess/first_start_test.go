@@ -66,8 +66,8 @@ func TestAFailureAfterAChosenCrashInAFirstStartIsAFinding(t *testing.T) {
 func init() {
 	for name, fail := range failuresToStart {
 		mistakes[name+" after each first start"] = mistake{
-			unseeded: true,
-			want:     []string{"no trial has passed", "whose cluster did not come up after a crash in a first start", halfSetUp},
+			skipsSeeding: true,
+			want:         []string{"no trial has passed", "whose cluster did not come up after a crash in a first start", halfSetUp},
 			change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
 				setFlag(t, "stalemate.time", "1ms")
 				*c = withFragileFirstStart(fail)

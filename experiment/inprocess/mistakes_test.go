@@ -27,6 +27,8 @@ type mistake struct {
 	slow   bool
 	// unseeded is set if it is a mistake only without the seeded runtime.
 	unseeded bool
+	// skipsSeeding is set if it is a mistake under both runtimes, but is tested without the seeded one.
+	skipsSeeding bool
 }
 
 // atStart returns a change that does something more when a node starts.
@@ -174,7 +176,7 @@ func TestMistakesGetAMessage(t *testing.T) {
 				t.Skip("it takes ten seconds")
 			}
 			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestWithAMistake$", "-stalemate.shrink=false")
-			cmd.Args = append(cmd.Args, fmt.Sprint("-stalemate.seeded=", !m.unseeded))
+			cmd.Args = append(cmd.Args, fmt.Sprint("-stalemate.seeded=", !m.unseeded && !m.skipsSeeding))
 			cmd.Env = append(cmd.Environ(), "MISTAKE="+name, "MISTAKE_DIR="+t.TempDir(), testreports.Variable+"="+t.TempDir())
 			out, _ := cmd.CombinedOutput()
 			for _, want := range m.want {

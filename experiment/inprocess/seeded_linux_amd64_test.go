@@ -28,18 +28,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-// must and check end a node with a panic, and so fail its run.
-func must[T any](value T, err error) T {
-	check(err == nil, err)
-	return value
-}
-
-func check[T any](holds bool, found T) {
-	if !holds {
-		panic(fmt.Sprint("unexpected: ", found))
-	}
-}
-
 // withHabit returns a correct store whose nodes do something more when they start.
 func withHabit(t *testing.T, habit func(context.Context, *inprocess.Node)) inprocess.Cluster[*primary] {
 	if flag.Lookup("stalemate.seeded").Value.String() == "false" {
