@@ -61,7 +61,7 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 	}
 
 	white, amber := 0, 0
-	pixels := printedPixels(t, pdf)
+	pixels := append(printedPixels(t, pdf, "1"), printedPixels(t, pdf, "2")...) // the story may fill the first page
 	for _, p := range pixels {
 		switch {
 		case p == [3]byte{255, 255, 255}:
@@ -71,10 +71,10 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 		}
 	}
 	if white < len(pixels)/2 {
-		t.Errorf("%d of %d pixels of the first page are white", white, len(pixels))
+		t.Errorf("%d of %d pixels of the first two pages are white", white, len(pixels))
 	}
 	if amber < 1000 { // the legend's has some hundred
-		t.Errorf("%d pixels of the first page show lag: the picture is not there", amber)
+		t.Errorf("%d pixels of the first two pages show lag: the picture is not there", amber)
 	}
 
 	if eval[int](b, `document.querySelectorAll('details[open]').length`) != 0 || !eval[bool](b, `document.documentElement.classList.contains('dark')`) {
@@ -130,10 +130,10 @@ func printedWords(t *testing.T, pdf []byte) []printed {
 	}
 }
 
-// printedPixels returns the pixels of the first page, 72 an inch.
-func printedPixels(t *testing.T, pdf []byte) [][3]byte {
+// printedPixels returns the pixels of a page, 72 an inch.
+func printedPixels(t *testing.T, pdf []byte, page string) [][3]byte {
 	t.Helper()
-	image := bytes.NewReader(poppler(t, pdf, "pdftoppm", "-r", "72", "-f", "1", "-l", "1"))
+	image := bytes.NewReader(poppler(t, pdf, "pdftoppm", "-r", "72", "-f", page, "-l", page))
 	var width, height, depth int
 	if _, err := fmt.Fscanf(image, "P6\n%d %d\n%d\n", &width, &height, &depth); err != nil {
 		t.Fatal(err)
