@@ -152,7 +152,7 @@ func newSARIFRule(id, about, help, page string) sarifRule {
 }
 
 func sarifRules() []sarifRule {
-	const page = "verdict.md#anomalies"
+	const page = "reference/verdict.md#anomalies"
 	var out []sarifRule
 	for _, kind := range checker.Kinds() {
 		out = append(out, newSARIFRule(string(kind), kind.Text(),

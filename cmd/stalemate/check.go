@@ -105,7 +105,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.StringVar(&f.log, "log", "", "the system's own log of writes, as JSONL (not for runs, which include it)")
 	f.read.bind(flags)
 	flags.BoolVar(&f.strict, "strict-input", false, "guess nothing: refuse fields, words and files that have no standard name and are not in the mapping")
-	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/verdict.md (default: linearizable, or the promises of the run)")
+	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/reference/verdict.md (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
 	flags.DurationVar(&f.maxOutage, "max-outage", 0, maxOutageUsage)
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")

@@ -11,7 +11,7 @@ import (
 // TestDocumentsShowEveryCommand compares the table of commands with the program. With -rewrite it replaces the table.
 func TestDocumentsShowEveryCommand(t *testing.T) {
 	t.Parallel()
-	const page = "docs/commands.md"
+	const page = "docs/reference/commands.md"
 	const heading = "| command | does |\n|---|---|\n"
 	var rows strings.Builder
 	for _, c := range newRoot().Commands() {

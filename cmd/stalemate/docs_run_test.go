@@ -38,7 +38,7 @@ var notRun = map[string]map[string]string{
 	"docs/check-a-history.md": {},
 	"docs/troubles.md":        {},
 	"docs/ci.md":              {},
-	"toys/tutorial.md": {
+	"docs/simulator-tutorial.md": {
 		"stalemate serve": "runs until it is stopped",
 	},
 }

@@ -290,7 +290,7 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		told[d.path] = d.text
 	}
 	// The two pages share the fields and the levels between them.
-	told["docs/verdict.md"] += told["checker/README.md"]
+	told["docs/reference/verdict.md"] += told["docs/reference/levels.md"]
 	need := func(document, what, name string) {
 		t.Helper()
 		if !strings.Contains(told[document], "`"+name+"`") {
@@ -303,16 +303,16 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		t.Fatal("fields of a verdict are missing: ", fields)
 	}
 	for name := range fields {
-		need("docs/verdict.md", "field", name)
+		need("docs/reference/verdict.md", "field", name)
 	}
 	for _, level := range checker.Levels() {
-		need("docs/verdict.md", "level", string(level))
+		need("docs/reference/verdict.md", "level", string(level))
 	}
 	for _, model := range checker.Models() {
-		need("docs/histories.md", "model", model.String())
+		need("docs/reference/histories.md", "model", model.String())
 	}
 	for _, f := range reportFormats {
-		need("docs/histories.md", "file", f.file)
+		need("docs/reference/histories.md", "file", f.file)
 	}
 
 	store := runtest.Store(t)
@@ -324,10 +324,10 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		t.Fatal("the run left nothing: ", err)
 	}
 	for _, file := range left {
-		need("docs/histories.md", "file", file.Name())
+		need("docs/reference/histories.md", "file", file.Name())
 	}
 	for _, file := range []string{runs.InfoFile, runs.HistoryFile, runs.LogFile, runs.VerdictFile, experiment.BeginningFile, experiment.ClientsFile} {
-		need("docs/histories.md", "file", file)
+		need("docs/reference/histories.md", "file", file)
 	}
 }
 

@@ -29,7 +29,7 @@ func findDiskFaults(ctx context.Context, engine finding) finding {
 // findNamespaces tries what experiment files need for ${ip}.
 func findNamespaces() finding {
 	if err := places.FindNetwork(); err != nil {
-		return whyMissing(finding{Name: "namespaces", Get: "needed only for ${ip}; see systems/own/README.md#nodes-with-their-own-addresses"}, err)
+		return whyMissing(finding{Name: "namespaces", Get: "needed only for ${ip}; see docs/reference/experiment-files.md#nodes-with-their-own-addresses"}, err)
 	}
 	return finding{Name: "namespaces", Found: true, Where: "for ${ip} in experiment files"}
 }

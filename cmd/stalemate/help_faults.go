@@ -25,7 +25,7 @@ func newFaultsHelp(all []systems.System) *cobra.Command {
 
 No system supports all of these, and some systems have further faults.
 "stalemate help faults SYSTEM" lists those of one system. docs/faults.md says
-how to write a schedule, and nemesis/README.md what each fault needs.`
+how to write a schedule, and docs/reference/faults.md what each fault needs.`
 	for _, s := range all {
 		name := s.Describe().Name
 		c.AddCommand(&cobra.Command{Use: name, Short: "The faults of " + name, Long: faultsOf(s)})

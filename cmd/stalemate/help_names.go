@@ -47,7 +47,7 @@ const nameColumn = 26
 
 func listLevels() string {
 	text := `--require, a policy and the reads of an experiment file take a level.
-docs/verdict.md defines them. The model of a history decides which levels apply.`
+docs/reference/verdict.md defines them. The model of a history decides which levels apply.`
 	for _, subject := range []checker.Subject{checker.OfObjects, checker.OfTransactions, checker.OfMessages, checker.OfCoordination} {
 		levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool {
 			return !slices.ContainsFunc(checker.Models(), func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil })
@@ -67,7 +67,7 @@ func listModels() string {
 		lines = append(lines, listed(m.String(), modelMeanings[m.String()], nameColumn))
 	}
 	return `--model takes a model. Without it, the model is detected from the operations.
-docs/histories.md lists the operations of each.` + section("Models", lines)
+docs/reference/histories.md lists the operations of each.` + section("Models", lines)
 }
 
 func listAnomalies() string {
@@ -76,7 +76,7 @@ func listAnomalies() string {
 		lines = append(lines, listed(string(kind), kind.Text(), nameColumn))
 	}
 	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
-docs/verdict.md says which level each breaks.` + section("Kinds of anomaly", lines)
+docs/reference/verdict.md says which level each breaks.` + section("Kinds of anomaly", lines)
 }
 
 func listRoles() string {
@@ -87,7 +87,7 @@ func listRoles() string {
 		return lines
 	}
 	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
-fromfile/README.md explains them. --strict-input needs no mapping for the
+docs/reference/file-formats.md explains them. --strict-input needs no mapping for the
 names and words below. Case and all but letters and digits do not count.` +
 		section("Roles, and the standard names of their fields", table(formats.StandardNames())) +
 		section("Meanings and functions, and their standard words", table(formats.StandardWords()))
@@ -129,6 +129,6 @@ func listSettings() string {
 	}
 	slices.Sort(flags)
 	return `An experiment file describes a system, and may set the flags of "stalemate run".
-systems/own/README.md explains the keys. "stalemate init" writes an example.` +
+docs/reference/experiment-files.md explains the keys. "stalemate init" writes an example.` +
 		section("Keys that describe the system", onePerLine(keys)) + section("Keys that set a flag", onePerLine(flags))
 }

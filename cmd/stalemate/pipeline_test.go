@@ -88,7 +88,7 @@ func TestEveryEntryOfTheManualsPolicyHasAnEffect(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	run := filepath.Join(dir, storeAgain(t, dir, "testdata/tutorial/zookeeper/20261226T060101.015Z"))
-	text := strings.ReplaceAll(manualBlock(t, "policy/README.md", "version: 1"), "2027-", "2999-")
+	text := strings.ReplaceAll(manualBlock(t, "docs/reference/policies.md", "version: 1"), "2027-", "2999-")
 	// That run read only get, sync and check.
 	entries := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool { return strings.Contains(line, `"*"`) })
 	file := policyFile(t, strings.Join(entries[1:], ""))

@@ -68,7 +68,7 @@ func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 		release := strings.TrimSuffix(filepath.Base(list), ".txt")
 		for line := range strings.Lines(fileIn(t, "", list)) {
 			for _, what := range removedFrom(root, line) {
-				t.Errorf("%s has %s, which is gone or has changed; see docs/compatibility.md", release, what)
+				t.Errorf("%s has %s, which is gone or has changed; see docs/reference/compatibility.md", release, what)
 			}
 		}
 	}

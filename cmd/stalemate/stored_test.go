@@ -370,7 +370,7 @@ func TestStoredHuntsAreMerged(t *testing.T) {
 
 func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
 	t.Parallel()
-	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, "../../toys", "explore.md"))
+	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, root, "docs/reference/explore.md"))
 	if out, code := stalemate(t, example, "lab", "replay", "-", "--exact"); code != exitHolds {
 		t.Errorf("exit code %d: %s", code, out)
 	}

@@ -67,7 +67,7 @@ func (f *file) checkPorts() error {
 // findNetwork returns why the nodes cannot have their own addresses on this machine, or nil.
 func (f *file) findNetwork() error {
 	if err := places.FindNetwork(); err != nil {
-		return fmt.Errorf("%s gives each node its own IP address, but %w\nInstead, the nodes can share 127.0.0.1: see systems/own/README.md#nodes-behind-proxies", f.path, err)
+		return fmt.Errorf("%s gives each node its own IP address, but %w\nInstead, the nodes can share 127.0.0.1: see docs/reference/experiment-files.md#nodes-behind-proxies", f.path, err)
 	}
 	return nil
 }

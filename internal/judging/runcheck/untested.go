@@ -71,7 +71,7 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
 		text := t.Faults[i].Name + " did not separate the nodes: " + t.Faults[i].Why
 		if info.Deployment == string(systems.Processes) && !isBuiltIn(info.System) { // containers name their own remedies
-			text += "; give each node its own address with ${ip} (systems/own/README.md)"
+			text += "; give each node its own address with ${ip} (docs/reference/experiment-files.md)"
 		}
 		return append(why, note(checker.CodeFaultLeaked, text))
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// The limits of a table; see fromfile/README.md.
+// The limits of a table; see docs/reference/file-formats.md.
 const (
 	mostTitles  = 20
 	mostColumns = 1000

@@ -3,7 +3,7 @@
 #   stalemate run experiment.yaml --try    do one write, and read it on every node
 #   stalemate run experiment.yaml          run the experiment
 #
-# systems/own/README.md describes all keys.
+# docs/reference/experiment-files.md describes all keys.
 
 name: example
 
@@ -31,7 +31,7 @@ reads:
 leader-only: []
 
 # What clients do: register (write and read), cas, set, counter, queue, list-append (transactions)
-# or log (send and poll messages). systems/own/README.md describes the requests of each.
+# or log (send and poll messages). docs/reference/experiment-files.md describes the requests of each.
 workload: register
 
 # The faults to inject: kill, pause, isolate, halves, bridge, cut-one-way, slow-link and more;
