@@ -24,15 +24,6 @@ archives:
       - UPGRADING.md
       # The manual, at the paths by which help and messages name its pages.
       - docs
-      - checker/README.md
-      - checker/forensics/README.md
-      - experiment/inprocess/README.md
-      - fromfile/README.md
-      - histories/README.md
-      - nemesis/README.md
-      - places/README.md
-      - policy/README.md
-      - systems/own/README.md
       - src: bin/completions/*
         dst: completions
         strip_parent: true
@@ -53,15 +44,6 @@ nfpms:
       - {src: README.md, dst: /usr/share/doc/stalemate/README.md}
       - {src: CHANGELOG.md, dst: /usr/share/doc/stalemate/CHANGELOG.md}
       - {src: UPGRADING.md, dst: /usr/share/doc/stalemate/UPGRADING.md}
-      - {src: checker/README.md, dst: /usr/share/doc/stalemate/checker/README.md}
-      - {src: checker/forensics/README.md, dst: /usr/share/doc/stalemate/checker/forensics/README.md}
-      - {src: experiment/inprocess/README.md, dst: /usr/share/doc/stalemate/experiment/inprocess/README.md}
-      - {src: fromfile/README.md, dst: /usr/share/doc/stalemate/fromfile/README.md}
-      - {src: histories/README.md, dst: /usr/share/doc/stalemate/histories/README.md}
-      - {src: nemesis/README.md, dst: /usr/share/doc/stalemate/nemesis/README.md}
-      - {src: places/README.md, dst: /usr/share/doc/stalemate/places/README.md}
-      - {src: policy/README.md, dst: /usr/share/doc/stalemate/policy/README.md}
-      - {src: systems/own/README.md, dst: /usr/share/doc/stalemate/systems/own/README.md}
       - src: bin/completions/stalemate.bash
         dst: /usr/share/bash-completion/completions/stalemate
       - src: bin/completions/stalemate.fish

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// These describe the election of an application: see histories.History.Instances. README.md lists their fields.
+// These describe the election of an application: see histories.History.Instances. docs/reference/verdict-json.md lists their fields.
 type (
 	// Election says when the instances acted as leader.
 	// For its fields, see [leaders.Election]:

@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 )
 
-// These describe what an answer about leaders rests on. docs/reference/verdict.md lists the assumptions, and README.md the fields.
+// These describe what an answer about leaders rests on. docs/reference/verdict.md lists the assumptions, and verdict-json.md the fields.
 type (
 	// Assumptions is a set of assumptions. The zero value is empty, and Verdict.Explain lists any other.
 	Assumptions = leaders.Assumptions

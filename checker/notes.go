@@ -11,7 +11,7 @@ import (
 // stay the same from release to release. Texts may change.
 type Code = histories.Code
 
-// The codes of the checks. Package histories has those of reading, and README.md explains
+// The codes of the checks. Package histories has those of reading, and docs/reference/verdict-json.md explains
 // them all.
 const (
 	CodeOther             Code = "other"

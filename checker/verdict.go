@@ -39,7 +39,7 @@ const (
 const Format = 1
 
 // Verdict is the result of Check; its JSON form is verdict.json, whose fields are stable
-// within a Format version and documented in README.md. The same history and options
+// within a Format version and documented in docs/reference/verdict-json.md. The same history and options
 // give the same bytes.
 type Verdict struct {
 	Format  int   `json:"format"`

@@ -289,8 +289,8 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 	for _, d := range documents(t) {
 		told[d.path] = d.text
 	}
-	// The two pages share the fields and the levels between them.
-	told["docs/reference/verdict.md"] += told["docs/reference/levels.md"]
+	// Three pages share the fields and the levels between them.
+	told["docs/reference/verdict.md"] += told["docs/reference/levels.md"] + told["docs/reference/verdict-json.md"]
 	need := func(document, what, name string) {
 		t.Helper()
 		if !strings.Contains(told[document], "`"+name+"`") {

@@ -91,9 +91,9 @@ func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
 
 func TestEveryCodeIsDocumented(t *testing.T) {
 	t.Parallel()
-	pages := fileIn(t, root, "docs/reference/verdict.md") + fileIn(t, root, "docs/reference/levels.md")
+	pages := fileIn(t, root, "docs/reference/levels.md") + fileIn(t, root, "docs/reference/verdict.md") + fileIn(t, root, "docs/reference/verdict-json.md")
 	seen := map[string]bool{}
-	forbid(t, "give this code a name of its own, and add it to docs/reference/levels.md", func(n ast.Node) bool {
+	forbid(t, "give this code a name of its own, and add it to docs/reference/verdict-json.md", func(n ast.Node) bool {
 		s, ok := n.(*ast.ValueSpec)
 		if !ok || s.Type == nil || types.ExprString(s.Type) != "Code" || len(s.Values) != 1 {
 			return false
