@@ -30,12 +30,12 @@ import (
 type Access struct {
 	// anyName is like tls, but does not check the name in a certificate.
 	tls, anyName *tls.Config
-	handshakes   *handshakes // with tls
+	handshakes   *handshakeLimiter // with tls
 	login        sasl.Mechanism
 	site         systems.Site // if not nil, the brokers are in its containers
 
 	// These belong to one cluster: see Existing.connect.
-	pace   pace
+	pace   brokerLatency
 	shared *pool // nil if each client has its own connections
 }
 
@@ -52,14 +52,14 @@ func ReadAccess(file string, settings []string) (*Access, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--command-config: %w", err)
 		}
-		if err := s.read(text); err != nil {
+		if err := s.parseProperties(text); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
 	for _, setting := range settings {
 		name, value, is := strings.Cut(setting, "=")
 		if !is {
-			return nil, fmt.Errorf("setting %q: expected key=value", shown(setting))
+			return nil, fmt.Errorf("setting %q: expected key=value", abbreviateValue(setting))
 		}
 		s[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
@@ -75,12 +75,12 @@ func (s clientSettings) first(names ...string) (value string) {
 }
 
 func (s clientSettings) access() (a *Access, err error) {
-	a = &Access{handshakes: new(handshakes)}
+	a = &Access{handshakes: new(handshakeLimiter)}
 	protocol := strings.ToUpper(cmp.Or(s["security.protocol"], "PLAINTEXT"))
 	switch protocol {
 	case "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL":
 	default:
-		return nil, fmt.Errorf("security.protocol=%s: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", shown(protocol))
+		return nil, fmt.Errorf("security.protocol=%s: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", abbreviateValue(protocol))
 	}
 	if strings.HasSuffix(protocol, "SSL") {
 		if a.tls, a.anyName, err = s.tls(); err != nil {
@@ -98,14 +98,14 @@ func (s clientSettings) access() (a *Access, err error) {
 // pem returns certificates or keys of a store that are set as text, or are in a file.
 func (s clientSettings) pem(store string, texts, files []string) ([]byte, error) {
 	if text := s.first(texts...); text != "" {
-		return inLines(text), nil
+		return restorePEMLineBreaks(text), nil
 	}
 	for _, setting := range files {
 		if strings.Contains(s[setting], "-----BEGIN") {
 			return nil, fmt.Errorf("%s: expected the name of a file; PEM text belongs in %s", systems.Either(files), systems.Either(texts))
 		}
 		if s[setting] != "" {
-			return s.readStore(store, setting)
+			return s.readStoreAsPEM(store, setting)
 		}
 	}
 	return nil, nil
@@ -144,14 +144,14 @@ var mechanisms = []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", oauthBearer
 
 // login returns the mechanism and credentials to log in with.
 func (s clientSettings) login() (sasl.Mechanism, error) {
-	jaas, err := s.jaas()
+	jaas, err := s.jaasOptions()
 	if err != nil {
 		return nil, err
 	}
 	user, password := cmp.Or(s["sasl.username"], jaas["username"]), cmp.Or(s["sasl.password"], jaas["password"])
 	name := strings.ToUpper(cmp.Or(s.first("sasl.mechanism", "sasl.mechanisms"), "GSSAPI")) // Kafka's default
 	if name != oauthBearer && name != "GSSAPI" && user == "" {
-		return nil, fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", shown(name))
+		return nil, fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", abbreviateValue(name))
 	}
 	switch name {
 	case "PLAIN":
@@ -161,7 +161,7 @@ func (s clientSettings) login() (sasl.Mechanism, error) {
 	case "SCRAM-SHA-512":
 		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism(), nil
 	case oauthBearer:
-		t := &tokens{Config: clientcredentials.Config{
+		t := &tokenSource{Config: clientcredentials.Config{
 			TokenURL:     s["sasl.oauthbearer.token.endpoint.url"],
 			ClientID:     cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"), jaas["clientId"]),
 			ClientSecret: cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"), jaas["clientSecret"]),
@@ -173,7 +173,7 @@ func (s clientSettings) login() (sasl.Mechanism, error) {
 		}
 		return oauth.Oauth(t.get), nil
 	}
-	return nil, fmt.Errorf("sasl.mechanism=%s is not supported: expected %s", shown(name), systems.Either(mechanisms))
+	return nil, fmt.Errorf("sasl.mechanism=%s is not supported: expected %s", abbreviateValue(name), systems.Either(mechanisms))
 }
 
 // options returns the same for Kafka's usual clients, which get dialTime to connect.
@@ -221,7 +221,7 @@ func (a *Access) connect(ctx context.Context, address string) (_ net.Conn, err e
 	if err != nil || a.tls == nil {
 		return conn, err
 	}
-	secure, err := a.shakeHands(ctx, conn, address)
+	secure, err := a.startTLS(ctx, conn, address)
 	if err != nil {
 		_ = conn.Close() // the failure is already reported
 		return nil, err
@@ -316,7 +316,7 @@ func loginError(answer *kmsg.SASLAuthenticateResponse) error {
 		reason = cmp.Or(*answer.ErrorMessage, reason)
 	}
 	if answer.ErrorCode == kerr.SaslAuthenticationFailed.Code {
-		return rejectedLogin(reason)
+		return rejectedLoginError(reason)
 	}
 	return errors.New(reason)
 }

@@ -27,7 +27,7 @@ import (
 
 func TestAFileOfJavasPropertiesIsRead(t *testing.T) {
 	s := clientSettings{}
-	must(t, s.read([]byte(`# a comment
+	must(t, s.parseProperties([]byte(`# a comment
 ! another = one
 security.protocol=SASL_SSL
 sasl.mechanism : PLAIN

@@ -19,16 +19,16 @@ type admin struct {
 	client *kgo.Client
 }
 
-// adminIdleTime is less than the ten minutes after which brokers close an idle connection.
-const adminIdleTime = 5 * time.Minute
+// adminIdleTimeout is less than the ten minutes after which brokers close an idle connection.
+const adminIdleTimeout = 5 * time.Minute
 
 func (a *admin) request(ctx context.Context, q kmsg.Request) (_ kmsg.Response, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.client == nil {
-		patience := a.access.limit(connectTimeout)
-		a.client, err = kgo.NewClient(append(a.access.options(patience), kgo.SeedBrokers(a.seeds...), kgo.ConnIdleTimeout(adminIdleTime),
-			kgo.RequestTimeoutOverhead(patience), kgo.RequestRetries(2), kgo.RetryTimeout(a.access.limit(askTimeout)))...)
+		patience := a.access.scaleTimeout(connectTimeout)
+		a.client, err = kgo.NewClient(append(a.access.options(patience), kgo.SeedBrokers(a.seeds...), kgo.ConnIdleTimeout(adminIdleTimeout),
+			kgo.RequestTimeoutOverhead(patience), kgo.RequestRetries(2), kgo.RetryTimeout(a.access.scaleTimeout(askTimeout)))...)
 		if err != nil {
 			return nil, err
 		}

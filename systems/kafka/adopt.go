@@ -20,7 +20,7 @@ import (
 func (k *Existing) Adoption() systems.Adoption {
 	return systems.Adoption{
 		CheckFiles: k.checkFiles,
-		Port:       9092, Serves: k.serves, Usable: k.usable, Roster: k.roster, Connect: k.adopt, ReadsFiles: true,
+		Port:       9092, Serves: k.checkServesClients, Usable: k.checkListenerUsable, Roster: k.listMembers, Connect: k.adopt, ReadsFiles: true,
 		Narrow:   narrowByEnvironments,
 		Workload: "mixed", Faults: "isolate-leader",
 	}
@@ -36,30 +36,30 @@ type adopted struct {
 	containers map[int32]string // by node id
 	// controllers are the nodes that can be the controller, with what marks their messages to brokers.
 	controllers map[string]systems.Pattern
-	// stores has the advertised address of each server of ZooKeeper, by its container.
-	stores map[string]string
+	// zooKeeperServers has the advertised address of each server of ZooKeeper, by its container.
+	zooKeeperServers map[string]string
 
-	// controller is the latest one that Leader has found, with ZooKeeper.
-	controller atomic.Pointer[knownController]
+	// lastController is the latest one that Leader has found, with ZooKeeper.
+	lastController atomic.Pointer[knownController]
 
-	askers askers
-	pushes traps
-	// encrypted is set if TLS hides which requests of the controller are pushes.
-	encrypted bool
-	// encryptedVoters is the same for the fetches from the controllers of KRaft.
-	encryptedVoters bool
+	roleConnections roleConnections
+	pushHolds       pushHolds
+	// pushesUseTLS is set if TLS hides which requests of the controller are pushes.
+	pushesUseTLS bool
+	// votersUseTLS is the same for the fetches from the controllers of KRaft.
+	votersUseTLS bool
 }
 
 func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	a := &adopted{
 		Adopted: hosts, site: systems.SiteOf(hosts), nodes: hosts.Nodes(),
-		containers: map[int32]string{}, controllers: map[string]systems.Pattern{}, stores: map[string]string{},
+		containers: map[int32]string{}, controllers: map[string]systems.Pattern{}, zooKeeperServers: map[string]string{},
 	}
 	access, err := k.access()
 	if err != nil {
 		return nil, err
 	}
-	advertised, _, err := commonListener(ctx, access, a.site)
+	advertised, _, err := findCommonListener(ctx, access, a.site)
 	if err != nil {
 		return nil, err
 	}
@@ -75,19 +75,19 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 		a.containers[id.Number()] = name
 	}
 	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.at)))) // without it, Kafka's defaults count
-	k.timeouts = timeoutsIn(config, k.Mode)
+	k.timeouts = timeoutsFromConfig(config, k.Mode)
 	if k.Mode == KRaft {
-		q := &adoptedQuorum{adopted: a, files: map[string]string{}, voters: map[string]string{}}
-		q.unknown = q.find(ctx)
+		q := &adoptedQuorum{adopted: a, quorumStateFiles: map[string]string{}, voters: map[string]string{}}
+		q.discoveryErr = q.discoverControllers(ctx)
 		return q, nil
 	}
-	a.encrypted = encryptsPushes(config)
+	a.pushesUseTLS = encryptsPushes(config)
 	for _, node := range a.nodes {
-		a.controllers[node] = updateMetadata
+		a.controllers[node] = updateMetadataPattern
 	}
-	for _, address := range systems.Spread(a.site, storesIn(config)...) {
+	for _, address := range systems.Spread(a.site, zooKeeperAddresses(config)...) {
 		if name := a.site.Locate(address); name != "" && !slices.Contains(a.nodes, name) {
-			a.stores[name] = address
+			a.zooKeeperServers[name] = address
 		}
 	}
 	return a, nil
@@ -95,7 +95,7 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 
 // Close ends the connections, and leaves the containers as they were found.
 func (a *adopted) Close() error {
-	a.askers.close()
+	a.roleConnections.close()
 	return errors.Join(a.existing.Close(), a.Adopted.Close())
 }
 
@@ -117,17 +117,17 @@ func (a *adopted) Aliases() map[string]string {
 // adoptedQuorum is such a cluster with KRaft.
 type adoptedQuorum struct {
 	*adopted
-	files   map[string]string // the quorum-state of each broker's container
-	unknown error             // why the leader cannot be found
+	quorumStateFiles map[string]string // the quorum-state of each broker's container
+	discoveryErr     error             // why the leader cannot be found
 	// voters has the address of each controller, by its container. plainVoters is set if these need no login or TLS.
-	voters      map[string]string
-	plainVoters bool
-	// unanswered counts the failures of reportedState, after each of which it asks another broker.
-	unanswered atomic.Int64
+	voters             map[string]string
+	votersArePlaintext bool
+	// failedRequests counts the failures of reportedState, after each of which it asks another broker.
+	failedRequests atomic.Int64
 }
 
-// find finds the controllers, and where the brokers keep the state of the quorum.
-func (q *adoptedQuorum) find(ctx context.Context) error {
+// discoverControllers finds the controllers, and where the brokers keep the state of the quorum.
+func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 	var config map[string]string
 	ids := slices.Sorted(maps.Keys(q.at))
 	for _, id := range ids {
@@ -136,21 +136,21 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 			return fmt.Errorf("the controller is not known, since the settings of broker %d cannot be read: %w", id.Number(), err)
 		}
 		dir, _, _ := strings.Cut(cmp.Or(config["metadata.log.dir"], config["log.dirs"], config["log.dir"]), ",")
-		q.files[q.containers[id.Number()]] = path.Join(strings.TrimSpace(dir), "__cluster_metadata-0", "quorum-state")
+		q.quorumStateFiles[q.containers[id.Number()]] = path.Join(strings.TrimSpace(dir), "__cluster_metadata-0", "quorum-state")
 	}
 	b := q.broker(ids[0])
 	defer b.Close()
 	security := controllerSecurity(config)
-	q.encryptedVoters = usesTLS(security)
-	q.plainVoters = !q.encryptedVoters && security != "SASL_PLAINTEXT"
-	voters := b.voters(ctx, config)
+	q.votersUseTLS = usesTLS(security)
+	q.votersArePlaintext = !q.votersUseTLS && security != "SASL_PLAINTEXT"
+	voters := b.voterAddresses(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
 		if name := q.site.Locate(voters[id]); name != "" && q.containers[id] == "" {
 			q.containers[id] = name
 			q.nodes = append(q.nodes, name)
 		}
 		if name := q.containers[id]; name != "" {
-			q.controllers[name] = answersAt(voters[id])
+			q.controllers[name] = responsePattern(voters[id])
 			q.voters[name] = voters[id]
 		}
 	}
@@ -159,12 +159,12 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 
 // Reign implements systems.Reigning, as Cluster.Reign does.
 func (q *adoptedQuorum) Reign(ctx context.Context) (leader string, epoch int64, err error) {
-	if q.unknown != nil {
-		return "", 0, q.unknown
+	if q.discoveryErr != nil {
+		return "", 0, q.discoveryErr
 	}
-	state, err := q.storedState(ctx)
+	state, err := q.readQuorumStateFiles(ctx)
 	if err != nil && ctx.Err() == nil {
-		state, err = q.reportedState(ctx, err)
+		state, err = q.requestQuorumState(ctx, err)
 	}
 	switch leader = q.containers[int32(state.LeaderID)]; {
 	case err != nil:
@@ -177,14 +177,14 @@ func (q *adoptedQuorum) Reign(ctx context.Context) (leader string, epoch int64, 
 	return leader, state.LeaderEpoch, nil
 }
 
-// storedState returns the newest election that the brokers have stored. It fails if no file can be read.
-func (q *adoptedQuorum) storedState(ctx context.Context) (latest quorumState, err error) {
-	nodes := slices.Sorted(maps.Keys(q.files))
+// readQuorumStateFiles returns the newest election that the brokers have stored. It fails if no file can be read.
+func (q *adoptedQuorum) readQuorumStateFiles(ctx context.Context) (latest quorumState, err error) {
+	nodes := slices.Sorted(maps.Keys(q.quorumStateFiles))
 	texts := make([][]byte, len(nodes))
 	errs := make([]error, len(nodes))
 	var wait sync.WaitGroup
 	for i, node := range nodes {
-		wait.Go(func() { texts[i], errs[i] = q.ReadFile(ctx, node, q.files[node]) })
+		wait.Go(func() { texts[i], errs[i] = q.ReadFile(ctx, node, q.quorumStateFiles[node]) })
 	}
 	wait.Wait()
 	if !slices.Contains(errs, nil) {
@@ -199,15 +199,15 @@ func (q *adoptedQuorum) storedState(ctx context.Context) (latest quorumState, er
 	return latest, nil
 }
 
-// reportedState asks a broker, where files are unreadable as in pods without faults. The files come first,
+// requestQuorumState asks a broker, where files are unreadable as in pods without faults. The files come first,
 // since a broker passes this request on to a controller that may be cut off, and holds up those of clients.
-func (q *adoptedQuorum) reportedState(ctx context.Context, unreadable error) (quorumState, error) {
+func (q *adoptedQuorum) requestQuorumState(ctx context.Context, unreadable error) (quorumState, error) {
 	ids := slices.Sorted(maps.Keys(q.at))
-	b := q.broker(ids[q.unanswered.Load()%int64(len(ids))])
+	b := q.broker(ids[q.failedRequests.Load()%int64(len(ids))])
 	defer b.Close()
-	p, err := b.quorum(ctx)
+	p, err := b.describeQuorum(ctx)
 	if err != nil {
-		q.unanswered.Add(1)
+		q.failedRequests.Add(1)
 		return quorumState{}, errors.Join(fmt.Errorf("%s does not name the leader of the quorum: %w", b.to, err), unreadable)
 	}
 	return quorumState{LeaderID: int64(p.LeaderID), LeaderEpoch: int64(p.LeaderEpoch)}, nil

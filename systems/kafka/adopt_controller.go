@@ -33,18 +33,18 @@ type knownController struct {
 // Leader names the controller of a cluster with ZooKeeper.
 func (a *adopted) Leader(ctx context.Context) (string, error) {
 	// All answers below are newer than those in known, even if another call runs at the same time.
-	known := a.controller.Load()
-	found := a.askForController(ctx, known)
+	known := a.lastController.Load()
+	found := a.queryController(ctx, known)
 	if found == nil || a.containers[found.id] == "" {
 		return "", errors.New("no majority of the brokers names a controller")
 	}
-	a.controller.CompareAndSwap(known, found)
+	a.lastController.CompareAndSwap(known, found)
 	return a.containers[found.id], nil
 }
 
-// askForController asks all brokers, and returns as soon as their answers show a controller. It returns nil if they do not.
-func (a *adopted) askForController(ctx context.Context, known *knownController) *knownController {
-	ctx, cancel := context.WithTimeout(ctx, a.access.limit(watchTimeout))
+// queryController asks all brokers, and returns as soon as their answers show a controller. It returns nil if they do not.
+func (a *adopted) queryController(ctx context.Context, known *knownController) *knownController {
+	ctx, cancel := context.WithTimeout(ctx, a.access.scaleTimeout(watchTimeout))
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
@@ -55,7 +55,7 @@ func (a *adopted) askForController(ctx context.Context, known *knownController) 
 			b := a.broker(id)
 			defer b.Close()
 			answer := vote{broker: id.Number(), controller: noController}
-			if r, err := b.cluster(ctx); err == nil {
+			if r, err := b.clusterMetadata(ctx); err == nil {
 				answer.controller = r.ControllerID
 			}
 			answers <- answer
@@ -65,16 +65,16 @@ func (a *adopted) askForController(ctx context.Context, known *knownController) 
 	for range len(a.at) {
 		answer := <-answers
 		votes[answer.broker] = answer.controller
-		if found := votes.controller(known, len(a.at)); found != nil {
+		if found := votes.decideController(known, len(a.at)); found != nil {
 			return found
 		}
 	}
 	return nil
 }
 
-// controller returns the controller that the votes so far show in a cluster of so many brokers, or nil. known is
+// decideController returns the controller that the votes so far show in a cluster of so many brokers, or nil. known is
 // the one that was found before these brokers were asked, or nil.
-func (votes controllerVotes) controller(known *knownController, brokers int) *knownController {
+func (votes controllerVotes) decideController(known *knownController, brokers int) *knownController {
 	voters := map[int32]map[int32]bool{} // by the controller that they name
 	for broker, id := range votes {
 		if id == noController {
@@ -89,12 +89,12 @@ func (votes controllerVotes) controller(known *knownController, brokers int) *kn
 		isMajority := 2*len(namedBy) > brokers
 		isHalf := 2*len(namedBy) == brokers
 		if isMajority || (isHalf && known.isReplacedBy(id, namedBy)) {
-			return known.after(id, namedBy)
+			return known.withVotes(id, namedBy)
 		}
 	}
 	// The other half may still report a successor, so this has to wait for all answers.
 	if known != nil && len(votes) == brokers && 2*len(voters[known.id]) == brokers && known.isConfirmedBy(voters[known.id]) {
-		return known.after(known.id, voters[known.id])
+		return known.withVotes(known.id, voters[known.id])
 	}
 	return nil
 }
@@ -119,8 +119,8 @@ func (k *knownController) isConfirmedBy(brokers map[int32]bool) bool {
 	return !isOnlyItself(brokers) || isOnlyItself(k.namedBy)
 }
 
-// after returns what is known once some brokers have named a controller.
-func (k *knownController) after(id int32, namedBy map[int32]bool) *knownController {
+// withVotes returns what is known once some brokers have named a controller.
+func (k *knownController) withVotes(id int32, namedBy map[int32]bool) *knownController {
 	next := &knownController{id: id, namedBy: maps.Clone(namedBy)}
 	if k != nil && k.id == id {
 		maps.Copy(next.namedBy, k.namedBy)

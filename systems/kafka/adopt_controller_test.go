@@ -30,7 +30,7 @@ func TestANewControllerIsNoticedWithoutAMajority(t *testing.T) {
 				votes[int32(index+1)] = id
 			}
 			got := noController
-			if found := votes.controller(known, len(r.answers)); found != nil {
+			if found := votes.decideController(known, len(r.answers)); found != nil {
 				known = found
 				got = found.id
 			}
@@ -43,7 +43,7 @@ func TestANewControllerIsNoticedWithoutAMajority(t *testing.T) {
 
 func TestTheFirstOfTwoBrokersCannotConfirmTheController(t *testing.T) {
 	known := &knownController{id: 2, namedBy: map[int32]bool{2: true}}
-	if found := (controllerVotes{2: 2}).controller(known, 2); found != nil {
+	if found := (controllerVotes{2: 2}).decideController(known, 2); found != nil {
 		t.Errorf("got %+v before the other broker has answered", found)
 	}
 }

@@ -13,7 +13,7 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 	var withZooKeeper, voters int
 	isEncrypted := true
 	for _, environment := range environments {
-		config := configIn(environment)
+		config := configFromEnvironment(environment)
 		processRoles := splitSetting(config["process.roles"])
 		switch {
 		case processRoles != nil:
@@ -53,9 +53,9 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 	return shape
 }
 
-// configIn returns the settings in the variables of a container. The images of Confluent and Apache spell process.roles
+// configFromEnvironment returns the settings in the variables of a container. The images of Confluent and Apache spell process.roles
 // as KAFKA_PROCESS_ROLES, and Bitnami's images as KAFKA_CFG_PROCESS_ROLES. If both are set, Bitnami's spelling wins.
-func configIn(environment map[string]string) map[string]string {
+func configFromEnvironment(environment map[string]string) map[string]string {
 	config := map[string]string{}
 	for _, prefix := range []string{"KAFKA_", "KAFKA_CFG_"} {
 		for variable, value := range environment {

@@ -28,69 +28,69 @@ func brokerAt(access *Access, address string) *broker {
 	return &broker{newRequests(map[protocol.ID]string{name: address}, access, watcherName), name, connectTimeout}
 }
 
-// cluster asks a broker about the cluster, and about no topic.
-func (b *broker) cluster(ctx context.Context) (*kmsg.MetadataResponse, error) {
+// clusterMetadata asks a broker about the cluster, and about no topic.
+func (b *broker) clusterMetadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
 	q := kmsg.NewPtrMetadataRequest()
 	q.Version = metadataVersion
 	q.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
 	return q.RequestWith(ctx, b)
 }
 
-// greeting is what a listener tells a client that it accepts.
-type greeting struct {
+// listenerInfo is what a listener tells a client that it accepts.
+type listenerInfo struct {
 	advertised  map[int32]string  // by the ids of the brokers
 	certificate *x509.Certificate // nil without TLS
 }
 
-// greet returns the greeting of the listener at an address, or why clients cannot use it.
-func greet(ctx context.Context, access *Access, address string) (greeting, error) {
+// probeListener returns the greeting of the listener at an address, or why clients cannot use it.
+func probeListener(ctx context.Context, access *Access, address string) (listenerInfo, error) {
 	b := brokerAt(access, address)
 	defer b.Close()
 	supported, err := b.versions(ctx)
 	if err != nil {
-		return greeting{}, access.explain(ctx, address, err)
+		return listenerInfo{}, access.explainBrokerFailure(ctx, address, err)
 	}
-	if isController(supported) {
-		return greeting{}, errController
+	if isControllerListener(supported) {
+		return listenerInfo{}, errControllerListener
 	}
 	if err := checkVersion(supported); err != nil {
-		return greeting{}, &systems.DeniedError{Err: fmt.Errorf("the broker %w", err), Advice: "use a newer image"}
+		return listenerInfo{}, &systems.DeniedError{Err: fmt.Errorf("the broker %w", err), Advice: "use a newer image"}
 	}
-	r, err := b.cluster(ctx)
+	r, err := b.clusterMetadata(ctx)
 	if err != nil {
-		return greeting{}, access.explain(ctx, address, err)
+		return listenerInfo{}, access.explainBrokerFailure(ctx, address, err)
 	}
-	g := greeting{advertised: map[int32]string{}}
+	g := listenerInfo{advertised: map[int32]string{}}
 	for _, other := range r.Brokers {
 		g.advertised[other.NodeID] = net.JoinHostPort(other.Host, strconv.Itoa(int(other.Port)))
 	}
-	if secure, ok := b.last.Conn.(*tls.Conn); ok {
+	if secure, ok := b.lastUsed.Conn.(*tls.Conn); ok {
 		g.certificate = secure.ConnectionState().PeerCertificates[0]
 	}
 	return g, nil
 }
 
-// serves returns nil if a broker's listener accepts the clients.
-func (k *Existing) serves(ctx context.Context, address string) error {
+// checkServesClients returns nil if a broker's listener accepts the clients.
+func (k *Existing) checkServesClients(ctx context.Context, address string) error {
 	access, err := k.access()
 	if err != nil {
 		return err
 	}
-	g, err := greet(ctx, access.nameless(), address)
+	g, err := probeListener(ctx, access.nameless(), address)
 	if err != nil {
 		return err
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.greetings == nil {
-		k.greetings = map[string]greeting{}
+		k.greetings = map[string]listenerInfo{}
 	}
 	k.greetings[address] = g
 	return nil
 }
 
-// lastGreeting returns the greeting that serves has just got at an address, or else a new one.
-func (k *Existing) lastGreeting(ctx context.Context, access *Access, address string) (greeting, error) {
+// takeListenerInfo returns the greeting that serves has just got at an address, or else a new one.
+func (k *Existing) takeListenerInfo(ctx context.Context, access *Access, address string) (listenerInfo, error) {
 	k.mu.Lock()
 	g, known := k.greetings[address]
 	delete(k.greetings, address)
@@ -98,17 +98,17 @@ func (k *Existing) lastGreeting(ctx context.Context, access *Access, address str
 	if known {
 		return g, nil
 	}
-	return greet(ctx, access.nameless(), address)
+	return probeListener(ctx, access.nameless(), address)
 }
 
-// usable returns nil if a listener advertises exactly one address that leads back to its container, and
+// checkListenerUsable returns nil if a listener advertises exactly one address that leads back to its container, and
 // clients can use that.
-func (k *Existing) usable(ctx context.Context, site systems.Site, container, address string) error {
+func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, container, address string) error {
 	access, err := k.access()
 	if err != nil {
 		return err
 	}
-	g, err := k.lastGreeting(ctx, access, address)
+	g, err := k.takeListenerInfo(ctx, access, address)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (k *Existing) usable(ctx context.Context, site systems.Site, container, add
 			strings.Join(all, ", "), len(own))
 	}
 	if way, _ := site.Reach(own[0]); way != address {
-		_, err = greet(ctx, access.within(site), own[0])
+		_, err = probeListener(ctx, access.within(site), own[0])
 	} else if access.tls != access.anyName {
 		host, _, _ := net.SplitHostPort(own[0])
 		err = explainCertificate(verifyName(*g.certificate, host))
@@ -133,13 +133,13 @@ func (k *Existing) usable(ctx context.Context, site systems.Site, container, add
 	return nil
 }
 
-// commonListener returns the addresses of the brokers, by their ids, and the node that has
+// findCommonListener returns the addresses of the brokers, by their ids, and the node that has
 // told them. The nodes may have been found at different listeners, so it chooses the one that leads to most
 // containers. The names in certificates are not checked.
-func commonListener(ctx context.Context, access *Access, site systems.Site) (best map[int32]string, toldBy string, err error) {
+func findCommonListener(ctx context.Context, access *Access, site systems.Site) (best map[int32]string, toldBy string, err error) {
 	most := 0
 	for _, node := range site.Nodes() {
-		g, failed := greet(ctx, access.nameless(), site.ClientAddr(node))
+		g, failed := probeListener(ctx, access.nameless(), site.ClientAddr(node))
 		err = cmp.Or(err, failed)
 		containers := map[string]bool{}
 		for _, at := range g.advertised {

@@ -13,9 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// answersAt marks what a controller of KRaft sends from its address. It pushes nothing: brokers fetch
+// responsePattern marks what a controller of KRaft sends from its address. It pushes nothing: brokers fetch
 // its log, and these answers take the place of pushes.
-func answersAt(address string) systems.Pattern {
+func responsePattern(address string) systems.Pattern {
 	_, number, _ := net.SplitHostPort(address)
 	port, _ := strconv.Atoi(number)
 	return systems.Pattern{FromPort: port}
@@ -24,19 +24,19 @@ func answersAt(address string) systems.Pattern {
 // encryptsPushes reports whether a controller with ZooKeeper reaches a broker with these settings over TLS.
 func encryptsPushes(config map[string]string) bool {
 	listener := cmp.Or(config["control.plane.listener.name"], config["inter.broker.listener.name"], config["security.inter.broker.protocol"])
-	return usesTLS(securityOf(listener, config))
+	return usesTLS(listenerSecurity(listener, config))
 }
 
 // controllerSecurity returns the protocol with which a node of KRaft with these settings reaches the controllers.
 func controllerSecurity(config map[string]string) string {
 	listener, _, _ := strings.Cut(config["controller.listener.names"], ",")
-	return securityOf(strings.TrimSpace(listener), config)
+	return listenerSecurity(strings.TrimSpace(listener), config)
 }
 
 func usesTLS(security string) bool { return security == "SSL" || security == "SASL_SSL" }
 
-// securityOf returns the protocol of a listener.
-func securityOf(listener string, config map[string]string) string {
+// listenerSecurity returns the protocol of a listener.
+func listenerSecurity(listener string, config map[string]string) string {
 	security := listener // a listener that the map lacks has the name of its protocol
 	for entry := range strings.SplitSeq(config["listener.security.protocol.map"], ",") {
 		name, value, _ := strings.Cut(entry, ":")
@@ -47,12 +47,12 @@ func securityOf(listener string, config map[string]string) string {
 	return strings.ToUpper(security)
 }
 
-// errEncrypted is why no push of such a controller can be held back.
-var errEncrypted = errors.New("late-push is not possible: the brokers use TLS between them, which hides the controller's pushes")
+// errPushesEncrypted is why no push of such a controller can be held back.
+var errPushesEncrypted = errors.New("late-push is not possible: the brokers use TLS between them, which hides the controller's pushes")
 
 // Pushed lists the brokers, if their links can hold back a message.
 func (a *adopted) Pushed() []string {
-	if systems.LinkAbilitiesOf(a.Links()).HoldMessage == nil || len(a.controllers) == 0 || a.encrypted {
+	if systems.LinkAbilitiesOf(a.Links()).HoldMessage == nil || len(a.controllers) == 0 || a.pushesUseTLS {
 		return nil
 	}
 	return a.Adopted.Nodes()
@@ -60,14 +60,14 @@ func (a *adopted) Pushed() []string {
 
 // HoldPush implements systems.Pushing.
 func (a *adopted) HoldPush(to string, d time.Duration) error {
-	if a.encrypted {
-		return errEncrypted
+	if a.pushesUseTLS {
+		return errPushesEncrypted
 	}
 	if !slices.Contains(a.Pushed(), to) {
 		return fmt.Errorf("updates to %q cannot be delayed: expected one of %q", to, a.Pushed())
 	}
-	return a.pushes.set(a.Links(), a.controllers, to, d)
+	return a.pushHolds.holdNextPush(a.Links(), a.controllers, to, d)
 }
 
 // PushHeld implements systems.PushCounting.
-func (a *adopted) PushHeld(to string) bool { return a.pushes.held(to) }
+func (a *adopted) PushHeld(to string) bool { return a.pushHolds.hasHeldPush(to) }

@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// roster lists the brokers, and the controllers or the servers of ZooKeeper that their settings name.
-func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+// listMembers lists the brokers, and the controllers or the servers of ZooKeeper that their settings name.
+func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	given, err := k.access()
 	if err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.Ros
 	access := given.nameless()
 	access.shared = newPool() // so that one connection serves all requests
 	defer access.shared.close()
-	advertised, node, err := commonListener(ctx, access, site)
+	advertised, node, err := findCommonListener(ctx, access, site)
 	if err != nil {
 		return nil, err
 	}
@@ -38,20 +38,20 @@ func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.Ros
 	}
 	b := brokerAt(access, site.ClientAddr(node))
 	defer b.Close()
-	config, err := b.config(ctx, asked)
-	if refused(err) { // the containers that the brokers have dialled have to do
+	config, err := b.describeConfig(ctx, asked)
+	if isPermanentRefusal(err) { // the containers that the brokers have dialled have to do
 		return all, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the settings of broker %d: %w", asked, err)
 	}
 	if config["process.roles"] == "" {
-		for _, address := range systems.Spread(site, storesIn(config)...) {
+		for _, address := range systems.Spread(site, zooKeeperAddresses(config)...) {
 			all = append(all, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
 		}
 		return all, nil
 	}
-	voters := b.voters(ctx, config)
+	voters := b.voterAddresses(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
 		// A controller that is also a broker has one id for both.
 		all = append(all, systems.RosterEntry{Name: fmt.Sprint("controller ", id), Role: "controller", Addresses: []string{voters[id]}, Container: site.Locate(advertised[id])})
@@ -59,8 +59,8 @@ func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.Ros
 	return all, nil
 }
 
-// config returns the settings of the broker, which has an id.
-func (b *broker) config(ctx context.Context, id int32, only ...string) (map[string]string, error) {
+// describeConfig returns the settings of the broker, which has an id.
+func (b *broker) describeConfig(ctx context.Context, id int32, only ...string) (map[string]string, error) {
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.Version = 2 // Kafka 4 has dropped version 0
 	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: only}}
@@ -80,8 +80,8 @@ func (b *broker) config(ctx context.Context, id int32, only ...string) (map[stri
 	return config, err
 }
 
-// storesIn returns the addresses in a broker's zookeeper.connect, such as "a:2181,b/kafka".
-func storesIn(config map[string]string) (addresses []string) {
+// zooKeeperAddresses returns the addresses in a broker's zookeeper.connect, such as "a:2181,b/kafka".
+func zooKeeperAddresses(config map[string]string) (addresses []string) {
 	servers, _, _ := strings.Cut(config["zookeeper.connect"], "/")
 	for _, server := range strings.FieldsFunc(servers, func(r rune) bool { return r == ',' || r == ' ' }) {
 		if _, _, err := net.SplitHostPort(server); err != nil {
@@ -92,9 +92,9 @@ func storesIn(config map[string]string) (addresses []string) {
 	return addresses
 }
 
-// voters returns the addresses of the controllers: those of a static quorum, such as 1@a:9093, or
+// voterAddresses returns the addresses of the controllers: those of a static quorum, such as 1@a:9093, or
 // else those that the quorum reports.
-func (b *broker) voters(ctx context.Context, config map[string]string) map[int32]string {
+func (b *broker) voterAddresses(ctx context.Context, config map[string]string) map[int32]string {
 	addresses := map[int32]string{}
 	for voter := range strings.SplitSeq(config["controller.quorum.voters"], ",") {
 		number, address, _ := strings.Cut(strings.TrimSpace(voter), "@")
@@ -105,7 +105,7 @@ func (b *broker) voters(ctx context.Context, config map[string]string) map[int32
 	if len(addresses) > 0 {
 		return addresses
 	}
-	q := describeQuorum()
+	q := describeQuorumRequest()
 	q.Version = 2 // it came with dynamic quorums, and has their addresses
 	if r, err := q.RequestWith(ctx, b); err == nil {
 		for _, n := range r.Nodes {

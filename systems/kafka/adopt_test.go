@@ -104,9 +104,9 @@ func TestOnlyAListenerThatLeadsToItsContainerIsUsed(t *testing.T) {
 		{listener{metadata: 9}, "expected 2.8 or later; use a newer image", true},
 	} {
 		k, address := NewExisting(), test.open(t)
-		err := k.serves(t.Context(), address)
+		err := k.checkServesClients(t.Context(), address)
 		if err == nil {
-			err = k.usable(t.Context(), containers{map[string]string{"k1": address}}, "k1", address)
+			err = k.checkListenerUsable(t.Context(), containers{map[string]string{"k1": address}}, "k1", address)
 		}
 		_, denied := errors.AsType[*systems.DeniedError](err)
 		if (err == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(err), test.want) || denied != test.denied {
@@ -130,7 +130,7 @@ func TestTheRosterHasBrokersAndWhatKeepsTheirMetadata(t *testing.T) {
 			"k2": listener{advertised: []string{"k1:9092", "k2:9092"}, config: test.config}.open(t),
 		}}
 		site.found["k1:9092"] = site.found["k2"]
-		roster, err := NewExisting().roster(t.Context(), site)
+		roster, err := NewExisting().listMembers(t.Context(), site)
 		var got []string
 		for _, m := range roster {
 			got = append(got, fmt.Sprint(m.Name, " ", cmp.Or(m.Container, site.Locate(m.Addresses[0])), " ", m.Node))
@@ -180,7 +180,7 @@ func TestWithoutFilesABrokerNamesTheController(t *testing.T) {
 			return &kmsg.DescribeQuorumResponse{ErrorCode: code, Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: partitions}}}
 		}
 	}
-	q := &adoptedQuorum{files: map[string]string{"k1": "state"}, adopted: &adopted{
+	q := &adoptedQuorum{quorumStateFiles: map[string]string{"k1": "state"}, adopted: &adopted{
 		existing: &existing{at: brokersThat(t, reporting(kerr.RequestTimedOut.Code), reporting(0))},
 		Adopted:  unreadable{}, containers: map[int32]string{7: "c7"},
 	}}

@@ -204,7 +204,7 @@ func (c *Cluster) createTopic(ctx context.Context) error {
 // topicSettings returns the settings of the topic that are given.
 func (o *Options) topicSettings() (all []kmsg.CreateTopicsRequestTopicConfig) {
 	for name, value := range map[string]string{
-		minInSync: fmt.Sprint(o.MinInSync), uncleanElection: o.UncleanElection,
+		minInSyncSetting: fmt.Sprint(o.MinInSync), uncleanElectionSetting: o.UncleanElection,
 	} {
 		if value == "" || value == "0" {
 			continue

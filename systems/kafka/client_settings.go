@@ -22,24 +22,24 @@ type clientSettings map[string]string
 
 var (
 	lineEnd = regexp.MustCompile(`\r\n?|\n`)
-	// escapes matches an escape in a properties file; the submatches are a pair of surrogates.
-	escapes = regexp.MustCompile(`\\u((?i)d[89ab][0-9a-f]{2})\\u((?i)d[c-f][0-9a-f]{2})|\\.`)
-	// ownLine matches what can only be meant as the beginning of a line.
-	ownLine   = regexp.MustCompile(`^(security\.protocol|sasl\.[a-z.]+|ssl\.[a-z.]+)\s*[=:]`)
-	firstWord = regexp.MustCompile(`^["']?[\w.-]*`)
+	// propertyEscape matches an escape in a properties file; the submatches are a pair of surrogates.
+	propertyEscape = regexp.MustCompile(`\\u((?i)d[89ab][0-9a-f]{2})\\u((?i)d[c-f][0-9a-f]{2})|\\.`)
+	// securitySettingStart matches what can only be meant as the beginning of a line.
+	securitySettingStart = regexp.MustCompile(`^(security\.protocol|sasl\.[a-z.]+|ssl\.[a-z.]+)\s*[=:]`)
+	firstWord            = regexp.MustCompile(`^["']?[\w.-]*`)
 )
 
-// shown returns the first word of a text.
-func shown(text string) string {
+// abbreviateValue returns the first word of a text.
+func abbreviateValue(text string) string {
 	if word := firstWord.FindString(text); word != text {
 		return word + "…"
 	}
 	return text
 }
 
-// read parses a Java properties file. Continued lines are joined here, since the library does
+// parseProperties parses a Java properties file. Continued lines are joined here, since the library does
 // that only within values, and only for Unix's line ends.
-func (s clientSettings) read(file []byte) error {
+func (s clientSettings) parseProperties(file []byte) error {
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), file)
 	if err != nil || bytes.Contains(text, []byte{0}) {
 		return errors.New("expected a text file with key=value on each line")
@@ -51,7 +51,7 @@ func (s clientSettings) read(file []byte) error {
 		switch {
 		case whole == "" && (line == "" || line[0] == '#' || line[0] == '!'):
 			continue
-		case (whole != "" && ownLine.MatchString(line) && !strings.HasPrefix(whole, jaasConfig)) || (whole != "" && strings.HasPrefix(line, "security.protocol")):
+		case (whole != "" && securitySettingStart.MatchString(line) && !strings.HasPrefix(whole, jaasConfig)) || (whole != "" && strings.HasPrefix(line, "security.protocol")):
 			return fmt.Errorf(`line %d ends in \, which makes %s a part of its value: remove it, or write \\`, i, firstWord.FindString(line))
 		case (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1:
 			whole += line[:len(line)-1]
@@ -63,12 +63,12 @@ func (s clientSettings) read(file []byte) error {
 			whole, _ = charmap.ISO8859_1.NewDecoder().String(whole) // every byte has a meaning
 		}
 		loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
-		p, err := loader.LoadBytes([]byte(escapes.ReplaceAllStringFunc(whole, joinSurrogates)))
+		p, err := loader.LoadBytes([]byte(propertyEscape.ReplaceAllStringFunc(whole, joinSurrogates)))
 		if err != nil { // which may quote the value
 			return fmt.Errorf(`line %d: expected key=value, with four hexadecimal digits after each \u; write \\ for a backslash`, i+1)
 		}
 		for name, value := range p.Map() {
-			if trimmed := strings.TrimFunc(name, invisible); trimmed != name {
+			if trimmed := strings.TrimFunc(name, isInvisible); trimmed != name {
 				return fmt.Errorf("line %d: expected key=value, found an invisible character next to the key", i+1)
 			}
 			s[name] = strings.TrimFunc(value, func(r rune) bool { return r <= ' ' }) // as Kafka does
@@ -78,12 +78,12 @@ func (s clientSettings) read(file []byte) error {
 	return nil
 }
 
-// invisible reports whether a character is one that web pages leave in what is copied from them.
-func invisible(r rune) bool { return strings.ContainsRune("\u00a0\u200b\ufeff", r) }
+// isInvisible reports whether a character is one that web pages leave in what is copied from them.
+func isInvisible(r rune) bool { return strings.ContainsRune("\u00a0\u200b\ufeff", r) }
 
 // joinSurrogates decodes a character that Java writes as two escapes, which the library would lose.
 func joinSurrogates(escape string) string {
-	m := escapes.FindStringSubmatch(escape)
+	m := propertyEscape.FindStringSubmatch(escape)
 	if m[1] == "" {
 		return escape
 	}
@@ -100,8 +100,8 @@ var (
 	jaasEscape = regexp.MustCompile(`(?s)\\([0-3][0-7]{2}|[0-7]{1,2}|.)`)
 )
 
-// jaas returns the options of the login module.
-func (s clientSettings) jaas() (map[string]string, error) {
+// jaasOptions returns the options of the login module.
+func (s clientSettings) jaasOptions() (map[string]string, error) {
 	var tokens []string
 	for _, t := range jaasToken.FindAllString(s[jaasConfig], -1) {
 		if !strings.HasPrefix(t, "/*") && !strings.HasPrefix(t, "//") && t != ";" {
@@ -116,13 +116,13 @@ func (s clientSettings) jaas() (map[string]string, error) {
 		if len(tokens) < 3 || tokens[1] != "=" || tokens[2] == `"` || tokens[2] == "'" {
 			return nil, fmt.Errorf(`%s: expected name="value" as option %d; in a file, a quote within a value is \\"`, jaasConfig, len(options)+1)
 		}
-		options[unquoted(tokens[0])] = unquoted(tokens[2])
+		options[unquoteJAAS(tokens[0])] = unquoteJAAS(tokens[2])
 	}
 	return options, nil
 }
 
-// unquoted returns the text of a token, with the escapes of Java's StreamTokenizer.
-func unquoted(token string) string {
+// unquoteJAAS returns the text of a token, with the escapes of Java's StreamTokenizer.
+func unquoteJAAS(token string) string {
 	if len(token) < 2 || (token[0] != '"' && token[0] != '\'') {
 		return token
 	}
@@ -139,5 +139,7 @@ func unquoted(token string) string {
 
 var pemBorder = regexp.MustCompile(`\s*(-----(?:BEGIN|END) [A-Z0-9 ]+-----)\s*`)
 
-// inLines restores the line breaks that PEM needs, and that a continued value has lost.
-func inLines(pem string) []byte { return []byte(pemBorder.ReplaceAllString(pem, "\n$1\n")) }
+// restorePEMLineBreaks restores the line breaks that PEM needs, and that a continued value has lost.
+func restorePEMLineBreaks(pem string) []byte {
+	return []byte(pemBorder.ReplaceAllString(pem, "\n$1\n"))
+}

@@ -29,8 +29,8 @@ func TestPasswordsAreReadAsJavaReadsThem(t *testing.T) {
 		`"${HOME}"`: "${HOME}", `word`: "word", `"a" /* password="b" */`: "a", `"//a" x='password="b"'`: "//a", `""`: "",
 	} {
 		s := clientSettings{}
-		must(t, s.read([]byte("sasl.jaas.config=a.Module required \\\r\n username='u' password="+written+";")))
-		if got, err := s.jaas(); err != nil || got["password"] != want || got["username"] != "u" {
+		must(t, s.parseProperties([]byte("sasl.jaas.config=a.Module required \\\r\n username='u' password="+written+";")))
+		if got, err := s.jaasOptions(); err != nil || got["password"] != want || got["username"] != "u" {
 			t.Errorf("%s: %q, %v; want %q", written, got, err, want)
 		}
 	}

@@ -33,8 +33,8 @@ type Cluster struct {
 	clocks       io.Closer
 	topicID      [16]byte
 	holds        holds
-	askers       askers
-	unanswered   atomic.Int64 // counts the reads of the store that failed; see readStore
+	askers       roleConnections
+	unanswered   atomic.Int64 // counts the reads of the store that failed; see readZnodes
 	watched      *logs        // whose leaders Topic tells
 	topicAdmin   *topicAdmin
 }

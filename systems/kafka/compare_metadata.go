@@ -20,7 +20,7 @@ import (
 
 // CompareMetadata compares the brokers with ZooKeeper or the metadata log. It is for package experiment.
 func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
-	copies := copiesInBrokers(c.addresses(), nil, Topic)
+	copies := newBrokerCopies(c.addresses(), nil, Topic)
 	if c.options.Mode == KRaft {
 		var controllers []string
 		for _, id := range c.options.ControllerIDs() {
@@ -39,7 +39,7 @@ func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 
 // CompareMetadata compares only the brokers. The user has named no other address, so none is dialled.
 func (e *existing) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
-	copies := e.copiesInBrokers(o.Run)
+	copies := e.brokerCopies(o.Run)
 	store := "ZooKeeper (watch kafka --zookeeper compares it)"
 	if e.options.Mode == KRaft {
 		store = "the metadata log (watch kafka --controllers compares it)"
@@ -50,7 +50,7 @@ func (e *existing) CompareMetadata(ctx context.Context, o kafkameta.SettledOptio
 
 // CompareMetadata also compares ZooKeeper, if it is among the containers and lets anybody read.
 func (a *adopted) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
-	copies := a.copiesInContainers(o.Run)
+	copies := a.containerCopies(o.Run)
 	servers, chroot, err := a.findZooKeeper(ctx)
 	if err == nil {
 		addZooKeeper(&copies, servers)
@@ -63,7 +63,7 @@ func (a *adopted) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 
 // findZooKeeper returns where this program reaches the servers of ZooKeeper, and the chroot of the brokers.
 func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot string, err error) {
-	if len(a.stores) == 0 {
+	if len(a.zooKeeperServers) == 0 {
 		return nil, "", errors.New("its servers were not found among the containers")
 	}
 	var config map[string]string
@@ -77,8 +77,8 @@ func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot s
 	if config["zookeeper.ssl.client.enable"] == "true" {
 		return nil, "", errors.New("it needs TLS")
 	}
-	for _, name := range slices.Sorted(maps.Keys(a.stores)) {
-		server, err := a.site.Reach(a.stores[name])
+	for _, name := range slices.Sorted(maps.Keys(a.zooKeeperServers)) {
+		server, err := a.site.Reach(a.zooKeeperServers[name])
 		if err != nil {
 			return nil, "", err
 		}
@@ -90,11 +90,11 @@ func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot s
 
 // CompareMetadata also compares the metadata log, if the controllers' listener lets anybody read.
 func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
-	copies := q.copiesInContainers(o.Run)
+	copies := q.containerCopies(o.Run)
 	switch {
 	case len(q.voters) == 0:
 		copies.NotCompared = []string{"the metadata log (its controllers were not found among the containers)"}
-	case !q.plainVoters: // the login of clients is not meant for that listener
+	case !q.votersArePlaintext: // the login of clients is not meant for that listener
 		copies.NotCompared = []string{"the metadata log (the controllers' listener needs TLS or a login)"}
 	default:
 		addControllers(&copies, slices.Sorted(maps.Values(q.voters)), &Access{site: q.site})
@@ -102,20 +102,20 @@ func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.Settled
 	return kafkacompare.CompareSettled(ctx, copies, o)
 }
 
-// copiesInContainers names the brokers as the history does: by their containers.
-func (a *adopted) copiesInContainers(run string) kafkacompare.Cluster {
-	copies := a.copiesInBrokers(run)
+// containerCopies names the brokers as the history does: by their containers.
+func (a *adopted) containerCopies(run string) kafkacompare.Cluster {
+	copies := a.brokerCopies(run)
 	copies.BrokerNames = a.containers
 	copies.IsStoreForeign = true
 	return copies
 }
 
-func (e *existing) copiesInBrokers(run string) kafkacompare.Cluster {
-	return copiesInBrokers(e.at, e.access, ownPrefix+run)
+func (e *existing) brokerCopies(run string) kafkacompare.Cluster {
+	return newBrokerCopies(e.at, e.access, ownPrefix+run)
 }
 
-// copiesInBrokers describes some brokers. The main topic's name is a prefix of every topic that the run creates.
-func copiesInBrokers(at map[protocol.ID]string, access *Access, mainTopic string) kafkacompare.Cluster {
+// newBrokerCopies describes some brokers. The main topic's name is a prefix of every topic that the run creates.
+func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string) kafkacompare.Cluster {
 	copies := kafkacompare.Cluster{Brokers: map[int32]string{}}
 	copies.BrokerNames = map[int32]string{}
 	for id, address := range at {
@@ -124,7 +124,7 @@ func copiesInBrokers(at map[protocol.ID]string, access *Access, mainTopic string
 	}
 	copies.OwnTopics = func(name string) bool { return strings.HasPrefix(name, mainTopic) }
 	copies.ConnectBroker = func(address string) kafkacompare.BrokerConnection {
-		return NewReadConnection(address, access, access.limit(connectTimeout))
+		return NewReadConnection(address, access, access.scaleTimeout(connectTimeout))
 	}
 	return copies
 }

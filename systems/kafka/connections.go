@@ -12,43 +12,43 @@ import (
 )
 
 const (
-	// lateTime is how long a connection is kept for an answer that nobody waits for any more.
-	lateTime = 10 * time.Second
-	// largestAnswer is the maximum size of an answer, in bytes.
-	largestAnswer = 16 << 20
+	// lateResponseTimeout is how long a connection is kept for an answer that nobody waits for any more.
+	lateResponseTimeout = 10 * time.Second
+	// maxResponseSize is the maximum size of an answer, in bytes.
+	maxResponseSize = 16 << 20
 )
 
 // connection carries one request at a time to a broker. No request is sent while an earlier one is
 // unanswered, so a late answer cannot be taken for that of another.
 type connection struct {
 	net.Conn
-	address   string
-	answers   chan []byte // closed when the connection has ended
-	setup     time.Duration
-	idleSince time.Time
+	address       string
+	responses     chan []byte // closed when the connection has ended
+	setupDuration time.Duration
+	idleSince     time.Time
 }
 
-// receive reads answers until the connection ends.
-func (c *connection) receive() {
-	defer close(c.answers)
+// receiveResponses reads answers until the connection ends.
+func (c *connection) receiveResponses() {
+	defer close(c.responses)
 	r := bufio.NewReader(c)
 	for {
-		answer, err := protocol.ReadFrame(r, largestAnswer)
+		answer, err := protocol.ReadFrame(r, maxResponseSize)
 		if err != nil {
 			return
 		}
 		select {
-		case c.answers <- answer:
+		case c.responses <- answer:
 		default:
 			return // two answers to one request
 		}
 	}
 }
 
-// ended reports whether an idle connection has ended. Nothing else comes unasked.
-func (c *connection) ended() bool {
+// isClosed reports whether an idle connection has ended. Nothing else comes unasked.
+func (c *connection) isClosed() bool {
 	select {
-	case <-c.answers:
+	case <-c.responses:
 		return true
 	default:
 		return false
@@ -75,16 +75,16 @@ type connections struct {
 	addresses map[protocol.ID]string
 	access    *Access // nil for brokers that require nothing
 	pool      *pool
-	// late has a channel for each broker that has let a request time out. It is closed once that
+	// timedOutRequests has a channel for each broker that has let a request time out. It is closed once that
 	// request is over.
-	late map[protocol.ID]<-chan struct{}
-	last *connection // that has answered
+	timedOutRequests map[protocol.ID]<-chan struct{}
+	lastUsed         *connection // that has answered
 }
 
 // newConnections returns those of a client. They are its own, unless the clients of the cluster share a pool.
 func newConnections(addresses map[protocol.ID]string, access *Access) connections {
-	cs := connections{addresses: addresses, access: access, late: map[protocol.ID]<-chan struct{}{}}
-	if cs.shared() {
+	cs := connections{addresses: addresses, access: access, timedOutRequests: map[protocol.ID]<-chan struct{}{}}
+	if cs.sharesPool() {
 		cs.pool = access.shared
 	} else {
 		cs.pool = newPool()
@@ -92,13 +92,13 @@ func newConnections(addresses map[protocol.ID]string, access *Access) connection
 	return cs
 }
 
-func (cs *connections) shared() bool { return cs.access != nil && cs.access.shared != nil }
+func (cs *connections) sharesPool() bool { return cs.access != nil && cs.access.shared != nil }
 
 // exchange sends a frame that begins with its length, and returns that of the answer without it.
 func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byte, timeout time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, protocol.ErrTimeout)
 	defer cancel()
-	if over := cs.late[to]; over != nil { // so that a client occupies only one connection to a broker
+	if over := cs.timedOutRequests[to]; over != nil { // so that a client occupies only one connection to a broker
 		select {
 		case <-over:
 		case <-ctx.Done():
@@ -114,17 +114,17 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 		return nil, err
 	}
 	select {
-	case answer, open := <-c.answers:
+	case answer, open := <-c.responses:
 		if !open {
 			return nil, protocol.ErrReset
 		}
-		cs.last = c
+		cs.lastUsed = c
 		cs.pool.put(c)
 		return answer, nil
 	case <-ctx.Done():
 	}
 	if cs.access.secured() {
-		cs.late[to] = cs.pool.putWhenAnswered(c, cs.access.limit(lateTime))
+		cs.timedOutRequests[to] = cs.pool.putWhenAnswered(c, cs.access.scaleTimeout(lateResponseTimeout))
 	} else {
 		_ = c.Close() // a new one costs less than the wait
 	}
@@ -133,7 +133,7 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 
 // Close ends the connections, unless they are shared.
 func (cs *connections) Close() error {
-	if !cs.shared() {
+	if !cs.sharesPool() {
 		cs.pool.close()
 	}
 	return nil

@@ -83,7 +83,7 @@ func TestAConnectionThatStaysSilentIsGivenUp(t *testing.T) {
 	c, err := p.take(t.Context(), nil, new(guarded).open(t))
 	must(t, err)
 	patience.Receive(t, p.putWhenAnswered(c, time.Millisecond))
-	if _, open := <-c.answers; open || len(p.brokers[c.address].idle) > 0 {
+	if _, open := <-c.responses; open || len(p.brokers[c.address].idle) > 0 {
 		t.Error("the connection was kept")
 	}
 }
@@ -156,7 +156,7 @@ func TestClientsTakeTurnsAtHandshakes(t *testing.T) {
 	defer close(g.admit)
 	address := g.open(t)
 	for range 5 {
-		access.shared.request(access, address)
+		access.shared.enqueueWaiter(access, address)
 	}
 	access.shared.mu.Lock()
 	defer access.shared.mu.Unlock()
@@ -168,16 +168,16 @@ func TestClientsTakeTurnsAtHandshakes(t *testing.T) {
 func TestLimitsFollowThePace(t *testing.T) {
 	const ms = time.Millisecond
 	for _, test := range []struct {
-		pace        pace
+		pace        brokerLatency
 		read, limit time.Duration
 	}{
-		{pace{ms, 10 * ms}, 0, requestTimeout},
-		{pace{300 * ms, 1200 * ms}, 4800 * ms, 14400 * ms},
-		{pace{0, 4000 * ms}, longestRead, 3 * longestRead},
-		{pace{1000 * ms, 6000 * ms}, 8000 * ms, 24000 * ms},
+		{brokerLatency{ms, 10 * ms}, 0, requestTimeout},
+		{brokerLatency{300 * ms, 1200 * ms}, 4800 * ms, 14400 * ms},
+		{brokerLatency{0, 4000 * ms}, maxReadTimeout, 3 * maxReadTimeout},
+		{brokerLatency{1000 * ms, 6000 * ms}, 8000 * ms, 24000 * ms},
 	} {
 		access := &Access{pace: test.pace}
-		if read, limit := test.pace.readTimeout(), access.limit(requestTimeout); read != test.read || limit != test.limit {
+		if read, limit := test.pace.readTimeout(), access.scaleTimeout(requestTimeout); read != test.read || limit != test.limit {
 			t.Errorf("%+v: got %v and %v", test, read, limit)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // OfficialImage names the official image that has the mode, LocalImage the one that
 // "make kafka-images" builds if no registry can be reached.
 func (m Mode) OfficialImage() string {
-	return officialTag + releases[m].version
+	return officialTag + defaultReleases[m].version
 }
 
 // officialTag is that of the official image, up to the version.

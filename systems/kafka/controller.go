@@ -17,17 +17,17 @@ func (c *Cluster) Reign(ctx context.Context) (leader string, epoch int64, err er
 	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout)
 	defer cancel()
 	if c.options.Mode == ZooKeeper {
-		return c.registeredController(ctx)
+		return c.controllerFromZooKeeper(ctx)
 	}
-	return c.electedController()
+	return c.controllerFromQuorumState()
 }
 
 // quorumState is what a node has stored of the last election.
 type quorumState struct{ LeaderID, LeaderEpoch int64 }
 
-// electedController reads what the nodes have stored of the last election. A request to a
+// controllerFromQuorumState reads what the nodes have stored of the last election. A request to a
 // broker would not do: it is passed on to the old leader, and holds up those of clients.
-func (c *Cluster) electedController() (leader string, epoch int64, err error) {
+func (c *Cluster) controllerFromQuorumState() (leader string, epoch int64, err error) {
 	for _, id := range c.ids {
 		var state quorumState
 		text, err := os.ReadFile(filepath.Join(c.Members[string(id)].Dir, "data", "__cluster_metadata-0", "quorum-state"))
@@ -42,11 +42,11 @@ func (c *Cluster) electedController() (leader string, epoch int64, err error) {
 	return leader, epoch, nil
 }
 
-// registeredController asks ZooKeeper, because a broker that is cut off goes on naming the
+// controllerFromZooKeeper asks ZooKeeper, because a broker that is cut off goes on naming the
 // controller that it last heard of.
-func (c *Cluster) registeredController(ctx context.Context) (string, int64, error) {
+func (c *Cluster) controllerFromZooKeeper(ctx context.Context) (string, int64, error) {
 	// In this order, an election in between cannot give the new epoch to the old controller.
-	values, err := c.readStore(ctx, "/controller_epoch", "/controller")
+	values, err := c.readZnodes(ctx, "/controller_epoch", "/controller")
 	if err != nil {
 		return "", 0, err
 	}
@@ -60,9 +60,9 @@ func (c *Cluster) registeredController(ctx context.Context) (string, int64, erro
 	return fmt.Sprint("b", controller.BrokerID), epoch, nil
 }
 
-// readStore reads znodes in order, from one server of ZooKeeper. If that server fails, the next call
+// readZnodes reads znodes in order, from one server of ZooKeeper. If that server fails, the next call
 // asks another. A server that is cut off opens no session, so it gives no old answers.
-func (c *Cluster) readStore(ctx context.Context, paths ...string) (values [][]byte, err error) {
+func (c *Cluster) readZnodes(ctx context.Context, paths ...string) (values [][]byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	servers := c.store.Nodes()

@@ -21,11 +21,11 @@ func (c *Cluster) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(c.Reign), Nodes: c.NodesOf(systems.Controller),
 		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
-			b := c.askers.of(protocol.ID(node), c.at[protocol.ID(node)].client, nil)
+			b := c.askers.get(protocol.ID(node), c.at[protocol.ID(node)].client, nil)
 			if c.options.Mode == KRaft {
-				return b.quorumRole(ctx)
+				return b.queryQuorumRole(ctx)
 			}
-			return b.controllerRole(ctx)
+			return b.queryControllerRole(ctx)
 		},
 	}
 }
@@ -39,7 +39,7 @@ func (a *adopted) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromLeader(a.Leader), Nodes: slices.Sorted(maps.Keys(ids)),
 		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
-			return a.askers.of(ids[node], a.at[ids[node]], a.access).controllerRole(ctx)
+			return a.roleConnections.get(ids[node], a.at[ids[node]], a.access).queryControllerRole(ctx)
 		},
 	}
 }
@@ -49,21 +49,21 @@ func (q *adoptedQuorum) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(q.Reign), Nodes: slices.Sorted(maps.Keys(q.voters)),
 		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
-			if !q.plainVoters { // the login of clients is not meant for that listener
-				return q.storedRole(ctx, node)
+			if !q.votersArePlaintext { // the login of clients is not meant for that listener
+				return q.roleFromQuorumState(ctx, node)
 			}
-			return q.askers.of(protocol.ID(node), q.voters[node], &Access{site: q.site}).quorumRole(ctx)
+			return q.roleConnections.get(protocol.ID(node), q.voters[node], &Access{site: q.site}).queryQuorumRole(ctx)
 		},
 	}
 }
 
-// storedRole reads what a controller that is also a broker has stored of the last election. That can only show
+// roleFromQuorumState reads what a controller that is also a broker has stored of the last election. That can only show
 // that it does not lead, since the file stays as it is when a leader resigns or is paused.
-func (q *adoptedQuorum) storedRole(ctx context.Context, node string) ([]systems.OwnRole, error) {
-	if q.files[node] == "" {
+func (q *adoptedQuorum) roleFromQuorumState(ctx context.Context, node string) ([]systems.OwnRole, error) {
+	if q.quorumStateFiles[node] == "" {
 		return nil, errors.ErrUnsupported
 	}
-	text, err := q.ReadFile(ctx, node, q.files[node])
+	text, err := q.ReadFile(ctx, node, q.quorumStateFiles[node])
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +72,9 @@ func (q *adoptedQuorum) storedRole(ctx context.Context, node string) ([]systems.
 	return []systems.OwnRole{{Known: q.containers[int32(state.LeaderID)] != node}}, err
 }
 
-// quorumRole asks a controller of KRaft to describe the quorum, which only its leader does.
-func (b *broker) quorumRole(ctx context.Context) ([]systems.OwnRole, error) {
-	p, err := b.quorum(ctx)
+// queryQuorumRole asks a controller of KRaft to describe the quorum, which only its leader does.
+func (b *broker) queryQuorumRole(ctx context.Context) ([]systems.OwnRole, error) {
+	p, err := b.describeQuorum(ctx)
 	switch {
 	case errors.Is(err, kerr.NotLeaderForPartition):
 		return []systems.OwnRole{{Known: true}}, nil
@@ -84,11 +84,11 @@ func (b *broker) quorumRole(ctx context.Context) ([]systems.OwnRole, error) {
 	return []systems.OwnRole{{Known: true, Leads: true, Epoch: histories.At(int64(p.LeaderEpoch))}}, nil
 }
 
-// controllerRole asks a broker with ZooKeeper whether it is the active controller. Its metadata would only name
+// queryControllerRole asks a broker with ZooKeeper whether it is the active controller. Its metadata would only name
 // the last one that it has heard from. So it is asked to validate a request that names a topic twice. Only the
 // controller looks far enough to find that mistake, and it does so without ZooKeeper. A request that
 // needs ZooKeeper, such as CreatePartitions, would block all threads of a controller that is cut off.
-func (b *broker) controllerRole(ctx context.Context) ([]systems.OwnRole, error) {
+func (b *broker) queryControllerRole(ctx context.Context) ([]systems.OwnRole, error) {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic = "stalemate-role"
 	q := kmsg.NewPtrCreateTopicsRequest()
@@ -111,6 +111,6 @@ func (b *broker) controllerRole(ctx context.Context) ([]systems.OwnRole, error) 
 // once the migration to KRaft is enabled. If the user may not read the setting, its default counts.
 func (b *broker) forwardsToController(ctx context.Context) bool {
 	const setting = "zookeeper.metadata.migration.enable"
-	config, _ := b.config(ctx, b.to.Number(), setting)
+	config, _ := b.describeConfig(ctx, b.to.Number(), setting)
 	return config[setting] == "true"
 }

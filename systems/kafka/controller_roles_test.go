@@ -20,7 +20,7 @@ func TestAForwardedAnswerIsNoClaimToBeTheController(t *testing.T) {
 			}
 			return &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{ErrorCode: kerr.InvalidRequest.Code}}}
 		})}
-		roles, err := b.controllerRole(t.Context())
+		roles, err := b.queryControllerRole(t.Context())
 		if claims := len(roles) == 1 && roles[0].Leads; claims == migrates || errors.Is(err, errors.ErrUnsupported) != migrates {
 			t.Errorf("with a migration: %v; got %v, %v", migrates, roles, err)
 		}

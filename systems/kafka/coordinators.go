@@ -15,36 +15,36 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// coordinator is a kind of coordinator. Kafka creates an internal topic for it when it is asked for
+// coordinatorKind is a kind of coordinator. Kafka creates an internal topic for it when it is asked for
 // one for the first time, unless it has fewer brokers than that topic needs.
-type coordinator struct {
-	of     string
-	kind   int8   // in FindCoordinator
-	factor string // the setting with the replication factor of its topic
+type coordinatorKind struct {
+	subject       string
+	keyType       int8   // in FindCoordinator
+	factorSetting string // the setting with the replication factor of its topic
 }
 
 var (
-	groupCoordinator       = coordinator{"groups", 0, "offsets.topic.replication.factor"}
-	transactionCoordinator = coordinator{"transactions", 1, "transaction.state.log.replication.factor"}
+	groupCoordinator       = coordinatorKind{"groups", 0, "offsets.topic.replication.factor"}
+	transactionCoordinator = coordinatorKind{"transactions", 1, "transaction.state.log.replication.factor"}
 )
 
 const (
-	// usualFactor is the default of both settings.
-	usualFactor = 3
-	// coordinatorTime is how long an existing cluster may take to create the topic, and doubtTime how long
+	// defaultReplicationFactor is the default of both settings.
+	defaultReplicationFactor = 3
+	// coordinatorTimeout is how long an existing cluster may take to create the topic, and doubtTime how long
 	// one is waited for that may have too few brokers.
-	coordinatorTime = time.Minute
-	doubtTime       = 10 * time.Second
+	coordinatorTimeout  = time.Minute
+	smallClusterTimeout = 10 * time.Second
 )
 
-// requesting is a function that sends a request to the broker that is in charge of it.
-type requesting func(context.Context, kmsg.Request) (kmsg.Response, error)
+// requestFunc is a function that sends a request to the broker that is in charge of it.
+type requestFunc func(context.Context, kmsg.Request) (kmsg.Response, error)
 
-// find returns nil if a broker is such a coordinator.
-func (c coordinator) find(ctx context.Context, request requesting) error {
+// checkExists returns nil if a broker is such a coordinator.
+func (c coordinatorKind) checkExists(ctx context.Context, request requestFunc) error {
 	q := kmsg.NewPtrFindCoordinatorRequest()
 	q.CoordinatorKey = ownPrefix + "any"
-	q.CoordinatorType = c.kind
+	q.CoordinatorType = c.keyType
 	r, err := request(ctx, q)
 	if err != nil {
 		return err
@@ -52,45 +52,45 @@ func (c coordinator) find(ctx context.Context, request requesting) error {
 	return denied(kerr.ErrorForCode(r.(*kmsg.FindCoordinatorResponse).ErrorCode))
 }
 
-// await waits until a broker is such a coordinator.
-func (c coordinator) await(ctx context.Context, cluster interface{ Died() error }, request requesting) error {
-	return systems.Await(ctx, cluster, "a coordinator of "+c.of, func() error { return c.find(ctx, request) })
+// awaitExists waits until a broker is such a coordinator.
+func (c coordinatorKind) awaitExists(ctx context.Context, cluster interface{ Died() error }, request requestFunc) error {
+	return systems.Await(ctx, cluster, "a coordinator of "+c.subject, func() error { return c.checkExists(ctx, request) })
 }
 
-// tooFewBrokers says why a cluster cannot have a coordinator.
-type tooFewBrokers string
+// tooFewBrokersError says why a cluster cannot have a coordinator.
+type tooFewBrokersError string
 
-func (e tooFewBrokers) Error() string { return string(e) }
+func (e tooFewBrokersError) Error() string { return string(e) }
 
 // awaitCoordinator returns tooFewBrokers if waiting is of no use. config are the settings of a broker,
 // as far as it tells them.
-func (e *existing) awaitCoordinator(ctx context.Context, c coordinator, config map[string]string) error {
+func (e *existing) awaitCoordinator(ctx context.Context, c coordinatorKind, config map[string]string) error {
 	brokers := len(e.at)
-	advice := fmt.Sprintf("set %s=%d in the brokers", c.factor, brokers)
-	factor, unknown := strconv.Atoi(config[c.factor])
+	advice := fmt.Sprintf("set %s=%d in the brokers", c.factorSetting, brokers)
+	factor, unknown := strconv.Atoi(config[c.factorSetting])
 	if unknown == nil && factor > brokers {
-		err := c.find(ctx, e.request) // the topic may be from a time with more brokers
+		err := c.checkExists(ctx, e.request) // the topic may be from a time with more brokers
 		if errors.Is(err, kerr.CoordinatorNotAvailable) {
-			return tooFewBrokers(fmt.Sprintf("the topic for %s needs %d brokers, and the cluster has %d; %s", c.of, factor, brokers, advice))
+			return tooFewBrokersError(fmt.Sprintf("the topic for %s needs %d brokers, and the cluster has %d; %s", c.subject, factor, brokers, advice))
 		}
 	}
-	inDoubt := unknown != nil && brokers < usualFactor
-	patience := coordinatorTime
+	inDoubt := unknown != nil && brokers < defaultReplicationFactor
+	patience := coordinatorTimeout
 	if inDoubt {
-		patience = e.access.limit(doubtTime)
+		patience = e.access.scaleTimeout(smallClusterTimeout)
 	}
 	patient, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	err := c.await(patient, e, e.request)
+	err := c.awaitExists(patient, e, e.request)
 	if inDoubt && ctx.Err() == nil && errors.Is(err, kerr.CoordinatorNotAvailable) {
-		return tooFewBrokers(fmt.Sprintf("the topic for %s needs %d brokers by default, and the cluster has %d; %s", c.of, usualFactor, brokers, advice))
+		return tooFewBrokersError(fmt.Sprintf("the topic for %s needs %d brokers by default, and the cluster has %d; %s", c.subject, defaultReplicationFactor, brokers, advice))
 	}
 	return err
 }
 
-// coordinate waits for the coordinators that the topic's clients need. What the cluster is too small for
+// awaitCoordinators waits for the coordinators that the topic's clients need. What the cluster is too small for
 // is left out, unless the user has asked for it.
-func (t *ownTopic) coordinate(ctx context.Context) error {
+func (t *ownTopic) awaitCoordinators(ctx context.Context) error {
 	e := t.cluster
 	config, _ := e.config(ctx, slices.Min(slices.Collect(maps.Keys(e.at)))) // the user may lack the permission
 	err := e.awaitCoordinator(ctx, groupCoordinator, config)
@@ -103,7 +103,7 @@ func (t *ownTopic) coordinate(ctx context.Context) error {
 		err = e.awaitCoordinator(ctx, transactionCoordinator, config)
 		lacking = "transactions"
 	}
-	if _, tooFew := errors.AsType[tooFewBrokers](err); !tooFew {
+	if _, tooFew := errors.AsType[tooFewBrokersError](err); !tooFew {
 		return err
 	}
 	if e.insistsOnTransactions {

@@ -25,7 +25,7 @@ func (c *lone) start(t *testing.T, k *Existing) *existing {
 	must(t, err)
 	t.Cleanup(func() { server.Close() })
 	k.bootstrap = []string{server.Addr().String()}
-	l := listener{advertised: k.bootstrap, config: map[string]string{groupCoordinator.factor: c.factors[0], transactionCoordinator.factor: c.factors[1]}}
+	l := listener{advertised: k.bootstrap, config: map[string]string{groupCoordinator.factorSetting: c.factors[0], transactionCoordinator.factorSetting: c.factors[1]}}
 	go serve(t, server, func(q kmsg.Request) kmsg.Response { return c.answer(l, q) })
 	running, err := k.Start(t.Context(), systems.Connected, "")
 	must(t, err)
@@ -77,7 +77,7 @@ func TestWhatAClusterIsTooSmallForIsLeftOut(t *testing.T) {
 		c := &lone{factors: test.factors}
 		e := c.start(t, k)
 		topic := &ownTopic{cluster: e, logs: &logs{settings: e.options.Messages}}
-		err := topic.coordinate(t.Context())
+		err := topic.awaitCoordinators(t.Context())
 		said := topic.leftOut
 		if err != nil {
 			said = err.Error()
@@ -85,7 +85,7 @@ func TestWhatAClusterIsTooSmallForIsLeftOut(t *testing.T) {
 		if !strings.HasPrefix(said, test.said) || (said == "") != (test.said == "") || topic.settings.Transactions != test.transactions {
 			t.Errorf("%+v: got %q, and transactions are %s", test, said, topic.settings.Transactions)
 		}
-		if test.flag == "false" && c.asked[transactionCoordinator.kind].Load() {
+		if test.flag == "false" && c.asked[transactionCoordinator.keyType].Load() {
 			t.Error("a coordinator of transactions was asked for, although they are off")
 		}
 	}

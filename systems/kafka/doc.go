@@ -22,7 +22,7 @@
 //
 // access.go logs in, stores.go reads JKS and PKCS#12, and refusals.go finds out why a listener hangs up.
 // pool.go shares connections and keeps them across timeouts, handshakes.go keeps TLS from overloading
-// brokers, and pace.go derives limits from how fast they are.
+// brokers, and latency.go derives limits from how fast they are.
 //
 // For a watch, watcher.go sends the same requests to every broker. On large clusters, turns.go chooses
 // a part of the topics for each round. All brokers are asked about the same part, so the rounds still

@@ -38,7 +38,7 @@ type Existing struct {
 	read     *Access // see access
 	readFrom []string
 	// greetings has what serves has learned at an address, until usable takes it.
-	greetings map[string]greeting
+	greetings map[string]listenerInfo
 }
 
 var _ systems.System = (*Existing)(nil)
@@ -61,8 +61,8 @@ func (k *Existing) Describe() systems.Description {
 	leaders, data, mixed := k.Mode.brokerWorkloads()
 	var takeover time.Duration
 	if k.timeouts != (timeouts{}) {
-		takeover = k.timeouts.takeover()
-		leaders.Takeover = k.timeouts.moveTakeover()
+		takeover = k.timeouts.takeoverTime()
+		leaders.Takeover = k.timeouts.moveTakeoverTime()
 		mixed.Takeover = leaders.Takeover
 	}
 	controller, partition := k.failovers()
@@ -141,7 +141,7 @@ func (k *Existing) Check(systems.Place) error {
 	}
 	for _, p := range k.properties {
 		if name, value, _ := strings.Cut(p, "="); secret.MatchString(strings.TrimSpace(name)) && !secrets.HasReference(value) {
-			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags; or write its value as '${NAME}', for that environment variable", shown(name))
+			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags; or write its value as '${NAME}', for that environment variable", abbreviateValue(name))
 		}
 	}
 	return k.Options.Check()
@@ -199,7 +199,7 @@ type existing struct {
 	versions map[string]string
 	roles    bool      // the brokers support requests for the path role
 	topic    *ownTopic // the one from Topic or Logs
-	unclean  string    // see askUnclean
+	unclean  string    // see queryUncleanElection
 	admin    *admin
 
 	insistsOnTransactions bool // the user has asked for them
@@ -260,7 +260,7 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string, given *Acces
 		e.roles = false // its partitions never leave epoch 0, in which a broker names no leader
 	}
 	e.admin = &admin{seeds: slices.Sorted(maps.Values(e.at)), access: access}
-	e.unclean = e.askUnclean(ctx)
+	e.unclean = e.queryUncleanElection(ctx)
 	e.keepsTopics = e.askKeepsTopics(ctx)
 	k.unclean = e.unclean
 	return e, nil
@@ -270,7 +270,7 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string, given *Acces
 func (e *existing) meet(ctx context.Context, w *Watcher) error {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(w.brokers)), func(id int32) bool { return w.brokers[id].address == "" })
 	answers := make([]struct {
-		pace      pace
+		pace      brokerLatency
 		supported *kmsg.ApiVersionsResponse
 		err       error
 	}, len(ids))
@@ -278,8 +278,8 @@ func (e *existing) meet(ctx context.Context, w *Watcher) error {
 	for i, id := range ids {
 		wait.Go(func() {
 			a := &answers[i]
-			if a.pace, a.supported, a.err = w.brokers[id].measure(ctx); a.err != nil {
-				a.err = e.access.explain(ctx, w.brokers[id].address, a.err)
+			if a.pace, a.supported, a.err = w.brokers[id].measureLatency(ctx); a.err != nil {
+				a.err = e.access.explainBrokerFailure(ctx, w.brokers[id].address, a.err)
 			}
 		})
 	}
@@ -295,8 +295,8 @@ func (e *existing) meet(ctx context.Context, w *Watcher) error {
 		e.Foreign = append(e.Foreign, string(b.to))
 		e.at[b.to] = b.address
 		e.versions["kafka"] = guessVersion(a.supported)
-		e.roles = e.roles && newest(a.supported, kmsg.Fetch) >= roleVersion
-		e.access.pace = e.access.pace.slower(a.pace)
+		e.roles = e.roles && maxAPIVersion(a.supported, kmsg.Fetch) >= roleVersion
+		e.access.pace = e.access.pace.slowerOf(a.pace)
 	}
 	return nil
 }
@@ -339,14 +339,14 @@ func (e *existing) request(ctx context.Context, q kmsg.Request) (kmsg.Response, 
 
 // broker returns a broker for a few requests. It has to be closed.
 func (e *existing) broker(id protocol.ID) *broker {
-	return &broker{newRequests(e.at, e.access, watcherName), id, e.access.limit(connectTimeout)}
+	return &broker{newRequests(e.at, e.access, watcherName), id, e.access.scaleTimeout(connectTimeout)}
 }
 
 // config returns the settings of a broker.
 func (e *existing) config(ctx context.Context, id protocol.ID) (map[string]string, error) {
 	b := e.broker(id)
 	defer b.Close()
-	return b.config(ctx, id.Number())
+	return b.describeConfig(ctx, id.Number())
 }
 
 // denied adds advice to an error if the user lacks a permission.
@@ -368,7 +368,7 @@ type ownTopic struct {
 	cluster   *existing
 	id        [16]byte    // zero if the brokers have none
 	groups    []string    // of its consumers
-	minInSync string      // see askMinInSync
+	minInSync string      // see queryMinInSync
 	leftOut   string      // says which clients the cluster is too small for
 	admin     *topicAdmin // nil unless faults change topics
 }
@@ -395,11 +395,11 @@ func (e *existing) newTopic(ctx context.Context, run string, partitions int, rea
 		return err
 	})
 	if err == nil {
-		t.minInSync = t.askMinInSync(ctx)
+		t.minInSync = t.queryMinInSync(ctx)
 		err = ready(ctx, t)
 	}
 	if err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), e.access.limit(connectTimeout))
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), e.access.scaleTimeout(connectTimeout))
 		defer cancel()
 		return nil, errors.Join(err, t.Remove(ctx), t.Close())
 	}
@@ -409,7 +409,7 @@ func (e *existing) newTopic(ctx context.Context, run string, partitions int, rea
 
 // Logs creates a topic.
 func (e *existing) Logs(ctx context.Context, run string, partitions int) (systems.Logs, error) {
-	return e.newTopic(ctx, run, partitions, func(ctx context.Context, t *ownTopic) error { return t.coordinate(ctx) })
+	return e.newTopic(ctx, run, partitions, func(ctx context.Context, t *ownTopic) error { return t.awaitCoordinators(ctx) })
 }
 
 // Topic creates a topic, too.
@@ -462,7 +462,7 @@ func (e *existing) copies() int { return min(e.options.Replicas, len(e.at)) }
 
 // changeMillis returns how long the controller may take to create or remove a topic.
 func (e *existing) changeMillis() int32 {
-	return int32(e.access.limit(10 * time.Second).Milliseconds())
+	return int32(e.access.scaleTimeout(10 * time.Second).Milliseconds())
 }
 
 // createTopic creates a topic, or only asks what it would be like.
@@ -510,7 +510,7 @@ func (t *ownTopic) Remove(ctx context.Context) error {
 	t.closing.Wait()
 	topics := []string{t.topic}
 	if t.admin != nil {
-		topics = append(topics, t.admin.idleTopics()...)
+		topics = append(topics, t.admin.idleTopicNames()...)
 	}
 	_, err := t.cluster.remove(ctx, topics, t.groups)
 	return err

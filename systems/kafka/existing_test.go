@@ -69,7 +69,7 @@ func TestForeignBrokers(t *testing.T) {
 func inheritAndRemove(ctx context.Context, t *testing.T, c *Cluster) {
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-		{Name: minInSync, Value: new("2")}, {Name: uncleanElection, Value: new("true")},
+		{Name: minInSyncSetting, Value: new("2")}, {Name: uncleanElectionSetting, Value: new("true")},
 	}}}
 	_, err := c.request(ctx, q)
 	must(t, err)

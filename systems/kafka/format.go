@@ -11,10 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 )
 
-// format returns the files, by their paths in a controller's folder, with which Kafka's storage
+// formatMetadataLog returns the files, by their paths in a controller's folder, with which Kafka's storage
 // tool begins a metadata log. They turn on the features that a new cluster of this version has,
 // such as eligible leader replicas. Without them, Kafka starts with all features off.
-func (c *Cluster) format(ctx context.Context, voters []string) (map[string]string, error) {
+func (c *Cluster) formatMetadataLog(ctx context.Context, voters []string) (map[string]string, error) {
 	if c.options.Mode != KRaft {
 		return nil, nil
 	}
@@ -28,7 +28,7 @@ func (c *Cluster) format(ctx context.Context, voters []string) (map[string]strin
 	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, c.installation.Version, p, voters)), 0o600); err != nil {
 		return nil, err
 	}
-	tool := c.installation.tool(c.options.Image, "kafka.tools.StorageTool", "format", "--cluster-id="+c.id, "--config", propertiesFile)
+	tool := c.installation.toolCommand(c.options.Image, "kafka.tools.StorageTool", "format", "--cluster-id="+c.id, "--config", propertiesFile)
 	if _, err := c.place.Run(ctx, tool, dir); err != nil {
 		return nil, fmt.Errorf("kafka-storage format: %w", err)
 	}
@@ -44,7 +44,7 @@ func (c *Cluster) format(ctx context.Context, voters []string) (map[string]strin
 	return files, err
 }
 
-// tool returns the command that runs one of Kafka's tools: its class, and its arguments.
-func (in Installation) tool(image string, args ...string) places.Command {
+// toolCommand returns the command that runs one of Kafka's tools: its class, and its arguments.
+func (in Installation) toolCommand(image string, args ...string) places.Command {
 	return in.command(image, append([]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, args...))
 }

@@ -21,9 +21,9 @@ var (
 	kraftModePins string
 )
 
-// releases are what Get downloads for each mode: a version, unless the environment variable
+// defaultReleases are what Get downloads for each mode: a version, unless the environment variable
 // names another, its pinned jars, and the binding without which it writes no log.
-var releases = map[Mode]struct {
+var defaultReleases = map[Mode]struct {
 	variable, version, pins string
 	logging                 packages.Artifact
 }{
@@ -36,7 +36,7 @@ var releaseVersion = regexp.MustCompile(`^\d+(\.\d+)+$`)
 // Get downloads the jars of a Kafka that supports the mode into the cache that Find searches,
 // unless they are there. say is called before anything that takes a while.
 func Get(ctx context.Context, mode Mode, say func(string)) error {
-	usual := releases[mode]
+	usual := defaultReleases[mode]
 	version := cmp.Or(os.Getenv(usual.variable), usual.version)
 	if !releaseVersion.MatchString(version) || !has(version, mode) || usualMode(version) != mode {
 		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", usual.variable, version, mode, usual.version)
@@ -50,7 +50,7 @@ func Get(ctx context.Context, mode Mode, say func(string)) error {
 // GetVersion is like Get for a given version, and returns its folder.
 func GetVersion(ctx context.Context, mode Mode, version string, say func(string)) (string, error) {
 	if !releaseVersion.MatchString(version) || !has(version, mode) {
-		return "", fmt.Errorf("expected a version for %s, such as %s", mode, releases[mode].version)
+		return "", fmt.Errorf("expected a version for %s, such as %s", mode, defaultReleases[mode].version)
 	}
 	jars, err := cachedJars(version)
 	if err != nil {
@@ -73,7 +73,7 @@ func cachedJars(version string) (release.Jars, error) {
 	if err != nil {
 		return release.Jars{}, err
 	}
-	usual := releases[usualMode(version)]
+	usual := defaultReleases[usualMode(version)]
 	jars := release.Jars{
 		Title: "Kafka " + version, Folder: filepath.Join(cache, "stalemate", "kafka-"+version, "libs"),
 		Roots: []packages.Artifact{

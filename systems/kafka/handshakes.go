@@ -14,40 +14,40 @@ import (
 // keep a small broker from answering anybody, so clients take turns. To resume sessions would hardly help:
 // each of these threads accepts only its own tickets.
 
-// tripPerHandshake is the round trip for which one more handshake at a time is allowed. Those with a
+// roundTripPerHandshake is the round trip for which one more handshake at a time is allowed. Those with a
 // distant broker spend their time on the way.
-const tripPerHandshake = 20 * time.Millisecond
+const roundTripPerHandshake = 20 * time.Millisecond
 
-// handshakesAtOnce returns how many connections to one broker may be set up at the same time.
-func (a *Access) handshakesAtOnce() int {
+// maxConcurrentHandshakes returns how many connections to one broker may be set up at the same time.
+func (a *Access) maxConcurrentHandshakes() int {
 	if a == nil || a.tls == nil {
 		return math.MaxInt
 	}
-	return 1 + int(a.pace.roundTrip/tripPerHandshake)
+	return 1 + int(a.pace.roundTrip/roundTripPerHandshake)
 }
 
-// handshakes are those that the clients of a cluster have in progress.
-type handshakes struct {
-	mu      sync.Mutex
-	running map[string]chan struct{} // by address, with an element for each
+// handshakeLimiter are those that the clients of a cluster have in progress.
+type handshakeLimiter struct {
+	mu         sync.Mutex
+	semaphores map[string]chan struct{} // by address, with an element for each
 }
 
-// with returns those with one broker.
-func (h *handshakes) with(address string, most int) chan struct{} {
+// semaphoreFor returns those with one broker.
+func (h *handshakeLimiter) semaphoreFor(address string, most int) chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.running == nil {
-		h.running = map[string]chan struct{}{}
+	if h.semaphores == nil {
+		h.semaphores = map[string]chan struct{}{}
 	}
-	if cap(h.running[address]) != most { // the first are from before the pace was known
-		h.running[address] = make(chan struct{}, most)
+	if cap(h.semaphores[address]) != most { // the first are from before the pace was known
+		h.semaphores[address] = make(chan struct{}, most)
 	}
-	return h.running[address]
+	return h.semaphores[address]
 }
 
-// shakeHands begins TLS on a connection to the broker that advertises an address.
-func (a *Access) shakeHands(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
-	running := a.handshakes.with(address, a.handshakesAtOnce())
+// startTLS begins TLS on a connection to the broker that advertises an address.
+func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
+	running := a.handshakes.semaphoreFor(address, a.maxConcurrentHandshakes())
 	select {
 	case running <- struct{}{}:
 		defer func() { <-running }()

@@ -36,7 +36,7 @@ func (a *topicAdmin) idleAssignments() map[string][]int32 {
 	return assignments
 }
 
-func (a *topicAdmin) idleTopics() []string { return slices.Sorted(maps.Keys(a.idleAssignments())) }
+func (a *topicAdmin) idleTopicNames() []string { return slices.Sorted(maps.Keys(a.idleAssignments())) }
 
 // findIdleTopics lists the idle topics that a killed run has left beside the topic of its clients.
 func (e *existing) findIdleTopics(ctx context.Context, clientsTopic string) (names []string, err error) {
@@ -60,7 +60,7 @@ func (a *topicAdmin) Prepare(ctx context.Context) error {
 		return err
 	}
 	for !a.allBrokersKnowIdleTopics(ctx) {
-		if !sleep.For(ctx, adminRetryPause) {
+		if !sleep.For(ctx, adminRetryInterval) {
 			return fmt.Errorf("waiting for all brokers to know the idle topics: %w", ctx.Err())
 		}
 	}
@@ -68,15 +68,15 @@ func (a *topicAdmin) Prepare(ctx context.Context) error {
 }
 
 func (a *topicAdmin) allBrokersKnowIdleTopics(ctx context.Context) bool {
-	views := a.views(ctx)
+	views := a.fetchViews(ctx)
 	for _, view := range views {
-		for _, topic := range a.idleTopics() {
+		for _, topic := range a.idleTopicNames() {
 			if len(view.partitionsOf(topic)) == 0 {
 				return false
 			}
 		}
 	}
-	return len(views) == len(a.at)
+	return len(views) == len(a.addresses)
 }
 
 // errBeingRecreated is why a second re-creation that overlaps with the first has no effect.
@@ -100,7 +100,7 @@ func (a *topicAdmin) requestDeletion(ctx context.Context) error {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.Version = 4
 	request.TimeoutMillis = int32(controllerTimeout.Milliseconds())
-	request.TopicNames = a.idleTopics()
+	request.TopicNames = a.idleTopicNames()
 	return a.tryBrokers(ctx, func(b *broker, _ brokerView) error {
 		response, err := request.RequestWith(ctx, b)
 		if err != nil {

@@ -35,20 +35,20 @@ func (c *Cluster) InSync(ctx context.Context, node string) error {
 	if isBroker {
 		return b.checkOwnReplicas(ctx)
 	}
-	return b.checkVoter(ctx, int32(c.at[id].number))
+	return b.checkVoterCaughtUp(ctx, int32(c.at[id].number))
 }
 
 // InSync implements systems.Resyncing. A container may have both a broker and a controller.
 func (a *adopted) InSync(ctx context.Context, node string) error {
 	for number, container := range a.containers {
 		if container == node {
-			return a.nodeInSync(ctx, number)
+			return a.checkNodeInSync(ctx, number)
 		}
 	}
 	return nil
 }
 
-func (a *adopted) nodeInSync(ctx context.Context, number int32) error {
+func (a *adopted) checkNodeInSync(ctx context.Context, number int32) error {
 	brokers := slices.Sorted(maps.Keys(a.at))
 	own := slices.IndexFunc(brokers, func(id protocol.ID) bool { return id.Number() == number })
 	b := a.broker(brokers[max(own, 0)]) // any broker can be asked about a controller
@@ -61,7 +61,7 @@ func (a *adopted) nodeInSync(ctx context.Context, number int32) error {
 	if a.options.Mode != KRaft {
 		return nil
 	}
-	return b.checkVoter(ctx, number)
+	return b.checkVoterCaughtUp(ctx, number)
 }
 
 // checkOwnReplicas returns an error unless the broker is registered, and in the ISR of each partition that it has a
@@ -90,10 +90,10 @@ func checkReplicasOf(broker int32, metadata *kmsg.MetadataResponse) error {
 	return nil
 }
 
-// checkVoter returns an error if a node is a voter of KRaft's quorum, and lacks committed records of the metadata log.
-func (b *broker) checkVoter(ctx context.Context, node int32) error {
-	quorum, err := b.quorum(ctx)
-	if refused(err) {
+// checkVoterCaughtUp returns an error if a node is a voter of KRaft's quorum, and lacks committed records of the metadata log.
+func (b *broker) checkVoterCaughtUp(ctx context.Context, node int32) error {
+	quorum, err := b.describeQuorum(ctx)
+	if isPermanentRefusal(err) {
 		return nil
 	}
 	if err != nil {

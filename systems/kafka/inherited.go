@@ -14,33 +14,33 @@ import (
 // The settings of a topic that decide what it may lose. In an existing cluster, the topic inherits
 // those that are not given.
 const (
-	minInSync       = "min.insync.replicas"
-	uncleanElection = "unclean.leader.election.enable"
+	minInSyncSetting       = "min.insync.replicas"
+	uncleanElectionSetting = "unclean.leader.election.enable"
 )
 
 // uncleanAdvice is for a topic that has inherited unclean elections, of which the user may not be aware.
 const uncleanAdvice = "the cluster allows unclean elections: a replica that lacks acknowledged messages may become leader, " +
-	"and those messages are then lost. To prevent that, set " + uncleanElection + "=false"
+	"and those messages are then lost. To prevent that, set " + uncleanElectionSetting + "=false"
 
-// askUnclean returns whether a new topic would have unclean elections; empty if the cluster does
+// queryUncleanElection returns whether a new topic would have unclean elections; empty if the cluster does
 // not tell. It asks the controller, which decides that, and creates nothing.
-func (e *existing) askUnclean(ctx context.Context) string {
+func (e *existing) queryUncleanElection(ctx context.Context) string {
 	made, _ := e.createTopic(ctx, ownPrefix+"any", 1, true) // the real creation reports errors
 	for _, c := range made.Configs {
-		if c.Name == uncleanElection && c.Value != nil {
+		if c.Name == uncleanElectionSetting && c.Value != nil {
 			return *c.Value
 		}
 	}
 	return e.options.UncleanElection
 }
 
-// askMinInSync returns the topic's min.insync.replicas; empty if the cluster does not tell. It asks
+// queryMinInSync returns the topic's min.insync.replicas; empty if the cluster does not tell. It asks
 // a broker, since brokers enforce it and may have another default than the controller.
-func (t *ownTopic) askMinInSync(ctx context.Context) (value string) {
-	ctx, cancel := context.WithTimeout(ctx, t.access.limit(connectTimeout))
+func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
+	ctx, cancel := context.WithTimeout(ctx, t.access.scaleTimeout(connectTimeout))
 	defer cancel()
 	q := kmsg.NewPtrDescribeConfigsRequest()
-	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t.topic, ConfigNames: []string{minInSync}}}
+	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t.topic, ConfigNames: []string{minInSyncSetting}}}
 	_ = systems.Await(ctx, t.cluster, "a broker to know the topic", func() error {
 		r, err := t.cluster.request(ctx, q)
 		if err != nil {
@@ -49,7 +49,7 @@ func (t *ownTopic) askMinInSync(ctx context.Context) (value string) {
 		for _, of := range r.(*kmsg.DescribeConfigsResponse).Resources {
 			err = denied(kerr.ErrorForCode(of.ErrorCode))
 			for _, c := range of.Configs {
-				if c.Name == minInSync && c.Value != nil {
+				if c.Name == minInSyncSetting && c.Value != nil {
 					value = *c.Value
 				}
 			}
@@ -64,7 +64,7 @@ func (t *ownTopic) Remarks() []string {
 	from := map[bool]string{true: "from the cluster", false: "from a flag"}
 	o := &t.cluster.options
 	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s=%s (%s) and %s=%s (%s)", t.cluster.copies(),
-		minInSync, cmp.Or(t.minInSync, "unknown"), from[o.MinInSync == 0], uncleanElection, cmp.Or(t.cluster.unclean, "unknown"), from[o.UncleanElection == ""])}
+		minInSyncSetting, cmp.Or(t.minInSync, "unknown"), from[o.MinInSync == 0], uncleanElectionSetting, cmp.Or(t.cluster.unclean, "unknown"), from[o.UncleanElection == ""])}
 	if t.cluster.unclean == "true" && o.UncleanElection == "" {
 		remarks = append(remarks, uncleanAdvice)
 	}

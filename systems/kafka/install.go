@@ -61,7 +61,7 @@ func (c *Cluster) install(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	bootstrap, err := c.format(ctx, store)
+	bootstrap, err := c.formatMetadataLog(ctx, store)
 	if err != nil {
 		return err
 	}

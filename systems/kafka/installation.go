@@ -37,7 +37,7 @@ func missing(mode Mode, looked string) error {
 // else in the cache that Get fills. It also finds a Java that is new enough for them.
 func Find(ctx context.Context, mode Mode, home, java string) (Installation, error) {
 	in, jarsErr := findJars(mode, home)
-	found, err := release.FindJava(ctx, java, minJava(cmp.Or(in.Version, releases[mode].version)))
+	found, err := release.FindJava(ctx, java, minJava(cmp.Or(in.Version, defaultReleases[mode].version)))
 	if err != nil {
 		return in, err
 	}

@@ -56,7 +56,7 @@ func TestTheNewestKafkaWithTheModeIsFound(t *testing.T) {
 	if zk, kraft := find(ZooKeeper), find(KRaft); zk != "3.10.0" || kraft != "4.2.0" {
 		t.Errorf("found %s with ZooKeeper and %s with the log", zk, kraft)
 	}
-	add(releases[KRaft].version, true)
+	add(defaultReleases[KRaft].version, true)
 	if got := find(KRaft); got != "missing" {
 		t.Errorf("found %s, although its jars are not the pinned ones", got)
 	}

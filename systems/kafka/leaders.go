@@ -14,15 +14,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// slowBroker is how long the other brokers are waited for once one has answered.
-const slowBroker = 50 * time.Millisecond
+// slowBrokerTimeout is how long the other brokers are waited for once one has answered.
+const slowBrokerTimeout = 50 * time.Millisecond
 
 // leaderWatch asks all brokers who leads the partitions of a topic, and keeps the answers with the
 // newest leader epoch. A broker that is cut off names old leaders, and one that is paused none.
 type leaderWatch struct {
 	topic   string
 	brokers map[protocol.ID]*broker
-	asking  sync.WaitGroup
+	pending sync.WaitGroup
 
 	mu   sync.Mutex
 	busy map[protocol.ID]bool // has not answered the last question yet
@@ -38,14 +38,14 @@ func newLeaderWatch(l *logs) *leaderWatch {
 		leaders: make([]systems.Leader, l.count), vacant: make([]bool, l.count), epochs: make([]int32, l.count),
 	}
 	for _, id := range l.brokers {
-		w.brokers[id] = &broker{newRequests(l.at, l.access, "watcher"), id, l.access.limit(askTimeout)}
+		w.brokers[id] = &broker{newRequests(l.at, l.access, "watcher"), id, l.access.scaleTimeout(askTimeout)}
 	}
 	return w
 }
 
-// current returns the leader of each partition. It fails if no broker answers.
-func (w *leaderWatch) current(ctx context.Context) ([]systems.Leader, error) {
-	answers, asked := w.ask(context.WithoutCancel(ctx))
+// currentLeaders returns the leader of each partition. It fails if no broker answers.
+func (w *leaderWatch) currentLeaders(ctx context.Context) ([]systems.Leader, error) {
+	answers, asked := w.queryBrokers(context.WithoutCancel(ctx))
 	var enough <-chan time.Time // nil until a broker has answered
 	failed := errors.New("no broker says who leads")
 	for asked > 0 {
@@ -54,7 +54,7 @@ func (w *leaderWatch) current(ctx context.Context) ([]systems.Leader, error) {
 			asked--
 			failed = errors.Join(failed, err)
 			if err == nil && enough == nil {
-				enough = time.After(slowBroker)
+				enough = time.After(slowBrokerTimeout)
 			}
 		case <-enough:
 			asked = 0
@@ -70,8 +70,8 @@ func (w *leaderWatch) current(ctx context.Context) ([]systems.Leader, error) {
 	return slices.Clone(w.leaders), nil
 }
 
-// ask asks the brokers that are not busy. An answer counts even if it comes late.
-func (w *leaderWatch) ask(ctx context.Context) (_ <-chan error, asked int) {
+// queryBrokers asks the brokers that are not busy. An answer counts even if it comes late.
+func (w *leaderWatch) queryBrokers(ctx context.Context) (_ <-chan error, asked int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	answers := make(chan error, len(w.brokers))
@@ -81,12 +81,12 @@ func (w *leaderWatch) ask(ctx context.Context) (_ <-chan error, asked int) {
 		}
 		w.busy[id] = true
 		asked++
-		w.asking.Go(func() {
+		w.pending.Go(func() {
 			r, err := b.metadataOf(ctx, w.topic)
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if err == nil {
-				w.learn(r)
+				w.mergeMetadata(r)
 			}
 			w.busy[id] = false
 			answers <- err
@@ -95,7 +95,7 @@ func (w *leaderWatch) ask(ctx context.Context) (_ <-chan error, asked int) {
 	return answers, asked
 }
 
-func (w *leaderWatch) learn(r *kmsg.MetadataResponse) {
+func (w *leaderWatch) mergeMetadata(r *kmsg.MetadataResponse) {
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
 			i := int(p.Partition)
@@ -114,6 +114,6 @@ func (w *leaderWatch) learn(r *kmsg.MetadataResponse) {
 }
 
 func (w *leaderWatch) close() error {
-	w.asking.Wait()
+	w.pending.Wait()
 	return systems.Each(w.brokers, func(b *broker) error { return b.Close() })
 }

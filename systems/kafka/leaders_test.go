@@ -93,7 +93,7 @@ func TestBrokersHaveCaughtUpWithTheHighWatermark(t *testing.T) {
 		{kerr.RequestTimedOut.Code, 0, 8, "b1 does not reach the controller"},
 		{kerr.ClusterAuthorizationFailed.Code, 0, 8, ""},
 	} {
-		err := followLog(t.Context(), brokersThat(t, func(q kmsg.Request) kmsg.Response {
+		err := checkMetadataLogApplied(t.Context(), brokersThat(t, func(q kmsg.Request) kmsg.Response {
 			if _, is := q.(*kmsg.ApiVersionsRequest); is {
 				r := kmsg.NewPtrApiVersionsResponse()
 				r.FinalizedFeaturesEpoch = test.applied
@@ -121,7 +121,7 @@ func TestTimeoutsAreThoseOfTheClusterOrKafkasDefaults(t *testing.T) {
 		{config, KRaft, 20 * s, 24 * s, 33 * s},
 		{config, ZooKeeper, 6 * s, 7 * s, 7 * s},
 	} {
-		if got := timeoutsIn(test.config, test.mode); got.session != test.session || got.takeover() != test.takeover || got.moveTakeover() != test.move {
+		if got := timeoutsFromConfig(test.config, test.mode); got.session != test.session || got.takeoverTime() != test.takeover || got.moveTakeoverTime() != test.move {
 			t.Errorf("%+v: got %+v", test, got)
 		}
 	}

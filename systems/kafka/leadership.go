@@ -21,7 +21,7 @@ func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership 
 	return systems.Leadership{
 		Nodes: l.Nodes(),
 		Leaders: func(ctx context.Context) (leaders []systems.Leader, err error) {
-			all, err := l.watching.current(ctx)
+			all, err := l.watching.currentLeaders(ctx)
 			if err != nil {
 				return nil, err
 			}
@@ -31,15 +31,15 @@ func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership 
 			return leaders, nil
 		},
 		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
-			return l.askers.of(protocol.ID(node), l.at[protocol.ID(node)], l.access).partitionRoles(ctx, l.topic, partitions)
+			return l.askers.get(protocol.ID(node), l.at[protocol.ID(node)], l.access).queryPartitionRoles(ctx, l.topic, partitions)
 		},
 	}
 }
 
-// partitionRoles asks a broker where some partitions end. It tells a consumer only of those that it serves as
+// queryPartitionRoles asks a broker where some partitions end. It tells a consumer only of those that it serves as
 // leader, whatever its metadata says.
-func (b *broker) partitionRoles(ctx context.Context, topic string, partitions []protocol.Partition) ([]systems.OwnRole, error) {
-	r, err := listEnds(topic, -1, partitions...).RequestWith(ctx, b)
+func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitions []protocol.Partition) ([]systems.OwnRole, error) {
+	r, err := endOffsetsRequest(topic, -1, partitions...).RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -61,8 +61,8 @@ func (b *broker) partitionRoles(ctx context.Context, topic string, partitions []
 	return roles, nil
 }
 
-// listEnds returns the request for the high watermarks of some partitions. The leader epoch -1 stands for any.
-func listEnds(topic string, leaderEpoch int32, partitions ...protocol.Partition) *kmsg.ListOffsetsRequest {
+// endOffsetsRequest returns the request for the high watermarks of some partitions. The leader epoch -1 stands for any.
+func endOffsetsRequest(topic string, leaderEpoch int32, partitions ...protocol.Partition) *kmsg.ListOffsetsRequest {
 	t := kmsg.NewListOffsetsRequestTopic()
 	t.Topic = topic
 	for _, partition := range partitions {
@@ -79,17 +79,17 @@ func listEnds(topic string, leaderEpoch int32, partitions ...protocol.Partition)
 	return q
 }
 
-// askers keep a connection to each node that is asked for its role.
-type askers struct{ byNode systems.PerNode[*broker] }
+// roleConnections keep a connection to each node that is asked for its role.
+type roleConnections struct{ byNode systems.PerNode[*broker] }
 
-func (a *askers) of(id protocol.ID, address string, access *Access) *broker {
+func (a *roleConnections) get(id protocol.ID, address string, access *Access) *broker {
 	b, _ := a.byNode.Get(string(id), func() (*broker, error) {
-		return &broker{newRequests(map[protocol.ID]string{id: address}, access, watcherName), id, access.limit(askTimeout)}, nil
+		return &broker{newRequests(map[protocol.ID]string{id: address}, access, watcherName), id, access.scaleTimeout(askTimeout)}, nil
 	})
 	return b
 }
 
-func (a *askers) close() {
+func (a *roleConnections) close() {
 	for _, b := range a.byNode.Take() {
 		_ = b.Close() // it cannot fail
 	}

@@ -38,7 +38,7 @@ func TestABrokerTellsItsRoleInEachPartition(t *testing.T) {
 func TestOnlyAnElectionGivesALeaderANewEpoch(t *testing.T) {
 	w := newLeaderWatch(&logs{count: 1})
 	for _, step := range []struct{ leader, epoch, want int32 }{{1, 0, 0}, {1, 1, 0}, {-1, 1, 0}, {1, 1, 0}, {-1, 2, 0}, {1, 3, 3}, {2, 4, 4}} {
-		w.learn(naming(step.leader, step.epoch).(*kmsg.MetadataResponse))
+		w.mergeMetadata(naming(step.leader, step.epoch).(*kmsg.MetadataResponse))
 		if w.leaders[0].Epoch != histories.At(int64(step.want)) {
 			t.Errorf("after %+v: got %+v", step, w.leaders[0])
 		}
@@ -61,7 +61,7 @@ func TestAControllerInAContainerTellsItsRole(t *testing.T) {
 		if err != nil || got[0] != want {
 			t.Errorf("%v: got %+v, %v", code, got, err)
 		}
-		a.askers.close()
+		a.roleConnections.close()
 	}
 }
 
@@ -71,11 +71,11 @@ func TestAVoterInAContainerTellsItsRole(t *testing.T) {
 			partitions := []kmsg.DescribeQuorumResponseTopicPartition{{ErrorCode: code, LeaderEpoch: 7}}
 			return &kmsg.DescribeQuorumResponse{Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: partitions}}}
 		})
-		q := &adoptedQuorum{adopted: &adopted{}, voters: map[string]string{"k1": at["b1"]}, plainVoters: true}
+		q := &adoptedQuorum{adopted: &adopted{}, voters: map[string]string{"k1": at["b1"]}, votersArePlaintext: true}
 		got, err := q.Leadership().Roles(t.Context(), "k1")
 		if err != nil || got[0] != want {
 			t.Errorf("code %d: got %+v, %v", code, got, err)
 		}
-		q.askers.close()
+		q.roleConnections.close()
 	}
 }

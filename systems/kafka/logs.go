@@ -73,9 +73,9 @@ func (o Options) messaging() systems.Workload {
 func (c *Cluster) Logs(ctx context.Context, _ string, _ int) (systems.Logs, error) {
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
-	err := groupCoordinator.await(ctx, c, c.request)
+	err := groupCoordinator.awaitExists(ctx, c, c.request)
 	if err == nil && c.options.Messages.Transactions == "true" {
-		err = transactionCoordinator.await(ctx, c, c.request)
+		err = transactionCoordinator.awaitExists(ctx, c, c.request)
 	}
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ type logs struct {
 	settings Messages
 	noGroups bool // the cluster has no coordinator for them
 	watching *leaderWatch
-	askers   askers
+	askers   roleConnections
 	closing  sync.WaitGroup // of clients
 
 	mu sync.Mutex
@@ -128,7 +128,7 @@ func (l *logs) Close() error {
 
 // Leaders asks all brokers, and uses the answers with the newest leader epoch.
 func (l *logs) Leaders(ctx context.Context) (nodes []string, err error) {
-	leaders, err := l.watching.current(ctx)
+	leaders, err := l.watching.currentLeaders(ctx)
 	for _, leader := range leaders {
 		nodes = append(nodes, leader.Node)
 	}
@@ -167,7 +167,7 @@ func (l *logs) Open(ctx context.Context, node string, role systems.Role) (system
 			seeds = append(seeds, l.at[id])
 		}
 	}
-	patience := l.access.limit(requestTimeout)
+	patience := l.access.scaleTimeout(requestTimeout)
 	options := append(l.access.options(patience),
 		kgo.SeedBrokers(seeds...), kgo.ClientID(string(role)), kgo.WithHooks(m),
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.MetadataMaxAge(requestTimeout),

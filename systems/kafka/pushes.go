@@ -18,7 +18,7 @@ type holds struct {
 	next    map[protocol.ID]time.Duration // until the push is sent
 	longest time.Duration                 // of all so far
 
-	traps traps // instead, between containers
+	traps pushHolds // instead, between containers
 }
 
 // Pushed lists the brokers that a controller pushes metadata to: all in ZooKeeper
@@ -39,9 +39,9 @@ func (c *Cluster) HoldPush(to string, d time.Duration) error {
 	if !c.Proxied() {
 		controllers := map[string]systems.Pattern{}
 		for _, node := range c.Nodes() {
-			controllers[node] = updateMetadata
+			controllers[node] = updateMetadataPattern
 		}
-		return c.holds.traps.set(c.Links(), controllers, to, d)
+		return c.holds.traps.holdNextPush(c.Links(), controllers, to, d)
 	}
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
@@ -68,7 +68,7 @@ func (c *Cluster) Warnings() []string {
 // PushHeld implements systems.PushCounting.
 func (c *Cluster) PushHeld(to string) bool {
 	if !c.Proxied() {
-		return c.holds.traps.held(to)
+		return c.holds.traps.hasHeldPush(to)
 	}
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()

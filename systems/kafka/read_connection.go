@@ -53,7 +53,7 @@ func (c *ReadConnection) Leads(ctx context.Context, topic string, indexes []int3
 	for _, index := range indexes {
 		partitions = append(partitions, protocol.Partition{Topic: topic, Index: index})
 	}
-	roles, err := c.node.partitionRoles(ctx, topic, partitions)
+	roles, err := c.node.queryPartitionRoles(ctx, topic, partitions)
 	if err != nil {
 		return nil, err
 	}

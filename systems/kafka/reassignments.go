@@ -20,13 +20,13 @@ type reassignment map[protocol.Partition][]int32
 type replicaMove struct {
 	// replaced has the partitions in which another broker takes the replica, and dropped those that no other broker can take.
 	replaced, dropped reassignment
-	// beforeDrop has the replicas that the dropped partitions have now.
-	beforeDrop reassignment
+	// originalReplicas has the replicas that the dropped partitions have now.
+	originalReplicas reassignment
 }
 
 // planMove plans to move the replicas of the run's topics off a broker.
 func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
-	move := replicaMove{replaced: reassignment{}, dropped: reassignment{}, beforeDrop: reassignment{}}
+	move := replicaMove{replaced: reassignment{}, dropped: reassignment{}, originalReplicas: reassignment{}}
 	replicationFactors := map[string]int{a.clientsTopic: a.replicationFactor}
 	for topic, replicas := range a.idleAssignments() {
 		replicationFactors[topic] = len(replicas)
@@ -46,7 +46,7 @@ func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
 				move.replaced[partition][position] = free[int(p.Partition)%len(free)]
 			case len(p.Replicas) > max(2, a.minInSync): // the rest must still take writes, and survive the loss of a broker
 				move.dropped[partition] = slices.Delete(slices.Clone(p.Replicas), position, position+1)
-				move.beforeDrop[partition] = p.Replicas
+				move.originalReplicas[partition] = p.Replicas
 			}
 		}
 	}
@@ -70,7 +70,7 @@ func (a *topicAdmin) planMoveOff(ctx context.Context, node string) (replicaMove,
 func (a *topicAdmin) MoveReplicas(ctx context.Context, node string) (restore func(context.Context) error, err error) {
 	move, err := a.planMoveOff(ctx, node)
 	// A request that timed out may still take effect, so the replicas are restored after an error too.
-	restore = func(ctx context.Context) error { return a.restoreReplicas(ctx, move.beforeDrop) }
+	restore = func(ctx context.Context) error { return a.restoreReplicas(ctx, move.originalReplicas) }
 	if err != nil {
 		return restore, err
 	}

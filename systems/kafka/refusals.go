@@ -21,24 +21,24 @@ import (
 // A listener hangs up without a word if a client lacks TLS or a login. This file finds out what it
 // requires. That needs no password, and none is sent.
 
-// requirements are what a listener requires of its clients.
-type requirements struct {
+// listenerRequirements are what a listener requires of its clients.
+type listenerRequirements struct {
 	tls bool
-	// certificate is set if it accepts no certificate that the client has. Nothing else is known then.
-	certificate bool
-	mechanisms  []string // of SASL; empty if it takes no login
-	controller  bool     // it is not for clients at all
+	// needsOtherCertificate is set if it accepts no certificate that the client has. Nothing else is known then.
+	needsOtherCertificate bool
+	mechanisms            []string // of SASL; empty if it takes no login
+	isController          bool     // it is not for clients at all
 }
 
-var errController = errors.New("this is the listener of a controller")
+var errControllerListener = errors.New("this is the listener of a controller")
 
-// isController reports whether the supported requests are those of a controller's listener.
-func isController(supported *kmsg.ApiVersionsResponse) bool {
-	return len(supported.ApiKeys) > 0 && newest(supported, kmsg.Produce) < 0
+// isControllerListener reports whether the supported requests are those of a controller's listener.
+func isControllerListener(supported *kmsg.ApiVersionsResponse) bool {
+	return len(supported.ApiKeys) > 0 && maxAPIVersion(supported, kmsg.Produce) < 0
 }
 
-// newest returns the newest version of a request that a broker supports, or -1.
-func newest(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
+// maxAPIVersion returns the newest version of a request that a broker supports, or -1.
+func maxAPIVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
 	for _, k := range supported.ApiKeys {
 		if k.ApiKey == request.Int16() {
 			return k.MaxVersion
@@ -47,20 +47,20 @@ func newest(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
 	return -1
 }
 
-// requirementsAt asks a listener in the client's way, and then in the other: with or without TLS.
-func (a *Access) requirementsAt(ctx context.Context, address string) (requirements, error) {
+// discoverRequirements asks a listener in the client's way, and then in the other: with or without TLS.
+func (a *Access) discoverRequirements(ctx context.Context, address string) (listenerRequirements, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	r, err := a.inquire(ctx, address, a.tls != nil)
+	r, err := a.probeRequirements(ctx, address, a.tls != nil)
 	if err != nil {
-		return a.inquire(ctx, address, a.tls == nil)
+		return a.probeRequirements(ctx, address, a.tls == nil)
 	}
 	return r, nil
 }
 
-func (a *Access) inquire(ctx context.Context, address string, withTLS bool) (requirements, error) {
-	r := requirements{tls: withTLS}
-	stranger := &Access{site: a.site, handshakes: new(handshakes)}
+func (a *Access) probeRequirements(ctx context.Context, address string, withTLS bool) (listenerRequirements, error) {
+	r := listenerRequirements{tls: withTLS}
+	stranger := &Access{site: a.site, handshakes: new(handshakeLimiter)}
 	askedForCertificate := false
 	if withTLS {
 		stranger.tls = &tls.Config{
@@ -82,13 +82,13 @@ func (a *Access) inquire(ctx context.Context, address string, withTLS bool) (req
 		supported, err = exchange(conn, kmsg.NewPtrApiVersionsRequest())
 	}
 	if err != nil && askedForCertificate && ctx.Err() == nil {
-		r.certificate = true
+		r.needsOtherCertificate = true
 		return r, nil
 	}
 	if err != nil {
 		return r, err
 	}
-	r.controller = isController(supported.(*kmsg.ApiVersionsResponse))
+	r.isController = isControllerListener(supported.(*kmsg.ApiVersionsResponse))
 	// The refusal of a mechanism lists those that the listener has.
 	hello, err := exchange(conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: "WHICH"})
 	if err != nil {
@@ -102,9 +102,9 @@ func (a *Access) inquire(ctx context.Context, address string, withTLS bool) (req
 
 func (a *Access) hasCertificate() bool { return a.tls != nil && len(a.tls.Certificates) > 0 }
 
-// explain returns a systems.DeniedError in place of the error of a first request to a listener, if the
+// explainBrokerFailure returns a systems.DeniedError in place of the error of a first request to a listener, if the
 // client's settings are its cause.
-func (a *Access) explain(ctx context.Context, address string, err error) error {
+func (a *Access) explainBrokerFailure(ctx context.Context, address string, err error) error {
 	return a.explainFailure(ctx, address, err, false)
 }
 
@@ -114,21 +114,21 @@ func (a *Access) explainFailure(ctx context.Context, address string, err error, 
 	if a == nil || ctx.Err() != nil || errors.Is(err, protocol.ErrTimeout) || (failed != nil && failed.Op == "dial") {
 		return err
 	}
-	r, unknown := a.requirementsAt(ctx, address)
-	if unknown == nil && r.controller && !allowController {
-		return errController
+	r, unknown := a.discoverRequirements(ctx, address)
+	if unknown == nil && r.isController && !allowController {
+		return errControllerListener
 	}
 	denied := explainCertificate(err)
 	if denied == nil && unknown == nil {
-		denied = a.compare(r)
+		denied = a.checkRequirements(r)
 	}
-	if denied != nil && r.certificate {
-		return unidentified{denied}
+	if denied != nil && r.needsOtherCertificate {
+		return unknownListenerError{denied}
 	}
 	if denied != nil {
 		return denied
 	}
-	if rejected, ok := errors.AsType[rejectedLogin](err); ok {
+	if rejected, ok := errors.AsType[rejectedLoginError](err); ok {
 		return a.explainLogin(rejected)
 	}
 	if errors.Is(err, protocol.ErrReset) {
@@ -142,13 +142,13 @@ func explainCertificate(err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return &systems.DeniedError{
 			Err:    errors.New("the broker's TLS certificate is from an authority that the client does not trust"),
-			Advice: toWrite(trustLines, "with the file of that authority"),
+			Advice: configAdvice(trustLines, "with the file of that authority"),
 		}
 	}
 	if name, ok := errors.AsType[x509.HostnameError](err); ok {
 		return &systems.DeniedError{
 			Err:    fmt.Errorf("the broker's TLS certificate is not for the name %s", name.Host),
-			Advice: toWrite([]string{"ssl.endpoint.identification.algorithm="}, "which skips the check of the name"),
+			Advice: configAdvice([]string{"ssl.endpoint.identification.algorithm="}, "which skips the check of the name"),
 		}
 	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
@@ -157,13 +157,13 @@ func explainCertificate(err error) error {
 	return nil
 }
 
-// rejectedLogin is the reason that a broker, or the server of tokens, gives for refusing a client's
+// rejectedLoginError is the reason that a broker, or the server of tokens, gives for refusing a client's
 // credentials.
-type rejectedLogin string
+type rejectedLoginError string
 
-func (r rejectedLogin) Error() string { return string(r) }
+func (r rejectedLoginError) Error() string { return string(r) }
 
-func (a *Access) explainLogin(reason rejectedLogin) error {
+func (a *Access) explainLogin(reason rejectedLoginError) error {
 	if a.login.Name() == oauthBearer {
 		return &systems.DeniedError{
 			Err:    fmt.Errorf("the login with %s is refused (%w)", oauthBearer, reason),
@@ -172,56 +172,56 @@ func (a *Access) explainLogin(reason rejectedLogin) error {
 	}
 	return &systems.DeniedError{
 		Err:    fmt.Errorf("the password or the user is wrong (%w)", reason),
-		Advice: toWrite(loginLines(a.login.Name())[1:], "with a user of the cluster and its password"),
+		Advice: configAdvice(loginLines(a.login.Name())[1:], "with a user of the cluster and its password"),
 	}
 }
 
-// misfit says that a listener is for clients with other settings.
-type misfit string
+// settingsMismatchError says that a listener is for clients with other settings.
+type settingsMismatchError string
 
-func (m misfit) Error() string      { return string(m) }
-func (misfit) Is(target error) bool { return target == systems.ErrOtherClients }
+func (m settingsMismatchError) Error() string      { return string(m) }
+func (settingsMismatchError) Is(target error) bool { return target == systems.ErrOtherClients }
 
-// unidentified is the refusal of a listener that may be a controller's, since it has answered nothing.
-type unidentified struct{ error }
+// unknownListenerError is the refusal of a listener that may be a controller's, since it has answered nothing.
+type unknownListenerError struct{ error }
 
-func (u unidentified) Unwrap() error      { return u.error }
-func (unidentified) Is(target error) bool { return target == systems.ErrUnknownPort }
+func (u unknownListenerError) Unwrap() error      { return u.error }
+func (unknownListenerError) Is(target error) bool { return target == systems.ErrUnknownPort }
 
-// compare returns a systems.DeniedError if the client does not meet the requirements.
-func (a *Access) compare(r requirements) error {
+// checkRequirements returns a systems.DeniedError if the client does not meet the requirements.
+func (a *Access) checkRequirements(r listenerRequirements) error {
 	var needs, lines []string
 	if r.tls && a.tls == nil {
 		needs = append(needs, "TLS")
 		lines = append(lines, trustLines...)
 	}
-	if r.certificate && a.hasCertificate() {
+	if r.needsOtherCertificate && a.hasCertificate() {
 		return &systems.DeniedError{
 			Err:    errors.New("the listener does not accept the client's TLS certificate"),
-			Advice: toWrite(keyLines, "with a certificate from an authority that the broker trusts"),
+			Advice: configAdvice(keyLines, "with a certificate from an authority that the broker trusts"),
 		}
 	}
-	if r.certificate {
+	if r.needsOtherCertificate {
 		needs = append(needs, "a client certificate")
 		lines = append(lines, keyLines...)
 	}
-	withLogin := len(r.mechanisms) > 0 || (r.certificate && a.login != nil)
+	withLogin := len(r.mechanisms) > 0 || (r.needsOtherCertificate && a.login != nil)
 	if len(r.mechanisms) > 0 && (a.login == nil || !slices.Contains(r.mechanisms, a.login.Name())) {
 		needs = append(needs, "a SASL login with "+systems.Either(r.mechanisms))
 		i := slices.IndexFunc(mechanisms, func(name string) bool { return slices.Contains(r.mechanisms, name) })
 		if i < 0 {
 			return &systems.DeniedError{
-				Err:    misfit("the listener needs " + strings.Join(needs, " and ") + ", which is not supported"),
+				Err:    settingsMismatchError("the listener needs " + strings.Join(needs, " and ") + ", which is not supported"),
 				Advice: "use a listener with " + systems.Either(mechanisms),
 			}
 		}
 		lines = append(lines, loginLines(mechanisms[i])...)
 	}
-	var cause misfit
+	var cause settingsMismatchError
 	closing := "and fill in the words in capitals"
 	switch {
 	case needs != nil:
-		cause = misfit("the listener needs " + strings.Join(needs, " and "))
+		cause = settingsMismatchError("the listener needs " + strings.Join(needs, " and "))
 	case !withLogin && a.login != nil:
 		cause = "the listener takes no SASL login"
 		closing = "and remove the settings that begin with sasl"
@@ -232,7 +232,7 @@ func (a *Access) compare(r requirements) error {
 		return nil
 	}
 	lines = slices.Insert(lines, 0, "security.protocol="+securityProtocol(r.tls, withLogin))
-	return &systems.DeniedError{Err: cause, Advice: toWrite(lines, closing)}
+	return &systems.DeniedError{Err: cause, Advice: configAdvice(lines, closing)}
 }
 
 func securityProtocol(withTLS, withLogin bool) string {
@@ -264,7 +264,7 @@ func loginLines(mechanism string) []string {
 	return append(lines, modules+`scram.ScramLoginModule required username="USER" password="PASSWORD";`)
 }
 
-// toWrite returns the advice to write some lines.
-func toWrite(lines []string, closing string) string {
+// configAdvice returns the advice to write some lines.
+func configAdvice(lines []string, closing string) string {
 	return "write into the file of --command-config:\n    " + strings.Join(lines, "\n    ") + "\n" + closing
 }

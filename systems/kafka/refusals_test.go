@@ -49,7 +49,7 @@ func TestTheFirstLineOfARefusalNamesItsCause(t *testing.T) {
 		k := NewExisting()
 		k.properties = test.settings
 		address := (&guarded{tls: test.tls, mechanisms: test.mechanisms, answer: listener{}.answer}).open(t)
-		found := k.serves(t.Context(), address)
+		found := k.checkServesClients(t.Context(), address)
 		if test.cause == "" {
 			must(t, found)
 			continue
@@ -72,7 +72,7 @@ func TestTheListenerOfAControllerDeniesNobody(t *testing.T) {
 	for _, g := range []*guarded{{answer: answer}, {answer: answer, mechanisms: []string{"PLAIN"}}, {answer: answer, tls: serverTLS(t, certificate, key, "")}} {
 		k := NewExisting()
 		k.properties = loginWith("wrong")
-		if err := k.serves(t.Context(), g.open(t)); !errors.Is(err, errController) {
+		if err := k.checkServesClients(t.Context(), g.open(t)); !errors.Is(err, errControllerListener) {
 			t.Errorf("%v: got %v", g.mechanisms, err)
 		}
 	}
@@ -85,8 +85,8 @@ func TestAProbeTakesOneConnectionAndChecksTheAdvertisedName(t *testing.T) {
 		address := g.open(t)
 		k := NewExisting()
 		k.properties = []string{"security.protocol=SSL", "ssl.ca.pem=" + certificate}
-		must(t, k.serves(t.Context(), address))
-		err := k.usable(t.Context(), containers{map[string]string{"k1": address}}, "k1", address)
+		must(t, k.checkServesClients(t.Context(), address))
+		err := k.checkListenerUsable(t.Context(), containers{map[string]string{"k1": address}}, "k1", address)
 		if !strings.Contains(fmt.Sprint(err), want) || g.connections.Load() != 1 {
 			t.Errorf("%s: got %v after %d connections", name, err, g.connections.Load())
 		}

@@ -327,7 +327,7 @@ func requestVersions(ctx context.Context, b kmsg.Requestor) (*kmsg.ApiVersionsRe
 }
 
 func (b *broker) latest(ctx context.Context, m *latestRequest) (protocol.Message, error) {
-	r, err := listEnds(m.partition.Topic, m.leaderEpoch, m.partition).RequestWith(ctx, b)
+	r, err := endOffsetsRequest(m.partition.Topic, m.leaderEpoch, m.partition).RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}

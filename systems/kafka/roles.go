@@ -49,18 +49,18 @@ func (a *adopted) NodesOf(role systems.NodeRole) []string {
 	case systems.Broker:
 		return a.Adopted.Nodes()
 	case systems.Store:
-		return slices.Sorted(maps.Keys(a.stores))
+		return slices.Sorted(maps.Keys(a.zooKeeperServers))
 	}
 	return nil
 }
 
 // StoreLeader names the leader of ZooKeeper. If a deposed one still claims to lead, the newer counts.
 func (a *adopted) StoreLeader(ctx context.Context) (leader string, err error) {
-	if len(a.stores) == 0 {
+	if len(a.zooKeeperServers) == 0 {
 		return "", errors.ErrUnsupported
 	}
 	var newest zookeeper.Status
-	for name, advertised := range a.stores {
+	for name, advertised := range a.zooKeeperServers {
 		var status zookeeper.Status
 		address, failed := a.site.Reach(advertised)
 		if failed == nil {

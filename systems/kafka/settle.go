@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// describeQuorum returns a request for the state of the metadata log.
-func describeQuorum() *kmsg.DescribeQuorumRequest {
+// describeQuorumRequest returns a request for the state of the metadata log.
+func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	return q
@@ -24,37 +24,37 @@ func describeQuorum() *kmsg.DescribeQuorumRequest {
 
 // CaughtUp implements systems.CatchingUp.
 func (c *Cluster) CaughtUp(ctx context.Context) error {
-	if err := reassigned(ctx, c.request, Topic); err != nil {
+	if err := checkNoReassignment(ctx, c.request, Topic); err != nil {
 		return err
 	}
 	if c.options.Mode == KRaft {
-		return followLog(ctx, c.addresses(), nil)
+		return checkMetadataLogApplied(ctx, c.addresses(), nil)
 	}
-	return c.eachBroker(ctx, c.knowsStore)
+	return c.eachBroker(ctx, c.checkBrokerMatchesZooKeeper)
 }
 
 // CaughtUp implements systems.CatchingUp, as far as the cluster tells. Its ZooKeeper is not asked.
 func (e *existing) CaughtUp(ctx context.Context) error {
-	if err := reassigned(ctx, e.request, e.topic.topic); err != nil || e.options.Mode != KRaft {
+	if err := checkNoReassignment(ctx, e.request, e.topic.topic); err != nil || e.options.Mode != KRaft {
 		return err
 	}
-	return followLog(ctx, e.at, e.access)
+	return checkMetadataLogApplied(ctx, e.at, e.access)
 }
 
-// refused reports whether an error is one that asking again would not change.
-func refused(err error) bool {
+// isPermanentRefusal reports whether an error is one that asking again would not change.
+func isPermanentRefusal(err error) bool {
 	return errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.UnsupportedVersion)
 }
 
-// reassigned returns an error while a partition of a topic is being reassigned, since the end of
+// checkNoReassignment returns an error while a partition of a topic is being reassigned, since the end of
 // that changes its leader epoch.
-func reassigned(ctx context.Context, request requesting, topic string) error {
+func checkNoReassignment(ctx context.Context, request requestFunc, topic string) error {
 	r, err := request(ctx, kmsg.NewPtrListPartitionReassignmentsRequest())
 	if err != nil {
 		return err
 	}
 	moving := r.(*kmsg.ListPartitionReassignmentsResponse)
-	if err := kerr.ErrorForCode(moving.ErrorCode); err != nil && !refused(err) {
+	if err := kerr.ErrorForCode(moving.ErrorCode); err != nil && !isPermanentRefusal(err) {
 		return fmt.Errorf("listing reassignments: %w", err)
 	}
 	for _, t := range moving.Topics {
@@ -65,20 +65,20 @@ func reassigned(ctx context.Context, request requesting, topic string) error {
 	return nil
 }
 
-// followLog returns an error unless every broker has applied the metadata log up to its high watermark.
+// checkMetadataLogApplied returns an error unless every broker has applied the metadata log up to its high watermark.
 //
 // Each broker is asked for the high watermark, and forwards that request to the controller. It
 // forwards one request at a time. So the moves that clients gave up on are done by then, and cannot
 // change a leader during the final reads.
-func followLog(ctx context.Context, at map[protocol.ID]string, access *Access) error {
+func checkMetadataLogApplied(ctx context.Context, at map[protocol.ID]string, access *Access) error {
 	brokers := map[protocol.ID]*broker{}
 	for id := range at {
-		brokers[id] = &broker{newRequests(at, access, "admin"), id, access.limit(askTimeout)}
+		brokers[id] = &broker{newRequests(at, access, "admin"), id, access.scaleTimeout(askTimeout)}
 	}
 	return systems.Each(brokers, func(b *broker) error {
 		defer b.Close()
-		end, err := b.metadataEnd(ctx)
-		if refused(err) {
+		end, err := b.metadataHighWatermark(ctx)
+		if isPermanentRefusal(err) {
 			return nil
 		}
 		if err != nil {
@@ -103,9 +103,9 @@ func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 	}
 }
 
-// quorum returns the state of the metadata log. The broker asks the controller for it.
-func (b *broker) quorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
-	r, err := describeQuorum().RequestWith(ctx, b)
+// describeQuorum returns the state of the metadata log. The broker asks the controller for it.
+func (b *broker) describeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
+	r, err := describeQuorumRequest().RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -119,9 +119,9 @@ func (b *broker) quorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicP
 	return p, kerr.ErrorForCode(p.ErrorCode)
 }
 
-// metadataEnd returns the high watermark of the metadata log.
-func (b *broker) metadataEnd(ctx context.Context) (int64, error) {
-	p, err := b.quorum(ctx)
+// metadataHighWatermark returns the high watermark of the metadata log.
+func (b *broker) metadataHighWatermark(ctx context.Context) (int64, error) {
+	p, err := b.describeQuorum(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -131,13 +131,13 @@ func (b *broker) metadataEnd(ctx context.Context) (int64, error) {
 	return p.HighWatermark, nil
 }
 
-// knowsStore returns an error unless a broker knows each partition in the leader epoch that ZooKeeper has.
-func (c *Cluster) knowsStore(ctx context.Context, id protocol.ID) error {
+// checkBrokerMatchesZooKeeper returns an error unless a broker knows each partition in the leader epoch that ZooKeeper has.
+func (c *Cluster) checkBrokerMatchesZooKeeper(ctx context.Context, id protocol.ID) error {
 	var paths []string
 	for _, p := range c.options.TopicPartitions() {
 		paths = append(paths, fmt.Sprintf("/brokers/topics/%s/partitions/%d/state", p.Topic, p.Index))
 	}
-	states, err := c.readStore(ctx, paths...)
+	states, err := c.readZnodes(ctx, paths...)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (k *System) Software() []systems.Software {
 		return found, err
 	}
 	get := func(ctx context.Context, say func(string)) error {
-		if err := release.GetJava(ctx, minJava(releases[k.Mode].version), say); err != nil {
+		if err := release.GetJava(ctx, minJava(defaultReleases[k.Mode].version), say); err != nil {
 			return err
 		}
 		for _, s := range needs {

@@ -24,12 +24,12 @@ func withJKSPassword(password string, open func(encoded []byte) error) error {
 	return open([]byte(password))
 }
 
-// wrongJKSPassword is like wrongPassword, but does not call a password wrong that could not be tried.
-func (s clientSettings) wrongJKSPassword(setting string) error {
+// wrongJKSPasswordError is like wrongPassword, but does not call a password wrong that could not be tried.
+func (s clientSettings) wrongJKSPasswordError(setting string) error {
 	if _, err := charmap.ISO8859_1.NewEncoder().String(s[setting]); err != nil {
 		return fmt.Errorf("for JKS, only Latin-1 is supported in %s; convert the file with keytool -importkeystore -deststoretype pkcs12", setting)
 	}
-	return s.wrongPassword(setting)
+	return s.wrongPasswordError(setting)
 }
 
 // pkcs12File is the structure PFX of RFC 7292.

@@ -28,9 +28,9 @@ var (
 	pkcs12Magic = []byte{0x30} // a sequence of ASN.1
 )
 
-// readStore returns the file that a setting names as PEM. Its content shows whether it is PEM, JKS or
+// readStoreAsPEM returns the file that a setting names as PEM. Its content shows whether it is PEM, JKS or
 // PKCS#12. store is trustStore or keyStore.
-func (s clientSettings) readStore(store, setting string) ([]byte, error) {
+func (s clientSettings) readStoreAsPEM(store, setting string) ([]byte, error) {
 	file := s[setting]
 	content, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -42,10 +42,10 @@ func (s clientSettings) readStore(store, setting string) ([]byte, error) {
 	block, _ := pem.Decode(content)
 	switch {
 	case bytes.HasPrefix(content, jksMagic):
-		content, err = s.fromJKS(store, content)
+		content, err = s.convertJKS(store, content)
 	case block != nil:
 	case bytes.HasPrefix(content, pkcs12Magic):
-		content, err = s.fromPKCS12(store, content)
+		content, err = s.convertPKCS12(store, content)
 	default:
 		err = errors.New("expected a file in the format PEM, JKS or PKCS#12")
 	}
@@ -55,25 +55,25 @@ func (s clientSettings) readStore(store, setting string) ([]byte, error) {
 	return content, nil
 }
 
-// wrongPassword returns the error for a password that does not open a store or a key.
-func (s clientSettings) wrongPassword(setting string) error {
+// wrongPasswordError returns the error for a password that does not open a store or a key.
+func (s clientSettings) wrongPasswordError(setting string) error {
 	if s[setting] == "" {
 		return fmt.Errorf("it needs a password: add %s=PASSWORD to the file of --command-config", setting)
 	}
 	return fmt.Errorf("the password in %s is wrong, or the file is damaged", setting)
 }
 
-func (s clientSettings) fromJKS(store string, content []byte) ([]byte, error) {
+func (s clientSettings) convertJKS(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
 	jks := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
 	err := withJKSPassword(password, func(encoded []byte) error { return jks.Load(bytes.NewReader(content), encoded) })
 	// Only the checksum at the end needs the password. Java skips it if a trust store has none.
 	unchecked := store == trustStore && password == "" && len(jks.Aliases()) > 0
 	if err != nil && !unchecked {
-		return nil, s.wrongJKSPassword(store + ".password")
+		return nil, s.wrongJKSPasswordError(store + ".password")
 	}
 	if store == trustStore {
-		return trustedIn(jks), nil
+		return trustedCertificates(jks), nil
 	}
 	for _, alias := range jks.Aliases() {
 		if !jks.IsPrivateKeyEntry(alias) {
@@ -85,7 +85,7 @@ func (s clientSettings) fromJKS(store string, content []byte) ([]byte, error) {
 			return err
 		})
 		if err != nil {
-			return nil, s.wrongJKSPassword("ssl.key.password")
+			return nil, s.wrongJKSPasswordError("ssl.key.password")
 		}
 		text := keyAsPEM(entry.PrivateKey)
 		for _, certificate := range entry.CertificateChain {
@@ -98,8 +98,8 @@ func (s clientSettings) fromJKS(store string, content []byte) ([]byte, error) {
 
 var errNoKey = errors.New("it has no private key; certificates to trust belong in ssl.truststore.location")
 
-// trustedIn returns what Java trusts in a store: its certificates, and the first one of each key.
-func trustedIn(jks keystore.KeyStore) []byte {
+// trustedCertificates returns what Java trusts in a store: its certificates, and the first one of each key.
+func trustedCertificates(jks keystore.KeyStore) []byte {
 	text := []byte{} // nil would stand for the certificates of this machine
 	for _, alias := range jks.Aliases() {
 		if entry, err := jks.GetTrustedCertificateEntry(alias); err == nil {
@@ -112,13 +112,13 @@ func trustedIn(jks keystore.KeyStore) []byte {
 	return text
 }
 
-func (s clientSettings) fromPKCS12(store string, content []byte) ([]byte, error) {
+func (s clientSettings) convertPKCS12(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
 	content = withChecksum(content, password)
 	trusted, err := pkcs12.DecodeTrustStore(content, password)
 	switch {
 	case errors.Is(err, pkcs12.ErrIncorrectPassword), errors.Is(err, pkcs12.ErrDecryption):
-		return nil, s.wrongPassword(store + ".password")
+		return nil, s.wrongPasswordError(store + ".password")
 	case err == nil && store == keyStore:
 		return nil, errNoKey
 	case err == nil:

@@ -102,7 +102,7 @@ To test an existing cluster, use "stalemate run kafka".`,
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second,
 			Settle: 35 * time.Second, // Kafka waits 30s for a push to be answered
 			Faults: "isolate-leader", FaultFor: 6 * time.Second, Healthy: 3 * time.Second,
-			Session: k.SessionTimeout, Takeover: limits.takeover(),
+			Session: k.SessionTimeout, Takeover: limits.takeoverTime(),
 		},
 	}
 }

@@ -18,16 +18,18 @@ type timeouts struct {
 // default of 30 s, hardly any move succeeds while the controller is cut off or paused.
 const forwardingTimeout = 2 * time.Second
 
-// takeover returns how long it takes until the partitions of a silent broker have new leaders. If
+// takeoverTime returns how long it takes until the partitions of a silent broker have new leaders. If
 // that broker was the controller too, its successor begins a whole new session for it.
-func (t timeouts) takeover() time.Duration { return t.election + t.session + time.Second }
+func (t timeouts) takeoverTime() time.Duration { return t.election + t.session + time.Second }
 
-// moveTakeover is like takeover for clients that move leaders too.
-func (t timeouts) moveTakeover() time.Duration { return max(t.takeover(), t.forwarding+t.election) }
+// moveTakeoverTime is like takeover for clients that move leaders too.
+func (t timeouts) moveTakeoverTime() time.Duration {
+	return max(t.takeoverTime(), t.forwarding+t.election)
+}
 
-// timeoutsIn returns the timeouts in the settings of a broker. Those that it lacks have Kafka's defaults.
+// timeoutsFromConfig returns the timeouts in the settings of a broker. Those that it lacks have Kafka's defaults.
 // The session of KRaft is the controller's to decide, whose settings are taken to be the same.
-func timeoutsIn(config map[string]string, mode Mode) timeouts {
+func timeoutsFromConfig(config map[string]string, mode Mode) timeouts {
 	setting := func(name string, usual time.Duration) time.Duration {
 		ms, err := strconv.ParseInt(config[name], 10, 32)
 		if err != nil || ms <= 0 {

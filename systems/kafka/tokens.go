@@ -14,30 +14,30 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 )
 
-// tokens gets tokens with a client's own credentials. All connections share one for the first half
+// tokenSource gets tokens with a client's own credentials. All connections share one for the first half
 // of its life, since a broker may close a connection when its token ends.
-type tokens struct {
+type tokenSource struct {
 	clientcredentials.Config
 
-	mu    sync.Mutex
-	token string
-	until time.Time
+	mu        sync.Mutex
+	token     string
+	refreshAt time.Time
 }
 
-func (t *tokens) get(ctx context.Context) (oauth.Auth, error) {
+func (t *tokenSource) get(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	token := t.token
-	until := t.until
+	until := t.refreshAt
 	t.mu.Unlock()
 	if time.Now().Before(until) {
 		return oauth.Auth{Token: token}, nil
 	}
-	got, err := t.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: alwaysJSON{}}))
+	got, err := t.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: forceJSONTransport{}}))
 	// The answer and the URL may contain secrets.
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
 		err = errors.New(refused.Response.Status)
 		if code := refused.Response.StatusCode; code == http.StatusBadRequest || code == http.StatusUnauthorized { // RFC 6749, 5.2
-			err = rejectedLogin("the server of tokens answers " + refused.Response.Status)
+			err = rejectedLoginError("the server of tokens answers " + refused.Response.Status)
 		}
 	} else if whole := (*url.Error)(nil); errors.As(err, &whole) {
 		err = whole.Err
@@ -47,14 +47,14 @@ func (t *tokens) get(ctx context.Context) (oauth.Auth, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.token, t.until = got.AccessToken, time.Now().Add(max(0, time.Until(got.Expiry))/2)
+	t.token, t.refreshAt = got.AccessToken, time.Now().Add(max(0, time.Until(got.Expiry))/2)
 	return oauth.Auth{Token: t.token}, nil
 }
 
-// alwaysJSON has every answer read as JSON. Package oauth2 takes text/plain for a form.
-type alwaysJSON struct{}
+// forceJSONTransport has every answer read as JSON. Package oauth2 takes text/plain for a form.
+type forceJSONTransport struct{}
 
-func (alwaysJSON) RoundTrip(q *http.Request) (*http.Response, error) {
+func (forceJSONTransport) RoundTrip(q *http.Request) (*http.Response, error) {
 	r, err := http.DefaultTransport.RoundTrip(q)
 	if err == nil {
 		r.Header.Set("Content-Type", "application/json")

@@ -27,9 +27,9 @@ var (
 // topicAdmin implements systems.TopicAdmin. This file has how it reaches the controller while brokers are cut off or
 // down. idle_topics.go and reassignments.go have what it asks the controller to do.
 type topicAdmin struct {
-	mode   Mode
-	at     map[protocol.ID]string
-	access *Access
+	mode      Mode
+	addresses map[protocol.ID]string
+	access    *Access
 	// brokerIDs has Kafka's id of each node that is a broker.
 	brokerIDs map[string]int32
 	// clientsTopic has replicationFactor replicas, of which at least minInSync must stay.
@@ -49,7 +49,7 @@ func (c *Cluster) TopicAdmin() systems.TopicAdmin {
 		return c.topicAdmin
 	}
 	c.topicAdmin = &topicAdmin{
-		mode: c.options.Mode, at: c.addresses(), brokerIDs: map[string]int32{},
+		mode: c.options.Mode, addresses: c.addresses(), brokerIDs: map[string]int32{},
 		clientsTopic: Topic, replicationFactor: c.options.Replicas, minInSync: c.options.MinInSync,
 	}
 	for _, id := range c.options.BrokerIDs() {
@@ -69,7 +69,7 @@ func (a *adopted) TopicAdmin() systems.TopicAdmin {
 		minInSync = a.copies()
 	}
 	t.admin = &topicAdmin{
-		mode: a.options.Mode, at: a.at, access: a.access, brokerIDs: map[string]int32{},
+		mode: a.options.Mode, addresses: a.at, access: a.access, brokerIDs: map[string]int32{},
 		clientsTopic: t.topic, replicationFactor: a.copies(), minInSync: minInSync,
 	}
 	for id := range a.at {
@@ -108,23 +108,23 @@ const (
 	// adminRequestTimeout how long a broker may take to pass on its answer.
 	controllerTimeout   = 3 * time.Second
 	adminRequestTimeout = controllerTimeout + askTimeout
-	adminRetryPause     = 250 * time.Millisecond
+	adminRetryInterval  = 250 * time.Millisecond
 )
 
 func (a *topicAdmin) connect(id protocol.ID, timeout time.Duration) *broker {
-	return &broker{newRequests(a.at, a.access, "admin"), id, a.access.limit(timeout)}
+	return &broker{newRequests(a.addresses, a.access, "admin"), id, a.access.scaleTimeout(timeout)}
 }
 
-// views returns the views of the brokers that answer. The brokers that most others list as up come first, because a
+// fetchViews returns the views of the brokers that answer. The brokers that most others list as up come first, because a
 // broker that is cut off has an old view, and it would hold a request for the controller until the cut heals.
-func (a *topicAdmin) views(ctx context.Context) []brokerView {
-	views := make([]brokerView, len(a.at))
+func (a *topicAdmin) fetchViews(ctx context.Context) []brokerView {
+	views := make([]brokerView, len(a.addresses))
 	var asking sync.WaitGroup
-	for i, id := range slices.Sorted(maps.Keys(a.at)) {
+	for i, id := range slices.Sorted(maps.Keys(a.addresses)) {
 		asking.Go(func() {
 			b := a.connect(id, askTimeout)
 			defer b.Close()
-			if answer, err := b.metadataOf(ctx, append(a.idleTopics(), a.clientsTopic)...); err == nil {
+			if answer, err := b.metadataOf(ctx, append(a.idleTopicNames(), a.clientsTopic)...); err == nil {
 				views[i] = brokerView{id, answer}
 			}
 		})
@@ -150,9 +150,9 @@ func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, broker
 	timeout := adminRequestTimeout
 	for {
 		hasTimedOut := false
-		for _, view := range a.views(ctx) {
+		for _, view := range a.fetchViews(ctx) {
 			b := a.connect(view.broker, timeout)
-			err := deniedChange(change(b, view))
+			err := markPermanentRefusal(change(b, view))
 			_ = b.Close() // it cannot fail
 			if _, isDenied := errors.AsType[*systems.DeniedError](err); err == nil || isDenied {
 				return err
@@ -165,14 +165,14 @@ func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, broker
 		if hasTimedOut { // a busy controller has a long queue, and each try starts at its end
 			timeout *= 3
 		}
-		if !sleep.For(ctx, adminRetryPause) {
+		if !sleep.For(ctx, adminRetryInterval) {
 			return fmt.Errorf("no controller confirmed the change in time, though one may carry it out later (%w)", reason)
 		}
 	}
 }
 
-// deniedChange makes a systems.DeniedError of each refusal that another try would not change.
-func deniedChange(err error) error {
+// markPermanentRefusal makes a systems.DeniedError of each refusal that another try would not change.
+func markPermanentRefusal(err error) error {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		return &systems.DeniedError{Err: err, Advice: "allow reassignments with: kafka-acls.sh --bootstrap-server … --add --allow-principal User:NAME --operation Alter --cluster"}

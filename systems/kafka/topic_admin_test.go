@@ -18,7 +18,7 @@ import (
 
 // newTestAdmin returns the admin of some brokers, whose clients' topic has three replicas.
 func newTestAdmin(brokers int, at map[protocol.ID]string) *topicAdmin {
-	admin := &topicAdmin{mode: ZooKeeper, at: at, brokerIDs: map[string]int32{}, clientsTopic: Topic, replicationFactor: min(3, brokers), minInSync: 1}
+	admin := &topicAdmin{mode: ZooKeeper, addresses: at, brokerIDs: map[string]int32{}, clientsTopic: Topic, replicationFactor: min(3, brokers), minInSync: 1}
 	for _, id := range protocol.IDs(protocol.Broker, brokers) {
 		admin.brokerIDs[string(id)] = id.Number()
 	}
@@ -84,8 +84,8 @@ func TestAMoveTakesOnlyOneBrokerOutAndKeepsEnoughReplicas(t *testing.T) {
 		}
 		if after, isDropped := move.dropped[partition]; isDropped {
 			drops++
-			if !slices.Equal(after, kept) || len(after) < max(2, admin.minInSync) || !slices.Equal(move.beforeDrop[partition], before) {
-				t.Fatalf("off %d with min.insync.replicas=%d: %v becomes %v, and then %v", from, admin.minInSync, before, after, move.beforeDrop[partition])
+			if !slices.Equal(after, kept) || len(after) < max(2, admin.minInSync) || !slices.Equal(move.originalReplicas[partition], before) {
+				t.Fatalf("off %d with min.insync.replicas=%d: %v becomes %v, and then %v", from, admin.minInSync, before, after, move.originalReplicas[partition])
 			}
 		}
 		isBeingReassigned := len(before) > admin.replicationFactor
@@ -110,7 +110,7 @@ func brokerThatDeletes(live []int32, code int16, asked *atomic.Int32) func(kmsg.
 }
 
 // patientAccess keeps a busy machine from making a broker look silent.
-func patientAccess() *Access { return &Access{pace: pace{roundTrip: time.Minute}} }
+func patientAccess() *Access { return &Access{pace: brokerLatency{roundTrip: time.Minute}} }
 
 func TestAChangeReachesTheControllerPastABrokerThatIsCutOff(t *testing.T) {
 	var cutOff, follower, controller atomic.Int32

@@ -148,7 +148,7 @@ func (r Remains) dump(ctx context.Context, id protocol.ID, place *places.Place) 
 	var out []byte
 	for _, class := range dumpTools {
 		var failure error
-		out, failure = place.Run(ctx, r.Installation.tool(r.Options.Image, class, "--cluster-metadata-decoder", "--files", strings.Join(names, ",")), dir)
+		out, failure = place.Run(ctx, r.Installation.toolCommand(r.Options.Image, class, "--cluster-metadata-decoder", "--files", strings.Join(names, ",")), dir)
 		if err = errors.Join(err, failure); failure == nil {
 			err = nil
 			break

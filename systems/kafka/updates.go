@@ -20,9 +20,9 @@ func (m Mode) updates() systems.Updates {
 
 func (m Mode) updatePattern() systems.Pattern {
 	if m == ZooKeeper {
-		return updateMetadata
+		return updateMetadataPattern
 	}
-	return systems.Pattern{Offset: updateMetadata.Offset, Bytes: []byte{0, keyFetch}}
+	return systems.Pattern{Offset: updateMetadataPattern.Offset, Bytes: []byte{0, keyFetch}}
 }
 
 // Updates implements systems.Updating.
@@ -35,7 +35,7 @@ const hiddenByTLS = "the brokers and the controller use TLS between them, which 
 
 func (a *adopted) Updates() systems.Updates {
 	updates := a.options.Mode.updates()
-	if a.encrypted || a.encryptedVoters {
+	if a.pushesUseTLS || a.votersUseTLS {
 		updates.WhyHidden = hiddenByTLS
 	}
 	return updates
@@ -46,6 +46,6 @@ func (a *adopted) UpdatePattern(_, _ string) systems.Pattern { return ZooKeeper.
 // UpdatePattern names the controller's port, since a node with both roles also serves the fetches of replicas.
 func (q *adoptedQuorum) UpdatePattern(controller, _ string) systems.Pattern {
 	pattern := KRaft.updatePattern()
-	pattern.ToPort = answersAt(q.voters[controller]).FromPort
+	pattern.ToPort = responsePattern(q.voters[controller]).FromPort
 	return pattern
 }

@@ -118,7 +118,7 @@ func (w *Watcher) find(ctx context.Context) error {
 			defer b.Close()
 			var err error
 			if answers[i], err = b.everything(ctx, nil); err != nil {
-				errs[i] = fmt.Errorf("%s: %w", address, w.options.Access.explain(ctx, address, err))
+				errs[i] = fmt.Errorf("%s: %w", address, w.options.Access.explainBrokerFailure(ctx, address, err))
 			}
 		})
 	}

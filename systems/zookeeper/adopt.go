@@ -12,10 +12,10 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 2181, Serves: s.serves, Connect: s.adopt, Roster: s.roster, FixedRoster: true}
+	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 2181, Serves: s.checkServesClients, Connect: s.adopt, Roster: s.listMembers, FixedRoster: true}
 }
 
-func (s *System) serves(ctx context.Context, address string) error {
+func (s *System) checkServesClients(ctx context.Context, address string) error {
 	access, err := s.credentials()
 	if err != nil {
 		return &systems.DeniedError{Err: err}
@@ -45,12 +45,12 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	a := &adopted{Adopted: hosts, access: access}
 	patient, cancel := context.WithTimeout(ctx, roster.Patience)
 	defer cancel()
-	roles, err := awaitRoles(patient, "one leader", a.roles, Roles.AllServe, hosts.Died)
+	roles, err := awaitRoles(patient, "one leader", a.queryRoles, Roles.AllServe, hosts.Died)
 	if err != nil {
 		return nil, fmt.Errorf("expected all servers of one ensemble: %w", err)
 	}
 	a.version = roles[hosts.Nodes()[0]].Version
-	s.timeouts = askTimeouts(ctx, access, hosts.ClientAddr(hosts.Nodes()[0]))
+	s.timeouts = queryTimeouts(ctx, access, hosts.ClientAddr(hosts.Nodes()[0]))
 	chosen, err := awaitLogin(ctx, access, []string{hosts.ClientAddr(hosts.Nodes()[0])})
 	if err != nil {
 		return nil, err
@@ -58,16 +58,16 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	return &running{ensemble: a, died: hosts.Died, access: chosen}, nil
 }
 
-func (a *adopted) ask(ctx context.Context, node string) (Status, error) {
+func (a *adopted) queryStatus(ctx context.Context, node string) (Status, error) {
 	return ask(ctx, a.access, a.ClientAddr(node))
 }
 
-func (a *adopted) roles(ctx context.Context) Roles { return askAll(ctx, a.Nodes(), a.ask) }
+func (a *adopted) queryRoles(ctx context.Context) Roles { return askAll(ctx, a.Nodes(), a.queryStatus) }
 
-func (a *adopted) Leader(ctx context.Context) (string, error) { return leader(ctx, a.roles) }
+func (a *adopted) Leader(ctx context.Context) (string, error) { return leader(ctx, a.queryRoles) }
 
 func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
-	return claim(a.ask(ctx, node))
+	return claimFromStatus(a.queryStatus(ctx, node))
 }
 
 func (a *adopted) Version() string { return a.version }

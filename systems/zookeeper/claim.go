@@ -7,15 +7,15 @@ import (
 
 // Claim implements systems.Claiming.
 func (e *Ensemble) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
-	return claim(Ask(ctx, e.ClientAddr(node)))
+	return claimFromStatus(Ask(ctx, e.ClientAddr(node)))
 }
 
 // Claim implements systems.Claiming.
 func (r *Remote) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
-	return claim(ask(ctx, r.access, node))
+	return claimFromStatus(ask(ctx, r.access, node))
 }
 
-func claim(s Status, err error) (int64, bool, error) {
+func claimFromStatus(s Status, err error) (int64, bool, error) {
 	if errors.Is(err, ErrNotServing) {
 		return 0, false, nil
 	}

@@ -23,7 +23,7 @@ const reconnectPause = 25 * time.Millisecond
 type hosts struct {
 	addresses []string
 	pause     time.Duration
-	turns     *turns // which the sessions of one server may share
+	turns     *reconnectLimiter // which the sessions of one server may share
 
 	mu       sync.Mutex
 	tried    int
@@ -32,7 +32,7 @@ type hosts struct {
 }
 
 func newHosts(addresses ...string) *hosts {
-	return &hosts{addresses: addresses, pause: reconnectPause, turns: new(turns), released: make(chan struct{})}
+	return &hosts{addresses: addresses, pause: reconnectPause, turns: new(reconnectLimiter), released: make(chan struct{})}
 }
 
 // Init does nothing: the addresses are known, and the library has shuffled its
@@ -51,7 +51,7 @@ func (h *hosts) Next() (server string, retryStart bool) {
 	h.mu.Unlock()
 	server = h.addresses[attempt%len(h.addresses)]
 	if attempt > 0 {
-		wait, served := h.turns.take(h.pause)
+		wait, served := h.turns.reserveAttempt(h.pause)
 		timer := time.NewTimer(wait)
 		defer timer.Stop()
 		select {
@@ -70,7 +70,7 @@ func (h *hosts) Next() (server string, retryStart bool) {
 
 // Connected is called after each successful handshake; the pause stays, since
 // a server that has lost its quorum accepts a client only to drop it.
-func (h *hosts) Connected() { h.turns.connected() }
+func (h *hosts) Connected() { h.turns.wakeAll() }
 
 // release ends the waiting in Next, now and in the future.
 func (h *hosts) release() { h.once.Do(func() { close(h.released) }) }

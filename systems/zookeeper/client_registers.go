@@ -33,7 +33,7 @@ type Registers struct {
 	keys   []string
 	noops  int
 	caches systems.PerNode[*cache]
-	turns  map[Server]*turns // does not change
+	turns  map[Server]*reconnectLimiter // does not change
 }
 
 // Server is a server's name and the address at which it accepts clients.
@@ -45,9 +45,9 @@ func NewRegisters(servers []Server, run string, session time.Duration) *Register
 	if session <= 0 {
 		session = DefaultSession
 	}
-	shared := map[Server]*turns{}
+	shared := map[Server]*reconnectLimiter{}
 	for _, s := range servers {
-		shared[s] = new(turns)
+		shared[s] = new(reconnectLimiter)
 	}
 	return &Registers{
 		turns:   shared,
@@ -63,7 +63,7 @@ func NewRegisters(servers []Server, run string, session time.Duration) *Register
 func (r *Registers) use(access login, path string) {
 	r.access, r.root = access, path+r.root
 	switch {
-	case access.sasl:
+	case access.requiresSASL:
 		r.acl = zk.AuthACL(zk.PermAll)
 	case access.User != "":
 		r.acl = zk.DigestACL(zk.PermAll, access.User, access.Password)

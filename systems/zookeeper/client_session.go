@@ -58,7 +58,7 @@ func OpenSession(addresses []string, access *systems.Credentials, timeout time.D
 }
 
 // openSession is like OpenSession, for a session that takes turns with others. shared may be nil.
-func openSession(addresses []string, access login, shared *turns, timeout time.Duration, events func(zk.Event)) (*Session, error) {
+func openSession(addresses []string, access login, shared *reconnectLimiter, timeout time.Duration, events func(zk.Event)) (*Session, error) {
 	s := newSession(addresses, access)
 	if shared != nil {
 		s.hosts.turns = shared
@@ -125,11 +125,11 @@ func (s *Session) dial(network, address string, timeout time.Duration) (net.Conn
 		_ = s.socket.Close()
 	}
 	s.socket = socket
-	if s.access.sasl {
-		socket = &saslSocket{Conn: socket, access: s.access.Credentials, refuse: s.fail}
+	if s.access.requiresSASL {
+		socket = &saslSocket{Conn: socket, access: s.access.Credentials, onRefused: s.fail}
 	}
-	if s.access.saslOffered && !s.saslRefused.Load() {
-		socket = &saslSocket{Conn: socket, access: s.access.Credentials, refuse: func(error) { s.saslRefused.Store(true) }}
+	if s.access.acceptsSASL && !s.saslRefused.Load() {
+		socket = &saslSocket{Conn: socket, access: s.access.Credentials, onRefused: func(error) { s.saslRefused.Store(true) }}
 	}
 	if s.wrapper != nil {
 		return s.wrapper.wrap(socket), nil
@@ -157,7 +157,7 @@ func (s *Session) ready(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("no session with %s yet (%v): is the server up, and part of a quorum?", strings.Join(s.hosts.addresses, ", "), s.why())
 	}
-	if s.access.Credentials == nil || s.access.User == "" || s.access.sasl {
+	if s.access.Credentials == nil || s.access.User == "" || s.access.requiresSASL {
 		return nil
 	}
 	_, err := await(ctx, func(ctx context.Context) (struct{}, error) {

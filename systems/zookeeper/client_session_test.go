@@ -40,7 +40,7 @@ func TestSessionsOfOneServerTakeTurnsUntilOneConnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const sessions, down = 30, time.Second
 		var (
-			shared   turns
+			shared   reconnectLimiter
 			attempts atomic.Int64
 			wait     sync.WaitGroup
 		)
@@ -56,10 +56,10 @@ func TestSessionsOfOneServerTakeTurnsUntilOneConnects(t *testing.T) {
 			})
 		}
 		wait.Wait()
-		if most := int64(sessions + down/turnEvery); attempts.Load() > most {
+		if most := int64(sessions + down/reconnectInterval); attempts.Load() > most {
 			t.Errorf("%d attempts failed, want at most %d", attempts.Load(), most)
 		}
-		if late := time.Since(start) - down; late > turnEvery {
+		if late := time.Since(start) - down; late > reconnectInterval {
 			t.Errorf("the last session connected %v after the server came back", late)
 		}
 	})

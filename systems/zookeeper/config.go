@@ -62,7 +62,7 @@ func configuration(o Options, dataDir, client string, peers []string) string {
 	line("4lw.commands.whitelist", "*")
 	// Otherwise each server runs a web server, all of them on port 8080.
 	line("admin.enableServer", false)
-	if o.reconfigurable() {
+	if o.isReconfigurable() {
 		line("skipACL", "yes") // or only a superuser may change the members
 	}
 	if len(peers) > 1 {

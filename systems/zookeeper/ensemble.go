@@ -145,7 +145,7 @@ func (e *Ensemble) connect() ([][]string, error) {
 	}
 	open := func(i, j, port int, r links.Route) (string, error) {
 		r.From, r.To, r.Target = names[i], names[j], e.Members[names[j]].Inside(port)
-		if e.options.reconfigurable() {
+		if e.options.isReconfigurable() {
 			return r.Target, nil
 		}
 		return e.Reach(r)

@@ -36,31 +36,31 @@ var (
 // login says how clients log in. The zero value is for servers that require nothing.
 type login struct {
 	*systems.Credentials
-	// sasl is set if they use SASL with DIGEST-MD5, and not the scheme digest.
-	sasl bool
-	// saslOffered is set if they use both, since a server knows their user for SASL without requiring a login.
+	// requiresSASL is set if they use SASL with DIGEST-MD5, and not the scheme digest.
+	requiresSASL bool
+	// acceptsSASL is set if they use both, since a server knows their user for SASL without requiring a login.
 	// An ACL may then name either.
-	saslOffered bool
+	acceptsSASL bool
 }
 
 // chooseLogin returns how a server lets clients in, or a DeniedError. SASL is tried in a session of its
 // own, since a server closes the connection of a user that it knows only for the scheme digest.
 func chooseLogin(ctx context.Context, access *systems.Credentials, address string) (login, error) {
-	err := trySession(ctx, access, address, func(wire) error { return nil })
+	err := trySession(ctx, access, address, func(rawConn) error { return nil })
 	if !errors.Is(err, errLoginRequired) {
-		return login{Credentials: access, saslOffered: err == nil && acceptsSASL(ctx, access, address)}, err
+		return login{Credentials: access, acceptsSASL: err == nil && acceptsSASL(ctx, access, address)}, err
 	}
 	if access.User == "" {
 		return login{}, &systems.DeniedError{Err: err, Advice: "set --user NAME, and ZOOKEEPER_PASSWORD or --password-file; for SASL, the server's JAAS file has them as user_NAME"}
 	}
-	err = trySession(ctx, access, address, func(w wire) error { return w.logInWithSASL(access) })
+	err = trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) })
 	switch {
 	case errors.Is(err, errWrongPassword):
 		return login{}, &systems.DeniedError{Err: err, Advice: access.Login()}
 	case !errors.Is(err, errNoDigestMD5) && !errors.Is(err, errLoginRequired):
-		return login{Credentials: access, sasl: true}, err
+		return login{Credentials: access, requiresSASL: true}, err
 	}
-	err = trySession(ctx, access, address, func(w wire) error { return w.logInWithDigest(access) })
+	err = trySession(ctx, access, address, func(w rawConn) error { return w.logInWithDigest(access) })
 	if errors.Is(err, errLoginRequired) {
 		return login{}, &systems.DeniedError{Err: errNoDigestMD5}
 	}
@@ -74,7 +74,7 @@ func acceptsSASL(ctx context.Context, access *systems.Credentials, address strin
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout/3)
 	defer cancel()
-	return trySession(ctx, access, address, func(w wire) error { return w.logInWithSASL(access) }) == nil
+	return trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) }) == nil
 }
 
 // awaitLogin is like chooseLogin for the first of some servers that answers. They may be in an election.
@@ -94,14 +94,14 @@ func awaitLogin(ctx context.Context, access *systems.Credentials, addresses []st
 }
 
 // trySession returns nil if a server answers a request in a new session, after logIn.
-func trySession(ctx context.Context, access *systems.Credentials, address string, logIn func(wire) error) error {
+func trySession(ctx context.Context, access *systems.Credentials, address string, logIn func(rawConn) error) error {
 	conn, err := access.Dial(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	w := wire{conn}
+	w := rawConn{conn}
 	if err := w.beginSession(); err != nil {
 		return fmt.Errorf("no session with %s: %w", address, access.Explain(err))
 	}
@@ -109,26 +109,28 @@ func trySession(ctx context.Context, access *systems.Credentials, address string
 		return err
 	}
 	const noWatch = 0
-	if _, err := w.call(opExists, append(sized([]byte("/")), noWatch)); err != nil {
+	if _, err := w.call(opExists, append(withLength([]byte("/")), noWatch)); err != nil {
 		return err
 	}
 	_, _ = w.call(opClose, nil) // or else the session expires
 	return nil
 }
 
-// wire is a connection on which nobody else sends requests.
-type wire struct{ net.Conn }
+// rawConn is a connection on which nobody else sends requests.
+type rawConn struct{ net.Conn }
 
-// sized returns bytes after their number, as packets, strings and buffers are sent.
-func sized(b []byte) []byte { return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...) }
+// withLength returns bytes after their number, as packets, strings and buffers are sent.
+func withLength(b []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...)
+}
 
-// packet returns the content of the next packet, which has at least as many bytes as a header.
-func (w wire) packet() ([]byte, error) {
+// readPacket returns the content of the next packet, which has at least as many bytes as a header.
+func (w rawConn) readPacket() ([]byte, error) {
 	var size uint32
 	if err := binary.Read(w, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if size < answerHeader || size > packetSize {
+	if size < responseHeaderSize || size > packetSize {
 		return nil, fmt.Errorf("a packet of %d bytes is no answer of ZooKeeper", size)
 	}
 	content := make([]byte, size)
@@ -136,52 +138,52 @@ func (w wire) packet() ([]byte, error) {
 	return content, err
 }
 
-// answerHeader is the size of the id of the request, the zxid and the error. The answer to a request for a
+// responseHeaderSize is the size of the id of the request, the zxid and the error. The answer to a request for a
 // session begins with as many bytes: a version, the timeout and the session's id.
-const answerHeader = 16
+const responseHeaderSize = 16
 
-func (w wire) beginSession() error {
+func (w rawConn) beginSession() error {
 	const timeout = 10 * time.Second
 	request := make([]byte, 4+8) // the version, and the last zxid
 	request = binary.BigEndian.AppendUint32(request, uint32(timeout.Milliseconds()))
-	request = binary.BigEndian.AppendUint64(request, 0)   // the session's id
-	request = append(request, sized(make([]byte, 16))...) // its password
-	if _, err := w.Write(sized(request)); err != nil {
+	request = binary.BigEndian.AppendUint64(request, 0)        // the session's id
+	request = append(request, withLength(make([]byte, 16))...) // its password
+	if _, err := w.Write(withLength(request)); err != nil {
 		return err
 	}
-	_, err := w.packet()
+	_, err := w.readPacket()
 	return err
 }
 
 // call sends a request, and returns the body of its answer. Only a refusal of the login is an error of the server.
-func (w wire) call(op int32, body []byte) ([]byte, error) {
+func (w rawConn) call(op int32, body []byte) ([]byte, error) {
 	const id = 0 // which the library does not begin with
 	request := binary.BigEndian.AppendUint32(nil, id)
 	request = binary.BigEndian.AppendUint32(request, uint32(op))
-	if _, err := w.Write(sized(append(request, body...))); err != nil {
+	if _, err := w.Write(withLength(append(request, body...))); err != nil {
 		return nil, err
 	}
-	answer, err := w.packet()
+	answer, err := w.readPacket()
 	if err != nil {
 		return nil, err
 	}
-	switch int32(binary.BigEndian.Uint32(answer[answerHeader-4:])) {
+	switch int32(binary.BigEndian.Uint32(answer[responseHeaderSize-4:])) {
 	case codeLoginRequired, codeAuthFailed:
 		return nil, errLoginRequired
 	}
-	return answer[answerHeader:], nil
+	return answer[responseHeaderSize:], nil
 }
 
-func (w wire) logInWithDigest(access *systems.Credentials) error {
+func (w rawConn) logInWithDigest(access *systems.Credentials) error {
 	body := make([]byte, 4) // a type, which servers ignore
-	body = append(body, sized([]byte("digest"))...)
-	body = append(body, sized([]byte(access.User+":"+access.Password))...)
+	body = append(body, withLength([]byte("digest"))...)
+	body = append(body, withLength([]byte(access.User+":"+access.Password))...)
 	_, err := w.call(opAuth, body)
 	return err
 }
 
-func (w wire) logInWithSASL(access *systems.Credentials) error {
-	challenge, err := w.exchange("")
+func (w rawConn) logInWithSASL(access *systems.Credentials) error {
+	challenge, err := w.exchangeSASLToken("")
 	switch {
 	case errors.Is(err, errLoginRequired), err == nil && challenge == "":
 		return errNoDigestMD5
@@ -189,16 +191,16 @@ func (w wire) logInWithSASL(access *systems.Credentials) error {
 		return err
 	}
 	d := newDigestMD5(challenge, access.User, access.Password)
-	proof, err := w.exchange(d.response())
+	proof, err := w.exchangeSASLToken(d.response())
 	if errors.Is(err, errLoginRequired) || (err == nil && proof != d.serverProof()) {
 		return errWrongPassword
 	}
 	return err
 }
 
-// exchange sends a token of SASL, and returns that of the server.
-func (w wire) exchange(token string) (string, error) {
-	body, err := w.call(opSASL, sized([]byte(token)))
+// exchangeSASLToken sends a token of SASL, and returns that of the server.
+func (w rawConn) exchangeSASLToken(token string) (string, error) {
+	body, err := w.call(opSASL, withLength([]byte(token)))
 	return string(body[min(4, len(body)):]), err
 }
 
@@ -206,8 +208,8 @@ func (w wire) exchange(token string) (string, error) {
 // connection of a session is logged in before its first request.
 type saslSocket struct {
 	net.Conn
-	access *systems.Credentials
-	refuse func(error)
+	access    *systems.Credentials
+	onRefused func(error)
 	// unread is nil before the grant. Afterwards it has the grant, and then what the server sends.
 	unread io.Reader
 }
@@ -222,18 +224,18 @@ func (s *saslSocket) Read(b []byte) (int, error) {
 }
 
 func (s *saslSocket) logIn() error {
-	w := wire{s.Conn}
-	grant, err := w.packet()
+	w := rawConn{s.Conn}
+	grant, err := w.readPacket()
 	if err != nil {
 		return err
 	}
-	s.unread = io.MultiReader(bytes.NewReader(sized(grant)), s.Conn)
-	if sessionID := binary.BigEndian.Uint64(grant[answerHeader-8:]); sessionID == 0 { // the session has expired
+	s.unread = io.MultiReader(bytes.NewReader(withLength(grant)), s.Conn)
+	if sessionID := binary.BigEndian.Uint64(grant[responseHeaderSize-8:]); sessionID == 0 { // the session has expired
 		return nil
 	}
 	err = w.logInWithSASL(s.access)
 	if errors.Is(err, errWrongPassword) || errors.Is(err, errNoDigestMD5) {
-		s.refuse(&systems.DeniedError{Err: err, Advice: s.access.Login()})
+		s.onRefused(&systems.DeniedError{Err: err, Advice: s.access.Login()})
 	}
 	return err
 }

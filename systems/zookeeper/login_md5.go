@@ -39,14 +39,14 @@ func (d digestMD5) response() string {
 func (d digestMD5) serverProof() string { return "rspauth=" + d.hash("") }
 
 func (d digestMD5) hash(method string) string {
-	secret := md5.Sum([]byte(latin1(d.user) + ":" + d.realm + ":" + latin1(d.password)))
+	secret := md5.Sum([]byte(toLatin1(d.user) + ":" + d.realm + ":" + toLatin1(d.password)))
 	a1 := md5.Sum(fmt.Appendf(secret[:], ":%s:%s", d.serverNonce, d.clientNonce))
 	a2 := md5.Sum([]byte(method + ":" + d.uri))
 	return fmt.Sprintf("%x", md5.Sum(fmt.Appendf(nil, "%x:%s:00000001:%s:auth:%x", a1, d.serverNonce, d.clientNonce, a2)))
 }
 
-// latin1 converts a text to ISO 8859-1, if that has all its characters.
-func latin1(text string) string {
+// toLatin1 converts a text to ISO 8859-1, if that has all its characters.
+func toLatin1(text string) string {
 	var converted []byte
 	for _, r := range text {
 		if r > unicode.MaxLatin1 {

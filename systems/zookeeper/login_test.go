@@ -55,7 +55,7 @@ func TestAServerThatRequiresSASL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := openSession(alice.Addresses, login{Credentials: access, sasl: true}, nil, DefaultSession, nil)
+	s, err := openSession(alice.Addresses, login{Credentials: access, requiresSASL: true}, nil, DefaultSession, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,28 +22,30 @@ const formerPrefix = places.FormerPrefix
 // reconfigTimeout limits one attempt to change the members.
 const reconfigTimeout = 5 * time.Second
 
-// reconfigurable reports whether members can change. The leader then hands its own list of addresses
+// isReconfigurable reports whether members can change. The leader then hands its own list of addresses
 // to all servers, so there can be no proxies between them.
-func (o Options) reconfigurable() bool {
+func (o Options) isReconfigurable() bool {
 	return strings.EqualFold(o.Set.Value("reconfigEnabled"), "true")
 }
 
 // Links returns the links between the servers, nil if none can be broken.
 func (e Ensemble) Links() systems.Links {
-	if e.Proxied() && e.options.reconfigurable() {
+	if e.Proxied() && e.options.isReconfigurable() {
 		return nil
 	}
 	return e.Group.Links()
 }
 
-func (e *Ensemble) id(node string) string { return strconv.Itoa(slices.Index(e.Nodes(), node) + 1) }
+func (e *Ensemble) serverID(node string) string {
+	return strconv.Itoa(slices.Index(e.Nodes(), node) + 1)
+}
 
 // RemoveMember implements systems.Reconfiguring. The server goes on serving, without a vote.
 func (r *running) RemoveMember(ctx context.Context, node string) error {
 	if r.ours == nil {
 		return errors.ErrUnsupported
 	}
-	return r.ours.reconfigure(ctx, node, nil, []string{r.ours.id(node)})
+	return r.ours.reconfigure(ctx, node, nil, []string{r.ours.serverID(node)})
 }
 
 // AddMember implements systems.Reconfiguring.
@@ -61,7 +63,7 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 			return err
 		}
 	}
-	joining := fmt.Sprintf("server.%s=%s:participant;%s", e.id(node), peer(n.Inside(quorumPort), n.Inside(electionPort)), n.Listen(clientPort))
+	joining := fmt.Sprintf("server.%s=%s:participant;%s", e.serverID(node), peer(n.Inside(quorumPort), n.Inside(electionPort)), n.Listen(clientPort))
 	if err := e.reconfigure(ctx, node, []string{joining}, nil); err != nil {
 		return err
 	}
@@ -107,8 +109,8 @@ func (r *running) Upgrade(ctx context.Context, node string) error {
 	return n.Change(ctx, func(c *places.Command) { *c = r.upgraded.command(n) })
 }
 
-// changeable returns an ensemble that we launched, with what its upgrades need.
-func (s *System) changeable(ctx context.Context, e *Ensemble, from map[string]string) (_ systems.Running, err error) {
+// newRunning returns an ensemble that we launched, with what its upgrades need.
+func (s *System) newRunning(ctx context.Context, e *Ensemble, from map[string]string) (_ systems.Running, err error) {
 	r := &running{ensemble: e, ours: e, died: e.Died, dataDirs: e.DataDirs, from: from}
 	if hours, _ := strconv.Atoi(s.Set.Value("autopurge.purgeInterval")); hours > 0 {
 		r.dataDirs = nil // every start purges logs, whose writes would seem lost

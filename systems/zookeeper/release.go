@@ -57,19 +57,19 @@ func getVersion(ctx context.Context, version, java string, say func(string)) (st
 	return home, jars.Download(ctx, say)
 }
 
-// releaseHome returns the folder of a release, which is given as a folder or as a version.
-func releaseHome(ctx context.Context, folderOrVersion, java string) (string, error) {
+// resolveReleaseHome returns the folder of a release, which is given as a folder or as a version.
+func resolveReleaseHome(ctx context.Context, folderOrVersion, java string) (string, error) {
 	if !releaseVersion.MatchString(folderOrVersion) {
 		return filepath.Abs(folderOrVersion)
 	}
 	return getVersion(ctx, folderOrVersion, java, func(string) {})
 }
 
-// findRelease is like Find for a release as in releaseHome, or for Home if there is none.
+// findRelease is like Find for a release as in resolveReleaseHome, or for Home if there is none.
 func (s *System) findRelease(ctx context.Context, release string) (in Installation, err error) {
 	home := s.Home
 	if release != "" {
-		if home, err = releaseHome(ctx, release, s.Java); err != nil {
+		if home, err = resolveReleaseHome(ctx, release, s.Java); err != nil {
 			return in, err
 		}
 		if err := in.useHome(home); err != nil {

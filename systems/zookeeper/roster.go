@@ -19,26 +19,26 @@ import (
 // configZnode lists the servers, since version 3.5. Anyone may read it, unless its ACL was changed.
 const configZnode = "/zookeeper/config"
 
-// errUnlisted reports servers that do not tell which others there are.
-var errUnlisted = fmt.Errorf("no server lists the ensemble, which takes version 3.5, and the right to read %s or conf in 4lw.commands.whitelist: %w",
+// errNoServerList reports servers that do not tell which others there are.
+var errNoServerList = fmt.Errorf("no server lists the ensemble, which takes version 3.5, and the right to read %s or conf in 4lw.commands.whitelist: %w",
 	configZnode, errors.ErrUnsupported)
 
-// listed is a server in a configuration.
-type listed struct {
-	addresses []string // for the other servers
-	observer  bool
+// configuredServer is a server in a configuration.
+type configuredServer struct {
+	addresses  []string // for the other servers
+	isObserver bool
 }
 
-// view is the ensemble as one node tells it.
-type view struct {
-	node       string
-	standalone bool
-	self       uint8 // the lowest byte of the server's id
-	servers    map[int64]listed
+// ensembleView is the ensemble as one node tells it.
+type ensembleView struct {
+	node         string
+	isStandalone bool
+	idByte       uint8 // the lowest byte of the server's id
+	servers      map[int64]configuredServer
 }
 
-// roster implements systems.Adoption.Roster.
-func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+// listMembers implements systems.Adoption.Roster.
+func (s *System) listMembers(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	access, err := s.credentials()
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}
@@ -50,27 +50,27 @@ func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.Roste
 			return nil, fmt.Errorf("%s: %w", nodes[0], err)
 		}
 	}
-	views, err := roster.Ask(ctx, site.Nodes(), func(ctx context.Context, node string) (view, error) {
-		return askView(ctx, chosen, node, site.ClientAddr(node))
+	views, err := roster.Ask(ctx, site.Nodes(), func(ctx context.Context, node string) (ensembleView, error) {
+		return queryView(ctx, chosen, node, site.ClientAddr(node))
 	})
 	if err != nil {
 		return nil, err
 	}
-	return entriesOf(site, views)
+	return mergeViews(site, views)
 }
 
-func askView(ctx context.Context, access login, node, address string) (view, error) {
+func queryView(ctx context.Context, access login, node, address string) (ensembleView, error) {
 	status, err := ask(ctx, access.Credentials, address)
 	if err != nil || status.Mode == ModeStandalone {
-		return view{node: node, standalone: true}, err
+		return ensembleView{node: node, isStandalone: true}, err
 	}
 	session, err := openSession([]string{address}, access, nil, DefaultSession, nil)
 	if err != nil {
-		return view{}, err
+		return ensembleView{}, err
 	}
 	defer session.Close()
 	if err := session.ready(ctx); err != nil {
-		return view{}, err
+		return ensembleView{}, err
 	}
 	config, err := await(ctx, func(context.Context) (string, error) {
 		data, _, err := session.Get(configZnode)
@@ -80,7 +80,7 @@ func askView(ctx context.Context, access login, node, address string) (view, err
 		config, err = fourLetterWord(ctx, access.Credentials, address, "conf")
 	}
 	// A server puts its id into the highest byte of the ids of its sessions.
-	return view{node: node, self: uint8(session.SessionID() >> 56), servers: listedIn(config)}, err
+	return ensembleView{node: node, idByte: uint8(session.SessionID() >> 56), servers: parseServers(config)}, err
 }
 
 var (
@@ -90,12 +90,12 @@ var (
 	quorumAddress = regexp.MustCompile(`(?:^|\|)((?:\[[^\]]*\]|[^:|]*):\d+)`)
 )
 
-// listedIn parses a configuration, and returns its servers by their ids.
-func listedIn(config string) map[int64]listed {
-	servers := map[int64]listed{}
+// parseServers parses a configuration, and returns its servers by their ids.
+func parseServers(config string) map[int64]configuredServer {
+	servers := map[int64]configuredServer{}
 	for _, line := range serverLine.FindAllStringSubmatch(config, -1) {
 		id, _ := strconv.ParseInt(line[1], 10, 64)
-		server := listed{observer: strings.HasSuffix(line[2], ":observer")}
+		server := configuredServer{isObserver: strings.HasSuffix(line[2], ":observer")}
 		for _, address := range quorumAddress.FindAllStringSubmatch(line[2], -1) {
 			server.addresses = append(server.addresses, address[1])
 		}
@@ -104,47 +104,47 @@ func listedIn(config string) map[int64]listed {
 	return servers
 }
 
-// entriesOf combines the views. They differ, since a server often lists itself as 0.0.0.0.
-func entriesOf(site systems.Site, views []view) ([]systems.RosterEntry, error) {
+// mergeViews combines the views. They differ, since a server often lists itself as 0.0.0.0.
+func mergeViews(site systems.Site, views []ensembleView) ([]systems.RosterEntry, error) {
 	for i, v := range views {
 		for _, earlier := range views[:i] {
-			if apart(site, earlier, v) {
+			if areInDifferentEnsembles(site, earlier, v) {
 				return nil, roster.Apart(earlier.node, v.node)
 			}
 		}
 	}
-	if views[0].standalone {
+	if views[0].isStandalone {
 		return []systems.RosterEntry{{Name: "the only server", Role: "server", Container: views[0].node, Node: true}}, nil
 	}
-	servers := map[int64]listed{}
+	servers := map[int64]configuredServer{}
 	for _, v := range views {
 		for id, server := range v.servers {
 			addresses := slices.Concat(servers[id].addresses, server.addresses)
 			slices.Sort(addresses)
-			servers[id] = listed{slices.Compact(addresses), server.observer}
+			servers[id] = configuredServer{slices.Compact(addresses), server.isObserver}
 		}
 	}
 	if len(servers) == 0 {
-		return nil, errUnlisted
+		return nil, errNoServerList
 	}
 	var entries []systems.RosterEntry
 	for _, id := range slices.Sorted(maps.Keys(servers)) {
 		e := systems.RosterEntry{Name: fmt.Sprint("server ", id), Role: "server", Addresses: roster.Remote(servers[id].addresses), Node: true}
-		if servers[id].observer {
+		if servers[id].isObserver {
 			e.Role = ModeObserver
 		}
 		if len(e.Addresses) == 0 {
 			e.Addresses = servers[id].addresses
-			e.Container = answering(views, id)
+			e.Container = nodeWithServerID(views, id)
 		}
 		entries = append(entries, e)
 	}
 	return entries, nil
 }
 
-// apart reports whether two nodes are certain to belong to different ensembles.
-func apart(site systems.Site, a, b view) bool {
-	if a.standalone || b.standalone {
+// areInDifferentEnsembles reports whether two nodes are certain to belong to different ensembles.
+func areInDifferentEnsembles(site systems.Site, a, b ensembleView) bool {
+	if a.isStandalone || b.isStandalone {
 		return true
 	}
 	shared := false
@@ -160,9 +160,9 @@ func apart(site systems.Site, a, b view) bool {
 	return !shared && len(a.servers) > 0 && len(b.servers) > 0
 }
 
-// answering returns the node at which a server answers, if there is exactly one.
-func answering(views []view, id int64) string {
-	views = slices.DeleteFunc(slices.Clone(views), func(v view) bool { return v.self != uint8(id) })
+// nodeWithServerID returns the node at which a server answers, if there is exactly one.
+func nodeWithServerID(views []ensembleView, id int64) string {
+	views = slices.DeleteFunc(slices.Clone(views), func(v ensembleView) bool { return v.idByte != uint8(id) })
 	if len(views) != 1 {
 		return ""
 	}

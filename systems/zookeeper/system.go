@@ -28,7 +28,7 @@ type System struct {
 	Addresses []string
 	Access    systems.Access
 
-	release   string // as in releaseHome; it takes precedence over Home
+	release   string // as in resolveReleaseHome; it takes precedence over Home
 	upgradeTo string // a release or an image
 
 	timeouts timeouts // of servers in containers of the user, once they have told them
@@ -82,7 +82,7 @@ By default, three servers run as processes on this machine.
   # Repeat a run with the same operations, keys, fault times and targets.
   stalemate run zookeeper --faults kill-leader --seed 42`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: adviceForLost}, coordination()},
+		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: adviceForLost}, coordinationWorkload()},
 		Choices: []systems.Choice{
 			systems.OneOf("workload", "", "", "coordination"),
 			systems.OneOf("servers", "3", "5"),
@@ -99,7 +99,7 @@ By default, three servers run as processes on this machine.
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,
-			Session: s.timeouts.silence(), Takeover: s.timeouts.takeover(),
+			Session: s.timeouts.syncTimeout(), Takeover: s.timeouts.takeoverTime(),
 		},
 	}
 }
@@ -178,7 +178,7 @@ func (s *System) Find(ctx context.Context, p systems.Place) error {
 
 // Shape returns the shape of the ensemble.
 func (s *System) Shape(p systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: s.Servers, Links: places.LinkFaults(p, false), Reconfigurable: s.reconfigurable(), Upgradable: s.upgradeTo != ""}
+	shape := systems.Shape{Nodes: s.Servers, Links: places.LinkFaults(p, false), Reconfigurable: s.isReconfigurable(), Upgradable: s.upgradeTo != ""}
 	if shape.Reconfigurable && p == systems.Processes {
 		shape.Links, shape.WhyUnbreakable = systems.Unbreakable, "with reconfigEnabled, servers tell each other their addresses and bypass the proxies; use --on docker"
 	}
@@ -201,11 +201,11 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 		if err != nil {
 			return nil, err
 		}
-		return s.changeable(ctx, c.Ensemble, map[string]string{"docker": c.Engine(), "image": c.Image()})
+		return s.newRunning(ctx, c.Ensemble, map[string]string{"docker": c.Engine(), "image": c.Image()})
 	}
 	if s.release != "" {
 		var err error
-		if o.Home, err = releaseHome(ctx, s.release, s.Java); err != nil {
+		if o.Home, err = resolveReleaseHome(ctx, s.release, s.Java); err != nil {
 			return nil, err
 		}
 	}
@@ -213,7 +213,7 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 	if err != nil {
 		return nil, err
 	}
-	return s.changeable(ctx, e, nil)
+	return s.newRunning(ctx, e, nil)
 }
 
 func (s *System) credentials() (*systems.Credentials, error) {

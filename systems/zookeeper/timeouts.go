@@ -13,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// usualSyncLimit is that of ZooKeeper's sample configuration, and the largest of the common images.
-const usualSyncLimit = 5
+// assumedSyncLimit is that of ZooKeeper's sample configuration, and the largest of the common images.
+const assumedSyncLimit = 5
 
 // timeouts are the settings that decide how soon an ensemble replaces its leader.
 type timeouts struct {
@@ -22,12 +22,12 @@ type timeouts struct {
 	syncLimit int // 0 if it is not known
 }
 
-// silence returns how long the servers wait for each other, or 0 if that is not known.
-func (t timeouts) silence() time.Duration { return time.Duration(t.syncLimit) * t.tick }
+// syncTimeout returns how long the servers wait for each other, or 0 if that is not known.
+func (t timeouts) syncTimeout() time.Duration { return time.Duration(t.syncLimit) * t.tick }
 
-// takeover returns how long it takes to replace a silent leader. The election gets one tick.
-func (t timeouts) takeover() time.Duration {
-	return time.Duration(cmp.Or(t.syncLimit, usualSyncLimit)+1) * t.tick
+// takeoverTime returns how long it takes to replace a silent leader. The election gets one tick.
+func (t timeouts) takeoverTime() time.Duration {
+	return time.Duration(cmp.Or(t.syncLimit, assumedSyncLimit)+1) * t.tick
 }
 
 // Tick implements systems.Ticking.
@@ -35,26 +35,26 @@ func (r *running) Tick(ctx context.Context) time.Duration {
 	if r.ours != nil {
 		return r.ours.options.TickTime
 	}
-	return askTimeouts(ctx, r.access.Credentials, r.ClientAddr(r.Nodes()[0])).tick
+	return queryTimeouts(ctx, r.access.Credentials, r.ClientAddr(r.Nodes()[0])).tick
 }
 
-// askTimeouts asks a server of somebody else. Most do not allow the word conf, but their tick shows in
+// queryTimeouts asks a server of somebody else. Most do not allow the word conf, but their tick shows in
 // the sessions that they grant: from 2 to 20 ticks, unless that is set otherwise.
-func askTimeouts(ctx context.Context, access *systems.Credentials, address string) timeouts {
+func queryTimeouts(ctx context.Context, access *systems.Credentials, address string) timeouts {
 	answer, _ := fourLetterWord(ctx, access, address, "conf")
-	if t := timeoutsIn(answer); t.tick > 0 {
+	if t := parseTimeouts(answer); t.tick > 0 {
 		return t
 	}
-	shortest := grantedSession(ctx, access, address, 1)
-	longest := grantedSession(ctx, access, address, math.MaxInt32)
+	shortest := negotiateSessionTimeout(ctx, access, address, 1)
+	longest := negotiateSessionTimeout(ctx, access, address, math.MaxInt32)
 	if shortest > 0 && longest == 10*shortest {
 		return timeouts{tick: shortest / 2}
 	}
 	return timeouts{tick: DefaultTickTime}
 }
 
-// timeoutsIn parses the answer to conf. What it lacks is 0.
-func timeoutsIn(conf string) (t timeouts) {
+// parseTimeouts parses the answer to conf. What it lacks is 0.
+func parseTimeouts(conf string) (t timeouts) {
 	for line := range strings.Lines(conf) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		n, _ := strconv.Atoi(value)
@@ -84,9 +84,9 @@ type (
 
 const closeOperation = -11
 
-// grantedSession returns the timeout that a server grants a session that asks for some milliseconds,
+// negotiateSessionTimeout returns the timeout that a server grants a session that asks for some milliseconds,
 // or 0 if it grants none.
-func grantedSession(ctx context.Context, access *systems.Credentials, address string, milliseconds int32) time.Duration {
+func negotiateSessionTimeout(ctx context.Context, access *systems.Credentials, address string, milliseconds int32) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 4*askTimeout)
 	defer cancel()
 	conn, err := access.Dial(ctx, "tcp", address)

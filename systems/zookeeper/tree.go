@@ -14,40 +14,40 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// coordination describes the workload on trees. A run leaves sessions to expire, so it is not for
+// coordinationWorkload describes the workload on trees. A run leaves sessions to expire, so it is not for
 // ensembles that somebody else runs.
-func coordination() systems.Workload {
+func coordinationWorkload() systems.Workload {
 	return systems.Workload{
 		Name: "coordination", Model: "coordination", Places: []systems.Place{systems.Processes, systems.Containers},
 		Paths: []systems.Path{{Name: PathGet, Promise: "ordered-lag", Text: "the server lists children from its own memory, and sets a watch"}},
 	}
 }
 
-// znodes is the tree of one run. It shares its root with the run's registers.
-type znodes struct {
-	registers *Registers
-	options   Options
-	ending    sync.WaitGroup
+// znodeTree is the tree of one run. It shares its root with the run's registers.
+type znodeTree struct {
+	registers       *Registers
+	options         Options
+	closingSessions sync.WaitGroup
 }
 
 func (r *running) Tree(run string) tree.Tree {
-	return &znodes{registers: r.registers(run), options: r.ours.options}
+	return &znodeTree{registers: r.registers(run), options: r.ours.options}
 }
 
-func (z *znodes) Nodes() []string { return z.registers.Nodes() }
+func (z *znodeTree) Nodes() []string { return z.registers.Nodes() }
 
 // memberTimeout lets some sessions outlast an election, and others expire during a fault.
-func (z *znodes) memberTimeout() time.Duration {
+func (z *znodeTree) memberTimeout() time.Duration {
 	return time.Duration(z.options.SyncLimit+1) * z.options.TickTime
 }
 
 // Expiry adds a tick for a follower to report the session's last request, and one for rounding.
-func (z *znodes) Expiry() time.Duration {
+func (z *znodeTree) Expiry() time.Duration {
 	least, _ := time.ParseDuration(z.options.Set.Value("minSessionTimeout") + "ms")
 	return max(z.memberTimeout(), least) + 2*z.options.TickTime
 }
 
-func (z *znodes) Create(ctx context.Context, folders []string) error {
+func (z *znodeTree) Create(ctx context.Context, folders []string) error {
 	r := z.registers
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
@@ -68,7 +68,7 @@ func (z *znodes) Create(ctx context.Context, folders []string) error {
 	return nil
 }
 
-func (z *znodes) Open(server string, role tree.Role) (tree.Session, error) {
+func (z *znodeTree) Open(server string, role tree.Role) (tree.Session, error) {
 	all := z.registers.servers
 	home := slices.IndexFunc(all, func(s Server) bool { return s.Name == server })
 	servers := slices.Concat(all[home:], all[:home])
@@ -79,10 +79,10 @@ func (z *znodes) Open(server string, role tree.Role) (tree.Session, error) {
 	case tree.Auditor:
 		servers = servers[:1]
 	}
-	return z.open(servers, timeout)
+	return z.openSession(servers, timeout)
 }
 
-func (z *znodes) Close() error {
-	z.ending.Wait()
+func (z *znodeTree) Close() error {
+	z.closingSessions.Wait()
 	return nil
 }

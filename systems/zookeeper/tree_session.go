@@ -18,47 +18,47 @@ import (
 // treeSession is a session that the library cannot replace by a new one when it expires.
 type treeSession struct {
 	session *Session
-	z       *znodes
+	owner   *znodeTree
 	servers []Server
 	id      string
 	watches map[string]childWatch // by folder
 
-	expired atomic.Bool
-	latest  atomic.Pointer[stay]
-	// lapses counts the connections that did not begin by setting the watches again. The library
+	expired    atomic.Bool
+	attachment atomic.Pointer[serverAttachment]
+	// watchGaps counts the connections that did not begin by setting the watches again. The library
 	// lets other requests overtake that one, and their answers may then come before a notification.
-	lapses atomic.Int64
+	watchGaps atomic.Int64
 }
 
-// stay is the time of a session with one server.
-type stay struct {
+// serverAttachment is the time of a session with one server.
+type serverAttachment struct {
 	server string
 	since  time.Time
 }
 
 type childWatch struct {
-	fired  <-chan zk.Event
-	lapses int64 // when it was set
+	fired     <-chan zk.Event
+	watchGaps int64 // when it was set
 }
 
 var errNotConnected = fmt.Errorf("%w: the session is not connected", tree.ErrRefused)
 
-func (z *znodes) open(servers []Server, timeout time.Duration) (tree.Session, error) {
-	t := &treeSession{z: z, servers: servers, watches: map[string]childWatch{}}
-	t.latest.Store(&stay{server: servers[0].Name})
+func (z *znodeTree) openSession(servers []Server, timeout time.Duration) (tree.Session, error) {
+	t := &treeSession{owner: z, servers: servers, watches: map[string]childWatch{}}
+	t.attachment.Store(&serverAttachment{server: servers[0].Name})
 	var addresses []string
 	for _, s := range servers {
 		addresses = append(addresses, s.Address)
 	}
 	t.session = newSession(addresses, login{})
 	t.session.wrapper = t
-	if err := t.session.connect(timeout, t.observe); err != nil {
+	if err := t.session.connect(timeout, t.handleEvent); err != nil {
 		return nil, err
 	}
 	return t, nil
 }
 
-func (t *treeSession) observe(e zk.Event) {
+func (t *treeSession) handleEvent(e zk.Event) {
 	switch {
 	case e.Type != zk.EventSession:
 	case e.State == zk.StateExpired:
@@ -66,22 +66,22 @@ func (t *treeSession) observe(e zk.Event) {
 		t.expired.Store(true)
 	case e.State == zk.StateHasSession:
 		i := slices.IndexFunc(t.servers, func(s Server) bool { return s.Address == e.Server })
-		t.latest.Store(&stay{t.servers[i].Name, time.Now()})
+		t.attachment.Store(&serverAttachment{t.servers[i].Name, time.Now()})
 	}
 }
 
 // treeSocket is a connection of a treeSession.
 type treeSocket struct {
 	net.Conn
-	packets  int // the library writes one at a time, and the first is the handshake
-	lapses   *atomic.Int64
-	patience time.Duration // with the handshake; 0 for the library's own
+	packets          int // the library writes one at a time, and the first is the handshake
+	watchGaps        *atomic.Int64
+	handshakeTimeout time.Duration // with the handshake; 0 for the library's own
 }
 
 func (t *treeSession) wrap(c net.Conn) net.Conn {
-	socket := &treeSocket{Conn: c, lapses: &t.lapses}
+	socket := &treeSocket{Conn: c, watchGaps: &t.watchGaps}
 	if len(t.servers) > 1 {
-		socket.patience = max(t.z.options.TickTime, time.Second)
+		socket.handshakeTimeout = max(t.owner.options.TickTime, time.Second)
 	}
 	return socket
 }
@@ -89,9 +89,9 @@ func (t *treeSession) wrap(c net.Conn) net.Conn {
 // SetReadDeadline shortens the first deadline. The library would wait for a paused server's
 // handshake for many times the session's timeout, and so all clients would gather there.
 func (c *treeSocket) SetReadDeadline(t time.Time) error {
-	if c.patience > 0 {
-		t = time.Now().Add(c.patience)
-		c.patience = 0
+	if c.handshakeTimeout > 0 {
+		t = time.Now().Add(c.handshakeTimeout)
+		c.handshakeTimeout = 0
 	}
 	return c.Conn.SetReadDeadline(t)
 }
@@ -100,15 +100,15 @@ func (c *treeSocket) SetReadDeadline(t time.Time) error {
 func (c *treeSocket) Write(packet []byte) (int, error) {
 	const opcodeAt, setWatches = 8, 101
 	if c.packets++; c.packets == 2 && binary.BigEndian.Uint32(packet[opcodeAt:]) != setWatches {
-		c.lapses.Add(1)
+		c.watchGaps.Add(1)
 	}
 	return c.Conn.Write(packet)
 }
 
-func (t *treeSession) connected() bool { return t.session.State() == zk.StateHasSession }
+func (t *treeSession) isConnected() bool { return t.session.State() == zk.StateHasSession }
 
 func (t *treeSession) Await(ctx context.Context) (id string, expired bool) {
-	for !t.connected() && !t.expired.Load() && ctx.Err() == nil {
+	for !t.isConnected() && !t.expired.Load() && ctx.Err() == nil {
 		time.Sleep(reconnectPause / 5)
 	}
 	if n := t.session.SessionID(); n != 0 {
@@ -117,10 +117,10 @@ func (t *treeSession) Await(ctx context.Context) (id string, expired bool) {
 	return t.id, t.expired.Load()
 }
 
-func (t *treeSession) Server() string { return t.latest.Load().server }
+func (t *treeSession) Server() string { return t.attachment.Load().server }
 
 func (t *treeSession) Uptime() time.Duration {
-	if since := t.latest.Load().since; t.connected() && !since.IsZero() {
+	if since := t.attachment.Load().since; t.isConnected() && !since.IsZero() {
 		return time.Since(since)
 	}
 	return 0
@@ -128,10 +128,10 @@ func (t *treeSession) Uptime() time.Duration {
 
 // Change sends a multi, as Kafka does. Only setData returns a zxid, so each multi has one.
 func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch int64, err error) {
-	if !t.connected() || ctx.Err() != nil {
+	if !t.isConnected() || ctx.Err() != nil {
 		return 0, 0, errNotConnected
 	}
-	r := t.z.registers
+	r := t.owner.registers
 	create := &zk.CreateRequest{Path: r.znode(c.Folder + "/" + c.Name), Acl: r.acl}
 	if c.Ephemeral {
 		create.Flags = zk.FlagEphemeral
@@ -167,7 +167,7 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 }
 
 func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, error) {
-	if !t.connected() || ctx.Err() != nil {
+	if !t.isConnected() || ctx.Err() != nil {
 		return tree.Listing{}, errNotConnected
 	}
 	type answer struct {
@@ -176,7 +176,7 @@ func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, er
 	}
 	a, err := await(ctx, func(context.Context) (a answer, err error) {
 		var stat *zk.Stat
-		if a.Children, stat, a.watch.fired, err = t.session.ChildrenW(t.z.registers.znode(folder)); err == nil {
+		if a.Children, stat, a.watch.fired, err = t.session.ChildrenW(t.owner.registers.znode(folder)); err == nil {
 			a.Zxid = stat.Pzxid
 		}
 		return a, err
@@ -184,19 +184,19 @@ func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, er
 	if err != nil && !errors.Is(err, zk.ErrNoNode) {
 		return tree.Listing{}, err
 	}
-	a.watch.lapses = t.lapses.Load()
+	a.watch.watchGaps = t.watchGaps.Load()
 	last := t.watches[folder]
-	a.Watched = last.fired != nil && last.lapses == a.watch.lapses
+	a.Watched = last.fired != nil && last.watchGaps == a.watch.watchGaps
 	a.Notified = len(last.fired) > 0
 	t.watches[folder] = a.watch
 	return a.Listing, nil
 }
 
 func (t *treeSession) Inspect(ctx context.Context, folder string) (tree.Listing, error) {
-	if !t.connected() || ctx.Err() != nil {
+	if !t.isConnected() || ctx.Err() != nil {
 		return tree.Listing{}, errNotConnected
 	}
-	path := t.z.registers.znode(folder)
+	path := t.owner.registers.znode(folder)
 	return await(ctx, func(ctx context.Context) (l tree.Listing, err error) {
 		if _, err := t.session.Sync(path); err != nil {
 			return l, err
@@ -209,20 +209,20 @@ func (t *treeSession) Inspect(ctx context.Context, folder string) (tree.Listing,
 		}
 		l = tree.Listing{Zxid: before.Pzxid, Children: children, Stats: map[string]string{}}
 		for _, name := range children {
-			if l.Stats[name], _, err = t.describe(path + "/" + name); err != nil || ctx.Err() != nil {
+			if l.Stats[name], _, err = t.describeZnode(path + "/" + name); err != nil || ctx.Err() != nil {
 				return l, errors.Join(err, ctx.Err())
 			}
 		}
 		var after *zk.Stat
-		if l.Stats["."], after, err = t.describe(path); err == nil && *after != *before {
+		if l.Stats["."], after, err = t.describeZnode(path); err == nil && *after != *before {
 			err = errors.New("the znode changed while its children were read")
 		}
 		return l, err
 	})
 }
 
-// describe returns the data and the stat of a znode as text.
-func (t *treeSession) describe(path string) (string, *zk.Stat, error) {
+// describeZnode returns the data and the stat of a znode as text.
+func (t *treeSession) describeZnode(path string) (string, *zk.Stat, error) {
 	data, s, err := t.session.Get(path)
 	if errors.Is(err, zk.ErrNoNode) {
 		return "missing", &zk.Stat{}, nil
@@ -237,7 +237,7 @@ func (t *treeSession) describe(path string) (string, *zk.Stat, error) {
 // watches again.
 func (t *treeSession) Move() {
 	t.session.disconnect()
-	for n := 0; n < 20 && t.connected(); n++ {
+	for n := 0; n < 20 && t.isConnected(); n++ {
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -246,5 +246,5 @@ func (t *treeSession) End(orderly bool) {
 	if !orderly {
 		t.session.Abandon()
 	}
-	t.z.ending.Go(func() { _ = t.session.Close() })
+	t.owner.closingSessions.Go(func() { _ = t.session.Close() })
 }
