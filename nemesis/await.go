@@ -40,10 +40,10 @@ func States() []State { return []State{Written, Writing, Elected, FailedOver, Re
 
 const (
 	awaitWord = "await"
-	// awaitLimit is how long a line without a length waits.
-	awaitLimit = 20 * time.Second
-	// writingPart is the part of its usual time that a pending write has taken.
-	writingPart = 0.7
+	// defaultAwaitTimeout is how long a line without a length waits.
+	defaultAwaitTimeout = 20 * time.Second
+	// pendingWriteFraction is the part of its usual time that a pending write has taken.
+	pendingWriteFraction = 0.7
 )
 
 // Writes tells a nemesis what becomes of the clients' writes.
@@ -66,9 +66,9 @@ func (s Step) Awaits() State { return s.awaits }
 func (s Script) Patience() (sum time.Duration) {
 	for _, step := range s {
 		if step.awaits != "" {
-			sum += cmp.Or(step.length, awaitLimit)
-		} else if step.on != nil {
-			sum += step.on.within
+			sum += cmp.Or(step.length, defaultAwaitTimeout)
+		} else if step.event != nil {
+			sum += step.event.timeout
 		}
 		if step.fault.action.expiresLeases {
 			sum += step.length + 2*reconnectTime
@@ -77,7 +77,7 @@ func (s Script) Patience() (sum time.Duration) {
 	return sum
 }
 
-func (s Settings) parseAwait(step Step, w words) (Step, error) {
+func (s Settings) parseAwait(step Step, w lineWords) (Step, error) {
 	switch step.awaits = State(w.next()); {
 	case !slices.Contains(States(), step.awaits) && step.awaits != "":
 		return step, fmt.Errorf("no state %.40q after %q; %s", step.awaits, awaitWord, suggest.Among(string(step.awaits), States()))
@@ -91,27 +91,27 @@ func (s Settings) parseAwait(step Step, w words) (Step, error) {
 
 // awaitState carries out a step that awaits a state. It is no miss if the state is not reached,
 // unless it is Recovered.
-func (p *player) awaitState(ctx context.Context, step Step) {
+func (p *injector) awaitState(ctx context.Context, step Step) {
 	p.mu.Lock()
 	if p.Played != nil {
 		p.Played(step)
 	}
 	p.mu.Unlock()
-	limit := cmp.Or(step.length, awaitLimit)
+	limit := cmp.Or(step.length, defaultAwaitTimeout)
 	done := func(bool) {}
 	if p.Await != nil {
 		done = p.Await(step.awaits, limit)
 	}
-	expired := p.waitFor(ctx, step.awaits, limit)
+	expired := p.waitForState(ctx, step.awaits, limit)
 	done(expired)
 	if expired && step.awaits == Recovered {
-		p.miss(step, ErrNotRecovered)
+		p.reportMissedStep(step, ErrNotRecovered)
 		p.stop()
 	}
 }
 
-// waitFor returns when a state is reached, the run is over or the limit has passed. It reports whether the limit has.
-func (p *player) waitFor(run context.Context, state State, limit time.Duration) (expired bool) {
+// waitForState returns when a state is reached, the run is over or the limit has passed. It reports whether the limit has.
+func (p *injector) waitForState(run context.Context, state State, limit time.Duration) (expired bool) {
 	if state == Recovered {
 		return !p.awaitRecovery(run, limit)
 	}
@@ -119,29 +119,29 @@ func (p *player) waitFor(run context.Context, state State, limit time.Duration) 
 	defer cancel()
 	switch {
 	case state == Elected:
-		_, _ = p.Elections.await(ctx, p.Cluster.Nodes(), 1)
+		_, _ = p.Elections.awaitElection(ctx, p.Cluster.Nodes(), 1)
 	case p.Writes == nil:
 	case state == FailedOver:
-		for old := p.deposing(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPoll)); {
+		for old := p.leaderBeingDeposed(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPollInterval)); {
 		}
 	default:
 		p.Writes.AwaitWrite(ctx, 1)
 		if state == Writing {
-			ctx, cancel := context.WithTimeout(ctx, writeWait)
+			ctx, cancel := context.WithTimeout(ctx, writeWaitTimeout)
 			defer cancel()
-			p.Writes.AwaitWrite(ctx, writingPart)
+			p.Writes.AwaitWrite(ctx, pendingWriteFraction)
 		}
 	}
 	return ctx.Err() != nil && run.Err() == nil
 }
 
-// deposing returns the leader whose failover a script awaits. That is the cluster's, unless the latest
+// leaderBeingDeposed returns the leader whose failover a script awaits. That is the cluster's, unless the latest
 // fault at a leader that is in force hit the leader of a key.
-func (p *player) deposing() string {
+func (p *injector) leaderBeingDeposed() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, f := range slices.Backward(p.live) {
-		if !f.Deposes || !f.ended.IsZero() {
+	for _, f := range slices.Backward(p.unhealed) {
+		if !f.Deposes || !f.endedAt.IsZero() {
 			continue
 		}
 		if f.step.fault.target == AtKeyLeader || f.DeposesKeys {
@@ -149,5 +149,5 @@ func (p *player) deposing() string {
 		}
 		break
 	}
-	return p.Elections.last()
+	return p.Elections.lastLeader()
 }

@@ -7,11 +7,11 @@ import (
 	"sync"
 )
 
-// actions lists the actions beyond the basic ones.
-func actions() []action { return slices.Concat(diskActions(), clockActions()) }
+// hardwareActions lists the actions beyond the basic ones.
+func hardwareActions() []action { return slices.Concat(diskActions(), clockActions()) }
 
-// triggers lists the events that a cluster itself reports.
-func triggers() []trigger { return diskTriggers() }
+// clusterTriggers lists the events that a cluster itself reports.
+func clusterTriggers() []trigger { return diskTriggers() }
 
 func basicActions() []action { return slices.Concat(networkActions(), processActions()) }
 
@@ -25,7 +25,7 @@ func All(s Settings) (faults []Fault) {
 		s.Hold = DefaultHold
 	}
 	for _, a := range basicActions() {
-		faults = append(faults, a.at(usualTargets)...)
+		faults = append(faults, a.faultsAt(usualTargets)...)
 	}
 	return slices.Concat(faults, networkFaults(s), s.Own)
 }
@@ -33,8 +33,8 @@ func All(s Settings) (faults []Fault) {
 // Catalog lists every fault. One of the system's own hides another of the same name.
 func Catalog(s Settings) []Fault {
 	faults := All(s)
-	taken := names(faults)
-	more := combinations()
+	taken := faultNames(faults)
+	more := extendedFaults()
 	faults = slices.Grow(faults, len(more))
 	for i := range more {
 		if !slices.Contains(taken, more[i].name) {
@@ -44,27 +44,27 @@ func Catalog(s Settings) []Fault {
 	return faults
 }
 
-// combinations lists every action at every target. There are hundreds, and no setting changes them, so
+// extendedFaults lists every action at every target. There are hundreds, and no setting changes them, so
 // they are made once.
-var combinations = sync.OnceValue(func() (all []Fault) {
+var extendedFaults = sync.OnceValue(func() (all []Fault) {
 	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
-	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), []action{terminateAction()}) {
-		all = append(all, a.at(targets)...)
+	for _, a := range slices.Concat(basicActions(), hardwareActions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), []action{terminateAction()}) {
+		all = append(all, a.faultsAt(targets)...)
 	}
 	return slices.Concat(all, []Fault{rollingUpgrade()}, updateFaults(), []Fault{expireStandbys()}, topicFaults(), []Fault{rollingRestart()})
 })
 
 // Names lists the names of the basic faults.
-func Names() []string { return names(All(Settings{})) }
+func Names() []string { return faultNames(All(Settings{})) }
 
-func names(faults []Fault) (names []string) {
+func faultNames(faults []Fault) (names []string) {
 	for _, f := range faults {
 		names = append(names, f.Name())
 	}
 	return names
 }
 
-func where(faults []Fault, keep func(Fault) bool) []Fault {
+func filterFaults(faults []Fault, keep func(Fault) bool) []Fault {
 	return slices.DeleteFunc(faults, func(f Fault) bool { return !keep(f) })
 }
 
@@ -100,12 +100,12 @@ func Parse(list string, s Settings) ([]Fault, error) {
 	for name := range strings.SplitSeq(list, ",") {
 		name, key, _ := strings.Cut(strings.TrimSpace(name), " ")
 		key = strings.TrimSpace(key)
-		some := s.selected(name)
+		some := s.selectFaults(name)
 		if len(some) == 0 {
-			return nil, s.unknown(name, Meant(name, s))
+			return nil, s.unknownFaultError(name, Meant(name, s))
 		}
 		if key != "" && some[0].target != AtKeyLeader && some[0].action.checkAmount != nil {
-			some = s.withKeyLeaders(some)
+			some = s.addKeyLeaderFaults(some)
 			if err := setAmounts(some, key); err != nil {
 				return nil, err
 			}
@@ -116,7 +116,7 @@ func Parse(list string, s Settings) ([]Fault, error) {
 			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", key, name, AtKeyLeader)
 		}
 		some[0].key = key
-		faults = append(faults, s.withKeyLeaders(some)...)
+		faults = append(faults, s.addKeyLeaderFaults(some)...)
 	}
 	return faults, nil
 }

@@ -13,14 +13,14 @@ import (
 )
 
 func clockActions() []action {
-	return Clocks.of(
-		clockJump("ahead", 1).needing(systems.ClockAhead), clockJump("behind", -1).needing(systems.ClockBehind),
-		clockRate("slow", -1).needing(systems.ClockRates), clockRate("fast", 1).needing(systems.ClockRates),
+	return Clocks.assignTo(
+		clockJump("ahead", 1).withHardware(systems.ClockAhead), clockJump("behind", -1).withHardware(systems.ClockBehind),
+		clockRate("slow", -1).withHardware(systems.ClockRates), clockRate("fast", 1).withHardware(systems.ClockRates),
 	)
 }
 
 func clockJump(word string, sign time.Duration) action {
-	return action{name: "clock-" + word, onRequest: true, amount: "1m", checkAmount: checkSpan, strike: func(c systems.Cluster, h hit) Disruption {
+	return action{name: "clock-" + word, onRequest: true, amount: "1m", checkAmount: checkDuration, disrupt: func(c systems.Cluster, h actionArgs) Disruption {
 		offset, _ := time.ParseDuration(h.amount) // it was checked
 		return skewClocks(c, h, sign*offset, 1, h.amount+" "+word)
 	}}
@@ -31,19 +31,19 @@ func clockRate(word string, exponent float64) action {
 		_, err := parseFactor(amount)
 		return err
 	}
-	return action{name: "clock-" + word, onRequest: true, amount: "4x", checkAmount: check, strike: func(c systems.Cluster, h hit) Disruption {
+	return action{name: "clock-" + word, onRequest: true, amount: "4x", checkAmount: check, disrupt: func(c systems.Cluster, h actionArgs) Disruption {
 		factor, _ := parseFactor(h.amount)
 		return skewClocks(c, h, 0, math.Pow(factor, exponent), fmt.Sprintf("%v times too %s", factor, word))
 	}}
 }
 
-func skewClocks(c systems.Cluster, h hit, offset time.Duration, rate float64, state string) Disruption {
+func skewClocks(c systems.Cluster, h actionArgs, offset time.Duration, rate float64, state string) Disruption {
 	heals := make([]func() error, len(h.nodes))
 	return Disruption{
 		Targets: h.nodes,
-		What:    h.is("on a clock that is " + state),
+		What:    h.describeAs("on a clock that is " + state),
 		Begin: func(context.Context) error {
-			return onMachines(c, h.nodes, func(i int, m systems.Machine) (err error) {
+			return forEachMachine(c, h.nodes, func(i int, m systems.Machine) (err error) {
 				heals[i], err = m.SkewClock(offset, rate)
 				return err
 			})
@@ -59,7 +59,7 @@ func skewClocks(c systems.Cluster, h hit, offset time.Duration, rate float64, st
 	}
 }
 
-func checkSpan(amount string) error {
+func checkDuration(amount string) error {
 	if d, err := time.ParseDuration(amount); err != nil || d < time.Millisecond || d > 10000*time.Hour {
 		return fmt.Errorf("expected a duration between 1ms and 10000h, found %q", amount)
 	}

@@ -12,14 +12,14 @@ import (
 
 // connectionActions break the connections of a node, and leave its links intact.
 func connectionActions() []action {
-	return Network.of(
-		action{name: "reset-connections", amount: "500ms", checkAmount: checkSpan, available: connectionsNeeded, strike: resetConnections},
-		action{name: "hold-connections", available: connectionsNeeded, strike: holdConnections},
+	return Network.assignTo(
+		action{name: "reset-connections", amount: "500ms", checkAmount: checkDuration, available: connectionsNeeded, disrupt: resetConnections},
+		action{name: "hold-connections", available: connectionsNeeded, disrupt: holdConnections},
 	)
 }
 
-// eachPeer calls do for each of some nodes with each other server.
-func eachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAbilities, node, peer string) error) error {
+// forEachPeer calls do for each of some nodes with each other server.
+func forEachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAbilities, node, peer string) error) error {
 	conns := systems.LinkAbilitiesOf(c.Links())
 	if conns.Reset == nil {
 		return errors.New("the links of this cluster cannot break single connections")
@@ -34,7 +34,7 @@ func eachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAbili
 }
 
 // resetConnections resets the connections between nodes and the other servers, again and again.
-func resetConnections(c systems.Cluster, h hit) Disruption {
+func resetConnections(c systems.Cluster, h actionArgs) Disruption {
 	every, _ := time.ParseDuration(h.amount) // it was checked
 	var (
 		total    int
@@ -42,7 +42,7 @@ func resetConnections(c systems.Cluster, h hit) Disruption {
 		cancel   = func() {}
 	)
 	reset := func() error {
-		return eachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
+		return forEachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
 			n, err := conns.Reset(node, peer)
 			total += n
 			return err
@@ -51,7 +51,7 @@ func resetConnections(c systems.Cluster, h hit) Disruption {
 	stop := func() { cancel(); repeater.Wait() }
 	return Disruption{
 		Targets: h.nodes,
-		What:    "the connections between " + h.who + " and the other servers are reset every " + h.amount,
+		What:    "the connections between " + h.subject + " and the other servers are reset every " + h.amount,
 		Begin: func(ctx context.Context) error {
 			if err := reset(); err != nil {
 				return err
@@ -76,29 +76,29 @@ func resetConnections(c systems.Cluster, h hit) Disruption {
 
 // holdConnections keeps back what nodes send next on their connections, and makes them connect
 // again. What was kept arrives when the fault ends, after all that they have sent since.
-func holdConnections(c systems.Cluster, h hit) Disruption {
-	var set traps
+func holdConnections(c systems.Cluster, h actionArgs) Disruption {
+	var set interceptors
 	return Disruption{
 		Targets: h.nodes,
-		What:    "the next messages of " + h.who + " are held, to arrive after later ones on new connections",
+		What:    "the next messages of " + h.subject + " are held, to arrive after later ones on new connections",
 		Begin: func(context.Context) error {
-			return eachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
+			return forEachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
 				return set.add(conns.Hold(node, peer))
 			})
 		},
-		NoEffect: func() string { return set.unlessSprung(noTraffic) },
+		NoEffect: func() string { return set.noEffectReason(noTraffic) },
 		End:      set.release,
 	}
 }
 
-// traps are what one fault has put on links, to take messages off them.
-type traps struct {
+// interceptors are what one fault has put on links, to take messages off them.
+type interceptors struct {
 	counts   []func() int
 	releases []func()
 }
 
 // add takes the results of a call that sets a trap, and returns its error.
-func (t *traps) add(caught func() int, release func(), err error) error {
+func (t *interceptors) add(caught func() int, release func(), err error) error {
 	if err == nil {
 		t.counts = append(t.counts, caught)
 		t.releases = append(t.releases, release)
@@ -106,15 +106,15 @@ func (t *traps) add(caught func() int, release func(), err error) error {
 	return err
 }
 
-// unlessSprung returns why, or "" if a trap has caught something.
-func (t *traps) unlessSprung(why string) string {
+// noEffectReason returns why, or "" if a trap has caught something.
+func (t *interceptors) noEffectReason(why string) string {
 	if slices.ContainsFunc(t.counts, func(caught func() int) bool { return caught() > 0 }) {
 		return ""
 	}
 	return why
 }
 
-func (t *traps) release(context.Context) error {
+func (t *interceptors) release(context.Context) error {
 	for _, release := range t.releases {
 		release()
 	}

@@ -33,7 +33,7 @@ type Fault struct {
 // another, and has no traits until WithTraits gives it some.
 func New(name string, available func(systems.Shape) error, plan func(context.Context, systems.Cluster, *rand.Rand) (Disruption, error)) Fault {
 	return Fault{
-		name: name, available: available, action: action{family: Own, alone: true},
+		name: name, available: available, action: action{family: Own, exclusive: true},
 		plan: func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 			if given, ok := c.(systems.ClusterWithAbilities); ok {
 				c = given.Running // the fault knows its system's own type
@@ -86,7 +86,7 @@ func (f Fault) WithTraits(t histories.Traits) Fault {
 func (f Fault) Hardware() systems.Hardware { return f.action.hardware }
 
 // Alone reports whether the fault cannot overlap with others, in any cluster.
-func (f Fault) Alone() bool { return f.action.alone }
+func (f Fault) Alone() bool { return f.action.exclusive }
 
 // OnRequest reports whether the fault should be used only if it is asked for by name: it breaks what
 // servers may assume, or needs further settings.
@@ -105,7 +105,7 @@ func (f Fault) checkCount(named int, shape systems.Shape) error {
 		return errors.New("expected no nodes after it, since it chooses them itself")
 	}
 	least, most := f.takes(shape)
-	if f.action.alone && f.target != "" {
+	if f.action.exclusive && f.target != "" {
 		most = 1
 	}
 	switch {
@@ -146,7 +146,7 @@ type Disruption struct {
 	amount   string                      // if it was chosen at random
 	replaced func(context.Context) bool  // takes the place of Succession.Replaced for the store's leader
 
-	// rolls is true of a whole rolling restart, which the player carries out as one disruption for each target.
+	// rolls is true of a whole rolling restart, which the injector carries out as one disruption for each target.
 	rolls bool
 	// shutdownTimeouts, if not nil, is called after Begin. It returns the targets that ignored SIGTERM for too long.
 	shutdownTimeouts func() []*systems.ShutdownTimeoutError

@@ -17,9 +17,9 @@ type Entry struct {
 	Targets []string
 }
 
-// descriptions say what an action does to each of its targets, or what a fault without a
+// actionDescriptions say what an action does to each of its targets, or what a fault without a
 // target does.
-var descriptions = map[string]string{
+var actionDescriptions = map[string]string{
 	"isolate":    "partitions it from all other servers; clients still reach it; also called partition",
 	"lose-store": "partitions it from ZooKeeper or the Sentinels",
 	"lose-peers": "partitions it from all servers but ZooKeeper or the Sentinels",
@@ -88,7 +88,9 @@ var roleDescriptions = map[systems.NodeRole]string{
 }
 
 // About says what the fault does, whatever its target. It is empty for a system's own.
-func (f Fault) About() string { return cmp.Or(descriptions[f.name], descriptions[f.Action()]) }
+func (f Fault) About() string {
+	return cmp.Or(actionDescriptions[f.name], actionDescriptions[f.Action()])
+}
 
 // Index returns an entry for each action among the faults, and for each fault without a target.
 // It leaves out the targets that RoleIndex lists.
@@ -98,13 +100,13 @@ func Index(faults []Fault) (entries []Entry) {
 			continue
 		}
 		if f.target == "" || f.Family() == Own {
-			entries = append(entries, Entry{Name: f.name, About: descriptions[f.name]})
+			entries = append(entries, Entry{Name: f.name, About: actionDescriptions[f.name]})
 			continue
 		}
 		i := slices.IndexFunc(entries, func(e Entry) bool { return e.Name == f.Action() && e.Targets != nil })
 		if i < 0 {
 			i = len(entries)
-			entries = append(entries, Entry{Name: f.Action(), About: descriptions[f.Action()]})
+			entries = append(entries, Entry{Name: f.Action(), About: actionDescriptions[f.Action()]})
 		}
 		entries[i].Targets = append(entries[i].Targets, string(f.target))
 	}

@@ -15,51 +15,51 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// healTime limits how long undoing a disruption may take for each of its nodes, even after the
+// healTimeout limits how long undoing a disruption may take for each of its nodes, even after the
 // run was cancelled.
-const healTime = 30 * time.Second
+const healTimeout = 30 * time.Second
 
 // DefaultRestartWithin is the default of Nemesis.RestartWithin.
-const DefaultRestartWithin = healTime
+const DefaultRestartWithin = healTimeout
 
-// spawnTime is after how long a node that is being restarted is taken to run.
-const spawnTime = 2 * time.Second
+// assumedSpawnTime is after how long a node that is being restarted is taken to run.
+const assumedSpawnTime = 2 * time.Second
 
-// briefWait is how long a leader is looked for during other faults, which last that much longer.
-const briefWait = time.Second
+// briefLeaderTimeout is how long a leader is looked for during other faults, which last that much longer.
+const briefLeaderTimeout = time.Second
 
-// player begins and ends the faults of one Run, and keeps those that overlap from undoing each
+// injector begins and ends the faults of one Run, and keeps those that overlap from undoing each
 // other.
-type player struct {
+type injector struct {
 	*Nemesis
 	start time.Time
 	stop  context.CancelFunc
-	// stood is how long windows took to begin. A script's clock stands meanwhile, so the times that
+	// clockStoppedFor is how long windows took to begin. A script's clock stands meanwhile, so the times that
 	// are stored for windows leave it out.
-	stood time.Duration
+	clockStoppedFor time.Duration
 
-	// beginning is full while a fault chooses its targets and begins. That takes time, and waiting for
+	// beginLock is full while a fault chooses its targets and begins. That takes time, and waiting for
 	// a mutex would stop the clock of testing/synctest.
-	beginning chan struct{}
+	beginLock chan struct{}
 
-	mu      sync.Mutex
-	live    []*injected // not healed yet
-	begun   int         // faults so far
-	stalled bool        // the script has ended with ErrNotRecovered
-	errs    []error
+	mu              sync.Mutex
+	unhealed        []*activeFault // not healed yet
+	begunCount      int            // faults so far
+	failedToRecover bool           // the script has ended with ErrNotRecovered
+	errs            []error
 }
 
-// injected is a fault that has begun.
-type injected struct {
+// activeFault is a fault that has begun.
+type activeFault struct {
 	Disruption
-	step     Step // as it is carried out
-	record   histories.Fault
-	planning time.Duration // how long it took to choose its targets
-	failed   bool          // to begin
-	begun    time.Time     // when Begin returned
-	ended    time.Time     // when healing began; guarded by mu, like disturbed
-	// disturbed is true if another fault was in force while it was being healed.
-	disturbed bool
+	step          Step // as it is carried out
+	record        histories.Fault
+	planningTime  time.Duration // how long it took to choose its targets
+	failedToBegin bool          // to begin
+	begunAt       time.Time     // when Begin returned
+	endedAt       time.Time     // when healing began; guarded by mu, like disturbed
+	// healedDuringOtherFault is true if another fault was in force while it was being healed.
+	healedDuringOtherFault bool
 	// failedToHeal is valid once the function that end returns has run.
 	failedToHeal bool
 	// isPartOfOther is true if another fault has brought it about, whose step repeats both.
@@ -69,22 +69,22 @@ type injected struct {
 
 var errRunEnded = errors.New("the run ended before it")
 
-// begin begins a step of a script. event is the node at which its cue occurred, if it has one.
-func (p *player) begin(ctx context.Context, step Step, event string) (*injected, error) {
-	p.beginning <- struct{}{}
-	defer func() { <-p.beginning }()
-	f, err := p.plan(ctx, step, event)
+// beginStep begins a step of a script. event is the node at which its cue occurred, if it has one.
+func (p *injector) beginStep(ctx context.Context, step Step, event string) (*activeFault, error) {
+	p.beginLock <- struct{}{}
+	defer func() { <-p.beginLock }()
+	f, err := p.planStep(ctx, step, event)
 	if err == nil {
-		p.inject(ctx, f)
-		if f.failed {
+		p.injectFault(ctx, f)
+		if f.failedToBegin {
 			p.stop()
 		}
 	}
 	return f, err
 }
 
-// plan chooses the targets of a step.
-func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected, err error) {
+// planStep chooses the targets of a step.
+func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *activeFault, err error) {
 	defer func() {
 		if ctx.Err() != nil {
 			err = errRunEnded
@@ -93,24 +93,24 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	asked := time.Now()
 	a := aim{rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: event, keyLeaders: p.KeyLeaders, key: step.fault.key}
 	var overlaps bool
-	if a.spared, overlaps, err = p.spared(step.fault.action, event); err != nil || ctx.Err() != nil {
+	if a.spared, overlaps, err = p.unavailableNodes(step.fault.action, event); err != nil || ctx.Err() != nil {
 		return nil, err
 	}
-	leads := p.Elections.last()
+	leads := p.Elections.lastLeader()
 	a.leader = func(ctx context.Context) (_ string, err error) {
 		// An event cannot wait for an answer, and a broken cluster may have none.
 		if leads == "" || (event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader)) {
 			if overlaps {
 				var cancel context.CancelFunc
-				ctx, cancel = context.WithTimeout(ctx, briefWait)
+				ctx, cancel = context.WithTimeout(ctx, briefLeaderTimeout)
 				defer cancel()
 			}
 			leads, err = leader(ctx, p.Cluster)
 		}
 		return leads, err
 	}
-	if a.nodes, err = resolve(ctx, p.Cluster, step.nodes, a.leader); err == nil {
-		err = cmp.Or(step.fault.checkCount(len(a.nodes), systems.ShapeOf(p.Cluster)), step.fault.checkNamed(p.Cluster, a.nodes))
+	if a.nodes, err = resolveNodes(ctx, p.Cluster, step.nodes, a.leader); err == nil {
+		err = cmp.Or(step.fault.checkCount(len(a.nodes), systems.ShapeOf(p.Cluster)), step.fault.checkNamedNodes(p.Cluster, a.nodes))
 	}
 	if err != nil {
 		return nil, err
@@ -120,77 +120,77 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 		return nil, err
 	}
 	step.amount = cmp.Or(d.amount, a.amount)
-	if step.on == nil && step.fault.takes != nil {
-		step.nodes = roles(peers(p.Cluster), d.Targets, leads)
+	if step.event == nil && step.fault.takes != nil {
+		step.nodes = relativeNames(leaderAndFollowers(p.Cluster), d.Targets, leads)
 	}
-	step.what = d.What
-	d.Deposes = d.Deposes || (d.DeposesKeys && p.leadsKey(d.Targets))
-	return &injected{Disruption: d, step: step, record: d.recorded(step.fault), planning: time.Since(asked), healed: make(chan struct{})}, nil
+	step.description = d.What
+	d.Deposes = d.Deposes || (d.DeposesKeys && p.anyLeadsKey(d.Targets))
+	return &activeFault{Disruption: d, step: step, record: d.recorded(step.fault), planningTime: time.Since(asked), healed: make(chan struct{})}, nil
 }
 
 // knownLeader returns the last leader, even if it leads no more.
-func (p *player) knownLeader(ctx context.Context) (string, error) {
-	if node := p.Elections.last(); node != "" {
+func (p *injector) knownLeader(ctx context.Context) (string, error) {
+	if node := p.Elections.lastLeader(); node != "" {
 		return node, nil
 	}
 	return leader(ctx, p.Cluster)
 }
 
-// spared returns the nodes that an action cannot hit now: those that it has hit already, and if it
+// unavailableNodes returns the nodes that an action cannot hit now: those that it has hit already, and if it
 // stops nodes, those that do not run.
-func (p *player) spared(a action, event string) (nodes []string, overlaps bool, err error) {
+func (p *injector) unavailableNodes(a action, event string) (nodes []string, overlaps bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, f := range p.live {
+	for _, f := range p.unhealed {
 		other := f.step.fault.action
-		if a.alone || other.alone {
+		if a.exclusive || other.exclusive {
 			return nil, true, fmt.Errorf("it cannot begin while %s is in force", f.record.Name)
 		}
-		back := !f.ended.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.ended) >= spawnTime)
-		if !back && (a.name == other.name || (a.stops && other.stops)) {
+		back := !f.endedAt.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.endedAt) >= assumedSpawnTime)
+		if !back && (a.name == other.name || (a.stopsNodes && other.stopsNodes)) {
 			nodes = append(nodes, f.Targets...)
 		}
 	}
-	return nodes, len(p.live) > 0, nil
+	return nodes, len(p.unhealed) > 0, nil
 }
 
-func (p *player) inject(ctx context.Context, f *injected) {
+func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 	if p.Script == nil { // a script keeps its times, since it is as late when it is played again
-		f.step.at = time.Since(p.start) - p.stood - f.planning
-		defer func() { p.stood = f.begun.Sub(p.start) - f.step.at }()
+		f.step.at = time.Since(p.start) - p.clockStoppedFor - f.planningTime
+		defer func() { p.clockStoppedFor = f.begunAt.Sub(p.start) - f.step.at }()
 	}
 	if f.rolls {
-		p.roll(ctx, f)
-		f.begun = time.Now()
+		p.runRollingRestart(ctx, f)
+		f.begunAt = time.Now()
 		return
 	}
-	if p.BeforeFault != nil && f.step.on == nil {
+	if p.BeforeFault != nil && f.step.event == nil {
 		inForce := p.BeforeFault(ctx, f.record, f.healed)
 		defer inForce()
 	}
 	err := f.record.Begin(p.Note, func() error {
 		p.mu.Lock()
-		for _, other := range p.live {
-			other.disturbed = true
+		for _, other := range p.unhealed {
+			other.healedDuringOtherFault = true
 		}
-		p.live = append(p.live, f)
-		p.begun++
-		p.watch()
+		p.unhealed = append(p.unhealed, f)
+		p.begunCount++
+		p.notifyWatcher()
 		p.mu.Unlock()
 		return f.Begin(ctx)
 	})
-	f.begun = time.Now()
-	f.failed = err != nil
-	p.fail(f.record.Name, err)
+	f.begunAt = time.Now()
+	f.failedToBegin = err != nil
+	p.recordError(f.record.Name, err)
 }
 
-// end ends a fault, and returns the function that heals it.
-func (p *player) end(ctx context.Context, f *injected) (heal func()) {
+// endFault ends a fault, and returns the function that heals it.
+func (p *injector) endFault(ctx context.Context, f *activeFault) (heal func()) {
 	if f.rolls {
-		p.endRoll(f)
+		p.endRollingRestart(f)
 		return func() {}
 	}
-	if f.NoEffect != nil && !f.failed {
+	if f.NoEffect != nil && !f.failedToBegin {
 		f.record.NoEffect = f.NoEffect()
 	}
 	if f.losses != nil {
@@ -203,75 +203,75 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f.ended = time.Now()
-	f.disturbed = len(p.inForce()) > 0
+	f.endedAt = time.Now()
+	f.healedDuringOtherFault = len(p.disruptionsInForce()) > 0
 	if p.Script == nil || f.step.length == 0 {
-		f.step.length = max(1, f.ended.Sub(f.begun))
+		f.step.length = max(1, f.endedAt.Sub(f.begunAt))
 	}
 	if p.Played != nil && !f.isPartOfOther {
 		p.Played(f.step)
 	}
 	if f.restarts != nil && len(f.restarts()) > 0 {
-		f.What = hit{nodes: f.restarts(), who: english.List(f.restarts())}.is("being restarted")
-		p.watch()
+		f.What = actionArgs{nodes: f.restarts(), subject: english.List(f.restarts())}.describeAs("being restarted")
+		p.notifyWatcher()
 	}
 	return func() {
 		if f.step.fault.action.expiresLeases {
 			defer p.killLeaderAfter(ctx, f)
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.healingLimit(f.Disruption))
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.healingTimeout(f.Disruption))
 		defer cancel()
-		err := f.record.End(p.Note, func() error { return p.undo(ctx, f) })
+		err := f.record.End(p.Note, func() error { return p.undoFault(ctx, f) })
 		f.failedToHeal = err != nil
-		p.fail(f.record.Name, err)
+		p.recordError(f.record.Name, err)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.live = slices.DeleteFunc(p.live, func(other *injected) bool { return other == f })
+		p.unhealed = slices.DeleteFunc(p.unhealed, func(other *activeFault) bool { return other == f })
 		close(f.healed)
 		if err == nil {
-			p.watch()
+			p.notifyWatcher()
 		}
 	}
 }
 
-// healingLimit returns how long ending a disruption may take.
-func (p *player) healingLimit(d Disruption) time.Duration {
+// healingTimeout returns how long ending a disruption may take.
+func (p *injector) healingTimeout(d Disruption) time.Duration {
 	nodes := time.Duration(max(1, len(d.Targets)))
 	if d.restarts == nil || p.RestartWithin == 0 {
-		return cmp.Or(d.Healing, healTime*nodes)
+		return cmp.Or(d.Healing, healTimeout*nodes)
 	}
 	// Healing may have room for more than the restarts, such as for the back-off of Kubernetes.
-	return max(0, d.Healing-healTime*nodes) + p.RestartWithin*nodes
+	return max(0, d.Healing-healTimeout*nodes) + p.RestartWithin*nodes
 }
 
-func (p *player) undo(ctx context.Context, f *injected) error {
-	if f.links != nil && !f.step.fault.action.alone {
+func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
+	if f.links != nil && !f.step.fault.action.exclusive {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		return f.links.healBeside(p.Cluster.Links(), p.inForce())
+		return f.links.healBeside(p.Cluster.Links(), p.disruptionsInForce())
 	}
 	err := f.End(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if down, ok := errors.AsType[*RestartError](err); ok && !down.Exited && f.disturbed {
+	if down, ok := errors.AsType[*RestartError](err); ok && !down.Exited && f.healedDuringOtherFault {
 		return nil // it runs, and other faults may be why it does not serve
 	}
 	return err
 }
 
-// inForce and watch must be called with mu held.
-func (p *player) inForce() (all []Disruption) {
-	for _, f := range p.live {
-		if f.ended.IsZero() {
+// disruptionsInForce and watch must be called with mu held.
+func (p *injector) disruptionsInForce() (all []Disruption) {
+	for _, f := range p.unhealed {
+		if f.endedAt.IsZero() {
 			all = append(all, f.Disruption)
 		}
 	}
 	return all
 }
 
-func (p *player) watch() {
+func (p *injector) notifyWatcher() {
 	var what []string
-	for _, f := range p.live {
+	for _, f := range p.unhealed {
 		what = append(what, f.What)
 	}
 	if p.Watch != nil {
@@ -279,8 +279,8 @@ func (p *player) watch() {
 	}
 }
 
-// fail keeps the error of a fault, unless it is nil.
-func (p *player) fail(fault string, err error) {
+// recordError keeps the error of a fault, unless it is nil.
+func (p *injector) recordError(fault string, err error) {
 	if err == nil {
 		return
 	}

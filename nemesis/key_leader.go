@@ -16,8 +16,8 @@ import (
 // keyLeaderTarget is the leader of the key that the fault names, or else the node that leads most keys.
 var keyLeaderTarget = target{name: AtKeyLeader}
 
-// shownKeys is how many keys a sentence names.
-const shownKeys = 4
+// maxKeysInMessage is how many keys a sentence names.
+const maxKeysInMessage = 4
 
 func keyLeadersNeeded(s systems.Shape) error {
 	if !s.KeyLeaders {
@@ -26,8 +26,8 @@ func keyLeadersNeeded(s systems.Shape) error {
 	return nil
 }
 
-// keyLeader chooses the leader of a key. who names it together with its keys.
-func (a aim) keyLeader(ctx context.Context) (node, who string, err error) {
+// chooseKeyLeader chooses the leader of a key. who names it together with its keys.
+func (a aim) chooseKeyLeader(ctx context.Context) (node, who string, err error) {
 	if a.keyLeaders == nil {
 		return "", "", ErrNoLeader
 	}
@@ -47,10 +47,10 @@ func (a aim) keyLeader(ctx context.Context) (node, who string, err error) {
 	for _, key := range keys {
 		keysOf[leaders[key]] = append(keysOf[leaders[key]], key)
 	}
-	candidates := busiest(keysOf, a.spared)
+	candidates := nodesLeadingMostKeys(keysOf, a.spared)
 	if a.key != "" {
 		if leaders[a.key] == "" {
-			return "", "", fmt.Errorf("no key %.40q has a leader: expected one such as %s", a.key, strings.Join(keys[:min(len(keys), shownKeys)], ", "))
+			return "", "", fmt.Errorf("no key %.40q has a leader: expected one such as %s", a.key, strings.Join(keys[:min(len(keys), maxKeysInMessage)], ", "))
 		}
 		candidates = []string{leaders[a.key]}
 	}
@@ -60,14 +60,14 @@ func (a aim) keyLeader(ctx context.Context) (node, who string, err error) {
 	}
 	node = chosen[0]
 	led := english.List(keysOf[node])
-	if n := len(keysOf[node]); n > shownKeys {
+	if n := len(keysOf[node]); n > maxKeysInMessage {
 		led = fmt.Sprint(n, " keys")
 	}
 	return node, node + ", the leader of " + led + ",", nil
 }
 
-// busiest returns the nodes that lead most keys, apart from those that are spared.
-func busiest(keysOf map[string][]string, spared []string) []string {
+// nodesLeadingMostKeys returns the nodes that lead most keys, apart from those that are spared.
+func nodesLeadingMostKeys(keysOf map[string][]string, spared []string) []string {
 	nodes := without(slices.Sorted(maps.Keys(keysOf)), spared...)
 	most := 0
 	for _, node := range nodes {
@@ -76,8 +76,8 @@ func busiest(keysOf map[string][]string, spared []string) []string {
 	return slices.DeleteFunc(nodes, func(node string) bool { return len(keysOf[node]) < most })
 }
 
-// leadsKey reports whether one of some nodes is known to lead a key.
-func (n *Nemesis) leadsKey(nodes []string) bool {
+// anyLeadsKey reports whether one of some nodes is known to lead a key.
+func (n *Nemesis) anyLeadsKey(nodes []string) bool {
 	if n.KeyLeaders == nil {
 		return false
 	}
@@ -89,21 +89,21 @@ func (n *Nemesis) leadsKey(nodes []string) bool {
 	return false
 }
 
-// withKeyLeaders adds, for each fault at the leader of the cluster, the same action at the leader of
+// addKeyLeaderFaults adds, for each fault at the leader of the cluster, the same action at the leader of
 // a key.
-func (s Settings) withKeyLeaders(faults []Fault) []Fault {
+func (s Settings) addKeyLeaderFaults(faults []Fault) []Fault {
 	if s.Shape == nil || !s.Shape.KeyLeaders {
 		return faults
 	}
-	return append(faults, where(Catalog(s), func(twin Fault) bool {
+	return append(faults, filterFaults(Catalog(s), func(twin Fault) bool {
 		return twin.target == AtKeyLeader &&
 			slices.ContainsFunc(faults, func(f Fault) bool { return f.target == AtLeader && f.Action() == twin.Action() })
 	})...)
 }
 
-// turns returns the order in which faults are used once each. Those at the leader of a key come first,
+// shuffleFaultOrder returns the order in which faults are used once each. Those at the leader of a key come first,
 // since a short run that has time for one fault tests most with such a one.
-func turns(faults []Fault, rng *rand.Rand) []int {
+func shuffleFaultOrder(faults []Fault, rng *rand.Rand) []int {
 	var first, rest, last []int
 	for _, i := range rng.Perm(len(faults)) {
 		if faults[i].target == AtKeyLeader {

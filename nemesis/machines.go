@@ -9,19 +9,19 @@ import (
 
 // HardwareFor returns what nodes must be started with for the actions and triggers with these names.
 func HardwareFor(names []string) (h systems.Hardware) {
-	for _, a := range actions() {
+	for _, a := range hardwareActions() {
 		if slices.Contains(names, a.name) {
 			h |= a.hardware
 		}
 	}
-	if slices.Contains(names, aSync) {
+	if slices.Contains(names, fsyncEvent) {
 		h |= systems.Disks
 	}
 	return h
 }
 
-// needing returns the action for clusters that have some hardware.
-func (a action) needing(h systems.Hardware) action {
+// withHardware returns the action for clusters that have some hardware.
+func (a action) withHardware(h systems.Hardware) action {
 	a.hardware = h
 	a.available = hardwareNeeded(h)
 	return a
@@ -36,9 +36,9 @@ func hardwareNeeded(h systems.Hardware) func(systems.Shape) error {
 	}
 }
 
-// onMachines calls do for the machines of all nodes at once, with each node's index.
-func onMachines(c systems.Cluster, nodes []string, do func(int, systems.Machine) error) error {
-	return each(nodes, func(node string) error {
+// forEachMachine calls do for the machines of all nodes at once, with each node's index.
+func forEachMachine(c systems.Cluster, nodes []string, do func(int, systems.Machine) error) error {
+	return forEachNode(nodes, func(node string) error {
 		m := systems.MachineOf(c, node)
 		if m == nil {
 			return fmt.Errorf("%s was started without a disk and a clock of its own", node)

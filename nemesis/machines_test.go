@@ -73,8 +73,8 @@ func TestWhatFaultsDoToMachines(t *testing.T) {
 		"clock-fast":   "0s*4 0s*4 | heal heal",
 	} {
 		r := &rack{fake: newFake(2)}
-		a := actions()[slices.IndexFunc(actions(), func(a action) bool { return a.name == name })]
-		d := a.strike(r, hit{nodes: r.nodes, amount: a.amount})
+		a := hardwareActions()[slices.IndexFunc(hardwareActions(), func(a action) bool { return a.name == name })]
+		d := a.disrupt(r, actionArgs{nodes: r.nodes, amount: a.amount})
 		if begun, _, ended := d.Begin(t.Context()), r.did("|"), d.End(t.Context()); begun != nil || ended != nil {
 			t.Fatal(name, begun, ended)
 		}
@@ -88,10 +88,10 @@ func TestWhatFaultsDoToMachines(t *testing.T) {
 }
 
 func TestAFaultOnAnIdleDiskHasNoEffect(t *testing.T) {
-	for _, strike := range []func(systems.Cluster, hit) Disruption{powerLoss, slowDisk} {
+	for _, strike := range []func(systems.Cluster, actionArgs) Disruption{powerLoss, slowDisk} {
 		for node, idle := range map[string]bool{"n1": false, "n2": true} {
 			r := &rack{fake: &fake{nodes: []string{node}}}
-			d := strike(r, hit{nodes: r.nodes, who: node})
+			d := strike(r, actionArgs{nodes: r.nodes, subject: node})
 			if err := d.Begin(t.Context()); err != nil || (d.NoEffect() != "") != idle {
 				t.Errorf("%s: %v, %q", d.What, err, d.NoEffect())
 			}
@@ -113,7 +113,7 @@ func TestOnlyOneSyncStaysHeld(t *testing.T) {
 
 func TestBadAmountsOfTime(t *testing.T) {
 	for _, amount := range []string{"", "0", "-1s", "1x", "NaN", "Infx", "99999h"} {
-		if _, err := parseFactor(amount); err == nil || checkSpan(amount) == nil {
+		if _, err := parseFactor(amount); err == nil || checkDuration(amount) == nil {
 			t.Errorf("%q is accepted", amount)
 		}
 	}

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// changeTime limits a change of the members. It is finished even if the run is cancelled.
-	changeTime = time.Minute
+	// nodeChangeTimeout limits a change of the members. It is finished even if the run is cancelled.
+	nodeChangeTimeout = time.Minute
 )
 
 func memberActions() []action {
-	return Members.of(
-		action{name: "remove", traits: histories.Removes, onRequest: true, available: membersNeeded, deposes: true, alone: true, strike: remove},
-		action{name: "replace", traits: killing | histories.Wipes | histories.Removes, onRequest: true, available: membersNeeded, deposes: true, alone: true, strike: replace},
-		action{name: "upgrade", traits: histories.Restarts, onRequest: true, available: upgradeNeeded, deposes: true, stops: true, strike: upgrade},
+	return Members.assignTo(
+		action{name: "remove", traits: histories.Removes, onRequest: true, available: membersNeeded, deposes: true, exclusive: true, disrupt: removeMember},
+		action{name: "replace", traits: killTraits | histories.Wipes | histories.Removes, onRequest: true, available: membersNeeded, deposes: true, exclusive: true, disrupt: replaceMember},
+		action{name: "upgrade", traits: histories.Restarts, onRequest: true, available: upgradeNeeded, deposes: true, stopsNodes: true, disrupt: upgradeNodes},
 	)
 }
 
@@ -38,12 +38,12 @@ func upgradeNeeded(s systems.Shape) error {
 	return nil
 }
 
-// change uses an ability that only some clusters have, and lets it finish.
-func change(ctx context.Context, do func(ctx context.Context, node string) error, node string) error {
+// changeNode uses an ability that only some clusters have, and lets it finish.
+func changeNode(ctx context.Context, do func(ctx context.Context, node string) error, node string) error {
 	if do == nil {
 		return errors.ErrUnsupported
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodeChangeTimeout)
 	defer cancel()
 	if err := do(ctx, node); err != nil {
 		return errors.Join(err, ErrLeftBroken)
@@ -51,21 +51,23 @@ func change(ctx context.Context, do func(ctx context.Context, node string) error
 	return nil
 }
 
-// remove takes a running node out of the configuration, while clients go on using it.
-func remove(c systems.Cluster, h hit) Disruption {
+// removeMember takes a running node out of the configuration, while clients go on using it.
+func removeMember(c systems.Cluster, h actionArgs) Disruption {
 	return Disruption{
 		Targets: h.nodes,
-		What:    h.is("removed from the cluster, to be added again"),
-		Begin:   func(ctx context.Context) error { return change(ctx, systems.AbilitiesOf(c).RemoveMember, h.nodes[0]) },
-		End:     func(ctx context.Context) error { return change(ctx, systems.AbilitiesOf(c).AddMember, h.nodes[0]) },
+		What:    h.describeAs("removed from the cluster, to be added again"),
+		Begin: func(ctx context.Context) error {
+			return changeNode(ctx, systems.AbilitiesOf(c).RemoveMember, h.nodes[0])
+		},
+		End: func(ctx context.Context) error { return changeNode(ctx, systems.AbilitiesOf(c).AddMember, h.nodes[0]) },
 	}
 }
 
-// replace does what an operator does about a lost machine.
-func replace(c systems.Cluster, h hit) Disruption {
-	d := remove(c, h)
+// replaceMember does what an operator does about a lost machine.
+func replaceMember(c systems.Cluster, h actionArgs) Disruption {
+	d := removeMember(c, h)
 	removal := d.Begin
-	d.What = h.is("killed and removed, to be replaced by an empty member")
+	d.What = h.describeAs("killed and removed, to be replaced by an empty member")
 	d.Begin = func(ctx context.Context) error {
 		if err := c.Kill(ctx, h.nodes[0]); err != nil {
 			return err
@@ -75,11 +77,11 @@ func replace(c systems.Cluster, h hit) Disruption {
 	return d
 }
 
-func upgrade(c systems.Cluster, h hit) Disruption {
-	d := kill(c, h)
-	d.What = h.is("shut down, to be started in the other version")
+func upgradeNodes(c systems.Cluster, h actionArgs) Disruption {
+	d := killNodes(c, h)
+	d.What = h.describeAs("shut down, to be started in the other version")
 	d.Begin = func(ctx context.Context) error {
-		return each(h.nodes, func(node string) error { return change(ctx, systems.AbilitiesOf(c).Upgrade, node) })
+		return forEachNode(h.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node) })
 	}
 	return d
 }
@@ -92,10 +94,10 @@ func rollingUpgrade() Fault {
 		done := 0
 		return Disruption{
 			Targets: nodes,
-			What:    hit{nodes: nodes, who: english.List(nodes)}.is("restarted in turn, in the other version"),
+			What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("restarted in turn, in the other version"),
 			Begin: func(ctx context.Context) error {
 				for ; done < len(nodes) && (done == 0 || sleepUntil(ctx, time.Now().Add(restBetweenNodes))); done++ {
-					if err := upgradeAtOnce(ctx, c, nodes[done]); err != nil {
+					if err := upgradeAndRestart(ctx, c, nodes[done]); err != nil {
 						return err
 					}
 				}
@@ -110,15 +112,15 @@ func rollingUpgrade() Fault {
 			},
 		}, err
 	}
-	inTurn := action{name: "upgrade", family: Members, traits: histories.Restarts, onRequest: true, alone: true}
+	inTurn := action{name: "upgrade", family: Members, traits: histories.Restarts, onRequest: true, exclusive: true}
 	return Fault{name: "rolling-upgrade", available: upgradeNeeded, plan: plan, action: inTurn}
 }
 
-func upgradeAtOnce(ctx context.Context, c systems.Cluster, node string) error {
-	if err := change(ctx, systems.AbilitiesOf(c).Upgrade, node); err != nil {
+func upgradeAndRestart(ctx context.Context, c systems.Cluster, node string) error {
+	if err := changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTimeout)
 	defer cancel()
-	return restart(ctx, c, []string{node})
+	return restartNodes(ctx, c, []string{node})
 }

@@ -11,17 +11,17 @@ import (
 // noFaults is the list that names no fault.
 const noFaults = "none"
 
-// selected returns the faults that a word in a list stands for, as Parse describes it. The other
+// selectFaults returns the faults that a word in a list stands for, as Parse describes it. The other
 // names of faults count only if the word selects nothing else, so they hide no fault of a system's own.
-func (s Settings) selected(word string) []Fault {
-	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.otherName} {
+func (s Settings) selectFaults(word string) []Fault {
+	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.alias} {
 		meant := func(f Fault) bool {
 			// The word "rolling" meant rolling-upgrade before there was a rolling restart.
 			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further() && !f.Rolls())
 		}
-		some := where(All(s), meant)
+		some := filterFaults(All(s), meant)
 		if len(some) == 0 {
-			some = where(Catalog(s), meant)
+			some = filterFaults(Catalog(s), meant)
 		}
 		if i := slices.IndexFunc(some, func(f Fault) bool { return nameOf(f) == word }); i >= 0 {
 			return some[i : i+1]
@@ -33,11 +33,11 @@ func (s Settings) selected(word string) []Fault {
 	return nil
 }
 
-// named returns the fault whose whole name, or else whose other name, is the word.
-func named(word string, catalog []Fault) (Fault, bool) {
+// findFault returns the fault whose whole name, or else whose other name, is the word.
+func findFault(word string, catalog []Fault) (Fault, bool) {
 	i := slices.IndexFunc(catalog, func(f Fault) bool { return f.name == word })
 	if i < 0 && word != "" {
-		i = slices.IndexFunc(catalog, func(f Fault) bool { return f.otherName() == word })
+		i = slices.IndexFunc(catalog, func(f Fault) bool { return f.alias() == word })
 	}
 	if i < 0 {
 		return Fault{}, false
@@ -45,12 +45,12 @@ func named(word string, catalog []Fault) (Fault, bool) {
 	return catalog[i], true
 }
 
-// otherName returns the second name that is accepted for the fault, or "". It is never recorded.
-func (f Fault) otherName() string {
-	if f.action.otherName == "" {
+// alias returns the second name that is accepted for the fault, or "". It is never recorded.
+func (f Fault) alias() string {
+	if f.action.alias == "" {
 		return ""
 	}
-	return f.action.otherName + "-" + string(f.target)
+	return f.action.alias + "-" + string(f.target)
 }
 
 // Canonical returns a list for Parse that has the same meaning, and uses only the names that
@@ -59,26 +59,26 @@ func Canonical(list string, s Settings) string {
 	items := strings.Split(list, ",")
 	for i, item := range items {
 		word, _, _ := strings.Cut(strings.TrimSpace(item), " ")
-		some := s.selected(word)
+		some := s.selectFaults(word)
 		switch {
 		case len(some) == 0:
-		case word == some[0].otherName():
+		case word == some[0].alias():
 			items[i] = strings.Replace(item, word, some[0].name, 1)
-		case word == some[0].action.otherName:
+		case word == some[0].action.alias:
 			items[i] = strings.Replace(item, word, some[0].action.name, 1)
 		}
 	}
 	return strings.Join(items, ",")
 }
 
-// wholeNames lists both names of each fault. Those that the cluster can have come first.
-func (s Settings) wholeNames() []string {
+// fullNames lists both names of each fault. Those that the cluster can have come first.
+func (s Settings) fullNames() []string {
 	var possible, others []string
 	for _, f := range Catalog(s) {
 		if s.Shape == nil || f.Available(*s.Shape) == nil {
-			possible = append(possible, f.name, f.otherName())
+			possible = append(possible, f.name, f.alias())
 		} else {
-			others = append(others, f.name, f.otherName())
+			others = append(others, f.name, f.alias())
 		}
 	}
 	return append(possible, others...)
@@ -88,7 +88,7 @@ func (s Settings) wholeNames() []string {
 func (s Settings) shortNames() []string {
 	var short []string
 	for _, f := range Catalog(s) {
-		for _, name := range []string{f.name, f.otherName()} {
+		for _, name := range []string{f.name, f.alias()} {
 			for i, letter := range name {
 				if letter == '-' && !f.further() && !slices.Contains(short, name[:i]) {
 					short = append(short, name[:i])
@@ -101,25 +101,25 @@ func (s Settings) shortNames() []string {
 
 // Meant returns the word of a list for Parse that was probably meant by an unknown one, or "".
 func Meant(word string, s Settings) string {
-	return suggest.Closest(word, slices.Concat(s.wholeNames(), s.shortNames(), []string{noFaults}))
+	return suggest.Closest(word, slices.Concat(s.fullNames(), s.shortNames(), []string{noFaults}))
 }
 
-// meantInScript is like Meant for a script, which takes only whole names.
-func (s Settings) meantInScript(word string) string {
-	if some := s.selected(word); len(some) > 0 {
+// suggestForScript is like Meant for a script, which takes only whole names.
+func (s Settings) suggestForScript(word string) string {
+	if some := s.selectFaults(word); len(some) > 0 {
 		return some[0].name
 	}
-	return suggest.Closest(word, append(s.wholeNames(), awaitWord))
+	return suggest.Closest(word, append(s.fullNames(), awaitWord))
 }
 
-// unknown returns the error about a word that names no fault. meant is what to suggest, or "".
-func (s Settings) unknown(word, meant string) error {
+// unknownFaultError returns the error about a word that names no fault. meant is what to suggest, or "".
+func (s Settings) unknownFaultError(word, meant string) error {
 	hint := suggest.See("stalemate help faults")
 	switch {
 	case meant != "":
 		hint = suggest.Question(meant)
 	case len(s.Own) > 0:
-		hint += ", or use this system's own: " + suggest.Either(names(s.Own))
+		hint += ", or use this system's own: " + suggest.Either(faultNames(s.Own))
 	}
 	return fmt.Errorf("no fault %.40q; %s", word, hint)
 }

@@ -20,8 +20,8 @@ func TestPartitionIsAnotherNameOfIsolate(t *testing.T) {
 	for other, usual := range lists {
 		got, err := Parse(other, Settings{})
 		want, _ := Parse(usual, Settings{})
-		if err != nil || !slices.Equal(names(got), names(want)) {
-			t.Errorf("%s means %v, %v; want %v", other, names(got), err, names(want))
+		if err != nil || !slices.Equal(faultNames(got), faultNames(want)) {
+			t.Errorf("%s means %v, %v; want %v", other, faultNames(got), err, faultNames(want))
 		}
 		if got := Canonical(other, Settings{}); got != usual {
 			t.Errorf("%s is recorded as %s, want %s", other, got, usual)
@@ -34,7 +34,7 @@ func TestOtherNamesHideNoOwnFault(t *testing.T) {
 	for _, word := range []string{"partition-leader", "partition"} {
 		faults, err := Parse(word, s)
 		if err != nil || len(faults) != 1 || faults[0].Family() != Own || Canonical(word, s) != word {
-			t.Errorf("%s means %v, %v, and is recorded as %s", word, names(faults), err, Canonical(word, s))
+			t.Errorf("%s means %v, %v, and is recorded as %s", word, faultNames(faults), err, Canonical(word, s))
 		}
 	}
 	script, err := ParseScript([]byte("at 1s for 1s partition-leader"), "script", s)

@@ -56,7 +56,7 @@ func connectionsNeeded(s systems.Shape) error {
 	return linksNeeded(2)(s)
 }
 
-func serversNeeded(s systems.Shape) error {
+func dependenciesNeeded(s systems.Shape) error {
 	if s.Servers == 0 {
 		return errors.New("the nodes depend on no other servers; use isolate")
 	}

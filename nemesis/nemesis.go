@@ -79,23 +79,23 @@ type Nemesis struct {
 func (n *Nemesis) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	p := &player{Nemesis: n, start: time.Now(), stop: stop, beginning: make(chan struct{}, 1)}
+	p := &injector{Nemesis: n, start: time.Now(), stop: stop, beginLock: make(chan struct{}, 1)}
 	if n.Script != nil {
-		p.playScript(ctx)
+		p.runScript(ctx)
 	} else {
 		p.playWindows(ctx)
 	}
 	return errors.Join(p.errs...)
 }
 
-func (p *player) playWindows(ctx context.Context) {
+func (p *injector) playWindows(ctx context.Context) {
 	var (
 		free    time.Time // when the next fault may begin
 		pace    *Pace
 		windows = slices.Values(p.Windows)
 	)
 	if p.Succession != nil && p.Succession.Pace != nil {
-		pace, windows = p.Succession.Pace, p.paced(ctx)
+		pace, windows = p.Succession.Pace, p.pacedWindows(ctx)
 	}
 	for w := range windows {
 		if !sleepUntil(ctx, p.start.Add(w.Start)) || !sleepUntil(ctx, free) {
@@ -105,30 +105,30 @@ func (p *player) playWindows(ctx context.Context) {
 			return
 		}
 		name := w.Fault.name
-		f, err := p.plan(ctx, w.step(), "")
+		f, err := p.planStep(ctx, w.toStep(), "")
 		switch {
 		case errors.Is(err, errRunEnded):
 			return
 		case err != nil:
 			p.Note(Disruption{What: "no target found"}.recorded(w.Fault).Event("start-"+name, err))
-			p.fail(name, err)
+			p.recordError(name, err)
 		default:
 			prolonged := (f.Deposes || f.replaced != nil) && p.Succession != nil && len(f.Targets) > 0
-			if prolonged && !p.Succession.fits(name, p.start) {
+			if prolonged && !p.Succession.hasTimeForFailover(name, p.start) {
 				continue
 			}
 			if prolonged && pace != nil {
-				pace.awaitWrite(ctx, w.Fault, p.Rand)
+				pace.alignWithWrite(ctx, w.Fault, p.Rand)
 			}
-			if p.inject(ctx, f); !f.failed && !f.rolls {
-				end := f.begun.Add(w.End - w.Start)
+			if p.injectFault(ctx, f); !f.failedToBegin && !f.rolls {
+				end := f.begunAt.Add(w.End - w.Start)
 				if prolonged {
-					end = p.Succession.await(ctx, p.start, f, end)
+					end = p.Succession.awaitFailover(ctx, p.start, f, end)
 				}
 				sleepUntil(ctx, end)
 				p.Succession.holdFault(ctx, name)
 			}
-			p.end(ctx, f)()
+			p.endFault(ctx, f)()
 			p.awaitOverlaps(ctx)
 			if p.AwaitVictims != nil && !p.AwaitVictims(ctx, f.record) {
 				return
@@ -142,7 +142,7 @@ func (p *player) playWindows(ctx context.Context) {
 
 // awaitOverlaps keeps the next fault from cutting short an overlap that goes on after a heal, as when a paused
 // leader wakes and does not resign.
-func (p *player) awaitOverlaps(ctx context.Context) {
+func (p *injector) awaitOverlaps(ctx context.Context) {
 	if p.Script == nil && p.Succession.measuresOverlaps() {
 		p.Succession.AwaitOverlaps(ctx)
 	}

@@ -13,10 +13,10 @@ import (
 )
 
 func networkActions() []action {
-	return Network.of(
-		action{name: "isolate", otherName: "partition", traits: histories.Cuts, available: linksNeeded(2), deposes: true, strike: isolate},
-		action{name: "lose-store", available: serversNeeded, deposes: true, besideStore: true, strike: loseStore},
-		action{name: "lose-peers", traits: histories.Cuts, available: serversNeeded, besideStore: true, strike: losePeers},
+	return Network.assignTo(
+		action{name: "isolate", alias: "partition", traits: histories.Cuts, available: linksNeeded(2), deposes: true, disrupt: isolateNodes},
+		action{name: "lose-store", available: dependenciesNeeded, deposes: true, excludesStoreTargets: true, disrupt: loseStore},
+		action{name: "lose-peers", traits: histories.Cuts, available: dependenciesNeeded, excludesStoreTargets: true, disrupt: losePeers},
 	)
 }
 
@@ -24,10 +24,10 @@ func networkActions() []action {
 func networkFaults(s Settings) []Fault {
 	faults := []Fault{
 		{name: "cut-one-way", available: linksNeeded(2), plan: cutOneWay, takes: oneNode, action: action{checkAmount: checkDirection}},
-		{name: "halves", available: linksNeeded(2), plan: halves, takes: func(s systems.Shape) (int, int) { return 1, s.Nodes / 2 }, action: action{traits: histories.Cuts}},
-		{name: "bridge", available: linksNeeded(3), plan: bridge, takes: func(s systems.Shape) (int, int) { return s.Nodes - 1, s.Nodes - 1 }},
-		{name: "slow-link", available: leaderNeeded(delaysNeeded), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkLateness}},
-		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkLateness}},
+		{name: "halves", available: linksNeeded(2), plan: splitInHalves, takes: func(s systems.Shape) (int, int) { return 1, s.Nodes / 2 }, action: action{traits: histories.Cuts}},
+		{name: "bridge", available: linksNeeded(3), plan: splitWithBridge, takes: func(s systems.Shape) (int, int) { return s.Nodes - 1, s.Nodes - 1 }},
+		{name: "slow-link", available: leaderNeeded(delaysNeeded), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkDelay}},
+		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkDelay}},
 	}
 	for i := range faults {
 		faults[i].action.name = faults[i].name
@@ -39,7 +39,7 @@ func networkFaults(s Settings) []Fault {
 // BreaksLinks reports whether an action cuts or slows links between nodes.
 func BreaksLinks(name string) bool {
 	return slices.ContainsFunc(append(networkActions(), roleLinkActions()...), func(a action) bool { return a.name == name }) ||
-		slices.Contains(names(append(networkFaults(Settings{}), updateFaults()...)), name) || name == ExpireStandbys
+		slices.Contains(faultNames(append(networkFaults(Settings{}), updateFaults()...)), name) || name == ExpireStandbys
 }
 
 // directions are the amounts of cut-one-way.
@@ -52,17 +52,17 @@ func checkDirection(word string) error {
 	return nil
 }
 
-func checkLateness(word string) error {
+func checkDelay(word string) error {
 	if d, err := time.ParseDuration(word); err != nil || d <= 0 {
 		return errors.New("expected a time such as 200ms")
 	}
 	return nil
 }
 
-// isolate disconnects each node from all others and from the servers that they depend on,
+// isolateNodes disconnects each node from all others and from the servers that they depend on,
 // in both directions. Clients can still reach it, and a leader continues to answer them
 // until it notices.
-func isolate(c systems.Cluster, h hit) Disruption {
+func isolateNodes(c systems.Cluster, h actionArgs) Disruption {
 	d := cutOff(c, h, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
 	return d.withStoreName(c, h, " and from the other instances")
 }
@@ -70,32 +70,32 @@ func isolate(c systems.Cluster, h hit) Disruption {
 // loseStore and losePeers disconnect one node from one half of what isolate disconnects
 // it from. With loseStore a leader loses its role, but can still reach everyone; with
 // losePeers it keeps its role, but no other node hears from it.
-func loseStore(c systems.Cluster, h hit) Disruption {
+func loseStore(c systems.Cluster, h actionArgs) Disruption {
 	d := cutOff(c, h, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
 	return d.withStoreName(c, h, "")
 }
 
 // withStoreName names the store from which instances are cut off, if it has a name. rest follows that name.
-func (d Disruption) withStoreName(c systems.Cluster, h hit, rest string) Disruption {
+func (d Disruption) withStoreName(c systems.Cluster, h actionArgs, rest string) Disruption {
 	hitsOnlyInstances := len(without(h.nodes, systems.NodesOf(c, systems.Store)...)) == len(h.nodes)
 	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && hitsOnlyInstances {
 		d.cutFrom = name()
-		d.What = h.is("cut off from " + d.cutFrom + rest)
+		d.What = h.describeAs("cut off from " + d.cutFrom + rest)
 	}
 	return d
 }
 
-func losePeers(c systems.Cluster, h hit) Disruption {
+func losePeers(c systems.Cluster, h actionArgs) Disruption {
 	return cutOff(c, h, c.Nodes(), "cut off from all other nodes, not from the servers they depend on")
 }
 
-func cutOff(c systems.Cluster, h hit, from []string, state string) Disruption {
+func cutOff(c systems.Cluster, h actionArgs, from []string, state string) Disruption {
 	var links []link
 	for _, node := range h.nodes {
 		from = without(from, node)
 		links = append(links, between([]string{node}, from)...)
 	}
-	return onLinks(c, links, h.nodes, h.is(state), systems.Links.Cut)
+	return onLinks(c, links, h.nodes, h.describeAs(state), systems.Links.Cut)
 }
 
 // cutOneWay makes one node unable to receive or unable to send: all its links are cut in
@@ -127,14 +127,14 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 	return d, nil
 }
 
-// halves splits the nodes of each role into a majority and a minority that cannot reach each
+// splitInHalves splits the nodes of each role into a majority and a minority that cannot reach each
 // other. The servers that the nodes depend on are on the majority's side. The minority is the
 // target.
-func halves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+func splitInHalves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
 	minority := a.nodes
 	if minority == nil {
-		minority = quota{size: func(n int) int { return n / 2 }}.take(nodes, roleGroups(c))
+		minority = quota{size: func(n int) int { return n / 2 }}.chooseNodes(nodes, roleGroups(c))
 	}
 	if minority == nil { // each role has one node
 		minority = nodes[:len(nodes)/2]
@@ -144,9 +144,9 @@ func halves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	return onLinks(c, between(minority, append(majority, dependencies(c)...)), minority, what, systems.Links.Cut), nil
 }
 
-// bridge splits the nodes into two sides that are connected only through one node, which
+// splitWithBridge splits the nodes into two sides that are connected only through one node, which
 // both sides can reach. Both sides are the target.
-func bridge(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+func splitWithBridge(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
 	middle := nodes[0]
 	rest := nodes[1:]
@@ -163,7 +163,7 @@ func bridge(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 // slowLink delays what the leader sends to one follower. Nothing breaks and no node
 // notices; the follower is merely late. The follower is the target.
 func slowLink(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	from, to, delay, err := a.fromLeader(ctx, c.Nodes())
+	from, to, delay, err := a.chooseLinkFromLeader(ctx, c.Nodes())
 	if err != nil {
 		return Disruption{}, err
 	}
@@ -181,7 +181,7 @@ func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 	if can.Pushed == nil {
 		return Disruption{}, pushesNeeded(systems.Shape{})
 	}
-	from, to, hold, err := a.fromLeader(ctx, can.Pushed())
+	from, to, hold, err := a.chooseLinkFromLeader(ctx, can.Pushed())
 	if err != nil {
 		return Disruption{}, err
 	}
@@ -199,8 +199,8 @@ func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 	}, nil
 }
 
-// fromLeader chooses the link from the leader to one of the nodes, and how late it is to be.
-func (a aim) fromLeader(ctx context.Context, nodes []string) (from, to string, late time.Duration, err error) {
+// chooseLinkFromLeader chooses the link from the leader to one of the nodes, and how late it is to be.
+func (a aim) chooseLinkFromLeader(ctx context.Context, nodes []string) (from, to string, late time.Duration, err error) {
 	if from, err = a.leader(ctx); err != nil {
 		return "", "", 0, err
 	}

@@ -14,15 +14,15 @@ func roleTargets() (all []target) {
 	for _, role := range systems.NodeRoles() {
 		for _, t := range slices.Concat(usualTargets, furtherTargets) {
 			if role != systems.Broker || !t.byRole() { // brokers lead keys, not each other
-				all = append(all, t.within(role))
+				all = append(all, t.withinRole(role))
 			}
 		}
 	}
 	return all
 }
 
-// within returns the target that chooses in the same way, among the nodes of a role.
-func (t target) within(role systems.NodeRole) target {
+// withinRole returns the target that chooses in the same way, among the nodes of a role.
+func (t target) withinRole(role systems.NodeRole) target {
 	plain := t
 	t.role = role
 	t.plain = plain.name
@@ -57,8 +57,8 @@ func roleNeeded(s systems.Shape, role systems.NodeRole, least int) error {
 	return nil
 }
 
-// storeLeader asks for the leader of a cluster's store, repeatedly during an election.
-func storeLeader(ctx context.Context, c systems.Cluster) (string, error) {
+// awaitStoreLeader asks for the leader of a cluster's store, repeatedly during an election.
+func awaitStoreLeader(ctx context.Context, c systems.Cluster) (string, error) {
 	ask := systems.AbilitiesOf(c).StoreLeader
 	if ask == nil {
 		return "", errNoTarget
@@ -66,10 +66,10 @@ func storeLeader(ctx context.Context, c systems.Cluster) (string, error) {
 	return awaitLeader(ctx, ask)
 }
 
-// storeReplaced returns a function that reports whether another server than old leads the store.
-func storeReplaced(c systems.Cluster, old string) func(context.Context) bool {
+// storeFailoverCheck returns a function that reports whether another server than old leads the store.
+func storeFailoverCheck(c systems.Cluster, old string) func(context.Context) bool {
 	return func(ctx context.Context) bool {
-		leader, err := storeLeader(ctx, c)
+		leader, err := awaitStoreLeader(ctx, c)
 		return err == nil && leader != old
 	}
 }
@@ -98,8 +98,8 @@ type quota struct {
 	atLeast bool
 }
 
-// take returns the first of the candidates that fill the quota.
-func (q quota) take(candidates []string, groups [][]string) (taken []string) {
+// chooseNodes returns the first of the candidates that fill the quota.
+func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []string) {
 	if !q.atLeast { // it is also no more than that share of all nodes
 		all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(groups...))))
 		groups = append(slices.Clip(groups), all)
@@ -123,9 +123,9 @@ func (q quota) take(candidates []string, groups [][]string) (taken []string) {
 	return taken
 }
 
-// most returns how many nodes take returns at most. The majorities of three controllers and of four
+// maxNodes returns how many nodes take returns at most. The majorities of three controllers and of four
 // brokers are five nodes together, one more than a majority of seven.
-func (q quota) most(s systems.Shape) int {
+func (q quota) maxNodes(s systems.Shape) int {
 	most := q.size(s.Nodes)
 	if q.atLeast && s.Roles.Controllers > 0 && s.Roles.Brokers > 0 {
 		most = max(most, min(s.Nodes, q.size(s.Roles.Controllers)+q.size(s.Roles.Brokers)))
@@ -133,8 +133,8 @@ func (q quota) most(s systems.Shape) int {
 	return most
 }
 
-// nameable returns the nodes that a script may name for the fault.
-func (f Fault) nameable(c systems.Cluster) []string {
+// eligibleNodes returns the nodes that a script may name for the fault.
+func (f Fault) eligibleNodes(c systems.Cluster) []string {
 	switch {
 	case f.role != "":
 		return systems.NodesOf(c, f.role)
@@ -146,9 +146,9 @@ func (f Fault) nameable(c systems.Cluster) []string {
 	return c.Nodes()
 }
 
-// checkNamed returns an error if the fault cannot hit one of some nodes.
-func (f Fault) checkNamed(c systems.Cluster, nodes []string) error {
-	can := f.nameable(c)
+// checkNamedNodes returns an error if the fault cannot hit one of some nodes.
+func (f Fault) checkNamedNodes(c systems.Cluster, nodes []string) error {
+	can := f.eligibleNodes(c)
 	if wrong := without(nodes, can...); len(wrong) > 0 && len(can) > 0 {
 		return fmt.Errorf("it cannot hit %s: expected %s", wrong[0], systems.Either(can))
 	}
@@ -164,14 +164,14 @@ func (s Script) CheckCluster(c systems.Cluster) error {
 	}
 	anyLeader := func(context.Context) (string, error) { return all[0], nil }
 	for _, step := range s {
-		if step.on != nil && isGroup(step.on.node) {
-			if _, err := watched(context.Background(), c, step.on.node, anyLeader); err != nil {
-				return fmt.Errorf("%s: on %s: %w", step.place, step.on.node, err)
+		if step.event != nil && isGroupWord(step.event.node) {
+			if _, err := resolveWatchedNodes(context.Background(), c, step.event.node, anyLeader); err != nil {
+				return fmt.Errorf("%s: on %s: %w", step.position, step.event.node, err)
 			}
 		}
 		named := slices.DeleteFunc(slices.Clone(step.nodes), func(word string) bool { return !slices.Contains(all, word) })
-		if err := step.fault.checkNamed(c, named); err != nil {
-			return fmt.Errorf("%s: %s: %w", step.place, step.fault.name, err)
+		if err := step.fault.checkNamedNodes(c, named); err != nil {
+			return fmt.Errorf("%s: %s: %w", step.position, step.fault.name, err)
 		}
 	}
 	return nil

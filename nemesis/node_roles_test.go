@@ -134,7 +134,7 @@ func TestAFaultAtTheLeaderOfTheStoreLastsUntilItHasAnother(t *testing.T) {
 			Windows:    []Window{{fault(t, "pause-store-leader"), time.Second, 2 * time.Second}},
 			Succession: &Succession{Limit: time.Minute, End: time.Minute},
 		}
-		if err := n.Run(t.Context()); err != nil || time.Since(start) != 7*time.Second+overlap {
+		if err := n.Run(t.Context()); err != nil || time.Since(start) != 7*time.Second+timeAfterFailover {
 			t.Errorf("it ended after %v: %v", time.Since(start), err)
 		}
 	})
@@ -180,7 +180,7 @@ func TestTheLeaderInAListOfFaultsStandsForThoseOfKeysToo(t *testing.T) {
 		"pause-key-leader t-1":      "pause-key-leader",
 	} {
 		faults, err := Parse(list, newSpecialized(6, 3, 3).settings())
-		if got := strings.Join(names(faults), " "); err != nil || got != want {
+		if got := strings.Join(faultNames(faults), " "); err != nil || got != want {
 			t.Errorf("%s: got %s, %v; want %s", list, got, err, want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // once an election that is in progress has ended.
 func NewAtLeader(name string, plan func(c systems.Cluster, leader string) (Disruption, error)) Fault {
 	return Fault{
-		name: name, action: action{family: Own, alone: true}, target: AtLeader, deposes: true,
+		name: name, action: action{family: Own, exclusive: true}, target: AtLeader, deposes: true,
 		available: leaderNeeded(func(systems.Shape) error { return nil }),
 		plan: func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 			leader, err := a.leader(ctx)

@@ -29,61 +29,61 @@ type Pace struct {
 }
 
 const (
-	shortestOverlap = 100 * time.Millisecond
-	shortestRest    = 250 * time.Millisecond
+	minTimeAfterFailover = 100 * time.Millisecond
+	minRest              = 250 * time.Millisecond
 	// A fault at another node than the leader lasts for this many failovers, so that the node is
 	// given up and falls behind.
-	failoversAtNode = 4
-	// writeWait is how long a fault waits for a write.
-	writeWait = 200 * time.Millisecond
+	failoversPerNodeFault = 4
+	// writeWaitTimeout is how long a fault waits for a write.
+	writeWaitTimeout = 200 * time.Millisecond
 )
 
-// pacedOverlap is overlap for a cluster whose failover took so long.
-func pacedOverlap(failover time.Duration) time.Duration {
-	return min(max(failover/2, shortestOverlap), overlap)
+// pacedTimeAfterFailover is overlap for a cluster whose failover took so long.
+func pacedTimeAfterFailover(failover time.Duration) time.Duration {
+	return min(max(failover/2, minTimeAfterFailover), timeAfterFailover)
 }
 
-// failover returns how long a fault last took to depose its leader; 0 if that is not known. For a fault
+// failoverTime returns how long a fault last took to depose its leader; 0 if that is not known. For a fault
 // at another node it is the longest time that the same action took at any leader.
-func (s *Succession) failover(f Fault) (longest time.Duration) {
+func (s *Succession) failoverTime(f Fault) (longest time.Duration) {
 	if f.deposes {
-		return s.needed[f.name]
+		return s.failoverTimes[f.name]
 	}
 	for _, other := range s.Pace.Faults {
 		if other.deposes && f.action.name != "" && other.action.name == f.action.name {
-			longest = max(longest, s.needed[other.name])
+			longest = max(longest, s.failoverTimes[other.name])
 		}
 	}
 	return longest
 }
 
-// length returns how long a fault is expected to last.
-func (s *Succession) length(f Fault) time.Duration {
-	switch failover := s.failover(f); {
+// expectedLength returns how long a fault is expected to last.
+func (s *Succession) expectedLength(f Fault) time.Duration {
+	switch failover := s.failoverTime(f); {
 	case f.action.expiresLeases:
-		return s.beyondLease()
+		return s.timeToOutlastLease()
 	case failover == 0:
 		return s.Pace.For
 	case f.deposes:
-		return failover + pacedOverlap(failover)
+		return failover + pacedTimeAfterFailover(failover)
 	default:
-		return min(failoversAtNode*max(failover, shortestRest), s.Pace.For)
+		return min(failoversPerNodeFault*max(failover, minRest), s.Pace.For)
 	}
 }
 
-// paced yields each window when it is due, for as long as faults end before Succession.End.
-func (p *player) paced(ctx context.Context) iter.Seq[Window] {
+// pacedWindows yields each window when it is due, for as long as faults end before Succession.End.
+func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 	s := p.Succession
 	return func(yield func(Window) bool) {
 		start := p.Healthy
 		for first, some := true, true; some; {
 			some = false
-			for _, i := range turns(s.Pace.Faults, p.Rand) {
+			for _, i := range shuffleFaultOrder(s.Pace.Faults, p.Rand) {
 				for _, f := range s.withLeaseProbe(s.Pace.Faults[i]) {
-					if !first && start+s.length(f) > s.End {
+					if !first && start+s.expectedLength(f) > s.End {
 						continue
 					}
-					if !yield(Window{f, start, start + s.length(f)}) || !p.rest(ctx, f) {
+					if !yield(Window{f, start, start + s.expectedLength(f)}) || !p.restAfterFault(ctx, f) {
 						return
 					}
 					first = false
@@ -95,37 +95,37 @@ func (p *player) paced(ctx context.Context) iter.Seq[Window] {
 	}
 }
 
-// rest leaves the cluster alone after a fault, and reports whether the run goes on. A node that
+// restAfterFault leaves the cluster alone after a fault, and reports whether the run goes on. A node that
 // returns may cause another election, so the rest counts from when the leader is steady.
-func (p *player) rest(ctx context.Context, after Fault) bool {
+func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 	s := p.Succession
 	healed := time.Now()
 	rest := s.Pace.Rest
-	if failover := s.failover(after); failover > 0 && !s.Pace.FixedRest {
+	if failover := s.failoverTime(after); failover > 0 && !s.Pace.FixedRest {
 		// Chance keeps the faults from meeting the cluster's timers in the same phase each time.
-		rest = min(p.Healthy, max(failover, shortestRest)+time.Duration(p.Rand.Int64N(int64(failover/2)+1)))
+		rest = min(p.Healthy, max(failover, minRest)+time.Duration(p.Rand.Int64N(int64(failover/2)+1)))
 	}
 	for time.Since(healed) < rest || (s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest) {
-		if !sleepUntil(ctx, time.Now().Add(successionPoll)) {
+		if !sleepUntil(ctx, time.Now().Add(failoverPollInterval)) {
 			return false
 		}
 	}
 	return true
 }
 
-// awaitWrite returns at one of two moments at which the loss of the leader leaves work undone. Just
+// alignWithWrite returns at one of two moments at which the loss of the leader leaves work undone. Just
 // after a write was acknowledged, the followers do not know that it is committed. Before that, their
 // answers are on the way to the leader. The second moment suits a partition best, which keeps these
 // answers back until it heals.
-func (p *Pace) awaitWrite(ctx context.Context, f Fault, rng *rand.Rand) {
-	if p.AwaitTick != nil && !f.action.stops {
+func (p *Pace) alignWithWrite(ctx context.Context, f Fault, rng *rand.Rand) {
+	if p.AwaitTick != nil && !f.action.stopsNodes {
 		p.AwaitTick(ctx)
 	}
-	ctx, cancel := context.WithTimeout(ctx, writeWait)
+	ctx, cancel := context.WithTimeout(ctx, writeWaitTimeout)
 	defer cancel()
 	part := 1.0
 	odds := 0.75
-	if f.action.stops {
+	if f.action.stopsNodes {
 		odds = 1 - odds
 	}
 	if rng.Float64() < odds {

@@ -13,9 +13,9 @@ import (
 const DeletePod = "delete-pod"
 
 func podActions() []action {
-	return Processes.of(action{
-		name: DeletePod, otherName: "delete", traits: histories.Restarts,
-		onRequest: true, available: podsNeeded, deposes: true, stops: true, strike: deletePod,
+	return Processes.assignTo(action{
+		name: DeletePod, alias: "delete", traits: histories.Restarts,
+		onRequest: true, available: podsNeeded, deposes: true, stopsNodes: true, disrupt: deletePod,
 	})
 }
 
@@ -26,28 +26,28 @@ func podsNeeded(s systems.Shape) error {
 	return nil
 }
 
-func deletePod(c systems.Cluster, h hit) Disruption {
+func deletePod(c systems.Cluster, h actionArgs) Disruption {
 	d := Disruption{
 		Targets: h.nodes,
-		What:    h.is("deleted, to be replaced by Kubernetes"),
+		What:    h.describeAs("deleted, to be replaced by Kubernetes"),
 		Begin: func(ctx context.Context) error {
-			return each(h.nodes, func(node string) error { return change(ctx, systems.AbilitiesOf(c).Delete, node) })
+			return forEachNode(h.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Delete, node) })
 		},
-		End:      func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
+		End:      func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
 		restarts: func() []string { return h.nodes },
 	}
-	return d.supervised(c, func(back systems.Comeback) bool { return back.DeleteWipes })
+	return d.adjustForKubernetes(c, func(back systems.Comeback) bool { return back.DeleteWipes })
 }
 
-// supervised adapts a disruption that ends its targets to the way in which Kubernetes brings them back.
-func (d Disruption) supervised(c systems.Cluster, wipes func(systems.Comeback) bool) Disruption {
+// adjustForKubernetes adapts a disruption that ends its targets to the way in which Kubernetes brings them back.
+func (d Disruption) adjustForKubernetes(c systems.Cluster, wipes func(systems.Comeback) bool) Disruption {
 	comeback := systems.AbilitiesOf(c).Comeback
 	if comeback == nil {
 		return d
 	}
 	for _, node := range d.Targets {
 		back := comeback(node)
-		d.Healing = max(d.Healing, back.Delay+healTime*time.Duration(len(d.Targets)))
+		d.Healing = max(d.Healing, back.Delay+healTimeout*time.Duration(len(d.Targets)))
 		d.wipes = d.wipes || wipes(back)
 	}
 	return d

@@ -29,7 +29,7 @@ func (m powered) LosePower(_ context.Context, how systems.PowerCut) (histories.D
 
 func TestTheKindsOfPowerLoss(t *testing.T) {
 	for _, c := range []struct {
-		strike   func(systems.Cluster, hit) Disruption
+		strike   func(systems.Cluster, actionArgs) Disruption
 		node     string
 		want     string
 		noEffect bool
@@ -40,7 +40,7 @@ func TestTheKindsOfPowerLoss(t *testing.T) {
 		{tornPowerLoss, "n2", "hold break kill true,false heal release", true},
 	} {
 		r := poweredRack{&rack{fake: &fake{nodes: []string{c.node}}}}
-		d := c.strike(r, hit{nodes: r.nodes, rng: rand.New(rand.NewPCG(1, 2))})
+		d := c.strike(r, actionArgs{nodes: r.nodes, rng: rand.New(rand.NewPCG(1, 2))})
 		if err := d.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -52,14 +52,14 @@ func TestTheKindsOfPowerLoss(t *testing.T) {
 
 func TestAPlainMachineRefusesTheOtherKinds(t *testing.T) {
 	r := &rack{fake: newFake(1)}
-	if err := folderPowerLoss(r, hit{nodes: r.nodes}).Begin(t.Context()); !errors.Is(err, errPlainPower) {
-		t.Errorf("%v, want %v", err, errPlainPower)
+	if err := folderPowerLoss(r, actionArgs{nodes: r.nodes}).Begin(t.Context()); !errors.Is(err, errOnlyPlainPowerLoss) {
+		t.Errorf("%v, want %v", err, errOnlyPlainPowerLoss)
 	}
 }
 
 func TestPowerLossSelectsOnlyThePlainKind(t *testing.T) {
 	faults, err := Parse("power-loss", Settings{})
-	if got := strings.Join(names(faults), " "); err != nil || got != "power-loss-leader power-loss-node" {
+	if got := strings.Join(faultNames(faults), " "); err != nil || got != "power-loss-leader power-loss-node" {
 		t.Errorf("%s, %v", got, err)
 	}
 }

@@ -13,48 +13,48 @@ import (
 )
 
 func processActions() []action {
-	return Processes.of(
-		action{name: "pause", traits: histories.Pauses, available: nodesNeeded(1), deposes: true, stops: true, strike: pause},
-		action{name: "kill", traits: killing, available: nodesNeeded(1), deposes: true, stops: true, strike: kill},
+	return Processes.assignTo(
+		action{name: "pause", traits: histories.Pauses, available: nodesNeeded(1), deposes: true, stopsNodes: true, disrupt: pauseNodes},
+		action{name: "kill", traits: killTraits, available: nodesNeeded(1), deposes: true, stopsNodes: true, disrupt: killNodes},
 	)
 }
 
-// kill stops nodes without warning and later restarts them with the data on their disks.
-func kill(c systems.Cluster, h hit) Disruption {
+// killNodes stops nodes without warning and later restarts them with the data on their disks.
+func killNodes(c systems.Cluster, h actionArgs) Disruption {
 	d := Disruption{
 		Targets:  h.nodes,
-		What:     h.is("killed, to be started again"),
-		Begin:    h.onEach(c, killToTheEnd),
-		End:      func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
+		What:     h.describeAs("killed, to be started again"),
+		Begin:    h.onEachNode(c, killDespiteCancel),
+		End:      func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
 		restarts: func() []string { return h.nodes },
 	}
-	return d.supervised(c, func(back systems.Comeback) bool { return back.KillWipes })
+	return d.adjustForKubernetes(c, func(back systems.Comeback) bool { return back.KillWipes })
 }
 
-// killGrace is how long a kill goes on after its context has ended. A kill searches all processes for the
+// killGracePeriod is how long a kill goes on after its context has ended. A kill searches all processes for the
 // descendants of its node, which can take many seconds on a busy machine.
-const killGrace = healTime
+const killGracePeriod = healTimeout
 
-// killToTheEnd kills a node, even if the run ends meanwhile. A node that is still dying could not be
+// killDespiteCancel kills a node, even if the run ends meanwhile. A node that is still dying could not be
 // restarted, and the run would fail.
-func killToTheEnd(c systems.Cluster, ctx context.Context, node string) error {
+func killDespiteCancel(c systems.Cluster, ctx context.Context, node string) error {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(killGrace, cancel) })
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(killGracePeriod, cancel) })
 	defer stop()
 	return c.Kill(longer, node)
 }
 
-// pause suspends nodes and later resumes them, as if nothing had happened in between,
+// pauseNodes suspends nodes and later resumes them, as if nothing had happened in between,
 // like a long garbage collection or a suspended virtual machine. The others only notice
 // if it lasts longer than their timeouts.
-func pause(c systems.Cluster, h hit) Disruption {
-	return Disruption{Targets: h.nodes, What: h.is("paused"), Begin: h.onEach(c, systems.Cluster.Pause), End: h.onEach(c, systems.Cluster.Resume)}
+func pauseNodes(c systems.Cluster, h actionArgs) Disruption {
+	return Disruption{Targets: h.nodes, What: h.describeAs("paused"), Begin: h.onEachNode(c, systems.Cluster.Pause), End: h.onEachNode(c, systems.Cluster.Resume)}
 }
 
-func (h hit) onEach(c systems.Cluster, do func(systems.Cluster, context.Context, string) error) func(context.Context) error {
+func (h actionArgs) onEachNode(c systems.Cluster, do func(systems.Cluster, context.Context, string) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return each(h.nodes, func(node string) error { return do(c, ctx, node) })
+		return forEachNode(h.nodes, func(node string) error { return do(c, ctx, node) })
 	}
 }
 
@@ -76,9 +76,9 @@ func (e *RestartError) Error() string {
 
 func (e *RestartError) Unwrap() []error { return []error{e.Err, ErrLeftBroken} }
 
-// restart starts nodes and waits until they serve. They start at once, since each may need the
+// restartNodes starts nodes and waits until they serve. They start at once, since each may need the
 // others for a quorum.
-func restart(ctx context.Context, c systems.Cluster, nodes []string) error {
+func restartNodes(ctx context.Context, c systems.Cluster, nodes []string) error {
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	var (
@@ -86,7 +86,7 @@ func restart(ctx context.Context, c systems.Cluster, nodes []string) error {
 		failed RestartError
 		begun  = time.Now()
 	)
-	failed.Err = each(nodes, func(node string) error {
+	failed.Err = forEachNode(nodes, func(node string) error {
 		err := c.Start(ctx, node)
 		if err != nil {
 			mu.Lock()

@@ -21,7 +21,7 @@ func (d dying) Kill(ctx context.Context, _ string) error {
 func TestAKillGoesOnWhenTheRunEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if err := kill(dying{endRun: cancel}, hit{nodes: []string{"n1"}}).Begin(ctx); err != nil {
+	if err := killNodes(dying{endRun: cancel}, actionArgs{nodes: []string{"n1"}}).Begin(ctx); err != nil {
 		t.Error("the kill was given up: ", err)
 	}
 }

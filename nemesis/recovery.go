@@ -11,12 +11,12 @@ var ErrNotRecovered = errors.New("no write succeeded after the faults had ended"
 
 // awaitRecovery reports whether a write is acknowledged after the faults so far have healed. The
 // limit counts from the last of them, since a restart may take long, and so may an event.
-func (p *player) awaitRecovery(ctx context.Context, limit time.Duration) bool {
+func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 	if p.Writes == nil {
 		return true
 	}
 	for ctx.Err() == nil {
-		before, busy := p.activity()
+		before, busy := p.faultActivity()
 		if busy != nil {
 			select {
 			case <-busy:
@@ -31,7 +31,7 @@ func (p *player) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 		if !written && p.WriteAtEveryNode != nil {
 			written = p.WriteAtEveryNode(ctx)
 		}
-		if after, _ := p.activity(); after != before || ctx.Err() != nil {
+		if after, _ := p.faultActivity(); after != before || ctx.Err() != nil {
 			continue
 		}
 		if written || p.Overdue == nil || !p.Overdue() {
@@ -41,15 +41,15 @@ func (p *player) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 	return true // the run has ended, which says nothing about the cluster
 }
 
-// activity returns how many faults have begun. If one is about to be healed although the script's clock
+// faultActivity returns how many faults have begun. If one is about to be healed although the script's clock
 // stands, busy is closed when that has happened. Otherwise it is nil.
-func (p *player) activity() (begun int, busy <-chan struct{}) {
+func (p *injector) faultActivity() (begun int, busy <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, f := range p.live {
-		if !f.ended.IsZero() || (f.step.on != nil && f.step.length > 0) {
-			return p.begun, f.healed
+	for _, f := range p.unhealed {
+		if !f.endedAt.IsZero() || (f.step.event != nil && f.step.length > 0) {
+			return p.begunCount, f.healed
 		}
 	}
-	return p.begun, nil
+	return p.begunCount, nil
 }

@@ -11,7 +11,7 @@ import (
 func roleLinkActions() []action {
 	controllers := loseRole("lose-controllers", systems.Controller)
 	controllers.deposes = true
-	return Network.of(controllers, loseRole("lose-brokers", systems.Broker))
+	return Network.assignTo(controllers, loseRole("lose-brokers", systems.Broker))
 }
 
 func bothRolesNeeded(s systems.Shape) error {
@@ -19,8 +19,8 @@ func bothRolesNeeded(s systems.Shape) error {
 }
 
 func loseRole(name string, role systems.NodeRole) action {
-	strike := func(c systems.Cluster, h hit) Disruption {
+	strike := func(c systems.Cluster, h actionArgs) Disruption {
 		return cutOff(c, h, systems.NodesOf(c, role), "cut off from the "+string(role)+"s")
 	}
-	return action{name: name, available: bothRolesNeeded, besideStore: true, cutsFrom: role, strike: strike}
+	return action{name: name, available: bothRolesNeeded, excludesStoreTargets: true, cutsFromRole: role, disrupt: strike}
 }

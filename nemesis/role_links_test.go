@@ -42,7 +42,7 @@ func TestTheFollowersOfABrokerAreBrokers(t *testing.T) {
 	for word, want := range map[string]string{
 		"follower": "[n2 n4]", "follower-1": "[n2]", "follower-2": "[n4]", "controller": "[n1]", "broker": "[n2 n3 n4]", "*": "[n1 n2 n3 n4]",
 	} {
-		if got, err := watched(t.Context(), c, word, c.Leader); fmt.Sprint(got) != want || err != nil {
+		if got, err := resolveWatchedNodes(t.Context(), c, word, c.Leader); fmt.Sprint(got) != want || err != nil {
 			t.Errorf("%s: got %v, %v", word, got, err)
 		}
 	}

@@ -18,16 +18,16 @@ import (
 const RollingRestart = "rolling-restart"
 
 const (
-	// inSyncLimit is how long a restarted node may take to catch up, unless Nemesis.RestartWithin is longer.
-	inSyncLimit = time.Minute
-	inSyncPoll  = 200 * time.Millisecond
-	// firstWriteLimit is how long a rolling restart waits for a write after each node. Some workloads have none.
-	firstWriteLimit = 10 * time.Second
+	// inSyncTimeout is how long a restarted node may take to catch up, unless Nemesis.RestartWithin is longer.
+	inSyncTimeout      = time.Minute
+	inSyncPollInterval = 200 * time.Millisecond
+	// firstWriteTimeout is how long a rolling restart waits for a write after each node. Some workloads have none.
+	firstWriteTimeout = 10 * time.Second
 	// restBetweenNodes lets the run notice what a restart has changed. A process can be back within milliseconds, and
 	// would then still be taken for the leader.
 	restBetweenNodes = time.Second
-	// leaderLookup is how long a rolling restart looks for the leader. Some systems cannot tell theirs.
-	leaderLookup = 3 * time.Second
+	// leaderLookupTimeout is how long a rolling restart looks for the leader. Some systems cannot tell theirs.
+	leaderLookupTimeout = 3 * time.Second
 )
 
 // RollingRestartResult says how far a rolling restart has come.
@@ -54,22 +54,22 @@ func (r RollingRestartResult) Err() error {
 
 func rollingRestart() Fault {
 	inTurn := terminateAction()
-	inTurn.alone = true
-	inTurn.rolls = true
+	inTurn.exclusive = true
+	inTurn.isRollingRestart = true
 	return Fault{name: RollingRestart, action: inTurn, available: signalsNeeded, plan: planRollingRestart}
 }
 
 // Rolls reports whether the fault is RollingRestart, which lasts as long as the cluster needs.
-func (f Fault) Rolls() bool { return f.action.rolls }
+func (f Fault) Rolls() bool { return f.action.isRollingRestart }
 
 func planRollingRestart(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	ctx, cancel := context.WithTimeout(ctx, leaderLookup)
+	ctx, cancel := context.WithTimeout(ctx, leaderLookupTimeout)
 	defer cancel()
 	leader, _ := a.leader(ctx) // without one, any node may come last
 	nodes := restartOrder(c, leader)
 	return Disruption{
 		Targets: nodes,
-		What:    hit{nodes: nodes, who: english.List(nodes)}.is("shut down with SIGTERM and restarted, one after another"),
+		What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("shut down with SIGTERM and restarted, one after another"),
 		Begin:   func(context.Context) error { return errors.New("only a Nemesis can carry out a rolling restart") },
 		End:     func(context.Context) error { return nil },
 		rolls:   true,
@@ -94,20 +94,20 @@ func restartOrder(c systems.Cluster, leader string) []string {
 	return nodes
 }
 
-// roll carries out a whole rolling restart. It takes the place of beginning the fault, so a script's clock stands
+// runRollingRestart carries out a whole rolling restart. It takes the place of beginning the fault, so a script's clock stands
 // meanwhile, and no other fault begins.
-func (p *player) roll(ctx context.Context, whole *injected) {
+func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 	result := RollingRestartResult{Nodes: len(whole.Targets)}
 	result.NotInSync = p.awaitInSync(ctx, whole.Targets) // an earlier fault may have left one behind
 	for i, node := range whole.Targets {
 		if result.NotInSync != nil || ctx.Err() != nil {
 			break
 		}
-		turn := p.turnOf(whole, i)
-		p.inject(ctx, turn)
-		p.end(ctx, turn)()
-		if turn.failed || turn.failedToHeal {
-			whole.failed = true // the error of the turn explains it
+		turn := p.nodeRestartFault(whole, i)
+		p.injectFault(ctx, turn)
+		p.endFault(ctx, turn)()
+		if turn.failedToBegin || turn.failedToHeal {
+			whole.failedToBegin = true // the error of the turn explains it
 			return
 		}
 		sleepUntil(ctx, time.Now().Add(restBetweenNodes))
@@ -121,15 +121,15 @@ func (p *player) roll(ctx context.Context, whole *injected) {
 		}
 	}
 	if !result.IsComplete() {
-		p.miss(whole.step, result.Err())
+		p.reportMissedStep(whole.step, result.Err())
 	}
 	if p.Rolled != nil {
 		p.Rolled(result)
 	}
 }
 
-// endRoll records the step that repeats a rolling restart. Its turns have healed themselves.
-func (p *player) endRoll(whole *injected) {
+// endRollingRestart records the step that repeats a rolling restart. Its turns have healed themselves.
+func (p *injector) endRollingRestart(whole *activeFault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	whole.step.length = 0 // the cluster decides how long it takes
@@ -138,21 +138,21 @@ func (p *player) endRoll(whole *injected) {
 	}
 }
 
-// turnOf returns the fault that restarts the i-th node of a rolling restart.
-func (p *player) turnOf(whole *injected, i int) *injected {
+// nodeRestartFault returns the fault that restarts the i-th node of a rolling restart.
+func (p *injector) nodeRestartFault(whole *activeFault, i int) *activeFault {
 	node := whole.Targets[i]
-	d := terminate(p.Cluster, hit{nodes: []string{node}, who: node})
+	d := terminateNodes(p.Cluster, actionArgs{nodes: []string{node}, subject: node})
 	d.What = fmt.Sprintf("%s is shut down with SIGTERM, as node %d of %d in a rolling restart", node, i+1, len(whole.Targets))
-	return &injected{Disruption: d, step: whole.step, record: d.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
+	return &activeFault{Disruption: d, step: whole.step, record: d.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
 }
 
 // awaitInSync returns an error if one of the nodes does not catch up in time. The end of the run is no error.
-func (p *player) awaitInSync(ctx context.Context, nodes []string) error {
+func (p *injector) awaitInSync(ctx context.Context, nodes []string) error {
 	inSync := systems.AbilitiesOf(p.Cluster).InSync
 	if inSync == nil {
 		return nil
 	}
-	limit := max(inSyncLimit, p.RestartWithin)
+	limit := max(inSyncTimeout, p.RestartWithin)
 	if p.AwaitingSync != nil {
 		done := p.AwaitingSync(nodes, limit)
 		defer done()
@@ -160,7 +160,7 @@ func (p *player) awaitInSync(ctx context.Context, nodes []string) error {
 	deadline := time.Now().Add(limit)
 	for _, node := range nodes {
 		for lacks := inSync(ctx, node); lacks != nil; lacks = inSync(ctx, node) {
-			if !sleepUntil(ctx, time.Now().Add(inSyncPoll)) {
+			if !sleepUntil(ctx, time.Now().Add(inSyncPollInterval)) {
 				return nil
 			}
 			if time.Now().After(deadline) {
@@ -172,11 +172,11 @@ func (p *player) awaitInSync(ctx context.Context, nodes []string) error {
 }
 
 // awaitFirstWrite waits until the cluster has acknowledged a write again.
-func (p *player) awaitFirstWrite(ctx context.Context) {
+func (p *injector) awaitFirstWrite(ctx context.Context) {
 	if p.Writes == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, firstWriteLimit)
+	ctx, cancel := context.WithTimeout(ctx, firstWriteTimeout)
 	defer cancel()
 	p.Writes.AwaitWrite(ctx, 1)
 }

@@ -47,7 +47,7 @@ func (s Schedule) Windows(faults []Fault, rng *rand.Rand) ([]Window, error) {
 	)
 	for begin := time.Duration(0); s.Total-begin >= need; begin += s.Every {
 		if len(order) == 0 {
-			order = turns(faults, rng)
+			order = shuffleFaultOrder(faults, rng)
 		}
 		room := min(s.Every, s.Total-begin) - need
 		start := begin + s.Healthy + time.Duration(rng.Int64N(int64(room)+1))

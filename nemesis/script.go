@@ -20,14 +20,14 @@ type Script []Step
 type Step struct {
 	fault Fault
 	// at is when it begins, or begins to wait for on. If length is 0, it lasts until the end.
-	at, length time.Duration
-	amount     string
-	nodes      []string // names and roles; if there are none, the fault chooses
-	on         *cue
-	awaits     State  // instead of a fault; length is then a limit
-	place      string // file and line
-	line       int
-	what       string // it did, if it was carried out
+	at, length  time.Duration
+	amount      string
+	nodes       []string // names and roles; if there are none, the fault chooses
+	event       *eventCondition
+	awaits      State  // instead of a fault; length is then a limit
+	position    string // file and line
+	line        int
+	description string // it did, if it was carried out
 }
 
 // String returns the step as a line of a script.
@@ -52,10 +52,10 @@ func (s Step) What() string {
 		words = append(words, s.fault.key)
 	}
 	words = append(words, s.nodes...)
-	if s.on != nil {
-		words = append(words, "on", s.on.node, s.on.what, s.on.key, fmt.Sprint("#", s.on.nth))
-		if s.on.within > 0 {
-			words = append(words, withinWord, s.on.within.String())
+	if s.event != nil {
+		words = append(words, "on", s.event.node, s.event.kind, s.event.key, fmt.Sprint("#", s.event.nth))
+		if s.event.timeout > 0 {
+			words = append(words, withinWord, s.event.timeout.String())
 		}
 	}
 	return strings.Join(words, " ")
@@ -67,10 +67,10 @@ func (s Script) String() string {
 	s = slices.Clone(s)
 	s.sort()
 	for _, step := range s {
-		if step.what == "" {
+		if step.description == "" {
 			fmt.Fprintln(&b, step)
 		} else {
-			fmt.Fprintf(&b, "%-44v # %s\n", step, step.what)
+			fmt.Fprintf(&b, "%-44v # %s\n", step, step.description)
 		}
 	}
 	return b.String()
@@ -87,10 +87,10 @@ func (s Step) For() time.Duration { return s.length }
 
 // Event returns the kind of event that the step waits for, or "".
 func (s Step) Event() string {
-	if s.on == nil {
+	if s.event == nil {
 		return ""
 	}
-	return s.on.what
+	return s.event.kind
 }
 
 // Length returns when the last fault ends, if none is late.
@@ -108,13 +108,13 @@ func (s Script) Length() (length time.Duration) {
 func (s Script) CheckNodes(nodes []string) error {
 	for _, step := range s {
 		words := step.nodes
-		if step.on != nil && !isGroup(step.on.node) {
-			words = append(slices.Clip(words), step.on.node)
+		if step.event != nil && !isGroupWord(step.event.node) {
+			words = append(slices.Clip(words), step.event.node)
 		}
 		for _, word := range words {
-			if rank, ok := rankOf(word); !slices.Contains(nodes, word) && (!ok || rank >= len(nodes)) {
+			if rank, ok := parseRank(word); !slices.Contains(nodes, word) && (!ok || rank >= len(nodes)) {
 				expected := "expected " + strings.Join(nodes, ", ") + ", leader or follower-N"
-				return fmt.Errorf("%s: no node %q: %s", step.place, word, suggest.Or(word, []string{"leader"}, expected))
+				return fmt.Errorf("%s: no node %q: %s", step.position, word, suggest.Or(word, []string{"leader"}, expected))
 			}
 		}
 	}
@@ -125,11 +125,11 @@ func (s Script) CheckNodes(nodes []string) error {
 func (s Script) checkOverlaps() error {
 	for i, first := range s {
 		for _, next := range s[i+1:] {
-			if first.on != nil || first.awaits != "" || (first.length > 0 && next.at >= first.at+first.length) {
+			if first.event != nil || first.awaits != "" || (first.length > 0 && next.at >= first.at+first.length) {
 				break
 			}
-			if next.on == nil && next.awaits == "" && (first.fault.action.alone || next.fault.action.alone) {
-				return fmt.Errorf("%s: %s cannot begin while %s is in force", next.place, next.fault.name, first.fault.name)
+			if next.event == nil && next.awaits == "" && (first.fault.action.exclusive || next.fault.action.exclusive) {
+				return fmt.Errorf("%s: %s cannot begin while %s is in force", next.position, next.fault.name, first.fault.name)
 			}
 		}
 	}
@@ -140,15 +140,15 @@ func (s Script) checkOverlaps() error {
 // its first half and end in its second.
 func Overlapping(windows []Window, faults []Fault, more int, shape systems.Shape, rng *rand.Rand) (s Script, err error) {
 	for _, f := range faults {
-		if f.action.alone || shape.OneFault {
+		if f.action.exclusive || shape.OneFault {
 			return nil, fmt.Errorf("%s cannot overlap with other faults", f.name)
 		}
 	}
 	for _, w := range windows {
-		s = append(s, w.step())
+		s = append(s, w.toStep())
 		half := func() time.Duration { return time.Duration(rng.Int64N(int64(w.End-w.Start+1) / 2)) }
 		for range more {
-			s = append(s, Window{faults[rng.IntN(len(faults))], w.Start + half(), w.End - half()}.step())
+			s = append(s, Window{faults[rng.IntN(len(faults))], w.Start + half(), w.End - half()}.toStep())
 		}
 	}
 	s.sort()
@@ -159,4 +159,4 @@ func (s Script) sort() {
 	slices.SortStableFunc(s, func(a, b Step) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.line, b.line)) })
 }
 
-func (w Window) step() Step { return Step{fault: w.Fault, at: w.Start, length: w.End - w.Start} }
+func (w Window) toStep() Step { return Step{fault: w.Fault, at: w.Start, length: w.End - w.Start} }

@@ -205,8 +205,8 @@ func TestSharesOfTheNodes(t *testing.T) {
 func TestFurtherFaultsAreChosenOnlyByName(t *testing.T) {
 	own := Settings{Own: []Fault{New("remove-pod", nil, nil), New("pause-all", nil, nil)}}
 	for word, want := range map[string]string{"kill": "[kill-leader kill-node]", "replace": "[replace-leader replace-node]", "remove": "[remove-pod]", "pause-all": "[pause-all]"} {
-		if faults, err := Parse(word, own); err != nil || fmt.Sprint(names(faults)) != want {
-			t.Errorf("%s: %v, %v", word, names(faults), err)
+		if faults, err := Parse(word, own); err != nil || fmt.Sprint(faultNames(faults)) != want {
+			t.Errorf("%s: %v, %v", word, faultNames(faults), err)
 		}
 	}
 }
@@ -249,7 +249,7 @@ func TestFaultsWaitForEvents(t *testing.T) {
 // hits the same nodes with another seed.
 func TestRandomScriptsHealAndRepeat(t *testing.T) {
 	shape := systems.ShapeOf(newFake(5))
-	faults := where(Catalog(Settings{}), func(f Fault) bool { return f.Available(shape) == nil })
+	faults := filterFaults(Catalog(Settings{}), func(f Fault) bool { return f.Available(shape) == nil })
 	for seed := range uint64(scale.Count(t, 300)) {
 		rng, text := rand.New(rand.NewPCG(seed, 0)), ""
 		for i := range 6 { // no two moments are close

@@ -15,16 +15,16 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// anything stands for any node or key of an event.
-const anything = "*"
+// wildcard stands for any node or key of an event.
+const wildcard = "*"
 
 // withinWord limits how long a fault waits for its event.
 const withinWord = "within"
 
-// longestTime keeps sums of times far from overflowing.
-const longestTime = 10000 * time.Hour
+// maxScriptTime keeps sums of times far from overflowing.
+const maxScriptTime = 10000 * time.Hour
 
-var comment = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
+var commentPattern = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
 
 // ParseScript reads a script. Errors begin with name and the line. Each line is a fault, in the
 // notation of the simulator:
@@ -54,15 +54,15 @@ func ParseSteps(text []byte, name string, s Settings) (script Script, err error)
 	}
 	basic := All(s)
 	for i, line := range lines {
-		w := words(strings.Fields(comment.ReplaceAllString(line, "")))
+		w := lineWords(strings.Fields(commentPattern.ReplaceAllString(line, "")))
 		if len(w) == 0 {
 			continue
 		}
 		step, err := s.parseStep(w, basic)
-		step.place = fmt.Sprintf("%s:%d", name, i+1)
+		step.position = fmt.Sprintf("%s:%d", name, i+1)
 		step.line = i + 1
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", step.place, err)
+			return nil, fmt.Errorf("%s: %w", step.position, err)
 		}
 		script = append(script, step)
 	}
@@ -70,54 +70,54 @@ func ParseSteps(text []byte, name string, s Settings) (script Script, err error)
 	return script, nil
 }
 
-// words are the rest of a line.
-type words []string
+// lineWords are the rest of a line.
+type lineWords []string
 
-func (w words) peek() string {
+func (w lineWords) peek() string {
 	if len(w) == 0 {
 		return ""
 	}
 	return w[0]
 }
 
-func (w *words) next() (word string) {
+func (w *lineWords) next() (word string) {
 	if word = w.peek(); word != "" {
 		*w = (*w)[1:]
 	}
 	return word
 }
 
-// time reads a word and the time after it.
-func (w *words) time(least time.Duration) (time.Duration, error) {
+// parseTimeClause reads a word and the time after it.
+func (w *lineWords) parseTimeClause(least time.Duration) (time.Duration, error) {
 	after := w.next()
 	word := w.next()
 	d, err := time.ParseDuration(word)
-	if err != nil || d < least || d > longestTime {
+	if err != nil || d < least || d > maxScriptTime {
 		return 0, fmt.Errorf("expected a time such as 3s or 500ms after %q, found %.40q", after, word)
 	}
 	return d, nil
 }
 
 // parseStep reads a line. basic is All(s). The whole catalog would take longer to copy than a line to read.
-func (s Settings) parseStep(w words, basic []Fault) (step Step, err error) {
+func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	if w.peek() != "at" {
 		return step, fmt.Errorf("expected a line such as \"at 3s for 5s kill-leader\", found %.40q", w.peek())
 	}
-	if step.at, err = w.time(0); err == nil && w.peek() == "for" {
-		step.length, err = w.time(time.Millisecond)
+	if step.at, err = w.parseTimeClause(0); err == nil && w.peek() == "for" {
+		step.length, err = w.parseTimeClause(time.Millisecond)
 	}
 	if err != nil {
 		return step, err
 	}
 	name := w.next()
-	fault, ok := named(name, basic)
+	fault, ok := findFault(name, basic)
 	if !ok {
-		fault, ok = named(name, combinations())
+		fault, ok = findFault(name, extendedFaults())
 	}
 	if !ok && name == awaitWord {
 		return s.parseAwait(step, w)
 	} else if !ok {
-		return step, s.unknown(name, s.meantInScript(name))
+		return step, s.unknownFaultError(name, s.suggestForScript(name))
 	}
 	step.fault = fault
 	if fault.Rolls() && step.length == 0 { // it ends by itself, and takes no time on the script's clock
@@ -144,26 +144,26 @@ func (s Settings) parseStep(w words, basic []Fault) (step Step, err error) {
 		step.nodes = nil
 	}
 	if w.next() == "on" {
-		if step.on, err = s.parseCue(w); err != nil {
+		if step.event, err = s.parseEventClause(w); err != nil {
 			return step, err
 		}
 	}
 	if s.Shape != nil {
-		step.fault.action.alone = step.fault.action.alone || s.Shape.OneFault
-		if err := step.fits(*s.Shape); err != nil {
+		step.fault.action.exclusive = step.fault.action.exclusive || s.Shape.OneFault
+		if err := step.checkShape(*s.Shape); err != nil {
 			return step, fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	return step, nil
 }
 
-// fits returns why the step is not possible in a cluster.
-func (s Step) fits(shape systems.Shape) error {
+// checkShape returns why the step is not possible in a cluster.
+func (s Step) checkShape(shape systems.Shape) error {
 	if err := s.fault.Available(shape); err != nil {
 		return err
 	}
 	for i, word := range s.nodes {
-		switch rank, isRole := rankOf(word); {
+		switch rank, isRole := parseRank(word); {
 		case slices.Contains(s.nodes[:i], word):
 			return fmt.Errorf("%.40s is named twice", word)
 		case isRole && shape.Leaderless:
@@ -175,11 +175,11 @@ func (s Step) fits(shape systems.Shape) error {
 	return s.fault.checkCount(len(s.nodes), shape)
 }
 
-func (s Settings) parseCue(w words) (_ *cue, err error) {
-	on := &cue{node: w.next(), what: w.next(), key: anything, nth: 1}
+func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
+	on := &eventCondition{node: w.next(), kind: w.next(), key: wildcard, nth: 1}
 	if n := len(w) - 2; n >= 0 && w[n] == withinWord {
 		limit := w[n:]
-		if on.within, err = limit.time(time.Millisecond); err != nil {
+		if on.timeout, err = limit.parseTimeClause(time.Millisecond); err != nil {
 			return nil, err
 		}
 		w = w[:n]
@@ -191,21 +191,21 @@ func (s Settings) parseCue(w words) (_ *cue, err error) {
 		on.nth, err = strconv.Atoi(count)
 		w.next()
 	}
-	if on.what == "" || err != nil || on.nth < 1 || len(w) > 0 {
+	if on.kind == "" || err != nil || on.nth < 1 || len(w) > 0 {
 		return nil, errors.New(`expected "on NODE EVENT [KEY] [#N] [within TIME]", such as "on * election #2"`)
 	}
-	if err := s.findEvent(on); err != nil {
-		return nil, fmt.Errorf("event %.40q: %w", on.what, err)
+	if err := s.resolveEvent(on); err != nil {
+		return nil, fmt.Errorf("event %.40q: %w", on.kind, err)
 	}
 	return on, nil
 }
 
-// findEvent finds out how the event of a cue is noticed.
-func (s Settings) findEvent(on *cue) (err error) {
-	known := append([]string{anElection, aLogLine}, slices.Sorted(maps.Keys(s.Signs))...)
-	for _, t := range triggers() {
+// resolveEvent finds out how the event of a cue is noticed.
+func (s Settings) resolveEvent(on *eventCondition) (err error) {
+	known := append([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs))...)
+	for _, t := range clusterTriggers() {
 		known = append(known, t.name)
-		if t.name == on.what {
+		if t.name == on.kind {
 			on.trigger = t
 			if s.Shape != nil {
 				err = t.available(*s.Shape)
@@ -214,22 +214,22 @@ func (s Settings) findEvent(on *cue) (err error) {
 		}
 	}
 	switch {
-	case !slices.Contains(known, on.what):
-		return errors.New(suggest.Among(on.what, known))
-	case on.what == aLogLine && on.key == anything:
+	case !slices.Contains(known, on.kind):
+		return errors.New(suggest.Among(on.kind, known))
+	case on.kind == logLineEvent && on.key == wildcard:
 		return errors.New("expected a regular expression without spaces after it")
-	case on.what != aLogLine && on.key != anything:
+	case on.kind != logLineEvent && on.key != wildcard:
 		return fmt.Errorf("expected #N or nothing after it, found %.40q", on.key)
-	case on.what == anElection:
+	case on.kind == electionEvent:
 		if s.Shape != nil && s.Shape.Leaderless {
 			return errors.New("the leader is not known")
 		}
 	case s.LateLogs:
 		return errors.New("a schedule can wait only for the logs of processes; use --on local")
-	case on.what == aLogLine:
-		on.sign, err = regexp.Compile(on.key)
+	case on.kind == logLineEvent:
+		on.logPattern, err = regexp.Compile(on.key)
 	default:
-		on.sign, err = regexp.Compile(s.Signs[on.what])
+		on.logPattern, err = regexp.Compile(s.Signs[on.kind])
 	}
 	return err
 }

@@ -49,13 +49,13 @@ func cutOffStandbys(ctx context.Context, c systems.Cluster, a aim) (Disruption, 
 	if len(standbys) == 0 {
 		return Disruption{}, errNoTarget
 	}
-	d := isolate(c, hit{nodes: standbys})
+	d := isolateNodes(c, actionArgs{nodes: standbys})
 	d.What = "all instances but the leader " + leads + " are cut off, to outlast their leases; then the leader is killed"
 	return d, nil
 }
 
 func basicFault(name string) Fault {
-	f, _ := named(name, All(Settings{}))
+	f, _ := findFault(name, All(Settings{}))
 	return f
 }
 
@@ -65,17 +65,17 @@ func (s *Succession) withLeaseProbe(f Fault) []Fault {
 	if !f.action.expiresLeases {
 		return []Fault{f}
 	}
-	if probe := basicFault("isolate-leader"); s.needed[probe.name] == 0 {
+	if probe := basicFault("isolate-leader"); s.failoverTimes[probe.name] == 0 {
 		return []Fault{probe, f}
 	}
 	return []Fault{f}
 }
 
-// beyondLease returns a time that is longer than a lease. Clients commonly renew theirs after a third of it, so a
+// timeToOutlastLease returns a time that is longer than a lease. Clients commonly renew theirs after a third of it, so a
 // failover may have taken only two thirds.
-func (s *Succession) beyondLease() time.Duration {
+func (s *Succession) timeToOutlastLease() time.Duration {
 	longest := time.Duration(0)
-	for _, failover := range s.needed {
+	for _, failover := range s.failoverTimes {
 		longest = max(longest, failover)
 	}
 	return max(s.Pace.For, longest*3/2+2*time.Second)
@@ -83,26 +83,26 @@ func (s *Succession) beyondLease() time.Duration {
 
 // killLeaderAfter plays the second and the third step, after the cut has healed. The leader stays dead until it is
 // replaced, but no longer than the cut lasted.
-func (p *player) killLeaderAfter(ctx context.Context, cut *injected) {
+func (p *injector) killLeaderAfter(ctx context.Context, cut *activeFault) {
 	if p.Script == nil { // a script's clock stands meanwhile
-		stood := p.stood
-		defer func() { p.stood = stood + time.Since(cut.ended) }()
+		stood := p.clockStoppedFor
+		defer func() { p.clockStoppedFor = stood + time.Since(cut.endedAt) }()
 	}
-	if cut.failed || !sleepUntil(ctx, time.Now().Add(reconnectTime)) {
+	if cut.failedToBegin || !sleepUntil(ctx, time.Now().Add(reconnectTime)) {
 		return
 	}
 	p.awaitOverlaps(ctx)
-	kill, err := p.begin(ctx, Step{fault: basicFault("kill-leader")}, "")
+	kill, err := p.beginStep(ctx, Step{fault: basicFault("kill-leader")}, "")
 	if err != nil {
-		p.miss(cut.step, err)
+		p.reportMissedStep(cut.step, err)
 		return
 	}
 	kill.isPartOfOther = true
 	limited, cancel := context.WithTimeout(ctx, cut.step.length)
 	defer cancel()
-	for (p.Writes == nil || !p.Writes.Replaced(kill.Targets[0])) && sleepUntil(limited, time.Now().Add(successionPoll)) {
+	for (p.Writes == nil || !p.Writes.Replaced(kill.Targets[0])) && sleepUntil(limited, time.Now().Add(failoverPollInterval)) {
 	}
 	p.awaitOverlaps(ctx) // two standbys may both have taken over
-	p.end(ctx, kill)()
+	p.endFault(ctx, kill)()
 	sleepUntil(ctx, time.Now().Add(reconnectTime)) // in which it may take the lead beside a standby that has no right to it
 }

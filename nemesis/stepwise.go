@@ -18,7 +18,7 @@ import (
 // step says. end heals what is left, and returns what Run would. They must not be called at the same time.
 func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end func() error) {
 	ctx, stop := context.WithCancel(ctx)
-	p := &player{Nemesis: n, start: time.Now(), stop: stop, beginning: make(chan struct{}, 1)}
+	p := &injector{Nemesis: n, start: time.Now(), stop: stop, beginLock: make(chan struct{}, 1)}
 	var healers sync.WaitGroup
 	end = func() error {
 		stop()
@@ -29,15 +29,15 @@ func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end fun
 		if step.awaits != "" {
 			return errNoFault
 		}
-		f, err := p.begin(ctx, step, "")
+		f, err := p.beginStep(ctx, step, "")
 		if err != nil {
 			return err
 		}
 		healers.Go(func() {
-			sleepUntil(ctx, f.begun.Add(cmp.Or(step.length, longestTime)))
-			p.end(ctx, f)()
+			sleepUntil(ctx, f.begunAt.Add(cmp.Or(step.length, maxScriptTime)))
+			p.endFault(ctx, f)()
 		})
-		if f.failed {
+		if f.failedToBegin {
 			return end()
 		}
 		return nil
@@ -54,10 +54,10 @@ func (s Step) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (_ Di
 	}
 	a := aim{rng: rng, amount: cmp.Or(s.amount, s.fault.action.amount)}
 	a.leader = func(ctx context.Context) (string, error) { return leader(ctx, c) }
-	if a.nodes, err = resolve(ctx, c, s.nodes, a.leader); err != nil {
+	if a.nodes, err = resolveNodes(ctx, c, s.nodes, a.leader); err != nil {
 		return Disruption{}, err
 	}
-	if err := cmp.Or(s.fault.checkCount(len(a.nodes), systems.ShapeOf(c)), s.fault.checkNamed(c, a.nodes)); err != nil {
+	if err := cmp.Or(s.fault.checkCount(len(a.nodes), systems.ShapeOf(c)), s.fault.checkNamedNodes(c, a.nodes)); err != nil {
 		return Disruption{}, err
 	}
 	return s.fault.plan(ctx, c, a)

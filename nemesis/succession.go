@@ -21,7 +21,7 @@ type Succession struct {
 	// so the caller has to keep its clients working until Run returns.
 	AwaitOverlaps func(context.Context)
 
-	needed map[string]time.Duration // by the last fault of each name that deposed a leader
+	failoverTimes map[string]time.Duration // by the last fault of each name that deposed a leader
 	// hasDelayedEnd has the names of the faults whose wait for overlaps was added to End.
 	hasDelayedEnd map[string]bool
 }
@@ -46,22 +46,22 @@ func (s *Succession) holdFault(ctx context.Context, name string) {
 	}
 }
 
-// overlap is how long a fault goes on after the successor's first write, so that the old leader
+// timeAfterFailover is how long a fault goes on after the successor's first write, so that the old leader
 // has something to miss.
-const overlap = time.Second
+const timeAfterFailover = time.Second
 
-// fits reports whether a fault that begins now is likely to depose the leader in time. The
+// hasTimeForFailover reports whether a fault that begins now is likely to depose the leader in time. The
 // windows are counted from start.
-func (s *Succession) fits(fault string, start time.Time) bool {
-	return s.needed[fault] == 0 || time.Since(start)+s.needed[fault] <= s.End
+func (s *Succession) hasTimeForFailover(fault string, start time.Time) bool {
+	return s.failoverTimes[fault] == 0 || time.Since(start)+s.failoverTimes[fault] <= s.End
 }
 
-// successionPoll is how often a fault looks whether it has deposed the leader.
-const successionPoll = 10 * time.Millisecond
+// failoverPollInterval is how often a fault looks whether it has deposed the leader.
+const failoverPollInterval = 10 * time.Millisecond
 
-// await waits until a fault that has just hit the leader has deposed it, and returns when the fault
+// awaitFailover waits until a fault that has just hit the leader has deposed it, and returns when the fault
 // may end. planned is the end of its window.
-func (s *Succession) await(ctx context.Context, start time.Time, f *injected, planned time.Time) time.Time {
+func (s *Succession) awaitFailover(ctx context.Context, start time.Time, f *activeFault, planned time.Time) time.Time {
 	limit := s.Limit
 	if !s.measuresOverlaps() {
 		limit = min(limit, s.End-time.Since(start))
@@ -74,21 +74,21 @@ func (s *Succession) await(ctx context.Context, start time.Time, f *injected, pl
 		replaced = func(context.Context) bool { return s.Replaced(f.Targets[0]) }
 	}
 	for !replaced(limited) {
-		if !sleepUntil(limited, time.Now().Add(successionPoll)) {
-			if s.Pace != nil && s.needed[name] > 0 {
+		if !sleepUntil(limited, time.Now().Add(failoverPollInterval)) {
+			if s.Pace != nil && s.failoverTimes[name] > 0 {
 				return time.Now() // its window was only an estimate
 			}
 			return planned
 		}
 	}
-	if s.needed == nil {
-		s.needed = map[string]time.Duration{}
+	if s.failoverTimes == nil {
+		s.failoverTimes = map[string]time.Duration{}
 	}
-	s.needed[name] = max(1, time.Since(f.begun))
+	s.failoverTimes[name] = max(1, time.Since(f.begunAt))
 	if s.Pace != nil {
-		sleepUntil(limited, time.Now().Add(pacedOverlap(s.needed[name])))
+		sleepUntil(limited, time.Now().Add(pacedTimeAfterFailover(s.failoverTimes[name])))
 		return time.Now()
 	}
-	sleepUntil(limited, time.Now().Add(overlap))
+	sleepUntil(limited, time.Now().Add(timeAfterFailover))
 	return planned
 }

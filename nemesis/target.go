@@ -43,7 +43,7 @@ type Target string
 
 // The targets.
 const (
-	AtLeader   Target = theLeader
+	AtLeader   Target = leaderWord
 	AtNode     Target = "node"
 	AtFollower Target = "follower"
 	AtMinority Target = "minority"
@@ -91,7 +91,7 @@ func oneNode(systems.Shape) (least, most int) { return 1, 1 }
 // share returns the target that is some number of the nodes of each role, among them that of the event.
 func share(name Target, least int, q quota) target {
 	return target{
-		name: name, several: true, least: least, takes: func(s systems.Shape) (int, int) { return 1, q.most(s) },
+		name: name, several: true, least: least, takes: func(s systems.Shape) (int, int) { return 1, q.maxNodes(s) },
 		choose: func(a aim, all []string, _ string) []string {
 			if a.nodes != nil {
 				return a.nodes
@@ -100,7 +100,7 @@ func share(name Target, least int, q quota) target {
 			if i := slices.Index(free, a.event); i > 0 {
 				free[0], free[i] = free[i], free[0]
 			}
-			return slices.Sorted(slices.Values(q.take(free, a.groups)))
+			return slices.Sorted(slices.Values(q.chooseNodes(free, a.groups)))
 		},
 	}
 }
@@ -129,13 +129,13 @@ func (t target) deposes() bool {
 // nodes chooses the nodes. who names them as the subject of a sentence.
 func (t target) nodes(ctx context.Context, c systems.Cluster, a aim) (nodes []string, who string, err error) {
 	if t.name == AtKeyLeader {
-		node, who, err := a.keyLeader(ctx)
+		node, who, err := a.chooseKeyLeader(ctx)
 		return []string{node}, who, err
 	}
 	all := c.Nodes()
 	a.groups = roleGroups(c)
 	if t.name == AtFollower {
-		all = peers(c)
+		all = leaderAndFollowers(c)
 	}
 	if t.role != "" {
 		all = systems.NodesOf(c, t.role)
@@ -144,7 +144,7 @@ func (t target) nodes(ctx context.Context, c systems.Cluster, a aim) (nodes []st
 	var leads string
 	switch {
 	case t.byRole() && t.role == systems.Store:
-		leads, err = storeLeader(ctx, c)
+		leads, err = awaitStoreLeader(ctx, c)
 	case t.byRole():
 		leads, err = a.leader(ctx)
 	}

@@ -18,7 +18,7 @@ const Terminate = "terminate"
 func terminateAction() action {
 	return action{
 		name: Terminate, family: Processes, traits: histories.Restarts,
-		onRequest: true, available: signalsNeeded, deposes: true, stops: true, strike: terminate,
+		onRequest: true, available: signalsNeeded, deposes: true, stopsNodes: true, disrupt: terminateNodes,
 	}
 }
 
@@ -32,7 +32,7 @@ func signalsNeeded(s systems.Shape) error {
 	return nil
 }
 
-func terminate(c systems.Cluster, h hit) Disruption {
+func terminateNodes(c systems.Cluster, h actionArgs) Disruption {
 	var (
 		mu       sync.Mutex
 		timeouts []*systems.ShutdownTimeoutError
@@ -53,23 +53,23 @@ func terminate(c systems.Cluster, h hit) Disruption {
 	}
 	d := Disruption{
 		Targets: h.nodes,
-		What:    h.is("shut down with SIGTERM, to be started again"),
+		What:    h.describeAs("shut down with SIGTERM, to be started again"),
 		Begin: func(ctx context.Context) error {
 			if systems.AbilitiesOf(c).Terminate == nil {
 				return errors.ErrUnsupported
 			}
-			return each(h.nodes, func(node string) error { return terminateNode(ctx, node) })
+			return forEachNode(h.nodes, func(node string) error { return terminateNode(ctx, node) })
 		},
-		End:              func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
+		End:              func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
 		restarts:         func() []string { return h.nodes },
 		shutdownTimeouts: func() []*systems.ShutdownTimeoutError { return timeouts },
 	}
 	// Kubernetes shuts a server down by deleting its pod.
-	return d.supervised(c, func(back systems.Comeback) bool { return back.DeleteWipes })
+	return d.adjustForKubernetes(c, func(back systems.Comeback) bool { return back.DeleteWipes })
 }
 
 // reportShutdownTimeouts tells the history and the caller which targets of a fault had to be killed.
-func (p *player) reportShutdownTimeouts(f *injected) {
+func (p *injector) reportShutdownTimeouts(f *activeFault) {
 	if f.shutdownTimeouts == nil {
 		return
 	}

@@ -183,8 +183,8 @@ func TestShutdownsAreInjectedOnlyIfNamed(t *testing.T) {
 		"rolling":   {"rolling-upgrade"},
 		"terminate": {"terminate-leader", "terminate-node"},
 	} {
-		if got, err := Parse(word, Settings{}); err != nil || !slices.Equal(names(got), want) {
-			t.Errorf("%s: got %v and %v, want %v", word, names(got), err, want)
+		if got, err := Parse(word, Settings{}); err != nil || !slices.Equal(faultNames(got), want) {
+			t.Errorf("%s: got %v and %v, want %v", word, faultNames(got), err, want)
 		}
 	}
 }

@@ -23,8 +23,8 @@ func TestNamesOfReleasedFaultsSuggestTheirTraits(t *testing.T) {
 func TestAnOwnFaultIsNotWhatItsNameSuggests(t *testing.T) {
 	for _, name := range []string{"kill", "skill-test", "unpause-x", "bother-leader"} {
 		faults, err := Parse(name, Settings{Own: []Fault{New(name, nil, nil)}})
-		if err != nil || !slices.Equal(names(faults), []string{name}) {
-			t.Fatalf("%s stands for %v: %v", name, names(faults), err)
+		if err != nil || !slices.Equal(faultNames(faults), []string{name}) {
+			t.Fatalf("%s stands for %v: %v", name, faultNames(faults), err)
 		}
 		for _, traits := range []histories.Traits{0, histories.Cuts} {
 			f := faults[0].WithTraits(traits)

@@ -26,33 +26,33 @@ type trigger struct {
 
 // The events that the nemesis notices itself, besides systems.Signs.
 const (
-	anElection = "election"
-	aLogLine   = "log"
+	electionEvent = "election"
+	logLineEvent  = "log"
 )
 
-// eventPoll is how often elections and logs are looked at while a fault waits for them.
-const eventPoll = 2 * time.Millisecond
+// eventPollInterval is how often elections and logs are looked at while a fault waits for them.
+const eventPollInterval = 2 * time.Millisecond
 
-// cue is the event that a step waits for.
-type cue struct {
-	node, what, key string
+// eventCondition is the event that a step waits for.
+type eventCondition struct {
+	node, kind, key string
 	nth             int
-	within          time.Duration  // after which the step is left out; 0 for never
-	sign            *regexp.Regexp // if it is a line in a log
+	timeout         time.Duration  // after which the step is left out; 0 for never
+	logPattern      *regexp.Regexp // if it is a line in a log
 	trigger         trigger        // if the cluster reports it
 }
 
-// await is like trigger.await for any cue.
-func (p *player) await(ctx context.Context, on *cue) (node string, release func(), err error) {
-	nodes, err := watched(ctx, p.Cluster, on.node, p.knownLeader)
+// awaitEvent is like trigger.awaitEvent for any cue.
+func (p *injector) awaitEvent(ctx context.Context, on *eventCondition) (node string, release func(), err error) {
+	nodes, err := resolveWatchedNodes(ctx, p.Cluster, on.node, p.knownLeader)
 	if err != nil {
 		return "", nil, err
 	}
 	switch {
-	case on.sign != nil:
-		node, err = awaitLine(ctx, nodes, p.Log, on.sign, on.nth)
-	case on.what == anElection:
-		node, err = p.Elections.await(ctx, nodes, on.nth)
+	case on.logPattern != nil:
+		node, err = awaitLogLine(ctx, nodes, p.Log, on.logPattern, on.nth)
+	case on.kind == electionEvent:
+		node, err = p.Elections.awaitElection(ctx, nodes, on.nth)
 	default:
 		return on.trigger.await(ctx, p.Cluster, nodes, on.key, on.nth)
 	}
@@ -84,17 +84,17 @@ func (e *Elections) Leaders() []string {
 	return slices.Clip(e.leaders)
 }
 
-func (e *Elections) last() string {
+func (e *Elections) lastLeader() string {
 	if all := e.Leaders(); len(all) > 0 {
 		return all[len(all)-1]
 	}
 	return ""
 }
 
-// await returns the winner of the nth election that one of the nodes wins from now on.
-func (e *Elections) await(ctx context.Context, nodes []string, nth int) (string, error) {
+// awaitElection returns the winner of the nth election that one of the nodes wins from now on.
+func (e *Elections) awaitElection(ctx context.Context, nodes []string, nth int) (string, error) {
 	seen := max(1, len(e.Leaders())) // the first leader was elected before the run
-	for sleepUntil(ctx, time.Now().Add(eventPoll)) {
+	for sleepUntil(ctx, time.Now().Add(eventPollInterval)) {
 		for all := e.Leaders(); seen < len(all); seen++ {
 			if slices.Contains(nodes, all[seen]) {
 				if nth--; nth == 0 {
@@ -106,8 +106,8 @@ func (e *Elections) await(ctx context.Context, nodes []string, nth int) (string,
 	return "", ctx.Err()
 }
 
-// awaitLine returns the node that logs the nth matching line from now on.
-func awaitLine(ctx context.Context, nodes []string, log func(node string) string, sign *regexp.Regexp, nth int) (string, error) {
+// awaitLogLine returns the node that logs the nth matching line from now on.
+func awaitLogLine(ctx context.Context, nodes []string, log func(node string) string, sign *regexp.Regexp, nth int) (string, error) {
 	if log == nil {
 		return "", errors.New("the nodes' logs are not known")
 	}
@@ -124,7 +124,7 @@ func awaitLine(ctx context.Context, nodes []string, log func(node string) string
 		}
 		logs[i] = bufio.NewReader(f)
 	}
-	for sleepUntil(ctx, time.Now().Add(eventPoll)) {
+	for sleepUntil(ctx, time.Now().Add(eventPollInterval)) {
 		for i, node := range nodes {
 			for {
 				text, err := logs[i].ReadString('\n')

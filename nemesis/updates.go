@@ -25,19 +25,19 @@ const (
 
 // updateFault describes one of these faults.
 type updateFault struct {
-	name  string
-	drops bool // rather than keeps some until it ends
-	all   bool // it hits every broker
+	name           string
+	drops          bool // rather than keeps some until it ends
+	hitsAllBrokers bool // it hits every broker
 }
 
 func updateFaults() (faults []Fault) {
 	for _, u := range []updateFault{
 		{name: DropUpdates, drops: true},
-		{name: DropAllUpdates, drops: true, all: true},
+		{name: DropAllUpdates, drops: true, hitsAllBrokers: true},
 		{name: ReorderUpdates},
 	} {
 		f := Fault{name: u.name, available: updatesNeeded, plan: u.plan, action: action{name: u.name, family: Network, onRequest: true}}
-		if !u.all {
+		if !u.hitsAllBrokers {
 			f.takes = oneNode
 		}
 		faults = append(faults, f)
@@ -69,14 +69,14 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 		return Disruption{}, err
 	}
 	brokers := without(systems.NodesOf(c, systems.Broker), controller)
-	if !u.all {
+	if !u.hitsAllBrokers {
 		brokers = a.one(brokers)
 	}
 	if len(brokers) == 0 {
 		return Disruption{}, errNoTarget
 	}
 	by := can.Updates().By
-	var set traps
+	var set interceptors
 	return Disruption{
 		Targets: brokers,
 		What:    u.describe(by, controller, brokers),
@@ -91,7 +91,7 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 			}
 			return err
 		},
-		NoEffect: func() string { return set.unlessSprung("no update was seen on the link") },
+		NoEffect: func() string { return set.noEffectReason("no update was seen on the link") },
 		End:      set.release,
 	}, nil
 }

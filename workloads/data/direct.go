@@ -11,13 +11,13 @@ const anyEpoch = -1
 // the node of the operation, which refuses unless it takes itself for the leader. number keeps its
 // values apart from those of other clients, and counts like Options.First.
 func NewDirectPerformer(options leadership.Options, r leadership.Recording, number int) leadership.Performer {
-	return direct{newClient(withDefaults(options), r, number)}
+	return directClient{newClient(withDefaults(options), r, number)}
 }
 
-type direct struct{ *client }
+type directClient struct{ *client }
 
 // Do produces or fetches at the node of the operation.
-func (d direct) Do(op leadership.Op, then func()) {
+func (d directClient) Do(op leadership.Op, then func()) {
 	d.leaders[op.Partition] = belief{op.Node, anyEpoch}
 	d.client.Do(op, then)
 }

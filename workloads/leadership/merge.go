@@ -47,7 +47,7 @@ func Merge(events []histories.Event, truth []protocol.Change) []histories.Event 
 	writes := m.systemWrites(truth)
 	m.settle(events, &writes)
 	merged := m.interleave(events, writes)
-	if has := storeHas(events, truth); len(has.Keys) > 0 {
+	if has := findStoredWrites(events, truth); len(has.Keys) > 0 {
 		e := has.Event()
 		e.Index = len(merged)
 		e.Time = merged[len(merged)-1].Time

@@ -8,12 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// storeHas returns which of the changes in a merged history the store has kept. Brokers only cache who leads, so a
+// findStoredWrites returns which of the changes in a merged history the store has kept. Brokers only cache who leads, so a
 // change that all of them lack need not be lost.
 //
 // The truth may be only what clients saw (see Observed), which says nothing about the store by itself. A partition then
 // counts only if a final read returned its newest change, and no epoch of it had two leaders.
-func storeHas(events []histories.Event, truth []protocol.Change) (has histories.StoreHas) {
+func findStoredWrites(events []histories.Event, truth []protocol.Change) (has histories.StoreHas) {
 	changes := map[string][]protocol.Change{}
 	committed := map[string]bool{}
 	for _, c := range truth {
@@ -27,7 +27,7 @@ func storeHas(events []histories.Event, truth []protocol.Change) (has histories.
 		all := changes[key]
 		newest := all[len(all)-1]
 		isOnlyObserved := slices.ContainsFunc(all, func(c protocol.Change) bool { return c.Early > 0 })
-		if isOnlyObserved && (!inFinalReads[id(key, Text(newest.Leader, newest.Epoch))] || repeatsEpoch(all)) {
+		if isOnlyObserved && (!inFinalReads[id(key, Text(newest.Leader, newest.Epoch))] || hasRepeatedEpoch(all)) {
 			continue
 		}
 		covered[key] = true
@@ -62,8 +62,8 @@ func valuesOfFinalReads(events []histories.Event) map[string]bool {
 	return values
 }
 
-// repeatsEpoch reports whether two successive changes of a partition have the same epoch.
-func repeatsEpoch(changes []protocol.Change) bool {
+// hasRepeatedEpoch reports whether two successive changes of a partition have the same epoch.
+func hasRepeatedEpoch(changes []protocol.Change) bool {
 	for i := 1; i < len(changes); i++ {
 		if changes[i].Epoch == changes[i-1].Epoch {
 			return true

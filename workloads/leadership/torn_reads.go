@@ -19,36 +19,36 @@ import (
 //
 //   - The system did not commit it, and no other broker or path returned it.
 //   - Another leader of its epoch is confirmed: it was committed, or returned on another path, or by two brokers.
-//   - The broker returned it only in one unbroken sequence of answers, which took at most maxTornTime.
+//   - The broker returned it only in one unbroken sequence of answers, which took at most maxTornDuration.
 //   - It is not a final read, and the broker's epochs before and after it are in order.
 //   - It names a leader from a change that the broker applied between its previous answer and its next one.
 //
 // So two leaders in one epoch still count if the wrong one lasts, comes back, spreads, or comes from nowhere.
 
-// maxTornTime limits for how long a broker can repeat a torn answer. Only a thread that is descheduled between two
+// maxTornDuration limits for how long a broker can repeat a torn answer. Only a thread that is descheduled between two
 // assignments makes it last, which on a busy machine takes some tens of milliseconds.
-const maxTornTime = time.Second
+const maxTornDuration = time.Second
 
-// claim says who leads in an epoch.
-type claim struct{ leader, epoch int32 }
+// leaderInEpoch says who leads in an epoch.
+type leaderInEpoch struct{ leader, epoch int32 }
 
-// answer is a successful read of who leads a partition.
-type answer struct {
-	event      int // the index of its completion
-	node, path string
-	claim
-	// asked and answered are the times of its two events.
-	asked, answered int64
-	isFinal         bool
+// leaderRead is a successful read of who leads a partition.
+type leaderRead struct {
+	completionIndex int // the index of its completion
+	node, path      string
+	leaderInEpoch
+	// invokedAt and answered are the times of its two events.
+	invokedAt, completedAt int64
+	isFinal                bool
 }
 
-// partitionAnswers has what is known about the leaders of one partition.
-type partitionAnswers struct {
-	// answers are in the order of their completion.
-	answers []answer
+// partitionReads has what is known about the leaders of one partition.
+type partitionReads struct {
+	// reads are in the order of their completion.
+	reads []leaderRead
 	// leaders has every leader that was committed or returned, by epoch.
 	leaders   map[int32][]int32
-	committed map[claim]bool
+	committed map[leaderInEpoch]bool
 	lastEpoch int32
 }
 
@@ -59,8 +59,8 @@ func withoutTornReads(events []histories.Event, truth []protocol.Change) []histo
 		return events
 	}
 	var torn []int
-	for _, p := range answersByPartition(events, truth) {
-		torn = append(torn, p.tornReads()...)
+	for _, p := range groupReadsByPartition(events, truth) {
+		torn = append(torn, p.findTornReads()...)
 	}
 	if len(torn) == 0 {
 		return events
@@ -77,12 +77,12 @@ func withoutTornReads(events []histories.Event, truth []protocol.Change) []histo
 	return events
 }
 
-func answersByPartition(events []histories.Event, truth []protocol.Change) map[string]*partitionAnswers {
-	partitions := map[string]*partitionAnswers{}
-	note := func(key string, leader, epoch int32) *partitionAnswers {
+func groupReadsByPartition(events []histories.Event, truth []protocol.Change) map[string]*partitionReads {
+	partitions := map[string]*partitionReads{}
+	note := func(key string, leader, epoch int32) *partitionReads {
 		p := partitions[key]
 		if p == nil {
-			p = &partitionAnswers{leaders: map[int32][]int32{}, committed: map[claim]bool{}}
+			p = &partitionReads{leaders: map[int32][]int32{}, committed: map[leaderInEpoch]bool{}}
 			partitions[key] = p
 		}
 		if !slices.Contains(p.leaders[epoch], leader) {
@@ -93,7 +93,7 @@ func answersByPartition(events []histories.Event, truth []protocol.Change) map[s
 	}
 	for _, c := range truth {
 		p := note(c.Partition.String(), c.Leader, c.Epoch)
-		p.committed[claim{c.Leader, c.Epoch}] = true
+		p.committed[leaderInEpoch{c.Leader, c.Epoch}] = true
 	}
 	final := finalReadsIndex(events)
 	invocations := map[int]int{} // the index of the last one, by process
@@ -114,9 +114,9 @@ func answersByPartition(events []histories.Event, truth []protocol.Change) map[s
 		key, _ := e.Key.AsString()
 		invoked := invocations[e.Process.Client]
 		p := note(key, leader, epoch)
-		p.answers = append(p.answers, answer{
-			event: i, node: e.Node, path: e.Path, claim: claim{leader, epoch},
-			asked: events[invoked].Time, answered: e.Time, isFinal: invoked > final,
+		p.reads = append(p.reads, leaderRead{
+			completionIndex: i, node: e.Node, path: e.Path, leaderInEpoch: leaderInEpoch{leader, epoch},
+			invokedAt: events[invoked].Time, completedAt: e.Time, isFinal: invoked > final,
 		})
 	}
 	return partitions
@@ -133,54 +133,54 @@ func finalReadsIndex(events []histories.Event) int {
 	return len(events)
 }
 
-// tornReads returns the indexes of the events that complete torn reads.
-func (p *partitionAnswers) tornReads() (events []int) {
-	conflicting := map[claim][]answer{}
-	for _, a := range p.answers {
+// findTornReads returns the indexes of the events that complete torn reads.
+func (p *partitionReads) findTornReads() (events []int) {
+	conflicting := map[leaderInEpoch][]leaderRead{}
+	for _, a := range p.reads {
 		if len(p.leaders[a.epoch]) > 1 {
-			conflicting[a.claim] = append(conflicting[a.claim], a)
+			conflicting[a.leaderInEpoch] = append(conflicting[a.leaderInEpoch], a)
 		}
 	}
 	for suspect, same := range conflicting {
 		isConfirmed := func(leader int32) bool {
-			c := claim{leader, suspect.epoch}
-			return p.committed[c] || !areOfOneRole(conflicting[c])
+			c := leaderInEpoch{leader, suspect.epoch}
+			return p.committed[c] || !areRoleReadsOfOneBroker(conflicting[c])
 		}
 		if isConfirmed(suspect.leader) || !slices.ContainsFunc(p.leaders[suspect.epoch], isConfirmed) || !p.isTorn(same) {
 			continue
 		}
 		for _, a := range same {
-			events = append(events, a.event)
+			events = append(events, a.completionIndex)
 		}
 	}
 	return events
 }
 
-// areOfOneRole reports whether some answers all came from one broker, on the path role.
-func areOfOneRole(answers []answer) bool {
-	return !slices.ContainsFunc(answers, func(a answer) bool { return a.node != answers[0].node || a.path != string(protocol.ReadRole) })
+// areRoleReadsOfOneBroker reports whether some answers all came from one broker, on the path role.
+func areRoleReadsOfOneBroker(answers []leaderRead) bool {
+	return !slices.ContainsFunc(answers, func(a leaderRead) bool { return a.node != answers[0].node || a.path != string(protocol.ReadRole) })
 }
 
 // isTorn applies the last three rules above to all answers of one broker that have one leader and one epoch.
-func (p *partitionAnswers) isTorn(same []answer) bool {
+func (p *partitionReads) isTorn(same []leaderRead) bool {
 	first := same[0]
 	last := same[len(same)-1]
 	for _, a := range same {
-		if a.isFinal || a.asked-first.answered > int64(maxTornTime) {
+		if a.isFinal || a.invokedAt-first.completedAt > int64(maxTornDuration) {
 			return false
 		}
 	}
 	// Without an answer before or after, the broker may have applied any change, also one that nobody has seen yet.
 	epochBefore := int32(0)
 	epochAfter := p.lastEpoch + 1
-	for _, a := range p.answers {
+	for _, a := range p.reads {
 		switch {
-		case a.node != first.node, a.path != first.path, a.claim == first.claim:
-		case a.answered < first.asked:
+		case a.node != first.node, a.path != first.path, a.leaderInEpoch == first.leaderInEpoch:
+		case a.completedAt < first.invokedAt:
 			epochBefore = max(epochBefore, a.epoch)
-		case a.asked > last.answered:
+		case a.invokedAt > last.completedAt:
 			epochAfter = min(epochAfter, a.epoch)
-		case a.asked > first.answered && a.answered < last.asked:
+		case a.invokedAt > first.completedAt && a.completedAt < last.invokedAt:
 			return false // the broker returned to this answer
 		}
 	}
@@ -197,7 +197,7 @@ func (p *partitionAnswers) isTorn(same []answer) bool {
 }
 
 // mayHaveLed reports whether a broker led in one of a range of epochs, or nobody knows who led in one of them.
-func (p *partitionAnswers) mayHaveLed(broker, from, to int32) bool {
+func (p *partitionReads) mayHaveLed(broker, from, to int32) bool {
 	for epoch := from; epoch <= to; epoch++ {
 		if leaders := p.leaders[epoch]; len(leaders) == 0 || slices.Contains(leaders, broker) {
 			return true

@@ -14,13 +14,13 @@ import (
 // served, since a path need not serve every key on every node.
 type borrowedClient struct {
 	systems.Client
-	served map[string]bool
+	servedKeys map[string]bool
 }
 
 func (c *borrowedClient) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	o := c.Client.Invoke(ctx, op)
 	if o.Type == histories.OK {
-		c.served[op.Key] = true
+		c.servedKeys[op.Key] = true
 	}
 	return o
 }
@@ -28,7 +28,7 @@ func (c *borrowedClient) Invoke(ctx context.Context, op systems.Op) systems.Outc
 // wasNeverServed reports whether a client is borrowed, and none of its reads has succeeded.
 func wasNeverServed(client systems.Client) bool {
 	c, isBorrowed := client.(*borrowedClient)
-	return isBorrowed && len(c.served) == 0
+	return isBorrowed && len(c.servedKeys) == 0
 }
 
 // borrowReaders chooses a reader of the load for each node and path that has no final reader yet.
@@ -37,7 +37,7 @@ func (w *Workload) borrowReaders() {
 		reader := &w.agents[i]
 		isAlike := func(a workloads.Agent) bool { return a.Node == reader.Node && a.Path == reader.Path }
 		if !slices.ContainsFunc(w.finalReaders(), isAlike) {
-			reader.Client = &borrowedClient{Client: reader.Client, served: map[string]bool{}}
+			reader.Client = &borrowedClient{Client: reader.Client, servedKeys: map[string]bool{}}
 			w.borrowed = append(w.borrowed, *reader)
 		}
 	}
@@ -48,10 +48,10 @@ func (w *Workload) finalReaders() []workloads.Agent { return slices.Concat(w.fin
 // Final reads every register on every node and path, and records these as the run's last
 // operations. settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
-	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.readFinally(ctx, settled, fields) })
+	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.recordFinalReads(ctx, settled, fields) })
 }
 
-func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histories.Field) {
+func (w *Workload) recordFinalReads(ctx context.Context, settled bool, fields []histories.Field) {
 	event := workloads.FinalReads(settled)
 	event.Extra = append(event.Extra, fields...)
 	w.load.Recorder.Note(event)
@@ -61,7 +61,7 @@ func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histo
 			sender := w.load.Sender(reader.Client, reader.Node)
 			send := func(op systems.Op) systems.Outcome { return sender.Send(ctx, op, workloads.Final) }
 			for k := range w.keys {
-				w.readAtHome(reader, k, send)
+				w.readFromOwnNode(reader, k, send)
 				if wasNeverServed(reader.Client) {
 					return
 				}
@@ -71,9 +71,9 @@ func (w *Workload) readFinally(ctx context.Context, settled bool, fields []histo
 	wait.Wait()
 }
 
-// readAtHome reads a register. A borrowed reader may take the nodes in turn, so it reads again until its
+// readFromOwnNode reads a register. A borrowed reader may take the nodes in turn, so it reads again until its
 // own node answers, or another one does for the second time.
-func (w *Workload) readAtHome(reader workloads.Agent, k int, send func(systems.Op) systems.Outcome) systems.Outcome {
+func (w *Workload) readFromOwnNode(reader workloads.Agent, k int, send func(systems.Op) systems.Outcome) systems.Outcome {
 	_, isBorrowed := reader.Client.(*borrowedClient)
 	var others []string
 	for {

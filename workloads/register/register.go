@@ -63,7 +63,7 @@ func New(system System, rec *histories.Recorder, o Options) (*Workload, error) {
 	}
 	o.turns = new(atomic.Int64)
 	w := &Workload{system: system, options: o, kind: kinds[o.Model]}
-	w.agreement = settle.Agreement{Look: w.agree, Limit: o.Settle}
+	w.agreement = settle.Agreement{Look: w.checkAgreement, Limit: o.Settle}
 	w.load = workloads.Load{
 		Recorder: rec,
 		Rate:     o.Rate,
@@ -90,7 +90,7 @@ func (w *Workload) Setup(ctx context.Context) error {
 		return err
 	}
 	err := w.options.AwaitAgreement(ctx, func(ctx context.Context) error {
-		_, difference := w.agree(ctx)
+		_, difference := w.checkAgreement(ctx)
 		return difference
 	})
 	w.borrowReaders()

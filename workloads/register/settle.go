@@ -14,29 +14,29 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// errTolerable is a difference that is waited out, but may stay in a system that has settled. A path may
+// errTolerableDifference is a difference that is waited out, but may stay in a system that has settled. A path may
 // promise nothing, and a node that serves one path may refuse another in its new role.
-var errTolerable = errors.New("some reads are refused, or differ on a path that promises nothing")
+var errTolerableDifference = errors.New("some reads are refused, or differ on a path that promises nothing")
 
 // Settle reads every register on every node and path until all return the same version, or the
 // same value if there are no versions, and that has lasted. If the time is up, it returns the remaining
 // difference.
 func (w *Workload) Settle(ctx context.Context) error {
 	err := w.agreement.Await(ctx)
-	if errors.Is(err, errTolerable) {
+	if errors.Is(err, errTolerableDifference) {
 		return ctx.Err()
 	}
 	return err
 }
 
-// state is what a read shows about the progress of a node.
-type state struct {
+// registerState is what a read shows about the progress of a node.
+type registerState struct {
 	version histories.Version
 	value   histories.Value
 }
 
 // equals compares versions, or values if a path returns no versions.
-func (s state) equals(other state) bool {
+func (s registerState) equals(other registerState) bool {
 	_, known := s.version.Get()
 	_, otherKnown := other.version.Get()
 	if known && otherKnown {
@@ -45,45 +45,45 @@ func (s state) equals(other state) bool {
 	return s.value == other.value
 }
 
-func (s state) String() string {
+func (s registerState) String() string {
 	if _, known := s.version.Get(); known {
 		return "version " + s.version.String()
 	}
 	return "value " + s.value.String()
 }
 
-// view is what one reader sees.
-type view struct {
+// readerView is what one reader sees.
+type readerView struct {
 	workloads.Agent
-	states  map[int]state // by key
-	servers []string      // the nodes that answered
+	states  map[int]registerState // by key
+	servers []string              // the nodes that answered
 	// failure and refusal are why states are missing. A refusal came at once, on the path of a borrowed reader.
 	failure, refusal error
 }
 
-// agree queries every node once and returns the common state, or the difference. Elements that can only be
+// checkAgreement queries every node once and returns the common state, or the difference. Elements that can only be
 // removed are removed, until nothing is left.
-func (w *Workload) agree(ctx context.Context) (string, error) {
+func (w *Workload) checkAgreement(ctx context.Context) (string, error) {
 	if w.kind.consumes {
-		return "", w.drain(ctx)
+		return "", w.drainQueues(ctx)
 	}
-	views := w.lookEverywhere(ctx)
+	views := w.readAllViews(ctx)
 	var failures []error
 	var firstDifference, tolerated error
 	for i, v := range views {
-		difference := w.compare(views[0], v)
+		difference := w.findDifference(views[0], v)
 		mayDiffer := i >= len(w.finals) && slices.Contains(w.options.Unpromised, v.Path)
-		isUp := slices.ContainsFunc(views, func(other view) bool { return slices.Contains(other.servers, v.Node) })
+		isUp := slices.ContainsFunc(views, func(other readerView) bool { return slices.Contains(other.servers, v.Node) })
 		switch {
 		case cmp.Or(v.failure, v.refusal, difference) == nil:
 		case mayDiffer:
-			tolerated = errTolerable
+			tolerated = errTolerableDifference
 		case v.failure != nil, v.refusal != nil && !isUp:
 			failures = append(failures, cmp.Or(v.failure, v.refusal))
 		case difference != nil:
 			firstDifference = cmp.Or(firstDifference, difference)
 		default:
-			tolerated = errTolerable
+			tolerated = errTolerableDifference
 		}
 	}
 	return fmt.Sprint(views[0].states), cmp.Or(errors.Join(failures...), firstDifference, tolerated)
@@ -95,31 +95,31 @@ func (w *Workload) agreeOnAnotherPath(ctx context.Context) bool {
 	if w.kind.consumes || len(w.borrowed) == 0 {
 		return false
 	}
-	views := w.lookEverywhere(ctx)
-	isIncomplete := func(v view) bool { return len(v.states) < w.keys }
+	views := w.readAllViews(ctx)
+	isIncomplete := func(v readerView) bool { return len(v.states) < w.keys }
 	borrowed := views[len(w.finals):]
-	othersAgree := func(first view) bool {
-		return !slices.ContainsFunc(borrowed, func(v view) bool {
-			return v.Path == first.Path && (isIncomplete(v) || w.compare(first, v) != nil)
+	othersAgree := func(first readerView) bool {
+		return !slices.ContainsFunc(borrowed, func(v readerView) bool {
+			return v.Path == first.Path && (isIncomplete(v) || w.findDifference(first, v) != nil)
 		})
 	}
 	return !slices.ContainsFunc(views[:len(w.finals)], isIncomplete) && slices.ContainsFunc(borrowed, othersAgree)
 }
 
-// lookEverywhere returns the views of finalReaders.
-func (w *Workload) lookEverywhere(ctx context.Context) []view {
+// readAllViews returns the views of finalReaders.
+func (w *Workload) readAllViews(ctx context.Context) []readerView {
 	readers := w.finalReaders()
-	views := make([]view, len(readers))
+	views := make([]readerView, len(readers))
 	var wait sync.WaitGroup
 	for i, reader := range readers {
-		wait.Go(func() { views[i] = w.look(ctx, reader) })
+		wait.Go(func() { views[i] = w.readView(ctx, reader) })
 	}
 	wait.Wait()
 	return views
 }
 
-// compare returns the first difference among the registers that both readers have seen.
-func (w *Workload) compare(first, second view) error {
+// findDifference returns the first difference among the registers that both readers have seen.
+func (w *Workload) findDifference(first, second readerView) error {
 	for k := range w.keys {
 		a, inFirst := first.states[k]
 		b, inSecond := second.states[k]
@@ -130,9 +130,9 @@ func (w *Workload) compare(first, second view) error {
 	return nil
 }
 
-// look reads every register without recording that.
-func (w *Workload) look(ctx context.Context, reader workloads.Agent) view {
-	v := view{Agent: reader, states: map[int]state{}}
+// readView reads every register without recording that.
+func (w *Workload) readView(ctx context.Context, reader workloads.Agent) readerView {
+	v := readerView{Agent: reader, states: map[int]registerState{}}
 	borrowed, isBorrowed := reader.Client.(*borrowedClient)
 	timedOut := false
 	send := func(op systems.Op) systems.Outcome {
@@ -144,12 +144,12 @@ func (w *Workload) look(ctx context.Context, reader workloads.Agent) view {
 		return o
 	}
 	for k := range w.keys {
-		o := w.readAtHome(reader, k, send)
+		o := w.readFromOwnNode(reader, k, send)
 		if o.Type != histories.OK && k > 0 { // the node has answered before, so its answers are kept
-			o = w.readAtHome(reader, k, send)
+			o = w.readFromOwnNode(reader, k, send)
 		}
 		if o.Type == histories.OK {
-			v.states[k] = state{o.Version, o.Value}
+			v.states[k] = registerState{o.Version, o.Value}
 			v.servers = append(v.servers, cmp.Or(o.Node, reader.Node))
 			continue
 		}
@@ -160,15 +160,15 @@ func (w *Workload) look(ctx context.Context, reader workloads.Agent) view {
 		case !isBorrowed || timedOut:
 			v.failure = err
 			return v
-		case borrowed.served[workloads.KeyName(k)]:
+		case borrowed.servedKeys[workloads.KeyName(k)]:
 			v.refusal = err
 		}
 	}
 	return v
 }
 
-// drain removes everything that is left, and records it.
-func (w *Workload) drain(ctx context.Context) error {
+// drainQueues removes everything that is left, and records it.
+func (w *Workload) drainQueues(ctx context.Context) error {
 	f := w.finals[0]
 	sender := w.load.Sender(f.Client, f.Node)
 	for k := range w.keys {
