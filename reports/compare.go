@@ -13,18 +13,23 @@ import (
 // Compare writes the table of many runs: one block for each kind of trouble, with a
 // line for each read path, and below that its anomalies, which are explained at the end.
 func Compare(w io.Writer, rows []CompareRow, o TextOptions) error {
+	return writeRowGroups(w, rows, groupByTrouble(rows), o)
+}
+
+// CompareBySystem is like Compare, but writes one block for each system. Use it if the systems got
+// different faults, as in the simulator, so that their figures are not read side by side.
+func CompareBySystem(w io.Writer, rows []CompareRow, o TextOptions) error {
+	return writeRowGroups(w, rows, groupBySystem(rows), o)
+}
+
+func writeRowGroups(w io.Writer, rows []CompareRow, groups []rowGroup, o TextOptions) error {
 	p := newPrinter(o)
-	for i := 0; i < len(rows); {
-		n := i
-		for n < len(rows) && rows[n].Trouble == rows[i].Trouble {
-			n++
-		}
+	for i, group := range groups {
 		if i > 0 {
 			p.WriteByte('\n')
 		}
-		p.wrap("", 0, rows[i].Trouble)
-		p.compared(rows[i:n])
-		i = n
+		p.wrap("", 0, group.title)
+		p.compared(group)
 	}
 	first := "\n"
 	for _, kind := range checker.Kinds() {
@@ -37,7 +42,8 @@ func Compare(w io.Writer, rows []CompareRow, o TextOptions) error {
 	return p.flush(w)
 }
 
-func (p *printer) compared(rows []CompareRow) {
+func (p *printer) compared(group rowGroup) {
+	rows := group.rows
 	t := NewTable("system", "path", "promise", "linear", "lag", "diverge", "stale", "p99 ms", "worst ms", "behind", "offsets", "never")
 	t.Indent = "  "
 	for _, r := range rows {
@@ -45,10 +51,19 @@ func (p *printer) compared(rows []CompareRow) {
 			r.stale(), fmt.Sprintf("%.0f", r.LagP99MS), fmt.Sprintf("%.0f", r.LagWorstMS),
 			fmt.Sprintf("%.0f", r.BehindMax), offsets(r), fmt.Sprint(r.NeverConverged))
 	}
+	if group.isOfOneSystem { // the trouble is too long for a column, so it gets a line above its rows
+		t.Indent = "    "
+		for i := range t.rows {
+			t.rows[i] = t.rows[i][1:]
+		}
+	}
 	t.fit(p.Width, "offsets", "behind", "p99 ms")
 	head, lines, _ := strings.Cut(t.String(), "\n")
 	p.WriteString(head + "\n")
 	for i, line := range strings.SplitAfter(strings.TrimSuffix(lines, "\n"), "\n") {
+		if group.isOfOneSystem && (i == 0 || rows[i].Trouble != rows[i-1].Trouble) {
+			p.wrap("  ", 2, rows[i].Trouble)
+		}
 		p.WriteString(strings.TrimSuffix(line, "\n") + "\n")
 		const under = "          "
 		if r := rows[i]; r.Broken > 0 {

@@ -35,18 +35,25 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 				excuse = a.Excused
 			}
 			system := a.System
-			if c.Simulated == 0 { // only with real nodes is a system judged both with and without a guard
+			if !c.isSimulated() { // only with real nodes is a system judged both with and without a guard
 				system = a.column()
 			}
+			text := fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", a.From, grid.Subject(a.System, a.GuardOff), a.Trouble, name, a.tally(), c.explainUnmet(a))
 			add(answeredCase(a.Trouble, system+" "+name, a.Counts(), excuse, "violated", junit.Result{
-				Message: a.tally() + " runs",
-				Text:    clean(fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", a.From, grid.Subject(a.System, a.GuardOff), a.Trouble, name, a.tally(), a.worst())),
+				Message: clean(a.tally() + " runs" + prefixed("; ", c.explainUnmet(a))),
+				Text:    clean(text) + storyParagraphs(c.divergenceStoryFor(a)),
 			}))
 		}
 		rows = nil
 	}
 	for _, r := range rows {
 		answer, said := checker.Holds, junit.Result{Text: clean(rowText(r))}
+		if c.isSimulated() {
+			said.Text += " " + grid.DifferentFaults
+		}
+		if r.Divergent > 0 {
+			said.Text += storyParagraphs(c.divergenceStoryOf(r.Trouble, r.System, strings.Join(r.Off, ",")))
+		}
 		switch {
 		case r.Broken > 0:
 			answer, said.Message = checker.Violated, fmt.Sprintf("the promise was broken in %d of %d runs", r.Broken, r.Runs)
@@ -107,31 +114,26 @@ func CompareMarkdown(w io.Writer, c *Comparison) error {
 	return m.write(w, "tables", "The JSON report contains everything.")
 }
 
-// CompareTable has the rows of one kind of trouble.
+// CompareTable has the rows of one kind of trouble, or of one simulated system.
 type CompareTable struct {
 	Title string
 	Table *Table
 }
 
-// PathTables returns the rows as a table for each kind of trouble.
+// PathTables returns the rows as a table for each kind of trouble. A simulated comparison has a
+// table for each system instead, because the simulator gives the systems different faults.
 func (c *Comparison) PathTables() (all []CompareTable) {
-	rows := c.Rows
-	for i := 0; i < len(rows); {
-		n := i
-		for n < len(rows) && rows[n].Trouble == rows[i].Trouble {
-			n++
-		}
-		t := NewTable("system", "path", "promise", "", "linear", "lag", "diverge", "undecided", "stale", "worst ms", "behind", "never", "anomalies")
-		for _, r := range rows[i:n] {
+	for _, group := range c.rowGroups() {
+		t := NewTable(group.labelHeading(), "path", "promise", "", "linear", "lag", "diverge", "undecided", "stale", "worst ms", "behind", "never", "anomalies")
+		for _, r := range group.rows {
 			word := "held"
 			if r.Broken > 0 {
 				word = "BROKEN"
 			}
-			t.Row(grid.Column(r.System, len(r.Off) > 0), r.Path, r.promise(), word, fmt.Sprint(r.Linearizable), fmt.Sprint(r.OrderedLag), fmt.Sprint(r.Divergent), fmt.Sprint(r.Undecided),
+			t.Row(group.label(r), r.Path, r.promise(), word, fmt.Sprint(r.Linearizable), fmt.Sprint(r.OrderedLag), fmt.Sprint(r.Divergent), fmt.Sprint(r.Undecided),
 				r.stale(), fmt.Sprintf("%.0f", r.LagWorstMS), fmt.Sprintf("%.0f", r.BehindMax), fmt.Sprint(r.NeverConverged), anomalyRuns(r))
 		}
-		all = append(all, CompareTable{rows[i].Trouble, t})
-		i = n
+		all = append(all, CompareTable{group.title, t})
 	}
 	return all
 }

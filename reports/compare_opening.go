@@ -2,7 +2,6 @@ package reports
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
@@ -87,15 +86,5 @@ func (a *CompareAnswer) clause() string {
 
 // reason explains a requirement that was not met. For a divergence it tells the run that the reports show.
 func (c *Comparison) reason(a CompareAnswer) string {
-	text := fmt.Sprintf("%s (required by %s; %s). With ", a.clause(), from(a.From), a.tally())
-	for _, cell := range c.Troubles {
-		isOfAnswer := cell.Trouble == a.Trouble && cell.System == a.System && strings.Join(cell.Off, ",") == a.GuardOff
-		if !isOfAnswer || a.About != checker.AboutDivergence || cell.Example == nil {
-			continue
-		}
-		if s := grid.StoryOf(&cell); s.Episode != nil && s.Episode.Divergence.IsTold() {
-			return text + fmt.Sprintf("seed %d, %s.", s.Seed, s.Episode.Divergence.Summary) + prefixed(" ", s.Cause)
-		}
-	}
-	return text + sentenceEnd(a.worst())
+	return fmt.Sprintf("%s (required by %s; %s). With %s", a.clause(), from(a.From), a.tally(), sentenceEnd(c.explainUnmet(&a)))
 }

@@ -122,7 +122,12 @@ func (r *CompareRuling) table() *Table {
 
 // ComparePolicy writes how many runs had which answer to the requests of a policy.
 func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
-	p := newPrinter(o)
+	return CompareConclusion(w, &Comparison{Ruling: r}, o)
+}
+
+// compareRequirements prints the table of a comparison's requirements, and why any did not hold.
+func (p *printer) compareRequirements(c *Comparison) {
+	r := c.Ruling
 	p.policyHead(r.Policy, r.Answer)
 	t := r.table()
 	t.Indent = "  "
@@ -131,7 +136,7 @@ func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
 	var excuses []string
 	for i := range r.Answers {
 		a := &r.Answers[i]
-		if worst := a.worst(); worst != "" {
+		if worst := c.explainUnmet(a); worst != "" {
 			p.wrap("  ", 4, fmt.Sprintf("%s under %s, %s: %s", a.column(), a.Trouble, a.name(), worst))
 		}
 		if a.Excused != "" {
@@ -143,7 +148,6 @@ func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
 			p.wrap("  ", 4, s)
 		}
 	}
-	return p.flush(w)
 }
 
 // name returns the requirement with its path.

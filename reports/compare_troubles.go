@@ -41,7 +41,7 @@ func CompareTroubles(w io.Writer, c *Comparison, o TextOptions) error {
 		t.Row(figures...)
 	}
 	p := newPrinter(o)
-	for _, text := range []string{grid.Moral + " " + g.Findings(), grid.Legend} {
+	for _, text := range []string{grid.Moral + " " + g.Findings(), g.Legend()} {
 		p.WriteByte('\n')
 		p.wrap("", 0, text)
 	}
@@ -72,7 +72,7 @@ func (m *markdown) troubleTable(g grid.Grid) {
 		b.WriteString("|\n")
 	}
 	m.part(b.String() + "\n")
-	m.paragraphs(grid.Legend, grid.Moral+prefixed(" ", g.Findings()))
+	m.paragraphs(g.Legend(), grid.Moral+prefixed(" ", g.Findings()))
 	m.reservations(g.Glossary())
 }
 

@@ -25,12 +25,15 @@ func newCompare() *cobra.Command {
 	real := realComparison{}
 	c := &cobra.Command{
 		Use:   "compare",
-		Short: "Compare systems under the same faults",
-		Long: `compare runs several systems with the same clients, seeds and faults. It checks
-every read path of every run, and prints the results as tables.
+		Short: "Run several systems under faults, and compare their verdicts",
+		Long: `compare runs several systems with the same clients and seeds. It checks every
+read path of every run, and prints the results as tables. To compare two results
+that you already have, use "stalemate diff BEFORE AFTER".
 
 By default, it simulates two small models of Kafka's control plane: push and
-kraft. The same flags then give the same table on any machine.
+kraft. The same flags then give the same table on any machine. The simulator
+gives the two models different faults, aimed at the weak points of each design.
+So their verdicts can be compared, but their lags cannot.
 
 --on local runs real servers as processes, and --on docker in containers. Each
 system gets its default workload, and each of --faults once. If a run fails, the
@@ -41,11 +44,12 @@ others go on. Without --systems, these are compared:
 --on local skips those that are not installed. --on docker pulls missing images,
 but Kafka's only if --systems names it.
 
---trouble plays ways in which Kafka's metadata can diverge. With real nodes, it
-takes the place of --faults, and compares push, kraft and, if installed, both
-modes of Kafka. If a trouble switches off a guard of push, push also runs with
-all guards. The last table has each trouble on each system. --report html adds
-their stories, and their pictures side by side.
+--trouble selects ways in which Kafka's metadata can diverge; "stalemate help
+troubles" lists them. With real nodes, it takes the place of --faults, and
+compares push, kraft and, if installed, both modes of Kafka. If a trouble
+switches off a guard of push, push also runs with all guards. The last table has
+each trouble on each system, and the story of each divergence follows it.
+--report html=FILE adds their pictures side by side.
 
 The columns of the tables of read paths:
   linear      runs in which every read returned the newest value
@@ -63,13 +67,18 @@ not fit the terminal are left out. --json has them all.
 
 ` + exitCodes(map[int]string{
 			exitHolds: "every run met the policy and --fail-on, or there is neither", exitViolated: "a run violated them",
-			exitUndecided: "a run is undecided, or a real one missed the moment of its trouble", exitFailed: "a run failed",
+			exitUndecided: "a run is undecided, or a real one did not trigger its trouble", exitFailed: "a run failed",
 		}),
 		Example: `  stalemate compare --seeds 10 --report html=troubles.html
 
   # With a real ZooKeeper, push fails without its guard.
   stalemate compare --on local --trouble write-then-crash --fail-on divergence`,
-		Args: arguments(0, 0),
+		Args: func(c *cobra.Command, given []string) error {
+			if len(given) == 0 {
+				return nil
+			}
+			return explainCompareArguments(c, given)
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			defer collectLess()()
 			if err := checkGuards(s.guardsOn); err != nil {
@@ -104,7 +113,7 @@ not fit the terminal are left out. --json has them all.
 	choose(f, &on, "on", "where to run: sim (the simulator), local (processes on this machine) or docker (containers)", "sim", "local", "docker")
 	f.IntVar(&s.Seeds, "seeds", 20, "runs of each system, for each kind of --trouble (default: 20 simulated, 1 real)")
 	f.Uint64Var(&s.First, "first-seed", 1, "seed of the first run")
-	f.StringSliceVar(&only, "trouble", nil, "troubles to play, or all: "+familyNames()+"; storm is only simulated (default: all with --on sim)")
+	f.StringSliceVar(&only, "trouble", nil, "troubles to run, or all: "+familyNames()+"; storm is only simulated (default: all with --on sim)")
 	f.StringSliceVar(&s.guardsOn, "guards-on", nil, `protections of push or kraft to switch on, whatever the trouble; see "stalemate lab guards"`)
 	f.StringSliceVar(&s.Systems, "systems", s.Systems, "systems to compare, separated by commas (default: all that can run)")
 	f.DurationVar(&s.Load, "time", 20*time.Second, "how long clients run, with --on sim")

@@ -36,16 +36,14 @@ func comparing(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// finishComparison prints the table of troubles and the ruling, and writes the reports that
+// finishComparison prints the table of troubles, the stories and the ruling, and writes the reports that
 // --report names. The error has the exit code.
 func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) error {
 	if !asJSON {
 		if err := reports.CompareTroubles(c.OutOrStdout(), r, textStyle(c.OutOrStdout())); err != nil {
 			return &exitError{exitFailed, err}
 		}
-	}
-	if r.Ruling != nil && !asJSON {
-		if err := reports.ComparePolicy(c.OutOrStdout(), r.Ruling, textStyle(c.OutOrStdout())); err != nil {
+		if err := reports.CompareConclusion(c.OutOrStdout(), r, textStyle(c.OutOrStdout())); err != nil {
 			return &exitError{exitFailed, err}
 		}
 	}

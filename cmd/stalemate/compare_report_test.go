@@ -36,8 +36,8 @@ func TestAComparisonIsReported(t *testing.T) {
 		if _, paths, found := bytes.Cut(text, []byte("## All read paths")); found {
 			text = paths
 		}
-		// The summary has the heads of its table as well.
-		if n := strings.Count(string(text), row); n != len(r.Rows) && n != len(r.Rows)+1 {
+		// The summary also has the heads of two tables, one for each system.
+		if n := strings.Count(string(text), row); n != len(r.Rows) && n != len(r.Rows)+2 {
 			t.Errorf("%s has %d rows, expected %d:\n%s", name, n, len(r.Rows), text)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -69,10 +70,13 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if err := s.print(c.OutOrStdout(), r, asJSON); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	if slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil }) {
-		if err := s.addStories(c.Context(), r.Troubles); err != nil {
-			fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
-		}
+	toTell := slices.Clone(r.Troubles)
+	if !slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil }) {
+		// The terminal and JUnit tell only the divergences.
+		toTell = slices.DeleteFunc(toTell, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })
+	}
+	if err := s.addStories(c.Context(), toTell); err != nil {
+		fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
 	}
 	return finishComparison(c, r, asJSON)
 }
@@ -138,18 +142,30 @@ func (s *simulatedComparison) addStories(ctx context.Context, cells []reports.Co
 	return nil
 }
 
+// describeTrouble returns the heading for a row's trouble, with the guards that were off.
+func (s *simulatedComparison) describeTrouble(row reports.CompareRow) string {
+	heading := row.Trouble
+	if len(row.Off) > 0 {
+		heading += " (without " + strings.Join(row.Off, ", ") + ")"
+	}
+	for _, f := range s.Families {
+		// About tells what happens to push if the trouble's guard is off.
+		if f.Name == row.Trouble && row.System == "push" && slices.Equal(row.Off, f.Off) {
+			heading += ": " + f.About
+		}
+	}
+	return heading
+}
+
 func (s *simulatedComparison) print(w io.Writer, r *reports.Comparison, asJSON bool) error {
 	if asJSON {
 		return printJSON(w, r)
 	}
-	titles := map[string]string{}
-	for _, f := range s.Families {
-		titles[f.Name] = f.Name
-		if slices.Equal(f.With(s.guardsOn).Off, f.Off) { // About tells what happens without the guard
-			titles[f.Name] += ": " + f.About
-		}
+	rows := slices.Clone(r.Rows)
+	for i := range rows {
+		rows[i].Trouble = s.describeTrouble(rows[i])
 	}
-	if err := printRows(w, r.Rows, func(trouble string) string { return titles[trouble] }); err != nil {
+	if err := reports.CompareBySystem(w, rows, textStyle(w)); err != nil {
 		return err
 	}
 	fmt.Fprintf(w, "\nSeeds: %d from %d on. Simulated: %.0f seconds.\n", r.Seeds, r.First, r.Simulated)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -36,7 +37,7 @@ func (b *troubleTable) cellOf(t troubleRun) *troubleTally {
 			return c
 		}
 	}
-	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.off, Verdicts: map[checker.Class]int{}}}
+	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.off, Verdicts: map[checker.Class]int{}, Untested: map[checker.Class]int{}}}
 	b.tallies = append(b.tallies, c)
 	return c
 }
@@ -54,6 +55,8 @@ func (b *troubleTable) add(t troubleRun, r experiment.Result) {
 	c.Verdicts[run.Verdict]++
 	if momentCame(run.Moment) {
 		c.Moments++
+	} else if _, needsTrigger := troubles.Named(t.Trouble); needsTrigger && run.Verdict != checker.ClassDivergent {
+		c.Untested[run.Verdict]++
 	}
 	if p := comparedVerdict(r.Verdict, brokerPath, false); p != nil {
 		c.LagWorstMS = max(c.LagWorstMS, p.StalenessMS.Max)

@@ -22,7 +22,7 @@ func compareCrash(t *testing.T, want int, flags ...string) (dir string) {
 	for format := range comparisonFormats {
 		args = append(args, "--report", format+"="+filepath.Join(dir, format))
 	}
-	if out, code := stalemate(t, "", append(args, flags...)...); code != want || !strings.Contains(out, "moment 1/1") {
+	if out, code := stalemate(t, "", append(args, flags...)...); code != want || strings.Contains(out, "not triggered") {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
 	return dir
@@ -104,5 +104,63 @@ func TestAComparisonGoesOnWithoutASystemThatRefusesTheTrouble(t *testing.T) {
 	all, err := l.planTroubles(t.Context())
 	if err != nil || len(all) != 1 || len(l.skipped) != 1 || l.table.cells()[0].Refused == "" {
 		t.Errorf("%d runs, skipped %v, %v", len(all), l.skipped, err)
+	}
+}
+
+func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	out, code := stalemate(t, "", "compare", "--seeds", "1", "--time", "12s", "--trouble", "write-then-crash",
+		"--fail-on", "divergence", "--report", "junit="+filepath.Join(dir, "junit"))
+	if code != exitViolated {
+		t.Fatalf("exit code %d: %s", code, out)
+	}
+	text := strings.Join(strings.Fields(out), " ")
+	for _, want := range []string{"Cause: never sent", "To repeat it: stalemate run push --trouble write-then-crash --seed 1"} {
+		if !strings.Contains(text, want) || !strings.Contains(fileIn(t, dir, "junit"), want) {
+			t.Errorf("the text or the JUnit report lacks %q:\n%s", want, out)
+		}
+	}
+	if !strings.Contains(text, "The simulator gives push and kraft different faults") {
+		t.Errorf("nothing warns against comparing the lags:\n%s", out)
+	}
+}
+
+func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
+	t.Parallel()
+	var table troubleTable
+	add := func(system string, class checker.Class, wasTriggered bool) {
+		v := brokersSaw(class, wasTriggered)
+		v.Paths[brokerPath].StalenessMS.Max = 7000
+		table.add(newTroubleRun(troubles.ReorderedPush, system, systems.Simulator, 1, nil), experiment.Result{Verdict: v})
+	}
+	add("push", checker.ClassDivergent, true)
+	add("push", checker.ClassDivergent, false) // a divergence counts, whatever caused it
+	add("push", checker.ClassOrderedLag, true)
+	add("push", checker.ClassOrderedLag, false)
+	add("kraft", checker.ClassOrderedLag, false)
+	var out strings.Builder
+	if err := reports.CompareTroubles(&out, &reports.Comparison{Troubles: table.cells()}, reports.TextOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Join(strings.Fields(out.String()), " ")
+	if !strings.HasSuffix(text, "reordered-push divergent 2/3 not triggered simulated 1 not triggered") {
+		t.Errorf("the table is wrong, or shows a simulated lag:\n%s", out.String())
+	}
+	if strings.Contains(text, "kraft did not diverge") {
+		t.Errorf("kraft was never tested, but is cleared:\n%s", out.String())
+	}
+}
+
+func TestCompareWithArgumentsNamesTheRightCommand(t *testing.T) {
+	t.Parallel()
+	for arguments, want := range map[string]string{
+		"a.jsonl b.jsonl": "stalemate diff a.jsonl b.jsonl",
+		"push kraft":      "stalemate compare --systems push,kraft",
+	} {
+		out, code := stalemate(t, "", strings.Fields("compare "+arguments)...)
+		if code != exitUsage || !strings.Contains(out, want) {
+			t.Errorf("compare %s: exit code %d: %s", arguments, code, out)
+		}
 	}
 }

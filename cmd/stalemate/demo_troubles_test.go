@@ -25,7 +25,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "demo", divergenceScene, "--store", store, "--report", "html="+filepath.Join(store, "page.html"))
-	if code != exitHolds || !strings.HasSuffix(out, "page.html\n") || strings.Contains(out, "moment 0/") {
+	if code != exitHolds || !strings.HasSuffix(out, "page.html\n") || strings.Contains(out, "not triggered") {
 		t.Fatalf("exit code %d:\n%s", code, out)
 	}
 	// The sentences of each trouble must name the cause that the traces show.

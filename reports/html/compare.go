@@ -24,10 +24,10 @@ var (
 type comparePage struct {
 	reports.CompareOpening
 	grid.Grid
-	Style                      template.CSS
-	Legend, Moral, Explanation string
-	Marks                      map[divergence.Mark]string
-	Paths                      []reports.CompareTable
+	Style              template.CSS
+	Moral, Explanation string
+	Marks              map[divergence.Mark]string
+	Paths              []reports.CompareTable
 }
 
 // WriteComparison writes one page with the table of troubles by systems, and the pictures of each trouble side by side.
@@ -39,7 +39,7 @@ func WriteComparison(w io.Writer, c *reports.Comparison) error {
 	}
 	p := comparePage{
 		CompareOpening: c.Opening(), Grid: grid.Of(c.Troubles), Style: template.CSS(style + compareStyle),
-		Legend: grid.Legend, Moral: grid.Moral, Explanation: cells.Explanation, Marks: cells.Meanings, Paths: c.PathTables(),
+		Moral: grid.Moral, Explanation: cells.Explanation, Marks: cells.Meanings, Paths: c.PathTables(),
 	}
 	var out bytes.Buffer
 	if err := t.Execute(&out, p); err != nil {

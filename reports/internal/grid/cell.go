@@ -7,7 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/english"
-	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -24,6 +23,9 @@ type Cell struct {
 	Moments    int                   `json:"moments"`
 	Verdicts   map[checker.Class]int `json:"verdicts,omitempty"`
 	LagWorstMS float64               `json:"lag_worst_ms"`
+	// Untested counts the verdicts of the runs that neither triggered the trouble nor diverged.
+	// Verdicts includes these runs, but the table does not count them.
+	Untested map[checker.Class]int `json:"untested_verdicts,omitempty"`
 	// Example is the run that reports tell. It is nil if there is no run.
 	Example *Run `json:"example,omitempty"`
 }
@@ -60,10 +62,25 @@ func Subject(system, guardOff string) string {
 // Entry words a cell. Its Cell is nil where nothing was to be run.
 type Entry struct{ *Cell }
 
-// Class returns the worst verdict of the runs, or "".
+func (e Entry) untestedRuns() int {
+	runs := 0
+	for _, n := range e.Untested {
+		runs += n
+	}
+	return runs
+}
+
+func (e Entry) testedRuns() int { return e.Runs - e.untestedRuns() }
+
+func (e Entry) testedRunsWith(class checker.Class) int { return e.Verdicts[class] - e.Untested[class] }
+
+// showsLag is false for simulated runs: see DifferentFaults.
+func (e Entry) showsLag() bool { return e.Place != systems.Simulator && e.testedRuns() > 0 }
+
+// Class returns the worst verdict of the runs that tested the trouble, or "" if no run did.
 func (e Entry) Class() checker.Class {
 	for _, class := range []checker.Class{checker.ClassDivergent, checker.ClassUndecided, checker.ClassOrderedLag, checker.ClassLinearizable} {
-		if e.Cell != nil && e.Verdicts[class] > 0 {
+		if e.Cell != nil && e.testedRunsWith(class) > 0 {
 			return class
 		}
 	}
@@ -82,21 +99,28 @@ func (e Entry) Verdict() string {
 		return "refused"
 	case e.Runs == 0:
 		return "no result"
+	case e.testedRuns() == 0:
+		return "not triggered"
 	case e.Runs == 1:
 		return ClassWord(e.Class())
 	}
-	return fmt.Sprintf("%s %d/%d", ClassWord(e.Class()), e.Verdicts[e.Class()], e.Runs)
+	return fmt.Sprintf("%s %d/%d", ClassWord(e.Class()), e.testedRunsWith(e.Class()), e.testedRuns())
 }
 
-// Figures returns the worst lag, and how often the moment came.
+// Figures returns what stands below the verdict: the worst lag of real runs, and how many runs
+// did not trigger the trouble.
 func (e Entry) Figures() string {
-	if e.Cell == nil || e.Runs == 0 {
+	if e.Cell == nil || e.testedRuns() == 0 {
 		return ""
 	}
-	if _, hasMoment := troubles.Named(e.Trouble); !hasMoment {
-		return lagText(e.LagWorstMS)
+	var figures []string
+	if e.showsLag() {
+		figures = append(figures, "up to "+lagText(e.LagWorstMS)+" old")
 	}
-	return fmt.Sprintf("%s, moment %d/%d", lagText(e.LagWorstMS), e.Moments, e.Runs)
+	if n := e.untestedRuns(); n > 0 {
+		figures = append(figures, fmt.Sprintf("%d not triggered", n))
+	}
+	return strings.Join(figures, ", ")
 }
 
 func lagText(ms float64) string {

@@ -37,10 +37,13 @@ func StoryOf(c *Cell) Story {
 	}
 	switch m := s.Moment; {
 	case m == nil:
+	case m.MomentCame && s.Episode != nil:
+		// A run triggers its trouble many times. The text is about the first time, and would
+		// name another partition than the story.
 	case m.MomentCame:
-		s.MomentText = sentence("The moment came: " + m.Text)
+		s.MomentText = sentence("The trouble was triggered: " + m.Text)
 	default:
-		s.MomentText = sentence("The trouble was not tested: " + m.Text)
+		s.MomentText = sentence("The trouble was not triggered: " + m.Text)
 	}
 	return s
 }

@@ -6,10 +6,31 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
+// DifferentFaults warns against comparing the lags of simulated systems.
+const DifferentFaults = "The simulator gives push and kraft different faults, aimed at the weak points of each design. " +
+	"So their verdicts can be compared, but their lags cannot."
+
 // Legend says how to read the table.
-const Legend = "A cell has the worst verdict on what brokers answered, their worst lag, and in how many runs the faults hit at the trouble's critical moment."
+func (g Grid) Legend() string {
+	text := "A cell has the worst verdict on what the brokers answered"
+	if g.hasEntry(func(e Entry) bool { return e.testedRuns() > 1 }) {
+		text += ", and in how many runs"
+	}
+	text += "."
+	if g.hasEntry(Entry.showsLag) {
+		text += " Real runs also give the age of the oldest answer."
+	}
+	if g.hasEntry(func(e Entry) bool { return e.untestedRuns() > 0 }) {
+		text += " A run whose faults never triggered the trouble has not tested it, and is not counted."
+	}
+	if g.hasEntry(func(e Entry) bool { return e.Place == systems.Simulator }) {
+		text += " " + DifferentFaults
+	}
+	return text
+}
 
 // Moral holds whatever was run.
 const Moral = "With Kafka's guards, most troubles give only lag. The exception is a reordered push, against which there is no guard."
@@ -23,7 +44,7 @@ func (g Grid) Findings() string {
 		for _, r := range g.Rows {
 			e := r.Entries[n]
 			if e.Cell != nil {
-				decided += e.Runs - e.Verdicts[checker.ClassUndecided]
+				decided += e.testedRuns() - e.testedRunsWith(checker.ClassUndecided)
 			}
 			if e.Class() == checker.ClassDivergent {
 				diverged = append(diverged, r.Trouble)
@@ -61,7 +82,12 @@ func (g Grid) Glossary() []string {
 }
 
 func (g Grid) has(system string) bool {
+	return g.hasEntry(func(e Entry) bool { return e.System == system })
+}
+
+// hasEntry reports whether any entry with a cell matches.
+func (g Grid) hasEntry(matches func(Entry) bool) bool {
 	return slices.ContainsFunc(g.Rows, func(r Row) bool {
-		return slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Cell != nil && e.System == system })
+		return slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Cell != nil && matches(e) })
 	})
 }
