@@ -34,17 +34,28 @@ func anyOfFaults(candidates []*recorded.Fault) string {
 }
 
 // FaultList describes the first few of some faults: pause a (1.000 s - 2.000 s), kill b (3.000 s).
+// Faults that read the same, such as two lost messages at one time, are listed once, with their number.
 func FaultList(faults []*recorded.Fault) string {
+	named := faults[:min(len(faults), MaxNamed)]
 	var names []string
-	for _, f := range faults[:min(len(faults), MaxNamed)] {
+	count := map[string]int{}
+	for _, f := range named {
 		name := f.Title()
 		if times := f.Times(); times != "" {
 			name += " (" + times + ")"
 		}
-		names = append(names, name)
+		if count[name] == 0 {
+			names = append(names, name)
+		}
+		count[name]++
+	}
+	for i, name := range names {
+		if count[name] > 1 {
+			names[i] = fmt.Sprintf("%s %d times", name, count[name])
+		}
 	}
 	text := strings.Join(names, ", ")
-	if more := len(faults) - len(names); more > 0 {
+	if more := len(faults) - len(named); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
