@@ -59,7 +59,7 @@ type leadership struct {
 	// acks are its acknowledged writes, and sightings the reads that showed a write before any acknowledgement did.
 	// Both are in order of completion.
 	acks      []*histories.Operation
-	sightings []written.Sighting
+	sightings []written.FirstRead
 	// gaps are those in which any node may have led.
 	gaps gaps
 	// missingLeader says which leader must be missing from the history, if any.

@@ -59,7 +59,7 @@ func (a *Account) collectShownWrites() map[written.Key][]shownWrite {
 			}
 		}
 	}
-	for key, s := range a.values.Sightings {
+	for key, s := range a.values.FirstReads {
 		all[key] = append(all[key], shownWrite{by: s.Read, node: s.Read.Node}, shownWrite{by: s.Read, node: s.Writes[0].Node})
 	}
 	for _, list := range all {

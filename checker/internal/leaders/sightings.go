@@ -30,7 +30,7 @@ func (a *Account) fileSightings() {
 	a.sightedBy = map[*histories.Operation]*histories.Operation{}
 	a.unacknowledgedUntil = map[*histories.Operation]int32{}
 	a.ambiguousSightings = map[*histories.Operation]bool{}
-	for key, s := range a.values.Sightings {
+	for key, s := range a.values.FirstReads {
 		if s.IsAmbiguous {
 			a.ambiguousSightings[s.Read] = true
 		} else {
@@ -43,11 +43,11 @@ func (a *Account) fileSightings() {
 		}
 	}
 	for _, l := range a.leaderships {
-		slices.SortFunc(l.sightings, func(a, b written.Sighting) int { return cmp.Compare(a.Read.Completed, b.Read.Completed) })
+		slices.SortFunc(l.sightings, func(a, b written.FirstRead) int { return cmp.Compare(a.Read.Completed, b.Read.Completed) })
 	}
 }
 
-func (a *Account) noteCertainSighting(s written.Sighting) {
+func (a *Account) noteCertainSighting(s written.FirstRead) {
 	if len(s.Writes) == 1 {
 		write := s.Writes[0].Operation
 		a.sightedBy[write] = written.FirstToComplete(a.sightedBy[write], s.Read)
@@ -60,7 +60,7 @@ func (a *Account) noteCertainSighting(s written.Sighting) {
 }
 
 // sightingsBetween returns those after an instant and before a position.
-func (a *Account) sightingsBetween(l *leadership, after instant, until int32) []written.Sighting {
+func (a *Account) sightingsBetween(l *leadership, after instant, until int32) []written.FirstRead {
 	all := l.sightings[:sort.Search(len(l.sightings), func(i int) bool { return l.sightings[i].Read.Completed >= until })]
 	return all[sort.Search(len(all), func(i int) bool { return after.before(a.returned(all[i].Read)) }):]
 }

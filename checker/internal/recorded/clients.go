@@ -16,7 +16,7 @@ type ClientOrder struct {
 
 // ClientOrderOf follows the clients of a history.
 func ClientOrderOf(h *histories.History) (order ClientOrder) {
-	last := lastOfClients{small: make([]int32, len(h.Operations)), large: map[int32]int32{}}
+	last := lastOpByClient{small: make([]int32, len(h.Operations)), large: map[int32]int32{}}
 	for i := range int32(len(h.Operations)) {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed || (op.Outcome == histories.Unknown && op.F == histories.Read) {
@@ -38,21 +38,21 @@ func ClientOrderOf(h *histories.History) (order ClientOrder) {
 	return order
 }
 
-// lastOfClients has an operation for each client, plus one. Small numbers need no hashing.
-type lastOfClients struct {
+// lastOpByClient has an operation for each client, plus one. Small numbers need no hashing.
+type lastOpByClient struct {
 	small []int32
 	large map[int32]int32
 }
 
 // get returns -1 for a client without an operation.
-func (l *lastOfClients) get(client int32) int32 {
+func (l *lastOpByClient) get(client int32) int32 {
 	if uint(client) < uint(len(l.small)) {
 		return l.small[client] - 1
 	}
 	return l.large[client] - 1
 }
 
-func (l *lastOfClients) set(client, op int32) {
+func (l *lastOpByClient) set(client, op int32) {
 	if uint(client) < uint(len(l.small)) {
 		l.small[client] = op + 1
 	} else {

@@ -14,7 +14,7 @@ import (
 // Fault is one fault in the system.
 type Fault struct {
 	histories.FaultSpan
-	Reach int32 // the last Stop of this fault and those before it, but see mostRepeats
+	Reach int32 // the last Stop of this fault and those before it, but see maxEndlessRepeats
 }
 
 // Faults returns the faults of a history, in the order in which they began.
@@ -26,8 +26,8 @@ func Faults(h *histories.History) (faults []Fault) {
 			continue
 		}
 		title := faults[i].Title()
-		if like := endless[title]; len(like) >= mostRepeats {
-			faults[like[len(like)-mostRepeats]].Reach = s.Start
+		if repeats := endless[title]; len(repeats) >= maxEndlessRepeats {
+			faults[repeats[len(repeats)-maxEndlessRepeats]].Reach = s.Start
 		}
 		endless[title] = append(endless[title], i)
 	}
@@ -37,8 +37,8 @@ func Faults(h *histories.History) (faults []Fault) {
 	return faults
 }
 
-// mostRepeats is how often a fault without an end has to begin again before searches skip it. Its repeats stand for it.
-const mostRepeats = 8
+// maxEndlessRepeats is how often a fault without an end has to begin again before searches skip it. Its repeats stand for it.
+const maxEndlessRepeats = 8
 
 // String describes the fault: pause-leader zk3, 8.000 s - 11.500 s.
 func (f *Fault) String() string { return f.Title() + words.Prefixed(", ", f.Times()) }

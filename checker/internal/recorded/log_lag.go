@@ -19,12 +19,12 @@ type LogLag struct {
 	h *histories.History
 	// ends has each answer that showed a higher offset than all before it. changes has the same for the versions that
 	// were written to each key.
-	ends    []peak
-	changes [][]peak
+	ends    []highWaterMark
+	changes [][]highWaterMark
 }
 
-// peak is a number that was known from a position on.
-type peak struct {
+// highWaterMark is a number that was known from a position on.
+type highWaterMark struct {
 	position int32
 	number   int64
 }
@@ -35,27 +35,27 @@ func NewLogLag(h *histories.History) *LogLag {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if offset, ok := h.OffsetOf(op); ok && op.F == histories.Read {
-			l.ends = append(l.ends, peak{op.Completed, offset})
+			l.ends = append(l.ends, highWaterMark{op.Completed, offset})
 		}
 	}
 	if l.ends == nil {
 		return nil
 	}
-	l.ends = risingPeaks(l.ends)
-	l.changes = make([][]peak, len(h.Keys))
+	l.ends = keepRisingMarks(l.ends)
+	l.changes = make([][]highWaterMark, len(h.Keys))
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.F == histories.Write && op.Outcome == histories.Happened {
-			l.changes[op.Key] = append(l.changes[op.Key], peak{op.Completed, op.Version})
+			l.changes[op.Key] = append(l.changes[op.Key], highWaterMark{op.Completed, op.Version})
 		}
 	}
 	for key := range l.changes {
-		l.changes[key] = risingPeaks(l.changes[key])
+		l.changes[key] = keepRisingMarks(l.changes[key])
 	}
 	return l
 }
 
-func risingPeaks(all []peak) (rising []peak) {
-	slices.SortFunc(all, func(a, b peak) int { return cmp.Compare(a.position, b.position) })
+func keepRisingMarks(all []highWaterMark) (rising []highWaterMark) {
+	slices.SortFunc(all, func(a, b highWaterMark) int { return cmp.Compare(a.position, b.position) })
 	for _, p := range all {
 		if len(rising) == 0 || p.number > rising[len(rising)-1].number {
 			rising = append(rising, p)
@@ -64,7 +64,7 @@ func risingPeaks(all []peak) (rising []peak) {
 	return rising
 }
 
-func peaksBefore(all []peak, position int32) []peak {
+func marksBefore(all []highWaterMark, position int32) []highWaterMark {
 	return all[:sort.Search(len(all), func(i int) bool { return all[i].position > position })]
 }
 
@@ -78,11 +78,11 @@ func (l *LogLag) RecordsBehind(read *histories.Operation) (records int64, ok boo
 		return 0, false
 	}
 	if read.Version != histories.UnknownVersion {
-		changes := peaksBefore(l.changes[read.Key], read.Invoked)
+		changes := marksBefore(l.changes[read.Key], read.Invoked)
 		applied := sort.Search(len(changes), func(i int) bool { return changes[i].number > read.Version })
 		records = int64(len(changes) - applied)
 	}
-	if ends := peaksBefore(l.ends, read.Invoked); len(ends) > 0 {
+	if ends := marksBefore(l.ends, read.Invoked); len(ends) > 0 {
 		records = max(records, ends[len(ends)-1].number-offset)
 	}
 	return records, true

@@ -9,8 +9,8 @@ import (
 
 // OnlyReads reports whether a transaction reads without changing anything.
 func OnlyReads(h *histories.History, op *histories.Operation) bool {
-	from, to, told := h.Data.Steps(op.Result)
-	if !told {
+	from, to, hasResult := h.Data.Steps(op.Result)
+	if !hasResult {
 		from, to, _ = h.Data.Steps(op.Argument)
 	}
 	for s := from; s < to; s++ {

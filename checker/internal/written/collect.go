@@ -9,15 +9,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// emptyLists returns a list for each slot, with room for the reads of its key or for the other operations.
-func (x *Index) emptyLists(ofReads bool) [][]Entry {
+// allocateLists returns a list for each slot, with room for the reads of its key or for the other operations.
+func (x *Index) allocateLists(ofReads bool) [][]Entry {
 	counts := make([]int, len(x.h.Keys))
 	for i := range x.h.Operations {
 		if op := &x.h.Operations[i]; (op.F == histories.Read) == ofReads && !op.F.HasSteps() {
 			counts[op.Key]++
 		}
 	}
-	all := make([][]Entry, x.slots())
+	all := make([][]Entry, x.slotCount())
 	for key, count := range counts {
 		all[key] = make([]Entry, 0, count)
 	}
@@ -25,7 +25,7 @@ func (x *Index) emptyLists(ofReads bool) [][]Entry {
 }
 
 func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
-	all := x.emptyLists(false)
+	all := x.allocateLists(false)
 	deletes := slices.Index(x.h.Functions, functions.Delete.Name())
 	for i := range x.h.Operations {
 		op := &x.h.Operations[i]
@@ -44,25 +44,25 @@ func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
 	return all
 }
 
-func (x *Index) collectReads(counts func(*histories.Operation) bool) [][]Entry {
-	return x.appendReads(x.emptyLists(true), func(_ Key, read Entry) bool { return counts(read.Operation) })
+func (x *Index) collectReads(includes func(*histories.Operation) bool) [][]Entry {
+	return x.appendReads(x.allocateLists(true), func(_ Key, read Entry) bool { return includes(read.Operation) })
 }
 
 // collectEarlyReads returns the reads of registers that came before the acknowledgement of their value's first write. Only
 // those few can make a write known.
-func (x *Index) collectEarlyReads(counts func(*histories.Operation) bool) [][]Entry {
+func (x *Index) collectEarlyReads(includes func(*histories.Operation) bool) [][]Entry {
 	// Most reads overlap no write of their key. Noticing that is much cheaper than looking up their values.
-	writingUntil := make([]int32, x.slots())
+	writingUntil := make([]int32, x.slotCount())
 	unseen := x.h.Operations
-	return x.appendReads(make([][]Entry, x.slots()), func(key Key, read Entry) bool {
+	return x.appendReads(make([][]Entry, x.slotCount()), func(key Key, read Entry) bool {
 		for ; len(unseen) > 0 && unseen[0].Invoked < read.Completed; unseen = unseen[1:] {
 			x.noteEndOfWrites(&unseen[0], writingUntil)
 		}
-		if writingUntil[x.slotOf(key)] <= read.Completed || !counts(read.Operation) {
+		if writingUntil[x.slotOf(key)] <= read.Completed || !includes(read.Operation) {
 			return false
 		}
 		r := x.Register(key)
-		return r != nil && r.isEarly(read)
+		return r != nil && r.isEarlyRead(read)
 	})
 }
 

@@ -47,7 +47,7 @@ type object interface {
 	Missed(read Entry) *histories.Operation
 	// mayHideMiss reports whether a read may be stale although missed does not show it.
 	mayHideMiss(read Entry) bool
-	sightings() []Sighting
+	firstReads() []FirstRead
 }
 
 type lazyObject struct {
@@ -68,12 +68,12 @@ func (x *Index) OnPath(path int16) *Index {
 	return x.withReads(func(op *histories.Operation) bool { return op.Path == path })
 }
 
-func (x *Index) withReads(counts func(*histories.Operation) bool) *Index {
+func (x *Index) withReads(includes func(*histories.Operation) bool) *Index {
 	part := *x
-	part.reads = sync.OnceValue(func() [][]Entry { return x.collectReads(counts) })
-	part.earlyReads = sync.OnceValue(func() [][]Entry { return part.collectEarlyReads(counts) })
+	part.reads = sync.OnceValue(func() [][]Entry { return x.collectReads(includes) })
+	part.earlyReads = sync.OnceValue(func() [][]Entry { return part.collectEarlyReads(includes) })
 	part.listGaps = sync.OnceValue(part.collectListGaps)
-	part.objects = sync.OnceValue(func() []lazyObject { return make([]lazyObject, x.slots()) })
+	part.objects = sync.OnceValue(func() []lazyObject { return make([]lazyObject, x.slotCount()) })
 	return &part
 }
 
@@ -106,7 +106,7 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 	}
 	missed := x.objectOf(read.Key).Missed(e)
 	if read.Kind == histories.StepList && read.Length > 0 {
-		return FirstToComplete(missed, x.listGaps()[read.List].firstLackedBy(read.Length))
+		return FirstToComplete(missed, x.listGaps()[read.List].firstMissedByPrefix(read.Length))
 	}
 	return missed
 }
@@ -115,7 +115,7 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 // that returned the last write sent before it. Most reads are of that kind, and skipping them is much cheaper than Missed.
 func (x *Index) PossiblyStaleReads(wanted func(*histories.Operation) bool) iter.Seq2[*histories.Operation, Access] {
 	return func(yield func(*histories.Operation, Access) bool) {
-		sentWrites := make([]int, x.slots())
+		sentWrites := make([]int, x.slotCount())
 		returnsLastWrite := func(op *histories.Operation, read Access) bool {
 			writes := x.Writes(read.Key)
 			sent := &sentWrites[x.slotOf(read.Key)]
@@ -167,8 +167,8 @@ func (x *Index) AnyMayBeStale(op *histories.Operation) bool {
 	return false
 }
 
-// Sighting is a read that made a write known before any acknowledgement did.
-type Sighting struct {
+// FirstRead is a read that made a write known before any acknowledgement did.
+type FirstRead struct {
 	Read *histories.Operation
 	// Writes are those of which one must have taken effect. There are several if a client sent its write again.
 	Writes []Entry
@@ -177,10 +177,10 @@ type Sighting struct {
 	IsAmbiguous bool
 }
 
-// Sightings yields the sightings of all keys, in no order.
-func (x *Index) Sightings(yield func(Key, Sighting) bool) {
+// FirstReads yields the sightings of all keys, in no order.
+func (x *Index) FirstReads(yield func(Key, FirstRead) bool) {
 	for key := Key(-len(x.h.Data.StepKeys())); key < Key(len(x.h.Keys)); key++ {
-		for _, s := range x.objectOf(key).sightings() {
+		for _, s := range x.objectOf(key).firstReads() {
 			if !yield(key, s) {
 				return
 			}
@@ -195,7 +195,7 @@ func (x *Index) initial(key Key) histories.Datum {
 	return x.spec.Start(int32(key))
 }
 
-func (x *Index) slots() int { return len(x.h.Keys) + len(x.h.Data.StepKeys()) }
+func (x *Index) slotCount() int { return len(x.h.Keys) + len(x.h.Data.StepKeys()) }
 
 func (x *Index) slotOf(key Key) int {
 	if key < 0 {
@@ -221,7 +221,7 @@ func (x *Index) newObject(key Key) object {
 	case x.kind == Registers && !x.hasAppends(writes):
 		return newRegister(x.initial(key), writes, reads, func() []Entry { return x.earlyReads()[x.slotOf(key)] })
 	}
-	return opaque{}
+	return opaqueObject{}
 }
 
 // hasAppends reports whether some writes add to a value outside of transactions. A read then returns no single
@@ -231,13 +231,13 @@ func (x *Index) hasAppends(writes []Entry) bool {
 	return f >= 0 && slices.ContainsFunc(writes, func(write Entry) bool { return int(write.F) == f })
 }
 
-// opaque is an object whose values say nothing.
-type opaque struct{}
+// opaqueObject is an object whose values say nothing.
+type opaqueObject struct{}
 
-func (opaque) source(Entry) *histories.Operation { return nil }
-func (opaque) Missed(Entry) *histories.Operation { return nil }
-func (opaque) mayHideMiss(Entry) bool            { return true }
-func (opaque) sightings() []Sighting             { return nil }
+func (opaqueObject) source(Entry) *histories.Operation { return nil }
+func (opaqueObject) Missed(Entry) *histories.Operation { return nil }
+func (opaqueObject) mayHideMiss(Entry) bool            { return true }
+func (opaqueObject) firstReads() []FirstRead           { return nil }
 
 // invokedBefore counts the entries that began before a position. They are in order of invocation.
 func invokedBefore(entries []Entry, position int32) int {

@@ -22,16 +22,16 @@ type listGaps []appendInList
 
 type appendInList struct {
 	shownBy *histories.Operation
-	// neededLength is how long a prefix of the list must be to contain this element, and all that were known earlier.
-	neededLength uint32
+	// minLength is how long a prefix of the list must be to contain this element, and all that were known earlier.
+	minLength uint32
 }
 
-// notInList is the neededLength of an element that no prefix contains.
+// notInList is the minLength of an element that no prefix contains.
 const notInList = math.MaxUint32
 
-// firstLackedBy returns the first operation to show an element that a prefix of the list lacks, or nil.
-func (g listGaps) firstLackedBy(length uint32) *histories.Operation {
-	if i := sort.Search(len(g), func(i int) bool { return g[i].neededLength > length }); i < len(g) {
+// firstMissedByPrefix returns the first operation to show an element that a prefix of the list lacks, or nil.
+func (g listGaps) firstMissedByPrefix(length uint32) *histories.Operation {
+	if i := sort.Search(len(g), func(i int) bool { return g[i].minLength > length }); i < len(g) {
 		return g[i].shownBy
 	}
 	return nil
@@ -45,7 +45,7 @@ func (x *Index) collectListGaps() map[uint32]listGaps {
 		if len(lists) == 0 || x.Register(Key(^key)) == nil {
 			continue
 		}
-		appends := x.Register(Key(^key)).writesInOrderOfProof()
+		appends := x.Register(Key(^key)).provenWritesInOrder()
 		for _, list := range lists {
 			all[list] = x.findGaps(list, appends)
 		}
@@ -53,8 +53,8 @@ func (x *Index) collectListGaps() map[uint32]listGaps {
 	return all
 }
 
-// writesInOrderOfProof returns the values that are known to have been written, each with the operation that proves it.
-func (r *Register) writesInOrderOfProof() (proven []Entry) {
+// provenWritesInOrder returns the values that are known to have been written, each with the operation that proves it.
+func (r *Register) provenWritesInOrder() (proven []Entry) {
 	for n, write := range r.writes {
 		if proof := r.firstProofOf(int32(n)); proof != nil {
 			proven = append(proven, Entry{proof, write.Datum})

@@ -84,7 +84,7 @@ func (s *set) firstProofOf(add Entry) *histories.Operation {
 
 // firstReadThatNeeds returns the first read whose value the other increments do not reach, or nil.
 func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
-	amount := c.number(add.Datum)
+	amount := c.intOf(add.Datum)
 	for _, known := range c.up.known {
 		isDuringAdd := add.Invoked < known.Completed && known.Completed < add.Completed
 		if isDuringAdd && known.F == histories.Read && amount > 0 && known.sum > c.up.begunBefore(known.Completed)-amount {

@@ -31,23 +31,23 @@ type Register struct {
 	// indexes has the numbers from 0 on, so that a list of one index needs no allocation.
 	indexes []int32
 
-	// firstReads has the first early read of each value, or nil, by the index of its first write.
-	firstReads func() []*histories.Operation
-	table      func() []Write  // the initial value, and then by write
-	effects    func() []effect // by write
+	// firstEarlyReads has the first early read of each value, or nil, by the index of its first write.
+	firstEarlyReads func() []*histories.Operation
+	table           func() []Write       // the initial value, and then by write
+	effects         func() []writeEffect // by write
 	// newestCandidates has, for each of the reads, the index of its newest candidate in table.
 	newestCandidates func() []int32
-	// replacements has for each write what a read of it would miss, or nil.
-	replacements func() []*histories.Operation
+	// firstMisses has for each write what a read of it would miss, or nil.
+	firstMisses func() []*histories.Operation
 }
 
-// effect says when a write is known to have taken effect.
-type effect struct {
-	// laterShown is the first operation to show that this write or a later one did. It may be nil.
-	laterShown *histories.Operation
-	// settled is the position by which this write and the earlier writes of its value were known. mayComeLate is
+// writeEffect says when a write is known to have taken effect.
+type writeEffect struct {
+	// firstProofFromHere is the first operation to show that this write or a later one did. It may be nil.
+	firstProofFromHere *histories.Operation
+	// knownBy is the position by which this write and the earlier writes of its value were known. mayComeLate is
 	// set if one of them never was, and so may take effect at any time.
-	settled     int32
+	knownBy     int32
 	mayComeLate bool
 }
 
@@ -64,11 +64,11 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 	if repeats {
 		r.findRepeated()
 	}
-	r.firstReads = sync.OnceValue(func() []*histories.Operation { return r.firstOfEachValue(earlyReads()) })
+	r.firstEarlyReads = sync.OnceValue(func() []*histories.Operation { return r.firstOfEachValue(earlyReads()) })
 	r.table = sync.OnceValue(r.buildTable)
 	r.newestCandidates = sync.OnceValue(r.findNewestCandidates)
 	r.effects = sync.OnceValue(r.findEffects)
-	r.replacements = sync.OnceValue(r.findReplacements)
+	r.firstMisses = sync.OnceValue(r.findFirstMisses)
 	return r
 }
 
@@ -114,8 +114,8 @@ func (r *Register) Explains(read Entry) bool {
 	return read.Datum == r.initial || len(r.candidates(read)) > 0
 }
 
-// isEarly reports whether a read returned while the first write of its value was under way.
-func (r *Register) isEarly(read Entry) bool {
+// isEarlyRead reports whether a read returned while the first write of its value was under way.
+func (r *Register) isEarlyRead(read Entry) bool {
 	n := r.numberOf(read.Datum) - 1
 	return n >= 0 && r.writes[n].Invoked < read.Completed && read.Completed < r.writes[n].Completed
 }
@@ -132,7 +132,7 @@ func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 // firstProofOf returns the first operation to show that the nth write took effect, or nil.
 func (r *Register) firstProofOf(n int32) *histories.Operation {
 	write := r.writes[n]
-	read := r.firstReads()[n]
+	read := r.firstEarlyReads()[n]
 	// If the write had been sent again, the read shows that one attempt took effect, but not which.
 	if read != nil && len(r.candidates(Entry{read, write.Datum})) == 1 {
 		return read
@@ -141,51 +141,51 @@ func (r *Register) firstProofOf(n int32) *histories.Operation {
 }
 
 // ownEffect returns the effect of the nth write, without regard to the others.
-func (r *Register) ownEffect(n int32) effect {
-	e := effect{laterShown: FirstToComplete(r.writes[n].acknowledgement(), r.firstReads()[n])}
+func (r *Register) ownEffect(n int32) writeEffect {
+	e := writeEffect{firstProofFromHere: FirstToComplete(r.writes[n].acknowledgement(), r.firstEarlyReads()[n])}
 	proof := r.firstProofOf(n)
 	e.mayComeLate = proof == nil
 	if proof != nil {
-		e.settled = proof.Completed
+		e.knownBy = proof.Completed
 	}
 	return e
 }
 
-func (r *Register) findEffects() []effect {
-	all := make([]effect, len(r.writes)+1)
+func (r *Register) findEffects() []writeEffect {
+	all := make([]writeEffect, len(r.writes)+1)
 	for _, n := range slices.Backward(r.indexes) {
 		all[n] = r.ownEffect(n)
-		all[n].laterShown = FirstToComplete(all[n].laterShown, all[n+1].laterShown)
+		all[n].firstProofFromHere = FirstToComplete(all[n].firstProofFromHere, all[n+1].firstProofFromHere)
 	}
 	for _, list := range r.repeated {
 		for i, n := range list[1:] {
 			before := all[list[i]]
-			all[n].settled = max(all[n].settled, before.settled)
+			all[n].knownBy = max(all[n].knownBy, before.knownBy)
 			all[n].mayComeLate = all[n].mayComeLate || before.mayComeLate
 		}
 	}
 	return all
 }
 
-func (r *Register) findReplacements() []*histories.Operation {
+func (r *Register) findFirstMisses() []*histories.Operation {
 	effects := r.effects()
 	all := make([]*histories.Operation, len(r.writes))
 	for n := range all {
 		if !effects[n].mayComeLate {
-			all[n] = effects[n+invokedBeforeNearStart(r.writes[n:], effects[n].settled)].laterShown
+			all[n] = effects[n+invokedBeforeNearStart(r.writes[n:], effects[n].knownBy)].firstProofFromHere
 		}
 	}
 	return all
 }
 
 // effectSeenBy returns the effect of the last write that a read may have seen. It is zero for the initial value.
-func (r *Register) effectSeenBy(read Entry) effect { return r.effectOfLast(r.candidates(read)) }
+func (r *Register) effectSeenBy(read Entry) writeEffect { return r.effectOfLast(r.candidates(read)) }
 
 // effectOfLast returns the effect of the last of a read's candidates, which takes the earlier candidates into account.
-func (r *Register) effectOfLast(list []int32) effect {
+func (r *Register) effectOfLast(list []int32) writeEffect {
 	switch len(list) {
 	case 0:
-		return effect{}
+		return writeEffect{}
 	case 1:
 		return r.ownEffect(list[0])
 	default:
@@ -204,9 +204,9 @@ func (r *Register) source(read Entry) *histories.Operation {
 func (r *Register) Missed(read Entry) *histories.Operation {
 	list := r.candidates(read)
 	if len(list) == 0 {
-		return r.effects()[0].laterShown
+		return r.effects()[0].firstProofFromHere
 	}
-	return r.replacements()[list[len(list)-1]]
+	return r.firstMisses()[list[len(list)-1]]
 }
 
 // MissedAcknowledgement returns the first write that is newer than the value of a read, and that was acknowledged
@@ -216,7 +216,7 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 	if seen.mayComeLate {
 		return nil
 	}
-	for _, write := range invokedBetween(r.writes, seen.settled, read.Invoked) {
+	for _, write := range invokedBetween(r.writes, seen.knownBy, read.Invoked) {
 		if write.Precedes(read.Operation) {
 			return write.Operation
 		}
@@ -227,7 +227,7 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 // mayHideMiss looks for another value between the read and its write. A write of unknown outcome may explain that, but
 // only a search can tell.
 func (r *Register) mayHideMiss(read Entry) bool {
-	since := r.effectSeenBy(read).settled
+	since := r.effectSeenBy(read).knownBy
 	differs := func(e Entry) bool { return e.Precedes(read.Operation) && e.Datum != read.Datum }
 	mayBeNewer := func(e Entry) bool {
 		list := r.candidates(e)

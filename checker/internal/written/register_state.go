@@ -39,9 +39,9 @@ func (r *Register) StateOfRead(i int) State {
 // MissedBy is Missed for a read whose state is known.
 func (r *Register) MissedBy(s State) *histories.Operation {
 	if s.IsInitial() {
-		return r.effects()[0].laterShown
+		return r.effects()[0].firstProofFromHere
 	}
-	return r.replacements()[s.index]
+	return r.firstMisses()[s.index]
 }
 
 func (r *Register) findNewestCandidates() []int32 {

@@ -103,7 +103,7 @@ func (c Candidates) Known() int32 {
 	if last.mayComeLate {
 		return histories.Open
 	}
-	return last.settled
+	return last.knownBy
 }
 
 // WriteOf returns the write that an operation made to this register, or nil if it made none or failed. If a transaction

@@ -73,10 +73,10 @@ func (s *set) Missed(read Entry) *histories.Operation {
 
 func (*set) mayHideMiss(Entry) bool { return false }
 
-func (s *set) sightings() (all []Sighting) {
+func (s *set) firstReads() (all []FirstRead) {
 	for _, e := range s.shown {
 		if adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)]; e.shownBy.F == histories.Read && len(adds) > 0 {
-			all = append(all, Sighting{Read: e.shownBy, Writes: adds})
+			all = append(all, FirstRead{Read: e.shownBy, Writes: adds})
 		}
 	}
 	return all

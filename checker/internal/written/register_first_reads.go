@@ -6,36 +6,36 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-func (r *Register) sightings() []Sighting {
-	return append(r.sightingsOfNewValues(), r.sightingsOfRepeatedValues()...)
+func (r *Register) firstReads() []FirstRead {
+	return append(r.firstReadsOfNewValues(), r.firstReadsOfRepeatedValues()...)
 }
 
-// sightingsOfNewValues returns the first read of each value, if no write of the value had been acknowledged by then.
-func (r *Register) sightingsOfNewValues() (all []Sighting) {
-	for n, read := range r.firstReads() {
+// firstReadsOfNewValues returns the first read of each value, if no write of the value had been acknowledged by then.
+func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
+	for n, read := range r.firstEarlyReads() {
 		if read == nil {
 			continue
 		}
 		attempts := r.entriesOf(r.candidates(Entry{read, r.writes[n].Datum}))
 		wasAcknowledged := func(attempt Entry) bool { return attempt.Completed < read.Completed }
 		if !slices.ContainsFunc(attempts, wasAcknowledged) {
-			all = append(all, Sighting{Read: read, Writes: attempts})
+			all = append(all, FirstRead{Read: read, Writes: attempts})
 		}
 	}
 	return all
 }
 
-// sightingsOfRepeatedValues returns the reads that may be the first sign of a write whose value the key has had before:
+// firstReadsOfRepeatedValues returns the reads that may be the first sign of a write whose value the key has had before:
 //
 //	write 1; delete, which times out; read nil
 //
 // The read shows either the delete, or a node that never got the write of 1. A write that directly follows another write
 // of the same value is left out, because no read can tell the two apart.
-func (r *Register) sightingsOfRepeatedValues() (all []Sighting) {
+func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 	if len(r.repeated) == 0 {
 		return nil
 	}
-	for n, read := range r.firstReadsBeforeAcknowledgement() {
+	for n, read := range r.earlyReadOfEachWrite() {
 		value := r.writes[n].Datum
 		isFirstOfValue := r.numberOf(value) == int32(n+1)
 		if read == nil || isFirstOfValue || value == r.valueWrittenBefore(n) {
@@ -43,19 +43,19 @@ func (r *Register) sightingsOfRepeatedValues() (all []Sighting) {
 		}
 		candidates := r.candidates(Entry{read, value})
 		first, _ := slices.BinarySearch(candidates, int32(n))
-		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfSighting)]
-		all = append(all, Sighting{Read: read, Writes: r.entriesOf(attempts), IsAmbiguous: true})
+		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfFirstRead)]
+		all = append(all, FirstRead{Read: read, Writes: r.entriesOf(attempts), IsAmbiguous: true})
 	}
 	return all
 }
 
-// maxAttemptsOfSighting keeps the work linear during an outage in which thousands of writes of a few values time out.
+// maxAttemptsOfFirstRead keeps the work linear during an outage in which thousands of writes of a few values time out.
 // Each later write that follows another value has a sighting of its own.
-const maxAttemptsOfSighting = 64
+const maxAttemptsOfFirstRead = 64
 
-// firstReadsBeforeAcknowledgement returns, for each write, the first read that returned its value while the write was
+// earlyReadOfEachWrite returns, for each write, the first read that returned its value while the write was
 // unacknowledged. A read does not count if a later write of the value had been acknowledged, since that write explains it.
-func (r *Register) firstReadsBeforeAcknowledgement() []*histories.Operation {
+func (r *Register) earlyReadOfEachWrite() []*histories.Operation {
 	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range r.reads() {
 		for _, n := range slices.Backward(r.candidates(read)) {
