@@ -169,7 +169,7 @@ func TestTrafficAroundACut(t *testing.T) {
 		name           string
 		dials          bool
 		before, during string
-		want           string // with the port of b, then that of a
+		want           string // with the port of b, then the port of a
 	}{
 		{"an old connection", false, open, "a send", "a sent data to b's own port %[1]d (${peer}), around the proxy"},
 		{"answers on an old connection", false, openBack, "a send", "a sent data from its own port %[2]d (${peer}) to b, around the proxy"},

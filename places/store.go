@@ -21,7 +21,7 @@ func (g *Group) owner(node string) *Group {
 	return g
 }
 
-// The next three methods hide those of Members. Like these, they can be called on a value.
+// The next three methods hide the methods of Members, and like them can be called on a value.
 
 // Kill ends a node as kill -9 does. It fails if the node is not running.
 func (g Group) Kill(ctx context.Context, node string) error {

@@ -17,7 +17,8 @@ import (
 // comment beside a field names the interface, which documents the function. Code that needs other
 // abilities than a value has copies its struct and sets the fields.
 
-// SystemAbilities are those of a System. The faults that only it has are in nemesis.OwnFaultsOf.
+// SystemAbilities lists what a System can do beyond its required methods. The faults that only it has
+// are in nemesis.OwnFaultsOf.
 type SystemAbilities struct {
 	Adoption func() Adoption             // Adopting
 	Marks    func() Marks                // Marked
@@ -40,7 +41,7 @@ type SystemAbilities struct {
 	Left   func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error) // Leaving
 }
 
-// ClusterAbilities are those of a Cluster.
+// ClusterAbilities lists what a Cluster can do beyond its required methods.
 type ClusterAbilities struct {
 	// What clients can do.
 
@@ -123,7 +124,7 @@ func WithAbilities(r Running) ClusterWithAbilities {
 	return ClusterWithAbilities{r, AbilitiesOf(r)}
 }
 
-// DataAbilities are those of what the clients of a run work on: Keys, Logs or Brokers.
+// DataAbilities lists the optional abilities of what the clients of a run work on: Keys, Logs or Brokers.
 type DataAbilities struct {
 	OpenAt        func(ctx context.Context, node, path string) (Client, error) // Routed
 	Accepts       func(ctx context.Context, node string) bool                  // Probing
@@ -143,7 +144,7 @@ type DataAbilities struct {
 	DoubtfulAnswers func() string
 }
 
-// LinkAbilities are those of Links.
+// LinkAbilities lists what Links can do beyond its required methods.
 type LinkAbilities struct {
 	CutOnly     bool                                                                                          // CutOnly
 	Together    func(change func() error) error                                                               // Simultaneous
@@ -156,7 +157,7 @@ type LinkAbilities struct {
 	CatchMessages func(from, to string, c Catch) (caught func() int, release func(), err error) // Catching
 }
 
-// HostAbilities are those of the containers or pods in which a system is found: a Site.
+// HostAbilities lists the optional abilities of the containers or pods in which a system is found: a Site.
 type HostAbilities struct {
 	Spread   func(address string) []string                // Spreading
 	Delete   func(ctx context.Context, node string) error // Supervised
@@ -168,7 +169,7 @@ type HostAbilities struct {
 	Created bool
 }
 
-// MachineAbilities are those of a Machine.
+// MachineAbilities lists what a Machine can do beyond its required methods.
 type MachineAbilities struct {
 	AwaitTear func(context.Context) (release func(), err error)           // Powered
 	LosePower func(context.Context, PowerCut) (histories.DiskLoss, error) // Powered

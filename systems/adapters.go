@@ -25,14 +25,14 @@ import (
 // nemesis.Faulting, tree.System of the workload coordination, and two that only the toys implement.
 
 // 1. Workloads: what clients can do. A system needs one of the first four, which belong to its Running.
-// The others belong to what those return.
+// The others belong to what the first four return.
 
 // Registering is a running system that has registers: keys that hold one value each, or
 // a set, a counter or a queue.
 type Registering interface {
 	Running
 	// Registers returns the registers of one run, whose name no other run on the system
-	// has. model says what they are, and is that of the system's workload.
+	// has. model says what they are, and is the model of the system's workload.
 	Registers(run, model string) Registers
 	// Log returns what the closed system itself recorded about them; nil if that cannot
 	// be read.
@@ -70,9 +70,8 @@ type Transacting interface {
 // Messaging is a running system that has logs of messages, such as Kafka's partitions.
 type Messaging interface {
 	Running
-	// Logs returns the logs of one run, whose name no other run on the system has. count
-	// is the number of logs to return; a system with a fixed number of logs returns
-	// those.
+	// Logs returns the logs of one run, whose name no other run on the system has. count is the number
+	// of logs to return; a system with a fixed number of logs returns all of them instead.
 	Logs(ctx context.Context, run string, count int) (Logs, error)
 }
 
@@ -231,7 +230,7 @@ type Sharded interface {
 
 // Specialized is a Cluster whose nodes have roles.
 type Specialized interface {
-	// NodesOf lists the nodes that have a role, always in the same order. Those of Store are the
+	// NodesOf lists the nodes that have a role, always in the same order. The nodes with the role Store are the
 	// Dependencies, and the methods of Cluster must then accept their names too.
 	NodesOf(NodeRole) []string
 	// StoreLeader is like Cluster.Leader for the nodes of Store.
@@ -246,7 +245,7 @@ type Unsharded interface {
 
 // Aliased is a Cluster whose clients know its nodes by other names.
 type Aliased interface {
-	// Aliases returns the nodes by those names.
+	// Aliases maps each name that clients know to its node.
 	Aliases() map[string]string
 }
 
@@ -278,7 +277,7 @@ type Terminating interface {
 }
 
 // Dependent is a Cluster whose nodes depend on servers that are not among its nodes,
-// such as those of a coordination service.
+// such as the servers of a coordination service.
 type Dependent interface {
 	Cluster
 	// Dependencies lists the servers by the names that they have in Links.
@@ -396,7 +395,7 @@ type Counting interface {
 // 4. Other people's clusters: finding one in containers, and leaving no data in it.
 
 // Adopting is a System whose clients can use nodes in containers that the user has, so that these
-// can be given faults. Its settings are those for the place Connected, without addresses.
+// can be given faults. Its settings are the same as for the place Connected, without addresses.
 type Adopting interface {
 	Adoption() Adoption
 }
@@ -407,7 +406,7 @@ type Marked interface {
 	Marks() Marks
 }
 
-// Spreading is a Site in which one address may lead to several containers, as that of a Service does.
+// Spreading is a Site in which one address may lead to several containers, as a Service's address does.
 type Spreading interface {
 	// Spread returns an address for each of them. It returns any other address as it is.
 	Spread(address string) []string
@@ -419,8 +418,8 @@ type Warner interface {
 	Warnings() []string
 }
 
-// Tidy is a running system from which the data of any run can be removed, also that of a run that
-// was killed. The name of a run is the one that its keys or logs were given.
+// Tidy is a running system from which the data of any run can be removed, even if the run was killed.
+// The name of a run is the one that its keys or logs were given.
 type Tidy interface {
 	// DataOf names the data of a run for people, such as "the bucket stalemate-1".
 	DataOf(run string) string

@@ -31,7 +31,7 @@ type Installed struct {
 type Releases struct {
 	// Program and Image name the settings that choose the server, for processes and containers.
 	Program, Image string
-	// Tag is that of the official image, up to the version.
+	// Tag is the official image's tag, up to the version.
 	Tag string
 	// Get gets a version unless it is cached, and returns the value for the setting Program. It is nil
 	// if that setting takes a version.

@@ -113,8 +113,9 @@ func (a *analysis) tookLaterRole(o *observer, has *kafkalogs.Fact) bool {
 	return a.replacedBefore(has, o.changes[len(o.changes)-1].after, leaders.OrdinaryOverlap)
 }
 
-// replacedBefore reports whether a newer epoch than that of has was logged some time before a line, at an unknown time, or as
-// a role of the same broker.
+// replacedBefore reports whether the leader epoch in the line has was already outdated at line. It was
+// if a newer epoch was logged at least atLeast before line, at an unknown time, or as a role of the
+// same broker.
 func (a *analysis) replacedBefore(has, line *kafkalogs.Fact, atLeast time.Duration) bool {
 	for epoch, f := range a.seen[has.Partition] {
 		if epoch <= has.State.LeaderEpoch {

@@ -18,8 +18,9 @@ type epochOf struct {
 	epoch     int32
 }
 
-// timelyRoles returns the first line of the broker about each epoch. It leaves out those that may have come late: the roles
-// that it took when it started, and all of a second in which it took one for which it had to truncate its log.
+// timelyRoles returns the first line of the broker about each epoch. It leaves out the lines that may
+// have come late: the roles that it took when it started, and all lines of a second in which it took a
+// role for which it had to truncate its log.
 func (t *brokerTimeline) timelyRoles() map[epochOf]*kafkalogs.Fact {
 	if t.firstRoles != nil {
 		return t.firstRoles

@@ -24,7 +24,7 @@ type DeposedLeader struct {
 }
 
 // successorLine returns the line that best shows when the next leader began, or nil. That is the leader's own
-// line, or else that of a follower.
+// line, or else a follower's line.
 func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 	after := m.began.State.LeaderEpoch
 	if after == kafkalogs.Unknown && m.ended.State.LeaderEpoch >= 0 {
@@ -70,8 +70,9 @@ func (m *term) outlasts(successor *kafkalogs.Fact, witness *brokerTimeline) bool
 	return known && overlap > skew
 }
 
-// deposedLeaders reports the deposed leaders, those that lasted longest first. For each truncation after a term, it returns
-// the innocent explanation, or "" if it has reported that term.
+// deposedLeaders reports the deposed leaders, sorted by how long they went on leading, longest first.
+// For each truncation after a term, it returns the innocent explanation, or "" if it has reported that
+// term.
 func (a *analysis) deposedLeaders(all leaderLines) map[*kafkalogs.Fact]string {
 	explanations := map[*kafkalogs.Fact]string{}
 	var found []Finding

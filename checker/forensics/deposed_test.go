@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-// The messages are those of Kafka 3.9, for the partition t-0.
+// These helpers write log lines as Kafka 3.9 does, for the partition t-0.
 
 func leaderFrom(broker, epoch, offset int) string {
 	return fmt.Sprintf("[Broker id=%d] Leader t-0 with topic id Some(A) starts at leader epoch %d from offset %d with partition epoch %d, high watermark 0, ISR [1,2], adding replicas []",

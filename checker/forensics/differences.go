@@ -163,7 +163,7 @@ func (c *copyComparison) unreceivedChange(d *kafkameta.Difference) string {
 		d.Reference.Name, p.LeaderEpoch, partitionOf(d.Item), leader(&kafkalogs.Fact{State: kafkalogs.State{Leader: p.Leader}}))
 }
 
-// unreceivedChanges returns those sentences by partition. The comparison may be nil.
+// unreceivedChanges returns the sentences of unreceivedChange, by partition. The comparison may be nil.
 func (c *copyComparison) unreceivedChanges() map[string]string {
 	if c == nil {
 		return nil

@@ -69,7 +69,7 @@ func replaysAgain(f, role *kafkalogs.Fact) bool {
 	return since > shortlyBefore && (f.State.LeaderEpoch < role.State.LeaderEpoch || f.State.PartitionEpoch == 0)
 }
 
-// isDetail reports whether a line would be gone if somebody had kept only those about roles and fetchers.
+// isDetail reports whether a line would be gone if somebody had kept only the lines about roles and fetchers.
 func isDetail(f *kafkalogs.Fact) bool {
 	switch f.Kind {
 	case kafkalogs.Opened, kafkalogs.Stale, kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.Registered:

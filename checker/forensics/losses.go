@@ -24,7 +24,8 @@ func loss(broker int32, committed, end *kafkalogs.Fact, how string) recordsGone 
 	return recordsGone{f, end.LogOffset}
 }
 
-// lossesWithoutTruncation returns the losses that other lines than truncations show, apart from those that are told.
+// lossesWithoutTruncation returns the losses of committed records that are shown by lines other than
+// truncations. It leaves out the losses in told, which were already reported.
 func lossesWithoutTruncation(facts []kafkalogs.Fact, leaders leaderLines, told []recordsGone) []recordsGone {
 	var found []recordsGone
 	for i := range facts {

@@ -21,7 +21,8 @@ func timeOf(f *kafkalogs.Fact) (time.Time, bool) {
 	return t, err == nil
 }
 
-// timeBetween returns the time from one line to another, by the clocks of those who wrote them.
+// timeBetween returns the time from one line to another, by the clocks of the nodes that wrote them.
+// The bool is false unless both lines have a time.
 func timeBetween(first, last *kafkalogs.Fact) (time.Duration, bool) {
 	from, timed := timeOf(first)
 	to, timedToo := timeOf(last)

@@ -47,8 +47,8 @@ func namesRole(f *kafkalogs.Fact) bool {
 	return f.Kind == kafkalogs.Role || f.Kind == kafkalogs.Fetching
 }
 
-// inEpochsUpTo returns the facts about the partition of f whose epoch is above after, and not above that of f.
-// If f has none, they are those of the next epoch that is known.
+// inEpochsUpTo returns the facts about the partition of f whose epoch is above after, and not above f's
+// epoch. If f has no epoch, it returns the facts of the next known epoch.
 func (all leaderLines) inEpochsUpTo(after int32, f *kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	list := all[f.Partition]
 	first, _ := slices.BinarySearchFunc(list, int64(after)+1, func(g *kafkalogs.Fact, epoch int64) int { return cmp.Compare(int64(g.State.LeaderEpoch), epoch) })
@@ -93,9 +93,9 @@ func (r *replicaState) restart(t *brokerTimeline, outOfTouch *kafkalogs.Fact) {
 	*r = replicaState{loaded: true, interrupted: r.interrupted}
 }
 
-// suspectTerms returns the terms of a broker after which it truncated its log, and those in which it still misses its followers.
-// A leader that crashed also has
-// records that nobody copied, but it was not running meanwhile. So a restart ends a term, at the last line before it.
+// suspectTerms returns the terms of a broker after which it truncated its log, and the terms in which
+// it still misses its followers. A leader that crashed also has records that nobody copied, but it was
+// not running meanwhile. So a restart ends a term, at the last line before it.
 func (t *brokerTimeline) suspectTerms(all leaderLines) (found []*term) {
 	replicas := map[string]*replicaState{}
 	restarted := false

@@ -16,16 +16,17 @@ type brokerTimeline struct {
 	broker int32
 	facts  []*kafkalogs.Fact
 	life   life
-	// lastTime is that of its last line.
+	// lastTime is the time of the broker's last line.
 	lastTime string
 	contact  []contactLine
-	// firstRoles is the result of timelyRoles, and shared that of sharedChanges for each other broker, once they were called.
+	// firstRoles caches the result of timelyRoles. shared caches the result of sharedChanges for each other broker.
 	firstRoles map[epochOf]*kafkalogs.Fact
 	shared     map[int32][]sharedChange
 }
 
-// timelinesOf returns the timeline of each broker, and the truncations that are in none. Of the other lines that several
-// brokers may have written, those that can only withdraw an accusation are kept for all of them.
+// timelinesOf returns the timeline of each broker, and the truncations that are in no timeline. Any
+// other line that several brokers may have written is added to all their timelines if it can only
+// withdraw an accusation.
 func timelinesOf(facts []kafkalogs.Fact, files []kafkalogs.Reading) (all map[int32]*brokerTimeline, unnamed []*kafkalogs.Fact) {
 	ends := lastLines(files)
 	writers := writersOf(facts, ends)

@@ -30,7 +30,8 @@ const afterRestart = "It had restarted, and the new leader had not copied them"
 
 func records(n int64) string { return words.Plural(int(n), "record") }
 
-// truncations returns those of a broker.
+// truncations returns the log truncations of one broker. The steps that a replica took in one role
+// count as one truncation.
 func (t *brokerTimeline) truncations() (all []*truncation) {
 	if !slices.ContainsFunc(t.facts, func(f *kafkalogs.Fact) bool { return f.Kind == kafkalogs.Truncated }) {
 		return nil
@@ -94,8 +95,9 @@ func (c *truncation) logEnd() int64 {
 	return -1
 }
 
-// trustsRole reports whether the high watermark in the line of the role counts, rather than that of a step. Up to Kafka 3.4.0,
-// a new follower may raise its watermark over uncommitted records just before it drops them.
+// trustsRole reports whether the high watermark in the line of the role counts, rather than the
+// watermark in a step of the truncation. Up to Kafka 3.4.0, a new follower may raise its watermark over
+// uncommitted records just before it drops them.
 func (c *truncation) trustsRole(step *kafkalogs.Fact) bool {
 	role := c.watermark
 	if role == nil || !namesRole(role) || role.HighWatermark < 0 {
@@ -156,7 +158,7 @@ func ofUnnamedBrokers(unnamed []*kafkalogs.Fact, named []*truncation) (all []*tr
 
 func placeOf(f *kafkalogs.Fact) recordPlace { return recordPlace{f.Partition, f.LogOffset} }
 
-// allTruncations returns those of all brokers. unnamed are the lines that are in no timeline.
+// allTruncations returns the log truncations of all brokers. unnamed are the lines that are in no timeline.
 func (a *analysis) allTruncations(unnamed []*kafkalogs.Fact, leaders leaderLines) (all []*truncation) {
 	slices.SortStableFunc(unnamed, func(x, y *kafkalogs.Fact) int { return cmp.Compare(x.Time, y.Time) })
 	byPlace := map[recordPlace][]*kafkalogs.Fact{}

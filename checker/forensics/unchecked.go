@@ -40,8 +40,9 @@ func (a *analysis) coverageOf(sort func(kafkalogs.Kind) bool) coverage {
 	return c
 }
 
-// lacking names those of some brokers that have no such lines, or returns "". given are the files with the usual name of
-// these lines that have none either, if there are enough to be those of these brokers.
+// lacking names the brokers for which no such lines were found, or returns "". given lists the input
+// files that are named like usualName but have no such lines either, provided that there are enough of
+// them to be these brokers' files.
 func (c coverage) lacking(brokers []int32, usualName string, files []File) (names string, given []string) {
 	var all []string
 	for _, broker := range brokers {

@@ -13,7 +13,7 @@ import (
 // writers has the nodes that are named as the speakers in each scope.
 type writers struct {
 	nodes map[scope][]int32
-	// sources counts those with a named speaker in each file.
+	// sources counts, for each file, the sources whose lines name their speaker.
 	sources map[string]int
 }
 
@@ -57,7 +57,8 @@ func nearestScope(f *kafkalogs.Fact) scope { return scope{file: f.File, source: 
 // originOf returns the file in which Kafka wrote a line, or whatever else its source names.
 func originOf(f *kafkalogs.Fact) string { return cmp.Or(f.Source, f.File) }
 
-// rotationOf is the same for the lines of server.log and server.log.2026-02-03-09, and for those of one container.
+// rotationOf returns a scope that is the same for the lines of server.log and server.log.2026-02-03-09,
+// and for all lines of one container.
 func rotationOf(f *kafkalogs.Fact) scope {
 	folder, name := filepath.Split(originOf(f))
 	name, _, _ = strings.Cut(name, ".log")
@@ -66,8 +67,9 @@ func rotationOf(f *kafkalogs.Fact) scope {
 
 func folderOf(f *kafkalogs.Fact) scope { return scope{folder: filepath.Dir(originOf(f))} }
 
-// of returns the brokers that may have written a line. If it names none, they are those that wrote the nearest lines
-// that do. A folder may have a file for each broker, so it counts only for server.log, and for starts and stops.
+// of returns the brokers that may have written a line. If the line names no broker, it returns the
+// authors of the nearest lines that name one. A folder may have a file for each broker, so it counts
+// only for server.log, and for starts and stops.
 func (w writers) of(f *kafkalogs.Fact) []int32 {
 	if f.Node != kafkalogs.Unknown {
 		return []int32{f.Node}

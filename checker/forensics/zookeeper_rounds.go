@@ -158,7 +158,7 @@ func (r round) isWhole() bool {
 
 func (r round) isLoop() bool { return r[0].File == r[1].File }
 
-// mayBeOneServer reports whether some answers may all be those of a server that led at first, and later followed.
+// mayBeOneServer reports whether some answers may all come from one server that led at first, and later followed.
 func (r round) mayBeOneServer() bool {
 	return len(byServer(r)) == 1 && len(r) < smallestEnsemble && len(r.leaders()) == 1 && r[0].Server.Mode == fourletter.Leader
 }

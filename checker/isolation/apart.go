@@ -62,7 +62,7 @@ func (a Apart) CheckRegisters(of *histories.History, stop Stop) (r *Result, err 
 
 func (a Apart) allows(k Kind) bool { return slices.Contains(a.Allowed, k) }
 
-// impliedRules returns the rules of the level and of all that it implies. Those that ignore clients
+// impliedRules returns the rules of the level and of all that it implies. The rules that ignore clients
 // and time come first, so that a cycle is met under its most serious name.
 func (a Apart) impliedRules() (all []*rule) {
 	for _, l := range levels {

@@ -25,7 +25,7 @@ type search struct {
 	order    []int32
 	replaced []int32 // the values that the writes of order replaced
 	begun    int32   // how many transactions real time allows to be placed
-	pending  []int32 // those of them that are not placed, ascending
+	pending  []int32 // the begun transactions that are not placed, ascending
 	furthest int32   // the most that had begun
 	choices  []choice
 	tried    int // how many options of the present set failed
@@ -155,7 +155,7 @@ func (s *search) predecessorsOf(t int32) func(yield func(int32) bool) {
 		}
 		for _, w := range x.writes {
 			v := s.current[w.key]
-			// Readers are placed roughly in order, so those that are left are near the end.
+			// Readers are placed roughly in order, so the unplaced readers are near the end.
 			for n, left := len(s.readers[v])-1, s.unread[v]; left > 0; n-- {
 				s.steps++
 				if other := s.readers[v][n]; !s.placed[other] {

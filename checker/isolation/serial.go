@@ -36,7 +36,7 @@ type serializer struct {
 // both are nil.
 func (h *history) serialize() (positions, witness []int32) {
 	z := serializer{history: h, versions: slices.Clone(h.registers.next), left: searchSteps + stepsPerTransaction*len(h.Operations)}
-	for _, t := range h.overlaps { // the order of a client binds as that of versions does
+	for _, t := range h.overlaps { // the order of a client binds as the order of versions does
 		z.versions = append(z.versions, olderWrite{writer: t.Earlier, by: t.Later})
 	}
 	slices.SortStableFunc(z.versions, func(a, b olderWrite) int { return cmp.Compare(a.by, b.by) })

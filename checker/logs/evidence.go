@@ -6,8 +6,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// completeProofs adds the messages that the anomalies rest on, besides those that they are about. For example, if a
-// sender got no offset, only a poll shows where its message stands.
+// completeProofs adds the messages that the anomalies rest on, besides the messages that they are
+// about. For example, if a sender got no offset, only a poll shows where its message stands.
 func (h *history) completeProofs() {
 	for n := range h.Anomalies {
 		a := &h.Anomalies[n]

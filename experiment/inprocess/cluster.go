@@ -50,7 +50,7 @@ type Cluster[S any] struct {
 	Leads func(s S) (term uint64, leads bool)
 	// Invariant returns a function that checks the nodes, and whose error is a finding. Each trial gets a new
 	// one, which can keep state in its closure. That is called every 10 ms of virtual time, when all goroutines
-	// wait. It gets the running nodes by their names, except those that are paused or wait for their disks.
+	// wait. It gets the running nodes by their names, except nodes that are paused or wait for their disks.
 	// It may lock one node at a time.
 	Invariant func() func(nodes map[string]S) error
 	// RemoveMember and AddMember ask s to change the members of the cluster. With both, a hunt has the faults remove
@@ -70,7 +70,7 @@ type Cluster[S any] struct {
 	// Reads names the ways to read, each with the level that it promises. The default is one that is
 	// linearizable, named get.
 	Reads map[string]stalemate.Level
-	// Faults are those that a hunt chooses from, separated by commas. The default is all that a
+	// Faults lists the faults that a hunt chooses from, separated by commas. The default is all that a
 	// cluster should survive. With signs, the list changes that default: "-pause,+clock-slow 1.05x".
 	Faults string
 	// Ignore has known symptoms, so that a hunt goes on past them. Each is the text after "found:", or some
@@ -251,7 +251,7 @@ func (c Cluster[S]) huntedFaults() string {
 	return list
 }
 
-// workloadModel returns that of the workload, or "" for a workload that the plan of a run will refuse.
+// workloadModel returns the name of the workload's model, or "" for a workload that the plan of a run will refuse.
 func (c Cluster[S]) workloadModel() string {
 	name := cmp.Or(c.Settings["workload"], c.Workload)
 	for _, w := range keyops.Workloads() {

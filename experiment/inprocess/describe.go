@@ -32,7 +32,8 @@ func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 	return strings.Join(slices.Concat([]string{first}, s.Results(), s.Covered.NotTested(), remarks), "\n")
 }
 
-// describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
+// describeFinding describes what a hunt has found. It writes the report to pageDir, or to the run's
+// folder if pageDir is "".
 func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.GoTest, schedule, pageDir string, caveats []string) Finding {
 	_, dir := s.Replay(f)
 	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule, Exact: f.Exact}

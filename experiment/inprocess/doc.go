@@ -25,7 +25,8 @@
 // The clock of the nodes jumps forward whenever all goroutines wait. So an election costs only the work that
 // it takes.
 //
-// Runs happen in further processes of the test's program. Each runs the test from its beginning, up to the
-// call. Where it can, the test builds those with the seeded runtime: a seed then repeats a run exactly, and
-// nodes may use packages net and os as they would on machines of their own. docs/go-test.md is the manual.
+// Runs happen in further processes of the test's program. Each runs the test from its beginning, up to
+// the call. Where it can, the test builds these processes with the seeded runtime: a seed then repeats
+// a run exactly, and nodes may use packages net and os as they would on machines of their own.
+// docs/go-test.md is the manual.
 package inprocess

@@ -50,6 +50,6 @@ var fileCluster = inprocess.Cluster[fileStore]{
 
 // This hunt fails its test, and prints the faults that lose a write.
 func Example() {
-	var t *testing.T // that of your test
+	var t *testing.T // your test's t
 	fileCluster.Hunt(t, 30*time.Second)
 }

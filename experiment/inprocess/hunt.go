@@ -41,7 +41,8 @@ var (
 // Outcome is what a hunt has found and covered.
 type Outcome struct {
 	Findings []Finding
-	// Trials counts the runs of the search, Faults those that took effect in them, and Failovers the changes of leader.
+	// Trials counts the runs of the search, Faults the faults that took effect in them, and Failovers
+	// the changes of leader.
 	Trials, Faults, Failovers, Operations int
 	// Time is how long the search took.
 	Time time.Duration
@@ -73,9 +74,9 @@ type Finding struct {
 // Hunt searches for a bug, and fails the test if it finds one. It does random trials on all processors, for
 // a budget of real time. That does not include the build of the test.
 //
-// It stops at the first finding. In the time that is left, it removes the faults that are not needed. It
-// plays the rest twice, and if the plays differ, it counts how often they fail.
-// It keeps a report and the schedule, where [stalemate.Require] would. A later hunt leaves those alone. Of trials
+// It stops at the first finding. In the time that is left, it removes the faults that are not needed.
+// It plays the rest twice, and if the plays differ, it counts how often they fail. It keeps a report
+// and the schedule, where [stalemate.Require] would. A later hunt leaves these files alone. Of trials
 // that pass, it keeps nothing.
 func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 	t.Helper()

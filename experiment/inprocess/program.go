@@ -69,7 +69,7 @@ func virtualPrograms(programs []Program, all []string) (converted []virtual.Prog
 	return converted, nil
 }
 
-// unnamedNodes returns those that no program names.
+// unnamedNodes returns the nodes that no program names.
 func unnamedNodes(programs []Program, all []string) ([]string, error) {
 	rest := slices.Clone(all)
 	for _, p := range programs {

@@ -24,7 +24,7 @@ type Status struct {
 	Version, Mode string
 	// Zxid is the id of the last transaction that the server applied. The answer to mntr has none.
 	Zxid int64
-	// Znodes is the number of znodes, and Outstanding that of the requests in progress.
+	// Znodes is the number of znodes, and Outstanding the number of requests in progress.
 	Znodes, Outstanding int64
 	// DigestMismatches is how often, since the server started, the digest of its data was not the one that
 	// the leader sent with a transaction. Only the answer to mntr has it.
@@ -50,7 +50,7 @@ const (
 	DigestMismatches
 )
 
-// keys are the words with which lines begin: first those of srvr and stat, then those of mntr.
+// keys are the words with which lines begin: first in the answers to srvr and stat, then in the answer to mntr.
 var keys = []struct {
 	text  string
 	field Field

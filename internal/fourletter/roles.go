@@ -54,7 +54,8 @@ func (s Status) Observes(leader Status) bool {
 	return Near(s.Znodes, leader.Znodes)
 }
 
-// Near reports whether two counts are equal or within a tenth, as those of one ensemble usually are within seconds.
+// Near reports whether two counts are equal or within a tenth, as the counts of the servers in one
+// ensemble usually are within seconds.
 func Near(a, b int64) bool { return max(a, b)-min(a, b) <= max(a, b)/10 }
 
 // TroubleKind is a way in which servers are not one ensemble with one leader.

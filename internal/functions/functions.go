@@ -1,5 +1,5 @@
 // Package functions says what the functions of the built-in models do, such as read, cas and
-// dequeue. Each model lists those that it has. Code that counts, sends or parses operations asks
+// dequeue. Each model lists its own functions. Code that counts, sends or parses operations asks
 // here, and keeps no list of its own.
 //
 // A name has one entry, even if several models have it. A trait is set if it applies in any of them.

@@ -47,7 +47,7 @@ type drawer struct {
 // kindOf returns the name of a fault without its target.
 func kindOf(f nemesis.Fault) string { return cmp.Or(f.Action(), f.Name()) }
 
-// findFaults finds the faults that are possible, among those in the list if there is one. It leaves
+// findFaults finds the faults that are possible, among the faults in the list if there is one. It leaves
 // out useless kinds, unless there are no others.
 func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, useless func(kind string) bool) error {
 	d.settings = settingsOf(x)
@@ -173,7 +173,7 @@ func (d *drawer) newest(draw func() []Fault) (best []Fault) {
 }
 
 // choosePool chooses the kinds of faults of a trial. One of them can depose a leader, if any can.
-// Each kind has a share of the trials by its weight, and those come first that are most behind.
+// Each kind has a share of the trials by its weight, and the kinds that are furthest behind their share come first.
 func (d *drawer) choosePool() {
 	var kinds []string
 	for n := range 2 + d.rng.IntN(3) {
@@ -209,7 +209,7 @@ func (d *drawer) deposers() []nemesis.Fault { return wanted(d.pool, nemesis.Faul
 
 func (d *drawer) any() nemesis.Fault { return d.weighted(d.pool) }
 
-// plainPerRole is how much more a target counts than one within a role. Those are many, and would
+// plainPerRole is how much more a target counts than one within a role. Targets within roles are many, and would
 // otherwise take half of all draws.
 const plainPerRole = 4
 

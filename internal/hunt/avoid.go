@@ -12,7 +12,7 @@ import (
 // A frequent bug hides a rare one: a crash ends its trial, and lost writes explain all other anomalies.
 // So once a finding repeats, half of the trials avoid faults of the sort that came just before it.
 
-// sortOf returns what a fault has in common with those that are likely to show the same bug. Every
+// sortOf returns what a fault has in common with other faults that are likely to show the same bug. Every
 // fault that restarts a node shows a bug in its start, whatever else it does.
 func sortOf(f nemesis.Fault) string {
 	switch t := f.Traits(); {

@@ -216,7 +216,7 @@ func (c *chain) heal(due func(openFault) bool) {
 	c.open = slices.DeleteFunc(c.open, due)
 }
 
-// parties returns the targets that stand for those around a leader: a follower, and one node of each
+// parties returns the targets that stand for the nodes around a leader: a follower, and one node of each
 // other role.
 func (d *drawer) parties() (all []nemesis.Target) {
 	shape := d.settings.Shape

@@ -36,8 +36,9 @@ func (d *drawer) skewedFailover() []Fault {
 	return inOrder(append(move, Fault{cut, healed - cut, deposer.Name()}, d.await(awaited, nemesis.FailedOver)))
 }
 
-// skews draws some faults of clocks. Half of the time, the leader's clock is wrong in one way and those of all
-// followers in another. That is the worst case for a lease: it lasts longer for its holder, and less for all others.
+// skews draws some faults of clocks. Half of the time, the leader's clock is wrong in one way and the
+// clocks of all followers in another. That is the worst case for a lease: it lasts longer for its
+// holder, and less for all others.
 func (d *drawer) skews() (chosen []nemesis.Fault) {
 	all := wanted(d.possible, onClock)
 	atLeader := wanted(all, func(f nemesis.Fault) bool { return f.Target() == nemesis.AtLeader })

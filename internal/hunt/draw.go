@@ -113,7 +113,7 @@ func (h *Hunt) shapeOf(ctx context.Context, x lab.Experiment) (systems.Shape, er
 	return shape, err
 }
 
-// describe returns the description of a built-in system. That of an experiment file is empty, even
+// describe returns the description of a built-in system. For an experiment file the description is empty, even
 // if it uses the clients of such a system: the file decides its settings and promises.
 func describe(target string) systems.Description {
 	if s := runcheck.Named(target); s != nil {

@@ -97,7 +97,7 @@ func origin(moment time.Duration, v *checker.Verdict) time.Duration {
 }
 
 // logsBetween returns the rarest lines of all nodes from a second before one time to a second after
-// another. If both are 0, it returns those of the whole run.
+// another. If both are 0, it returns the rarest lines of the whole run.
 func logsBetween(log serverlog.Log, from, to time.Duration) string {
 	const most, width = 75, 300
 	from = max(0, from-time.Second)

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// A hunt's list of faults is that of nemesis.Parse, but its items may have signs. "-pause" leaves out all
+// A hunt's list of faults has the syntax of nemesis.Parse, but its items may have signs. "-pause" leaves out all
 // pauses, and "+clock-slow 1.05x" adds a fault.
 
 // KeepsUsualFaults reports whether a list starts from the faults that a hunt has by default. It does if it

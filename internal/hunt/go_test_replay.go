@@ -17,7 +17,7 @@ import (
 // GoTest is the Replay of a hunt in virtual time.
 type GoTest struct {
 	Name string
-	// Dir is that of the test's package. It is empty for a hunt that may come from another machine.
+	// Dir is the directory of the test's package. It is empty for a hunt that may come from another machine.
 	Dir string
 }
 

@@ -1,5 +1,5 @@
 // Package hunt searches a system for broken promises with short random trials, and shrinks and
-// repeats those that find one.
+// repeats the trials that find one.
 package hunt
 
 import (
@@ -24,7 +24,7 @@ type Hunt struct {
 	Lab           lab.Lab
 	Required      judge.Options // the policy, and the conditions of flags
 	Dir           string
-	Seed          int64 // 0 for that of the folder, or any
+	Seed          int64 // 0 for the seed stored in the folder, or else a random one
 	Shard, Shards int
 	// For limits the search, and ShrinkFor the shrinking of each finding, which is then played
 	// Repeat times, but for no longer than RepeatFor unless that is 0.

@@ -16,7 +16,7 @@ type interruption struct {
 	cued     bool // by the party's first step; otherwise it crashes before anybody has noticed
 }
 
-// interruptions returns those that are possible, and were not tried yet.
+// interruptions returns the interruptions that are possible and were not tried yet.
 func (d *drawer) interruptions() (all []interruption) {
 	for _, party := range d.parties() {
 		if !d.failsOver() || !slices.ContainsFunc(d.stoppers(party), recovers) {

@@ -10,7 +10,7 @@ import (
 
 const bridge = "bridge"
 
-// longShots returns the moves that the cluster allows among those that need hundreds of tries.
+// longShots returns the moves that need hundreds of tries to show a bug, as far as the cluster allows them.
 func (d *drawer) longShots() (kinds []func() []Fault) {
 	if !d.syncs || !d.failsOver() || len(d.crashes(nemesis.AtNode)) == 0 {
 		return nil

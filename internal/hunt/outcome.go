@@ -33,14 +33,15 @@ type outcome struct {
 	stalled   bool   // it ended because no write succeeded after the last move that it played
 	stuck     bool   // if it did not recover, neither a busy machine nor impatient clients are to blame
 	unchecked bool   // a node crashed, and left no history that could be checked
-	length    []Flag // the flag that sets the length of the run, if it needs one, and those that the lab chose
+	length    []Flag // the flag that sets the length of the run, if it needs one, and the flags that the lab chose
 	covered   Coverage
 	required  *runs.Required
 	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
 	// See measure.
 	failovers []float64
 	faulty    time.Duration
-	// leaderChanges counts those of the run. If there were none, vainFailovers counts how often it awaited one.
+	// leaderChanges counts the changes of leader in the run. If there were none, vainFailovers counts
+	// how often it awaited one.
 	leaderChanges, vainFailovers int
 }
 

@@ -27,7 +27,7 @@ type pace struct {
 	stretches []float64
 	// overheads are the seconds that a trial took without faults.
 	overheads []float64
-	// These sum up those of the outcomes.
+	// These are the sums of the same fields in the outcomes of all trials.
 	leaderChanges, vainFailovers int
 }
 
@@ -122,8 +122,9 @@ func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 	if p.failovers != nil {
 		d.electionLimit = 5 * d.failover
 	}
-	// In virtual time, late messages and slow clients stretch most failovers. Faults that go by those would
-	// rarely fall within one election, so half of the trials go by the shortest.
+	// In virtual time, late messages and slow clients stretch most failovers. Faults that are timed by
+	// such failovers would rarely fall within one election, so half of the trials are timed by the
+	// shortest failover.
 	if p.failovers != nil && d.traits.Cheap && d.rng.IntN(2) == 0 {
 		d.failover = timeOfShare(slices.Min(p.failovers), usual)
 	}

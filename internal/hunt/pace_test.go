@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The moves that cover faults are much shorter than those that follow them.
+// The moves that cover faults are much shorter than the moves that follow them.
 func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 	const stretch, overhead = 2, 8 * time.Second
 	h := huntOf("zookeeper")

@@ -23,7 +23,7 @@ func (c counts) String() string {
 	return cmp.Or(strings.Join(all, ", "), "none")
 }
 
-// pairs lists versions or settings, except those that the schedule replaces.
+// pairs lists versions or settings, except the settings that the schedule replaces.
 func pairs(m map[string]string) (text string) {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		if m[key] != "" && !strings.HasPrefix(key, "fault") && !slices.Contains([]string{"schedule", "time", "depose-within"}, key) {

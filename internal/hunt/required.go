@@ -11,7 +11,7 @@ import (
 
 // A finding may be one only because of a flag or a policy. So a play of it requires what its trial required.
 
-// PolicyBeside returns the file in which the policy of a finding is kept, given that of its schedule.
+// PolicyBeside returns the file in which the policy of a finding is kept, given the file of its schedule.
 func PolicyBeside(schedule string) string {
 	return strings.TrimSuffix(schedule, filepath.Ext(schedule)) + ".policy.yaml"
 }

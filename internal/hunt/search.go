@@ -140,7 +140,7 @@ func (r *searcher) wantsMore() bool {
 	return left > 0 && (r.Given == nil || r.state.Begun < r.Plays)
 }
 
-// sizeOfTrial returns the size of the next trial. That of a cheap one does not depend on the time that is left.
+// sizeOfTrial returns the size of the next trial. The size of a cheap trial does not depend on the time that is left.
 func (r *searcher) sizeOfTrial() size {
 	if r.traits.Cheap && r.pace.stretches != nil {
 		return sizeOfCheapTrial(r.state.Begun, r.Parallel)

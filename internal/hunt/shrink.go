@@ -192,7 +192,7 @@ func (s *shrinker) try(t Trial) bool {
 }
 
 // only returns a schedule without the faults that are not kept, and without the lines that await
-// something for those only.
+// something only for the removed faults.
 func only(lines, kept []Fault) (rest []Fault) {
 	for _, line := range lines {
 		if line.awaits() || slices.Contains(kept, line) {

@@ -37,14 +37,14 @@ type State struct {
 	// Spent is how long it has searched since it last finished.
 	Spent    time.Duration `json:"spent_ns"`
 	Finished bool          `json:"finished"`
-	// Begun counts the trials that were drawn. A kill loses those in progress.
+	// Begun counts the trials that were drawn. A kill loses the trials in progress.
 	Begun    int        `json:"begun,omitempty"`
 	Covered  Coverage   `json:"covered"`
 	Findings []*Finding `json:"findings,omitempty"`
 	// Samples names the last run of each result other than a finding.
 	Samples map[string]string `json:"samples,omitempty"`
 
-	// whyOfSample has the reasons for the results of those that this process has kept.
+	// whyOfSample has the reasons for the results of the samples that this process has kept.
 	whyOfSample map[string]string
 	ignored     []Variant
 	dir         string
@@ -65,7 +65,7 @@ type Finding struct {
 	Trial  Trial  `json:"trial"`
 	Length []Flag `json:"length,omitempty"`
 	Run    string `json:"run"`
-	// Required is that of the run. A play of the finding requires it too.
+	// Required is what was required of the run. A replay of the finding requires it too.
 	Required *runs.Required `json:"required,omitempty"`
 	// Unchecked is set if the run has no history that could be checked.
 	Unchecked bool          `json:"unchecked,omitempty"`
@@ -137,7 +137,7 @@ func (s *State) runs() []string {
 }
 
 // Decisive returns the folders of the runs that stand for the hunt in reports and in its exit
-// code: those of the findings that can be checked, or else one of the best result. But a trial whose
+// code: the runs of the findings that can be checked, or else one run with the best result. But a trial whose
 // answers may have been misread comes first, since all others have the same client.
 func (s *State) Decisive() (dirs []string) {
 	for _, f := range s.Findings {
@@ -169,7 +169,8 @@ type Coverage struct {
 	StaleLeaderTrials int `json:"stale_leader_trials,omitempty"`
 }
 
-// Kind counts the faults of one kind that took effect, and those that did not. Why is about the last of these.
+// Kind counts the faults of one kind that took effect, and the faults that did not. Why explains the
+// last fault without effect.
 type Kind struct {
 	Effective int    `json:"effective"`
 	Idle      int    `json:"idle"`

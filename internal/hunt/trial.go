@@ -116,7 +116,7 @@ func settingsOf(x lab.Experiment) (settings nemesis.Settings) {
 }
 
 // playedFaults returns the faults of the schedule that a run wrote, in which the targets are named.
-// If that cannot be read, as after a full disk, it returns those of the trial.
+// If that cannot be read, as after a full disk, it returns the trial's own faults.
 func (t Trial) playedFaults(schedule []byte, settings nemesis.Settings) []Fault {
 	steps, err := nemesis.ParseSteps(schedule, runs.ScheduleFile, settings)
 	if err != nil {

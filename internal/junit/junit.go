@@ -23,8 +23,8 @@ func Write(w io.Writer, name string, suites []Suite) error {
 	return err
 }
 
-// The elements of the format that we write. Their names and the order of children are
-// those that the schema of Jenkins' xUnit plugin allows.
+// The elements of the format that we write. Their names and the order of children follow the schema of
+// Jenkins' xUnit plugin.
 type (
 	Report struct {
 		XMLName  xml.Name `xml:"testsuites"`
@@ -79,7 +79,7 @@ func (s *Suite) Add(c Case) {
 	s.Cases = append(s.Cases, c)
 }
 
-// NewProperties returns those that have a value.
+// NewProperties returns the properties that have a value.
 func NewProperties(all []Property) *Properties {
 	out := &Properties{}
 	for _, p := range all {

@@ -106,8 +106,8 @@ func (a *brokerAnswers) readBroker(ctx context.Context, broker Connection, held 
 	if err != nil {
 		return err
 	}
-	// A list of all topics silently leaves out those that the user may not describe. Only a request by name tells them
-	// from topics that the broker really lacks.
+	// A list of all topics silently leaves out the topics that the user may not describe. Only a
+	// request by name tells them from topics that the broker really lacks.
 	unlisted := maps.Clone(expected)
 	maps.DeleteFunc(unlisted, func(name string, _ bool) bool { return held.Topics[name] != nil })
 	if len(unlisted) == 0 {

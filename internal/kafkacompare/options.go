@@ -52,8 +52,8 @@ type Connection interface {
 // BrokerConnection is a connection to a broker.
 type BrokerConnection interface {
 	Connection
-	// Leads says for some partitions whether the broker serves them as their leader, whatever its metadata says. It leaves
-	// out those for which the answer does not show that.
+	// Leads says for some partitions whether the broker serves them as their leader, whatever its
+	// metadata says. It leaves out the partitions for which the answer does not show that.
 	Leads(ctx context.Context, topic string, partitions []int32) (map[int32]bool, error)
 }
 
@@ -85,7 +85,7 @@ func isUnusable(err error) bool {
 // scope is what a pass reads, apart from the list of brokers and the state of a migration.
 type scope struct {
 	isFull bool
-	// topics and fields are those that a partial pass reads. Only the fields of settings matter.
+	// topics and fields say what a partial pass reads. Only the fields of settings matter.
 	topics map[string]bool
 	fields map[kafkameta.Field]bool
 }

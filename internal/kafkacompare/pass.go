@@ -25,7 +25,7 @@ type status struct {
 	failures      []error
 	unreadBrokers []kafkameta.Source
 	stall         stallState
-	// copies are those that both this pass and the last full pass have read.
+	// copies lists the copies that both this pass and the last full pass have read.
 	copies []kafkameta.Source
 	// needsFullPass is set if a copy or a phase has appeared that the last full pass did not cover.
 	needsFullPass bool

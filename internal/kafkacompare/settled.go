@@ -41,8 +41,8 @@ type settling struct {
 	*comparer
 	cluster Cluster
 	result  kafkameta.Settled
-	// ownTopics are those that any copy or log has had. Every pass reads them, so a pass without a difference shows that
-	// they all agree at once.
+	// ownTopics has the run's own topics that any copy or log has had. Every pass reads them, so a pass
+	// without a difference shows that they all agree at once.
 	ownTopics map[string]bool
 	// answered has the copies that were read at least once.
 	answered map[kafkameta.Source]bool
@@ -138,7 +138,7 @@ func (s *settling) leaveOutUnreachableStores(r *reading) {
 
 // awaited says why another pass is needed, or returns "".
 func (s *settling) awaited(r *reading, status *status) string {
-	// A difference may appear late, or change. The second half of this time lets such a one be confirmed.
+	// A difference may appear late, or change. The second half of this time lets a late difference be confirmed.
 	if status.at >= 2*max(s.options.MaxDelay, kafkameta.MaxISRDelay) {
 		return ""
 	}

@@ -49,7 +49,7 @@ type comparison struct {
 type view struct {
 	*Copy
 	value string
-	// topic and partition are those that the item belongs to, or nil.
+	// topic and partition are the copy's topic and partition to which the item belongs, or nil.
 	topic     *Topic
 	partition *Partition
 }
@@ -219,7 +219,7 @@ func (c *comparison) agrees(item Item, v, reference view) bool {
 		return false
 	}
 	registration, isRegistered := reference.Brokers[item.Number]
-	// Only brokers that use ZooKeeper list fenced brokers, and those have no offset.
+	// Only brokers that use ZooKeeper list fenced brokers, and such brokers have no offset.
 	if !isRegistered || (registration.IsFenced && v.NextOffset > 0) {
 		return false
 	}

@@ -28,8 +28,8 @@ type Difference struct {
 	Item Item
 	// Cells are the values of all copies that have one.
 	Cells []Cell
-	// Reference is the copy with which the others were compared, and Differing are those that disagree with it. Without an
-	// authority and without evidence of lag, either side may be right.
+	// Reference is the copy with which the others were compared, and Differing are the copies that
+	// disagree with it. Without an authority and without evidence of lag, either side may be right.
 	Reference Source
 	Differing []Source
 	Class     Class

@@ -12,9 +12,10 @@
 //     at or after the offset that the copy has reached;
 //   - undecided otherwise.
 //
-// A [Tracker] follows differences over several observations, and confirms those that last longer than Kafka needs
-// to pass on a change. An undecided difference then becomes divergent. At the end of a run, lasting lag does too, and
-// the result is kept as a [Settled]. There, the logs and roles of the brokers ([Replicas]) are also compared with the assignment.
+// A [Tracker] follows differences over several observations, and confirms the differences that last
+// longer than Kafka needs to pass on a change. An undecided difference then becomes divergent. At the
+// end of a run, lasting lag does too, and the result is kept as a [Settled]. There, the logs and roles
+// of the brokers ([Replicas]) are also compared with the assignment.
 //
 // # What may differ in a healthy cluster
 //
@@ -22,7 +23,8 @@
 //
 //   - Replicas and ISRs are compared as sets, because their order is not kept everywhere.
 //   - A broker names no leader if the leader is not in its list of brokers (ZkMetadataCache.getPartitionMetadata).
-//   - A broker lists other brokers only with the listener through which it was asked, and leaves out those that lack it.
+//   - A broker lists other brokers only with the listener through which it was asked, and leaves out
+//     the brokers that lack this listener.
 //   - During a migration, brokers that still use ZooKeeper list fenced brokers too (MigrationControllerChannelContext).
 //   - Brokers of KRaft name a random broker as the controller, so the controller is not compared.
 //   - Before inter-broker protocol 2.7, a leader writes ISR changes to ZooKeeper itself, and tells the controller

@@ -31,7 +31,8 @@ const (
 	FieldShortISR     Field = "short-isr"     // which replicas are in sync
 )
 
-// ReplicaFields returns those fields. In a table they follow all others.
+// ReplicaFields returns the fields that compare what brokers do with their assignment. In a table they
+// follow all others.
 func ReplicaFields() []Field { return []Field{FieldActingLeader, FieldReplicaLog, FieldShortISR} }
 
 // Fields returns the fields of the metadata itself, in the order of the rows of a table.

@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// A broker's metadata can be right while the broker acts on something else. With ZooKeeper, the controller sends the two in
-// separate requests, and only repeats those about partitions that the broker still has. With KRaft, a broker updates
-// its metadata even if it fails to create a replica.
+// A broker's metadata can be right while the broker acts on something else. With ZooKeeper, the
+// controller sends the two in separate requests, and only repeats the requests about partitions that
+// the broker still has. With KRaft, a broker updates its metadata even if it fails to create a replica.
 
 // PartitionName identifies a partition.
 type PartitionName struct {
@@ -73,7 +73,8 @@ func (c *comparison) compareReplicas() {
 	}
 }
 
-// ownPartitions returns the partitions to compare: those that a broker lists, or has a log of.
+// ownPartitions returns the partitions to compare: the partitions of the run's own topics that a broker
+// lists, or has a log of.
 func (c *comparison) ownPartitions(brokers []*Copy) map[PartitionName]bool {
 	names := map[PartitionName]bool{}
 	for _, held := range brokers {

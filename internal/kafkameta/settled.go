@@ -35,7 +35,8 @@ type Settled struct {
 	Copies     []ComparedCopy `json:"copies"`
 	Fields     []Field        `json:"fields"`
 	Partitions int            `json:"partitions"`
-	// Differences are those that lasted, in the order of a table. MoreDifferences counts those that were too many to keep.
+	// Differences lists the differences that lasted, in the order of a table. MoreDifferences counts
+	// the differences that were too many to keep.
 	Differences     []Difference `json:"differences,omitempty"`
 	MoreDifferences int          `json:"more_differences,omitempty"`
 	// Gaps say what should have been compared and could not be, such as a broker that did not answer.

@@ -24,7 +24,7 @@ const (
 type Table struct {
 	Heads []string
 	Rows  [][]string
-	// Omitted is the number of differences that have no row, because they are like those that have one.
+	// Omitted is the number of differences that have no row, because they are like the differences that have one.
 	Omitted int
 }
 

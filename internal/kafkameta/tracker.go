@@ -92,7 +92,7 @@ func (t *Tracker) markCopiesBehind(copies []*Copy) {
 }
 
 // confirm counts one more sighting of a difference. If some of its deviations are confirmed, the difference is
-// described by those alone, so that a broker that is late for a moment is not blamed with them.
+// described by these deviations alone, so that a broker that is late for a moment is not blamed with them.
 func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation, began time.Duration) {
 	var confirmed []deviation
 	for _, v := range d.deviations {

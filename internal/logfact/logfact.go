@@ -1,7 +1,7 @@
 // Package logfact has the values of kafkalogs.Kind, and the details of facts, that only package forensics needs.
 package logfact
 
-// The kinds. They leave room for those that kafkalogs exports.
+// The kinds. They leave room for the kinds that kafkalogs exports.
 const (
 	// Started: a broker starts, or loads a Partition, so it had no role just before.
 	Started = iota + 64
@@ -12,8 +12,8 @@ const (
 	// TruncationRefused: a follower exits, since its leader's log ends at LogOffset, before its own. That ends at
 	// HighWatermark.
 	TruncationRefused
-	// Asked: a Server of ZooKeeper was asked for its status. The line is that of its mode. If the answer is Counted too,
-	// both facts point to the same Server.
+	// Asked: a Server of ZooKeeper was asked for its status. The fact has the line that gives the
+	// server's mode. If the answer is Counted too, both facts point to the same Server.
 	Asked
 	// NotTruncated takes back the line before it: the truncation of a Partition to LogOffset dropped nothing.
 	NotTruncated

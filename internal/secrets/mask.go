@@ -44,7 +44,8 @@ func Of(texts ...string) Mask {
 	return maskOf(all)
 }
 
-// OfVariables returns the mask for those that a text names, and OfLiterals for those that are written in it.
+// OfVariables returns the mask for the secrets in the environment variables that a text names.
+// OfLiterals returns the mask for the secrets that are written out in the text.
 func OfVariables(text string) Mask { return maskOf(variables(text)) }
 func OfLiterals(text string) Mask  { return maskOf(written(text)) }
 

@@ -29,7 +29,7 @@ var (
 // IsSecretKey reports whether the name of a setting says that its value is a secret.
 func IsSecretKey(key string) bool { return secretKey.MatchString(key) && !notSecret.MatchString(key) }
 
-// concealed has the secrets that this process has given names, by those names. A hunt passes its settings to its
+// concealed has the secrets that this process has given names, keyed by name. A hunt passes its settings to its
 // trials in their stored form, and needs the values back.
 var concealed sync.Map
 

@@ -24,10 +24,10 @@ const Variable = "STALEMATE_REPORTS"
 // PageFile is the name of a report.
 const PageFile = "report.html"
 
-// HuntDir is the name of a hunt's folder, within that of its test.
+// HuntDir is the name of a hunt's folder, within its test's folder.
 const HuntDir = "hunt"
 
-// PackageDir is the working directory before any test has changed it. go test makes it that of the package.
+// PackageDir is the working directory before any test has changed it. go test sets it to the package's directory.
 var PackageDir, _ = os.Getwd()
 
 var (
@@ -37,7 +37,7 @@ var (
 	takenMu sync.Mutex
 )
 
-// Name returns the name of a test as that of a folder.
+// Name returns the name of a test in a form that can name a folder.
 func Name(t testing.TB) string { return notInName.ReplaceAllString(t.Name(), "-") }
 
 // Pattern returns the value of go test's flag -run that chooses only the test with a name.
@@ -49,7 +49,7 @@ func Pattern(test string) string {
 	return strings.Join(parts, "/")
 }
 
-// NewDir returns an empty folder for a test. It replaces that of an earlier go test, unless a hunt has kept a
+// NewDir returns an empty folder for a test. It replaces the folder of an earlier go test, unless a hunt has kept a
 // finding there. The next hunt might not find it again.
 func NewDir(t testing.TB) (string, error) {
 	for {

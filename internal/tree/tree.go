@@ -38,8 +38,8 @@ const (
 	Auditor              // outlasts faults, and stays on its server
 )
 
-// ErrRefused marks the errors of changes that certainly did not happen, ErrFenced those among
-// them whose epoch was over, and ErrTaken those whose node another client had created.
+// ErrRefused marks the errors of changes that certainly did not happen. Among these, ErrFenced marks a
+// change whose epoch was over, and ErrTaken a change whose node another client had created.
 var (
 	ErrRefused = errors.New("refused")
 	ErrFenced  = errors.New("the epoch is over")
@@ -82,7 +82,7 @@ const Election = "election"
 
 // Listing is a folder as it was read. A folder that does not exist is empty, with zxid 0.
 type Listing struct {
-	// Zxid is that of the last creation or deletion in the folder.
+	// Zxid is the zxid of the last creation or deletion in the folder.
 	Zxid     int64
 	Children []string
 	// Watched is true if the session's last successful Read of the folder left a watch that the

@@ -70,7 +70,7 @@ type adoptee struct {
 	down bool                      // on purpose
 	// revived is set if somebody else has started it again, such as the engine after a crash.
 	revived bool
-	// life has the start of the process that ended then, and that of the next.
+	// life has the start times of the process that ended then, and of the next process.
 	life [2]string
 }
 

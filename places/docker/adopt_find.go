@@ -119,7 +119,8 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	return nil
 }
 
-// settings returns those of the containers that look like nodes, or else of all that may be.
+// settings returns the environment and command of the containers that look like nodes. If none does, it
+// returns them for all containers that may be nodes.
 func (a *Adopted) settings() []logins.Settings {
 	names := a.likelyNodes()
 	if len(names) == 0 {

@@ -47,7 +47,7 @@ func (p *project) refuseForeign() error {
 		strings.TrimSpace(test), compose.Project{Name: p.Name}.Hint("down"))
 }
 
-// nameOf returns the name of a container. Its other names are those of links.
+// nameOf returns the name of a container. Its other names belong to links.
 func nameOf(c container.Summary) string {
 	for _, name := range c.Names {
 		if name = strings.TrimPrefix(name, "/"); !strings.Contains(name, "/") {

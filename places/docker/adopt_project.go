@@ -28,7 +28,7 @@ type project struct {
 	unresolved error
 	needs      compose.Needs
 
-	own      map[string][]container.InspectResponse // by service: those that come from the given files
+	own      map[string][]container.InspectResponse // by service: the containers that come from the given files
 	everyone []container.Summary                    // all containers of the engine
 
 	remarks, warnings []string
@@ -251,5 +251,5 @@ func (e *Engine) defaultsOf(ctx context.Context, image string) (d compose.Defaul
 	return d
 }
 
-// folder returns the folder that Compose takes for that of the project.
+// folder returns the folder that Compose uses as the project directory.
 func (p *project) folder() string { return cmp.Or(p.Dir, filepath.Dir(p.Files[0])) }

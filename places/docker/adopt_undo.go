@@ -27,8 +27,9 @@ type undoFile struct {
 	Broken []string `json:"broken,omitempty"`
 	// Stopping lists the containers in Broken that were told to stop, and may not have exited yet.
 	Stopping []string `json:"stopping,omitempty"`
-	// Compose is the first file of a project that was started, and Containers and Volumes are those
-	// that the project had before. If its nodes were created too, Project is its name.
+	// Compose is the first file of a project that was started, and Containers and Volumes are the
+	// containers and volumes that the project had before. If its nodes were created too, Project is its
+	// name.
 	Compose    string   `json:"compose,omitempty"`
 	Project    string   `json:"project,omitempty"`
 	Containers []string `json:"containers,omitempty"`
@@ -36,7 +37,7 @@ type undoFile struct {
 	// Start has the details. Earlier releases did not write it.
 	Start *startRecord `json:"start,omitempty"`
 
-	// lastingVolumes are those whose data stays: they existed before the run, or are kept outside the engine.
+	// lastingVolumes are the volumes whose data stays: they existed before the run, or are kept outside the engine.
 	lastingVolumes []string
 
 	mu   sync.Mutex
@@ -116,8 +117,8 @@ func (e *Engine) revive(ctx context.Context, id string) (container.InspectRespon
 	return e.inspect(ctx, id)
 }
 
-// awaitRemoval waits until the routers of a run have healed their cuts and were removed. It removes
-// those that never started.
+// awaitRemoval waits until the routers of a run have healed their cuts and were removed. It removes the
+// routers that never started.
 func (e *Engine) awaitRemoval(ctx context.Context, run string) error {
 	for end := time.Now().Add(actTimeout); ; time.Sleep(lookEvery / 4) {
 		left, err := e.containers(ctx, runLabel+"="+run)

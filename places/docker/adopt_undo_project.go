@@ -23,7 +23,7 @@ type startRecord struct {
 	Stopped [][]string `json:"stopped,omitempty"`
 	// Made are the containers that were created. It is nil while Compose may still create some.
 	Made []string `json:"made,omitzero"`
-	// Networks and Volumes are the names of those that the files define, and that did not exist.
+	// Networks and Volumes are the names of the networks and volumes that the files define, and that did not exist.
 	Networks []string `json:"networks,omitempty"`
 	Volumes  []string `json:"volumes,omitempty"`
 }
@@ -183,8 +183,8 @@ func (u *undoFile) formerRecord(ctx context.Context, e *Engine, all []container.
 	return r, err
 }
 
-// removeUnused removes the project's networks and volumes that a record names, except those that some
-// container has begun to use.
+// removeUnused removes the project's networks and volumes that a record names, unless some container
+// has begun to use them.
 func (e *Engine) removeUnused(ctx context.Context, r *startRecord) error {
 	all, err := e.allContainers(ctx)
 	if err != nil {

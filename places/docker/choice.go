@@ -9,7 +9,7 @@ import (
 
 // Choice says which of the user's containers are the nodes of a cluster.
 type Choice struct {
-	// Compose is a Compose file, and Services are those of its services that are nodes. Without
+	// Compose is a Compose file, and Services names the services in it that are nodes. Without
 	// Services, each service that Serves is a node.
 	Compose  string
 	Services []string
@@ -21,7 +21,7 @@ type Choice struct {
 	Profiles, EnvFiles []string
 	// Marks tell which services have to be started, if Services does not.
 	Marks systems.Marks
-	// Instances is that of systems.Adoption.
+	// Instances is zero unless the nodes belong to an application. See systems.Adoption.
 	Instances systems.Instances
 	// Containers are names or ids of containers, instead of Compose.
 	Containers []string

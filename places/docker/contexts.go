@@ -16,7 +16,7 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// newClient returns a client of the engine that the docker command would use: that of
+// newClient returns a client of the engine that the docker command would use: the engine of
 // DOCKER_HOST, else of DOCKER_CONTEXT, else of the current context, else the default one.
 func newClient() (*client.Client, error) {
 	dir := os.Getenv("DOCKER_CONFIG")

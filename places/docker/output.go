@@ -85,8 +85,8 @@ func (o *output) followProcess(ctx context.Context, startedAt string) bool {
 		if o.instance.HasWholeSeconds() {
 			continue
 		}
-		// The engine may end the stream before it shows the end. Without a second look, the next stream could be that of
-		// a process which a restart policy has begun meanwhile.
+		// The engine may end the stream before it shows the end. Without a second look, the next stream
+		// could come from a process which a restart policy has begun meanwhile.
 		if hasEnded() || (sleep.For(ctx, restartPoll) && hasEnded()) {
 			return true
 		}

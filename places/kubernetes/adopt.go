@@ -68,7 +68,7 @@ var (
 	_ systems.Logged      = (*Adopted)(nil)
 )
 
-// Adopt is AdoptFor a run without faults, or for that of WithRun.
+// Adopt calls AdoptFor with the run that WithRun has put into ctx, or else for a run without faults.
 func (p *Pods) Adopt(ctx context.Context, of systems.Adoption, dir string) (*Adopted, error) {
 	run, _ := ctx.Value(runKey{}).(Run)
 	return p.AdoptFor(ctx, run, of, dir)

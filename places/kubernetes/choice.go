@@ -16,7 +16,7 @@ type Choice struct {
 	// Pods has words as kubectl takes them: statefulset/zk, a selector such as app=zk,tier=db, or names of
 	// pods. Several of the first and the last kind may be separated by commas.
 	Pods []string `json:"pods"`
-	// Namespace and Context are those of the kubeconfig if they are empty.
+	// Namespace and Context are taken from the kubeconfig if they are empty.
 	Namespace string `json:"namespace"`
 	Context   string `json:"context"`
 	// Server, if set, is the address of the API server that the context must have.

@@ -92,7 +92,7 @@ func TestFaultsEndWithoutTheProgram(t *testing.T) {
 
 	p = broken()
 	l.start("run etcd --pods statefulset/etcd --faults halves --store other --yes").ends(failed, "another run injects faults")
-	l.must(p.Process.Signal(syscall.SIGSTOP)) // its connections stay open, as those of a laptop that sleeps
+	l.must(p.Process.Signal(syscall.SIGSTOP)) // its connections stay open, as when a laptop sleeps
 	l.await(helper.Lease+10*time.Second, "silence has healed the pods", l.isWhole)
 	l.await(90*time.Second, "the helpers have ended", func() bool { return l.runningHelpers() == 0 })
 	l.must(p.Process.Kill())

@@ -13,7 +13,7 @@ import (
 	"sync"
 )
 
-// Pods are pods that were chosen, and those that replace them. Each is a node, and keeps its first name. A
+// Pods are pods that were chosen, and the pods that replace them. Each is a node, and keeps its first name. A
 // later change of the current context, or of what a selector matches, changes nothing.
 type Pods struct {
 	kubectl kubectl

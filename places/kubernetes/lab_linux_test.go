@@ -140,7 +140,7 @@ func (p *process) ends(code int, texts ...string) string {
 	return p.said.String()
 }
 
-// verdict returns that of the last run.
+// verdict returns the verdict of the last run.
 func (l lab) verdict() (v checker.Verdict) {
 	l.must(json.Unmarshal([]byte(l.read(l.path("store/*/latest/verdict.json"))), &v))
 	return v

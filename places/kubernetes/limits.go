@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// An ephemeral container has no resources of its own, so the helpers share those of the pod.
+// An ephemeral container has no resources of its own, so the helpers share the pod's resources.
 const (
 	// helperMiB is about the memory that one helper needs.
 	helperMiB = 30

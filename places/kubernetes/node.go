@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
 
-// node is one of the pods, and those that replace it.
+// node is one of the chosen pods, together with the pods that later replace it.
 type node struct {
 	*Adopted
 	name   string
@@ -134,8 +134,8 @@ func (n *node) attendNetwork(ctx context.Context) error {
 	return nil
 }
 
-// tellFleet gives the fleet another network helper, or none. The errors of that may be those of any helper,
-// so they are left to the next change of a link, or the end of a cut, which tell all helpers again.
+// tellFleet gives the fleet another network helper, or none. An error at this point may come from any helper,
+// so it is left to the next change of a link, or the end of a cut, which tell all helpers again.
 func (n *node) tellFleet(host fleet.Host, with attendant) {
 	n.describing.Lock()
 	defer n.describing.Unlock()

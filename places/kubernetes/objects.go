@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// These types have the fields of Kubernetes' objects that this package reads. Their names are those of the API.
+// These types have the fields of Kubernetes' objects that this package reads. They have the same names as in the API.
 
 type list[T any] struct {
 	Metadata metadata
@@ -89,7 +89,7 @@ type volume struct {
 	ConfigMap, Secret, Projected, DownwardAPI, Image json.RawMessage
 }
 
-// status is that of a container. Each start gives it another ContainerID.
+// status is the status of a container. Each start gives it another ContainerID.
 type status struct {
 	Name, ContainerID string
 	RestartCount      int

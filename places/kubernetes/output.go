@@ -100,7 +100,7 @@ func (o *output) reportEnd() {
 	}
 }
 
-// catchUp appends the lines that the file lacks, first those of a container that has ended meanwhile.
+// catchUp appends the lines that the file lacks, first the lines of a container that has ended meanwhile.
 func (o *output) catchUp(ctx context.Context, flags ...string) {
 	now := o.pod()
 	s := now.statusOf(o.server.Name)

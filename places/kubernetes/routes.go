@@ -15,7 +15,7 @@ import (
 type route struct {
 	service
 	addresses []netip.Addr
-	// now are the pods that it selected at the beginning, and ever those that it may select. A Service for
+	// now are the pods that it selected at the beginning, and ever are the pods that it may select. A Service for
 	// role=primary has one of the first kind, and all replicas of the second.
 	now, ever []string
 	// chosen is true if all that it selected are nodes.
@@ -31,7 +31,7 @@ func (p *Pods) routes(ctx context.Context) (all []route, err error) {
 	return all, err
 }
 
-// apiServerAddresses returns those at which pods reach the API server.
+// apiServerAddresses returns the addresses at which pods reach the API server.
 func (p *Pods) apiServerAddresses(ctx context.Context) ([]netip.Addr, error) {
 	inDefault := p.kubectl
 	inDefault.namespace = "default"
@@ -99,7 +99,7 @@ func (s service) addresses() (all []netip.Addr) {
 
 // unnamedPartners has a sentence for each pod of the namespace that a node has connected to, and that the
 // user has not named. It may be part of the cluster, as the etcd of Patroni is. outside lists the other
-// addresses that nodes have connected to, such as those of the API server and of other namespaces.
+// addresses that nodes have connected to, such as addresses of the API server and of other namespaces.
 func (p *Pods) unnamedPartners(c fleet.Cluster, routes []route) (sentences, outside []string) {
 	behind := map[netip.Addr][]string{}
 	for _, one := range p.all() {

@@ -42,7 +42,7 @@ func (p *Pods) refresh(ctx context.Context) (version string, err error) {
 	return all.Metadata.ResourceVersion, nil
 }
 
-// update changes the pods of the namespace, and finds those of the nodes among them.
+// update changes the pods of the namespace, and finds the current pod of each node among them.
 func (p *Pods) update(change func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

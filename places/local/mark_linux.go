@@ -23,7 +23,7 @@ func (m mark) put(pid int) {
 	}
 }
 
-// withNobodysIDs calls do on a thread whose real user and group are those of Nobody. In a
+// withNobodysIDs calls do on a thread whose real user and group are set to the ids of Nobody. In a
 // container even root may set limits only for processes with its own real ids.
 func withNobodysIDs(do func() error) error {
 	uid, gid, err := Nobody()

@@ -83,8 +83,8 @@ func hasEnded(pid int) bool {
 	return err == nil && info.Signo != 0
 }
 
-// possibleOrphans lists children of this program, including all that it has adopted. Linux gives those
-// to the main thread.
+// possibleOrphans lists children of this program, including all that it has adopted. Linux gives
+// adopted children to the main thread.
 func possibleOrphans() (pids []int) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/children", os.Getpid()))
 	if err != nil { // not every kernel has the file

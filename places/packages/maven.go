@@ -56,7 +56,7 @@ func dependenciesOn(jars []Artifact) (all []dependency) {
 // credentialsInURL matches the user and password in the address of a mirror, which Maven's errors quote.
 var credentialsInURL = regexp.MustCompile(`://[^/\s]*@`)
 
-// GetJars downloads jars, and those that they need, into a folder. It runs Maven with the given
+// GetJars downloads jars, and their dependencies, into a folder. It runs Maven with the given
 // java command, so the user's mirrors and proxies apply, and gets Maven first if it is missing.
 func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func(string)) (err error) {
 	mvn, err := findMaven()

@@ -58,7 +58,7 @@ func entriesOf(site systems.Site, lists []nodeList) (entries []systems.RosterEnt
 			e.Node = false
 		}
 		e.Addresses = hostsOf(slices.Concat(p.URLs, p.ClientURLs))
-		// The only member needs no peer URL that leads to it, and those on the host's network have local ones.
+		// The only member needs no peer URL that leads to it, and members on the host's network have local ones.
 		remote := roster.Remote(hostsOf(p.URLs))
 		unnamed := len(remote) == 0 || (len(lists[0].Members) == 1 && roster.Locate(site, remote) == "")
 		if nodes := answering(lists, p.ID); unnamed && nodes != nil {

@@ -15,7 +15,8 @@ import (
 //   - Each server that takes itself for the leader answers any other read. If a minority is cut off, that can only be its
 //     old leader. In a majority, another server may just have been elected, so only the leader's own clients name it.
 
-// Forwards is that of systems.DataAbilities.
+// Forwards reports whether another node than the one that is asked may answer reads of a path. See
+// systems.DataAbilities.
 func (*registers) Forwards(path string) bool { return path != pathWatch }
 
 // answerer returns the server that has just answered a read, or "".
@@ -45,7 +46,7 @@ type cuts struct {
 	since map[link]time.Time
 }
 
-// reachedSince returns those of some nodes that a node may have asked and heard since a time, itself included.
+// reachedSince returns the nodes that node may have asked and heard since a time, including node itself.
 func (c *cuts) reachedSince(at time.Time, node string, nodes []string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

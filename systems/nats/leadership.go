@@ -47,7 +47,7 @@ const (
 	answerTime = 250 * time.Millisecond
 	// refusalTime replaces that for a server that has led. Without a leader, servers delay their refusals.
 	refusalTime = 1500 * time.Millisecond
-	// ownAnswerTime is by how much the answer of such a server may trail that of its successor.
+	// ownAnswerTime is by how much the answer of a former leader may trail its successor's answer.
 	ownAnswerTime = 100 * time.Millisecond
 )
 

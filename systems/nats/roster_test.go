@@ -52,7 +52,7 @@ func TestAClusterWithoutJetStream(t *testing.T) {
 	}
 }
 
-// listServers takes three servers for those of a user. They advertise no addresses.
+// listServers treats three servers as if a user ran them. They advertise no addresses.
 func listServers(t *testing.T, c *cluster) {
 	rostertest.Of(c).Expect(t, NewSystem(), "n1 server, n2 server, n3 server")
 }

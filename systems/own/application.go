@@ -19,7 +19,7 @@ import (
 type application struct {
 	// instances is nil if all nodes outside the store are instances. For pods it has their words until UsePods.
 	instances []string
-	// command is that of each instance for which processes has none.
+	// command starts each instance that has no command under the key processes.
 	command  string
 	store    store
 	patterns rolelines.Patterns
@@ -28,7 +28,7 @@ type application struct {
 	hasTerminal bool
 }
 
-// applicationKeys make a file that of an application.
+// applicationKeys are the keys which show that a file describes an application.
 var applicationKeys = []string{"instances", "command", "store", "leads", "resigns", "works"}
 
 // mostInstances limits a number of instances.
@@ -90,7 +90,7 @@ func (f *file) completeApplication() error {
 	return cmp.Or(f.addNodes("instances", f.instances, f.command), f.addNodes("store", f.store.nodes, ""))
 }
 
-// addNodes adds those that a key names, unless the file has them.
+// addNodes adds the nodes that a key names, unless the file has them.
 func (f *file) addNodes(key string, names []string, command string) error {
 	for _, name := range names {
 		switch {

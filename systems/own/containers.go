@@ -49,8 +49,8 @@ func (s *System) Choice() (c docker.Choice, ok bool) {
 	return c, s.contained() && s.pods == nil
 }
 
-// findReplicas replaces each service among the instances that has several containers by those. If Compose fails, the
-// run says so later.
+// findReplicas replaces each service among the instances that has several containers by these
+// containers. If Compose fails, the run says so later.
 func (s *System) findReplicas() {
 	choice, _ := s.Choice()
 	if choice.Compose == "" || !s.isElection() {
@@ -75,7 +75,7 @@ func (s *System) findReplicas() {
 	}
 }
 
-// services lists those that the nodes belong to.
+// services lists the Compose services that the nodes belong to.
 func (f *file) services() (services []string) {
 	for i, n := range f.nodes {
 		if n.service == "" || i == 0 || n.service != f.nodes[i-1].service {
@@ -99,7 +99,7 @@ func (f *file) beside(paths []string) (all []string) {
 // Client returns the file's client, unless that consists of HTTP requests.
 func (s *System) Client() string { return s.client }
 
-// Delegate checks a file whose client is that of a built-in system, which then takes the place of s.
+// Delegate checks a file whose client belongs to a built-in system, which then takes the place of s.
 // It returns the first workload that has the file's read paths, and these with their promises.
 func (s *System) Delegate(to systems.Description) (workload string, reads []systems.Path, err error) {
 	if !s.contained() {

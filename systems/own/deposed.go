@@ -6,7 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// failovers names the faults that depose the leader of the cluster and that of a key. There is one only
+// failovers names the faults that depose the leader of the cluster and the leader of a key. There is one only
 // if the file lets a successor be found, and nodes be cut off.
 func (s *System) failovers(p systems.Place) (leader, keyLeader systems.Failover) {
 	if s.Shape(p).Links == systems.Unbreakable {

@@ -19,7 +19,7 @@ import (
 // contenders are the instances of an election, by name. A file with clients has none.
 type contenders map[string]*contender
 
-// newContenders returns those of a cluster that keeps its files in dir.
+// newContenders returns the instances of an election, for a cluster that keeps its files in dir.
 func (f *file) newContenders(dir string) contenders {
 	if !f.isElection() {
 		return nil

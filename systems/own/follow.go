@@ -112,7 +112,7 @@ func (s *scout) watch(ctx context.Context, c *client) {
 }
 
 // try does the first operation, which only a leader serves. A node that refuses a write does not lead
-// the cluster yet. The error is that of conn.ask.
+// the cluster yet. The error comes from conn.ask.
 func (c *client) try(ctx context.Context) (attempt, error) {
 	op := c.first()
 	tried := attempt{node: c.node, asked: time.Now()}

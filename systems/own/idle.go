@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// idleClients are open clients that nobody uses. The run takes over those of the preflight, since a
+// idleClients are open clients that nobody uses. The run takes over the clients of the preflight, since a
 // program may be slow to start.
 type idleClients struct {
 	mu  sync.Mutex

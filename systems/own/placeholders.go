@@ -66,7 +66,7 @@ func (f *file) addressValues(address func(node string) string) map[string]string
 }
 
 // nodeValues returns the placeholders in the command of a node: its folder, the addresses, the ports
-// at which it listens, and those at which it reaches the others, over links that can be cut.
+// at which it listens, and the ports at which it reaches the others, over links that can be cut.
 // port returns the port of a node: "" means the one at which the node itself listens.
 func (f *file) nodeValues(name, dir string, address func(node string) string, port func(to string, i int) int) map[string]string {
 	values := f.addressValues(address)

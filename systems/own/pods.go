@@ -6,7 +6,8 @@ import (
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 )
 
-// enoughNodes is a size of a cluster that allows all faults. It stands for that of pods that were not found yet.
+// enoughNodes is a size of a cluster that allows all faults. It stands for the number of pods that were
+// not found yet.
 const enoughNodes = 5
 
 // Pods returns the words with which the file chooses pods as its nodes, or nil.

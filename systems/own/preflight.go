@@ -27,7 +27,7 @@ type Preflight struct {
 	LeaderOptional bool
 }
 
-// arriveTime is that of preflight.Checks.
+// arriveTime is how long a write may take to reach a node. See preflight.Checks.
 var arriveTime = 5 * time.Second
 
 // checks returns the checks of the file's client. begin must have been called.
@@ -147,7 +147,7 @@ func (r *registers) writers() []string {
 	return r.Nodes()
 }
 
-// readers lists the nodes that get reads, first those that also get writes.
+// readers lists the nodes that get reads, first the nodes that also get writes.
 func (r *registers) readers() []string {
 	nodes := slices.Clone(r.writers())
 	for _, node := range r.Nodes() {

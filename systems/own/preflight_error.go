@@ -77,7 +77,7 @@ func (e exchange) takenAs() string {
 	return taken
 }
 
-// lineOf returns the line of a key of the HTTP client, or else that of the client.
+// lineOf returns the line of a key of the HTTP client, or else the line of the key client.
 func (f *file) lineOf(key string) int { return cmp.Or(f.line["client."+key], f.line["client"]) }
 
 // mistake returns the error for an exchange. key and remedy are for an HTTP client, and are used
@@ -132,7 +132,7 @@ func (r *registers) misread(e exchange, problem error) *PreflightError {
 	return m
 }
 
-// again returns the error as that of a check which is worth another round.
+// again wraps the error in a preflight.Mistake, which makes the check try another round.
 func (e *PreflightError) again() *preflight.Mistake {
 	return &preflight.Mistake{Err: e, Unserved: e.Unserved, Stale: e.stale}
 }

@@ -53,7 +53,7 @@ func (f *file) showRoles(answers []roleAnswer) string {
 	return text.String()
 }
 
-// wrongRoles returns an error unless the answers are those of a healthy cluster.
+// wrongRoles returns an error unless the answers fit a healthy cluster.
 func (r *registers) wrongRoles(answers []roleAnswer) *PreflightError {
 	var leaders []string
 	var misread error

@@ -12,8 +12,8 @@ import (
 // masks hide the secrets of a text.
 type masks struct {
 	all secrets.Mask
-	// ofValues hides only those from the environment. A password in the file may be a word such as master, which a
-	// value or a role can be too.
+	// ofValues hides only the secrets from the environment. A password in the file may be a word such
+	// as master, which a value or a role can be too.
 	ofValues secrets.Mask
 }
 
@@ -27,7 +27,7 @@ func (s *System) Masker() func(string) string { return s.masks().hide }
 // Source returns the text of the file.
 func (s *System) Source() string { return string(s.text) }
 
-// hideIn hides secrets in a value. Numbers stay, also those in quotes: they are what clients wrote.
+// hideIn hides secrets in a value. Numbers stay, even in quotes: they are what clients wrote.
 func hideIn(mask secrets.Mask, v histories.Value) histories.Value {
 	if v.Kind() == histories.ListKind {
 		elements, _ := v.Elements()
@@ -48,7 +48,7 @@ func (s masks) hideInOutcome(op operation, o systems.Outcome) systems.Outcome {
 	if s.all.IsZero() {
 		return o
 	}
-	if op.F != "txn" { // whose steps have to match those of its request
+	if op.F != "txn" { // whose steps have to match the steps of its request
 		o.Value = hideIn(s.ofValues, o.Value)
 	}
 	if o.Err != nil {

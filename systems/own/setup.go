@@ -54,7 +54,7 @@ func (c *cluster) runSetup(ctx context.Context) error {
 
 func (f *file) startLimit() time.Duration { return cmp.Or(f.startWithin, startTime) }
 
-// awaitFirstStart gives a step of a node's first start its time limit. That of a restart is the caller's.
+// awaitFirstStart gives a step of a node's first start its time limit. For a restart, the caller sets the limit.
 func (c *cluster) awaitFirstStart(ctx context.Context, node string, await func(ctx context.Context, node string) error) error {
 	limited, cancel := context.WithTimeout(ctx, c.startLimit())
 	defer cancel()

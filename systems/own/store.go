@@ -29,7 +29,8 @@ type store struct {
 	storeKind
 	// system is nil unless the store is a built-in one.
 	system systems.System
-	// nodes are those of the file. For pods it has their words until UsePods.
+	// nodes names the nodes of the file that make up the store. For pods, it has the words that select
+	// them until UsePods is called.
 	nodes []string
 	// outside is the name of a server that runs already, and address is where processes reach it.
 	outside, address string
@@ -124,7 +125,7 @@ func (s *store) servers() []string {
 	return slices.Clone(s.nodes)
 }
 
-// otherServers lists those that are no nodes of the file.
+// otherServers lists the store's servers that are not nodes of the file.
 func (s *store) otherServers() []string {
 	if s.nodes != nil {
 		return nil

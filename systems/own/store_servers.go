@@ -32,7 +32,7 @@ func (c *cluster) startStore(ctx context.Context) error {
 	return nil
 }
 
-// isStartedServer reports whether a name is that of a server which startStore has started.
+// isStartedServer reports whether a name belongs to a server which startStore has started.
 func (c *cluster) isStartedServer(name string) bool {
 	return c.startedStore != nil && slices.Contains(c.startedStore.Nodes(), name)
 }

@@ -48,7 +48,7 @@ func (f *faultPeriods) inForceAt(at time.Time) bool {
 }
 
 // takeovers finds how early each leader of the cluster, or of one key, may have taken over. All its times
-// are those at which a question was asked.
+// are times at which a question was asked.
 type takeovers struct {
 	mu     sync.Mutex
 	leader string

@@ -19,7 +19,7 @@ type view struct {
 	address string // at which the server was reached; another than the node's if that is a proxy
 	standby bool
 	repmgr  bool // it has the database in which repmgr keeps its state, by the usual name
-	// upstream is the address of a standby's source. Like those of the receivers, it is hidden from
+	// upstream is the address of a standby's source. Like the addresses of the receivers, it is hidden from
 	// users without pg_read_all_stats.
 	upstream  string
 	receivers []receiver

@@ -71,7 +71,7 @@ func TestPatroniTellsItsTimeouts(t *testing.T) {
 	}
 }
 
-// listServers takes the servers for those of a user, who is a superuser and then none.
+// listServers treats the servers as if a user ran them. It lists them first as a superuser, and then as a plain user.
 func listServers(t *testing.T, theirs *Cluster, s *System) {
 	site := rostertest.Of(theirs)
 	site.Expect(t, s, "p1 primary, p2 standby")

@@ -21,7 +21,7 @@ type server struct {
 	// container is where it runs, if it tells that. The node at which it answers may be a proxy.
 	container string
 	master    string   // the address that it replicates from; "" for a master
-	replicas  []string // the addresses of those that are connected to it
+	replicas  []string // the addresses of the replicas that are connected to it
 }
 
 // survey is a cluster as its servers and Sentinels describe it.

@@ -60,7 +60,7 @@ func TestWhenASentinelCanReplaceTheMaster(t *testing.T) {
 	}
 }
 
-// adoptCluster takes servers and Sentinels for those of a user.
+// adoptCluster treats servers and Sentinels as if a user ran them.
 func adoptCluster(ctx context.Context, t *testing.T, c *cluster, silence time.Duration) {
 	site := rostertest.Of(c)
 	site.Containers = c.announced

@@ -40,7 +40,7 @@ type sentinel struct {
 	watch watch
 }
 
-// addresses returns those that may lead to its container. It may announce any.
+// addresses returns the addresses that may lead to the Sentinel's container. A Sentinel may announce any address.
 func (s sentinel) addresses() (all []string) {
 	if s.from != "" && !roster.Local(s.from) {
 		all = append(all, s.from)
@@ -170,7 +170,7 @@ func (s *search) readHellos(ctx context.Context, address string, some int) error
 	return nil
 }
 
-// askAll asks each Sentinel that can be reached what it watches, and then those that it knows.
+// askAll asks each Sentinel that can be reached what it watches, and then asks the Sentinels that these know.
 func (s *search) askAll(ctx context.Context) {
 	for {
 		var addresses []string

@@ -28,7 +28,7 @@ type instance struct {
 type watch struct {
 	by              string // the Sentinel's id
 	master          instance
-	replicas, peers []instance // without those that are down
+	replicas, peers []instance // without instances that are down
 }
 
 // instances sends a Sentinel a command that returns a list.

@@ -24,7 +24,7 @@ func (c vectorClock) has(write chainPosition) bool {
 	return write.number > 0 && c.at(write.chain) >= write.number
 }
 
-// chainPosition is that of a write in its chain, counted from 1.
+// chainPosition is the position of a write in its chain, counted from 1.
 type chainPosition struct{ chain, number int32 }
 
 // chainWrites are the writes of one chain to one key.
@@ -37,7 +37,7 @@ type chainWrites struct {
 
 type numberedWrite struct{ number, op int32 }
 
-// topologicalWalk visits the nodes, each after those that it depends on.
+// topologicalWalk visits the nodes, each after the nodes that it depends on.
 type topologicalWalk struct {
 	*dependencies
 	waiting []int32         // by node: how many that depend on it are still to be visited
@@ -165,7 +165,7 @@ func (w *topologicalWalk) widenClock(slot int32, chains int) vectorClock {
 }
 
 // findPassedOver looks at the last write of each chain that a read has in its past. The earlier ones come
-// before it anyway, and so do those that another write in that past has overwritten.
+// before it anyway, and so do the writes that another write in that past has overwritten.
 func (w *topologicalWalk) findPassedOver(n int32, r read) {
 	past := w.pastOf(n)
 	ofSource := w.pastOf(r.source)

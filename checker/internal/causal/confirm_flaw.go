@@ -67,7 +67,7 @@ type proof struct {
 	spec           *model.Spec
 	ofTransactions bool
 	ops            []int32
-	// own has the accesses of ops, and all those of the history to the same keys.
+	// own has the accesses made by ops. all has every access in the history to the same keys.
 	own, all []access
 }
 

@@ -23,8 +23,8 @@ type dependencies struct {
 	writes                []int32
 	readsFrom, writesFrom []int32
 
-	// ordered has the order of the writes to each key, as far as versions or lists show it. acrossKeys has
-	// that of the store's revisions.
+	// ordered has the order of the writes to each key, as far as versions or lists show it. acrossKeys
+	// has the order that the store's revisions show.
 	ordered, acrossKeys []edge
 	// isOrderIncomplete is set if two writes have one version, so that no write without a version may come
 	// between them. Edges cannot say that.
@@ -84,7 +84,7 @@ type versionedWrite struct {
 	op      int32
 }
 
-// inVersionOrder appends the edges from each write to those with the next version. Writes with one version
+// inVersionOrder appends the edges from each write to the writes with the next version. Writes with one version
 // and different values come before each other, unless they may be on different keys.
 func inVersionOrder(edges []edge, writes []versionedWrite, isOneKey bool) []edge {
 	slices.SortFunc(writes, func(a, b versionedWrite) int {

@@ -6,7 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
-// A graph is the dependencies and some further edges. It is followed backwards, from a node to those that
+// A graph is the dependencies and some further edges. It is followed backwards, from a node to the nodes that
 // must come before it.
 type graph struct {
 	*dependencies
@@ -65,7 +65,7 @@ func (g *graph) predecessor(n int32, at uint32) (int32, uint32) {
 	return cycle.End, at
 }
 
-// edgesTo returns the edges that lead to a node, except that of its session.
+// edgesTo returns the edges that lead to a node, except the edge from the previous operation of its session.
 func (g *graph) edgesTo(n int32) []edge {
 	edges := slices.Clone(g.furtherTo(n))
 	for _, r := range g.readsOf(n) {
@@ -78,8 +78,8 @@ func (g *graph) edgesTo(n int32) []edge {
 
 func (g *graph) hasCycle() bool { return len(g.parts.Cycles) > 0 }
 
-// topologicalOrder returns the nodes of a graph without cycles, each after those that must come before it. It stays
-// close to the order of the history.
+// topologicalOrder returns the nodes of a graph without cycles, each after the nodes that must come
+// before it. It stays close to the order of the history.
 func (g *graph) topologicalOrder() []int32 {
 	nodes := make([]int32, g.nodeCount())
 	for n, part := range g.parts.Of {
@@ -94,7 +94,7 @@ func (g *graph) shortestPath(from, to int32) (edges []edge) {
 	leavesBy := map[int32]edge{} // for each node that was reached: the next edge on its way
 	arrivals := []edge{plainEdge(to, none)}
 	for i := 0; ; i++ {
-		// No node on the way is in a part before that of from.
+		// No node on the way is in a component that comes before the component of from.
 		for n := arrivals[i].from; n != none && g.parts.Of[n] <= g.parts.Of[from]; n = g.previous[n] {
 			if _, isReached := leavesBy[n]; isReached {
 				break

@@ -7,9 +7,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A transaction sees those that it read from, and those before it in its session. Unlike in a causal history, it
-// need not see what they saw. If it reads a key that one of them wrote, it returns that write or a later one.
-// So the level holds if these orders of writes form no cycle with the dependencies.
+// A transaction sees the transactions that it read from, and the transactions before it in its session.
+// Unlike in a causal history, it need not see what they saw. If it reads a key that one of them wrote,
+// it returns that write or a later one. So the level holds if these orders of writes form no cycle with
+// the dependencies.
 
 // checkReadAtomic decides ReadAtomic for transactions that keep it apart from their sessions.
 func checkReadAtomic(d *dependencies, stop Stop) Result {

@@ -72,7 +72,7 @@ func (r *registers) versionOf(i int32) int64 {
 type writersByValue struct {
 	once     map[histories.Datum]int32 // the first write
 	repeated map[histories.Datum][]int32
-	// byVersion has those writes of repeated values that have a version, and unversioned the others.
+	// byVersion has the writes of repeated values that have a version, and unversioned the others.
 	byVersion   map[versionedWrite][]int32
 	unversioned map[histories.Datum][]int32
 }
@@ -190,7 +190,8 @@ func (r *registers) setSource(i, source int32) {
 	}
 }
 
-// checkInitialVersions finds the reads of an initial value whose version is not older than that of every write.
+// checkInitialVersions finds the reads of an initial value whose version is not older than the version
+// of every write.
 func (r *registers) checkInitialVersions() {
 	for key, i := range r.initialToldBy {
 		read := r.operation(i)

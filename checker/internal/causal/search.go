@@ -30,7 +30,7 @@ type search struct {
 
 	unmet       []int32 // by operation: how many that must come before it are not done
 	known       []int32 // by operation: when its effect was first seen
-	readers     []int32 // by source, see stateOf: those that are not done
+	readers     []int32 // by source, see stateOf: its readers that are not done
 	isOptional  []bool  // by operation: it is of unknown outcome, and only ambiguous reads may have seen it
 	isAmbiguous []bool  // by key
 

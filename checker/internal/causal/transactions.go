@@ -31,7 +31,7 @@ type transactions struct {
 type list struct {
 	key       int32
 	length    uint32   // of the longest read, in bytes
-	lengths   []uint32 // by element: that of a read which ends with it
+	lengths   []uint32 // by element: the length of a read which ends with it
 	appenders []int32
 	first     int32 // the node of its first state
 }

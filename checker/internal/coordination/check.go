@@ -69,7 +69,7 @@ type check struct {
 	sessions map[string]*session
 	nodes    []*node      // that were seen and had been created
 	epochs   []begunEpoch // rising
-	// unknownElections are those of unknown outcome, in order of invocation.
+	// unknownElections are the elections of unknown outcome, in order of invocation.
 	unknownElections []*op
 	// unfollowed shows a node before its creation, so that what became of the node was not checked.
 	unfollowed *op

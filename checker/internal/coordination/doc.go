@@ -31,7 +31,7 @@
 // final-reads has "expired": false, no leader has lasted long enough to expire the closed
 // sessions, and their nodes may remain.
 //
-// Reads move forward for each session. Those that name none must do so for the node that answered,
+// Reads move forward for each session. Reads that name no session must do so for the node that answered,
 // or else for their client.
 //
 // The levels are linearizable, ordered-lag and none. A proof has only a few operations.

@@ -13,7 +13,7 @@ import (
 type node struct {
 	name   string
 	create *op
-	// deleted is the first acknowledged delete, and attempts are those of unknown outcome.
+	// deleted is the first acknowledged delete, and attempts are the deletes of unknown outcome.
 	deleted  *op
 	attempts []*op
 	// first and last are the answers with the lowest and highest zxid that show the node to

@@ -10,10 +10,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-// world is the state of a service with one folder, three nodes besides that of the election, and
+// world is the state of a service with one folder, three nodes besides the election's node, and
 // three sessions. Nodes and sessions are numbered from 1.
 type world struct {
-	owner [4]int // by node, 0 being that of the election: its session, -1 if it has none, or 0 if it is absent
+	owner [4]int // by node, 0 being the election's node: its session, -1 if it has none, or 0 if it is absent
 	ended [4]bool
 	epoch int
 	used  int // the changes of unknown outcome that took effect

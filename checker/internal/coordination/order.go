@@ -12,8 +12,8 @@ import (
 // answersByZxid holds answers by zxid. A change comes before the reads that have its zxid.
 type answersByZxid struct {
 	ops []*op
-	// zxids are the different zxids. first[n] is the answer that arrived first among those
-	// with zxids[n] or higher: by then, all changes up to zxids[n] had happened.
+	// zxids are the different zxids. first[n] is the answer that arrived first among the answers with
+	// zxids[n] or higher: by then, all changes up to zxids[n] had happened.
 	zxids []int64
 	first []*op
 }

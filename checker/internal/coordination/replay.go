@@ -206,7 +206,7 @@ func (r *replay) expiredBefore(s *session, read *op) bool {
 	return read.Invoked > r.final && r.mustHaveExpired(s)
 }
 
-// applyWaiting makes the changes that can be made now, and forgets those that never can.
+// applyWaiting makes the changes that can be made now, and forgets the changes that can never be made.
 func (r *replay) applyWaiting(s *serviceState) {
 	s.waiting = slices.DeleteFunc(s.waiting, func(d demand) bool {
 		switch epoch := d.change.epoch; {

@@ -39,7 +39,7 @@ type history struct {
 	keys                 []string
 	initial              string
 	events               []event
-	reads, writes        []*access // reads has only those that a copy answered
+	reads, writes        []*access // reads has only the reads that a copy answered
 	systemLog            []*access
 	tickMS               int // the time between two events, or 0 without times
 	hasNodes, hasOffsets bool
@@ -181,7 +181,7 @@ func (h *history) call(op *operation, isAnswer bool) string {
 	}
 }
 
-// models has those that cannot always be inferred.
+// models has the model for each kind of data from which it cannot always be inferred.
 var models = map[data]checker.Model{
 	leaderships: checker.Leadership, sets: checker.Set, counters: checker.Counter,
 	lists: checker.ListAppend, transactions: checker.RWRegister,

@@ -14,7 +14,7 @@ type story struct {
 	*history
 	divergence.Story
 	byRole map[divergence.Role][]*access
-	// changes are the writes among the facts, and rivals those that conflict.
+	// changes are the writes among the facts, and rivals are the writes that conflict.
 	facts, changes, rivals []*access
 	// wrong is the first wrong read or rival, earlier the last earlier read, and missed the missed write. Each may be nil.
 	wrong, earlier, missed *access

@@ -13,7 +13,7 @@ import (
 // these that applies:
 //
 //   - A count, if the model has one.
-//   - A window: the last few operations, and the states in which those before can leave the object.
+//   - A window: the last few operations, and the states in which the earlier operations can leave the object.
 //   - The last few operations of the witness, and the number of the others.
 //
 // The states come from the windowed search, without the reductions that leave out states. After a

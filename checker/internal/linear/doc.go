@@ -2,8 +2,9 @@
 // model go into [Check]. For each key there comes out an order that has been verified, a
 // witness, or the reason for giving up.
 //
-// The general search is exponential, so most keys are decided by faster engines. Those are easier to get wrong, which is
-// why none is trusted: simple code replays each order, and porcupine confirms each witness.
+// The general search is exponential, so most keys are decided by faster engines. These engines are
+// easier to get wrong, which is why none is trusted: simple code replays each order, and porcupine
+// confirms each witness.
 //
 // key.go chooses among the engines:
 //

@@ -214,7 +214,7 @@ func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
 			}
 		}
 	}
-	// With two values, those that overlap an anchor can explain too much, so one may stay longer.
+	// With two values, the operations that overlap an anchor can explain too much, so one witness may stay longer.
 	slices.Sort(sizes)
 	if len(sizes) < 8 || sizes[len(sizes)-2] > 12 {
 		t.Errorf("the witnesses have %v operations", sizes)

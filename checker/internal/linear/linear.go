@@ -67,7 +67,7 @@ type Result struct {
 	Engine Engine
 	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable, up to enoughProofs at least.
 	ConfirmedBy Engine
-	// Keys, Operations count what was checked. Operations excludes those that constrain
+	// Keys, Operations count what was checked. Operations excludes the operations that constrain
 	// nothing: failed operations and unknown reads.
 	Keys, Operations int
 	// Failures holds one entry for each key that is not linearizable, ordered by key.
@@ -109,7 +109,7 @@ type Failure struct {
 	Invented bool
 	// Final is set if a rule gave the witness as it is. It is small, but need not be minimal.
 	Final bool
-	// Omitted counts the operations that such a proof needs besides those in Witness.
+	// Omitted counts the operations that such a proof needs besides the operations in Witness.
 	Omitted int
 	// Minimal is false if the budget ran out before the witness was minimal, or if a
 	// minimal one would have too many loose operations to follow.
@@ -137,9 +137,9 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 			keys = append(keys, key)
 		}
 	}
-	// All keys first get a small share of the steps and of the memory. Those that need
-	// more get more, fewer at a time, unless a violation was found: then there is nothing
-	// to gain. The shares are the same on every machine, so that the verdict is too.
+	// All keys first get a small share of the steps and of the memory. Keys that need more get a larger
+	// share, with fewer keys checked at a time, unless a violation was found: then there is nothing to
+	// gain. The shares are the same on every machine, so that the verdict is too.
 	for share := firstShare; share >= 1 && len(keys) > 0; share /= 4 {
 		violations := 0
 		for batch := range slices.Chunk(keys, keysPerBatch) {

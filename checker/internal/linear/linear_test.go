@@ -170,9 +170,8 @@ func TestMalformedOperationsAreRefused(t *testing.T) {
 	}
 }
 
-// A long ring of compare-and-sets is proved by the two of it that contradict
-// real time, wherever the ring is entered. Where one was under way all the time it
-// takes those on either side of it too.
+// A long ring of compare-and-sets is proved by the two of it that contradict real time, wherever the
+// ring is entered. Where one was under way all the time, the proof needs its two neighbours too.
 func TestALongRingHasAShortProof(t *testing.T) {
 	const maxRing = 64 // as in package model
 	for _, stages := range []int{maxRing - 1, maxRing, maxRing + 1, 3 * maxRing} {

@@ -171,7 +171,7 @@ func (l *openLists) withOneMoreCall(list uint32, class int32) uint32 {
 }
 
 // subtractCommonUse subtracts from the supply of a class what all configurations have used of it.
-// This keeps lists short, and drops those that are no longer needed.
+// This keeps lists short, and drops the lists that are no longer needed.
 func (w *window) subtractCommonUse() {
 	if len(w.supply) == 0 {
 		return

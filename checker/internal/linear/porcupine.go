@@ -62,7 +62,7 @@ type memoryGuard struct {
 	machine  model.Machine
 	entry    int64 // bytes of one configuration in porcupine's memo
 	accepted int64 // configurations looked up in the memo: each hashes once
-	known    int64 // of those, found there; the others were added
+	known    int64 // accepted configurations that were found there; the others were added
 	tripped  string
 }
 

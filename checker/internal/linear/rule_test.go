@@ -252,7 +252,7 @@ func TestTheFastEngineSaysWhatItCannotDo(t *testing.T) {
 	}
 }
 
-// oneKey lists all operations as those of one key.
+// oneKey lists all operations as if they had the same key.
 func oneKey(h *histories.History) [][]int32 {
 	ops := make([]int32, len(h.Operations))
 	for i := range ops {

@@ -12,7 +12,7 @@ import (
 // step is the last call that took effect on the way to a configuration.
 type step struct {
 	before *step
-	// call is the number of the call; for an open call, that of the first in its class.
+	// call is the number of the call; for an open call, the number of the first call in its class.
 	call       int32
 	completion int32 // at which it took effect
 }

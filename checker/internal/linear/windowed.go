@@ -36,9 +36,9 @@ import (
 // blind write other than x is tried only if something that is not a blind write could
 // follow it: otherwise the next write hides it, which its mark already allows.
 //
-// Equal open calls are one. Calls of unknown outcome stay pending to the end. Those that
-// do the same form a class, and a configuration records how many of a class it has used,
-// not which: the first invoked are used first.
+// Equal open calls are one. Calls of unknown outcome stay pending to the end. Open calls that do the
+// same form a class, and a configuration records how many of a class it has used, not which: the first
+// invoked are used first.
 //
 // Equal pending updates go in order of completion. Of two that do the same and returned
 // the same, the one that completes first takes effect first: in any legal order they can
@@ -58,7 +58,7 @@ import (
 // This file is one step of the search. beam.go walks through the history and decides how
 // many configurations are kept; open_calls.go handles unknown outcomes.
 
-// windowSlots is how many calls can be pending at once, not counting those that never
+// windowSlots is how many calls can be pending at once, not counting calls that never
 // complete.
 const windowSlots = 64
 
@@ -92,7 +92,7 @@ type moment struct {
 	slots [windowSlots]int32 // numbers of the pending calls
 	// sooner are the pending calls equal to the one in a slot that complete before it.
 	sooner [windowSlots]uint64
-	// Sets of occupied slots: all, and those with reads and blind writes.
+	// Sets of slots: all occupied slots, the slots with reads, and the slots with blind writes.
 	pending, reads, blind uint64
 
 	supply []uint32 // open calls that can still be used, by class
@@ -440,7 +440,7 @@ func (w *window) canFollow(c configuration) bool {
 	return false
 }
 
-// dropDominated sorts configurations and drops those that another one dominates.
+// dropDominated sorts configurations and drops each configuration that another one dominates.
 func (w *window) dropDominated(all []configuration) []configuration {
 	if len(all) < 2 {
 		return all

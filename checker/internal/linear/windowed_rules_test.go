@@ -28,8 +28,8 @@ func timedProgram(t *testing.T, m *model.Model, operations string) *model.Progra
 	return &p
 }
 
-// atOnce is operations of which all are pending before the first completes;
-// those that say pending never do, and the others complete in order.
+// atOnce returns a script in which all operations are pending before the first completes. Operations
+// marked pending never complete, and the others complete in order.
 func atOnce(operations ...string) string {
 	return "default every=0s; " + strings.Join(operations, "; ")
 }
@@ -135,8 +135,8 @@ func TestOpenUpdatesThatNobodyCouldSeeAreForgotten(t *testing.T) {
 	}
 }
 
-// Of any set of configurations those are left that no other one dominates, by
-// the definition in windowed.go.
+// Of any set of configurations, exactly the configurations that no other one dominates are left, by the
+// definition in windowed.go.
 func TestTheDominatedAreDropped(t *testing.T) {
 	const (
 		read1, read2, blind1, blind2, fixed1, fixed2 = 1, 2, 4, 8, 16, 32

@@ -137,7 +137,7 @@ func (m *minimizer) fitsNoOrder(calls []model.Call) bool {
 
 // cutAfterFailure leaves out what was invoked after the search failed at a completion, and
 // forgets what completed after it. The search knew what pending operations
-// would later return, so the cut may have to come after those as well.
+// would later return, so the cut may have to come after these operations as well.
 func (m *minimizer) cutAfterFailure(calls []model.Call, end int32) []model.Call {
 	if end <= 0 {
 		return calls
@@ -178,7 +178,7 @@ const anchors = 128
 
 // fromLatestWrite looks for the latest write after which the rest is illegal by itself, in
 // registers and keys. What took effect before a write does not matter after it. So operations that
-// completed before the write began are left out, and those that overlap it are forgotten,
+// completed before the write began are left out, and operations that overlap it are forgotten,
 // as they may have taken effect before or after it: reads among them could return values
 // that are left out. It returns noAnchor if there is no such write among the last few.
 func (m *minimizer) fromLatestWrite(calls []model.Call) ([]model.Call, int32) {
@@ -268,10 +268,10 @@ func (m *minimizer) dropNeedlessCalls(calls []model.Call) ([]model.Call, bool) {
 	return model.Sweep(m.p.Machine, calls), !m.doubtful && !m.budget.noStepsLeft()
 }
 
-// markCertainCAS marks the loose cas of a register that must have happened: those whose value was
-// returned or expected by a call that happened, and which nothing else could have left.
-// They may still take effect at any time, so this changes no answer, but it saves the
-// search the orders in which they do not.
+// markCertainCAS marks the loose cas of a register that must have happened. A cas must have happened if
+// its value was returned or expected by a call that happened, and nothing else could have left that value.
+// They may still take effect at any time, so this changes no answer, but it saves the search the orders
+// in which they do not.
 func (m *minimizer) markCertainCAS(calls []model.Call) []model.Call {
 	machine, register := m.p.Machine.(model.RegisterMachine)
 	if !register {

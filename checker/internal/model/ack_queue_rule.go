@@ -63,7 +63,7 @@ type ackRule struct {
 	*subject
 	moments                moments
 	messages               []*delivery
-	empty, unknownDequeues []int32 // dequeues that found nothing, and those of unknown outcome
+	empty, unknownDequeues []int32 // dequeues that found nothing, and dequeues of unknown outcome
 }
 
 // ruleAckQueue decides the calls of one queue in O(n log n) time, or returns why it cannot.
@@ -233,7 +233,7 @@ func (q *ackRule) placeEmpty() (at []int32, needs []neededDequeue) {
 
 // certainNeeds returns what every order needs.
 func (q *ackRule) certainNeeds() (needs []neededDequeue) {
-	next := 0 // the first empty dequeue to end, of those that begin after a message entered
+	next := 0 // the first empty dequeue to end, among the dequeues that begin after a message entered
 	for _, m := range q.messages {
 		for next < len(q.empty) && q.empty[next] <= m.enter {
 			next++
@@ -285,7 +285,7 @@ func (q *ackRule) proveWaiting(e int32) (proof []Call) {
 	return append(proof, q.calls[e])
 }
 
-// sortByMoments sorts the calls by their moments, given those of the empty dequeues.
+// sortByMoments sorts the calls by their moments, given the moments of the empty dequeues.
 func (q *ackRule) sortByMoments(at []int32) []int32 {
 	const taker, delivered, empty, enqueued, deliveredAtOnce, acked = 0, 1, 2, 3, 4, 5 // within a moment
 	words := make([]uint64, 0, len(q.calls))

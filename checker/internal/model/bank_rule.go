@@ -9,10 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This rule is for banks. A transfer keeps the total and overdraws no account, and a read shows
-// all accounts. So a read with a negative balance is a violation in every order. So is a read
-// whose total differs from that of the initial balances or, if those are not known, from that of
-// another read.
+// This rule is for banks. A transfer keeps the total and overdraws no account, and a read shows all
+// accounts. So a read with a negative balance is a violation in every order. So is a read whose total
+// differs from the total of the initial balances or, if these are not known, from the total of another
+// read.
 //
 // If no read is like that, the accounts are numbered and sum_search.go looks for an order. It needs
 // the same accounts in all reads and transfers, and amounts whose sums cannot overflow. Other

@@ -16,7 +16,7 @@ import (
 
 // Certify checks that order is a certificate for ops, the operations of a key in order of
 // invocation. Both hold indexes into History.Operations. The order must contain every
-// operation that happened, may contain those of unknown outcome, and must not contain
+// operation that happened, may contain operations of unknown outcome, and must not contain
 // failed ones or reads that returned nothing useful. An operation of unknown outcome that
 // is in the order took effect there.
 func Certify(h *histories.History, ops []int32, s *Spec, key int32, order []int32) error {
@@ -73,7 +73,7 @@ func Replay(h *histories.History, s *Spec, key int32, order []int32) error {
 // there at most once and no others are.
 func placedOperations(ops []int32, key int32, order []int32) ([]bool, error) {
 	stands := make([]bool, len(ops))
-	n := -1 // most operations are near those invoked next to them
+	n := -1 // most operations are near the operations invoked next to them
 	for place, i := range order {
 		n = LastWith(len(ops), n, func(n int) bool { return ops[n] <= i })
 		if n < 0 || ops[n] != i {

@@ -10,13 +10,12 @@ import (
 // This rule is for counters to which every addition adds the same amount. It takes O(n
 // log n) time for a given number of clients.
 //
-// The result of a read shows how many additions had taken effect. So the reads are
-// ordered by their results, with a known number of additions between neighbours. An
-// addition can come before a read unless it began after the end of that read or of a
-// later one in this order. It must come before it if it completed before that read, or an
-// earlier one, began. All additions are alike. So the places are filled from the first
-// read on, each time with the additions that can go there and completed first; those of
-// unknown outcome, which are optional, come last.
+// The result of a read shows how many additions had taken effect. So the reads are ordered by their
+// results, with a known number of additions between neighbours. An addition can come before a read
+// unless it began after the end of that read or of a later one in this order. It must come before it if
+// it completed before that read, or an earlier one, began. All additions are alike. So the places are
+// filled from the first read on, each time with the additions that can go there and completed first;
+// additions of unknown outcome, which are optional, come last.
 
 // The kinds of violations of a counter.
 const (

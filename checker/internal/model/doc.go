@@ -16,7 +16,7 @@
 //   - key_value, whose rule rewrites a key as a register
 //   - ack_queue, fenced_lock, ids, registers
 //
-// Those from bank on are written as a [Definition], as the models of users are (own.go).
+// The models from bank on are written as a [Definition], as the models of users are (own.go).
 //
 // To add a model, write a file like ids.go, and add a line to checker/models.go.
 package model

@@ -42,7 +42,7 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 		return Ruling{}, err
 	}
 	var uses []lockUse
-	var calls, unknown []Call // calls are those in the order
+	var calls, unknown []Call // calls are the operations in the order
 	for _, c := range o.calls {
 		acquires := o.h.Operations[c.Op].F == histories.Acquire
 		use := lockUse{call: c}

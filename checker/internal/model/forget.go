@@ -5,13 +5,13 @@ import "slices"
 // A proof is made small by forgetting the outcomes of operations. See witness.go in package
 // linear.
 
-// MaxLoose is how many loose operations a witness may have, not counting those that the
+// MaxLoose is how many loose operations a witness may have, not counting the operations that the
 // rest proves to have happened. Each may take effect at any time or never, so each
 // doubles the orders to follow, for a person as for porcupine. A witness that would have
 // more keeps some of them as they are.
 const MaxLoose = 8
 
-// ForgetRange forgets the known calls of a range, except that of one operation.
+// ForgetRange forgets the known calls of a range, except the call of the operation kept.
 func ForgetRange(calls []Call, from, to int, kept int32) (out []Call, forgot bool) {
 	out = make([]Call, 0, len(calls))
 	for i, c := range calls {

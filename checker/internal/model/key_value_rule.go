@@ -37,13 +37,13 @@ import (
 
 const violationAppendedTwice = "one append was seen in two places"
 
-// Rewritten is the history of a key as that of a register with compare-and-set. One is
+// Rewritten is the history of a key in the form of a history of a register with compare-and-set. One is
 // linearizable iff the other is.
 type Rewritten struct {
 	History *histories.History // has only the operations of the key
 	Spec    Spec
-	// Source holds the index of each of them in the original history, and Seen that of an
-	// operation that shows where an append took effect, or NoOp.
+	// Source holds, for each rewritten operation, its index in the original history. Seen holds the
+	// index of an operation that shows where an append took effect, or NoOp.
 	Source, Seen []int32
 }
 

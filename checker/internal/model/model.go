@@ -30,8 +30,9 @@ type Model struct {
 	HiddenReads bool
 	// Erases is the function that leaves nil behind, if there is one.
 	Erases string
-	// Ignored returns operations that succeeded and changed nothing. It may be nil. A history
-	// holds if it does without them. It is violated if it is so without those returned for lenient.
+	// Ignored returns operations that succeeded and changed nothing. It may be nil. A history holds if
+	// it does without them. It is violated if it is so without the operations that are returned when
+	// lenient is set.
 	Ignored func(h *histories.History, s *Spec, lenient bool) []int32
 	pure    bool     // see Program.Pure
 	resets  []string // the functions for Program.Resets

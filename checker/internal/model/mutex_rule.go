@@ -10,9 +10,9 @@ import (
 
 // This rule is for mutexes. It takes O(n log n) time for a given number of clients.
 //
-// Acquires and releases take turns, and those of one kind are alike. So nothing is lost if each
+// Acquires and releases take turns, and calls of one kind are alike. So nothing is lost if each
 // call takes effect as late as it can, when it completes. If it is the turn of the other kind, the
-// pending call of that kind that completes first comes just before it. Those of unknown outcome
+// pending call of that kind that completes first comes just before it. Calls of unknown outcome
 // never complete, and so are used last. If none is pending, there is no order.
 //
 //	acquire  |--|
@@ -118,7 +118,7 @@ func outOfTurn(o *subject, machine RegisterMachine, last int32) Ruling {
 	return r
 }
 
-// tooMany returns the proof that the other calls are too few to come between those of the same kind
+// tooMany returns the proof that the other calls are too few to come between the calls of the same kind
 // as the last one, if the mutex is in a state before them.
 func tooMany(h *histories.History, same, others []Call, last Call, state uint64) Ruling {
 	kind := violationHeld

@@ -37,7 +37,7 @@ type Own interface {
 	object(h *histories.History, initial histories.Datum) (object, error)
 	Actions(h *histories.History) *actionTable
 	Starts() bool
-	// Functions returns the names of the functions that change nothing, and those of all others.
+	// Functions returns the names of the functions that change nothing, and the names of all other functions.
 	Functions() (reads, updates []string)
 	refuse(h *histories.History, op *histories.Operation) error
 }
@@ -181,7 +181,7 @@ func (m *ownMachine[S]) take(at ownStep, a Action) uint64 {
 	return n
 }
 
-// textBytes returns the memory that the strings in a state take, with those in its values.
+// textBytes returns the memory that the strings in a state take, including the strings in its values.
 func textBytes(v reflect.Value) (n int64) {
 	switch v.Kind() {
 	case reflect.String:

@@ -23,7 +23,7 @@ const (
 	actOwn // followed by the functions of a user-defined model, by number
 )
 
-// Call is an operation prepared for a model: failed operations and those that constrain
+// Call is an operation prepared for a model: failed operations and operations that constrain
 // nothing are removed, and values are words that the model compares but never unpacks.
 type Call struct {
 	Invoked, Completed int32 // completed is histories.Open if not known

@@ -74,8 +74,8 @@ type queueMachine struct {
 	values     []histories.Value // by element
 }
 
-// newQueueMachine numbers the elements that the queue starts with and those of the
-// calls from 1; 0 is the nil of a dequeue that found nothing.
+// newQueueMachine numbers the elements that the queue starts with and the elements in the calls,
+// counting from 1; 0 is the nil of a dequeue that found nothing.
 func newQueueMachine(h *histories.History, kind discipline, initial []histories.Value, calls []Call) *queueMachine {
 	m := &queueMachine{takes: kind, priority: make([]int64, 1), values: make([]histories.Value, 1)}
 	element := map[histories.Value]uint64{}

@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// giveLost assigns lost elements to unknown dequeues: those that had to be gone first to
+// giveLost assigns lost elements to unknown dequeues. The elements that had to be gone first go to
 // the dequeues that began first.
 func (q *queueRule) giveLost() {
 	lost := q.findDeadlines()
@@ -37,8 +37,8 @@ func (q *queueRule) findDeadlines() (lost []*lifetime) {
 			others = append(others, e)
 		}
 	}
-	// An element of a stack has to be gone before those that entered before it, one of a
-	// priority queue before larger ones.
+	// An element of a stack has to be gone before the elements that entered before it. An element of a
+	// priority queue has to be gone before larger elements.
 	over := func(e *lifetime) int64 { return int64(e.enterFrom) }
 	under := func(e *lifetime) int64 { return int64(e.enterBy) }
 	if q.takes == leastFirst {

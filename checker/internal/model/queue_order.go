@@ -3,7 +3,7 @@ package model
 import "github.com/stalemate-io/stalemate/histories"
 
 // effectOrder returns the order in which everything took effect. The elements pass through the
-// queue sorted by deadline. Each enters as early as it can, after those before it, and
+// queue sorted by deadline. Each enters as early as it can, after the elements before it, and
 // leaves as early as it can.
 func (q *queueRule) effectOrder() []int32 {
 	through := make([]uint64, 0, len(q.elements)+len(q.empty))

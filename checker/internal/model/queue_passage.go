@@ -35,7 +35,7 @@ import (
 type passage struct {
 	*queueRule
 	moments
-	inside *counts // elements that are certainly in, except those put aside
+	inside *counts // elements that are certainly in, unless they were put aside
 	aside  []int32 // elements, in the order in which they were put aside
 	found  []int32 // by dequeue that found nothing, the moment when it did
 	enters []int32 // by element
@@ -101,7 +101,7 @@ func (q *queueRule) orderOrProof() (order []int32, violation func() Ruling) {
 	return p.effectOrder(), nil
 }
 
-// placeByPriority puts the elements of a priority queue aside, the largest first. Those of an
+// placeByPriority puts the elements of a priority queue aside, the largest first. The elements of an
 // unordered queue are all alike. It returns an element that could not leave, if there is
 // one.
 func (p *passage) placeByPriority() *lifetime {

@@ -6,13 +6,12 @@ import "slices"
 // its enqueues a dequeue belongs to, and the problem is hard. Often it can be solved from
 // two sides.
 //
-// Among equal elements the first to enter is the first to leave. So in any order, the
-// k-th of them entered after k of their enqueues had begun, and before more than k-1 of
-// those had ended; the same applies to leaving. If elements with lifetimes this wide fit
-// no order, no order is legal. (An unknown dequeue may have taken one of them, so that
-// the k-th dequeue returned a later one. Then lifetimes decide nothing.) And if the queue
-// is linearizable with the enqueues and dequeues of equal elements paired in some order,
-// it is linearizable.
+// Among equal elements the first to enter is the first to leave. So in any order, the k-th of them
+// entered after k of their enqueues had begun, and before more than k-1 of their enqueues had ended;
+// the same applies to leaving. If elements with lifetimes this wide fit no order, no order is legal.
+// (An unknown dequeue may have taken one of them, so that the k-th dequeue returned a later one. Then
+// lifetimes decide nothing.) And if the queue is linearizable with the enqueues and dequeues of equal
+// elements paired in some order, it is linearizable.
 func (q *queueRule) squeeze(begins []int32) (Ruling, error) {
 	ends := ByCompletion(q.calls)
 	r := q.buildLifetimes(begins, ends)

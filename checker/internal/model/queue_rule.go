@@ -19,7 +19,7 @@ import (
 // before y if its dequeue ended before y's began. There is an order of all elements that
 // agrees with both iff no two elements contradict each other: one entered later, but had
 // left before the other could. So every element has a deadline, the earliest end of a
-// dequeue among its own and those of the elements that entered later, and the rule is
+// dequeue among its own dequeue and the dequeues of the elements that entered later, and the rule is
 // that it can leave before its deadline. Such an order is then given by sorting the
 // elements by deadline and, if that is equal, by the beginning of their enqueues.
 //

@@ -8,7 +8,7 @@ import (
 )
 
 // Versions give the order of the operations that returned them. What is left to place are the
-// operations that returned none, and the changes of unknown outcome: those whose value was read or
+// operations that returned none, and the changes of unknown outcome: changes whose value was read or
 // expected, and, if versions count, as many others as versions were skipped. A search tries every
 // subset of these, and does not finish if there are dozens.
 //

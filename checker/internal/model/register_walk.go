@@ -23,7 +23,7 @@ type versionWalk struct {
 	eager bool
 
 	byCompletion []int32 // the known calls
-	byVersion    []int32 // those that returned a version; of one version, the changes first
+	byVersion    []int32 // the known calls that returned a version; of one version, the changes first
 	// next and previous link the known calls that are not placed, in order of invocation. The ring
 	// begins and ends at len(calls).
 	next, previous []int32
@@ -309,7 +309,7 @@ func (w *versionWalk) neededChanges(moves []int32, versioned int32) []int32 {
 			note(c)
 		}
 	}
-	// A write would hide a change that nobody has seen yet, and the gaps already stand for those.
+	// A write would hide a change that nobody has seen yet, and the gaps already stand for unseen changes.
 	unseen := len(w.order) > 0 && !w.calls[w.order[len(w.order)-1]].Known
 	for n := 0; n < len(needed); n++ {
 		write := noCall

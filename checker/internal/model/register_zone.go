@@ -14,7 +14,7 @@ import (
 // Cluster. A value is current during one stretch of any legal order, since it is written
 // once; so its write and the reads that returned it are adjacent. A successful cas(a,b)
 // took effect while a was current and made b current at once: nothing comes between the
-// cluster of a and that of b, and the two merge into one chain. In a chain the order of
+// cluster of a and the cluster of b, and the two merge into one chain. In a chain the order of
 // the stages is given, so whether it agrees with real time is checked stage by stage (see
 // chains). What remains is to find an order of the clusters: real time requires that
 // cluster A comes before B iff some operation of A completed before some operation of B
@@ -92,7 +92,7 @@ func (e *NotUniqueError) Error() string {
 type ZoneViolation struct {
 	Kind    string
 	ops     []int32 // operations that prove it, in no order
-	AsWrite []int32 // those of ops that count as a write even if they are a cas
+	AsWrite []int32 // the operations in ops that count as a write even if they are a cas
 }
 
 // Check decides one key. It returns nil for a linearizable one, and an error if zones do

@@ -68,7 +68,7 @@ type txnStep struct {
 	key, value       histories.Value
 }
 
-// txnSteps returns the steps of a txn: those of its result, if it returned one.
+// txnSteps returns the steps of a txn. It takes them from the result if there is one, and else from the request.
 func txnSteps(op Op) (steps []txnStep, ok bool) {
 	list := op.Output
 	if list.IsNil() {

@@ -27,7 +27,7 @@ type cellStep struct {
 
 // Two numbers stand for more than one value.
 const (
-	unreadValue = math.MaxUint32     // those that nobody reads
+	unreadValue = math.MaxUint32     // stands for all values that nobody reads
 	anyValue    = math.MaxUint32 - 1 // fits every read
 )
 
@@ -43,7 +43,7 @@ func (n numbering[T]) numberOf(v T) uint32 {
 	return i
 }
 
-// newRegistersMachine numbers the transactions of the calls. Those that only read become reads.
+// newRegistersMachine numbers the transactions of the calls. Transactions that only read become reads.
 func newRegistersMachine(h *histories.History, initial histories.Datum, calls []Call) (*registersMachine, error) {
 	first, err := registers.initialState(h, initial)
 	if err != nil {

@@ -2,8 +2,8 @@ package model
 
 import "slices"
 
-// This rule is that of sources.go, for transactions on registers. Writes that a transaction
-// overwrites itself count as possible sources, and so do those of the reading transaction. That can
+// This file applies the rule of sources.go to transactions on registers. Writes that a transaction
+// overwrites itself count as possible sources, and so do the writes of the reading transaction. That can
 // hide a violation, but cannot make one up.
 
 const violationUnwritten = "value that had not been written"

@@ -32,7 +32,7 @@ type Ruling struct {
 
 // Part is the part of a queue, a set or a counter that a proof is about. It keeps proofs
 // small: what an object does with some elements does not depend on the others, so a proof
-// can leave out all operations on those.
+// can leave out all operations on the other elements.
 type Part struct {
 	// Initial is the initial content of the object. For a counter, it may include
 	// additions that are left out.

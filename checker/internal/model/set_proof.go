@@ -88,7 +88,7 @@ func (s *setRule) proveWrongOrder(over, began int32) Ruling {
 	case a.Action == ActRead:
 		return s.violationOf(violationNotYet, []histories.Value{s.elementOf(s.place[began])}, over, began)
 	}
-	// Two adds: some read contains the element of the second but not that of the first.
+	// Two adds: some read contains the element of the second but not the element of the first.
 	read := s.reads[slices.IndexFunc(s.reads, func(i int32) bool { return s.place[i] == s.members[s.place[began]].smallest })]
 	return s.violationOf(violationSkipped, []histories.Value{s.elementOf(s.place[over]), s.elementOf(s.place[began])}, over, began, read)
 }

@@ -9,9 +9,9 @@ import (
 // This rule is for sets that only grow. It takes about as long as reading the input.
 //
 // The states of such a set contain each other. So must the reads: each contains
-// everything in the smaller ones, and those of equal size are equal. This gives levels,
-// from the bottom: the elements in the smallest reads, those reads, the elements found
-// only in the next larger reads, those reads, and so on; at the top are the elements in
+// everything in the smaller ones, and reads of equal size are equal. This gives levels,
+// from the bottom: the elements in the smallest reads, these reads, the elements found
+// only in the next larger reads, these reads, and so on; at the top are the elements in
 // no read. Everything takes effect in order of level, and within a level in any order. So
 // there is a legal order iff nothing completed before something of a lower level began.
 //

@@ -32,9 +32,11 @@ import (
 // Writes and reads are indexes into calls.
 type sources[V comparable] struct {
 	calls []Call
-	// last has the write of each value that completes last, of those begun; noCall for an initial value.
+	// last has, for each value, the write that completes last among the writes that have begun. It has
+	// noCall for an initial value.
 	last map[V]int32
-	// newest has, by register, writes in order of completion, each of which began after those before it.
+	// newest has, by register, writes in order of completion, each of which began after the writes
+	// before it in the list.
 	newest [][]int32
 }
 
@@ -81,7 +83,7 @@ type Refutation struct {
 }
 
 // Refute looks for these violations among the calls of a register, and returns nil if there is none.
-// It prefers a read without a source. ops are all operations of the key, with those that failed.
+// It prefers a read without a source. ops are all operations of the key, including failed ones.
 func Refute(h *histories.History, ops []int32, calls []Call, initial histories.Datum) (stale *Refutation) {
 	s := newSources[uint64](calls, 1)
 	s.last[uint64(initial)] = noCall

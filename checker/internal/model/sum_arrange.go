@@ -15,7 +15,7 @@ type arrangement struct {
 	until int // the last step
 }
 
-// orderWithoutOverdraft puts updates into an order that agrees with real time and overdraws nothing. Those of
+// orderWithoutOverdraft puts updates into an order that agrees with real time and overdraws nothing. Updates of
 // unknown outcome may be left out unless all is set.
 func (s *sumSearch) orderWithoutOverdraft(from []int64, updates []int32, all bool) (order []int32, found bool) {
 	slices.Sort(updates)
@@ -27,8 +27,8 @@ func (s *sumSearch) orderWithoutOverdraft(from []int64, updates []int32, all boo
 	return a.order, found
 }
 
-// orderRest orders the updates that can come next, and those that begin later. It tries the first
-// to complete, then those that pay into the account from which that one takes, then the others.
+// orderRest orders the updates that can come next, and the updates that begin later. It tries the first
+// to complete, then the updates that pay into the account from which that one takes, then the others.
 func (a *arrangement) orderRest(ready, later []int32) bool {
 	first := noCall
 	end := histories.Open

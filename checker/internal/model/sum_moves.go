@@ -6,7 +6,7 @@ import (
 
 // A move to a read has all updates that completed before the read began. The others are chosen
 // one at a time: if an account is short, one of the updates that pay into it must be among them.
-// Choosing an update also takes those that completed before it began.
+// Choosing an update also takes the updates that completed before it began.
 //
 // With anyMove set, finding no move proves a violation, so then no set may be missed. Real time and
 // costs are ignored. While an account is short or has too much, every set that fits has one more
@@ -36,7 +36,7 @@ const (
 type mover struct {
 	classes []class
 	classOf map[int32]int
-	paying  [][]int // classes, by 2*account for those that pay into it, and +1 out of it
+	paying  [][]int // classes, by 2*account for updates that pay into it, and +1 out of it
 	gone    []bool  // by call: it is on the path
 
 	from        *searchNode
@@ -44,7 +44,7 @@ type mover struct {
 	missing     []int64 // by account
 	marks       []uint8 // by place in waiting
 	chosen      []int32 // updates of unknown outcome
-	unknown     int64   // their amounts, with those before
+	unknown     int64   // their amounts, plus the amounts of the earlier moves
 	least, most int     // the costs of the moves to list
 	until       int     // the last step
 	more        bool    // there may be moves that cost more
@@ -136,7 +136,7 @@ func (s *sumSearch) completedBefore(due int, i int32) int {
 func (s *sumSearch) mayBeEarly(i int32) bool { return s.calls[i].Invoked < s.from.early }
 
 // applyWaiting takes a range of the waiting updates, or gives them back if sign is -1. It leaves alone
-// those that were chosen, and returns how many others there are.
+// the updates that were chosen, and returns how many others there are.
 func (s *sumSearch) applyWaiting(from, to int, sign int64) (count int) {
 	for n := from; n < to; n++ {
 		if i := s.from.waiting[n]; s.marks[n] != taken && !s.mayBeEarly(i) {

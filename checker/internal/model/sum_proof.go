@@ -7,7 +7,7 @@ import (
 )
 
 // If one read completed before another began, their difference is made of all updates that lie
-// between them, and of some of those that overlap them or have an unknown outcome. If no such set
+// between them, and of some of the updates that overlap them or have an unknown outcome. If no such set
 // exists, the two reads prove a violation, whatever the rest of the history is.
 //
 // This is so because every order puts the earlier read first, and each read shows the whole state.
@@ -67,7 +67,7 @@ func (s *sumSearch) suspectReads(t *searchNode) (reads []int32) {
 	return reads
 }
 
-// refuteByEarlierReads compares reads with those before them: first each account by itself, then all together.
+// refuteByEarlierReads compares reads with earlier reads: first each account by itself, then all together.
 func (s *sums) refuteByEarlierReads(reads []int32, steps int) Ruling {
 	var pairs []updatesBetweenReads
 	for _, read := range reads[:min(len(reads), sumAnchors)] {

@@ -18,7 +18,7 @@ type Sequence struct {
 	Before  func(a, b *histories.Operation) bool
 	initial histories.Datum
 	// Versions asks that the acknowledged writes of a key follow in the order
-	// of their versions, and that a read's version is that of what it read.
+	// of their versions, and that a read's version is the version of the write that it read.
 	Versions bool
 }
 

@@ -82,8 +82,8 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	return h, hideUnknownResults(h), s
 }
 
-// different is an element of its own for each number. Those of priority queues are in no
-// order.
+// different returns a different element for each number. For a priority queue the elements are
+// shuffled, so that they do not arrive in order of priority.
 func different(m *model.Model, n int) histories.Value {
 	if m == model.PriorityQueue {
 		n = n * 0x9e3779b1 & (1<<31 - 1)
@@ -98,9 +98,9 @@ func dequeued(m *model.Model, elements []histories.Value, choice int) int {
 	return places[choice%len(places)]
 }
 
-// BusyObject is a long legal history in which all elements are different and all
-// additions 1. Half of the operations on a queue dequeue; of those on a set or counter
-// about sees are reads. So many of a hundred have an unknown outcome.
+// BusyObject is a long legal history in which all elements are different and all additions 1. Half of
+// the operations on a queue dequeue; on a set or counter, about sees operations are reads. unknown is
+// the percentage of operations with an unknown outcome.
 func BusyObject(m *model.Model, clients, operations, sees, unknown int) (*histories.History, []int32, model.Spec) {
 	n := int64(0)
 	p := player{toy: newToy(m), clients: clients, operations: operations, sees: float64(sees) / float64(operations), unknown: float64(unknown) / 100}

@@ -134,7 +134,7 @@ func prepareSet(h *histories.History, calls []model.Call, initial histories.Datu
 	}}
 }
 
-// eachAddedElement visits the elements that a read returned, except those that nobody added.
+// eachAddedElement visits the elements that a read returned, except the elements that nobody added.
 func (set *searchedSet) eachAddedElement(read int32, visit func(element int32)) {
 	set.h.Data.Unpack(set.h.Operations[read].Result).EachElement(func(v histories.Value) {
 		if element := set.elements.Number(v); int(element) < len(set.isInitial) {

@@ -64,7 +64,7 @@ type keyedCall struct {
 type searchedKey struct {
 	rules keyRules
 	state uint64
-	// updates are those known to have happened.
+	// updates lists the updates that are known to have happened.
 	updates callList
 	// Updates of unknown outcome that have one shape are placed in order of invocation. lastOfShapes has the last of each
 	// shape, so that a shape leaves this list when it is used up. The shapes are in order of their first invocations.
@@ -396,8 +396,8 @@ func (s *commonSearch) movesOnKey(k *searchedKey) (moves []int32, isEnough bool)
 	return moves, isEnough
 }
 
-// possibleUpdates yields the updates that could be the next call of a key, ready or not, in order of completion. Of those
-// with an unknown outcome, it yields only the first of each shape.
+// possibleUpdates yields the updates that could be the next call of a key, ready or not, in order of
+// completion. Of the updates with an unknown outcome, it yields only the first of each shape.
 func (s *commonSearch) possibleUpdates(k *searchedKey, nextReads []int32) iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		known := slices.Collect(s.firstCalls(k.updates))

@@ -89,7 +89,7 @@ func newCycleSearch(g *graph, last int32) *cycleSearch {
 	return s
 }
 
-// rankInKey returns an operation's place among those of its key: the write of a state, then
+// rankInKey returns an operation's place among the operations on its key: the write of a state, then
 // its reads.
 func (s *cycleSearch) rankInKey(i int32) int32 {
 	r := 2 * s.g.r.seen[i]

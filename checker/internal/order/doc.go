@@ -10,10 +10,10 @@
 //
 //   - states.go orders the states of a key by their versions. If some are missing, relation.go
 //     collects the order that is certain, and versions.go places the other writes.
-//   - If values repeat, values.go finds those that nobody had written, and search.go searches for an
+//   - If values repeat, values.go finds the values that nobody had written, and search.go searches for an
 //     order. That search also serves other objects. proof.go and leap.go explain why it found none.
-//   - key.go has the rules for one key, and graph.go and cycle.go those across keys. skew.go is about paths
-//     that are ordered only per key.
+//   - key.go has the rules for one key, and graph.go and cycle.go have the rules across keys. skew.go
+//     is about paths that are ordered only per key.
 //   - ambiguous.go takes up what all these leave undecided. common.go and the files named after it search for an order
 //     of all keys together, for registers and for every other object.
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.

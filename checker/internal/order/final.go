@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Final reads are those that begin after the system has settled. Ordered lag needs an order in
+// Final reads are the reads that begin after the system has settled. Ordered lag needs an order in
 // which none of them is stale. If a key has only one order, its stale reads answer that. If the
 // order was chosen, and the choice leaves a final read stale, the key is ordered again, with the
 // rule that a final read follows everything that was over before it began. That rule is a part of
@@ -87,7 +87,7 @@ const mostFinalEdges = 1 << 22
 
 // relateFinal adds the edges that follow from final reads. A final read is not stale, so the state
 // that it returned comes after every other state that was known when it began. Of the final reads
-// of one state only the last to begin is used, since its edges include those of the others.
+// of one state only the last to begin is used, since its edges include the edges of the other reads.
 func (r *resolver) relateFinal(reg *keyOrder, rel *relation) {
 	if r.final == histories.Open {
 		return

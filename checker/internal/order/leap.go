@@ -36,7 +36,7 @@ type Leap struct {
 	Floor, Earlier int32
 	// Reads counts the reads that were needed to get there, including Earlier.
 	Reads int
-	// Last is the write of the value that ended last, of those that began in time; noOp if there is none.
+	// Last is the write of the value that ended last, among the writes that began in time; noOp if there is none.
 	Last int32
 }
 

@@ -216,7 +216,7 @@ func (res *Result) Identifies(read int32) bool {
 	return reg.before == nil && (reg.Undecided == "" || reg.relation != nil) && res.resolver.seen[read] != noState
 }
 
-// Proof returns the operations of a flaw, and those that show the places of the states that they
+// Proof returns the operations of a flaw, and the operations that show the places of the states that they
 // wrote or saw.
 func (res *Result) Proof(f *Flaw) []int32 {
 	res = cmp.Or(f.foundIn, res)

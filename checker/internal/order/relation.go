@@ -67,10 +67,10 @@ func (r *resolver) byRelation(reg *keyOrder) {
 	r.adoptOrder(reg, order)
 }
 
-// statesByValue lists the states that certainly existed: the initial one, those left by
-// acknowledged writes, and those that were read. For each state made by a
-// compare-and-set, it returns the state before it. It fails if several writes can explain
-// a read, since it is then unknown which write was seen.
+// statesByValue lists the states that certainly existed: the initial state, the states left by
+// acknowledged writes, and the states that were read. For each state made by a compare-and-set, it
+// returns the state before it. It fails if several writes can explain a read, since it is then unknown
+// which write was seen.
 func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
 	ops := r.v.History.Operations
 	reg.values = r.valuesOf(reg.key)
@@ -185,9 +185,9 @@ type change struct {
 	version int64
 }
 
-// toldTwice returns the writes of values that were written twice, by the version
-// returned. It leaves out a value if one of its writes returned no version, or that of
-// another write: then a read's version does not show which write it saw.
+// toldTwice returns the writes of values that were written twice, by the version returned. It leaves
+// out a value if one of its writes returned no version, or the same version as another write: then a
+// read's version does not show which write it saw.
 func (r *resolver) toldTwice(reg *keyOrder) map[change]int32 {
 	told := make(map[change]int32)
 	vague := make(map[histories.Datum]bool)
@@ -317,9 +317,9 @@ func (r *resolver) byInvocation(reg *keyOrder) (states, invoked []int32) {
 	return states, invoked
 }
 
-// relateReads: a read returns nothing older than what its observer saw before. Of the
-// reads that completed before a read began, only those matter that did not complete
-// before another of them began; there are no more of these than concurrent reads.
+// relateReads: a read returns nothing older than what its observer saw before. Of the reads that
+// completed before a read began, a read matters only if it did not complete before another of them
+// began; there are no more of these than concurrent reads.
 func (r *resolver) relateReads(reg *keyOrder, rel *relation) {
 	h := r.v.History
 	recent := make(map[Observer][]int32)

@@ -54,7 +54,7 @@ type Search struct {
 	Final  int32                 // reads invoked after this position must not be old
 }
 
-// observedReads are the reads of one observer. All those before next are placed.
+// observedReads are the reads of one observer. The reads in list before the index next are placed.
 type observedReads struct {
 	list []int32
 	next int
@@ -125,7 +125,7 @@ func (s *Search) extendOrder(state uint64, over, next int, unseen bool) bool {
 	for s.placeFittingReads(state) {
 		unseen = false
 		if s.Final == histories.Open {
-			break // only final reads wait for those of other observers
+			break // only final reads wait for the reads of other observers
 		}
 	}
 	if s.left == 0 {
@@ -212,9 +212,9 @@ func (s *Search) hasUnplacedBefore(position int32) bool {
 	return false
 }
 
-// nextCalls returns the calls that can come next and may change the state: reads that
-// return a version, the updates invoked before a position, in order of completion, and
-// those of unknown outcome whose value some call needs.
+// nextCalls returns the calls that can come next and may change the state: reads that return a version,
+// the updates invoked before a position, in order of completion, and the updates of unknown outcome
+// whose value some call needs.
 func (s *Search) nextCalls(until int32, next int) []int32 {
 	var first, updates, last []int32
 	var wanted []uint64

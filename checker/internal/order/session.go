@@ -55,8 +55,7 @@ func CheckSessions(res *Result) Sessions {
 	return s
 }
 
-// keySessions is the result for one key: the guarantees broken on it, and those left
-// open.
+// keySessions is the result for one key: the guarantees broken on it, and the guarantees left undecided.
 type keySessions struct {
 	flaws []SessionFlaw
 	open  []Guarantee

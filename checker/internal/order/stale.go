@@ -29,8 +29,8 @@ type Staleness struct {
 	Reason   string // why not
 	Unplaced string // which read, if any, could not be measured, and why
 	Stale    []StaleRead
-	// Most are the reads that are stale in the order that was found, stale those that are
-	// stale in every order.
+	// Most lists the reads that are stale in the order that was found. That is an upper bound: some of
+	// them may not be stale in every order.
 	Most []StaleRead
 	// Exact is false if the order was open in places or none fits: then each lag and
 	// number of versions is a lower bound.

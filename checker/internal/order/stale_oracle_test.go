@@ -57,8 +57,8 @@ func knownAt(h *histories.History) map[histories.Datum]int32 {
 	return known
 }
 
-// leastStale is the bound: of all values known before the read began, those
-// whose write was invoked after somebody knew the value read were missed.
+// leastStale computes the lower bound on the staleness of a read. The read missed each value that was
+// known before it began, and whose write was invoked after somebody knew the value read.
 func leastStale(h *histories.History, read *histories.Operation) measured {
 	known := knownAt(h)
 	since := int32(-1)
@@ -263,7 +263,7 @@ func TestStalenessWithoutVersionsAgreesWithEveryOrder(t *testing.T) {
 }
 
 // Where no order of the writes fits, the numbers are the bound too, and no
-// register shows what the operations on the value read and on those missed did.
+// register shows what the operations on the value read and on the missed values did.
 func TestStalenessIsCertainWhereNoOrderFits(t *testing.T) {
 	stale := 0
 	for n, gen := range []modeltest.LagHistory{

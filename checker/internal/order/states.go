@@ -510,7 +510,7 @@ func (r *resolver) someCAS(ops []int32) bool {
 }
 
 // unknownWrites returns the writes of each value that returned no version, in order of
-// invocation: mostly those of unknown outcome.
+// invocation: mostly writes of unknown outcome.
 func (r *resolver) unknownWrites(key int32) map[histories.Datum][]int32 {
 	m := make(map[histories.Datum][]int32)
 	for _, i := range r.v.Keys[key] {

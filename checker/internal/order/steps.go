@@ -101,7 +101,8 @@ func fromEarliest(steps []Step) []Step {
 	return slices.Concat(steps[first:], steps[:first])
 }
 
-// Observers returns those whose reads are steps of a flaw. If there are several, any one of them may be the wrong one.
+// Observers returns the observers whose reads are steps of a flaw. If there are several, any one of
+// them may be the wrong one.
 func (f *Flaw) Observers(h *histories.History) (all []Observer) {
 	for _, step := range f.Steps {
 		observer := ObserverOf(h, &h.Operations[step.First])

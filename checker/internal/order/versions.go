@@ -167,8 +167,8 @@ func (rel *relation) possibleVersions(states []State, nodes []int32) versionRang
 	return r
 }
 
-// noRoom records that the last of some states came too late, since those before it took
-// every version that it could have. The proof consists of these, and of what limits the
+// noRoom records that the last of some states came too late, since the states before it took
+// every version that it could have. The proof consists of these states, and of what limits the
 // versions of each.
 func (r *resolver) noRoom(reg *keyOrder, rel *relation, room versionRanges, crowd []int32) {
 	last := len(crowd) - 1

@@ -10,7 +10,7 @@ import (
 )
 
 // View is a history seen through one read path: every operation that changes something,
-// and of the reads only those that took the path. Operations are split by key, since
+// and only the reads that took the path. Operations are split by key, since
 // every check except one-order handles one key at a time.
 type View struct {
 	History *histories.History

@@ -36,7 +36,7 @@ func (m Majority) and(other Majority) Majority {
 // sides, and so decides nothing. No majority is connected if half of the nodes are certainly out.
 //
 // If the history does not list its members, they are the nodes that clients use. There may be more.
-// Those only add to a majority that no fault hits, so yes stays true, but no does not:
+// Further members only add to a majority that no fault hits, so yes stays true, but no does not:
 //
 //	clients use n1, n2, n3
 //	kill n1       yes, also if n4 and n5 exist

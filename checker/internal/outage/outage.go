@@ -30,14 +30,14 @@ const (
 type Cluster struct {
 	History *histories.History
 	Roles   *recorded.Roles
-	// ValuesAreLeaders is set for the model Leadership. HasBrokers is set if the nodes that clients use may not be
-	// those that form a majority.
+	// ValuesAreLeaders is set for the model Leadership. HasBrokers is set if the nodes that clients use
+	// may not be the nodes that form a majority.
 	ValuesAreLeaders, HasBrokers bool
 }
 
 // Result is what Measure finds. Times are nanoseconds.
 type Result struct {
-	// Periods has those of the writes, and then those of the reads.
+	// Periods has the periods for writes, and then the periods for reads.
 	Periods []Period
 	// Longest is the longest outage that the history shows, and LongestPossible the longest that it allows.
 	Longest, LongestPossible int64

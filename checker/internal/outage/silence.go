@@ -28,7 +28,7 @@ import (
 //	2 s  write 2  fail  the silence has lasted 2 s
 //	4 s  write 3  ok    and no longer
 //
-// A failure that can be the right answer, like that of a compare-and-set, is no attempt. Nor is a change
+// A failure that can be the right answer, as for a compare-and-set, is no attempt. Nor is a change
 // of leader that the system made, since no client waited for it.
 //
 // When clients stop, no later success can overtake the attempts that still wait. These cease to count

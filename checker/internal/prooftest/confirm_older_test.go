@@ -43,7 +43,7 @@ func (k *ages) isPlain(a, b *operation) bool {
 	return a.isRead() && a.precedesAtObserver(b) && a.result != b.result && k.trusted(a)
 }
 
-// follows reports whether the order of two operations follows from that of others.
+// follows reports whether the order of two operations follows from the known order of other operations.
 func (k *ages) follows(a, b *operation) bool {
 	isBetween := func(c *operation) bool {
 		return (k.has(a, c) && (k.has(c, b) || k.isSame(c, b))) || (k.isSame(a, c) && k.has(c, b))
@@ -58,7 +58,7 @@ func (k *ages) follows(a, b *operation) bool {
 	return (len(sources) > 0 || a.result.IsNil()) && every(sources, func(write *operation) bool { return k.has(write, b) })
 }
 
-// isOlderThanAllSources reports whether b is a read that saw a newer state than that of a, whichever write it saw.
+// isOlderThanAllSources reports whether b is a read that saw a newer state than a's state, whichever write it saw.
 func (k *ages) isOlderThanAllSources(a, b *operation) bool {
 	if !b.isRead() || b.result.IsNil() {
 		return false

@@ -118,8 +118,9 @@ func (p *proof) counts(op *operation) bool {
 	return p.shows(op) || (op.isUpdate() && p.isRepeated(op.key, op.state()))
 }
 
-// forgetful returns the history in which only the operations that count have an outcome. To leave the others out would
-// prove too much: any read contradicts a history that lacks its write. Only those go whose values nobody needs.
+// forgetful returns the history in which only the operations that count have an outcome. To leave the
+// others out would prove too much: any read contradicts a history that lacks its write. An operation is
+// left out only if nobody needs its value.
 func (p *proof) forgetful() *histories.History {
 	h := *p.history
 	h.Operations = nil

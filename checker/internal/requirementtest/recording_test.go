@@ -19,7 +19,7 @@ type recording struct {
 	about string
 	// steps are in the notation of package script. Each has its time.
 	steps []string
-	// requirements are those that apply to the system.
+	// requirements lists the requirements that apply to the system.
 	requirements []checker.Requirement
 	// isHealthy is set if the system has no defect, and so breaks none of the requirements.
 	isHealthy bool

@@ -82,7 +82,8 @@ func demands() []demand {
 	return all
 }
 
-// isBrokenIn reports whether a failure is that of the demand. The final lists of all nodes can fail a history by themselves.
+// isBrokenIn reports whether a failure is caused by the demand. The final lists of all nodes can fail a
+// history by themselves.
 func (d demand) isBrokenIn(v *checker.Verdict) bool {
 	return d.options.Check.Promise != checker.None || slices.ContainsFunc(v.Final.Requirements, func(r checker.Requirement) bool {
 		return string(r.About) == d.name && r.Status == checker.StatusBroken
@@ -120,7 +121,8 @@ func (t removalTrial) try(seed int, tell storyteller) {
 	t.Fatalf("seed %d: no story breaks anything", seed)
 }
 
-// brokenDemand returns a requirement that a story breaks and the verdict, or nil. It prefers those that were seldom chosen.
+// brokenDemand returns a requirement that a story breaks and the verdict, or nil. It prefers
+// requirements that were seldom chosen.
 func (t removalTrial) brokenDemand(s fullStory, file savedFile, random *rand.Rand) (demand, *checker.Verdict) {
 	all := slices.DeleteFunc(demands(), func(d demand) bool {
 		if s.hasLeaders {

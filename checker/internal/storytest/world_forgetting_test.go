@@ -14,10 +14,10 @@ import (
 // ForgetfulWorld is a world with two histories, and what really happened.
 type ForgetfulWorld struct {
 	Complete, Partial *histories.History
-	// Events are those of Partial, and About says how they were made.
+	// Events are the events of the history Partial, and About says how they were made.
 	Events []histories.Event
 	About  string
-	// CompleteEvents are those of Complete.
+	// CompleteEvents are the events of the history Complete.
 	CompleteEvents []histories.Event
 
 	// OfRegisters is set if the operations are plain reads and writes, of which none is lost.

@@ -26,7 +26,7 @@ type worldRules struct {
 	// Clients read at every step, and write at every fifth.
 	step   int64
 	rounds int
-	// faults are those that may depose a leader. The empty name stands for a planned handover.
+	// faults names the faults that may depose a leader. The empty name stands for a planned handover.
 	faults []string
 	// fences is the percentage of old leaders that surely stop in time, and losesWrites is set if others may take writes.
 	fences      int
@@ -144,7 +144,7 @@ type worldPlay struct {
 	*world
 	old, next, third int
 	f                *trueFailover
-	// These are the newest value that lasts, the one before it, and that of the old leader.
+	// These are the newest value that lasts, the one before it, and the old leader's value.
 	committed, previous, atOld int64
 }
 

@@ -20,7 +20,7 @@ import (
 const (
 	// mostDifferences is the number of znodes after which a walk stops.
 	mostDifferences = 10
-	// batchSize is how many znodes are read before those that seem to differ are checked again, and inFlight
+	// batchSize is how many znodes are read before the znodes that seem to differ are checked again, and inFlight
 	// how many are read at the same time.
 	batchSize = 1000
 	inFlight  = 32
@@ -35,7 +35,8 @@ var patience = 10 * time.Second
 
 // walked is the result of one walk through a subtree.
 type walked struct {
-	// compared is the number of znodes that were compared. Those that are hidden by an ACL or kept changing were not.
+	// compared is the number of znodes that were compared. hidden and changing count the znodes that
+	// were skipped because an ACL hides them, or because they kept changing.
 	compared, hidden, changing int
 	differences                []string
 	// stopped is set if there may be more differences.
@@ -183,8 +184,8 @@ func (w *walker) compare(ctx context.Context, paths []string) (children []string
 	return children, nil
 }
 
-// recheck reads some znodes twice more, each time after all servers have caught up with the newest. It notes those
-// that differ, and returns their children, and the last readings of all others.
+// recheck reads some znodes twice more, each time after all servers have caught up with the newest. It
+// records the znodes that differ, and returns their children, and the last readings of all others.
 //
 // Say server A has the same znode in all three readings, and so has B. At the second, both have applied every change
 // that either had at the first. Had either applied a newer one by then, the other would show it at the third. So

@@ -13,7 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/fourletter"
 )
 
-// askEach asks all servers at the same time, and returns the answers of those that gave one.
+// askEach asks all servers at the same time, and returns the answers of the servers that gave one.
 func askEach[T any](servers []string, ask func(server string) (T, bool)) map[string]T {
 	answers := map[string]T{}
 	var mu sync.Mutex

@@ -52,7 +52,7 @@ var cluster = inprocess.Cluster[member]{
 		}
 		return string(found.Kvs[0].Value), nil
 	},
-	// Server.Term is that of the last applied entry, which may be a former leader's.
+	// Server.Term is the term of the last applied entry, which may be a former leader's.
 	Leads:        func(m member) (uint64, bool) { return 0, m.Server.Leader() == m.Server.MemberID() },
 	AddMember:    func(ctx context.Context, m member, node string) error { return members.Add(ctx, m.client, node) },
 	RemoveMember: func(ctx context.Context, m member, node string) error { return members.Remove(ctx, m.client, node) },

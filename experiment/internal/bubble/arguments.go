@@ -11,8 +11,8 @@ import (
 // passedOn are the flags of package testing that a worker gets too.
 var passedOn = []string{"test.short", "test.gocoverdir"}
 
-// workerArguments returns those of a test's arguments that its workers get. It parses them again, since a
-// flag's String need not return what was given. That of flag.Func is always empty.
+// workerArguments returns the arguments that a test passes on to its workers. It parses them again, since a
+// flag's String need not return what was given. For flag.Func it always returns "".
 func workerArguments(known *flag.FlagSet, given []string) (passed []string) {
 	again := flag.NewFlagSet("", flag.ContinueOnError)
 	again.SetOutput(io.Discard)
@@ -33,7 +33,7 @@ func workerArguments(known *flag.FlagSet, given []string) (passed []string) {
 	return slices.Concat(passed, []string{"--"}, again.Args())
 }
 
-// testArguments are those of the program, before any test has replaced them.
+// testArguments are the program's arguments, before any test has replaced them.
 var testArguments = slices.Clone(os.Args[1:])
 
 // preventCaching keeps go test from reusing a pass. Each hunt has a new seed, and go test cannot see which

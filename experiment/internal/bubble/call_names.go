@@ -17,7 +17,7 @@ import (
 type callNamer struct {
 	// request is the last one of HTTP/1, such as "GET /key".
 	request string
-	// These are set for HTTP/2. paths has that of each stream.
+	// These are set for HTTP/2. paths has the request path of each stream.
 	fromClient, fromServer *frameReader
 	paths                  map[uint32]string
 }

@@ -69,11 +69,11 @@ func (a *attempt) gaveUpOnCrashedPeer() bool {
 	return a.endedAfterEarlyCrash() && a.exiting != nil && !a.exiting.IsCrash && a.exiting.Node != a.earlyCrash.Node
 }
 
-// unknownNode stands for the node of a goroutine without labels, such as that of time.AfterFunc.
+// unknownNode stands for the node of a goroutine without labels, such as one started by time.AfterFunc.
 const unknownNode = "a node"
 
-// completeRunFolder completes the folder of a run that a death has cut off, as that of any run in which a node ended
-// by itself. It returns the run and its failure.
+// completeRunFolder completes the folder of a run that a worker's crash has cut off, so that it looks
+// like the folder of any run in which a node ended by itself. It returns the run and its failure.
 func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error) {
 	run, err := runs.Open(a.dir)
 	if err != nil {

@@ -84,7 +84,7 @@ func (x *experiment) day() (time.Time, error) {
 	return day, nil
 }
 
-// settings returns those of every place, and those of virtual time.
+// settings returns the settings that every place has, followed by the settings of virtual time.
 func (x *experiment) settings() []systems.Setting {
 	c := &x.conditions
 	return append(x.Named(), []systems.Setting{

@@ -76,7 +76,7 @@ func checkDumps() error {
 	return nil
 }
 
-// allGoroutines returns those of the bubble.
+// allGoroutines returns the goroutines of the synctest bubble.
 func allGoroutines() []goroutine { return parseDump(seeded.AllStacks(), virtual.Start{}) }
 
 // parseDump returns the goroutines of a bubble. In the dump of a program they have no labels, and get its start.

@@ -28,7 +28,8 @@ type Lab struct {
 	flags      []lab.Flag // the user's
 	assignment assignment
 	dir        string // for temporary files
-	// program is that of seeded workers, or "". processors has a value for each of them that runs.
+	// program is the executable of seeded workers, or "". processors holds one value for each seeded
+	// worker that is running.
 	program        seeded.Program
 	processors     chan struct{}
 	mains          []seeded.Main
@@ -52,7 +53,7 @@ func (l *Lab) IsSeeded() bool { return l.program != "" }
 // Mistake is something wrong with a test, which no other run would get past.
 type Mistake struct {
 	Text string
-	// Schedule and Flags are those of the run that showed it. The schedule may be empty.
+	// Schedule and Flags come from the run that showed it. The schedule may be empty.
 	Schedule string
 	Flags    []lab.Flag
 }
@@ -321,7 +322,7 @@ func (l *Lab) endsOfLogs(a *attempt) (text string) {
 	return text
 }
 
-// chosenSettings returns those with which a play ends where the run did.
+// chosenSettings returns the flags that make a replay end where this run did.
 func (a *attempt) chosenSettings() []lab.Flag {
 	if a.cutAfter == 0 {
 		return nil

@@ -32,7 +32,7 @@ type messageRecorder struct {
 	mu       sync.Mutex
 	messages []*recordedMessage
 	namers   map[int]*callNamer // by connection
-	// Those from firstWithData on have their data, which is dataSize bytes in all.
+	// The messages from the index firstWithData on still have their data, which is dataSize bytes in all.
 	firstWithData, dataSize int
 	// zero is when the history began, on the network's clock. It is 0 until that is known.
 	zero time.Duration

@@ -19,7 +19,7 @@ const workerVariable = "STALEMATE_WORKER"
 // assignment says which call of Enter a worker serves.
 type assignment struct {
 	Test string
-	// Earlier has the results of the calls before it, by the names of the test and of those above it.
+	// Earlier has the results of the calls before it, by the names of the test and of its parent tests.
 	Earlier map[string][]string
 }
 
@@ -29,7 +29,7 @@ type request struct {
 
 	Store string
 	Flags []lab.Flag
-	// Searching is set for a trial of a hunt's search, which may be told that it is enough. Few of those are
+	// Searching is set for a trial of a hunt's search, which may be told that it is enough. Few such trials are
 	// kept, so they write their histories in batches.
 	Searching bool
 	// Ignore has the known symptoms. A broken invariant among them does not end the run.
@@ -85,7 +85,7 @@ type erredCall struct {
 // stalled says that the clock has stopped. The worker then exits.
 type stalled struct {
 	Why string
-	// Start is that of a goroutine to blame, if it has one.
+	// Start identifies the node start to which the blamed goroutine belongs, if it is known.
 	Start virtual.Start
 	// OnDisk is set if some call waited for a disk.
 	OnDisk bool
@@ -105,6 +105,7 @@ type done struct {
 	AwaitedInput bool
 	// TestFailed is set if a node has called a method such as Error of the test.
 	TestFailed bool
-	// Invariant is the first that the nodes have broken, if any. IgnoredInvariant is the first of those that are known.
+	// Invariant is the first invariant that the nodes have broken, if any. IgnoredInvariant is the
+	// first broken invariant that is already known, and so is ignored.
 	Invariant, IgnoredInvariant string
 }

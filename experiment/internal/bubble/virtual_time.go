@@ -19,7 +19,8 @@ type virtualTime interface {
 	// outputOf returns what a node logs to.
 	outputOf(s virtual.Start, log io.Writer) io.Writer
 	noteCrash(s virtual.Start)
-	// MayFail is that of virtual.Supervisor.
+	// MayFail is called before a goroutine gets an injected disk error. If it returns false, the node
+	// crashes instead. See virtual.Supervisor.
 	MayFail(s virtual.Start) bool
 	// remarkOnRealResources is called when the load begins, and before each crash.
 	remarkOnRealResources()

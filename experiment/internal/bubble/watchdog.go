@@ -153,8 +153,8 @@ func whyStalled(all []goroutine) (string, virtual.Start) {
 	return text, awake[0].start
 }
 
-// possibleHolders returns the goroutines of a node that wait within the package which wants a mutex. Those
-// that sleep come first.
+// possibleHolders returns the goroutines of a node that wait within the package which wants a mutex.
+// Goroutines that sleep come first.
 func possibleHolders(all []goroutine, waiter goroutine) []goroutine {
 	if len(waiter.frames) == 0 {
 		return nil

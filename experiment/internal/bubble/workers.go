@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// This file provides a lab with workers. Those with the seeded runtime do one run each, so that nothing is left
+// This file provides a lab with workers. Workers with the seeded runtime do one run each, so that nothing is left
 // of an earlier one, not even in a package variable. The others do many.
 
 // attemptOnWorker has a worker do a request.

@@ -31,7 +31,7 @@ type Workload struct {
 	options workloads.Options
 	load    workloads.Load
 	tally   workloads.Tally
-	folders []string // the last is that of the election
+	folders []string // the last is the election's folder
 
 	clients   []*client
 	auditors  []*client // one for each server; they read only after the load
@@ -78,7 +78,7 @@ func (w *Workload) Setup(ctx context.Context) error {
 // undrawnOperation returns an operation that the client chooses when it is due, in Prepare.
 func undrawnOperation(*rand.Rand) systems.Op { return systems.Op{Conditional: true} }
 
-// Load sends operations until stop is closed. When ctx is done it abandons those in progress.
+// Load sends operations until stop is closed. When ctx is done it abandons the operations in progress.
 func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
 	var agents []workloads.Agent
 	for _, c := range w.clients {

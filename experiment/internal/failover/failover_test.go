@@ -31,7 +31,7 @@ type story struct {
 	lasts    time.Duration // the fault
 	timeout  time.Duration
 	paused   bool // a answers nothing during the fault; otherwise it answers reads
-	forwards bool // followers pass operations on, and never answer those that meet no leader
+	forwards bool // followers pass operations on, and never answer operations that find no leader
 	probes   bool
 	broken   bool // b answers every write with an unknown outcome
 }

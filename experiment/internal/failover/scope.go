@@ -51,7 +51,8 @@ type departure struct {
 	// began is when the fault was in force, healed when it ended, and replaced when another node
 	// first acknowledged a write that was sent after it began. The last two are zero until then.
 	began, healed, replaced time.Time
-	// own are the keys that were written last before it was replaced, missed those written since.
+	// own are the keys that were written last before the leader was replaced. missed are the keys that
+	// were written since.
 	own, missed recent
 }
 

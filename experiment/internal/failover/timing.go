@@ -66,7 +66,7 @@ func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	}
 }
 
-// spinUntil waits without a timer, unless the clock stands meanwhile, as that of testing/synctest does.
+// spinUntil waits without a timer, unless the clock stands still meanwhile, as it does under testing/synctest.
 func spinUntil(at time.Time) {
 	for now := time.Now(); now.Before(at); {
 		before := now

@@ -23,14 +23,14 @@ type Watch struct {
 	writes WriteCounts
 
 	faults []histories.Event // of the kinds that are in force
-	hit    []string          // the targets of those in force
+	hit    []string          // the targets of the faults in force
 	alert  time.Time         // until when clients may still wait for a node that was hit
 
 	sent  map[histories.Process]time.Time // of the operations in flight
 	quiet time.Duration                   // for how long no fault could have had an effect
 
 	// scopes has the leadership of each key that has a leader of its own, and under wholeCluster
-	// that of the cluster.
+	// the leadership of the cluster.
 	scopes map[string]*scope
 
 	writingNodes map[string]bool // have spare writers

@@ -8,9 +8,9 @@ import (
 
 // WriteCounts says what has become of the writes so far.
 type WriteCounts struct {
-	// Ended counts all that have an outcome, and TimedOut those for which the client gave up waiting.
+	// Ended counts the writes that have an outcome. TimedOut counts the writes for which the client gave up waiting.
 	Ended, TimedOut int
-	// LastTimeout is how long the client waited for the last of those.
+	// LastTimeout is how long the client waited for the last write that timed out.
 	LastTimeout time.Duration
 }
 

@@ -62,9 +62,9 @@ func (g *WriteGate) endWrite() {
 	}
 }
 
-// BeginFailover is called before a fault hits the leader. It stops all writes, and waits for those in flight. The caller
-// calls inForce when the fault has begun, which lets the other nodes get writes again. The leader gets none until
-// ctx is over.
+// BeginFailover is called before a fault hits the leader. It stops all writes, and waits for the writes
+// in flight. The caller calls inForce when the fault has begun, which lets the other nodes get writes
+// again. The leader gets none until ctx is over.
 //
 // In every third failover it does nothing.
 func (g *WriteGate) BeginFailover(ctx context.Context, leader string) (inForce func()) {

@@ -44,7 +44,7 @@ type crowd struct {
 	options leadership.Options
 	// loadTimeout takes the place of options.Timeout during the load. It may be shorter.
 	loadTimeout time.Duration
-	// working makes the clients that work until the load is over, last those that read
+	// working makes the clients that work until the load is over. last makes the clients that read
 	// once more.
 	working func(leadership.Options, func() leadership.Recording) ([]protocol.Client, error)
 	last    func(leadership.Options, func() leadership.Recording) []protocol.Client

@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// A crowd has two parts. The clients of one move the leaders of their partitions, and ask who leads.
-// Those of the other produce to their partitions, and fetch. The workloads leadership and data give
+// This workload has two parts. The clients of one part move the leaders of their partitions, and ask who leads.
+// The clients of the other part produce to their partitions, and fetch. The workloads leadership and data give
 // all partitions to one part, and mixed gives half of them to each.
 
 func beginLeadership(ctx context.Context, e *Env) (Work, error) {
@@ -47,7 +47,8 @@ func beginMixed(ctx context.Context, e *Env) (Work, error) {
 	return c, nil
 }
 
-// dividePartitions gives so many partitions to the clients that move leaders, and the rest to those that produce.
+// dividePartitions gives the first moved partitions to the clients that move leaders, and the rest to
+// the clients that produce.
 func (c *crowd) dividePartitions(moved int) {
 	c.moved = c.options.Partitions[:moved]
 	c.produced = c.options.Partitions[moved:]

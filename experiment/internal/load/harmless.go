@@ -28,7 +28,7 @@ func (m *harmlessMoves) add(f, why string) {
 	}
 }
 
-// HarmlessIn counts those moves in a history.
+// HarmlessIn counts the harmless leader moves in a history.
 func HarmlessIn(events []histories.Event) workloads.Counts {
 	var moves harmlessMoves
 	for i := range events {

@@ -18,8 +18,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/register"
 )
 
-// writeShare is the fraction of the operations on registers that write, txnWriteShare that of
-// the transactions.
+// writeShare is the fraction of the operations on registers that write. txnWriteShare is the same
+// fraction for transactions.
 const (
 	writeShare    = 0.25
 	txnWriteShare = 0.5
@@ -142,7 +142,7 @@ func beginTransactions(_ context.Context, e *Env) (Work, error) {
 	return &onKeys{w, e, of}, err
 }
 
-// KeysName distinguishes the keys of one run from those of others.
+// KeysName distinguishes the keys of one run from the keys of other runs.
 func KeysName(run *runs.Run) string {
 	return strconv.FormatInt(run.Info.Started.UnixNano(), 36)
 }

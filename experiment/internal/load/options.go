@@ -11,7 +11,7 @@ import (
 )
 
 // Options are the settings of an experiment that concern its clients. Fields without a comment are
-// those of experiment.Experiment.
+// documented in experiment.Experiment.
 type Options struct {
 	Workload               string
 	Clients, SpareClients  int
@@ -38,12 +38,12 @@ type Data interface {
 type Spec struct {
 	Options
 	System systems.System
-	// Offer is the workload as the system describes it, and Paths are those of its paths that are tested.
+	// Offer is the workload as the system describes it, and Paths are the workload's read paths that are tested.
 	Offer systems.Workload
 	Paths []systems.Path
 }
 
-// Find finds the workload among those that a system has in a place.
+// Find finds the workload among the workloads that a system has in a place.
 func Find(o Options, s systems.System, place systems.Place) (Spec, error) {
 	d := s.Describe()
 	if !slices.Contains(d.Places, place) {
@@ -84,12 +84,12 @@ func (o Options) withPromises(w systems.Workload) systems.Workload {
 // Check returns what is wrong with the settings, and sets Paths.
 func (s *Spec) Check() error { return Named(s.Workload).check(s) }
 
-// Reads reports whether a path is among those that are tested.
+// Reads reports whether the run tests a read path.
 func (s *Spec) Reads(path string) bool {
 	return slices.ContainsFunc(s.Paths, func(p systems.Path) bool { return p.Name == path })
 }
 
-// CheckedAs returns the model that checks the history. That of a queue depends on what it promises.
+// CheckedAs returns the model that checks the history. For a queue, the model depends on what the system promises.
 func (s *Spec) CheckedAs() string {
 	isAboutMessages := func(path systems.Path) bool {
 		return checker.MessageQueue.Ask(checker.Level(path.Promise)) == nil && checker.Queue.Ask(checker.Level(path.Promise)) != nil

@@ -86,8 +86,8 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 	return nil
 }
 
-// addSpares adds the spare clients of a crowd. Those that follow the cluster's leader wait at each node
-// that clients take for a controller. Those that follow the leader of a partition wait at each broker.
+// addSpares adds the spare clients of the workload. Clients that follow the cluster's leader wait at each node
+// that clients take for a controller. Clients that follow the leader of a partition wait at each broker.
 func (c *crowd) addSpares() {
 	if !c.NeedsSpares {
 		return

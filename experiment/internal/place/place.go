@@ -36,7 +36,7 @@ type Place interface {
 type Needs struct {
 	// Dir is for the files of the nodes, and for journals of what has to be undone after a kill.
 	Dir string
-	// Faults are those that may be injected, and Hardware is what the nodes need for them.
+	// Faults lists the faults that may be injected, and Hardware is what the nodes need for them.
 	Faults   []nemesis.Fault
 	Hardware systems.Hardware
 	// Accepts, if not nil, returns an error if the run cannot be done on a cluster of some shape. A place
@@ -53,12 +53,12 @@ func NeedsOf(p *plan.Plan) Needs {
 	return Needs{Faults: p.PossibleFaults(), Hardware: p.Hardware(), Accepts: p.Accepts}
 }
 
-// Cluster is a system that runs in a place. A place adds its own abilities to those of the system. Each
+// Cluster is a system that runs in a place. A place adds its own abilities to the system's abilities. Each
 // other field may be nil.
 type Cluster struct {
 	systems.ClusterWithAbilities
 
-	// Shape is the real one, if that of the site was Guessed.
+	// Shape is the cluster's real shape, if the site's shape was Guessed.
 	Shape *systems.Shape
 	// Hosts says where stalemate clean finds the user's containers or pods.
 	Hosts *load.Hosts

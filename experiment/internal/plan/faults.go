@@ -73,7 +73,7 @@ func (p *Plan) NemesisSettings() nemesis.Settings {
 	}
 }
 
-// Signs returns the events that the logs of the nodes show, if the run can read those.
+// Signs returns the events that the logs of the nodes show, if the run can read the logs.
 func (p *Plan) Signs() systems.Signs {
 	if signs := systems.SystemAbilitiesOf(p.Site.System).Signs; signs != nil && !p.Site.Remote {
 		return signs()
@@ -81,8 +81,8 @@ func (p *Plan) Signs() systems.Signs {
 	return nil
 }
 
-// AskedFaults returns the faults that are asked for. A word that stands for several means those that are
-// possible in the place.
+// AskedFaults returns the faults that are asked for. A word that stands for several means the faults
+// among them that are possible in the place.
 func (p *Plan) AskedFaults() (all []nemesis.Fault, err error) {
 	settings := p.NemesisSettings()
 	for word := range strings.SplitSeq(p.Faults, ",") {
@@ -192,7 +192,7 @@ func (p *Plan) PossibleFaults() (all []nemesis.Fault) {
 	return all
 }
 
-// Hardware returns what the nodes must be started with for those faults.
+// Hardware returns what the nodes must be started with for the faults that may be injected.
 func (p *Plan) Hardware() systems.Hardware {
 	var used []string
 	for _, f := range p.PossibleFaults() {

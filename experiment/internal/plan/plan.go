@@ -17,8 +17,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Settings are those of an experiment that mean the same in every place. Fields without a comment are
-// those of experiment.Experiment.
+// Settings are the settings of an experiment that mean the same in every place. Fields without a
+// comment are documented in experiment.Experiment.
 type Settings struct {
 	load.Options
 	Load            time.Duration
@@ -70,7 +70,7 @@ type Site struct {
 	Shape systems.Shape
 	// Guessed is true if the shape and the timeouts of the cluster are only known once it has started.
 	Guessed bool
-	// OwnFaults are those of the system's own faults that the place allows.
+	// OwnFaults are the system-specific faults that the place allows.
 	OwnFaults []nemesis.Fault
 
 	// UsersHosts is true if the nodes are containers or pods of the user.
@@ -80,7 +80,7 @@ type Site struct {
 	Remote bool
 	// HandsOverLines is true if the nodes give what they print to Needs.Print, so that their files need not be followed.
 	HandsOverLines bool
-	// RolesEvery and HurriedEvery are those of roles.Options.
+	// RolesEvery and HurriedEvery set how often nodes are asked for their roles. See roles.Options.
 	RolesEvery, HurriedEvery time.Duration
 }
 

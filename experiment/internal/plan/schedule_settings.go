@@ -20,7 +20,7 @@ type ScheduleSetting struct {
 
 var settingLine = regexp.MustCompile(`^#\s*set\s+([\w-]+)\s*=\s*(.*)$`)
 
-// SettingsInSchedule returns those among the lines of a schedule.
+// SettingsInSchedule returns the settings that the lines of a schedule contain.
 func SettingsInSchedule(lines []string) (all []ScheduleSetting) {
 	for i, line := range lines {
 		if found := settingLine.FindStringSubmatch(strings.TrimSpace(line)); found != nil {

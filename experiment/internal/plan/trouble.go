@@ -20,7 +20,8 @@ func (s Settings) realTroubleAt(site Site) (troubles.Trouble, bool) {
 // RealTrouble returns the trouble that is to be brought about on real nodes, if there is one.
 func (p *Plan) RealTrouble() (troubles.Trouble, bool) { return p.realTroubleAt(p.Site) }
 
-// PlaysTrouble reports whether the faults are those of that trouble. The user's own take their place.
+// PlaysTrouble reports whether the run injects the faults of RealTrouble. Faults that the user has
+// chosen take their place.
 func (p *Plan) PlaysTrouble() bool { return p.playsTroubleAt(p.Site) }
 
 func (s Settings) playsTroubleAt(site Site) bool {
@@ -41,7 +42,7 @@ func (p *Plan) checkTrouble() error {
 	return nil
 }
 
-// scheduleTrouble makes the schedule of the trouble that of the plan.
+// scheduleTrouble sets the plan's schedule to the schedule that brings about its trouble.
 func (p *Plan) scheduleTrouble() error {
 	t, _ := p.RealTrouble()
 	text, err := p.scheduleOf(t)

@@ -11,7 +11,7 @@ import (
 
 // faultRequiringAgreement returns the name of the first fault that makes a difference in the metadata a failure, or "".
 // These are the faults that do what an operator does, whose bugs often show only in the metadata. The others are
-// older than the comparison, and runs with only those keep their exit code.
+// older than the comparison, and runs with only these older faults keep their exit code.
 func faultRequiringAgreement(faults []nemesis.Fault) string {
 	for _, f := range faults {
 		if f.Family() == nemesis.Topics || f.Action() == nemesis.Terminate { // a rolling restart has that action too

@@ -26,7 +26,7 @@ type signOfLife struct {
 	look func(ctx context.Context, node string) error
 }
 
-// signsOfLife returns those that the nodes give now: they accept connections, and tell their roles.
+// signsOfLife returns the signs of life that the nodes give now: they accept connections, and tell their roles.
 func (r *recording) signsOfLife(ctx context.Context) []signOfLife {
 	if r.Site.Remote || r.IsElection() { // an instance may listen only while it leads
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
-// those of somebody else's cluster do, is left without the file.
+// in somebody else's cluster, is left without the file.
 func (r *recording) followLogs() (end func() error, err error) {
 	o := serverlog.Options{Mask: r.secretMasker(), Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
 	if known := systems.SystemAbilitiesOf(r.Site.System).Phrases; known != nil {

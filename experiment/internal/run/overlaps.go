@@ -14,7 +14,7 @@ import (
 // untilCancelled is the length of a load whose end is not known in advance.
 const untilCancelled = time.Duration(1 << 61)
 
-// observeHistory passes each further event to those who follow the leaders.
+// observeHistory passes each further event to the watches of failovers and of overlapping leaders.
 func (r *recording) observeHistory() {
 	if !r.Overlaps.IsSet() {
 		r.rec.Observe(r.failovers.Observe)

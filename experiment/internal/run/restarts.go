@@ -14,7 +14,7 @@ import (
 )
 
 // notRestarted returns the nodes that did not come back after a fault. broken is the error of the
-// nemesis, and died that of the cluster. It returns nil unless these nodes explain both.
+// nemesis, and died is the error of the cluster. It returns nil unless these nodes explain both.
 func notRestarted(broken, died error) (found []runs.NotRestarted) {
 	var restarts []*nemesis.RestartError
 	for _, err := range unjoinErrors(broken) {

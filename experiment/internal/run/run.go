@@ -52,7 +52,7 @@ type Job struct {
 	Watch Watch
 	// Info returns what run.json says about a plan. It is asked again once the cluster is known.
 	Info func(*plan.Plan) runs.Info
-	// Preflight is that of load.Env.
+	// Preflight, if not nil, checks before the load that the operations on keys work. It is passed to load.Env.
 	Preflight func(context.Context, load.Data) error
 	// WritesInBatches makes the history reach its file only when the faults change, and at the end. That
 	// saves a tenth of a run in virtual time. If the process dies, the operations since then are lost.
@@ -95,7 +95,7 @@ type recording struct {
 	whyAwayByRole func(node string, healed time.Time) string
 	elections     nemesis.Elections
 	notRestarted  []runs.NotRestarted
-	died          error // how those ended
+	died          error // how the nodes in notRestarted ended
 	stalled       bool  // the schedule ended with nemesis.ErrNotRecovered
 	// writesTimedOut describes the first wait of the schedule that failed for that reason, or is empty.
 	writesTimedOut string

@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// secretsOf returns those of a system's settings, and of its file.
+// secretsOf returns a mask for the secrets in a system's settings and in its file.
 func secretsOf(s systems.System) secrets.Mask {
 	var texts []string
 	if source := systems.SystemAbilitiesOf(s).Source; source != nil {

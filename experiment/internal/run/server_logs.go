@@ -25,7 +25,7 @@ func (r *recording) logOf(node string) string {
 	return filepath.Join(r.run.Path(folder.NodesDir), node, runfolder.ServerLog)
 }
 
-// readServerLogs adds to run.json the crashes, including those in failure, and the counts of logged events.
+// readServerLogs adds to run.json the crashes, including the crashes in failure, and the counts of logged events.
 // Call it after the nodes have stopped, or the last lines of containers may be missing.
 func (r *recording) readServerLogs(failure error) error {
 	info := r.run.Info

@@ -19,8 +19,9 @@ const (
 	briefComeback = 2 * time.Second
 )
 
-// victims keeps a fault from beginning before those of the last one are back. A member of MySQL rejoins some seconds
-// after its partition has healed. If another is cut off meanwhile, no majority is left, and nothing is tested.
+// victims keeps a fault from beginning before the victims of the last fault are back. A member of MySQL
+// rejoins some seconds after its partition has healed. If another is cut off meanwhile, no majority is
+// left, and nothing is tested.
 type victims struct {
 	*recording
 	// lost are the nodes that did not come back, and are not waited for again.

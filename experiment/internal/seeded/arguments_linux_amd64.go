@@ -14,7 +14,7 @@ type Signature struct {
 // A Parameter describes one argument. The zero value is a number.
 type Parameter struct {
 	Shape Shape
-	// Flow is that of the data. Size is that of the value, or of one element.
+	// Flow is the direction in which the data is copied. Size is the size of the value, or of one element.
 	Flow Flow
 	Size uint16
 }
@@ -98,7 +98,8 @@ func (m *copier) arguments(s *Signature, c *SystemCall) [6]uintptr {
 	return args
 }
 
-// parameterOfCommand knows those commands with a pointer that our kernel supports.
+// parameterOfCommand describes the pointer argument of an fcntl or ioctl command, for the commands that
+// our kernel supports.
 func parameterOfCommand(command uintptr) Parameter {
 	value := func(size uint16) Parameter { return Parameter{Value, InAndOut, size} }
 	switch command {

@@ -40,7 +40,8 @@ func BuildForDebugger(ctx context.Context, dir string) (Program, error) {
 	return build(ctx, dir, "-debug", func() {}, withoutOptimizations(mainModule))
 }
 
-// build adds some flags to those of the test. variant tells such programs apart in the cache.
+// build builds the seeded program with the test's build flags and some more. variant tells such
+// programs apart in the cache.
 func build(ctx context.Context, dir, variant string, announce func(), flags ...string) (program Program, err error) {
 	if err := checkSupported(runtime.Version()); err != nil {
 		return "", err

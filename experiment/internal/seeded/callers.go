@@ -57,7 +57,7 @@ type Stack []uintptr
 // deepestStack is how many frames are enough to find the code of the tested program.
 const deepestStack = 64
 
-// OwnStack returns that of the calling goroutine.
+// OwnStack returns the stack of the calling goroutine.
 func OwnStack() Stack { return ownStack(deepestStack) }
 
 // CallerFrames yields the frames of the calling goroutine, from the caller's caller on.

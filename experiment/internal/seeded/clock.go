@@ -14,14 +14,14 @@ func (c Clock) Skewed(offset time.Duration, rate float64) Clock {
 	return Clock{since: now, gained: c.gainedAt(now), drift: rate - 1, offset: int64(offset)}
 }
 
-// SetClock replaces that of the process, and moves its timers to match.
+// SetClock replaces the clock of the process, and moves its timers to match.
 func (p Process) SetClock(c Clock) {
 	if Active() {
 		SeededHooks.setClock(p, c)
 	}
 }
 
-// ownClock returns that of the calling goroutine.
+// ownClock returns the clock of the calling goroutine.
 func ownClock() Clock {
 	if !Active() {
 		return Clock{}

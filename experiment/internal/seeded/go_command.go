@@ -43,7 +43,7 @@ type goCommand struct {
 	settings        struct{ GOROOT, GOMODCACHE, GOFLAGS, GOVERSION string }
 }
 
-// firstEnvironment is that of the test before it has changed any variable.
+// firstEnvironment is the test's environment before it has changed any variable.
 var firstEnvironment = os.Environ()
 
 // The program itself knows recordedFlags. The others are only on the command line of go test. So is -ldflags

@@ -80,7 +80,7 @@ func (g *Guest) TakeTurn(c Clock) Turn {
 //go:norace
 func settingsOfRuntime() (Preemption, int64) { return SeededHooks.preemption, SeededHooks.historyBegan }
 
-// NextRequest returns those of the last turn one by one, and then nil.
+// NextRequest returns the requests of the last turn one by one, and then nil.
 func (g *Guest) NextRequest() *Request { return g.box.pop(&g.box.requests) }
 
 // Answer hands a request back in the next turn.
@@ -105,7 +105,7 @@ func (g *Guest) ask(o order, question Request, text string) (answer string, yes 
 	return g.box.text(), g.box.question.Result != 0
 }
 
-// Signal is like that of [Process].
+// Signal hands a signal to the guest, and reports whether the guest catches or ignores it. See [Process.Signal].
 func (g *Guest) Signal(number int) bool {
 	_, handled := g.ask(deliverSignal, Request{Number: uintptr(number)}, "")
 	return handled

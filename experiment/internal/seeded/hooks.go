@@ -40,7 +40,7 @@ var SeededHooks struct {
 	passesTurns bool
 
 	// Run sets these. Most are the methods of a Kernel. They are no interface, since the linker would not see
-	// that the runtime's calls are of those methods, and would drop them.
+	// that the runtime's calls go to these methods, and would drop them.
 	systemCall func(*SystemCall) (result, errno uintptr)
 	poll       func(op PollOp, fd uintptr, mode int, timeout int64) PollResult
 	Lookup     func(name string) (ip [4]byte, found bool)
@@ -106,7 +106,7 @@ func (c Clock) trueLength(length int64) int64 {
 	return int64(min(float64(length)/(1+c.drift), longest)) + 1
 }
 
-// Preemption holds up goroutines where they lock, send or select. It does so in a Share of those steps, for up to
+// Preemption holds up goroutines where they lock, send or select. It does so in a Share of these steps, for up to
 // Longest nanoseconds.
 type Preemption struct {
 	Share   float64
@@ -114,7 +114,7 @@ type Preemption struct {
 }
 
 // Process is a group of goroutines that are paused and killed together. A goroutine or a timer belongs to the
-// process that has started it. Those of stalemate itself belong to 0.
+// process that has started it. The goroutines and timers of stalemate itself belong to 0.
 type Process int32
 
 type processState uint8
@@ -129,11 +129,11 @@ const (
 type SystemCall struct {
 	Number uintptr
 	Args   [6]uintptr
-	// onStack has those arguments that point into the caller's stack. Unlike Args, they move with it.
+	// onStack has the arguments that point into the caller's stack. Unlike Args, they move with it.
 	onStack [6]unsafe.Pointer
 }
 
-// The descriptors of a Kernel's sockets are in this range, far above those of files.
+// The descriptors of a Kernel's sockets are in this range, far above the descriptors of files.
 const (
 	FirstSocket = 1 << 28
 	lastSocket  = 1<<29 - 1
@@ -166,8 +166,8 @@ const (
 	PollTimedOut
 )
 
-// The environment of a seeded program has its seed, and the nanoseconds since 1970 at which its clock starts. That
-// of a guest ends with its Process.
+// The environment of a seeded program has its seed, and the nanoseconds since 1970 at which its clock
+// starts. A guest's environment ends with its Process.
 const (
 	guestVariable = "STALEMATE_RUNTIME_GUEST"
 	seedVariable  = "STALEMATE_RUNTIME_SEED"

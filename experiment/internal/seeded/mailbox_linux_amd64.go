@@ -5,11 +5,12 @@ import "unsafe"
 // A guest and its host share some memory, and only one of them runs at a time. Each wakes the other by a byte in
 // a pipe, which also tells it when the other has ended.
 //
-// The host gives an order, which is usually to take a turn. The guest then runs until all its goroutines wait. A
-// goroutine that makes a system call writes a [Request], and waits too. The host answers those in a later turn.
+// The host gives an order, which is usually to take a turn. The guest then runs until all its
+// goroutines wait. A goroutine that makes a system call writes a [Request], and waits too. The host
+// answers the requests in a later turn.
 //
 // A turn costs about as much as handling a small message. So the host also sends a [Forecast] for each descriptor that
-// has changed. With those, a guest can read a message and write its answer within one turn.
+// has changed. With the forecasts, a guest can read a message and write its answer within one turn.
 
 // The real descriptors of a guest. 3 is the directory that its host has there too.
 const (
@@ -21,10 +22,10 @@ const (
 )
 
 // FirstHostFile is the least descriptor of a file that the host holds for a guest. Lower ones are the guest's own,
-// such as those of C code. It is below 1024, so that select works.
+// such as the files that C code opens. It is below 1024, so that select works.
 const FirstHostFile = 512
 
-// sharedSize is that of the shared memory, of which only the used pages exist.
+// sharedSize is the size of the shared memory, of which only the used pages exist.
 const sharedSize = 16 << 30
 
 // offset is a place in the shared memory, which each process has at another address. 0 stands for none.
@@ -82,7 +83,7 @@ type Request struct {
 	ID int
 }
 
-// These numbers follow those of the system calls, and mostly stand for the other methods of a [Kernel].
+// These numbers follow the numbers of the system calls, and mostly stand for the other methods of a [Kernel].
 const (
 	CallPoll = 512 + iota
 	CallLookup
@@ -94,7 +95,7 @@ const (
 	callCount
 )
 
-// Signatures has that of each call, by its number.
+// Signatures has the signature of each call, by its number.
 type Signatures [callCount]Signature
 
 // queue is a list of requests. It is whole at any time, so what a guest has posted counts even if it then dies.

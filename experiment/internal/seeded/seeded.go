@@ -31,7 +31,7 @@ type Kernel interface {
 	SystemCall(*SystemCall) (result, errno uintptr)
 	// Poll does for a socket what the runtime's poller would. mode is 'r', 'w' or their sum.
 	Poll(op PollOp, fd uintptr, mode int, timeout int64) PollResult
-	// Lookup returns the address of a host. The name "" stands for that of the caller.
+	// Lookup returns the address of a host. The name "" stands for the caller's own host.
 	Lookup(name string) (ip [4]byte, found bool)
 	// NameOf returns the name of the host with an address, or "".
 	NameOf(ip string) string
@@ -102,7 +102,7 @@ func OutsideOfNodes(f func()) {
 	AsKernel(f)
 }
 
-// SetPreemption replaces that of all processes. At first there is none. Only the goroutine with the turn
+// SetPreemption sets the preemption for all processes. At first there is none. Only the goroutine with the turn
 // can call it, which the race detector does not know.
 //
 //go:norace
@@ -128,10 +128,10 @@ func AwaitQuiet() {
 	}
 }
 
-// ourPackages begins the paths of those that provide nodes with a network and disks.
+// ourPackages is the common prefix of the packages that provide nodes with a network and disks.
 var ourPackages = path.Dir(reflect.TypeFor[Process]().PkgPath()) + "/"
 
-// mainModule is the path of the test's module. Like those of the standard library, it may have no dot.
+// mainModule is the path of the test's module. Like the paths of the standard library, it may have no dot.
 var mainModule = func() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		return info.Main.Path

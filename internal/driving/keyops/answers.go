@@ -68,7 +68,7 @@ func Number(text string) histories.Value {
 }
 
 // Answered returns what a transaction read, in the form that a history has. It returns an
-// error if the steps of the answer are not those of the request.
+// error if the steps of the answer do not match the request.
 func Answered(asked, answer histories.Value) (histories.Value, error) {
 	steps, _ := asked.AsTransaction()
 	all, isList := answer.Elements()

@@ -26,7 +26,7 @@ const (
 // Options say what to follow, and where to record it.
 type Options struct {
 	systems.Leadership
-	// Keys are those that the answers are about. The cluster is histories.Nil.
+	// Keys lists the keys that the answers are about. The cluster is histories.Nil.
 	Keys []histories.Value
 	Note func(histories.Event)
 	Now  func() int64 // the history's time

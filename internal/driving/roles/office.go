@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// office turns the answers about one leadership into events. Times are those of the history. An answer
+// office turns the answers about one leadership into events. Times are on the history's clock. An answer
 // shows how things were at some moment after its question was sent, which is the time called asked.
 type office struct {
 	key  histories.Value
@@ -122,7 +122,7 @@ func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
 	if o.isNewest(l.Epoch) || (m != o.leader && !isKnown(l.Epoch) && !o.numbered) {
 		claimedFirst := m.pending != nil || m.unelected
 		justFollowed := m.followedIn == o.term && !m.holds && (!m.silent || earliest == o.confirmed)
-		if claimedFirst || justFollowed { // the node knows better than those who name it
+		if claimedFirst || justFollowed { // the node knows better than the nodes that name it
 			earliest = 0
 		}
 		o.elect(m, l.Epoch, max(earliest, m.followed))

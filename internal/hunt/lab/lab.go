@@ -25,7 +25,7 @@ type Lab interface {
 	Clean(store string) error
 }
 
-// Flag is a flag of the command run. Its name is that of the setting, which files keep.
+// Flag is a flag of the command run. Its name is the name of the setting, which files keep.
 type Flag struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
@@ -72,10 +72,11 @@ type Experiment struct {
 	Settings []systems.Setting
 	// Open reports whether a hunt may vary a setting of the load. It may not if an experiment file gives it.
 	Open func(setting string) bool
-	// Choices, if not nil, returns the settings to vary besides those of the system, given how long a failover
+	// Choices, if not nil, returns the settings to vary besides the system's own choices, given how long a failover
 	// takes and whether the workload overwrites values. They replace the usual ones of the load.
 	Choices func(failover time.Duration, overwrites bool) []systems.Choice
-	// Dispensable names those of them that disturb the cluster unless they are 0. Shrinking tries to do without each.
+	// Dispensable names the settings among Choices that disturb the cluster unless they are 0.
+	// Shrinking tries to do without each.
 	Dispensable []string
 	// FirstStartFaults, if not nil, returns the ways to crash a node in its first start by some actions, such as kill.
 	FirstStartFaults func(actions []string) systems.Choice
@@ -115,7 +116,7 @@ type Job struct {
 	// a schedule, it lasts for Load.
 	Store, Schedule string
 	Load            time.Duration
-	// Settle and Timeout replace those of the experiment, and so does Healthy unless it is 0.
+	// Settle and Timeout replace the experiment's settings, and so does Healthy unless it is 0.
 	Settle, Timeout, Healthy time.Duration
 	CheckTimeout             time.Duration
 	// Required goes into run.json. It may be nil.

@@ -97,7 +97,7 @@ func Notes(texts []string, notes []histories.Note) (all []histories.Note) {
 	return all
 }
 
-// IsDoubt reports whether a warning with this code kept a run of those releases from passing.
+// IsDoubt reports whether a warning with this code kept a run of the earlier releases from passing.
 func IsDoubt(code histories.Code) bool {
 	return slices.ContainsFunc(doubts, func(w wording) bool { return w.code == code })
 }

@@ -179,7 +179,7 @@ func (c *causes) versionsRise(order []int) bool {
 	return true
 }
 
-// closure returns for each of n things the set of those that come before it, directly or through others.
+// closure returns for each of n things the set of the things that come before it, directly or through others.
 func closure(n int, isDirectlyBefore func(first, second int) bool) []uint64 {
 	past := make([]uint64, n)
 	for first := range n {
@@ -232,7 +232,7 @@ func HasNoBadPattern(h *histories.History, convergent bool) bool {
 		}
 	}
 	c.findPasts()
-	older := make([]uint64, len(c.ops)) // by write: those that its readers passed over
+	older := make([]uint64, len(c.ops)) // by write: the writes that its readers passed over
 	for i, op := range c.ops {
 		for w := range c.ops {
 			if source := c.source[i]; source != i && source != w && has(c.past[i], w) && c.writes(w, op.Key) {

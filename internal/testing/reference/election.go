@@ -52,7 +52,7 @@ const unnamed = -1
 
 // Election is the record of an election.
 type Election struct {
-	// happenings has those of each instance, in their true order.
+	// happenings has the actions of each instance, in their true order.
 	happenings [instanceCount][]happening
 	cuts       []cut
 	end        int

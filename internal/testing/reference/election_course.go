@@ -26,7 +26,7 @@ type reign struct {
 	role, asleep, attacked stepSet
 	work                   []piece
 	wasKilled, endsUnseen  bool
-	// lasts has the steps of the role, and those up to its last work that disturbed another instance.
+	// lasts has the steps of the role, and the steps up to its last work that disturbed another instance.
 	lasts stepSet
 }
 

@@ -109,8 +109,8 @@ func (p *player) play(rng *rand.Rand, isTaken bool, rudeness int) deed {
 	return ""
 }
 
-// blur makes the record that of a poller. No happening is blurred over its neighbour, except that an election may be
-// noticed only with the work that follows it.
+// blur makes the times as imprecise as a poller would record them. No happening is blurred over its
+// neighbour, except that an election may be noticed only with the work that follows it.
 func (e *Election) blur(rng *rand.Rand) {
 	e.isPolled = true
 	for _, all := range e.happenings {
@@ -135,7 +135,8 @@ func (e *Election) blur(rng *rand.Rand) {
 	}
 }
 
-// loseResignations makes the record that of somebody who sees no resignations. Work is then a sign of the role.
+// loseResignations removes the resignations from the record, as if the recorder could not see them.
+// Work is then a sign of the role.
 func (e *Election) loseResignations() {
 	for i, all := range e.happenings {
 		e.happenings[i] = slices.DeleteFunc(all, func(h happening) bool { return h.deed == resigns })

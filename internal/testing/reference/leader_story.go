@@ -132,7 +132,7 @@ func unansweredWrite(client, node, value int) []Act {
 	return []Act{request, timeout}
 }
 
-// isStale reports whether an answer is that of a stale read. Writes do not overlap, and their values grow.
+// isStale reports whether an answer belongs to a stale read. Writes do not overlap, and their values grow.
 func (s LeaderStory) isStale(answer int) bool {
 	return !s.Acts[answer].IsWrite && s.newestBefore(s.requestOf(answer)) > s.Acts[answer].Value
 }
@@ -163,8 +163,8 @@ func (s LeaderStory) with(acts ...Act) LeaderStory {
 	return s
 }
 
-// answersTo returns the answers that a request may get: a failure, the node's last value, the newest known one, or
-// that of a write without an answer.
+// answersTo returns the answers that a request may get: a failure, the node's last value, the newest
+// known one, or the value of a write without an answer.
 func (s LeaderStory) answersTo(request Act) []Act {
 	answer := request
 	answer.Kind = Answer

@@ -10,7 +10,7 @@ import (
 // leader may return the newest value.
 //
 // Between two steps of a history, anything unseen may happen, any number of times: a node takes over, gives up the
-// role, serves a request or answers a recorder. Courses that reach the same state are merged, and those that
+// role, serves a request or answers a recorder. Courses that reach the same state are merged, and courses that
 // contradict a step are dropped.
 
 // Possible is the answer to whether a condition was broken.
@@ -224,7 +224,7 @@ func (e *enumeration) mayMissTerm(recorded int) bool {
 	return !isBetweenEpochs && !(e.Members && e.Dated)
 }
 
-// eachHolder changes those that have the role. An answer that is being held stays as it was.
+// eachHolder changes the nodes and requests that have the role. An answer that is being held stays as it was.
 func (c *course) eachHolder(change func(holder) holder) {
 	for i, h := range c.nodes {
 		if h.hasRole {

@@ -18,9 +18,8 @@ type Mixture struct {
 	// Versions are the shares of writes and of reads that tell their version, and
 	// Named the share of operations that tell their node.
 	WriteVersions, ReadVersions, Named float64
-	// Lag is the share of reads that a node answers without asking the others,
-	// Unknown that of writes of unknown outcome, Wrong that of answers that are
-	// made up.
+	// Lag is the share of reads that a node answers without asking the others. Unknown is the share of
+	// writes of unknown outcome, and Wrong the share of answers that are made up.
 	Lag, Unknown, Wrong float64
 	// Revisions makes the versions of all keys rise together.
 	Revisions bool

@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Transactions is a history of transactions on lists, or on registers. All of them overlap, except those of one client.
+// Transactions is a history of transactions on lists, or on registers. All of them overlap, except the
+// transactions of one client.
 type Transactions struct {
 	OnLists bool
 	All     []Transaction
@@ -27,7 +28,7 @@ type Step struct {
 	Seen         []int
 }
 
-// RandomTransactions draws a history. Each transaction sees some of those before it, mostly as a whole.
+// RandomTransactions draws a history. Each transaction sees some of the earlier transactions, mostly as a whole.
 func RandomTransactions(r *rand.Rand) Transactions {
 	h := Transactions{OnLists: r.IntN(2) == 0}
 	keys := 1 + r.IntN(3)
@@ -137,15 +138,15 @@ func (h Transactions) stepValue(step Step, isAnswered bool) histories.Value {
 	return histories.List(histories.Keyword(name), histories.Int(int64(step.Key)), value)
 }
 
-// IsReadAtomic reports whether there is an order of commits in which each transaction saw all of those that it
-// read from.
+// IsReadAtomic reports whether there is an order of commits in which each transaction saw all writes of
+// the transactions that it read from.
 func (h Transactions) IsReadAtomic() bool { return h.hasCommitOrder(false, false) }
 
-// IsSessionReadAtomic is IsReadAtomic, where a transaction must also see those before it in its session.
+// IsSessionReadAtomic is IsReadAtomic, where a transaction must also see the transactions before it in its session.
 func (h Transactions) IsSessionReadAtomic() bool { return h.hasCommitOrder(true, false) }
 
-// IsCausal is IsReadAtomic, where a transaction must also see those before it in its session, and all that
-// they saw (Biswas and Enea 2019).
+// IsCausal is IsReadAtomic, where a transaction must also see the transactions before it in its
+// session, and all that they saw (Biswas and Enea 2019).
 func (h Transactions) IsCausal() bool { return h.hasCommitOrder(true, true) }
 
 func (h Transactions) hasCommitOrder(hasSessions, isCausal bool) bool {

@@ -20,7 +20,7 @@
 //
 // A time has a unit, as in 1.5s or 20ms. A step without one begins 10 ms after the step before it began, and the
 // first at 0. An operation lasts 1 ms, unless it has an end, as in 6s..7s, or a field such as lasts=15ms. Events
-// are sorted by time. Those of one time keep the order of the story.
+// are sorted by time. Events with the same time keep the order of the story.
 //
 // # Operations
 //

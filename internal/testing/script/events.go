@@ -13,7 +13,7 @@ import (
 // ownClient stands for the client of an operation that names none, until all named clients are known.
 var ownClient = histories.Process{Client: math.MaxInt32}
 
-// events returns the one or two events of a step. The defaults are those of operations.
+// events returns the one or two events of a step. The defaults apply only to operations.
 func (s *step) events(defaults fields) ([]histories.Event, error) {
 	if name := usualProcess(s.function); name != "" && !s.fields.has("process") {
 		s.fields.add("process", histories.String(name))

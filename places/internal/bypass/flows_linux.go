@@ -80,7 +80,7 @@ func (w *watch) attribute(ctx context.Context, all []sockets.Socket) error {
 		byEnds[ends{s.Local, s.Remote}] = s
 	}
 	// Most connections end in this program, at a proxy or a client. They need no search of the nodes,
-	// and neither do those that one end has left.
+	// and neither do connections that one end has left.
 	ours := sync.OnceValue(w.ours)
 	var pairs []sockets.Socket // each other socket, followed by its peer
 	for _, s := range all {

@@ -30,7 +30,7 @@ var marks = systems.Marks{
 	Names: []string{"queue"}, Tools: []string{"topics.sh"}, Partners: []systems.Marks{{Ports: []int{2181}}},
 }
 
-// chosen returns the services that are needed, and after a question mark those that are in doubt.
+// chosen returns the services that are needed, and after a question mark the services that are in doubt.
 func chosen(n Needs) string {
 	return strings.TrimSuffix(strings.Join(n.All, " ")+"?"+strings.Join(n.Doubtful, " "), "?")
 }

@@ -54,7 +54,7 @@ type Service struct {
 
 	// Dormant is set if none of its profiles is active.
 	Dormant bool `json:"-"`
-	// Defaults are those of its image. They are empty while the engine does not have that.
+	// Defaults come from the service's image. They are empty while the engine does not have the image.
 	Defaults Defaults `json:"-"`
 }
 
@@ -114,7 +114,7 @@ func (r *Resource) UnmarshalJSON(text []byte) error {
 // Names lists the services in order.
 func (c *Config) Names() []string { return slices.Sorted(maps.Keys(c.Services)) }
 
-// Resolve returns the active services, and those of also that the files have in other profiles.
+// Resolve returns the active services, and the services in also that the files have in other profiles.
 func (p Project) Resolve(ctx context.Context, also []string) (*Config, error) {
 	active, err := p.config(ctx)
 	if err != nil {
@@ -168,8 +168,8 @@ func (p Project) list(ctx context.Context, flag string) ([]string, error) {
 	return slices.Sorted(strings.FieldsSeq(string(out))), err
 }
 
-// Hashes returns what HashLabel would say on new containers of these services. It leaves out those
-// that share something with another service, whose hash depends on the id of that container.
+// Hashes returns what HashLabel would say on new containers of these services. It leaves out the
+// services that share something with another service, whose hash depends on the id of that container.
 func (p Project) Hashes(ctx context.Context, c *Config, services []string) (map[string]string, error) {
 	services = slices.DeleteFunc(slices.Clone(services), func(name string) bool { return c.Services[name].shares() })
 	if len(services) == 0 {

@@ -16,7 +16,7 @@ type Needs struct {
 	Servers []string
 	// Core has them and all that they depend on or refer to.
 	Core []string
-	// All has Core and the servers of the system's partners, with what those need.
+	// All has Core and the servers of the system's partners, with what these servers need.
 	All []string
 	// Doubtful are not in All, and may be servers as well as jobs. If no server is recognised and some
 	// service looks like a job, all are.
@@ -120,7 +120,7 @@ var (
 	hostsVariable = regexp.MustCompile(`(?i)(HOST(NAME)?S?|ADDR(ESS)?(ES)?|SERVERS?|NODES|CONNECT)$`)
 )
 
-// mentions returns the words of the environment and the command in lower case, and those of them that
+// mentions returns the words of the environment and the command in lower case, and separately the words that
 // are used like hosts.
 func (s *Service) mentions() (words, hosts map[string]bool) {
 	words = map[string]bool{}

@@ -47,7 +47,7 @@ func paths(label string) (all []string) {
 // OneOff reports whether a container with these labels comes from "compose run".
 func OneOff(labels map[string]string) bool { return labels[OneOffLabel] == "True" }
 
-// Reads reports whether all these files are among those of the project.
+// Reads reports whether all these files belong to the project.
 func (p Project) Reads(files ...string) bool {
 	return !slices.ContainsFunc(files, func(file string) bool {
 		return !slices.ContainsFunc(p.Files, func(own string) bool { return SamePlace(own, file) })

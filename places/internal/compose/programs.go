@@ -27,7 +27,7 @@ var (
 	systemFolders = []string{"/bin", "/sbin", "/usr/bin", "/usr/sbin"}
 )
 
-// programsOf follows a command into its inline scripts, and into those that the service mounts.
+// programsOf follows a command into its inline scripts, and into the scripts that the service mounts.
 func (s *Service) programsOf(command []string) programs {
 	var p programs
 	p.follow(s, command)
@@ -103,7 +103,7 @@ func (p programs) has(names []string) bool {
 	})
 }
 
-// hides reports whether there is a hidden script besides those with these names.
+// hides reports whether there is a hidden script whose name is not in known.
 func (p programs) hides(known []string) bool {
 	return slices.ContainsFunc(p.hidden, func(script string) bool { return !slices.Contains(known, path.Base(script)) })
 }

@@ -100,7 +100,7 @@ func (p Project) run(ctx context.Context, prepare func(*exec.Cmd), args ...strin
 }
 
 // Up creates and starts exactly these services, in the order of their dependencies. It replaces and
-// removes no container, provided that copies has the number of those that each service has already.
+// removes no container, provided that copies has the number of containers that each service has already.
 func (p Project) Up(ctx context.Context, services []string, copies map[string]int, prepare func(*exec.Cmd)) error {
 	// COMPOSE_REMOVE_ORPHANS would remove the containers of other files.
 	args := []string{"up", "--detach", "--no-recreate", "--no-deps", "--remove-orphans=false"}
@@ -151,8 +151,8 @@ func listedFiles(getenv func(string) string, dir string) (files []string) {
 	return Absolute(dir, strings.Split(list, separator))
 }
 
-// environment returns what looks up the variables of the project, with those of its env files. It
-// finds none if Compose cannot list them, as old versions cannot.
+// environment returns a function that looks up the variables of the project, including the variables in
+// its env files. It finds none if Compose cannot list them, as old versions cannot.
 func (p Project) environment(ctx context.Context) func(string) string {
 	out, _ := p.run(ctx, nil, "config", "--environment")
 	return func(name string) string {

@@ -42,7 +42,7 @@ func (c *Config) CertainServers(m systems.Marks) []string {
 //
 // A job often has the image of the servers, and through an anchor their variables and ports too. So
 // these are enough only for a service that has no command of its own. An image inherits the ports of the
-// one that it is built from, so those count only if it has no others.
+// one that it is built from, so its ports count only if it has no others.
 func (c *Config) roleOf(service string, m systems.Marks, servers []string) role {
 	s := c.Services[service]
 	runs := s.ownPrograms()
@@ -85,7 +85,7 @@ func anyIn(ports, usual []int) bool {
 }
 
 // unbuiltFolder returns the name of the folder from which the image of a service has yet to be built. It
-// returns "" for that of the project.
+// returns "" for the project's own folder.
 func (c *Config) unbuiltFolder(service string) string {
 	s := c.Services[service]
 	if s.Build == nil || s.Defaults.Command != nil || filepath.Base(s.Build.Context) == c.Name {

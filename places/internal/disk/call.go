@@ -113,7 +113,7 @@ func (c *call) inspectFileSystem(disk *Config) error {
 	return nil
 }
 
-// readInfo sets the offset to that of the descriptor, and returns the descriptor's flags.
+// readInfo sets the offset to the descriptor's position, and returns the descriptor's flags.
 func (c *call) readInfo() (flags int64, err error) {
 	fd, err := unix.Open(c.proc("fdinfo/"+c.descriptor(c.fd)), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {

@@ -17,7 +17,7 @@
 // Names in folders are saved and restored in the same way. By fsync(2), only a sync of its folder
 // makes a name durable. But ext4 also keeps the name of a new file that is synced, and commits all
 // changes of names in their order, and servers such as ZooKeeper rely on both. So any sync on the
-// disk keeps all names so far. Those whose folder and file were not synced are reported as spared.
+// disk keeps all names so far. Names whose folder and file were not synced are reported as spared.
 //
 // A truncation is durable at once, and so is a name unless the power loss is to restore names. Both
 // can leave an empty file where ext4 rarely would, and a power loss reports such files.

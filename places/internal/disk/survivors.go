@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// survivors names the processes that may keep a disk in use: those that have a filter more than
-// we, and either have one of the disk's folders open or have left our session and become our children.
+// survivors names the processes that may keep a disk in use. These are processes that have one more
+// seccomp filter than this one, and either have one of the disk's folders open or have left our session
+// and become our children.
 func survivors(disk *Config) string {
 	own := statusOf("self")
 	control, _ := os.Stat(disk.Control)

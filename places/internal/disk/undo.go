@@ -168,7 +168,7 @@ func (u *undoLog) syncedAll() {
 	clear(u.spared)
 }
 
-// renamed notes that a file is about to get another name, which may be that of a file.
+// renamed notes that a file is about to get another name. replaces is set if another file has that name now.
 func (u *undoLog) renamed(i inode, name string, replaces bool) {
 	if d := u.files[i]; d != nil {
 		d.name, d.replaces = name, d.replaces || replaces

@@ -14,7 +14,7 @@ import (
 
 // WatchBypass looks for nodes that reach each other through published ports or balanced addresses. No
 // helper stops that, since clients and other hosts are reached the same way. It sees the connections that
-// are open at the end of the cut, and those to published ports that were closed during the last minute.
+// are open at the end of the cut, and the connections to published ports that were closed during the last minute.
 //
 // Nor does a cut count if a helper does not answer, or if the cluster has a member without a helper.
 // Nothing shows that it held.
@@ -97,9 +97,9 @@ func (s survey) throughMachine(way systems.Link) string {
 
 // throughBalancer says how a host may have reached another at a balanced address, or returns "".
 //
-// Suppose that a broker dials the Service of three ZooKeeper pods, and gets zk-1. Its helper lets those
-// packets pass. But zk-1 answers to the broker's own address, so a cut in both directions still stops the
-// connection. It does not if zk-1 sees another sender, as it does behind a proxy.
+// Suppose that a broker dials the Service of three ZooKeeper pods, and gets zk-1. Its helper lets these
+// packets pass. But zk-1 answers to the broker's own address, so a cut in both directions still stops
+// the connection. It does not if zk-1 sees another sender, as it does behind a proxy.
 func (s survey) throughBalancer(way systems.Link, bothWays bool) string {
 	for _, c := range s.views[way.From].Outgoing {
 		if !slices.Contains(s.fleet.get(way.To).Balanced, c.Far.Addr()) {
@@ -123,7 +123,7 @@ func (s survey) callee(c helper.Connection) string {
 }
 
 // leadsAround reports whether an address that a host has dialled is a port that is published for another.
-// Any address that no host has may be one of the machine, such as that of a virtual machine's host.
+// Any address that no host has may be one of the machine, such as the address of a virtual machine's host.
 func (f *Fleet) leadsAround(to netip.AddrPort, name string) bool {
 	if to.Addr().IsLoopback() || f.Locate(to.Addr().String()) != "" {
 		return false

@@ -174,7 +174,7 @@ func (s *search) addRoster(c *Cluster) {
 }
 
 // addOthers adds the hosts that work with the nodes although no roster lists them, such as the etcd
-// of Patroni: those that the user has named, those that a node has dialled, and servers like these.
+// of Patroni: hosts that the user has named, hosts that a node has dialled, and servers like these.
 func (s *search) addOthers(ctx context.Context, c *Cluster) {
 	c.Dialled = map[string][]netip.Addr{}
 	var partners []string

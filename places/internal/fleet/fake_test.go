@@ -108,7 +108,7 @@ func newProject(t *testing.T) *project {
 	return p
 }
 
-// address returns that of the n-th host of a project, counted from 1.
+// address returns the address of the n-th host of a project, counted from 1.
 func address(n int) netip.Addr { return netip.MustParseAddr(fmt.Sprint("192.0.2.", n)) }
 
 // start adds a host, which gets its name as an alias and the next address unless it has some.

@@ -22,7 +22,7 @@ type Host struct {
 	Addresses []netip.Addr
 	// Stems are aliases that any domain may follow, as cluster.local follows zk-1.zk.default.svc.
 	Stems []string
-	// Balanced are addresses that lead to it or to another host, such as that of a Service.
+	// Balanced are addresses that lead to it or to another host, such as the address of a Service.
 	Balanced []netip.Addr
 	// Group has the names that it shares with other hosts, and with nothing else. It is nil if it has none.
 	Group *Host
@@ -77,7 +77,7 @@ type Fleet struct {
 
 	mu         sync.Mutex
 	hosts      map[string]*host
-	forwarders map[endpoint]*forwarder // that of the zero endpoint is the proxy
+	forwarders map[endpoint]*forwarder // the entry for the zero endpoint is the proxy
 	published  map[endpoint]string     // see tryPublished
 	machine    map[string]bool         // see isMachine
 	links      *Links                  // nil until they are opened

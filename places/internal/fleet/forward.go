@@ -18,7 +18,7 @@ type forwarder struct {
 	running sync.WaitGroup
 }
 
-// dialFor opens the connection to which that of a client is passed on.
+// dialFor opens the connection to which a client's connection is forwarded.
 type dialFor func(ctx context.Context, client io.ReadWriter) (helper.Conn, error)
 
 // forward passes each connection on to a new one.

@@ -28,7 +28,7 @@ type Links struct {
 	used      bool                              // helpers are told nothing until then
 	batched   int                               // calls of Together in progress
 	told      map[string]map[string]helper.Peer // what each helper was told last
-	// latest are the counts of the present helpers, and earlier the packets that those before have held.
+	// latest are the counts of the present helpers, and earlier the packets that earlier helpers have held.
 	latest  map[systems.Link]helper.Counts
 	earlier map[systems.Link]int64
 }
@@ -167,7 +167,7 @@ func (l *Links) isUsed() bool {
 	return l.used
 }
 
-// addressesOf returns the addresses of each host. That of one that was killed may belong to another by now.
+// addressesOf returns the addresses of each host. The address of a killed host may belong to another host by now.
 func addressesOf(hosts map[string]host) map[string][]netip.Addr {
 	owners := map[netip.Addr]host{}
 	for _, h := range hosts {

@@ -100,7 +100,7 @@ var machineNames = []string{"", "localhost", "host.docker.internal", "gateway.do
 const lookupTime = time.Second
 
 // isMachine reports whether a name or an IP address stands for the machine that publishes ports. If not,
-// it is that of a member elsewhere, which merely has the number of a published port.
+// it stands for a member elsewhere, which merely has the number of a published port.
 func (f *Fleet) isMachine(name string) bool {
 	if slices.Contains(machineNames, strings.ToLower(name)) {
 		return true

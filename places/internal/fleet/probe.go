@@ -141,7 +141,7 @@ func (s *search) portsToAsk(name string) [][]int {
 	return [][]int{usual, published, others}
 }
 
-// openPorts lists the ports at which a host listens. Without a helper, those that are published have to do.
+// openPorts lists the ports at which a host listens. Without a helper, the published ports have to do.
 func (h host) openPorts() (ports []int) {
 	if h.helper == nil {
 		return slices.Sorted(maps.Keys(h.Published))

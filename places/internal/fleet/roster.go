@@ -62,7 +62,7 @@ func (s *search) readRoster(ctx context.Context) {
 	}
 }
 
-// listed returns the entry of a host in the roster. If it has several, that of a node counts.
+// listed returns the entry of a host in the roster. If it has several, an entry for a node counts.
 func (s *search) listed(name string) (m member, ok bool) {
 	for _, entry := range s.roster {
 		if entry.Container == name && !m.Node {

@@ -217,7 +217,7 @@ func (s *search) allDeny() bool {
 }
 
 // isFinal reports whether a host's denial will last. A young node that serves at several ports may yet
-// open one that accepts the clients. Those that nodes keep for each other come long before it.
+// open one that accepts the clients. The ports that nodes keep for each other open long before that one.
 func (s *search) isFinal(c *candidate) bool {
 	age := time.Since(s.fleet.get(c.name).Started)
 	switch {

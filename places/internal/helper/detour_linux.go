@@ -26,7 +26,7 @@ type detour struct {
 	// exits has a raw socket for each diverted address. They share none, since the packets to a peer
 	// that has ended fill its buffer.
 	exits map[netip.Addr]int
-	// entrances has those for packets to the container itself, by their address family.
+	// entrances has the raw sockets for packets to the container itself, by their address family.
 	entrances map[int]int
 	filters   filters
 }
@@ -35,7 +35,7 @@ const (
 	tunName = "stalemate%d"
 	// tunQueue is how many packets may wait to be read.
 	tunQueue = 8192
-	// tunMTU is the largest possible one. Each route has that of its exit.
+	// tunMTU is the largest possible MTU. Each route has the MTU of its exit.
 	tunMTU = 1<<16 - 1
 )
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The modes of a reverse path filter. The higher of those for all interfaces and for the one counts.
+// The modes of a reverse path filter. An interface gets the higher of its own mode and the mode for all interfaces.
 const (
 	strictFilter = 1
 	looseFilter  = 2

@@ -59,10 +59,10 @@ type answer struct {
 type View struct {
 	// Listening are the addresses at which it accepts TCP connections.
 	Listening []netip.AddrPort
-	// Dialled are the far ends of the connections that it has opened, including those that it has
+	// Dialled are the far ends of the connections that it has opened, including connections that it has
 	// closed during the last minute.
 	Dialled []netip.AddrPort
-	// Outgoing are those of these connections that are still open, and Callers the far ends of all that
+	// Outgoing are the dialled connections that are still open, and Callers the far ends of all connections that
 	// it has accepted.
 	Outgoing []Connection
 	Callers  []netip.AddrPort
@@ -84,7 +84,7 @@ type Peer struct {
 type Message struct {
 	systems.Pattern
 	Delay time.Duration
-	// Drop is that of systems.Catch.
+	// Drop loses every matching message instead of holding a few. See systems.Catch.
 	Drop bool
 }
 

@@ -18,7 +18,7 @@ type target struct {
 
 var errNoProcess = errors.New("no process of the container is visible")
 
-// processes lists the processes of the container. The helper may see others too, such as those of a sidecar.
+// processes lists the processes of the container. The helper may see others too, such as a sidecar's processes.
 // Every runtime puts the id of a container into the path of its control group.
 func (t *target) processes() []int {
 	return slices.DeleteFunc(numbersIn("/proc"), func(process int) bool {

@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Settings are those of a container.
+// Settings are the environment and the command of a container.
 type Settings struct {
 	Container string
 	// Variables have the form NAME=value. The value is empty if it comes from elsewhere, such as a Secret.
@@ -20,8 +20,8 @@ type Settings struct {
 }
 
 var (
-	// passwordVariable matches the name of a variable with a password, and notForClients one of those
-	// with which no client logs in.
+	// passwordVariable matches the name of a variable with a password, and notForClients the name of a
+	// variable with which no client logs in.
 	passwordVariable = regexp.MustCompile(`(PASSWORDS?|PASSWD|_PASS|_AUTH|_TOKEN|JAAS_CONFIG)(_FILE)?$`)
 	notForClients    = regexp.MustCompile(`^ALLOW_|ENABLE|CLUSTER_TOKEN|CERT|CLIENT_AUTH|STORE|_KEY_|REPLICATION|REPMGR|CONTROLLER|JMX`)
 	userVariable     = regexp.MustCompile(`_USER(NAME|S)?$`)
@@ -43,7 +43,7 @@ func Explain(err error, containers []Settings) error {
 	return err
 }
 
-// sources names the settings that have a password, and then those with a user. It is nil without a password.
+// sources names the settings that have a password, and then the settings with a user. It is nil without a password.
 func (s Settings) sources() []string {
 	var passwords, users []string
 	for _, variable := range slices.Sorted(slices.Values(s.Variables)) {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The requests are made here because those of package netlink walk all sockets to find one, and
+// The requests are made here because the requests of package netlink walk all sockets to find one, and
 // return every socket that lingers after its connection has ended.
 
 // query is the kernel's struct inet_diag_req_v2. Without a family it is the older struct inet_diag_req,

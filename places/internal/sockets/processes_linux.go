@@ -14,14 +14,14 @@ import (
 type process struct {
 	// folder is the inode of its folder in /proc, which a later process with its id does not share.
 	folder uint64
-	// lineage is its id and its group's, followed by those of its ancestors when it was first seen.
+	// lineage is its id and its group's, followed by the ids of its ancestors when it was first seen.
 	lineage []int
 }
 
-// processes are those of this machine, by their ids.
+// processes has the processes of this machine, by their ids.
 type processes map[int]process
 
-// refreshed returns the processes that exist now. It reads only those that are new.
+// refreshed returns the processes that exist now. It reads only the new processes.
 func (old processes) refreshed() (processes, error) {
 	dir, err := unix.Open("/proc", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {

@@ -20,7 +20,7 @@ type Position struct {
 // Writer takes messages that begin with a time, one in each Write.
 type Writer struct {
 	to io.Writer
-	// skip is the position at which this part began. Its count goes down as those messages come again.
+	// skip is the position at which this part began. Its count goes down as the messages at that position come again.
 	skip     Position
 	last     *Position
 	instance *Instance

@@ -15,7 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Nodes are servers that can be reached, such as those of a systems.Site or of systems.Hosts.
+// Nodes are servers that can be reached, such as the nodes of a systems.Site or of systems.Hosts.
 type Nodes interface {
 	Nodes() []string
 	ClientAddr(node string) string

@@ -16,7 +16,7 @@ type change struct {
 type comparison struct {
 	release release
 	changes []change
-	// sameCodes counts the cases with the same exit code, and improvedCodes those with a better one.
+	// sameCodes counts the cases with the same exit code, and improvedCodes the cases with a better one.
 	sameCodes, improvedCodes int
 	// fieldsSkipped counts the cases whose fields were not compared, because a search may have hit a limit.
 	fieldsSkipped int

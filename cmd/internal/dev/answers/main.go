@@ -10,7 +10,7 @@
 //   - the exit code is the same, but the JSON result has lost a field.
 //
 // An intended change needs an entry in corrections.txt. Without arguments, answers compares with all releases in
-// releases.go. An argument may also be any other commit. Run it in the root of a clone that has those commits.
+// releases.go. An argument may also be any other commit. Run it in the root of a clone that has these commits.
 //
 // If the environment variable LEFT_OUT names a file, a missing commit is not an error. A line about it is added to
 // that file, and so is a line about a missing corpus.

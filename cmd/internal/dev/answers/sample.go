@@ -12,7 +12,7 @@ const (
 	maxSampleGeneratedFiles = 100
 	sampleSeeds             = 1
 	// maxSampleRowsPerFolder thins out the large collections of similar histories, such as transactions. The folders
-	// that were written to catch mistakes are smaller, and so are those with Kafka's logs.
+	// that were written to catch mistakes are smaller, and so are the folders with Kafka's logs.
 	maxSampleRowsPerFolder = 60
 )
 

@@ -36,7 +36,7 @@ var harms = []struct {
 }{
 	{"lost", []checker.Kind{"lost-write", "partial-write"}},
 	{"twice", []checker.Kind{"duplicate"}},
-	{"out of order", []checker.Kind{"int-nonmonotonic-send"}}, // of those that were sent at once: others only follow lost ones
+	{"out of order", []checker.Kind{"int-nonmonotonic-send"}}, // among messages that were sent at once: other messages only follow lost ones
 	{"replaced", []checker.Kind{"inconsistent-offsets"}},
 	{"uncommitted", []checker.Kind{"aborted-read", "precommitted-read", "read-cycle"}},
 	{"polled again or passed over", []checker.Kind{"poll-skip", "int-poll-skip", "nonmonotonic-poll", "int-nonmonotonic-poll"}},

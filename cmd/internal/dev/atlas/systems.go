@@ -7,14 +7,15 @@ import (
 
 // system is what is run of one system, and what its documentation says.
 type system struct {
-	// title is its name for readers, name that of the command, and software what run.json calls it.
+	// title is the system's name for readers. name is its name on the command line, and software is its
+	// name in run.json.
 	title, name, software string
 	// settings are flags that matter to what clients see; the first row has the usual ones.
 	settings []string
 	// claims are what the documentation promises of each read path, in words of ours, and of
 	// acknowledged writes.
 	claims []claim
-	// length is that of a run with one fault.
+	// length is the duration of a run with one fault.
 	length string
 	// faults that are usual for all are aimed at the leader; these come on top.
 	faults []string

@@ -97,7 +97,7 @@ func join[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
 	return all
 }
 
-// tallies has those of all trials, by their commands without a seed.
+// tallies has the tally of each trial, keyed by the trial's command without a seed.
 type tallies map[string]tally
 
 func (all tallies) of(t trial) tally { return all[t.command()] }

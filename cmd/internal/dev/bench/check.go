@@ -47,8 +47,8 @@ func fileRows() (rows []fileRow) {
 		{"rw-register without versions, 2 clients", "strict-serializable", 15e3, store{model: checker.RWRegister, clients: 2}.write},
 		{"rw-register without versions, 2 clients", "strict-serializable", 15e4, store{model: checker.RWRegister, clients: 2}.write},
 		{"messages, one in 1,000 lost", "at-most-once", 1e6, logStore{lose: 1e3}.write},
-		// The large ones come last: on Linux a command's peak memory is at least that of its
-		// parent, which grows while it writes them.
+		// The large ones come last: on Linux a command's peak memory is at least its parent's memory,
+		// which grows while it writes them.
 		{"large: transactions, strict serializable", "strict-serializable", 1e7, txnStore{}.write},
 		{"large: messages, exactly once", "exactly-once", 1e7, logStore{}.write},
 	}...)
@@ -105,7 +105,7 @@ func (b *bench) checkFiles() error {
 	}
 	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x first", "x other"}}
 	for len(rows) > 0 {
-		n := 1 // the names of other forms begin with that of the first
+		n := 1 // the names of other forms begin with the name of the first
 		for n < len(rows) && strings.HasPrefix(rows[n].name, rows[0].name+", ") {
 			n++
 		}

@@ -59,7 +59,7 @@ func main() {
 }
 
 func (b *bench) run() error {
-	// On Linux a command's peak memory is at least that of its parent, so files come first.
+	// On Linux a command's peak memory is at least its parent's memory, so files come first.
 	if err := b.checkFiles(); err != nil {
 		return err
 	}

@@ -97,7 +97,7 @@ func readAPI(file string) ([]*types.Package, error) {
 }
 
 // incompatible returns the changes of the module in dir that break a release described in a
-// folder, except for those in the folder's accepted.txt.
+// folder, except for the changes listed in the folder's accepted.txt.
 func incompatible(dir, folder string) (problems []string, err error) {
 	files, _ := filepath.Glob(filepath.Join(folder, "*"+apiSuffix))
 	if len(files) == 0 {

@@ -59,10 +59,10 @@ type subject struct {
 	system []string
 	bug    planted.Bug
 	store  store
-	// faults are those of a planted store in virtual time, if not the usual ones.
+	// faults lists the faults for a planted store in virtual time, if not the usual ones.
 	faults string
 	policy string // the text of a policy file, if the system's own promises are not enough
-	// excused reports whether a symptom is that of a real bug other than the one that is hunted.
+	// excused reports whether a symptom comes from a real bug other than the one that is hunted.
 	// It is neither a find nor a false alarm.
 	excused func(hunt.Symptom) bool
 	// example is a directory of examples/in-process, which is hunted in place of a planted store.
@@ -82,7 +82,7 @@ func zookeeper2354(s hunt.Symptom) bool {
 }
 
 // withoutPowerLoss returns the faults that a hunt draws by default, except power losses. ZooKeeper 3.9.5
-// does not survive those: see the reports in docs/results.
+// does not survive power losses: see the reports in docs/results.
 func withoutPowerLoss() string {
 	var names []string
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {

@@ -110,7 +110,7 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t try, dir string) (
 	return t, err
 }
 
-// cpuTime returns that of a program that has ended, with all the children that it has waited for.
+// cpuTime returns the CPU time of a program that has ended, including all the children that it has waited for.
 func cpuTime(c *exec.Cmd) time.Duration {
 	return c.ProcessState.UserTime() + c.ProcessState.SystemTime()
 }

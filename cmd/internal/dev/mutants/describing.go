@@ -35,8 +35,8 @@ var describing = map[string][]string{
 	"checker/isolation/explain.go": {"kind", "explain", "tellCircles"},
 }
 
-// describingPackages are like describing, with all their files but those that are named. Policies count the writes
-// that appear lost, and the periods of deposed leaders.
+// describingPackages lists packages that are treated like the files in describing. The files named here
+// are exceptions, since policies count the writes that appear lost, and the periods of deposed leaders.
 var describingPackages = map[string][]string{
 	"checker/internal/incident": {"setbacks.go", "key_story.go", "periods.go"},
 	"checker/internal/narrate":  nil,

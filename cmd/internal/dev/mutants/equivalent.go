@@ -55,7 +55,7 @@ func entriesOf(file string) ([]*entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	var entries, open []*entry // open are those that share the next argument
+	var entries, open []*entry // open are the entries that share the next argument
 	for n, line := range strings.Split(string(text), "\n") {
 		words := strings.TrimSpace(line)
 		switch indented := !strings.HasPrefix(line, words); {
@@ -79,7 +79,7 @@ func entriesOf(file string) ([]*entry, error) {
 	return entries, nil
 }
 
-// find finds the mutants of an entry among those of the functions with its name. If its file has
+// find finds the mutants of an entry among the mutants of the functions with its name. If its file has
 // none and exactly one other file has, the function has moved there.
 func (e *entry) find(candidates []*mutant) error {
 	byFile := map[string][]*mutant{}

@@ -16,7 +16,7 @@ import (
 var roots = []string{"checker", "internal/cycle"}
 
 // readSources reads the source files in and below some folders. It leaves out tests, and
-// packages that import "testing", since those only help tests.
+// packages that import "testing", since such packages only help tests.
 func readSources(folders []string) (sources []*source, err error) {
 	count := 0
 	visit := func(folder string, entry fs.DirEntry, err error) error {
@@ -59,7 +59,7 @@ func mutantsOf(sources []*source) (all []*mutant) {
 }
 
 // within returns the mutants in some files and folders, or all if there are no names. As for the
-// go command, a folder includes those below it only if "/..." follows.
+// go command, a folder includes its subfolders only if "/..." follows.
 func within(all []*mutant, names []string) ([]*mutant, error) {
 	if len(names) == 0 {
 		return all, nil

@@ -11,7 +11,7 @@ import (
 
 // mutant is one change of one source file.
 type mutant struct {
-	number   int // among those of all files
+	number   int // among the mutants of all files
 	file     string
 	function string // that it is in
 	line     int
@@ -94,7 +94,7 @@ func readSource(file string, first int) (*source, error) {
 	return s, nil
 }
 
-// neverEqual reports whether one side is the position of an invocation, and the other that of a
+// neverEqual reports whether one side is the position of an invocation, and the other the position of a
 // completion. Every event has a position of its own, so their comparison has no boundary to move.
 func neverEqual(a, b ast.Expr) bool {
 	is := func(e ast.Expr, field string) bool {
@@ -133,7 +133,7 @@ func (s *source) below(n ast.Node, from, to int) string {
 	return out.String()
 }
 
-// expression is the source of an expression with its own mutants and those below it.
+// expression returns the source of an expression with its own mutants and the mutants of its subexpressions.
 func (s *source) expression(e ast.Expr) string {
 	text := s.below(e, s.offset(e.Pos()), s.offset(e.End()))
 	if m := s.compared[e]; m != nil {

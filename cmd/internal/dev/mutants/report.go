@@ -45,7 +45,7 @@ func (a arguments) fate(m *mutant) fate {
 	return unreached
 }
 
-// report names the mutants that need a test, or all if verbose, and counts those of each file. It
+// report names the mutants that need a test, or all if verbose, and counts the mutants of each file. It
 // returns how many need a test.
 func (a arguments) report(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
 	var files []string

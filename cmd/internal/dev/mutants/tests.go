@@ -36,7 +36,7 @@ func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
 // choiceDirectory is where the overlay puts package choice. The checks may not import it from below cmd/internal.
 const choiceDirectory = "internal/mutantchoice"
 
-// compile builds the tests of each package that uses a file of the mutants, and lists those that
+// compile builds the tests of each package that uses a file of the mutants, and lists the tests that
 // match a pattern. The files are replaced through -overlay, so nothing changes outside dir.
 func compile(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string, skip *regexp.Regexp) ([]*test, error) {
 	replace := map[string]string{choiceDirectory + "/choice.go": "cmd/internal/dev/mutants/choice/choice.go"}

@@ -15,9 +15,9 @@ import (
 // Most of the time would go to mutants that survive, since they meet every test. Three things
 // keep that short.
 //
-// A test first runs without a mutant, and records which mutants would have differed from the
-// original. Only those meet it. Tests run cheapest first, and with few random histories before
-// many. And mutants that have passed other tests meet the next one together: if it fails, the
+// A test first runs without a mutant, and records which mutants would have differed from the original.
+// Only these mutants are tried with that test. Tests run cheapest first, and with few random histories
+// before many. And mutants that have passed other tests meet the next one together: if it fails, the
 // group is halved until one mutant fails it alone.
 //
 // So a mutant is only ever caught alone. But in a group, one mutant can hide what another does.
@@ -71,7 +71,7 @@ func (tr trial) together(ctx context.Context, tests []*test, mutants []*mutant) 
 	return all, nil
 }
 
-// meet runs each test on the groups of those mutants that differ in it and are not yet caught.
+// meet runs each test on the groups of the mutants that differ in it and are not yet caught.
 func (tr trial) meet(ctx context.Context, tests []*test, mutants []*mutant, groups func([]*mutant) [][]*mutant) error {
 	for n, t := range tests {
 		met := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return m.caughtBy != "" || !t.differs[m.number] })

@@ -60,7 +60,7 @@ func update(ctx context.Context, r runner, only string, anew bool) error {
 	return errors.Join(failed, save())
 }
 
-// save adds results to those on disk, which another process may have changed, and writes the page.
+// save adds results to the results on disk, which another process may have changed, and writes the page.
 func save(news ...result) error {
 	all, err := readResults(resultsFile)
 	if err != nil {

@@ -18,11 +18,11 @@ type result struct {
 	Trials   int           `json:"trials,omitempty"`
 	Faults   int           `json:"faults,omitempty"`
 	Findings []string      `json:"findings,omitempty"`
-	// Earlier counts the hunts that this one replaced, and those of them that saw the symptom.
+	// Earlier counts the hunts that this one replaced, and how many of them saw the symptom.
 	Earlier tally `json:"earlier,omitzero"`
 }
 
-// tally counts runs. Those that neither show the symptom nor pass are undecided, or fail otherwise.
+// tally counts runs. Runs that neither show the symptom nor pass are undecided, or fail otherwise.
 type tally struct {
 	Runs   int `json:"runs"`
 	Shown  int `json:"shown"`

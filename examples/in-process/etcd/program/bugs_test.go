@@ -24,8 +24,9 @@ func TestOneMemberCanPanicAfterARestart(t *testing.T) {
 	expectPanic(t, c, "testdata/slow-restarts.txt", compactionPanic)
 }
 
-// After a kill, etcd takes all entries in its log for durable, also those that it has not synced. It acknowledges them,
-// and a power loss then drops them. Few seeds show that, so other versions of Go or stalemate may need a new hunt.
+// After a kill, etcd takes all entries in its log for durable, including entries that it has not
+// synced. It acknowledges them, and a power loss then drops them. Few seeds show that, so other
+// versions of Go or stalemate may need a new hunt.
 func TestAFollowerCanLoseEntriesThatItHasAcknowledged(t *testing.T) {
 	expectPanic(t, withSnapshots(), "testdata/kill-then-power-loss.txt", lostEntriesPanic)
 }

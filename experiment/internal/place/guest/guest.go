@@ -25,7 +25,7 @@ type Guest struct {
 	AdoptionIn func(dir string) systems.Adoption
 	// Kind is what run.json calls the place.
 	Kind systems.Place
-	// Described is true if the system knows its nodes and their shape, as that of an experiment file does.
+	// Described is true if the system knows its nodes and their shape, as a system from an experiment file does.
 	Described bool
 }
 
@@ -73,7 +73,7 @@ func (g Guest) Site(where string, hosts systems.Shape) plan.Site {
 	return site
 }
 
-// Check checks the system's settings. A built-in one gets an address that stands for those of the hosts:
+// Check checks the system's settings. A built-in one gets an address that stands for the addresses of the hosts:
 // systems.System has only one Check, which demands an address of an existing cluster.
 func (g Guest) Check() error {
 	if g.Described {
@@ -91,7 +91,7 @@ func (g Guest) Check() error {
 	return errors.Join(addr.Set("container:1"), g.System.Check(g.Kind), addr.Set(""))
 }
 
-// Schedule is that of place.Place.
+// Schedule implements place.Place. It has the plan choose when faults happen, or read its schedule.
 func (Guest) Schedule(run *plan.Plan) error { return run.DrawFaults() }
 
 // Prepare returns the adoption for the files of the nodes in dir, once the clients' own files are in order.
@@ -107,7 +107,7 @@ func (g Guest) Prepare(dir string) (systems.Adoption, error) {
 type Hosts interface {
 	systems.Adopted
 	systems.Terminating
-	// Others lists those that work with the nodes.
+	// Others lists the containers or pods that work with the nodes, but are not nodes themselves.
 	Others() []string
 	Warnings() []string
 }

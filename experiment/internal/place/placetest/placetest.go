@@ -27,7 +27,7 @@ import (
 // runTime is long enough for every schedule here. A run ends soon after its schedule.
 const runTime = 5 * time.Minute
 
-// Run tests a place with a correct system in it. settings are those of an experiment without faults, whose
+// Run tests a place with a correct system in it. settings describe an experiment without faults, whose
 // clients write and read.
 func Run(t *testing.T, in place.Place, settings plan.Settings) {
 	s := suite{in, settings}

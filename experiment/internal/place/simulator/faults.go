@@ -21,7 +21,7 @@ import (
 
 // The troubles that only the simulator has.
 const (
-	// UsualTrouble is that of a run for which nothing else was chosen.
+	// UsualTrouble is the trouble of a run for which nothing else was chosen.
 	UsualTrouble = "storm"
 	noTrouble    = "none"
 )
@@ -104,7 +104,7 @@ func drawPlayable(p *plan.Plan) error {
 	return nil
 }
 
-// playableFaults returns the names of those faults that the simulator can play.
+// playableFaults returns the names of the faults that the simulator can play.
 // If there are none, the error says why.
 func playableFaults(faults []nemesis.Fault, shape systems.Shape) (names []string, err error) {
 	for _, f := range faults {
@@ -140,7 +140,7 @@ func newPlayer(p *plan.Plan) *simfaults.Player {
 	return player
 }
 
-// unplayedFaults returns a warning for each fault that was asked for, and is not among those played.
+// unplayedFaults returns a warning for each fault that was asked for, but was not injected.
 func unplayedFaults(p *plan.Plan, played []sim.Fault) []checker.Note {
 	if !p.SimulateFaults {
 		return p.LeftOut

@@ -142,7 +142,8 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 	return leadership.OffsetsBehind(o.Events, o.Truth), run.WriteFile("faults.txt", []byte(faults.String()))
 }
 
-// withDeclarations adds those of a plan. They come last, so that all events keep their positions.
+// withDeclarations appends a plan's declarations to the events. They come last, so that all events keep
+// their positions.
 func withDeclarations(p *plan.Plan, events []histories.Event) []histories.Event {
 	if len(events) == 0 {
 		return events

@@ -40,7 +40,8 @@ func (s *Store) parseEarlyCrash(text string) (earlyCrash, error) {
 	return earlyCrash{}, fmt.Errorf(`first-start %q: expected none, or kill, power-loss or folder-power-loss with a node and the number of a sync, as in "kill %s 3"`, text, s.Nodes[0])
 }
 
-// EarlyCrashes lists the texts of those that a hunt draws from, given the actions that it may use.
+// EarlyCrashes lists the crashes during a first start from which a hunt chooses, as texts such as "kill
+// n1 3", given the actions that it may use.
 func (s *Store) EarlyCrashes(actions []string) (all []string) {
 	targets := s.members()
 	if s.IsElection { // its store has faults of its own, which the test may have left out

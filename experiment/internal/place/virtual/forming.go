@@ -17,7 +17,7 @@ import (
 const (
 	// settledTime is for how long a node must open no further port. Many listen for peers first, and later for clients.
 	settledTime = time.Second
-	// readyTime limits one call of Server.Ready, and setupTime that of Server.Setup or a tool.
+	// readyTime limits one call of Server.Ready, and setupTime one call of Server.Setup or a tool.
 	readyTime = 10 * time.Second
 	setupTime = 5 * time.Minute
 )

@@ -13,7 +13,7 @@ import (
 // Invariant returns an error if some nodes are in a state that must never be.
 type Invariant func(nodes map[string]*Server) error
 
-// inspector checks the user's invariant at quiet moments: those at which all goroutines wait.
+// inspector checks the user's invariant at quiet moments, when all goroutines wait.
 type inspector struct {
 	cluster *cluster
 	check   Invariant
@@ -62,7 +62,8 @@ func tick(ctx context.Context, ticker *time.Ticker) bool {
 	}
 }
 
-// restingProcesses leaves out those that are paused or wait for their disks. They may be in the middle of a change.
+// restingProcesses returns the serving processes, without the processes that are paused or wait for
+// their disks. They may be in the middle of a change.
 func (c *cluster) restingProcesses() (all []*process) {
 	for _, name := range c.place.Store.members() {
 		n := c.nodes[name]

@@ -33,7 +33,8 @@ func (c *cluster) askClaim(_ context.Context, name string) (term int64, leads bo
 	return term, said.leads, err
 }
 
-// checkRival reports two nodes that lead in one term at the same time. The term 0 is that of a store without terms.
+// checkRival reports two nodes that lead in one term at the same time. A store without terms reports
+// the term 0, which is ignored.
 func (c *cluster) checkRival(rival, name string, said claim) {
 	if rival == "" || rival == name || said.term == 0 {
 		return
@@ -193,7 +194,8 @@ func (w *writeFollower) noteClaim(node string, term uint64) (first string) {
 	return w.claimant
 }
 
-// longestReign is that of systems.Dating.
+// longestReign returns for how long a node that was just named as the leader can have led at most: the
+// time since it last refused a write. See systems.Dating.
 func (w *writeFollower) longestReign(_ histories.Value, node string) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -35,25 +35,26 @@ type node struct {
 	log     *logFile
 	gate    gate
 	program *Program // nil unless it runs one
-	// kills counts those that faults have asked for, even while it was down.
+	// kills counts the kills that faults have asked for, even while the node was down.
 	kills atomic.Int64
-	// powerLosses counts those that are just beginning.
+	// powerLosses counts the power losses that are just beginning.
 	powerLosses atomic.Int64
 	joined      atomic.Bool
 
 	mu      sync.Mutex
 	current *process // nil while it is down
 	died    error    // why its last start failed
-	// exits counts those after which a supervisor has started it again.
+	// exits counts the exits after which a supervisor has started the node again.
 	exits    int
 	lastExit Exit
 	dir      directory
 	unpause  func() // nil unless it is paused
 	clock    seeded.Clock
 	skews    []*skew
-	// bootedAt is that of kernel.Process.
+	// bootedAt is when the node's machine was switched on. See kernel.Process.BootedAt.
 	bootedAt time.Duration
-	// bypassed is that of kernel.Habits, for any start so far.
+	// bypassed is set if kernel.Habits.Bypassed was set for any start so far: C code or a child process
+	// may have changed files behind the mirror.
 	bypassed bool
 }
 
@@ -187,7 +188,7 @@ func (n *node) whyDown() error {
 }
 
 // kill lets a node that is starting finish what takes no time. A start often holds a mutex that all nodes
-// share, such as that of Prometheus' registry, which would stay locked.
+// share, such as the mutex of Prometheus' registry, which would stay locked.
 func (n *node) kill() error {
 	n.kills.Add(1)
 	if seeded.Active() && n.runningProcess() != nil && n.servingProcess() == nil {
@@ -246,7 +247,8 @@ func (n *node) crash(p *process) {
 	p.endContext()
 }
 
-// mayFail is that of memdisk.Options.
+// mayFail is called before a call gets an injected disk error. If it returns false, it has crashed the
+// node instead. See memdisk.Options.MayFail.
 func (n *node) mayFail() bool {
 	p := n.runningProcess()
 	if p == nil {
@@ -271,7 +273,7 @@ func (n *node) freeze() (thaw func()) {
 	}
 }
 
-// pause holds the node's network and its goroutines. Without the seeded runtime, those and their timers cannot
+// pause holds the node's network and its goroutines. Without the seeded runtime, goroutines and their timers cannot
 // be held, so it holds the disk.
 func (n *node) pause() error {
 	if n.roleLines != nil {

@@ -23,7 +23,7 @@ type process struct {
 	kernel.Process
 	node    *node
 	machine Machine
-	// printed is its standard output and error. earlierLines counts those of the log before this start.
+	// printed is its standard output and error. earlierLines counts the lines in the node's log before this start.
 	printed      *output
 	earlierLines int
 	// ctx has the labels of the start, and is over once it has crashed.
@@ -89,8 +89,9 @@ func (p *process) callStart() error {
 // cleanupTime is for how long the functions of context.AfterFunc may run, under the seeded runtime.
 const cleanupTime = 10 * time.Second
 
-// endContext ends that of a process which has crashed. A test may have asked context.AfterFunc to take the node out
-// of some package variable then. So those functions get new goroutines, which reach no other node and no disk.
+// endContext cancels the context of a process which has crashed. A test may have asked
+// context.AfterFunc to take the node out of some package variable then. So these callbacks get new
+// goroutines, which reach no other node and no disk.
 func (p *process) endContext() {
 	cleaners := seeded.Process(starts.Add(1))
 	p.node.cluster.place.Kernel.Add(cleaners, &p.Process)

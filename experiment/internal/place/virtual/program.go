@@ -31,7 +31,7 @@ type Program struct {
 	Once bool
 }
 
-// ProgramOf returns that of a node, or nil.
+// ProgramOf returns the program that a node runs, or nil.
 func (s *Store) ProgramOf(node string) *Program {
 	for i, p := range s.Programs {
 		if !p.Once && slices.Contains(p.Nodes, node) {
@@ -169,7 +169,7 @@ func (n *node) exitsWarning() []string {
 // These match parts of what Go's runtime prints when it ends a program.
 var (
 	crashStart = regexp.MustCompile(`(?m)^(panic: |fatal error: |WARNING: DATA RACE|SIG[A-Z]+: )`)
-	// firstStack skips that of a thread, which is called goroutine 0.
+	// firstStack matches the first stack in a dump. It skips the stack of a thread, which is called goroutine 0.
 	firstStack      = regexp.MustCompile(`(?ms)^goroutine [1-9].*?\n\n`)
 	varyingInStacks = regexp.MustCompile(`(?m)\(((0x|\{|_|\.\.\.)[^()\n]*)?\)$| \+0x[0-9a-f]+| in goroutine \d+$| (gp|mp|m|fp|sp|pc)=\w+`)
 	goroutineNumber = regexp.MustCompile(`([Gg]oroutine) \d+`)

@@ -54,7 +54,7 @@ func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight b
 	return checks.Run(ctx, spec.Paths)
 }
 
-// arriveTime is that of preflight.Checks.
+// arriveTime is how long a write may take to reach a node. See preflight.Checks.
 const arriveTime = 5 * time.Second
 
 // A survey asks all nodes so many times, with this pause. Followers have found their leader by then.

@@ -90,10 +90,10 @@ type Facts struct {
 	ClosedInput bool
 }
 
-// Name is that of every store, in run.json and in policies.
+// Name is the name that every in-process store has in run.json and in policies.
 const Name = "in-process"
 
-// Describe offers each workload on keys. That of logs needs more than one function can give.
+// Describe offers each workload on keys. The workload on logs needs more than one function can give.
 func (s *Store) Describe() systems.Description {
 	d := systems.Description{
 		Name: Name, Places: []systems.Place{systems.InProcess},
@@ -153,13 +153,13 @@ func (s *Store) Shape(systems.Place) systems.Shape {
 
 func (s *Store) members() []string { return slices.Concat(s.Nodes, s.Controllers) }
 
-// Conditions are those of the network and the disks, while no fault breaks them.
+// Conditions say how the network and the disks behave while no fault breaks them.
 type Conditions struct {
 	// Messages are late or lost only while some fault is in force, so that the cluster can recover in between.
 	memnet.Conditions
 	// SyncTime is the longest time that a sync takes.
 	SyncTime time.Duration
-	// Preempt and PreemptFor are those of seeded.Preemption, while some fault is in force.
+	// Preempt and PreemptFor configure seeded.Preemption while some fault is in force.
 	Preempt    float64
 	PreemptFor time.Duration
 }
@@ -220,7 +220,7 @@ type Place struct {
 	Dir string
 	// DebuggedNode is the one whose program a debugger follows, or "".
 	DebuggedNode string
-	// Observer is that of memnet.Network.Observe, or nil.
+	// Observer is passed to memnet.Network.Observe. It may be nil.
 	Observer memnet.Observer
 }
 

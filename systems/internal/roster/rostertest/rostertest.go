@@ -19,7 +19,7 @@ type Site struct {
 	systems.Foreign
 	// Serving has the client address of each node.
 	Serving map[string]string
-	// Containers has the container of each advertised address but those in Serving.
+	// Containers has the container of each advertised address except the addresses in Serving.
 	Containers map[string]string
 	// Others has the address at which each container that is no node is reached.
 	Others map[string]string

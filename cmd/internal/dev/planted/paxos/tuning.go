@@ -26,7 +26,7 @@ func (s *Store) needsRepeating(v vote) bool {
 	return s.chosen[v.slot] == ""
 }
 
-// initialID returns where the IDs of commands begin, far from those of earlier starts.
+// initialID returns where the IDs of commands begin, far from the IDs of earlier starts.
 func (s *Store) initialID() uint64 {
 	if s.bug == reusedID {
 		return 0

@@ -78,7 +78,7 @@ func (s *safety) endOf(n *node) logEnd {
 }
 
 // checkElectable returns an error if a node lacks a committed entry, and another would vote for it. Of three
-// nodes, those two are a majority.
+// nodes, these two are a majority.
 func (s *safety) checkElectable(ends []logEnd) error {
 	for _, candidate := range ends {
 		for _, voter := range ends {

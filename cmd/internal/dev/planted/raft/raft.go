@@ -80,7 +80,7 @@ type pendingRead struct {
 	done    chan host.Answer
 }
 
-// A node is one member of the cluster. Its lock guards all fields, and those of its peers.
+// A node is one member of the cluster. Its lock guards all fields, and the fields of its peers.
 type node struct {
 	sync.Mutex
 	*host.Host

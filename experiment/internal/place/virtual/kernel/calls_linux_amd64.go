@@ -150,7 +150,8 @@ type buffers struct {
 	vector []unix.Iovec
 }
 
-// buffers returns those of read, write or a call like them.
+// buffers returns the caller's memory for a read or write call: a vector for calls such as readv, and
+// otherwise a single buffer.
 func (c call) buffers() buffers {
 	switch c.Number {
 	case unix.SYS_READV, unix.SYS_PREADV, unix.SYS_PREADV2, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:

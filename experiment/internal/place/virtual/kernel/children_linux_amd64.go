@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// children are the real processes that a node has started, and those that they have started. They inherit a mark, so
+// children are the real processes that a node has started, and their descendants. They inherit a mark, so
 // they are found even after they have left their session and lost their parent.
 type children struct {
 	// parent is the real process that starts them.
@@ -25,12 +25,12 @@ type children struct {
 	lifelines map[int][2]int
 	// areAtRest is set if all were waiting at the last look, and the node has not woken them since.
 	areAtRest bool
-	// anyLives is from the last look too. areStarting counts those that may have come since.
+	// anyLives is from the last look too. areStarting counts the children that may have started since.
 	anyLives    bool
 	areStarting int
 }
 
-// marks counts those that are taken. The kernel's lock guards it.
+// marks counts the marks that have been handed out. The kernel's lock guards it.
 var marks uint64
 
 func newChildren(parent int) *children {

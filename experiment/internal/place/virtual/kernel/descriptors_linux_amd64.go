@@ -14,9 +14,11 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// descriptors are those of all processes, since a package variable may pass one from node to node.
+// descriptors is one table of file descriptors for all processes, since a package variable may pass a
+// descriptor from node to node.
 type descriptors struct {
-	// sockets has that of the descriptor seeded.FirstSocket first. No number is used twice, and closed ones are nil.
+	// sockets is indexed by the descriptor minus seeded.FirstSocket. No number is used twice, and
+	// closed sockets are nil.
 	sockets  []*socket
 	files    map[int]*openFile
 	mappings []mapping
@@ -30,7 +32,8 @@ type descriptors struct {
 type processState struct {
 	// workingDir is zero until the process has changed it.
 	workingDir nodePath
-	// redirected has the real descriptors that stand for its 0, 1 and 2, where it has replaced those.
+	// redirected has the real descriptors that stand for the process's descriptors 0, 1 and 2, if it
+	// has replaced them.
 	redirected [3]int
 	// guest is set if this is the real process of a program. Its clients are another Process, which has it as its program.
 	guest, program *guest
@@ -268,7 +271,7 @@ func (c call) controlDevice(*openFile) (int, error) {
 }
 
 // release frees what a process holds. Code that runs when its context ends may still use its descriptors and
-// addresses, so those stay taken, and lead to nothing. Files outside its directory stay open, since a package
+// addresses, so they stay taken, and lead to nothing. Files outside its directory stay open, since a package
 // variable may share them.
 func (d *descriptors) release(p *Process) {
 	for _, g := range p.guests() {

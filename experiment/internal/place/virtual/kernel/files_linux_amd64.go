@@ -18,7 +18,8 @@ import (
 // atPosition is the offset that stands for the file's own position.
 const atPosition = -1
 
-// offset returns that of read, write or a call like them.
+// offset returns the offset at which a read or write call accesses its file. It returns atPosition for
+// calls that use the descriptor's current position, such as read and writev.
 func (c call) offset() (int64, error) {
 	offset := int64(c.Args[3])
 	switch c.Number {

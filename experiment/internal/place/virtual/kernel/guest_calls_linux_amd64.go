@@ -95,7 +95,7 @@ func (g *guest) closeOwn(fd int) {
 	_, _ = g.MakeCall(unix.SYS_CLOSE, "", [6]uintptr{uintptr(fd)}) // it is open
 }
 
-// aboveOwnFilesOfGuests moves a descriptor, so that a guest can tell it from those of its C code.
+// aboveOwnFilesOfGuests moves a descriptor, so that a guest can tell it from the descriptors that its C code opens.
 func aboveOwnFilesOfGuests(fd int) (int, error) {
 	if fd >= seeded.FirstHostFile {
 		unix.CloseOnExec(fd) // or the next guest would inherit it

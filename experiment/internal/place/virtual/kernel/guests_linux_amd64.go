@@ -11,17 +11,19 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// This file gives turns to the real processes of programs. Goroutines of the node stand in for those of the program:
-// one passes the turns, and one makes each call that the program waits for. So a pause or a kill of the node holds them.
+// This file gives turns to the real processes of programs. Goroutines of the node stand in for the
+// program's goroutines: one passes the turns, and one makes each call that the program waits for. So a
+// pause or a kill of the node holds them.
 
 type guest struct {
 	*seeded.Guest
 	kernel  *Kernel
 	process *Process
-	// habits are those of the node.
+	// habits points to the node's Habits.
 	habits  *Habits
 	command seeded.GuestCommand
-	// children become those of its process once it may have some. Until then nobody has to look for them.
+	// children is handed to the guest's process once the guest may have child processes. Until then
+	// nobody has to look for them.
 	children *children
 	// woken has a value if the guest needs a turn.
 	woken chan struct{}

@@ -1,6 +1,7 @@
-// Package kernel answers the system calls of nodes under the seeded runtime. Their sockets are those of package
-// memnet. Their files are real, and each change of one is also made on a disk of package memdisk, which has the
-// faults. table_linux_amd64.go says what becomes of each call. What is not simulated is reported as a [Remark].
+// Package kernel answers the system calls of nodes under the seeded runtime. Their sockets come from
+// package memnet. Their files are real, and each change of one is also made on a disk of package
+// memdisk, which has the faults. table_linux_amd64.go says what becomes of each call. What is not
+// simulated is reported as a [Remark].
 //
 // Only one goroutine runs at a time, and it is not interrupted unless it waits. The locks are for the race detector.
 package kernel
@@ -29,7 +30,7 @@ type Kernel struct {
 	running []*Process
 	// harness stands for the goroutines that belong to no node. It has no sockets and no directory.
 	harness Process
-	// source is the real working directory, which is that of the test's package.
+	// source is the real working directory, which is the directory of the test's package.
 	source       string
 	report       func(Remark)
 	reported     map[Remark]bool
@@ -68,7 +69,7 @@ type Process struct {
 
 	// The kernel's lock guards the rest.
 	ended bool
-	// tempDir is that of a guest.
+	// tempDir is the temporary directory of a guest.
 	tempDir string
 	processState
 	Habits
@@ -90,7 +91,7 @@ type Program struct {
 	Output io.Writer
 	// IsTool is set for a program that runs beside the node's own.
 	IsTool bool
-	// Clock returns that of the node.
+	// Clock returns the node's clock.
 	Clock func() seeded.Clock
 	// Rests is called once, when the program first waits for something other than its disk.
 	Rests func()
@@ -98,7 +99,7 @@ type Program struct {
 	Ended func(status int, lastWords string)
 }
 
-// Add makes the system calls of some goroutines those of a process.
+// Add makes the system calls of the goroutines with this id count as calls of the process p.
 func (k *Kernel) Add(id seeded.Process, p *Process) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

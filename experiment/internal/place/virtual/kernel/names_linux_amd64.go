@@ -240,7 +240,7 @@ func links(a, b pathArgument) handler {
 	}
 }
 
-// unnamedMirror returns that of an open file which was removed or never had a name, or nil.
+// unnamedMirror returns the mirror of an open file which was removed or never had a name, or nil.
 func (d *descriptors) unnamedMirror(realPath string) *memdisk.File {
 	for fd, f := range d.files {
 		if f.mirror != nil && pathOf(fd) == realPath {

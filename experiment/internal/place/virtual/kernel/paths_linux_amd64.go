@@ -18,9 +18,10 @@ import (
 
 // This file finds the real file for a path.
 //
-// A node's working directory is that of the test, with the node's Dir laid over it. So a server that keeps its data
-// in ./data writes to Dir/data, and a test still reads testdata/cert.pem, which Dir lacks. A program works in Dir
-// itself, since its C code has to find the same paths. It gets only testdata from the test.
+// A node's working directory is the test's working directory, with the node's Dir laid over it. So a
+// server that keeps its data in ./data writes to Dir/data, and a test still reads testdata/cert.pem,
+// which Dir lacks. A program works in Dir itself, since its C code has to find the same paths. It gets
+// only testdata from the test.
 
 // nodePath is a path as a node knows it.
 type nodePath struct {
@@ -259,7 +260,7 @@ func (l location) destination() string {
 	return name
 }
 
-// mirrored is a name in the mirror of a process's directory. It is zero for a path outside of those.
+// mirrored is a name in the mirror of a process's directory. It is zero for a path outside these directories.
 type mirrored struct {
 	owner *Process
 	name  string

@@ -87,7 +87,7 @@ func (c call) timeout(argument int) time.Duration {
 	return time.Duration((*unix.Timespec)(c.Pointer(argument)).Nano())
 }
 
-// eventsOf returns those of some events that a socket has. poll and epoll use the same bits.
+// eventsOf returns the wanted events that a socket has, plus errors and hang-ups. poll and epoll use the same bits.
 func eventsOf(r memnet.Readiness, wanted uint32) uint32 {
 	events := uint32(r)
 	if r&memnet.Readable != 0 {

@@ -11,7 +11,7 @@ import (
 
 const usualUmask = 0o022
 
-// umaskOfWorker is the real one between those moments.
+// umaskOfWorker is this process's real umask while it has not taken on a node's umask.
 var umaskOfWorker = func() int {
 	mask := unix.Umask(usualUmask)
 	unix.Umask(mask)

@@ -112,7 +112,7 @@ func (c call) takePlace(name string) (unixPlace, error) {
 	}
 	place, err := c.placeOf(name)
 	former := c.kernel.socketAt(place)
-	isOwnFile := place.inode != 0 || isWithin(cmp.Or(c.process.tempDir, c.process.Dir), name) // any other may be that of another node
+	isOwnFile := place.inode != 0 || isWithin(cmp.Or(c.process.tempDir, c.process.Dir), name) // any other may belong to another node
 	if err != nil || (!isNew && (isOwnFile || former != nil)) {
 		return unixPlace{}, syscall.EADDRINUSE
 	}
@@ -163,7 +163,7 @@ func (c call) errorOfSecondBind(name string) error {
 	return syscall.EINVAL
 }
 
-// realAddress returns that of the socket which the caller knows by an address.
+// realAddress returns the real address of the socket which the caller knows by an address.
 func (c call) realAddress(address []byte) ([]byte, error) {
 	name, err := readUnixName(address)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// content is that of a file. Holes take no memory, and neither does space that a store only reserves, as etcd does for
-// its log.
+// content holds the bytes of a file. Holes take no memory, and neither does space that a store only
+// reserves, as etcd does for its log.
 type content struct {
 	// pages has what was written, by the number of its page. The rest of a short page is zeros.
 	pages map[int][]byte

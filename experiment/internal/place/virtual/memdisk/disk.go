@@ -46,7 +46,8 @@ type Disk struct {
 	names, syncedNames tree
 	commits            int
 	renamedAt          time.Time // of the first change of a name since then, or zero
-	// keepsNames is set if a spared file is among those changes. They then stay, since it could not be put back.
+	// keepsNames is set if a spared file is among the name changes since the last commit. They then
+	// stay, since it could not be put back.
 	keepsNames bool
 	used       bool
 	mounted    *Volume // nil while the node is down

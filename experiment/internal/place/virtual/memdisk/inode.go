@@ -95,8 +95,8 @@ func absoluteKey(name string) string {
 	return path.Clean(root + name)
 }
 
-// copyWith returns a tree with copies of the inodes. copies has those that were made before, so that two
-// trees go on sharing theirs.
+// copyWith returns a tree with copies of the inodes. copies has the inodes that were copied before, so
+// that two trees which shared an inode also share its copy.
 func (t tree) copyWith(copies map[*inode]*inode) tree {
 	other := make(tree, len(t))
 	for name, n := range t {

@@ -84,7 +84,7 @@ func (v *Volume) SyncAll() error {
 	})
 }
 
-// Spare is like that of Volume.
+// Spare keeps power losses from changing the file. See Volume.Spare.
 func (f *File) Spare() {
 	f.volume.disk.mu.Lock()
 	defer f.volume.disk.mu.Unlock()

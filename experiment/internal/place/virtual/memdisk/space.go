@@ -18,7 +18,7 @@ const (
 
 func pagesFor(size int) int { return (size + page - 1) / page }
 
-// statesOfPages returns those of the pages of a range of bytes.
+// statesOfPages returns the states of the pages that hold a range of bytes.
 func (n *inode) statesOfPages(from, to int) []pageState {
 	states := make([]pageState, pagesFor(to)-from/page)
 	n.pageStates.readAt(states, from/page)

@@ -21,7 +21,7 @@ func (n *inode) hasOverwrites() bool {
 	return slices.ContainsFunc(n.unsynced, func(c change) bool { return c.offset < n.synced.size })
 }
 
-// tear makes a part of the unsynced writes durable. It returns how many bytes it has kept of those that it tore.
+// tear makes a part of the unsynced writes durable. It returns how many bytes it has kept of the torn writes.
 func (n *inode) tear(name string, seed uint64) int {
 	last := n.lastTearable()
 	if seed > math.MaxUint64/4 && (last < 0 || n.hasOverwrites()) {

@@ -103,7 +103,7 @@ func newConn(s *Socket) *conn {
 func (c *conn) RemoteAddr() net.Addr { return c.remote }
 func (c *conn) Close() error         { return c.opError("close", c.socket.Close()) }
 
-// CloseWrite ends the stream to the peer, as that of net.TCPConn does.
+// CloseWrite ends the stream to the peer, as net.TCPConn.CloseWrite does.
 func (c *conn) CloseWrite() error {
 	s := c.socket
 	return c.opError("close", s.ifOpen(func() error {

@@ -29,7 +29,7 @@ type Host struct {
 	usedCatchAll [protocols]bool
 }
 
-// Sockets are those of one start of a node.
+// Sockets holds the sockets of one start of a node.
 type Sockets struct {
 	host  *Host
 	open  list.List // of *endpoint

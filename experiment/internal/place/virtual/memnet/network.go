@@ -30,7 +30,7 @@ type Conditions struct {
 	// CalmAfter, unless it is 0, is for how long after the start or a trouble the times of UpTo last. Then they
 	// are brief until the next trouble. So a store that cannot work with them is not blamed for failing to recover.
 	CalmAfter time.Duration
-	// Ports makes the addresses of Sockets.Listener and of connections those of TCP, in place of names.
+	// Ports gives Sockets.Listener and connections TCP addresses, in place of names.
 	Ports bool
 	// QuickHandshakes spares handshakes from latency and delays, but not from cuts. A node can then open a
 	// connection on a slow link, whose data a later connection overtakes.
@@ -111,7 +111,7 @@ func (n *Network) SetTroubled(troubled bool) {
 	n.switched = n.now()
 }
 
-// calmLatency is that of a local network.
+// calmLatency is the latency of a local network.
 const calmLatency = time.Millisecond
 
 // UpTo draws how long a message or a sync takes: between a tenth of the longest time and all of it.

@@ -192,7 +192,7 @@ func disturb(p pair, rng *rand.Rand) (breaks bool) {
 	return false
 }
 
-// exchangePackets sends 200 from a to b, and returns the numbers of those that arrive.
+// exchangePackets sends 200 packets from a to b, and returns the numbers of the packets that arrive.
 func (p pair) exchangePackets(t *testing.T) (got []byte) {
 	for i := range 200 {
 		_, err := p.a.PacketConn().WriteTo([]byte{byte(i)}, Addr("b"))

@@ -46,7 +46,7 @@ func defaultOptions(p Protocol) Options {
 	}
 }
 
-// Options returns the socket's options. An accepted socket begins with those of its listener.
+// Options returns the socket's options. An accepted socket begins with its listener's options.
 func (s *Socket) Options() Options {
 	s.network.Lock()
 	defer s.network.Unlock()

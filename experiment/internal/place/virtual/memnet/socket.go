@@ -39,7 +39,7 @@ type endpoint struct {
 	unread             int
 	readable, writable sync.Cond
 	wakeups            int
-	// outdated is that of the last call of Outlook, or nil.
+	// outdated is the callback that the last call of Outlook was given, or nil.
 	outdated func()
 
 	streamState

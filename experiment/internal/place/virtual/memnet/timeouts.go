@@ -19,7 +19,7 @@ const (
 type timeouts struct {
 	// waitingSince is when the wait for the next acknowledgement began, and heardAt when the peer last sent anything.
 	waitingSince, heardAt time.Duration
-	// keepAliveFrom is when keep-alive was switched on, or sent its last probe. probes counts those without an answer.
+	// keepAliveFrom is when keep-alive was switched on, or sent its last probe. probes counts the unanswered probes.
 	keepAliveFrom time.Duration
 	probes        int
 	// alarm may ring early, which saves moving it for each segment.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Readiness says what a socket can do without waiting. The values are those of poll(2) on Linux.
+// Readiness says what a socket can do without waiting. The values are the same as in poll(2) on Linux.
 type Readiness int
 
 // The kinds of readiness.
@@ -152,7 +152,7 @@ func (s *Socket) checkDeadline(what Readiness) error {
 	return nil
 }
 
-// Await waits until the socket is Readable or Writable, or has failed. Its errors are those of CheckDeadline.
+// Await waits until the socket is Readable or Writable, or has failed. It returns the same errors as CheckDeadline.
 func (s *Socket) Await(what Readiness) error {
 	s.network.Lock()
 	defer s.network.Unlock()

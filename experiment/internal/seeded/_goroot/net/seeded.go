@@ -66,7 +66,7 @@ func seededInterfaces() []Interface {
 	}
 }
 
-// seededAddresses returns those of an interface, or with nil of all.
+// seededAddresses returns the addresses of an interface, or of all interfaces if of is nil.
 func seededAddresses(of *Interface) (all []Addr) {
 	own, _ := runtime.SeededHooks.Lookup("")
 	for i, ip := range []IP{IPv4(127, 0, 0, 1), IP(own[:]).To16()} {

@@ -4,7 +4,7 @@ import "unsafe"
 
 // This file gives addresses numbers that are the same in each play.
 
-// seededTable is a hash table. A map would not do, since the race detector watches those.
+// seededTable is a hash table. A map would not do, since the race detector watches maps.
 type seededTable struct {
 	slots []seededSlot // a power of two, of which at most half are used
 	used  int

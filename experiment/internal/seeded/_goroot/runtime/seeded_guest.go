@@ -15,8 +15,8 @@ var seededGuest struct {
 // SeededIsGuest reports whether this whole process is one node.
 func SeededIsGuest() bool { return seededGuest.process != 0 }
 
-// seededBecomeGuest is called before the init function of any other package, so even those draw other numbers in
-// each start of each node.
+// seededBecomeGuest is called before the init function of any other package, so even these functions
+// draw other numbers in each start of each node.
 func seededBecomeGuest(p Process) {
 	envs = envs[:len(envs)-1] // its children are no guests
 	seededGuest.process = p
@@ -52,7 +52,8 @@ func seededEndGuestTurn() {
 	}
 }
 
-// seededNextTimer skips those that were stopped or put off, since each would cost a turn.
+// seededNextTimer returns the time of the next timer. It skips timers that were stopped or put off,
+// since each would cost a turn.
 func seededNextTimer(b *synctestBubble) int64 {
 	ts := &b.timers
 	ts.lock()

@@ -2,7 +2,7 @@ package runtime
 
 import "unsafe"
 
-// SeededHasKernel reports whether the caller's system calls go to our kernel. Those between a fork and
+// SeededHasKernel reports whether the caller's system calls go to our kernel. Calls between a fork and
 // an exec do not, and the thread is locked meanwhile.
 //
 //go:nosplit
@@ -101,7 +101,7 @@ func seededNoticeC(caller uintptr) {
 
 // seededDirectCall catches unix.Sync and unix.Exit of golang.org/x/sys. Their function in assembly makes the call
 // itself, after entersyscall. So this makes the call in our kernel, and replaces its number by a harmless one.
-// pc and frame are those of the caller of entersyscall.
+// pc and frame belong to the caller of entersyscall.
 //
 //go:nosplit
 func seededDirectCall(pc, frame uintptr) {

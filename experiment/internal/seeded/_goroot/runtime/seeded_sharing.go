@@ -2,7 +2,7 @@ package runtime
 
 import "unsafe"
 
-// Nodes share the variables of packages. This file keeps a kill from breaking two common uses of those.
+// Nodes share the variables of packages. This file keeps a kill from breaking two common uses of such variables.
 
 // SeededServesAll reports whether what the caller creates belongs to no single node.
 func SeededServesAll() bool { return !seededInNode() || getg().seeded.shared }
@@ -46,7 +46,7 @@ func seededNoteToken(c *hchan, sent bool) {
 	}
 }
 
-// seededReturnTokens gives back those of a killed process's goroutines that were waiting for a disk or a socket.
+// seededReturnTokens gives back the tokens of a killed process's goroutines that were waiting for a disk or a socket.
 func seededReturnTokens(p Process) {
 	if !seededHasTokens {
 		return

@@ -8,7 +8,7 @@ type seededProcessClock struct {
 	last int64
 }
 
-// seededClocks has them by process. Those that were never set are nil.
+// seededClocks has the clock of each process. Clocks that were never set are nil.
 var seededClocks []*seededProcessClock
 
 // seededOwnClock returns the clock that the caller reads, or nil for the true one.
@@ -71,7 +71,7 @@ func seededMoveTimer(t *timer, from, to Clock) {
 	t.unlock()
 }
 
-// seededTimers lists all pending timers of nodes, and some others. The runtime's heap lacks those with a channel
+// seededTimers lists all pending timers of nodes, and some others. The runtime's heap lacks timers with a channel
 // on which nobody waits yet.
 var seededTimers struct {
 	first *timer

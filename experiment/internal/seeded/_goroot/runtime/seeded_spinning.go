@@ -25,7 +25,7 @@ const (
 
 // seededEffort is a part of each goroutine.
 type seededEffort struct {
-	// cost is that of its steps since the clock has moved to the time at.
+	// cost is the cost of the goroutine's steps since the clock has moved to the time at.
 	at, cost int64
 	// naps falls by one for each millisecond that the goroutine waits by itself.
 	naps int64

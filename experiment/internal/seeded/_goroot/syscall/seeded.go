@@ -21,7 +21,8 @@ func seededGettimeofday(tv *Timeval) Errno {
 // SeededFcntl is for packages os and net, whose own fcntl goes through the runtime.
 func SeededFcntl(fd, cmd, arg int) (int, error) { return fcntl(fd, cmd, arg) }
 
-// seededForkExec starts the child of a guest. The guest first opens those files itself that the child inherits.
+// seededForkExec starts the child of a guest. The guest first opens its own copies of the files that
+// the child inherits.
 func seededForkExec(argv0 string, argv []string, attr ProcAttr) (pid int, err error) {
 	attr.Files = append([]uintptr(nil), attr.Files...)
 	for i, fd := range attr.Files {

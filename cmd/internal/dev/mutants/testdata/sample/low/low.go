@@ -1,4 +1,4 @@
-// Package low has no tests: those of its user meet its mutants.
+// Package low has no tests. Its mutants are tried with the tests of the package that imports it.
 package low
 
 func Adult(age int) bool { return age >= 18 }

@@ -5,7 +5,7 @@ import (
 	"unsafe"
 )
 
-// The order of a large map follows the hashes of its keys. If those hold addresses, it depends on the garbage
+// The order of a large map follows the hashes of its keys. If the keys hold addresses, it depends on the garbage
 // collector. So a loop over such a map takes the keys in the order in which they were put into it.
 
 //go:linkname seededNoteKey
