@@ -103,7 +103,7 @@ func TestCausalLevelsOfManySessionsAgreeWithTheBadPatterns(t *testing.T) {
 	c := levelComparison{t, map[string]int{}}
 	for seed := range scale.Count(t, 4000) {
 		r := rand.New(rand.NewPCG(uint64(seed), 79))
-		m := reference.Mixture{Clients: 2 + r.IntN(8), Nodes: 3, Keys: 1 + r.IntN(4), Paths: 1, Operations: reference.Most, Lag: 0.3, Unknown: 0.6 * r.Float64()}
+		m := reference.Mixture{Clients: 2 + r.IntN(8), Nodes: 3, Keys: 1 + r.IntN(4), Paths: 1, Operations: reference.MaxOperations, Lag: 0.3, Unknown: 0.6 * r.Float64()}
 		events, _ := m.Events(r)
 		h, err := reference.Build(events)
 		if err != nil {

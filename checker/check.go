@@ -452,7 +452,7 @@ func (j *judgement) findTooStale() {
 	if len(j.tooStale) > 0 || j.stale.NoOrder != "" {
 		return
 	}
-	for _, s := range j.stale.Most {
+	for _, s := range j.stale.StaleInFoundOrder {
 		switch {
 		case s.Lag < 0:
 			j.boundOpen = "a stale read has no time, so nothing shows how stale it was"

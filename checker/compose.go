@@ -32,7 +32,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	j.count(v)
 	v.measure(j.stale.Stale)
 	v.LowerBounds = v.StaleReads > 0 && !(j.stale.Exact && j.stale.Measured)
-	if most, _ := summary(j.stale.Most); most != v.StalenessMS {
+	if most, _ := summary(j.stale.StaleInFoundOrder); most != v.StalenessMS {
 		v.StalenessMostMS = &most
 	}
 	if j.stale.Measured {

@@ -296,7 +296,7 @@ func (x *explainer) writerOf(i int32) int32 {
 // flaw describes a violation of one order.
 func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 	last := f.Ops[len(f.Ops)-1]
-	if f.Leap != nil || f.Searched && len(f.Ops) > model.MostShown {
+	if f.Leap != nil || f.Searched && len(f.Ops) > model.MaxProofOpsShown {
 		return x.briefFlaw(f, kind)
 	}
 	a := Anomaly{Kind: kind, Witness: x.witness(x.order.Proof(f)...)}

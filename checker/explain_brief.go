@@ -27,7 +27,7 @@ func (j *judgement) abridge(ctx context.Context) {
 // some out, a clause says so.
 func lastFew(proof []int32, always int32) (shown []int32, clause string) {
 	all := slices.Compact(slices.Sorted(slices.Values(proof)))
-	if len(all) <= model.MostShown {
+	if len(all) <= model.MaxProofOpsShown {
 		return proof, ""
 	}
 	shown = all[len(all)-model.LastShown:]

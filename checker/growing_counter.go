@@ -123,7 +123,7 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 			if len(adds) > 0 && j.integerOrZero(op.Result) < own {
 				why := fmt.Sprintf("a client read less than the %d that its own additions make", own)
 				shown := adds
-				if len(adds) >= model.MostShown {
+				if len(adds) >= model.MaxProofOpsShown {
 					shown = adds[len(adds)-1:]
 					why += fmt.Sprintf(" (the last of %d is shown)", len(adds))
 				}

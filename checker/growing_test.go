@@ -132,7 +132,7 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 // The search for one order gives up at this length.
 func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
 	for _, m := range []Model{Set, Counter} {
-		h, ops, _ := modeltest.BusyObject(m.d.object, 10, order.MostCalls+1000, 40, 1)
+		h, ops, _ := modeltest.BusyObject(m.d.object, 10, order.MaxCalls+1000, 40, 1)
 		h.Keys, h.Nodes, h.Paths = []histories.Value{histories.Nil}, []string{"", "slow", "fast"}, []string{""}
 		reads := slices.DeleteFunc(ops, func(i int32) bool {
 			return h.Operations[i].F != histories.Read || h.Operations[i].Outcome != histories.Happened

@@ -127,7 +127,7 @@ func fewReads(ctx context.Context, calls []model.Call, search func([]model.Call)
 func (j *judgement) showNoOrder(key int32, reads []int32) {
 	const mostShown = 20
 	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
-		return len(f.Witness) <= model.MostShown && !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
+		return len(f.Witness) <= model.MaxProofOpsShown && !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
 	})
 	if shown || len(reads) == 0 {
 		return

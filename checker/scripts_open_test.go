@@ -27,12 +27,12 @@ func TestALongKeyWithRepeatedValuesIsSearched(t *testing.T) {
 		}
 		return b.String() + "1: read 2 key=1; 1: read 1 key=1; 1: read 2 key=1; 1: read 1 key=1"
 	}
-	long, o := script(order.MostCalls, false), Options{Promise: OrderedLag}
+	long, o := script(order.MaxCalls, false), Options{Promise: OrderedLag}
 	checkScripts(t, []scriptCase{
 		{script(0, false), o, "violated"},
 		{script(0, true), o, "violated"},
 		{long, o, "violated, conflict, no monotonic-reads holds"},
-		{script(order.MostCalls, true), o, "violated, conflict, no monotonic-reads holds"},
+		{script(order.MaxCalls, true), o, "violated, conflict, no monotonic-reads holds"},
 		{long + "; 3: read 7 key=1", Options{Promise: OrderedLag, Allowed: []Kind{KindPhantom}}, "violated, conflict"},
 	})
 }

@@ -52,9 +52,9 @@ func TestFinalReadsInEveryOrder(t *testing.T) {
 
 // The history is too long for a search, so the rules have to find the order that fits the final read.
 func TestFinalReadsChooseTheOrderOfALongHistory(t *testing.T) {
-	before := strings.Repeat("read nil; ", order.MostCalls) + "write 1 lasts=15ms; 1: write 2; final-reads; "
+	before := strings.Repeat("read nil; ", order.MaxCalls) + "write 1 lasts=15ms; 1: write 2; final-reads; "
 	for _, last := range []string{"read 1", "read 2"} {
-		if found := orderOf(t, before+last); found.Answer != linear.Holds || len(found.Stuck) > 0 || len(order.MeasureStaleness(found).Most) > 0 {
+		if found := orderOf(t, before+last); found.Answer != linear.Holds || len(found.Stuck) > 0 || len(order.MeasureStaleness(found).StaleInFoundOrder) > 0 {
 			t.Errorf("%s: %s, %s", last, found.Answer, found.Reason)
 		}
 	}
@@ -72,7 +72,7 @@ func TestStalenessIfTheOrderIsOpen(t *testing.T) {
 		{"write 1; write 2; 1: read 1", lag, "holds, no lower bounds, no upper bounds"},
 		{"add 1; read 1", lag, "holds, no lower bounds"},
 	})
-	j := &judgement{check: &check{options: &Options{MaxStaleness: time.Second}}, stale: order.Staleness{Most: []order.StaleRead{{Lag: 0}}}}
+	j := &judgement{check: &check{options: &Options{MaxStaleness: time.Second}}, stale: order.Staleness{StaleInFoundOrder: []order.StaleRead{{Lag: 0}}}}
 	j.findTooStale()
 	if j.boundOpen != "" {
 		t.Errorf("a read that began as the write ended: %s", j.boundOpen)

@@ -184,7 +184,7 @@ func (c *Canary) Run(ctx context.Context, stop <-chan struct{}) { c.load.Run(ctx
 func (c *Canary) Close() error {
 	errs := []error{workloads.Disconnect(c.agents)}
 	if c.tried {
-		err := load.RemoveKeys(c.running.ClusterWithAbilities, c.keys.Remove, c.name, load.RemoveTime, c.created.Load())
+		err := load.RemoveKeys(c.running.ClusterWithAbilities, c.keys.Remove, c.name, load.RemoveTimeout, c.created.Load())
 		if c.running.Can.RemoveData != nil && err != nil {
 			err = fmt.Errorf("%w; try again with the same login: stalemate clean %s %s --addr %s", err, c.given.System.Describe().Name, shell.Word(c.name), shell.Word(c.given.effective()["addr"]))
 		}

@@ -8,13 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// shutdownTime is how long a node has to end in order before it is killed.
-const shutdownTime = 10 * time.Second
+// shutdownTimeout is how long a node has to end in order before it is killed.
+const shutdownTimeout = 10 * time.Second
 
 // Change shuts the node down if it runs, and changes the command of its later starts. Its folder
 // and its log stay.
 func (n *Node) Change(ctx context.Context, change func(*Command)) error {
-	ending, cancel := context.WithTimeout(ctx, shutdownTime)
+	ending, cancel := context.WithTimeout(ctx, shutdownTimeout)
 	defer cancel()
 	if err := n.Terminate(ending); err != nil && n.Asleep() != ErrStopped {
 		return err

@@ -64,12 +64,12 @@ type nodeClock struct {
 	rates  []float64
 }
 
-// process returns a command that runs c with the clock.
-func (k *nodeClock) process(c local.Command) (local.Command, error) {
+// wrapCommand returns a command that runs c with the clock.
+func (k *nodeClock) wrapCommand(c local.Command) (local.Command, error) {
 	if c.Env = slices.Clone(c.Env); c.Env == nil {
 		c.Env = os.Environ()
 	}
-	file := resolved(k.file)
+	file := resolveSymlinks(k.file)
 	if k.own {
 		c.Env = append(c.Env, ClockVariable+"="+file)
 		return c, nil

@@ -136,7 +136,7 @@ func (g *Group) ClientAddr(node string) string {
 
 // Log returns the path of a node's output; empty for an unknown name.
 func (g *Group) Log(node string) string {
-	if n, ok := g.owner(node).Members[node]; ok {
+	if n, ok := g.groupOf(node).Members[node]; ok {
 		return n.Log
 	}
 	return ""
@@ -148,8 +148,8 @@ func (g *Group) Reach(r links.Route) (string, error) {
 	if g.mesh == nil {
 		return r.Target, nil
 	}
-	if target := g.assign(r); g.oneAddress {
-		r.From, r.Who = "", g.caller(target)
+	if target := g.registerRoutePort(r); g.oneAddress {
+		r.From, r.Who = "", g.callerFinder(target)
 	}
 	port, err := g.mesh.Open(r)
 	return address(g.mesh.Host(), port), err

@@ -45,14 +45,14 @@ var (
 
 // Machine returns the disk and clock of a node that was installed WithHardware, or nil.
 func (g *Group) Machine(node string) systems.Machine {
-	if n := g.owner(node).Members[node]; n != nil && n.machine != nil && n.machine.has != systems.Dials {
+	if n := g.groupOf(node).Members[node]; n != nil && n.machine != nil && n.machine.has != systems.Dials {
 		return n.machine
 	}
 	return nil
 }
 
-// equip gives a node a new machine. One that had a machine keeps its kind of hardware.
-func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) error {
+// replaceMachine gives a node a new machine. One that had a machine keeps its kind of hardware.
+func (n *Node) replaceMachine(has systems.Hardware, files map[string]string, c Command) error {
 	if n.machine != nil {
 		has |= n.machine.has
 		n.machine.close()
@@ -65,23 +65,23 @@ func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) e
 		return nil
 	}
 	m := &machine{node: n, has: has, files: files, data: cmp.Or(c.Data, n.Home)}
-	m.clock.own, m.clock.file = c.OwnClock, filepath.Join(m.control(), clockFile)
+	m.clock.own, m.clock.file = c.OwnClock, filepath.Join(m.controlPath(), clockFile)
 	if n.host == nil && filepath.Dir(m.data) == filepath.Dir(n.Dir) {
 		m.dir = m.data
 	} else if part, inside := strings.CutPrefix(m.data, n.Home); inside {
 		m.dir = filepath.Join(n.Dir, cmp.Or(c.Folders[m.data], part))
 	}
 	n.machine = m
-	if err := errors.Join(os.MkdirAll(m.control(), 0o755), os.Chmod(m.control(), 0o755), m.clock.write()); err != nil || has&(systems.Disks|systems.Dials) == 0 {
+	if err := errors.Join(os.MkdirAll(m.controlPath(), 0o755), os.Chmod(m.controlPath(), 0o755), m.clock.write()); err != nil || has&(systems.Disks|systems.Dials) == 0 {
 		return err
 	}
-	config := disk.Config{Control: m.control(), Owner: -1, Folders: []string{m.data}, Names: has&systems.Folders != 0}
+	config := disk.Config{Control: m.controlPath(), Owner: -1, Folders: []string{m.data}, Names: has&systems.Folders != 0}
 	var err error
 	if c.NotRoot {
 		config.Owner, _, err = local.Nobody()
 	}
 	if n.host == nil {
-		config.Folders[0], config.Log = resolved(m.data), resolved(n.Log)
+		config.Folders[0], config.Log = resolveSymlinks(m.data), resolveSymlinks(n.Log)
 	} else if c.Data == "" && len(c.Folders) > 0 {
 		config.Folders = slices.Collect(maps.Keys(c.Folders))
 	}
@@ -99,10 +99,10 @@ func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) e
 var canFilter = sync.OnceValue(func() bool { return disk.Find(context.Background()) == nil })
 
 // dialsWatched reports whether dialled has been told all that the node has dialled so far.
-func (n *Node) dialsWatched() bool { return n.machine.filtered() && n.machine.disk.SeesDials() }
+func (n *Node) dialsWatched() bool { return n.machine.hasDiskFilter() && n.machine.disk.SeesDials() }
 
-// resolved returns the path that the kernel will report for a file, which need not exist yet.
-func resolved(path string) string {
+// resolveSymlinks returns the path that the kernel will report for a file, which need not exist yet.
+func resolveSymlinks(path string) string {
 	path, _ = filepath.Abs(path)
 	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
 		return filepath.Join(dir, filepath.Base(path))
@@ -110,16 +110,16 @@ func resolved(path string) string {
 	return path
 }
 
-func (m *machine) control() string { return filepath.Join(m.node.Dir, controlDir) }
+func (m *machine) controlPath() string { return filepath.Join(m.node.Dir, controlDir) }
 
-// process returns a command that runs c on the machine.
-func (m *machine) process(c local.Command) (_ local.Command, err error) {
+// wrapProcessCommand returns a command that runs c on the machine.
+func (m *machine) wrapProcessCommand(c local.Command) (_ local.Command, err error) {
 	if m == nil {
 		return c, nil
 	}
-	c.Inherit = m.control()
+	c.Inherit = m.controlPath()
 	if m.has&systems.Clocks != 0 {
-		c, err = m.clock.process(c)
+		c, err = m.clock.wrapCommand(c)
 	}
 	if m.disk != nil {
 		c.Path, c.Args = "/proc/self/exe", slices.Concat(m.setup.Wrap(controlInherited), []string{c.Path}, c.Args)
@@ -127,12 +127,12 @@ func (m *machine) process(c local.Command) (_ local.Command, err error) {
 	return c, err
 }
 
-// container does the same for a container.
-func (m *machine) container(ctx context.Context, c docker.Command) (docker.Command, error) {
+// wrapContainerCommand does the same for a container.
+func (m *machine) wrapContainerCommand(ctx context.Context, c docker.Command) (docker.Command, error) {
 	if m == nil {
 		return c, nil
 	}
-	c.Folders[controlMounted] = resolved(m.control())
+	c.Folders[controlMounted] = resolveSymlinks(m.controlPath())
 	if m.has&systems.Clocks != 0 && m.clock.own {
 		c.Env = append(slices.Clone(c.Env), ClockVariable+"="+controlMounted+"/"+clockFile)
 	}
@@ -142,32 +142,32 @@ func (m *machine) container(ctx context.Context, c docker.Command) (docker.Comma
 	return m.node.place.space.Engine().Through(ctx, m.setup.Wrap(controlMounted), c)
 }
 
-func (m *machine) filtered() bool { return m != nil && m.disk != nil }
+func (m *machine) hasDiskFilter() bool { return m != nil && m.disk != nil }
 
-func (m *machine) hasDisk() bool { return m.filtered() && m.has&systems.Disks != 0 }
+func (m *machine) hasDisk() bool { return m.hasDiskFilter() && m.has&systems.Disks != 0 }
 
 func (m *machine) close() {
-	if m.filtered() {
+	if m.hasDiskFilter() {
 		m.disk.Close()
 	}
 }
 
-// equipped is a node's process or container, with its machine.
-type equipped struct {
+// memberWithMachine is a node's process or container, with its machine.
+type memberWithMachine struct {
 	member
 	machine *machine // nil unless it was installed WithHardware
 }
 
 // Start runs the node's command. It fails if the node is running.
-func (n equipped) Start() error {
-	if n.machine.filtered() {
+func (n memberWithMachine) Start() error {
+	if n.machine.hasDiskFilter() {
 		return n.machine.disk.Start(n.member.Start, n.member.Died)
 	}
 	return n.member.Start()
 }
 
 // Died returns how the node ended by itself, as a *DiedError, or nil if it did not.
-func (n equipped) Died() error {
+func (n memberWithMachine) Died() error {
 	err := n.member.Died()
 	if err != nil && n.machine.hasDisk() && n.machine.disk.Erred() {
 		return nil
@@ -176,7 +176,7 @@ func (n equipped) Died() error {
 }
 
 // Close kills the node, even if it is paused. It is safe to call twice.
-func (n equipped) Close() error {
+func (n memberWithMachine) Close() error {
 	defer n.machine.close()
 	return n.member.Close()
 }
@@ -250,7 +250,7 @@ func (m *machine) Wipe() error {
 		return err
 	}
 	for _, e := range entries {
-		if path := filepath.Join(m.dir, e.Name()); path != m.node.Log && path != m.control() && !strings.HasPrefix(e.Name(), FormerPrefix) {
+		if path := filepath.Join(m.dir, e.Name()); path != m.node.Log && path != m.controlPath() && !strings.HasPrefix(e.Name(), FormerPrefix) {
 			err = errors.Join(err, os.Rename(path, filepath.Join(former, e.Name())))
 		}
 	}

@@ -43,7 +43,7 @@ func OpenNetwork(l Layout) (*Network, error) {
 			Name: name, Dir: dir, Home: dir, Log: filepath.Join(dir, l.Log), place: n.place, ports: l.Ports, ip: address.Addr(),
 			// A node stays plugged in after it has ended, so that its peers learn of that as usual.
 			starter: func(cmd *exec.Cmd) error {
-				_, err := n.plug(name, address, cmd)
+				_, err := n.startAsHost(name, address, cmd)
 				return err
 			},
 		}
@@ -58,8 +58,8 @@ func OpenNetwork(l Layout) (*Network, error) {
 	return n, nil
 }
 
-// plug starts a command as a host of the network.
-func (n *Network) plug(node string, address netip.Prefix, cmd *exec.Cmd) (netns.Wire, error) {
+// startAsHost starts a command as a host of the network.
+func (n *Network) startAsHost(node string, address netip.Prefix, cmd *exec.Cmd) (netns.Wire, error) {
 	wire, err := netns.Start(cmd, address)
 	if err == nil {
 		n.mesh.Plug(node, address.Addr(), wire)
@@ -67,8 +67,8 @@ func (n *Network) plug(node string, address netip.Prefix, cmd *exec.Cmd) (netns.
 	return wire, err
 }
 
-// farewellTime is how long a client that has ended stays plugged in, to close its connections.
-const farewellTime = 200 * time.Millisecond
+// clientCloseDelay is how long a client that has ended stays plugged in, to close its connections.
+const clientCloseDelay = 200 * time.Millisecond
 
 // Join starts a command as a client in the network. It is a local.Command.Starter.
 func (n *Network) Join(cmd *exec.Cmd) error {
@@ -78,11 +78,11 @@ func (n *Network) Join(cmd *exec.Cmd) error {
 		if n.mesh.Plugged(address.Addr()) {
 			continue
 		}
-		wire, err := n.plug("", address, cmd)
+		wire, err := n.startAsHost("", address, cmd)
 		if err == nil {
 			go func() {
 				netns.AwaitExit(cmd.Process)
-				time.AfterFunc(farewellTime, func() { wire.Close() })
+				time.AfterFunc(clientCloseDelay, func() { wire.Close() })
 			}()
 		}
 		return err

@@ -101,7 +101,7 @@ type DiedError = local.DiedError
 // Node is one node: it has its addresses from the start, and once it is installed, it
 // can be started, killed and paused.
 type Node struct {
-	equipped
+	memberWithMachine
 	Name string
 	Dir  string // its folder on this machine
 	Home string // the path of that folder as the node sees it
@@ -127,7 +127,7 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 	if err := n.write(files); err != nil {
 		return err
 	}
-	if err := n.equip(HardwareOf(ctx), files, c); err != nil {
+	if err := n.replaceMachine(HardwareOf(ctx), files, c); err != nil {
 		return err
 	}
 	if n.command = c; n.host == nil {
@@ -149,7 +149,7 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 // process and container return the node's command in the form for each.
 func (n *Node) process() (local.Command, error) {
 	c := n.command
-	return n.machine.process(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot, Starter: n.starter, Terminal: c.Terminal})
+	return n.machine.wrapProcessCommand(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot, Starter: n.starter, Terminal: c.Terminal})
 }
 
 func (n *Node) container(ctx context.Context) (docker.Command, error) {
@@ -161,7 +161,7 @@ func (n *Node) container(ctx context.Context) (docker.Command, error) {
 	if err != nil {
 		return contained, err
 	}
-	return n.machine.container(ctx, contained)
+	return n.machine.wrapContainerCommand(ctx, contained)
 }
 
 // write writes files by their paths in the node's folder.

@@ -30,7 +30,7 @@ func (m watchedMesh) WatchBypass(cut []systems.Link) (stop func() string) {
 
 // watchSockets gives the group its monitor. The nodes must have their ports.
 func (g *Group) watchSockets(l Layout) {
-	g.monitor = bypass.New(g.running)
+	g.monitor = bypass.New(g.runningNodesByPID)
 	for name, n := range g.Members {
 		for i, number := range n.ports {
 			port := bypass.Port{Node: name, Number: uint16(number)}
@@ -45,8 +45,8 @@ func (g *Group) watchSockets(l Layout) {
 	}
 }
 
-// running names the nodes that run, by the ids of their processes.
-func (g *Group) running() map[int]string {
+// runningNodesByPID names the nodes that run, by the ids of their processes.
+func (g *Group) runningNodesByPID() map[int]string {
 	pids := map[int]string{}
 	if !g.started.Load() {
 		return pids
@@ -61,9 +61,9 @@ func (g *Group) running() map[int]string {
 	return pids
 }
 
-// assign returns the port that a route leads to, and tells the monitor whose it is. That is all it
+// registerRoutePort returns the port that a route leads to, and tells the monitor whose it is. That is all it
 // knows about the nodes of other systems.
-func (g *Group) assign(r links.Route) uint16 {
+func (g *Group) registerRoutePort(r links.Route) uint16 {
 	target, err := netip.ParseAddrPort(r.Target)
 	if err == nil && g.monitor != nil {
 		g.monitor.Assign(bypass.Port{Node: r.To, Number: target.Port()})
@@ -71,8 +71,8 @@ func (g *Group) assign(r links.Route) uint16 {
 	return target.Port()
 }
 
-// caller returns a function that finds the node which has dialled the proxy for a port.
-func (g *Group) caller(target uint16) func(net.Conn) (string, error) {
+// callerFinder returns a function that finds the node which has dialled the proxy for a port.
+func (g *Group) callerFinder(target uint16) func(net.Conn) (string, error) {
 	return func(conn net.Conn) (string, error) {
 		if g.monitor == nil || !g.started.Load() {
 			return "", errors.New("no node runs as a process")

@@ -275,7 +275,7 @@ func TestACallerThatHasLeftIsNoRefusal(t *testing.T) {
 	must(t, err)
 	defer accepted.Close()
 	must(t, p.Kill(t.Context(), "a"))
-	if node, err := p.caller(portOf(p.ClientAddr("b")))(accepted); err == nil || len(p.Refusals()) > 0 {
+	if node, err := p.callerFinder(portOf(p.ClientAddr("b")))(accepted); err == nil || len(p.Refusals()) > 0 {
 		t.Errorf("dialled by %q, %v, with the refusals %q", node, err, p.Refusals())
 	}
 }

@@ -12,7 +12,7 @@ var _ systems.Terminating = Group{}
 
 // Terminate implements systems.Terminating. It fails if the node is not running.
 func (g Group) Terminate(ctx context.Context, node string) error {
-	n := g.owner(node).Members[node]
+	n := g.groupOf(node).Members[node]
 	if n == nil {
 		return fmt.Errorf("no node %q: expected one of %v", node, g.names)
 	}

@@ -80,12 +80,12 @@ type Credentials struct {
 	TLS            *tls.Config // nil for plain connections
 	User, Password string
 	from           Access
-	pace           *pace // nil unless they are from Access.Credentials
+	pace           *serverLatencies // nil unless they are from Access.Credentials
 }
 
 // Credentials reads the files and variables that the settings name.
 func (a *Access) Credentials() (*Credentials, error) {
-	c := &Credentials{User: cmp.Or(a.User, os.Getenv(a.UserIn)), Password: os.Getenv(a.PasswordIn), from: *a, pace: &pace{fastest: map[string]time.Duration{}}}
+	c := &Credentials{User: cmp.Or(a.User, os.Getenv(a.UserIn)), Password: os.Getenv(a.PasswordIn), from: *a, pace: &serverLatencies{fastest: map[string]time.Duration{}}}
 	if a.PasswordFile != "" {
 		text, err := os.ReadFile(a.PasswordFile)
 		if err != nil {

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// firstAnswerTime is how long servers of somebody else may take until one has answered.
-const firstAnswerTime = 4 * time.Second
+// firstAnswerTimeout is how long servers of somebody else may take until one has answered.
+const firstAnswerTimeout = 4 * time.Second
 
-// pace is how fast the servers of a cluster were found to be.
-type pace struct {
+// serverLatencies is how fast the servers of a cluster were found to be.
+type serverLatencies struct {
 	mu      sync.Mutex
 	fastest map[string]time.Duration // by address
 }
@@ -35,7 +35,7 @@ func (c *Credentials) Patience(usual time.Duration) time.Duration {
 	c.pace.mu.Lock()
 	defer c.pace.mu.Unlock()
 	if len(c.pace.fastest) == 0 {
-		return max(usual, firstAnswerTime)
+		return max(usual, firstAnswerTimeout)
 	}
 	patience := usual
 	for _, took := range c.pace.fastest {

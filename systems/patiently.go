@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// electionTime is how long Patiently waits for an election, and electionPause how long between two tries.
-	electionTime  = 20 * time.Second
-	electionPause = 200 * time.Millisecond
+	// electionTimeout is how long Patiently waits for an election, and electionRetryInterval how long between two tries.
+	electionTimeout       = 20 * time.Second
+	electionRetryInterval = 200 * time.Millisecond
 )
 
 // Patiently repeats a step of a run's start-up until it succeeds, since a cluster may elect a leader
@@ -21,11 +21,11 @@ const (
 func Patiently(ctx context.Context, step func() error) error {
 	for start := time.Now(); ; {
 		err := step()
-		if err == nil || time.Since(start) >= electionTime || errors.As(err, new(*DeniedError)) || errors.As(err, new(lastingError)) ||
+		if err == nil || time.Since(start) >= electionTimeout || errors.As(err, new(*DeniedError)) || errors.As(err, new(lastingError)) ||
 			errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.ECONNREFUSED) {
 			return err
 		}
-		if !sleep.For(ctx, electionPause) {
+		if !sleep.For(ctx, electionRetryInterval) {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 		return &a.report, a.nothingToJudge(files)
 	}
 	if servers != nil {
-		a.ensemble(servers, files)
+		a.checkEnsemble(servers, files)
 	}
 	if !hasKafka {
 		return a.finish(), nil
@@ -37,7 +37,7 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	a.timelines, unnamed = timelinesOf(facts, files)
 	a.listBlindSpots(facts)
 	a.laggingBrokers()
-	a.truncations(facts, unnamed)
+	a.reportTruncations(facts, unnamed)
 	a.warnOfUnregistered()
 	a.tellOfLostContact()
 	a.idMismatches(facts)
@@ -156,12 +156,12 @@ func newAnalysis(files []kafkalogs.Reading) *analysis {
 // judge judges facts in the given order.
 func (a *analysis) judge(facts []kafkalogs.Fact) *Report {
 	for _, ofOneID := range a.byClusterID(facts) {
-		for _, part := range a.clusters(ofOneID) {
+		for _, part := range a.splitByCluster(ofOneID) {
 			a.cluster(part)
 		}
 	}
 	if a.report.compared() == a.comparedOfEnsemble && a.unread == nil {
-		a.doubt("%s", clauses(cmp.Or(a.unmatched, "no two lines of Kafka tell of the same thing, so nothing could be compared"), a.wanted))
+		a.doubt("%s", joinClauses(cmp.Or(a.unmatched, "no two lines of Kafka tell of the same thing, so nothing could be compared"), a.wanted))
 	}
 	return a.finish()
 }
@@ -188,10 +188,10 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 	a.deposedControllers(facts)
 	a.uncleanElections(facts, unclean)
 	a.forks()
-	a.replays(facts)
+	a.compareReplayedRecords(facts)
 	comparison := a.compareMetadata(facts, saved, dumpSet)
 	a.lost(facts)
-	a.behind(comparison.unreceivedChanges())
+	a.reportLaggingObservers(comparison.unreceivedChanges())
 	a.reportDifferences(comparison)
 	a.summarize()
 }
@@ -624,7 +624,7 @@ func (a *analysis) finish() *Report {
 	}
 	slices.SortStableFunc(r.Differences, kafkameta.CompareDifferences)
 	r.Remedies = kafkameta.Remedies(r.Differences)
-	r.explain()
+	r.setSummaryAndReason()
 	r.Incident = incidentOf(r.Findings)
 	return r
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// behind compares the final state of observers with the newest epoch that is known. unreceived has a sentence for each
+// reportLaggingObservers compares the final state of observers with the newest epoch that is known. unreceived has a sentence for each
 // partition whose newest epoch is only in ZooKeeper or in the metadata log.
-func (a *analysis) behind(unreceived map[string]string) {
+func (a *analysis) reportLaggingObservers(unreceived map[string]string) {
 	silent := map[int32]bool{}
 	var moved []string
 	isrs := a.newestISRs()
@@ -81,7 +81,7 @@ func (a *analysis) fellSilent(o *observer, has *kafkalogs.Fact) bool {
 	if t == nil || has.Kind != kafkalogs.Role || a.tookLaterRole(o, has) {
 		return false
 	}
-	grace := briefRefusal
+	grace := maxOrdinaryRefusal
 	if has.State.Leader == has.Node { // a leader hands over before it shuts down
 		grace = leaders.OrdinaryOverlap
 	}

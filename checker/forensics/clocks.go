@@ -79,8 +79,8 @@ func (t *brokerTimeline) sharedChanges(other *brokerTimeline) []sharedChange {
 	return all
 }
 
-// mostChangesCompared limits the work of clockAhead.
-const mostChangesCompared = 100
+// maxChangesCompared limits the work of clockAhead.
+const maxChangesCompared = 100
 
 // clockAhead estimates how far the broker's clock is ahead of another's, from the changes that both logged up
 // to an index of its timeline. If they logged one at the same time, or share none, the clocks are taken to agree.
@@ -89,19 +89,19 @@ func (t *brokerTimeline) clockAhead(other *brokerTimeline, upTo int) (ahead time
 	shared := t.sharedChanges(other)
 	n := sort.Search(len(shared), func(i int) bool { return shared[i].index > upTo })
 	var differences []time.Duration
-	for _, c := range shared[max(0, n-mostChangesCompared):n] {
+	for _, c := range shared[max(0, n-maxChangesCompared):n] {
 		if c.ahead.Abs() < leaders.ShortestOverlap {
 			return 0
 		}
 		differences = append(differences, c.ahead)
 	}
 	slices.Sort(differences)
-	most := 0
+	maxCount := 0
 	for _, d := range differences {
 		from, _ := slices.BinarySearch(differences, d-leaders.ShortestOverlap)
 		to, _ := slices.BinarySearch(differences, d+leaders.ShortestOverlap)
-		if to-from > most || (to-from == most && d.Abs() < ahead.Abs()) {
-			most = to - from
+		if to-from > maxCount || (to-from == maxCount && d.Abs() < ahead.Abs()) {
+			maxCount = to - from
 			ahead = d
 		}
 	}

@@ -12,14 +12,14 @@ import (
 
 // clusterIDLines are the lines in which brokers name their cluster, in the order of their times. Each is
 // listed for its source, for its file, for its folder, and for all files.
-type clusterIDLines map[scope][]*kafkalogs.Fact
+type clusterIDLines map[logScope][]*kafkalogs.Fact
 
-type scope struct{ file, source, folder string }
+type logScope struct{ file, source, folder string }
 
 // scopesOf returns where to look for the cluster of a line, the nearest first. The id is logged
 // in server.log, and a broker's other logs are usually beside it.
-func scopesOf(f *kafkalogs.Fact) []scope {
-	return slices.Compact([]scope{nearestScope(f), {file: f.File}, {folder: filepath.Dir(f.File)}, {}})
+func scopesOf(f *kafkalogs.Fact) []logScope {
+	return slices.Compact([]logScope{nearestScope(f), {file: f.File}, {folder: filepath.Dir(f.File)}, {}})
 }
 
 // lineFor returns the line that names the cluster of a fact: the last one before it, or else the
@@ -27,7 +27,7 @@ func scopesOf(f *kafkalogs.Fact) []scope {
 // to the last cluster.
 func (j clusterIDLines) lineFor(f *kafkalogs.Fact) *kafkalogs.Fact {
 	_, timed := timeOf(f)
-	if own := j[scope{file: f.File}]; !timed && own != nil {
+	if own := j[logScope{file: f.File}]; !timed && own != nil {
 		return own[max(sort.Search(len(own), func(i int) bool { return own[i].Line > f.Line })-1, 0)]
 	}
 	var later *kafkalogs.Fact
@@ -130,7 +130,7 @@ func (a *analysis) doubtOverlappingClusters(ids []string, parts [][]kafkalogs.Fa
 		}
 		first[i], last[i] = slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare)
 		for k := range i {
-			if last[i].After(first[k].Add(skew)) && last[k].After(first[i].Add(skew)) {
+			if last[i].After(first[k].Add(assumedClockSkew)) && last[k].After(first[i].Add(assumedClockSkew)) {
 				a.doubt("clusters %s and %s ran at the same time, and their epochs cannot be compared; if they are meant to be two, judge each alone", ids[k], ids[i])
 			}
 		}

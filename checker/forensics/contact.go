@@ -16,7 +16,7 @@ type contactLine struct {
 	// lost is the last line up to this one in which it lost contact, and unregistered has its last failure to register.
 	// Both are nil if it has registered or started since.
 	lost         *kafkalogs.Fact
-	unregistered cause
+	unregistered missedChangeCause
 }
 
 func contactOf(timeline []*kafkalogs.Fact) (all []contactLine) {
@@ -25,7 +25,7 @@ func contactOf(timeline []*kafkalogs.Fact) (all []contactLine) {
 		switch f.Kind {
 		case kafkalogs.Disconnected, kafkalogs.Unregistered, kafkalogs.Registered, kafkalogs.Joined:
 			if at, timed := timeOf(f); timed {
-				c = c.after(new(*f))
+				c = c.advancedBy(new(*f))
 				c.at = at
 				all = append(all, c)
 			}
@@ -34,7 +34,7 @@ func contactOf(timeline []*kafkalogs.Fact) (all []contactLine) {
 	return all
 }
 
-func (c contactLine) after(f *kafkalogs.Fact) contactLine {
+func (c contactLine) advancedBy(f *kafkalogs.Fact) contactLine {
 	c.Fact = f
 	switch {
 	case f.Kind == kafkalogs.Disconnected:
@@ -42,18 +42,18 @@ func (c contactLine) after(f *kafkalogs.Fact) contactLine {
 	case f.Kind != kafkalogs.Unregistered:
 		return contactLine{Fact: f}
 	case c.lost != nil:
-		c.unregistered = cause{c.lost, f}
+		c.unregistered = missedChangeCause{c.lost, f}
 	default:
-		c.unregistered = cause{f}
+		c.unregistered = missedChangeCause{f}
 	}
 	return c
 }
 
-// cause is why a broker did not hear of a change.
-type cause []*kafkalogs.Fact
+// missedChangeCause is why a broker did not hear of a change.
+type missedChangeCause []*kafkalogs.Fact
 
 // String returns a clause to append to a finding, or "" if no cause is known.
-func (c cause) String() string {
+func (c missedChangeCause) String() string {
 	if c == nil {
 		return ""
 	}
@@ -64,35 +64,35 @@ func (c cause) String() string {
 	return "; the likely cause is that " + strings.Join(reasons, ", and ")
 }
 
-// shortlyBefore is how long before a period a broker may have lost contact, if that is to explain the period.
-const shortlyBefore = 5 * time.Second
+// maxContactLossLead is how long before a period a broker may have lost contact, if that is to explain the period.
+const maxContactLossLead = 5 * time.Second
 
 // causeOf returns why the broker was out of touch in a period of its own clock, or nil. A failed registration
 // lasts until one succeeds. Other lines count only for their own moment. t may be nil.
-func (t *brokerTimeline) causeOf(from, to time.Time) (found cause) {
+func (t *brokerTimeline) causeOf(from, to time.Time) (found missedChangeCause) {
 	if t == nil {
 		return nil
 	}
-	from = from.Add(-shortlyBefore)
+	from = from.Add(-maxContactLossLead)
 	upTo := sort.Search(len(t.contact), func(i int) bool { return t.contact[i].at.After(to) })
-	for _, c := range slices.Backward(t.contact[max(0, upTo-mostContactLines):upTo]) {
+	for _, c := range slices.Backward(t.contact[max(0, upTo-maxContactLines):upTo]) {
 		switch {
 		case c.unregistered != nil:
 			return c.unregistered
 		case c.at.Before(from), c.Kind == kafkalogs.Joined:
 			return found
 		case c.Kind == kafkalogs.Disconnected && found == nil:
-			found = cause{c.Fact}
+			found = missedChangeCause{c.Fact}
 		}
 	}
 	return found
 }
 
-// mostContactLines limits the work of causeOf, which is asked about each partition.
-const mostContactLines = 100
+// maxContactLines limits the work of causeOf, which is asked about each partition.
+const maxContactLines = 100
 
 // stillUnregistered returns why a broker is not registered at the end of its log, or nil. t may be nil.
-func (t *brokerTimeline) stillUnregistered() cause {
+func (t *brokerTimeline) stillUnregistered() missedChangeCause {
 	never := time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 	return t.causeOf(never, never)
 }
@@ -107,8 +107,8 @@ func (a *analysis) warnOfUnregistered() {
 	}
 }
 
-// stillTrying is how long a broker without contact waits at most before it says so again.
-const stillTrying = 30 * time.Second
+// maxReconnectLogInterval is how long a broker without contact waits at most before it says so again.
+const maxReconnectLogInterval = 30 * time.Second
 
 // tellOfLostContact names the brokers whose lines end while they are out of touch. What that leads to is not logged yet.
 func (a *analysis) tellOfLostContact() {
@@ -125,7 +125,7 @@ func (a *analysis) tellOfLostContact() {
 		if lost == nil {
 			continue
 		}
-		if since, _ := timeBetween(lost, &kafkalogs.Fact{Time: t.lastTime}); since < stillTrying {
+		if since, _ := timeBetween(lost, &kafkalogs.Fact{Time: t.lastTime}); since < maxReconnectLogInterval {
 			a.reserve("when the lines of %s end, %s", nodeName(t.broker), lost.Why)
 			a.notChecked("whether %s went on leading after %s:%d; its later lines tell", nodeName(t.broker), lost.File, lost.Line)
 		}

@@ -18,8 +18,8 @@ const znodesToBring = "`get /brokers/topics/T/partitions/N/state` for each parti
 const insteadOfOneCopy = "This output names no leader, and there is nothing to compare it with. In ZooKeeper's shell, save " + znodesToBring +
 	". With KRaft, save all output of `kafka-dump-log --cluster-metadata-decoder`. Check it together with the output of `kcat -L` from each broker"
 
-// owner returns who holds a copy. Two answers of one broker say nothing about any other broker.
-func (c *metadataCopy) owner() string {
+// ownerName returns who holds a copy. Two answers of one broker say nothing about any other broker.
+func (c *metadataCopy) ownerName() string {
 	if c.Broker != kafkameta.Unknown {
 		return nodeName(c.Broker)
 	}
@@ -69,7 +69,7 @@ func coverageOfCopies(copies []*metadataCopy) copyCoverage {
 	topics := map[string]bool{}
 	var owners []string
 	for _, c := range copies {
-		if owner := c.owner(); groupOf[owner] == "" {
+		if owner := c.ownerName(); groupOf[owner] == "" {
 			groupOf[owner] = owner
 			owners = append(owners, owner)
 		}
@@ -95,7 +95,7 @@ func (coverage *copyCoverage) addTopic(name string, copies []*metadataCopy, grou
 	isShared := false
 	isInSavedOutput := false // logs name every topic that a node ever had, so theirs are not worth a mention
 	for _, c := range copies {
-		owner := c.owner()
+		owner := c.ownerName()
 		for detail := range detailsOf(name, c.Topics[name]) {
 			isInSavedOutput = isInSavedOutput || !c.isFromLogs
 			first, isKnown := firstOwner[detail]
@@ -182,8 +182,8 @@ func (a *analysis) reserveUncompared(c *copyComparison, groups [][]string) {
 	largest := slices.MaxFunc(groups, func(x, y []string) int { return len(x) - len(y) })
 	isCoveredByDifference := map[string]bool{}
 	for i := range c.Differences {
-		for _, held := range c.holders(&c.Differences[i]) {
-			isCoveredByDifference[held.owner()] = true
+		for _, held := range c.copiesWithItem(&c.Differences[i]) {
+			isCoveredByDifference[held.ownerName()] = true
 		}
 	}
 	others := slices.DeleteFunc(slices.Concat(groups...), func(owner string) bool {

@@ -73,8 +73,8 @@ func (a *analysis) plainName(partition string) string {
 	return partition
 }
 
-// newest returns the line with the highest leader epoch of each partition. It prefers a line that names the leader.
-func (s loggedStates) newest() map[logfact.Subject]*kafkalogs.Fact {
+// newestByPartition returns the line with the highest leader epoch of each partition. It prefers a line that names the leader.
+func (s loggedStates) newestByPartition() map[logfact.Subject]*kafkalogs.Fact {
 	newest := map[logfact.Subject]*kafkalogs.Fact{}
 	for _, f := range s.lines {
 		subject := s.subjects[f]
@@ -102,7 +102,7 @@ func (a *analysis) copyOfLogs(facts []kafkalogs.Fact, deletedIDs map[string]bool
 	}
 	c := &metadataCopy{SavedCopy: *logfact.NewSavedCopy(0, "", 0), isFromLogs: true, quotes: map[logfact.Subject]Quote{}}
 	c.Source = sourceOfLogs(states.lines)
-	newest := states.newest()
+	newest := states.newestByPartition()
 	for _, f := range states.lines { // in their order, because the partitions of a topic are added faster if they are sorted
 		subject := states.subjects[f]
 		if newest[subject] != f {

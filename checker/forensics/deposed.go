@@ -25,7 +25,7 @@ type DeposedLeader struct {
 
 // successorLine returns the line that best shows when the next leader began, or nil. That is the leader's own
 // line, or else a follower's line.
-func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
+func (m *leaderTerm) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 	after := m.began.State.LeaderEpoch
 	if after == kafkalogs.Unknown && m.ended.State.LeaderEpoch >= 0 {
 		after = m.ended.State.LeaderEpoch - 1
@@ -55,19 +55,19 @@ func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 }
 
 // overlapWith returns for how long the broker went on leading after the line of its successor.
-func (m *term) overlapWith(successor *kafkalogs.Fact, witness *brokerTimeline) (d time.Duration, known bool) {
+func (m *leaderTerm) overlapWith(successor *kafkalogs.Fact, witness *brokerTimeline) (d time.Duration, known bool) {
 	if d, known = timeBetween(successor, cmp.Or(m.lastAlive, m.ended)); !known {
 		return 0, false
 	}
 	d -= m.of.clockAhead(witness, m.since)
-	return d, d > -skew
+	return d, d > -assumedClockSkew
 }
 
-// outlasts reports whether the broker acted as leader well after the line of its successor. No truncation confirms that,
+// clearlyOverlapsSuccessor reports whether the broker acted as leader well after the line of its successor. No truncation confirms that,
 // so the clocks must leave no doubt.
-func (m *term) outlasts(successor *kafkalogs.Fact, witness *brokerTimeline) bool {
+func (m *leaderTerm) clearlyOverlapsSuccessor(successor *kafkalogs.Fact, witness *brokerTimeline) bool {
 	overlap, known := m.overlapWith(successor, witness)
-	return known && overlap > skew
+	return known && overlap > assumedClockSkew
 }
 
 // deposedLeaders reports the deposed leaders, sorted by how long they went on leading, longest first.
@@ -83,7 +83,7 @@ func (a *analysis) deposedLeaders(all leaderLines) map[*kafkalogs.Fact]string {
 			if hasOffsets && successor.LogOffset >= m.ended.LogOffset {
 				continue // the successor had all its records
 			}
-			if m.truncated == nil && (!hasOffsets || !m.outlasts(successor, a.timelines[successor.Node])) {
+			if m.truncated == nil && (!hasOffsets || !m.clearlyOverlapsSuccessor(successor, a.timelines[successor.Node])) {
 				continue
 			}
 			f, innocent := a.describeDeposed(m, successor)
@@ -104,7 +104,7 @@ func (a *analysis) deposedLeaders(all leaderLines) map[*kafkalogs.Fact]string {
 
 // describeDeposed returns the finding about a term, and another explanation of its truncation, or "" if there is none.
 // successor may be nil.
-func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Finding, innocent string) {
+func (a *analysis) describeDeposed(m *leaderTerm, successor *kafkalogs.Fact) (f Finding, innocent string) {
 	d := &DeposedLeader{Broker: m.of.broker}
 	lines := []*kafkalogs.Fact{m.began}
 	next := "its successor took over"
@@ -144,8 +144,8 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	}
 	d.DroppedRecords = m.droppedRecords()
 	lines = slices.Compact(slices.Concat(lines, why, []*kafkalogs.Fact{m.ended, cmp.Or(m.truncated, m.ended)}))
-	f = newFinding(Deposed, m.ended.Partition, fmt.Sprintf("%s was a deposed leader of %s, and %s", nodeName(d.Broker), m.ended.Partition, m.outcome()), lines...)
-	f.Text = fmt.Sprintf("%s, and %s%s", text, m.outcome(), why)
+	f = newFinding(Deposed, m.ended.Partition, fmt.Sprintf("%s was a deposed leader of %s, and %s", nodeName(d.Broker), m.ended.Partition, m.describeOutcome()), lines...)
+	f.Text = fmt.Sprintf("%s, and %s%s", text, m.describeOutcome(), why)
 	f = f.withDetails(". Producers with acks=1 get no error for records that a deposed leader takes and then drops")
 	f.DeposedLeader = d
 	f.node = nodeName(d.Broker)
@@ -159,22 +159,22 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	return f, innocentEndings[logged.Ending()]
 }
 
-func (m *term) droppedRecords() int64 {
+func (m *leaderTerm) droppedRecords() int64 {
 	if m.truncated == nil {
 		return 0
 	}
 	return max(m.ended.LogOffset-m.truncated.LogOffset, m.truncated.Records)
 }
 
-// outcome says what became of a deposed leader, beginning with the verb.
-func (m *term) outcome() string {
+// describeOutcome says what became of a deposed leader, beginning with the verb.
+func (m *leaderTerm) describeOutcome() string {
 	switch {
 	case m.truncated == nil:
 		return "still leads when its lines end"
 	case m.droppedRecords() == 0:
 		return fmt.Sprintf("truncated its log to offset %d", m.truncated.LogOffset)
 	}
-	return "truncated " + records(m.droppedRecords())
+	return "truncated " + formatRecordCount(m.droppedRecords())
 }
 
 var innocentEndings = map[leaders.Ending]string{
@@ -186,7 +186,7 @@ var innocentEndings = map[leaders.Ending]string{
 
 // mayHideRestart reports whether the lines would be the same if the broker had been down. They would not if the one that
 // ends the term names an earlier epoch, or if they have more than roles and fetchers from before that one.
-func (m *term) mayHideRestart() bool {
+func (m *leaderTerm) mayHideRestart() bool {
 	if m.truncated == nil || (m.ended.Kind == kafkalogs.Role && m.ended.PreviousEpoch != m.ended.State.LeaderEpoch) {
 		return false
 	}
@@ -194,5 +194,5 @@ func (m *term) mayHideRestart() bool {
 		return true
 	}
 	before, timed := timeBetween(m.of.life.firstDetail, m.ended)
-	return timed && before < jitter
+	return timed && before < maxLogTimeJitter
 }

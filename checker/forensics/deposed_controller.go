@@ -88,24 +88,24 @@ func (q *quorumLines) successorOf(epoch int32) *kafkalogs.Fact {
 	return nil
 }
 
-// zoneStep is the least difference between two time zones.
-const zoneStep = 15 * time.Minute
+// minTimeZoneStep is the least difference between two time zones.
+const minTimeZoneStep = 15 * time.Minute
 
-// overlap returns for how long a controller led after the election of its successor. The election of the old controller, which
+// overlapWithSuccessor returns for how long a controller led after the election of its successor. The election of the old controller, which
 // both have logged, shows how their clocks differ. But the successor may have heard of it late. So its clock counts as ahead
 // only by whole time zones, and only if the overlap would otherwise be impossible.
-func (q *quorumLines) overlap(end reignEnd, successor *kafkalogs.Fact) time.Duration {
+func (q *quorumLines) overlapWithSuccessor(end reignEnd, successor *kafkalogs.Fact) time.Duration {
 	overlap, _ := timeBetween(successor, end.Fact)
 	own := q.heard[nodeAndEpoch{end.Node, end.epoch}]
 	theirs := q.heard[nodeAndEpoch{successor.Node, end.epoch}]
 	if own == nil || theirs == nil {
-		if rest := overlap - overlap.Round(zoneStep); rest.Abs() < skew {
+		if rest := overlap - overlap.Round(minTimeZoneStep); rest.Abs() < assumedClockSkew {
 			return min(rest, 0) // the clocks may explain it
 		}
 		return overlap
 	}
 	ahead, _ := timeBetween(theirs, own)
-	if zones := ahead.Round(zoneStep); ahead < 0 && overlap < -skew && (ahead-zones).Abs() < skew {
+	if zones := ahead.Round(minTimeZoneStep); ahead < 0 && overlap < -assumedClockSkew && (ahead-zones).Abs() < assumedClockSkew {
 		return overlap - zones
 	}
 	return overlap - max(ahead, 0)
@@ -119,7 +119,7 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 		if successor == nil || successor.Node == end.Node {
 			continue
 		}
-		overlap := q.overlap(end, successor)
+		overlap := q.overlapWithSuccessor(end, successor)
 		if (leaders.LoggedTerm{Overlap: overlap, HasOverlap: true}).Ending() == leaders.WasDeposed {
 			a.findings = append(a.findings, describeDeposedController(end, successor, overlap).withDetails("%s", q.likelyCause(end, successor)))
 		}
@@ -131,7 +131,7 @@ func (a *analysis) deposedControllers(facts []kafkalogs.Fact) {
 			continue
 		}
 		last := reignEnd{Fact: &kafkalogs.Fact{Node: node, Time: a.timelines[node].lastTime}, epoch: began.ControllerEpoch}
-		if overlap := q.overlap(last, successor); overlap > skew {
+		if overlap := q.overlapWithSuccessor(last, successor); overlap > assumedClockSkew {
 			a.reserve("no line shows that controller %d gave up the lead, although its lines go on for %v after controller %d took over; its later lines tell",
 				node, roundedDuration(overlap), successor.Node)
 		}
@@ -145,7 +145,7 @@ func (q *quorumLines) likelyCause(end reignEnd, successor *kafkalogs.Fact) strin
 		return ". Before Kafka 3.7, a controller does not resign when it loses its majority (KAFKA-15489)"
 	}
 	last := lastActivityBefore(end.Fact)
-	wasSilent := end.restart == nil && (last == nil || q.overlap(reignEnd{Fact: last, epoch: end.epoch}, successor) <= 0)
+	wasSilent := end.restart == nil && (last == nil || q.overlapWithSuccessor(reignEnd{Fact: last, epoch: end.epoch}, successor) <= 0)
 	if wasSilent {
 		return ". Its version resigns when it loses its majority, and it logged nothing in that time, so it may have been paused"
 	}

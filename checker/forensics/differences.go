@@ -22,7 +22,7 @@ type copyComparison struct {
 // compareMetadata compares the saved output of tools, and the newest states in the logs with it. It returns nil if
 // there is no such output.
 func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.SavedCopy, dumps *dumpSet) *copyComparison {
-	c := &copyComparison{copies: dumps.copies(), dumps: dumps, bySource: map[kafkameta.Source]*metadataCopy{}}
+	c := &copyComparison{copies: dumps.finalStates(), dumps: dumps, bySource: map[kafkameta.Source]*metadataCopy{}}
 	for _, s := range saved {
 		c.copies = append(c.copies, copyOfSaved(s))
 	}
@@ -41,7 +41,7 @@ func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.Save
 	c.Result = compareCopies(c.copies)
 	hasConflict := a.partitionsWith(Conflict)
 	for i := range c.Differences {
-		c.reclassify(&c.Differences[i], hasConflict)
+		c.reclassifyDifference(&c.Differences[i], hasConflict)
 	}
 	c.compareAtSameOffsets()
 	return c
@@ -77,17 +77,17 @@ func partitionOf(item kafkameta.Item) string {
 	return item.Topic
 }
 
-// holders returns the copies that have a value for the item of a difference.
-func (c *copyComparison) holders(d *kafkameta.Difference) (copies []*metadataCopy) {
+// copiesWithItem returns the copies that have a value for the item of a difference.
+func (c *copyComparison) copiesWithItem(d *kafkameta.Difference) (copies []*metadataCopy) {
 	for _, cell := range d.Cells {
 		copies = append(copies, c.bySource[cell.Source])
 	}
 	return copies
 }
 
-// reclassify corrects the class of a difference with what only saved files show, or fail to show.
-func (c *copyComparison) reclassify(d *kafkameta.Difference, hasConflict map[string]bool) {
-	holders := c.holders(d)
+// reclassifyDifference corrects the class of a difference with what only saved files show, or fail to show.
+func (c *copyComparison) reclassifyDifference(d *kafkameta.Difference, hasConflict map[string]bool) {
+	holders := c.copiesWithItem(d)
 	hasFinding := hasConflict[partitionOf(d.Item)]
 	isUncertain := func(held *metadataCopy) bool { return held.hasGaps || held.isFromLogs }
 	switch {
@@ -212,7 +212,7 @@ func (a *analysis) reportDifferences(c *copyComparison) {
 
 // adviceOn says what to collect to decide about a difference.
 func (c *copyComparison) adviceOn(d *kafkameta.Difference) string {
-	if slices.ContainsFunc(c.holders(d), isEdited) {
+	if slices.ContainsFunc(c.copiesWithItem(d), isEdited) {
 		return "brokers may not have taken the state that was set by hand. Save the output of `kcat -L` from each, and the znode again"
 	}
 	return "one reading of each copy cannot tell lag from divergence. Save the same output again after a minute, " +

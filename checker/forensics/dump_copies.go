@@ -21,8 +21,8 @@ func isWholeSnapshot(d *logfact.Dump) bool {
 	return d.IsSnapshot && d.EndOffset > 0 && d.FirstOffset() == 0 && d.HasFooter && !d.HasGaps
 }
 
-// end returns the first offset that a dump does not reach, without its uncommitted tail.
-func (s *dumpSet) end(d *logfact.Dump) int64 {
+// committedEndOffset returns the first offset that a dump does not reach, without its uncommitted tail.
+func (s *dumpSet) committedEndOffset(d *logfact.Dump) int64 {
 	if tail, hasTail := s.tails[d]; hasTail {
 		return tail
 	}
@@ -47,7 +47,7 @@ func (s *dumpSet) runsUpTo(d *logfact.Dump, end int64, except *logfact.Dump) (ru
 		}
 	}
 	for _, earlier := range s.dumps {
-		if !earlier.IsSnapshot && earlier.FirstOffset() < start && start <= s.end(earlier) {
+		if !earlier.IsSnapshot && earlier.FirstOffset() < start && start <= s.committedEndOffset(earlier) {
 			runs, isWhole = s.runsUpTo(earlier, start, except)
 			return append(runs, recordRun{d, own}), isWhole && !d.HasGaps
 		}
@@ -55,14 +55,14 @@ func (s *dumpSet) runsUpTo(d *logfact.Dump, end int64, except *logfact.Dump) (ru
 	return []recordRun{{d, own}}, false
 }
 
-// copies returns the state at the end of each dump. A segment that another dump continues gets no copy of its own.
-func (s *dumpSet) copies() (copies []*metadataCopy) {
+// finalStates returns the state at the end of each dump. A segment that another dump continues gets no copy of its own.
+func (s *dumpSet) finalStates() (copies []*metadataCopy) {
 	newest := int64(0)
 	for _, d := range s.dumps {
-		newest = max(newest, s.end(d))
+		newest = max(newest, s.committedEndOffset(d))
 	}
 	for _, d := range s.dumps {
-		end := s.end(d)
+		end := s.committedEndOffset(d)
 		isContinued := !d.IsSnapshot && slices.ContainsFunc(s.dumps, func(next *logfact.Dump) bool {
 			return next != d && !next.IsSnapshot && next.FirstOffset() == end
 		})
@@ -79,13 +79,13 @@ func (s *dumpSet) copies() (copies []*metadataCopy) {
 // copyAt returns the state of a dump before an offset. See runsUpTo for except.
 func (s *dumpSet) copyAt(d *logfact.Dump, end int64, except *logfact.Dump) *metadataCopy {
 	runs, isWhole := s.runsUpTo(d, end, except)
-	r := replay{log: kafkameta.NewLog(""), names: s.topicNames, quotes: map[logfact.Subject]Quote{}, removed: map[string]bool{}}
+	r := dumpReplay{log: kafkameta.NewLog(""), names: s.topicNames, quotes: map[logfact.Subject]Quote{}, removed: map[string]bool{}}
 	hasGaps := false
 	for _, run := range runs {
 		hasGaps = hasGaps || (run.dump.HasGaps && !run.dump.IsSnapshot)
 		for i := range run.records {
 			if run.records[i].Change != nil {
-				r.apply(run.dump, &run.records[i])
+				r.applyRecord(run.dump, &run.records[i])
 			}
 		}
 	}
@@ -102,8 +102,8 @@ func (s *dumpSet) copyAt(d *logfact.Dump, end int64, except *logfact.Dump) *meta
 	return c
 }
 
-// replay applies dumped records to a log.
-type replay struct {
+// dumpReplay applies dumped records to a log.
+type dumpReplay struct {
 	log    *kafkameta.Log
 	names  map[string]string // of topics, by id
 	quotes map[logfact.Subject]Quote
@@ -111,7 +111,7 @@ type replay struct {
 	removed map[string]bool
 }
 
-func (r *replay) apply(dump *logfact.Dump, record *logfact.Record) {
+func (r *dumpReplay) applyRecord(dump *logfact.Dump, record *logfact.Record) {
 	change := record.Change
 	// A topic whose name is in no file goes by its id, so that two dumps can still be compared.
 	name := cmp.Or(r.names[change.TopicID], change.TopicID)
@@ -138,7 +138,7 @@ func (r *replay) apply(dump *logfact.Dump, record *logfact.Record) {
 }
 
 // applyToPartition also creates a topic or a partition whose first record is not in the files.
-func (r *replay) applyToPartition(name string, record *logfact.Record) {
+func (r *dumpReplay) applyToPartition(name string, record *logfact.Record) {
 	change := record.Change
 	topics := r.log.Copy().Topics
 	if topics[name] == nil || topics[name].ID != change.TopicID {
@@ -152,7 +152,7 @@ func (r *replay) applyToPartition(name string, record *logfact.Record) {
 }
 
 // keepOnlyWhatIsShown corrects the topics of a dump that lacks some records.
-func (r *replay) keepOnlyWhatIsShown(topics map[string]*kafkameta.Topic) {
+func (r *dumpReplay) keepOnlyWhatIsShown(topics map[string]*kafkameta.Topic) {
 	for _, topic := range topics {
 		topic.PartitionCount = 0
 		for i := range topic.Partitions {

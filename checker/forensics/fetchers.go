@@ -9,19 +9,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// briefRefusal is how long a leader may refuse a follower's fetches during an ordinary change of leader.
-const briefRefusal = 10 * time.Second
+// maxOrdinaryRefusal is how long a leader may refuse a follower's fetches during an ordinary change of leader.
+const maxOrdinaryRefusal = 10 * time.Second
 
-// refusals are the lines in which one leader refuses the fetches of one replica for one reason.
-type refusals struct {
+// fetchRefusals are the lines in which one leader refuses the fetches of one replica for one reason.
+type fetchRefusals struct {
 	lines []*kafkalogs.Fact
 	// end is the follower's next line that shows a new role, or nil.
 	end *kafkalogs.Fact
 }
 
 // refusedFetches returns the refusals in a timeline.
-func (t *brokerTimeline) refusedFetches() (all []*refusals) {
-	open := map[string]*refusals{}
+func (t *brokerTimeline) refusedFetches() (all []*fetchRefusals) {
+	open := map[string]*fetchRefusals{}
 	for _, f := range t.facts {
 		r := open[f.Partition]
 		switch f.Kind {
@@ -31,7 +31,7 @@ func (t *brokerTimeline) refusedFetches() (all []*refusals) {
 				r = nil
 			}
 			if r == nil {
-				r = new(refusals)
+				r = new(fetchRefusals)
 				open[f.Partition] = r
 				all = append(all, r)
 			}
@@ -47,7 +47,7 @@ func (t *brokerTimeline) refusedFetches() (all []*refusals) {
 		case kafkalogs.Joined, logfact.Started, logfact.Stopped:
 			ended := open
 			if f.Partition != "" {
-				ended = map[string]*refusals{f.Partition: r}
+				ended = map[string]*fetchRefusals{f.Partition: r}
 			}
 			for partition, r := range ended {
 				if r == nil {
@@ -64,9 +64,9 @@ func (t *brokerTimeline) refusedFetches() (all []*refusals) {
 	return all
 }
 
-// longestRetries returns the longest run of lines that come at a steady pace. A fetcher retries at a fixed
+// longestRetryRun returns the longest run of lines that come at a steady pace. A fetcher retries at a fixed
 // interval, so a much longer pause shows that it succeeded in between. Two lines show no pace.
-func longestRetries(lines []*kafkalogs.Fact) (run []*kafkalogs.Fact, lasted time.Duration) {
+func longestRetryRun(lines []*kafkalogs.Fact) (run []*kafkalogs.Fact, lasted time.Duration) {
 	pauses := make([]time.Duration, len(lines))
 	var pace time.Duration
 	for i := 1; i < len(lines); i++ {
@@ -77,7 +77,7 @@ func longestRetries(lines []*kafkalogs.Fact) (run []*kafkalogs.Fact, lasted time
 	}
 	from := 0
 	for i := range lines {
-		if pauses[i] > max(20*pace, briefRefusal) {
+		if pauses[i] > max(20*pace, maxOrdinaryRefusal) {
 			from = i
 		}
 		if d, timed := timeBetween(lines[from], lines[i]); timed && i-from >= 2 && d > lasted {
@@ -99,9 +99,9 @@ func (a *analysis) laggingBrokers() {
 	var sparse []string
 	for _, t := range a.sortedTimelines() {
 		for _, r := range t.refusedFetches() {
-			if f, lasted := a.describeRefusals(t, r); lasted >= briefRefusal {
+			if f, lasted := a.describeRefusals(t, r); lasted >= maxOrdinaryRefusal {
 				found = append(found, lag{f, lasted})
-			} else if lasted, _ := timeBetween(r.lines[0], r.lines[len(r.lines)-1]); lasted >= briefRefusal {
+			} else if lasted, _ := timeBetween(r.lines[0], r.lines[len(r.lines)-1]); lasted >= maxOrdinaryRefusal {
 				first := r.lines[0]
 				sparse = append(sparse, fmt.Sprintf("%s refused fetches of %s by %s at moments %v apart (%s:%d)",
 					nodeName(first.State.Leader), first.Partition, nodeName(t.broker), roundedDuration(lasted), first.File, first.Line))
@@ -121,9 +121,9 @@ func (a *analysis) laggingBrokers() {
 }
 
 // describeRefusals returns a finding if the refusals lasted for more than a moment.
-func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, lasted time.Duration) {
+func (a *analysis) describeRefusals(t *brokerTimeline, r *fetchRefusals) (_ Finding, lasted time.Duration) {
 	first := r.lines[0]
-	lines, lasted := longestRetries(r.lines)
+	lines, lasted := longestRetryRun(r.lines)
 	howLong := ""
 	switch {
 	case first.State.LeaderEpoch == kafkalogs.Unknown:
@@ -138,7 +138,7 @@ func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, 
 		lasted, _ = timeBetween(first, &kafkalogs.Fact{Time: t.lastTime})
 		howLong = ", until its log ends"
 	}
-	if lasted < briefRefusal {
+	if lasted < maxOrdinaryRefusal {
 		return Finding{}, 0
 	}
 	howLong = fmt.Sprint(roundedDuration(lasted), howLong)

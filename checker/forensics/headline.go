@@ -7,8 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// explain sets the summary and the reason from the verdict and the findings.
-func (r *Report) explain() {
+// setSummaryAndReason sets the summary and the reason from the verdict and the findings.
+func (r *Report) setSummaryAndReason() {
 	var found []string
 	for i, f := range r.Findings {
 		isSafeguard := f.Kind == Fenced || f.Kind == Refused
@@ -31,7 +31,7 @@ func (r *Report) explain() {
 	if !slices.Contains(found, r.Because) {
 		found = append(found, r.Because)
 	}
-	r.Reason = clauses(append(found, r.Reservations...)...)
+	r.Reason = joinClauses(append(found, r.Reservations...)...)
 }
 
 // stillLeadingFirst sorts the brokers that still lead a partition before the other nodes that are behind.
@@ -45,8 +45,8 @@ func stillLeadingFirst(x, y Finding) int {
 	return rank(&x) - rank(&y)
 }
 
-// clauses joins the texts that are not empty.
-func clauses(texts ...string) string {
+// joinClauses joins the texts that are not empty.
+func joinClauses(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), "; ")
 }
 

@@ -28,7 +28,7 @@ func (a *analysis) mismatchSeriesIn(facts []kafkalogs.Fact) (all []*mismatchSeri
 		replica
 		logfact.Mismatch
 	}
-	var writers *writers
+	var writers *lineAuthors
 	open := map[key]*mismatchSeries{}
 	for i := range facts {
 		f := &facts[i]
@@ -39,7 +39,7 @@ func (a *analysis) mismatchSeriesIn(facts []kafkalogs.Fact) (all []*mismatchSeri
 			writers = new(writersOf(facts))
 		}
 		node := kafkalogs.Unknown
-		if nodes := writers.of(f); len(nodes) == 1 {
+		if nodes := writers.possibleAuthors(f); len(nodes) == 1 {
 			node = nodes[0]
 		}
 		k := key{replica{node, f.Partition}, *f.Detail.Mismatch}
@@ -108,7 +108,7 @@ func (a *analysis) idMismatches(facts []kafkalogs.Fact) {
 	a.report.Differences = append(a.report.Differences, topicIDDifferences(ofTopics)...)
 }
 
-func (s *mismatchSeries) lines() []*kafkalogs.Fact {
+func (s *mismatchSeries) evidenceLines() []*kafkalogs.Fact {
 	return slices.Compact([]*kafkalogs.Fact{s.first, s.last, cmp.Or(s.repaired, s.last)})
 }
 
@@ -117,10 +117,10 @@ func (s *mismatchSeries) lines() []*kafkalogs.Fact {
 // of KRaft applies the deletion before the creation. The broker refuses the partition until somebody removes its replica.
 func (a *analysis) reportTopicIDOfController(s *mismatchSeries) {
 	summary := fmt.Sprintf("%s has the topic id %s for %s, and the controller has %s", nodeName(s.node), s.Own, s.first.Partition, s.Other)
-	f := newFinding(Conflict, s.first.Partition, summary, s.lines()...).withDetails(
+	f := newFinding(Conflict, s.first.Partition, summary, s.evidenceLines()...).withDetails(
 		". The broker refuses the controller's changes of this partition for as long as the ids differ")
 	if s.repaired != nil {
-		f = newFinding(Behind, s.first.Partition, summary+" until the broker replaces its replica", s.lines()...)
+		f = newFinding(Behind, s.first.Partition, summary+" until the broker replaces its replica", s.evidenceLines()...)
 	}
 	if s.node != kafkalogs.Unknown {
 		f.node = nodeName(s.node)
@@ -133,14 +133,14 @@ func (a *analysis) reportTopicIDOfController(s *mismatchSeries) {
 func (a *analysis) reportTopicIDOfLeader(s *mismatchSeries) {
 	summary := fmt.Sprintf("the leader of %s refused the topic id in the fetches of %s", s.first.Partition, nodeName(s.node))
 	lasted, _ := timeBetween(s.first, s.last)
-	if lasted < briefRefusal {
-		a.findings = append(a.findings, newFinding(Refused, s.first.Partition, summary, s.lines()...).withDetails(
+	if lasted < maxOrdinaryRefusal {
+		a.findings = append(a.findings, newFinding(Refused, s.first.Partition, summary, s.evidenceLines()...).withDetails(
 			". That is normal for a moment while a topic is created or deleted"))
 		a.unmatched = summary + ", and these lines do not show whether that lasted"
 		return
 	}
 	a.compared(Differ)
-	a.findings = append(a.findings, newFinding(Differ, s.first.Partition, fmt.Sprintf("%s for %v", summary, roundedDuration(lasted)), s.lines()...).withDetails(
+	a.findings = append(a.findings, newFinding(Differ, s.first.Partition, fmt.Sprintf("%s for %v", summary, roundedDuration(lasted)), s.evidenceLines()...).withDetails(
 		". The leader has another topic of that name, or has not heard of the topic"))
 	a.doubt("the fetcher's lines name no topic id; add state-change.log of both brokers, and the output of `kafka-topics --describe` or `get /brokers/topics/T`")
 }
@@ -162,7 +162,7 @@ func (a *analysis) reportClusterID(s *mismatchSeries) {
 		summary = node + " was refused by a controller, because their cluster ids differ"
 	}
 	a.compared(Differ)
-	a.findings = append(a.findings, newFinding(Differ, "", summary, s.lines()...).withDetails(
+	a.findings = append(a.findings, newFinding(Differ, "", summary, s.evidenceLines()...).withDetails(
 		". Either the node is configured for the wrong cluster, or ZooKeeper or the controllers lost their data and began a new one. "+
 			"Do not delete meta.properties before you know which: in a new cluster, the node's topics are unknown"))
 	a.doubt("the lines do not show which cluster id is the right one; compare meta.properties of all nodes, and `get /cluster/id` in ZooKeeper's shell")

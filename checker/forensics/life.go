@@ -9,9 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// life says when a broker gave up what it knew. A role counts against it only until then. All lists have times of
+// brokerLifecycle says when a broker gave up what it knew. A role counts against it only until then. All lists have times of
 // its own clock, in order.
-type life struct {
+type brokerLifecycle struct {
 	// stops are its starts and stops.
 	stops []string
 	// replicaEnds has when it loaded or gave up each partition. Lines that do not say which are under "".
@@ -55,7 +55,7 @@ func (t *brokerTimeline) dropLoadsOfNewLogs() {
 		}
 		since, _ := timeBetween(created[f.Partition], f)
 		delete(created, f.Partition)
-		return since < shortlyBefore
+		return since < maxContactLossLead
 	})
 }
 
@@ -66,7 +66,7 @@ func replaysAgain(f, role *kafkalogs.Fact) bool {
 		return false
 	}
 	since, _ := timeBetween(role, f)
-	return since > shortlyBefore && (f.State.LeaderEpoch < role.State.LeaderEpoch || f.State.PartitionEpoch == 0)
+	return since > maxContactLossLead && (f.State.LeaderEpoch < role.State.LeaderEpoch || f.State.PartitionEpoch == 0)
 }
 
 // isDetail reports whether a line would be gone if somebody had kept only the lines about roles and fetchers.
@@ -78,8 +78,8 @@ func isDetail(f *kafkalogs.Fact) bool {
 	return ofLife(f.Kind) || (f.Kind == kafkalogs.Accepted && f.State.LeaderEpoch == kafkalogs.Unknown)
 }
 
-func lifeOf(timeline []*kafkalogs.Fact) life {
-	l := life{replicaEnds: map[string][]string{}, follows: map[string][]string{}}
+func lifeOf(timeline []*kafkalogs.Fact) brokerLifecycle {
+	l := brokerLifecycle{replicaEnds: map[string][]string{}, follows: map[string][]string{}}
 	roles := map[string]*kafkalogs.Fact{}
 	for _, f := range timeline {
 		if f.Kind == kafkalogs.Role {

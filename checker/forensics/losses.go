@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// loss describes committed records that are gone. One line has a broker's high watermark, and the other the lower
+// describeCommittedLoss describes committed records that are gone. One line has a broker's high watermark, and the other the lower
 // offset at which the log then ended. They may be the same line.
-func loss(broker int32, committed, end *kafkalogs.Fact, how string) recordsGone {
+func describeCommittedLoss(broker int32, committed, end *kafkalogs.Fact, how string) recordsGone {
 	n := committed.HighWatermark - end.LogOffset
 	brief := fmt.Sprintf("%s lost %s", end.Partition, words.Plural(int(n), "committed record"))
 	f := newFinding(LostRecords, end.Partition, brief, slices.Compact([]*kafkalogs.Fact{committed, end})...)
@@ -60,8 +60,8 @@ type recordPlace struct {
 }
 
 func refusedTruncation(f *kafkalogs.Fact) recordsGone {
-	g := loss(f.Node, f, f, "")
-	g.Summary = fmt.Sprintf("leader %s of %s lacks %s that %s has", id(f.State.Leader), f.Partition, records(g.Records), nodeName(f.Node))
+	g := describeCommittedLoss(f.Node, f, f, "")
+	g.Summary = fmt.Sprintf("leader %s of %s lacks %s that %s has", id(f.State.Leader), f.Partition, formatRecordCount(g.Records), nodeName(f.Node))
 	g.Text = fmt.Sprintf("%s, from offset %d. That broker exited rather than truncate them, so save its log before you allow that", g.Summary, f.LogOffset)
 	return g
 }
@@ -76,7 +76,7 @@ func leadersBelowWatermark(lines []*kafkalogs.Fact) (found []recordsGone) {
 		}
 		if was := last[f.TopicID]; was != nil && was.State.LeaderEpoch < f.State.LeaderEpoch && was.HighWatermark > f.LogOffset {
 			how := fmt.Sprintf("%s began epoch %d at offset %d, although the high watermark had reached %d or more", nodeName(f.Node), f.State.LeaderEpoch, f.LogOffset, was.HighWatermark)
-			found = append(found, loss(was.Node, was, f, how))
+			found = append(found, describeCommittedLoss(was.Node, was, f, how))
 		}
 		last[f.TopicID] = f
 	}

@@ -9,11 +9,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// jitter is how far the times of a log may fall because threads race for the file.
-const jitter = time.Second
+// maxLogTimeJitter is how far the times of a log may fall because threads race for the file.
+const maxLogTimeJitter = time.Second
 
-// skew is how far the clocks of nodes are assumed to differ when a cluster begins.
-const skew = 10 * time.Second
+// assumedClockSkew is how far the clocks of nodes are assumed to differ when a cluster begins.
+const assumedClockSkew = 10 * time.Second
 
 // timeOf returns the time of a line of a log.
 func timeOf(f *kafkalogs.Fact) (time.Time, bool) {
@@ -91,7 +91,7 @@ func evenOutTimes(lines []sortedFact) (moved bool) {
 	for i := 1; i < len(lines); i++ {
 		switch fall := lines[i-1].at.Sub(lines[i].at); {
 		case fall <= 0:
-		case fall < jitter && !lines[i].at.Before(first):
+		case fall < maxLogTimeJitter && !lines[i].at.Before(first):
 			lines[i].at = lines[i-1].at
 		default:
 			moved = true
@@ -130,7 +130,7 @@ func epochRestarts(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 			p.since = at
 		}
 		leads := elected || f.Kind == kafkalogs.Decided || f.Kind == kafkalogs.SentRole || f.Kind == kafkalogs.SentCache
-		if (elected && (epoch < p.elected || (epoch == 1 && (p.knew > 1 || at.Sub(p.since) > skew)))) || (leads && epoch == 1 && p.led > 1) {
+		if (elected && (epoch < p.elected || (epoch == 1 && (p.knew > 1 || at.Sub(p.since) > assumedClockSkew)))) || (leads && epoch == 1 && p.led > 1) {
 			found = append(found, f)
 			p = past{since: at}
 		}
@@ -163,9 +163,9 @@ func epochRestarts(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	return found
 }
 
-// clusters splits the facts where a cluster was created again. Facts without times, such as
+// splitByCluster splits the facts where a cluster was created again. Facts without times, such as
 // dumps, belong to the last cluster.
-func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
+func (a *analysis) splitByCluster(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 	for {
 		found := epochRestarts(facts)
 		if len(found) == 0 {
@@ -200,7 +200,7 @@ func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 func clusterStart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
 	from, _ := timeOf(first)
 	times := []time.Time{from}
-	earliest := from.Add(-skew)
+	earliest := from.Add(-assumedClockSkew)
 	for i := range facts {
 		if t, ok := timeOf(&facts[i]); ok && t.Before(from) {
 			times = append(times, t)
@@ -286,7 +286,7 @@ func (a *analysis) firstLives(facts []kafkalogs.Fact) {
 		return !timed || slices.ContainsFunc(ends, func(end *kafkalogs.Fact) bool {
 			from, _ := timeOf(end)
 			if end.Node != f.Node || f.Node == kafkalogs.Unknown {
-				from = from.Add(-skew)
+				from = from.Add(-assumedClockSkew)
 			}
 			return !at.Before(from)
 		})

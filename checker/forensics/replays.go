@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// replays compares the records that KRaft's controllers replayed with all other facts.
+// compareReplayedRecords compares the records that KRaft's controllers replayed with all other facts.
 //
 // A controller replays its log again when it restarts, and by default logs few of the changes.
 // So its lines show neither a regress nor lag of its own, only who led in an epoch.
@@ -15,7 +15,7 @@ import (
 // The active controller replays a record before it is committed. If it is replaced, the record
 // may be discarded, and its successor may rightly give the epoch to another leader. Such a
 // record is tentative: if it contradicts another fact, the verdict is undecided.
-func (a *analysis) replays(facts []kafkalogs.Fact) {
+func (a *analysis) compareReplayedRecords(facts []kafkalogs.Fact) {
 	unsure := maybeDiscardedRecords(facts)
 	for i := range facts {
 		if f := &facts[i]; f.Kind == kafkalogs.Replayed && !unsure[f] {
@@ -86,7 +86,7 @@ func maybeDiscardedRecords(facts []kafkalogs.Fact) map[*kafkalogs.Fact]bool {
 			if f.New {
 				created[f.TopicID] = at
 			}
-			if since, ok := created[f.TopicID]; ok && f.State.PartitionEpoch == 0 && at.Sub(since).Abs() < jitter {
+			if since, ok := created[f.TopicID]; ok && f.State.PartitionEpoch == 0 && at.Sub(since).Abs() < maxLogTimeJitter {
 				continue
 			}
 			open[f.Node] = append(open[f.Node], f)

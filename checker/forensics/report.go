@@ -200,6 +200,6 @@ func (r *Report) withDoubt(text string) {
 	if r.Verdict != Divergent && r.Verdict != Undecided {
 		r.Verdict = Undecided
 		r.Because = text
-		r.explain()
+		r.setSummaryAndReason()
 	}
 }

@@ -15,9 +15,9 @@ type failedISRChanges struct {
 	end *kafkalogs.Fact
 }
 
-// untilISRShrinks is how long a leader that has lost contact may take to miss its followers: one and a half times the default
+// maxISRShrinkDelay is how long a leader that has lost contact may take to miss its followers: one and a half times the default
 // of replica.lag.time.max.ms.
-const untilISRShrinks = 45 * time.Second
+const maxISRShrinkDelay = 45 * time.Second
 
 // staleLeaders reports the leaders that acted on a state that had been replaced. The refusal
 // is a safeguard, so this is no divergence. The broker is behind unless it got a newer state.
@@ -83,7 +83,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		if own {
 			from, _ := timeOf(l.first)
 			to, _ := timeOf(l.last)
-			why = a.timelines[broker].causeOf(from.Add(-untilISRShrinks), to)
+			why = a.timelines[broker].causeOf(from.Add(-maxISRShrinkDelay), to)
 		}
 		a.findings = append(a.findings, newFinding(kind, l.first.Partition, summary, append(lines, why...)...).withDetails("%s%s", text, why))
 		a.unmatched = "a leader acted on a state that had been replaced, and these lines do not show who led meanwhile"

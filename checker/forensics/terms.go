@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// term is a broker's time as leader of a partition, and what it did right afterwards.
-type term struct {
+// leaderTerm is a broker's time as leader of a partition, and what it did right afterwards.
+type leaderTerm struct {
 	of *brokerTimeline
 	// began shows that it led. It is another node's line if the broker's own roles are not in the logs.
 	began *kafkalogs.Fact
@@ -80,15 +80,15 @@ type replicaState struct {
 	leading *kafkalogs.Fact // shows that it led since then
 	acted   *kafkalogs.Fact // its last attempt as leader to shrink the ISR, unless that succeeded
 	reached *kafkalogs.Fact // the last such attempt that has the end of its log
-	term    *term           // that has just ended, while its log may still be truncated for it
+	term    *leaderTerm     // that has just ended, while its log may still be truncated for it
 	// interrupted is the term that the broker's restart ended, if it had lost contact before.
-	interrupted *term
+	interrupted *leaderTerm
 }
 
 // restart forgets the role. outOfTouch is the broker's last line that shows it running without the controller, or nil.
 func (r *replicaState) restart(t *brokerTimeline, outOfTouch *kafkalogs.Fact) {
 	if r.leading != nil && outOfTouch != nil {
-		r.interrupted = &term{of: t, began: r.leading, since: r.index, lastAlive: outOfTouch}
+		r.interrupted = &leaderTerm{of: t, began: r.leading, since: r.index, lastAlive: outOfTouch}
 	}
 	*r = replicaState{loaded: true, interrupted: r.interrupted}
 }
@@ -96,7 +96,7 @@ func (r *replicaState) restart(t *brokerTimeline, outOfTouch *kafkalogs.Fact) {
 // suspectTerms returns the terms of a broker after which it truncated its log, and the terms in which
 // it still misses its followers. A leader that crashed also has records that nobody copied, but it was
 // not running meanwhile. So a restart ends a term, at the last line before it.
-func (t *brokerTimeline) suspectTerms(all leaderLines) (found []*term) {
+func (t *brokerTimeline) suspectTerms(all leaderLines) (found []*leaderTerm) {
 	replicas := map[string]*replicaState{}
 	restarted := false
 	var outOfTouch *kafkalogs.Fact
@@ -126,7 +126,7 @@ func (t *brokerTimeline) suspectTerms(all leaderLines) (found []*term) {
 				r.leading = r.namedLeader(all, f)
 			}
 			r.becomeFollower(t, i)
-		case isLeadersWork(f) && r.term != nil && f.Time != "" && isWithin(jitter, r.term.ended, f): // another thread had begun it
+		case isLeadersWork(f) && r.term != nil && f.Time != "" && isWithin(maxLogTimeJitter, r.term.ended, f): // another thread had begun it
 		case f.Kind == kafkalogs.Accepted:
 			r.leading = cmp.Or(r.leading, f)
 			r.acted = nil
@@ -149,7 +149,7 @@ func (t *brokerTimeline) suspectTerms(all leaderLines) (found []*term) {
 	}
 	for _, partition := range slices.Sorted(maps.Keys(replicas)) {
 		if r := replicas[partition]; r.reached != nil && r.leading == r.role {
-			found = append(found, &term{of: t, began: r.leading, since: r.index, ended: r.reached, missedFollowers: true})
+			found = append(found, &leaderTerm{of: t, began: r.leading, since: r.index, ended: r.reached, missedFollowers: true})
 		}
 	}
 	return found
@@ -164,13 +164,13 @@ func isLeadersWork(f *kafkalogs.Fact) bool {
 // does not log the end of its log, so only the time shows that a truncation belongs to the role.
 func mayDrop(role, step *kafkalogs.Fact) bool {
 	if role.LogOffset < 0 {
-		return isWithin(truncatesWithin, role, step)
+		return isWithin(maxTruncationDelay, role, step)
 	}
 	return step.LogOffset < role.LogOffset
 }
 
-// truncatesWithin is how soon a new follower truncates its log. A request to its former leader may have to time out first.
-const truncatesWithin = time.Minute
+// maxTruncationDelay is how soon a new follower truncates its log. A request to its former leader may have to time out first.
+const maxTruncationDelay = time.Minute
 
 // namedLeader returns a line of another broker that followed this one since its last known role, or nil.
 func (r *replicaState) namedLeader(all leaderLines, f *kafkalogs.Fact) *kafkalogs.Fact {
@@ -194,7 +194,7 @@ func (r *replicaState) becomeFollower(t *brokerTimeline, index int) {
 	f := t.facts[index]
 	switch {
 	case r.leading != nil && (r.leading.State.LeaderEpoch < f.State.LeaderEpoch || f.State.LeaderEpoch == kafkalogs.Unknown):
-		r.term = &term{of: t, began: r.leading, since: r.index, ended: f, missedFollowers: r.acted != nil}
+		r.term = &leaderTerm{of: t, began: r.leading, since: r.index, ended: f, missedFollowers: r.acted != nil}
 	case r.interrupted != nil:
 		r.term = r.interrupted
 		r.term.ended = f

@@ -15,7 +15,7 @@ import (
 type brokerTimeline struct {
 	broker int32
 	facts  []*kafkalogs.Fact
-	life   life
+	life   brokerLifecycle
 	// lastTime is the time of the broker's last line.
 	lastTime string
 	contact  []contactLine
@@ -33,7 +33,7 @@ func timelinesOf(facts []kafkalogs.Fact, files []kafkalogs.Reading) (all map[int
 	all = map[int32]*brokerTimeline{}
 	for i := range facts {
 		f := &facts[i]
-		brokers := writers.of(f)
+		brokers := writers.possibleAuthors(f)
 		if len(brokers) != 1 && f.Kind == kafkalogs.Truncated {
 			unnamed = append(unnamed, f)
 		}
@@ -55,7 +55,7 @@ func timelinesOf(facts []kafkalogs.Fact, files []kafkalogs.Reading) (all map[int
 		}
 	}
 	for i := range ends {
-		if brokers := writers.of(&ends[i]); len(brokers) == 1 && all[brokers[0]] != nil {
+		if brokers := writers.possibleAuthors(&ends[i]); len(brokers) == 1 && all[brokers[0]] != nil {
 			all[brokers[0]].lastTime = max(all[brokers[0]].lastTime, ends[i].Time)
 		}
 	}
@@ -125,7 +125,7 @@ func (t *brokerTimeline) takeRolesFromRequests() {
 		case role == nil:
 		case f.Kind == kafkalogs.Fetching && f.State.LeaderEpoch == kafkalogs.Unknown && f.State.Leader == role.State.Leader:
 			f.State.LeaderEpoch = role.State.LeaderEpoch
-		case (f.Kind == logfact.Started || f.Kind == kafkalogs.LogCreated) && isWithin(shortlyBefore, role, f):
+		case (f.Kind == logfact.Started || f.Kind == kafkalogs.LogCreated) && isWithin(maxContactLossLead, role, f):
 			role.Time = f.Time // the role begins when the log is ready
 		case ofLife(f.Kind):
 			delete(last, f.Partition)
@@ -144,7 +144,7 @@ func (a *analysis) sortedTimelines() []*brokerTimeline {
 
 // roundedDuration rounds a duration that was measured by lines of logs.
 func roundedDuration(d time.Duration) time.Duration {
-	if d < skew {
+	if d < assumedClockSkew {
 		return d.Round(100 * time.Millisecond)
 	}
 	return d.Round(time.Second)

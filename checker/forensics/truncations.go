@@ -28,11 +28,11 @@ type truncation struct {
 
 const afterRestart = "It had restarted, and the new leader had not copied them"
 
-func records(n int64) string { return words.Plural(int(n), "record") }
+func formatRecordCount(n int64) string { return words.Plural(int(n), "record") }
 
-// truncations returns the log truncations of one broker. The steps that a replica took in one role
+// findTruncations returns the log truncations of one broker. The steps that a replica took in one role
 // count as one truncation.
-func (t *brokerTimeline) truncations() (all []*truncation) {
+func (t *brokerTimeline) findTruncations() (all []*truncation) {
 	if !slices.ContainsFunc(t.facts, func(f *kafkalogs.Fact) bool { return f.Kind == kafkalogs.Truncated }) {
 		return nil
 	}
@@ -56,11 +56,11 @@ func (t *brokerTimeline) truncations() (all []*truncation) {
 		case f.Kind == kafkalogs.Fetching && c.role == nil && c.lowest == nil && f.HighWatermark < 0:
 			c.role = f
 		case f.Kind == logfact.NotTruncated && len(c.steps) == 1 && c.lowest.LogOffset == f.LogOffset && isAnnouncement(c.lowest):
-			c.takenBack = c.takenBack || isWithin(jitter, c.lowest, f)
+			c.takenBack = c.takenBack || isWithin(maxLogTimeJitter, c.lowest, f)
 		case namesRole(f):
 			c = &truncation{broker: t.broker, role: f, watermark: f, restarted: c.restarted && c.role == nil, hadRole: c.role != nil}
 		case f.Kind == kafkalogs.Truncated:
-			if !c.explains(f) {
+			if !c.explainsStep(f) {
 				c = &truncation{broker: t.broker}
 			}
 			if c.lowest == nil {
@@ -73,8 +73,8 @@ func (t *brokerTimeline) truncations() (all []*truncation) {
 	return all
 }
 
-// explains reports whether a step follows from the role. Otherwise the line of a later role is missing.
-func (c *truncation) explains(step *kafkalogs.Fact) bool {
+// explainsStep reports whether a step follows from the role. Otherwise the line of a later role is missing.
+func (c *truncation) explainsStep(step *kafkalogs.Fact) bool {
 	if c.lowest != nil {
 		return step.LogOffset <= c.lowest.LogOffset && (!c.takenBack || c.logEnd() >= 0)
 	}
@@ -103,7 +103,7 @@ func (c *truncation) trustsRole(step *kafkalogs.Fact) bool {
 	if role == nil || !namesRole(role) || role.HighWatermark < 0 {
 		return false
 	}
-	return step.HighWatermark <= max(role.LogOffset, step.LogOffset) && isWithin(truncatesWithin, role, step)
+	return step.HighWatermark <= max(role.LogOffset, step.LogOffset) && isWithin(maxTruncationDelay, role, step)
 }
 
 func (c *truncation) add(step *kafkalogs.Fact) {
@@ -167,20 +167,20 @@ func (a *analysis) allTruncations(unnamed []*kafkalogs.Fact, leaders leaderLines
 	}
 	for _, t := range a.sortedTimelines() {
 		t.claimTruncations(byPlace, leaders)
-		all = append(all, t.truncations()...)
+		all = append(all, t.findTruncations()...)
 	}
 	return append(all, ofUnnamedBrokers(unnamed, all)...)
 }
 
-// truncations reports all records that were dropped: as lost, with their deposed leader, or else by themselves.
-func (a *analysis) truncations(facts []kafkalogs.Fact, unnamed []*kafkalogs.Fact) {
+// reportTruncations reports all records that were dropped: as lost, with their deposed leader, or else by themselves.
+func (a *analysis) reportTruncations(facts []kafkalogs.Fact, unnamed []*kafkalogs.Fact) {
 	leaders := leadersOf(a.sortedTimelines())
 	all := a.allTruncations(unnamed, leaders)
 	all = slices.DeleteFunc(all, (*truncation).isRoutine)
 	var lost, dropped []recordsGone
 	for _, c := range all {
 		if c.isBelowWatermark() {
-			lost = append(lost, c.lost())
+			lost = append(lost, c.describeAsLost())
 		}
 	}
 	a.reportGone(append(lost, lossesWithoutTruncation(facts, leaders, lost)...))
@@ -192,7 +192,7 @@ func (a *analysis) truncations(facts []kafkalogs.Fact, unnamed []*kafkalogs.Fact
 			continue
 		}
 		if explanation, afterTerm := explanations[c.lowest]; !c.isBelowWatermark() && (!afterTerm || explanation != "") {
-			dropped = append(dropped, c.dropped(explanation))
+			dropped = append(dropped, c.describeAsDropped(explanation))
 		}
 		if c.watermark == nil || c.watermark.HighWatermark < 0 {
 			unknown = append(unknown, fmt.Sprintf("%s:%d", c.lowest.File, c.lowest.Line))
@@ -218,13 +218,13 @@ func (a *analysis) reportGone(all []recordsGone) {
 	}
 }
 
-func (c *truncation) lost() recordsGone {
+func (c *truncation) describeAsLost() recordsGone {
 	how := fmt.Sprintf("%s truncated its log to offset %d, below its high watermark %d", nodeName(c.broker), c.lowest.LogOffset, c.watermark.HighWatermark)
-	return loss(c.broker, c.watermark, c.lowest, how)
+	return describeCommittedLoss(c.broker, c.watermark, c.lowest, how)
 }
 
-// dropped describes a truncation that is not known to have lost committed records. explanation may be empty.
-func (c *truncation) dropped(explanation string) recordsGone {
+// describeAsDropped describes a truncation that is not known to have lost committed records. explanation may be empty.
+func (c *truncation) describeAsDropped(explanation string) recordsGone {
 	step := c.lowest
 	g := recordsGone{Finding: newFinding(DroppedRecords, step.Partition, "", step), from: step.LogOffset}
 	if c.logEnd() < 0 {
@@ -236,7 +236,7 @@ func (c *truncation) dropped(explanation string) recordsGone {
 	if c.role != nil {
 		g.Lines = []Quote{quote(c.role), quote(step)}
 	}
-	g.Summary = fmt.Sprintf("%s dropped %s of %s", nodeName(c.broker), records(g.Records), step.Partition)
+	g.Summary = fmt.Sprintf("%s dropped %s of %s", nodeName(c.broker), formatRecordCount(g.Records), step.Partition)
 	switch {
 	case c.resetFrom > 0:
 		explanation = "The log of its leader ended there, as after an unclean election"

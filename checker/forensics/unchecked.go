@@ -21,14 +21,14 @@ func ofServerLog(k kafkalogs.Kind) bool {
 	return k == kafkalogs.Joined || (ofReplication(k) && k != logfact.ReplicasStopped)
 }
 
-// coverage says which brokers and which files have lines of one sort.
-type coverage struct {
+// lineCoverage says which brokers and which files have lines of one sort.
+type lineCoverage struct {
 	brokers map[int32]bool
 	files   map[string]bool
 }
 
-func (a *analysis) coverageOf(sort func(kafkalogs.Kind) bool) coverage {
-	c := coverage{map[int32]bool{}, map[string]bool{}}
+func (a *analysis) coverageOf(sort func(kafkalogs.Kind) bool) lineCoverage {
+	c := lineCoverage{map[int32]bool{}, map[string]bool{}}
 	for broker, t := range a.timelines {
 		for _, f := range t.facts {
 			if sort(f.Kind) && (f.Kind != kafkalogs.Fetching || f.Correlation == kafkalogs.Unknown) { // not a request, from state-change.log
@@ -40,10 +40,10 @@ func (a *analysis) coverageOf(sort func(kafkalogs.Kind) bool) coverage {
 	return c
 }
 
-// lacking names the brokers for which no such lines were found, or returns "". given lists the input
+// brokersWithoutLines names the brokers for which no such lines were found, or returns "". given lists the input
 // files that are named like usualName but have no such lines either, provided that there are enough of
 // them to be these brokers' files.
-func (c coverage) lacking(brokers []int32, usualName string, files []File) (names string, given []string) {
+func (c lineCoverage) brokersWithoutLines(brokers []int32, usualName string, files []File) (names string, given []string) {
 	var all []string
 	for _, broker := range brokers {
 		if !c.brokers[broker] {
@@ -93,7 +93,7 @@ func (a *analysis) listBlindSpots(facts []kafkalogs.Fact) {
 			roles.files[facts[i].File] = true
 		}
 	}
-	if names, given := roles.lacking(brokers, "state-change", a.report.Files); names != "" {
+	if names, given := roles.brokersWithoutLines(brokers, "state-change", a.report.Files); names != "" {
 		where := "state-change.log"
 		if given != nil {
 			where = "before what is in " + some(given)
@@ -101,7 +101,7 @@ func (a *analysis) listBlindSpots(facts []kafkalogs.Fact) {
 		a.wanted = fmt.Sprintf(`add the lines "starts at leader epoch" of %s, from %s`, names, where)
 		a.notChecked(`the roles of %s; add the lines "starts at leader epoch" from %s`, names, where)
 	}
-	if names, given := a.coverageOf(ofServerLog).lacking(brokers, "server", a.report.Files); names != "" && given == nil {
+	if names, given := a.coverageOf(ofServerLog).brokersWithoutLines(brokers, "server", a.report.Files); names != "" && given == nil {
 		a.notChecked("truncations and restarts of %s, which are in server.log", names)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// writers has the nodes that are named as the speakers in each scope.
-type writers struct {
-	nodes map[scope][]int32
+// lineAuthors has the nodes that are named as the speakers in each scope.
+type lineAuthors struct {
+	nodes map[logScope][]int32
 	// sources counts, for each file, the sources whose lines name their speaker.
 	sources map[string]int
 }
@@ -30,8 +30,8 @@ func lastLines(files []kafkalogs.Reading) (all []kafkalogs.Fact) {
 	return all
 }
 
-func writersOf(lists ...[]kafkalogs.Fact) writers {
-	w := writers{map[scope][]int32{}, map[string]int{}}
+func writersOf(lists ...[]kafkalogs.Fact) lineAuthors {
+	w := lineAuthors{map[logScope][]int32{}, map[string]int{}}
 	for _, facts := range lists {
 		for i := range facts {
 			w.add(&facts[i])
@@ -40,7 +40,7 @@ func writersOf(lists ...[]kafkalogs.Fact) writers {
 	return w
 }
 
-func (w writers) add(f *kafkalogs.Fact) {
+func (w lineAuthors) add(f *kafkalogs.Fact) {
 	if f.Node == kafkalogs.Unknown || slices.Contains(w.nodes[nearestScope(f)], f.Node) {
 		return
 	}
@@ -52,25 +52,25 @@ func (w writers) add(f *kafkalogs.Fact) {
 	}
 }
 
-func nearestScope(f *kafkalogs.Fact) scope { return scope{file: f.File, source: f.Source} }
+func nearestScope(f *kafkalogs.Fact) logScope { return logScope{file: f.File, source: f.Source} }
 
 // originOf returns the file in which Kafka wrote a line, or whatever else its source names.
 func originOf(f *kafkalogs.Fact) string { return cmp.Or(f.Source, f.File) }
 
 // rotationOf returns a scope that is the same for the lines of server.log and server.log.2026-02-03-09,
 // and for all lines of one container.
-func rotationOf(f *kafkalogs.Fact) scope {
+func rotationOf(f *kafkalogs.Fact) logScope {
 	folder, name := filepath.Split(originOf(f))
 	name, _, _ = strings.Cut(name, ".log")
-	return scope{folder: folder, source: name}
+	return logScope{folder: folder, source: name}
 }
 
-func folderOf(f *kafkalogs.Fact) scope { return scope{folder: filepath.Dir(originOf(f))} }
+func folderOf(f *kafkalogs.Fact) logScope { return logScope{folder: filepath.Dir(originOf(f))} }
 
-// of returns the brokers that may have written a line. If the line names no broker, it returns the
+// possibleAuthors returns the brokers that may have written a line. If the line names no broker, it returns the
 // authors of the nearest lines that name one. A folder may have a file for each broker, so it counts
 // only for server.log, and for starts and stops.
-func (w writers) of(f *kafkalogs.Fact) []int32 {
+func (w lineAuthors) possibleAuthors(f *kafkalogs.Fact) []int32 {
 	if f.Node != kafkalogs.Unknown {
 		return []int32{f.Node}
 	}
@@ -83,7 +83,7 @@ func (w writers) of(f *kafkalogs.Fact) []int32 {
 	if brokers := w.nodes[folderOf(f)]; len(brokers) == 1 && (ofLife(f.Kind) || rotationOf(f).source == "server") {
 		return brokers
 	}
-	if brokers := w.nodes[scope{file: f.File}]; w.sources[f.File] > len(brokers) { // its prefixes do not stand for brokers
+	if brokers := w.nodes[logScope{file: f.File}]; w.sources[f.File] > len(brokers) { // its prefixes do not stand for brokers
 		return brokers
 	}
 	return nil
@@ -116,7 +116,7 @@ func (t *brokerTimeline) claimTruncations(unnamed map[recordPlace][]*kafkalogs.F
 			}
 			lines := unnamed[place]
 			i := sort.Search(len(lines), func(i int) bool { return lines[i].Time >= f.Time })
-			if i < len(lines) && isWithin(briefRefusal, f, lines[i]) {
+			if i < len(lines) && isWithin(maxOrdinaryRefusal, f, lines[i]) {
 				t.facts = append(t.facts, lines[i])
 			}
 		}

@@ -31,8 +31,8 @@ func factsOfServers(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	return slices.CompactFunc(found, func(x, y *kafkalogs.Fact) bool { return byPlace(x, y) == 0 })
 }
 
-// ensemble judges the facts about ZooKeeper's servers. It comes before Kafka, so nothing else has been compared.
-func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) {
+// checkEnsemble judges the facts about ZooKeeper's servers. It comes before Kafka, so nothing else has been compared.
+func (a *analysis) checkEnsemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) {
 	of := func(k kafkalogs.Kind) []*kafkalogs.Fact {
 		return slices.DeleteFunc(slices.Clone(facts), func(f *kafkalogs.Fact) bool { return f.Kind != k })
 	}
@@ -54,7 +54,7 @@ func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) 
 	} else if troubles[0].Kind >= fourletter.NoLeader { // two ensembles may differ in any way
 		a.emptyLeader(of(kafkalogs.Counted))
 	}
-	a.roles(answers, troubles)
+	a.checkServerRoles(answers, troubles)
 	a.serversThatGoBack(servers)
 	if a.report.Doubts == nil { // otherwise different zxids may be worse than lag
 		a.laggingServers(rounds)
@@ -141,7 +141,7 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 }
 
 // laggingServers reports the last round in which the servers were at different writes.
-func (a *analysis) laggingServers(rounds []round) {
+func (a *analysis) laggingServers(rounds []statusRound) {
 	byZxid := func(x, y *kafkalogs.Fact) int { return cmp.Compare(x.Server.Zxid, y.Server.Zxid) }
 	for n, r := range slices.Backward(rounds) {
 		r = slices.DeleteFunc(slices.Clone(r), func(f *kafkalogs.Fact) bool {
@@ -167,7 +167,7 @@ func (a *analysis) laggingServers(rounds []round) {
 
 // sameAnswerWhileBehind returns an earlier answer of a server with the same zxid, from a round in which another server was
 // ahead already. It returns nil if there is none.
-func (a *analysis) sameAnswerWhileBehind(last *kafkalogs.Fact, earlier []round) *kafkalogs.Fact {
+func (a *analysis) sameAnswerWhileBehind(last *kafkalogs.Fact, earlier []statusRound) *kafkalogs.Fact {
 	isSame := func(f *kafkalogs.Fact) bool {
 		return a.servers[f.Server] == a.servers[last.Server] && f.Server.Zxid == last.Server.Zxid
 	}

@@ -46,11 +46,11 @@ func statusOf(f *kafkalogs.Fact) fourletter.Status {
 }
 
 // markObservers corrects the mode of Keeper's observers.
-func (a *analysis) markObservers(rounds []round) {
+func (a *analysis) markObservers(rounds []statusRound) {
 	var observers []*kafkalogs.Fact
-	var leaders round // of the last round that has any
+	var leaders statusRound // of the last round that has any
 	for _, r := range rounds {
-		if own := r.leaders(); len(own) > 0 {
+		if own := r.leaderAnswers(); len(own) > 0 {
 			leaders = own
 		}
 		for _, f := range r {
@@ -73,8 +73,8 @@ func (a *analysis) rolesOf(answers []*kafkalogs.Fact) (roles []fourletter.Role) 
 }
 
 // troublesOf returns what is wrong in any round, each once and the worst first.
-func (a *analysis) troublesOf(rounds []round) (all []fourletter.Trouble) {
-	hasLeader := slices.ContainsFunc(rounds, func(r round) bool { return len(r.leaders()) > 0 })
+func (a *analysis) troublesOf(rounds []statusRound) (all []fourletter.Trouble) {
+	hasLeader := slices.ContainsFunc(rounds, func(r statusRound) bool { return len(r.leaderAnswers()) > 0 })
 	told := map[string]bool{}
 	for _, r := range rounds {
 		if !hasLeader && fourletter.QuietLeader(a.rolesOf(r)) != "" {
@@ -99,7 +99,7 @@ func isStaleLeader(t fourletter.Trouble) bool { return t.Kind == fourletter.Stal
 
 // certainTroubles returns the troubles of some rounds. A server that is down leaves nothing in its file, so its answers may
 // belong to later rounds, as in late. A stale leader must be one either way.
-func (a *analysis) certainTroubles(early, late []round) []fourletter.Trouble {
+func (a *analysis) certainTroubles(early, late []statusRound) []fourletter.Trouble {
 	troubles := a.troublesOf(early)
 	hasStaleLeader := slices.ContainsFunc(troubles, isStaleLeader)
 	if hasStaleLeader && len(early) == 1 && early[0].mayBeOneServer() {
@@ -114,8 +114,8 @@ func (a *analysis) certainTroubles(early, late []round) []fourletter.Trouble {
 	return troubles
 }
 
-// roles reports the servers that are not one ensemble with one leader.
-func (a *analysis) roles(answers []*kafkalogs.Fact, troubles []fourletter.Trouble) {
+// checkServerRoles reports the servers that are not one ensemble with one leader.
+func (a *analysis) checkServerRoles(answers []*kafkalogs.Fact, troubles []fourletter.Trouble) {
 	roles := a.rolesOf(answers)
 	lines := map[fourletter.Role]*kafkalogs.Fact{}
 	for i, r := range slices.Backward(roles) {
@@ -138,7 +138,7 @@ func (a *analysis) roles(answers []*kafkalogs.Fact, troubles []fourletter.Troubl
 // than any server that is down.
 func (a *analysis) emptyLeader(counts []*kafkalogs.Fact) {
 	last := a.lastOfEachServer(counts)
-	for _, leader := range round(last).leaders() {
+	for _, leader := range statusRound(last).leaderAnswers() {
 		i := slices.IndexFunc(last, func(f *kafkalogs.Fact) bool {
 			return f.Server.Mode == fourletter.Follower && f.Server.Znodes > 2*leader.Server.Znodes+fewZnodes
 		})
@@ -153,7 +153,7 @@ func (a *analysis) emptyLeader(counts []*kafkalogs.Fact) {
 	}
 }
 
-func (a *analysis) tellOfQuietLeader(rounds []round) {
+func (a *analysis) tellOfQuietLeader(rounds []statusRound) {
 	for _, r := range rounds {
 		if server := fourletter.QuietLeader(a.rolesOf(r)); server != "" {
 			a.reserve("%s; if the ensemble has more servers, add their output of srvr", fourletter.DescribeQuietLeader(server))
@@ -180,7 +180,7 @@ func (a *analysis) doubtUntoldRoles(all []fourletter.Role) {
 }
 
 func findingOfRoles(t fourletter.Trouble, lines map[fourletter.Role]*kafkalogs.Fact) Finding {
-	f := Finding{Kind: Roles, Summary: t.Text, Text: clauses(t.Text, caveats[t.Kind])}
+	f := Finding{Kind: Roles, Summary: t.Text, Text: joinClauses(t.Text, caveats[t.Kind])}
 	for _, r := range t.Roles[:min(len(t.Roles), MaxFindings)] {
 		f.Lines = append(f.Lines, quote(lines[r]))
 	}

@@ -13,10 +13,10 @@ import (
 
 // An answer to srvr says neither which server gave it, nor when. This file infers both from how the answers were saved.
 
-// round has the answers of one pass over the servers. They count as simultaneous.
-type round []*kafkalogs.Fact
+// statusRound has the answers of one pass over the servers. They count as simultaneous.
+type statusRound []*kafkalogs.Fact
 
-func (r round) leaders() round {
+func (r statusRound) leaderAnswers() statusRound {
 	return slices.DeleteFunc(slices.Clone(r), func(f *kafkalogs.Fact) bool { return f.Server.Mode != fourletter.Leader })
 }
 
@@ -64,7 +64,7 @@ func electionExplainsModes(groups [][]*kafkalogs.Fact) bool {
 	for _, f := range slices.Concat(groups...) {
 		newest = max(newest, epochOfAnswer(f))
 	}
-	var asRounds []round
+	var asRounds []statusRound
 	for _, own := range groups {
 		has := func(mode string) bool {
 			return slices.ContainsFunc(own, func(f *kafkalogs.Fact) bool { return f.Server.Mode == mode && epochOfAnswer(f) == newest })
@@ -82,7 +82,7 @@ func electionExplainsModes(groups [][]*kafkalogs.Fact) bool {
 }
 
 // troubleIn counts what would be wrong if some groups of answers were rounds.
-func troubleIn(rounds []round) (n int) {
+func troubleIn(rounds []statusRound) (n int) {
 	for _, r := range rounds {
 		var roles []fourletter.Role
 		for i, f := range r {
@@ -95,24 +95,24 @@ func troubleIn(rounds []round) (n int) {
 
 // inRounds puts the first answer of each server into the first round, and so on. In late, it is their last answers that
 // share a round. The two differ only if some servers answered less often.
-func inRounds(servers [][]*kafkalogs.Fact) (early, late []round) {
-	most := 0
+func inRounds(servers [][]*kafkalogs.Fact) (early, late []statusRound) {
+	maxAnswers := 0
 	for _, own := range servers {
-		most = max(most, len(own))
+		maxAnswers = max(maxAnswers, len(own))
 	}
-	early = make([]round, most)
-	late = make([]round, most)
+	early = make([]statusRound, maxAnswers)
+	late = make([]statusRound, maxAnswers)
 	for _, own := range servers {
 		for i, f := range own {
 			early[i] = append(early[i], f)
-			late[most-len(own)+i] = append(late[most-len(own)+i], f)
+			late[maxAnswers-len(own)+i] = append(late[maxAnswers-len(own)+i], f)
 		}
 	}
 	return early, late
 }
 
 // roundsOf is like inRounds, but also finds the rounds among servers that seem to have answered once.
-func (a *analysis) roundsOf(servers [][]*kafkalogs.Fact) (early, late []round) {
+func (a *analysis) roundsOf(servers [][]*kafkalogs.Fact) (early, late []statusRound) {
 	early, late = inRounds(servers)
 	if len(early) != 1 {
 		return early, late
@@ -126,45 +126,45 @@ func (a *analysis) roundsOf(servers [][]*kafkalogs.Fact) (early, late []round) {
 
 // hiddenRounds splits answers whose servers all seem to differ, if they fall into rounds of one size with one leader each.
 // They may do so by their command, by their place in a loop, or by a word of their file names.
-func hiddenRounds(all round) (rounds []round) {
-	leaders := all.leaders()
+func hiddenRounds(all statusRound) (rounds []statusRound) {
+	leaders := all.leaderAnswers()
 	if len(leaders) < 2 || leaders[0].Server.Name != leaders[1].Server.Name {
-		return []round{all}
+		return []statusRound{all}
 	}
 	byCommand := splitBy(all, func(i int) bool { return all[i].Server.Zxid == fourletter.Unknown })
-	if len(byCommand) == 2 && len(byCommand[0].leaders()) > 0 && len(byCommand[1].leaders()) > 0 && all.isLoop() {
+	if len(byCommand) == 2 && len(byCommand[0].leaderAnswers()) > 0 && len(byCommand[1].leaderAnswers()) > 0 && all.isLoop() {
 		return append(hiddenRounds(byCommand[0]), hiddenRounds(byCommand[1])...)
 	}
 	candidates := splitsByFileName(all)
 	if all.isLoop() {
-		candidates = [][]round{splitBy(all, func(i int) int { return i * len(leaders) / len(all) })}
+		candidates = [][]statusRound{splitBy(all, func(i int) int { return i * len(leaders) / len(all) })}
 	}
-	slices.SortStableFunc(candidates, func(x, y []round) int { return troubleIn(x) - troubleIn(y) })
+	slices.SortStableFunc(candidates, func(x, y []statusRound) int { return troubleIn(x) - troubleIn(y) })
 	for _, rounds := range candidates {
-		if rounds != nil && !slices.ContainsFunc(rounds, func(r round) bool { return !r.isWhole() || len(r) != len(rounds[0]) }) {
+		if rounds != nil && !slices.ContainsFunc(rounds, func(r statusRound) bool { return !r.isWhole() || len(r) != len(rounds[0]) }) {
 			return rounds
 		}
 	}
-	return []round{all}
+	return []statusRound{all}
 }
 
 // isWhole reports whether a round has one leader and an odd number of voters, as ensembles do.
-func (r round) isWhole() bool {
+func (r statusRound) isWhole() bool {
 	voters := slices.DeleteFunc(slices.Clone(r), func(f *kafkalogs.Fact) bool {
 		return f.Server.Mode == fourletter.Observer || f.Server.Mode == fourletter.Standalone
 	})
-	return len(r.leaders()) == 1 && len(voters)%2 == 1
+	return len(r.leaderAnswers()) == 1 && len(voters)%2 == 1
 }
 
-func (r round) isLoop() bool { return r[0].File == r[1].File }
+func (r statusRound) isLoop() bool { return r[0].File == r[1].File }
 
 // mayBeOneServer reports whether some answers may all come from one server that led at first, and later followed.
-func (r round) mayBeOneServer() bool {
-	return len(byServer(r)) == 1 && len(r) < smallestEnsemble && len(r.leaders()) == 1 && r[0].Server.Mode == fourletter.Leader
+func (r statusRound) mayBeOneServer() bool {
+	return len(byServer(r)) == 1 && len(r) < smallestEnsemble && len(r.leaderAnswers()) == 1 && r[0].Server.Mode == fourletter.Leader
 }
 
 // splitBy groups answers by a key of their index. It returns nil if a group is too small for a round.
-func splitBy[K comparable](all round, key func(int) K) (rounds []round) {
+func splitBy[K comparable](all statusRound, key func(int) K) (rounds []statusRound) {
 	index := map[K]int{}
 	for i, f := range all {
 		k := key(i)
@@ -174,7 +174,7 @@ func splitBy[K comparable](all round, key func(int) K) (rounds []round) {
 		}
 		rounds[index[k]] = append(rounds[index[k]], f)
 	}
-	if slices.ContainsFunc(rounds, func(r round) bool { return len(r) < smallestEnsemble }) {
+	if slices.ContainsFunc(rounds, func(r statusRound) bool { return len(r) < smallestEnsemble }) {
 		return nil
 	}
 	return rounds
@@ -182,7 +182,7 @@ func splitBy[K comparable](all round, key func(int) K) (rounds []round) {
 
 // splitsByFileName returns the ways to split files by one word of their names, such that the other words repeat in each
 // part. The names 1/zk1.txt to 2/zk3.txt can be split so, and zk1.txt to zk6.txt cannot.
-func splitsByFileName(all round) (splits [][]round) {
+func splitsByFileName(all statusRound) (splits [][]statusRound) {
 	wordOfName := regexp.MustCompile(`\d+|\pL+`)
 	names := make([][]string, len(all))
 	longest := 0
@@ -209,8 +209,8 @@ func splitsByFileName(all round) (splits [][]round) {
 }
 
 // doubtUnlikeRounds reports hidden rounds that may as well be different ensembles.
-func (a *analysis) doubtUnlikeRounds(rounds []round) {
-	leaders := slices.Concat(rounds...).leaders()
+func (a *analysis) doubtUnlikeRounds(rounds []statusRound) {
+	leaders := slices.Concat(rounds...).leaderAnswers()
 	for i, next := range leaders[1:] {
 		if first := leaders[i]; !mayBeOneEnsemble(first, next) {
 			summary := fmt.Sprintf("%s and %s each say that they lead, and may be of two ensembles", a.servers[first.Server], a.servers[next.Server])

@@ -22,7 +22,7 @@ func Serialize(of *histories.History) (positions, witness []int32, ok bool) {
 	if err != nil || len(h.found.some) > 0 {
 		return nil, nil, false
 	}
-	positions, witness = h.serialize()
+	positions, witness = h.findSerialOrder()
 	return positions, witness, true
 }
 

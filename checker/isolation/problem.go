@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// problem is what a search needs to know about some transactions on registers. They and
+// searchInput is what a search needs to know about some transactions on registers. They and
 // their keys and values have numbers of their own, so that a small part of a long history
 // is cheap to search.
-type problem struct {
+type searchInput struct {
 	txns    []transaction // in order of invocation
 	readers [][]int32     // by value, ascending
 	current []int32       // by key: its value
@@ -20,21 +20,21 @@ const notRead = 0
 // transaction has the effects of a transaction on others.
 type transaction struct {
 	invoked int32
-	due     int32   // when it had completed, or one that read from it
-	after   []int32 // the writers of what it read, and of the versions before its own
-	reads   []int32 // values
-	writes  []write // by key
+	due     int32        // when it had completed, or one that read from it
+	after   []int32      // the writers of what it read, and of the versions before its own
+	reads   []int32      // values
+	writes  []finalWrite // by key
 }
 
-// write is the last one of a transaction to a key.
-type write struct {
+// finalWrite is the last one of a transaction to a key.
+type finalWrite struct {
 	key, value int32
 	blind      bool // the transaction had not read the key
 }
 
 // orderMatters reports whether it can matter that the write comes before another one to its
 // key. If the transaction read the key, no other write can come between.
-func (w write) orderMatters() bool { return w.blind && w.value != notRead }
+func (w finalWrite) orderMatters() bool { return w.blind && w.value != notRead }
 
 // What a problem and its search need at most, in bytes.
 const (
@@ -45,13 +45,13 @@ const (
 // problemOf returns the problem of some operations, in ascending order, of a partial history
 // without findings. It leaves out what they read from others, so if it has no order, the
 // history has none.
-func (h *history) problemOf(ops []int32) *problem {
+func (h *history) problemOf(ops []int32) *searchInput {
 	for _, i := range ops {
 		from, to, _ := h.steps(i)
 		h.held += transactionBytes + stepBytes*int64(to-from)
 	}
 	h.need(0)
-	p := &problem{txns: make([]transaction, len(ops)), readers: make([][]int32, notRead+1)}
+	p := &searchInput{txns: make([]transaction, len(ops)), readers: make([][]int32, notRead+1)}
 	values := make(map[uint32]int32) // by the number of a state
 	for t, i := range ops {
 		p.txns[t].invoked = h.Operations[i].Invoked
@@ -69,7 +69,7 @@ func (h *history) problemOf(ops []int32) *problem {
 	return p
 }
 
-func (p *problem) addReads(h *history, ops []int32, t int32, values map[uint32]int32) {
+func (p *searchInput) addReads(h *history, ops []int32, t int32, values map[uint32]int32) {
 	x := &p.txns[t]
 	for s, to, _ := h.steps(ops[t]); s < to; s++ {
 		key, state, ok := h.external(ops[t], s)
@@ -97,7 +97,7 @@ func (p *problem) addReads(h *history, ops []int32, t int32, values map[uint32]i
 	}
 }
 
-func (p *problem) addWrites(h *history, i int32, x *transaction, values map[uint32]int32, keys map[int32]int32) {
+func (p *searchInput) addWrites(h *history, i int32, x *transaction, values map[uint32]int32, keys map[int32]int32) {
 	var read []int32 // keys
 	from, to, _ := h.steps(i)
 	for s := from; s < to; s++ {
@@ -117,14 +117,14 @@ func (p *problem) addWrites(h *history, i int32, x *transaction, values map[uint
 			keys[key] = k
 		}
 		_, updates := slices.BinarySearch(read, key)
-		x.writes = append(x.writes, write{k, values[h.number(key, h.at[s])], !updates})
+		x.writes = append(x.writes, finalWrite{k, values[h.number(key, h.at[s])], !updates})
 	}
-	slices.SortFunc(x.writes, func(a, b write) int { return cmp.Compare(a.key, b.key) })
+	slices.SortFunc(x.writes, func(a, b finalWrite) int { return cmp.Compare(a.key, b.key) })
 }
 
 // addVersions adds the order of writes that versions show. pairs are sorted by their later
 // writer.
-func (p *problem) addVersions(ops []int32, pairs []olderWrite) {
+func (p *searchInput) addVersions(ops []int32, pairs []olderWrite) {
 	for t, i := range ops {
 		n, _ := slices.BinarySearchFunc(pairs, i, func(o olderWrite, i int32) int { return cmp.Compare(o.by, i) })
 		for ; n < len(pairs) && pairs[n].by == i; n++ {

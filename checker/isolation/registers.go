@@ -105,7 +105,7 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	r.Reason = "the order in which some keys were written is not known; record the version of each write, or append to lists instead"
 	r.improve(tried)
 	if clean && r.Levels[StrictSerializable] == Undecided {
-		order, witness := certain.serialize()
+		order, witness := certain.findSerialOrder()
 		if order != nil {
 			return r.verify(of, b, order)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// search looks for a strict serial order of transactions on registers. It places one
+// serialOrderSearch looks for a strict serial order of transactions on registers. It places one
 // transaction after another, and goes back if none can be next. One is ready if
 //
 //   - all that completed before it began are placed,
@@ -17,9 +17,9 @@ import (
 // checking transactional consistency, OOPSLA 2019). A set that failed is not tried again.
 // With c transactions at a time there are at most 2^c sets for each transaction; options
 // and traps leave few of them.
-type search struct {
+type serialOrderSearch struct {
 	*bounds
-	*problem
+	*searchInput
 	placed   []bool
 	unread   []int32 // by value: how many of its readers are not placed
 	order    []int32
@@ -27,7 +27,7 @@ type search struct {
 	begun    int32   // how many transactions real time allows to be placed
 	pending  []int32 // the begun transactions that are not placed, ascending
 	furthest int32   // the most that had begun
-	choices  []choice
+	choices  []choicePoint
 	tried    int // how many options of the present set failed
 	failed   map[string]bool
 	kept     int64 // bytes in failed
@@ -40,12 +40,12 @@ type search struct {
 	name  []byte
 }
 
-// choice is a set with several options, to which the search may return.
-type choice struct{ placed, begun, tried int32 }
+// choicePoint is a set with several options, to which the search may return.
+type choicePoint struct{ placed, begun, tried int32 }
 
-func newSearch(b *bounds, p *problem) *search {
-	s := &search{
-		bounds: b, problem: p, failed: make(map[string]bool), unread: make([]int32, len(p.readers)),
+func newSearch(b *bounds, p *searchInput) *serialOrderSearch {
+	s := &serialOrderSearch{
+		bounds: b, searchInput: p, failed: make(map[string]bool), unread: make([]int32, len(p.readers)),
 		placed: make([]bool, len(p.txns)), marks: make([]uint32, len(p.txns)), order: make([]int32, 0, len(p.txns)),
 	}
 	for v, readers := range p.readers {
@@ -54,11 +54,11 @@ func newSearch(b *bounds, p *problem) *search {
 	return s
 }
 
-// findOrder reports whether there is an order. It pauses with Undecided after patience steps
-// without getting further, or after most steps in all, and can be called again then.
-func (s *search) findOrder(patience, most int) Answer {
+// findOrder reports whether there is an order. It pauses with Undecided after maxStalledSteps steps
+// without getting further, or after stepLimit steps in all, and can be called again then.
+func (s *serialOrderSearch) findOrder(maxStalledSteps, stepLimit int) Answer {
 	for since := s.steps; len(s.order) < len(s.txns); {
-		if s.steps-since > patience || s.steps > most {
+		if s.steps-since > maxStalledSteps || s.steps > stepLimit {
 			return Undecided
 		}
 		s.look()
@@ -76,7 +76,7 @@ func (s *search) findOrder(patience, most int) Answer {
 
 // admitBegun adds to pending what real time allows, and returns the pending transaction that is
 // due first. All that have not begun wait for this one.
-func (s *search) admitBegun() (first int32) {
+func (s *serialOrderSearch) admitBegun() (first int32) {
 	first = nobody
 	s.steps += len(s.pending)
 	for n := 0; ; n++ {
@@ -100,7 +100,7 @@ func (s *search) admitBegun() (first int32) {
 // the member waits for, and for a ready one its rivals. In any order that succeeds, the
 // earliest member is thus ready now. It can be moved to the front, since nothing before it
 // replaces a value that is read from it.
-func (s *search) readyTransactions(first int32) []int32 {
+func (s *serialOrderSearch) readyTransactions(first int32) []int32 {
 	s.ready = s.ready[:0]
 	s.beginWalk(first)
 	for n := 0; n < len(s.queue); n++ {
@@ -116,7 +116,7 @@ func (s *search) readyTransactions(first int32) []int32 {
 		if waits {
 			continue
 		}
-		if !slices.ContainsFunc(s.txns[t].writes, write.orderMatters) {
+		if !slices.ContainsFunc(s.txns[t].writes, finalWrite.orderMatters) {
 			return append(s.ready[:0], t)
 		}
 		s.ready = append(s.ready, t)
@@ -130,13 +130,13 @@ func (s *search) readyTransactions(first int32) []int32 {
 }
 
 // beginWalk starts a breadth-first walk, and visit adds to its queue.
-func (s *search) beginWalk(from int32) {
+func (s *serialOrderSearch) beginWalk(from int32) {
 	s.mark++
 	s.queue = s.queue[:0]
 	s.enqueue(from)
 }
 
-func (s *search) enqueue(t int32) {
+func (s *serialOrderSearch) enqueue(t int32) {
 	if s.marks[t] != s.mark {
 		s.marks[t] = s.mark
 		s.queue = append(s.queue, t)
@@ -144,7 +144,7 @@ func (s *search) enqueue(t int32) {
 }
 
 // predecessorsOf yields the transactions that have to be placed before t, apart from real time.
-func (s *search) predecessorsOf(t int32) func(yield func(int32) bool) {
+func (s *serialOrderSearch) predecessorsOf(t int32) func(yield func(int32) bool) {
 	return func(yield func(int32) bool) {
 		x := &s.txns[t]
 		s.steps += len(x.after) + len(x.writes)
@@ -170,7 +170,7 @@ func (s *search) predecessorsOf(t int32) func(yield func(int32) bool) {
 }
 
 // isRival reports whether other writes a key for which it matters that t comes first.
-func (s *search) isRival(other, t int32) bool {
+func (s *serialOrderSearch) isRival(other, t int32) bool {
 	mine := s.txns[t].writes
 	theirs := s.txns[other].writes
 	for len(mine) > 0 && len(theirs) > 0 {
@@ -189,7 +189,7 @@ func (s *search) isRival(other, t int32) bool {
 
 // tryNextOption places the next option that was not tried, and reports whether to go on from
 // there.
-func (s *search) tryNextOption(options []int32) bool {
+func (s *serialOrderSearch) tryNextOption(options []int32) bool {
 	if len(options) > 1 {
 		if s.tried == len(options) {
 			s.failed[string(s.placedSetKey())] = true
@@ -199,14 +199,14 @@ func (s *search) tryNextOption(options []int32) bool {
 		if len(s.failed) > 0 && s.failed[string(s.placedSetKey())] {
 			return false
 		}
-		s.choices = append(s.choices, choice{int32(len(s.order)), s.begun, int32(s.tried + 1)})
+		s.choices = append(s.choices, choicePoint{int32(len(s.order)), s.begun, int32(s.tried + 1)})
 	}
 	if len(options) == 0 {
 		return false
 	}
 	t := options[s.tried]
 	s.tried = 0
-	s.place(t)
+	s.placeTransaction(t)
 	return !slices.ContainsFunc(s.pending, func(other int32) bool { return s.isRival(other, t) && s.isTrapped(other) })
 }
 
@@ -214,7 +214,7 @@ func (s *search) tryNextOption(options []int32) bool {
 const failedBytes = 80
 
 // placedSetKey encodes the set of placed transactions. The result is valid until the next call.
-func (s *search) placedSetKey() []byte {
+func (s *serialOrderSearch) placedSetKey() []byte {
 	s.name = binary.AppendUvarint(s.name[:0], uint64(s.begun))
 	for _, t := range s.pending {
 		s.name = binary.AppendUvarint(s.name, uint64(s.begun-t))
@@ -231,7 +231,7 @@ func (s *search) placedSetKey() []byte {
 //
 // Once A is placed, B has to wait for C, because it would replace the value that C read. But C
 // began after B had completed. So B is trapped, and the search backtracks to the order B, A, C.
-func (s *search) isTrapped(t int32) bool {
+func (s *serialOrderSearch) isTrapped(t int32) bool {
 	s.beginWalk(t)
 	for n := 0; n < len(s.queue); n++ {
 		for other := range s.predecessorsOf(s.queue[n]) {
@@ -244,7 +244,7 @@ func (s *search) isTrapped(t int32) bool {
 	return false
 }
 
-func (s *search) place(t int32) {
+func (s *serialOrderSearch) placeTransaction(t int32) {
 	n := slices.Index(s.pending, t)
 	s.pending = slices.Delete(s.pending, n, n+1)
 	s.placed[t] = true
@@ -259,7 +259,7 @@ func (s *search) place(t int32) {
 }
 
 // backtrack returns to the last choice, and reports whether there is one.
-func (s *search) backtrack() bool {
+func (s *serialOrderSearch) backtrack() bool {
 	if len(s.choices) == 0 {
 		return false
 	}

@@ -31,10 +31,10 @@ type serializer struct {
 	left     int          // steps
 }
 
-// serialize returns the position of each operation in a strict serial order, which the
+// findSerialOrder returns the position of each operation in a strict serial order, which the
 // caller has to verify, or else a few operations that have no such order. If it gives up,
 // both are nil.
-func (h *history) serialize() (positions, witness []int32) {
+func (h *history) findSerialOrder() (positions, witness []int32) {
 	z := serializer{history: h, versions: slices.Clone(h.registers.next), left: searchSteps + stepsPerTransaction*len(h.Operations)}
 	for _, t := range h.overlaps { // the order of a client binds as the order of versions does
 		z.versions = append(z.versions, olderWrite{writer: t.Earlier, by: t.Later})
@@ -75,7 +75,7 @@ func (h *history) serialize() (positions, witness []int32) {
 	return positions, witness
 }
 
-func (z *serializer) newSearch(ops []int32) *search {
+func (z *serializer) newSearch(ops []int32) *serialOrderSearch {
 	p := z.problemOf(ops)
 	p.addVersions(ops, z.versions)
 	z.left -= 32 * len(ops)
@@ -83,7 +83,7 @@ func (z *serializer) newSearch(ops []int32) *search {
 }
 
 // runWithinBudget is search.run within the steps that are left.
-func (z *serializer) runWithinBudget(s *search, patience int) Answer {
+func (z *serializer) runWithinBudget(s *serialOrderSearch, patience int) Answer {
 	before := s.steps
 	answer := s.findOrder(patience, before+z.left)
 	z.left -= s.steps - before

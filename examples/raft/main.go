@@ -89,7 +89,7 @@ func (s *server) write(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	applied := s.raft.Apply(entry(r.PathValue("key"), string(value)), timeout)
+	applied := s.raft.Apply(encodeEntry(r.PathValue("key"), string(value)), timeout)
 	if err := applied.Error(); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ type item struct {
 	Index uint64
 }
 
-func entry(key, value string) []byte { return []byte(key + "\x00" + value) }
+func encodeEntry(key, value string) []byte { return []byte(key + "\x00" + value) }
 
 func (t *table) get(key string) (item, bool) {
 	t.mu.Lock()

@@ -103,9 +103,9 @@ func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err
 	if run.Info.Error != "" {
 		story = run.Info.Error + "\n"
 	}
-	result, err := stalemate.Run(ctx, finishedExperiment{run}, stalemate.Options{Timeout: checkTime})
+	result, err := stalemate.Run(ctx, finishedExperiment{run}, stalemate.Options{Timeout: checkTimeout})
 	if err != nil && run.Info.Outcome == runs.Broken { // its history may still show what led there
-		result, err = stalemate.CheckFile(ctx, dir, stalemate.Options{Timeout: checkTime})
+		result, err = stalemate.CheckFile(ctx, dir, stalemate.Options{Timeout: checkTimeout})
 	}
 	if err != nil {
 		return story, err

@@ -34,14 +34,14 @@ var fileCluster = inprocess.Cluster[fileStore]{
 		return string(value), err
 	},
 	Invariant: func() func(map[string]fileStore) error {
-		most := 0 // each trial has its own
+		maxFiles := 0 // each trial has its own
 		return func(nodes map[string]fileStore) error {
 			for name, s := range nodes {
 				files, _ := afero.ReadDir(s.files, ".")
-				if len(files) < most {
+				if len(files) < maxFiles {
 					return fmt.Errorf("%s has lost a key", name)
 				}
-				most = len(files)
+				maxFiles = len(files)
 			}
 			return nil
 		}

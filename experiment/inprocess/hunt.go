@@ -89,15 +89,15 @@ func (c Cluster[S]) Search(t *testing.T, budget time.Duration) Outcome {
 	t.Helper()
 	o, _ := c.huntOrPlay(t, budget, *scheduleFlag)
 	for i, f := range o.Findings {
-		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTime}) // see Finding.Result
+		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTimeout}) // see Finding.Result
 	}
 	return o
 }
 
 // A schedule is played until it fails, but only so often and for so long.
 const (
-	mostPlays = 100
-	playTime  = 10 * time.Second
+	maxRunsPerSchedule = 100
+	maxTimePerSchedule = 10 * time.Second
 )
 
 // Replay is a regression test. It plays each schedule that a pattern of files matches, such as
@@ -110,7 +110,7 @@ func (c Cluster[S]) Replay(t *testing.T, pattern string) {
 		failWithError(t, cmp.Or(err, fmt.Errorf("no schedule matches %s", pattern)))
 	}
 	for _, file := range files {
-		o, again := c.huntOrPlay(t, playTime, file)
+		o, again := c.huntOrPlay(t, maxTimePerSchedule, file)
 		failWithFindings(t, o, again)
 	}
 }
@@ -180,9 +180,9 @@ func (c Cluster[S]) huntOrPlay(t *testing.T, budget time.Duration, schedule stri
 }
 
 const (
-	// checkTime limits the check of a trial, so that one hard history cannot take a whole hunt.
-	checkTime = 5 * time.Second
-	repeats   = 20
+	// checkTimeout limits the check of a trial, so that one hard history cannot take a whole hunt.
+	checkTimeout = 5 * time.Second
+	repeats      = 20
 )
 
 func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, schedule string) (*hunt.Hunt, error) {
@@ -206,7 +206,7 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 	h := &hunt.Hunt{
 		Subject: hunt.Subject{Target: t.Name(), Flags: c.givenSettings(), Faults: c.huntedFaults()},
 		Lab:     l, Required: required, Replay: replayOf(t.Name()), Ignore: c.Ignore, Until: l.Ready.Add(budget),
-		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: searchTime(budget, time.Since(l.Ready)), CheckTimeout: checkTime,
+		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: searchTime(budget, time.Since(l.Ready)), CheckTimeout: checkTimeout,
 		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
 	}
 	if l.IsSeeded() {
@@ -217,7 +217,7 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 		h.RepeatFor = budget / 4
 	}
 	if schedule != "" {
-		h.Plays = mostPlays
+		h.Plays = maxRunsPerSchedule
 		if *timeFlag > 0 {
 			h.Plays = math.MaxInt
 		}
@@ -317,8 +317,8 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 	return o, testreports.Remove(dir)
 }
 
-// reportTime is how long it may take to end the workers, and to describe the findings.
-const reportTime = 20 * time.Second
+// reportTimeout is how long it may take to end the workers, and to describe the findings.
+const reportTimeout = 20 * time.Second
 
 // beforeTimeout returns a context that is cancelled before go test panics at its -timeout, but after the
 // budget. So shrinking cannot cost a late finding.
@@ -328,7 +328,7 @@ func beforeTimeout(t *testing.T, budget time.Duration) (context.Context, func())
 	if !ok {
 		return ctx, cancel
 	}
-	timer := time.AfterFunc(max(budget, time.Until(deadline)-reportTime), cancel)
+	timer := time.AfterFunc(max(budget, time.Until(deadline)-reportTimeout), cancel)
 	return ctx, func() {
 		timer.Stop()
 		cancel()

@@ -63,7 +63,7 @@ func virtualPrograms(programs []Program, all []string) (converted []virtual.Prog
 		}
 		converted = append(converted, virtual.Program{
 			Source: seeded.Source{Package: p.Main, Flags: p.BuildFlags, Env: p.BuildEnv}, Nodes: p.Nodes, RestartAfter: p.RestartAfter, Once: p.Once,
-			Command: func(m virtual.Machine) (args, env []string) { return p.command(newNode(m, all)) },
+			Command: func(m virtual.Machine) (args, env []string) { return p.argsAndEnv(newNode(m, all)) },
 		})
 	}
 	return converted, nil
@@ -89,7 +89,7 @@ func unnamedNodes(programs []Program, all []string) ([]string, error) {
 	return rest, nil
 }
 
-func (p Program) command(n *Node) (args, env []string) {
+func (p Program) argsAndEnv(n *Node) (args, env []string) {
 	if p.Args != nil {
 		args = p.Args(n)
 	}

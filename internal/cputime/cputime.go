@@ -15,10 +15,10 @@ func Read() (Ticks, error) {
 	if err != nil {
 		return Ticks{}, err
 	}
-	return parse(string(stat))
+	return parseProcStat(string(stat))
 }
 
-func parse(stat string) (Ticks, error) {
+func parseProcStat(stat string) (Ticks, error) {
 	var user, nice, system, idle, waiting, hard, soft, stolen int64
 	if _, err := fmt.Sscanf(stat, "cpu %d %d %d %d %d %d %d %d", &user, &nice, &system, &idle, &waiting, &hard, &soft, &stolen); err != nil {
 		return Ticks{}, err

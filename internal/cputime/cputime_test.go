@@ -3,7 +3,7 @@ package cputime
 import "testing"
 
 func parsed(stat string) Ticks {
-	ticks, _ := parse(stat)
+	ticks, _ := parseProcStat(stat)
 	return ticks
 }
 

@@ -44,7 +44,7 @@ func TestTheFatalLineIsFound(t *testing.T) {
 		{"glog", "F0102 15:04:05.1 7 log.cc:3] Check failed: n > 0\n*** Check failure stack trace: ***\n    @ 0x1 f()\n", 134, "F0102 15:04:05.1 7 log.cc:3] Check failed: n > 0"},
 		{"the last line", "up\nthe journal is torn\n\n", 7, "the journal is torn"},
 		{"nothing", "", 3, "exit status 3"},
-		{"a long line", strings.Repeat("é", 999), 1, strings.Repeat("é", longest-1) + "…"},
+		{"a long line", strings.Repeat("é", 999), 1, strings.Repeat("é", maxLineRunes-1) + "…"},
 	} {
 		if got := Line(test.log, test.status); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.rule, got, test.want)

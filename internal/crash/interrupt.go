@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// askEvery is how often Interrupt asks for a death.
-const askEvery = 200 * time.Millisecond
+// deathPollInterval is how often Interrupt asks for a death.
+const deathPollInterval = 200 * time.Millisecond
 
 // Interrupt runs wait, and cancels it as soon as died reports that a node has ended. It returns that
 // report in place of the error of wait, which is most likely its consequence.
@@ -29,7 +29,7 @@ func Interrupt(ctx context.Context, died func() error, wait func(context.Context
 				return death
 			}
 			return err
-		case <-time.After(askEvery):
+		case <-time.After(deathPollInterval):
 			if death := died(); death != nil {
 				cancel()
 				<-done

@@ -17,17 +17,17 @@ import (
 // Bytes is how much of the end of a log is worth reading. Go may print the stacks of all goroutines.
 const Bytes = 4 << 20
 
-// longest limits a line, in runes.
-const longest = 300
+// maxLineRunes limits a line, in runes.
+const maxLineRunes = 300
 
-// rank is how sure it is that a line is why its program ended.
-type rank int
+// confidence is how sure it is that a line is why its program ended.
+type confidence int
 
 const (
-	none    rank = iota
-	likely       // an exception that may have been caught
-	stated       // a line that calls itself fatal
-	certain      // what a runtime prints as it aborts
+	none    confidence = iota
+	likely             // an exception that may have been caught
+	stated             // a line that calls itself fatal
+	certain            // what a runtime prints as it aborts
 )
 
 // reach is how many records may follow a line of each rank. A server may log its whole shutdown
@@ -64,14 +64,14 @@ func Line(log string, status int) string {
 	lines := strings.Split(strings.ReplaceAll(colour.ReplaceAllString(log, ""), "\r", ""), "\n")
 	signal := syscall.Signal(status - 128)
 	signalled := signal > 0 && signal < 32
-	var best rank
+	var best confidence
 	var found, last string
 	for i, records := len(lines)-1, 0; i >= 0 && records <= reach[certain] && best < certain; i-- {
 		line := lines[i]
 		if last == "" && strings.TrimSpace(line) != "" && line == strings.TrimLeft(line, " \t") {
-			last, _ = plain(line)
+			last, _ = unwrapJSONRecord(line)
 		}
-		if r, text := explain(lines, i); r > best && records <= reach[r] && !harmless.MatchString(text) {
+		if r, text := explanationAt(lines, i); r > best && records <= reach[r] && !harmless.MatchString(text) {
 			best = r
 			found = text
 		}
@@ -83,8 +83,8 @@ func Line(log string, status int) string {
 		return "signal: " + signal.String()
 	}
 	text := []rune(strings.Join(strings.Fields(cmp.Or(found, last, strings.TrimSpace(log), fmt.Sprint("exit status ", status))), " "))
-	if len(text) > longest {
-		text = append(text[:longest-1], '…')
+	if len(text) > maxLineRunes {
+		text = append(text[:maxLineRunes-1], '…')
 	}
 	return string(text)
 }
@@ -101,14 +101,14 @@ func Status(err error) int {
 	return exit.ExitCode()
 }
 
-// explain returns the explanation that begins at a line, if one does.
-func explain(lines []string, i int) (rank, string) {
+// explanationAt returns the explanation that begins at a line, if one does.
+func explanationAt(lines []string, i int) (confidence, string) {
 	line := lines[i]
 	rest := lines[i+1:]
 	switch {
 	case line == "" || line[0] == ' ' || line[0] == '\t':
 	case line[0] == '{':
-		if text, isFatal := plain(line); isFatal {
+		if text, isFatal := unwrapJSONRecord(line); isFatal {
 			return stated, text
 		}
 	case strings.HasPrefix(line, "terminate called ") && len(rest) > 0 && strings.Contains(rest[0], "what():"):
@@ -125,16 +125,16 @@ func explain(lines []string, i int) (rank, string) {
 			return likely, rest[end]
 		}
 	case exception.MatchString(line):
-		return thrown(lines, i)
+		return exceptionRootCause(lines, i)
 	case fatal.MatchString(line), caught.MatchString(line):
 		return stated, line
 	}
 	return none, ""
 }
 
-// thrown returns the root cause of an exception of Java or JavaScript. The record above it says
+// exceptionRootCause returns the root cause of an exception of Java or JavaScript. The record above it says
 // whether the program went on.
-func thrown(lines []string, i int) (rank, string) {
+func exceptionRootCause(lines []string, i int) (confidence, string) {
 	const messageLines = 5
 	cause := lines[i]
 	rest := lines[i+1:]
@@ -162,9 +162,9 @@ func thrown(lines []string, i int) (rank, string) {
 	return likely, cause
 }
 
-// plain returns the message and error of a record in JSON, and whether its level is fatal. Any
+// unwrapJSONRecord returns the message and error of a record in JSON, and whether its level is fatal. Any
 // other line is returned as it is.
-func plain(line string) (text string, isFatal bool) {
+func unwrapJSONRecord(line string) (text string, isFatal bool) {
 	var record map[string]json.RawMessage
 	if json.Unmarshal([]byte(line), &record) != nil {
 		return line, false
@@ -187,6 +187,6 @@ func plain(line string) (text string, isFatal bool) {
 
 // IsFatal reports whether a line says by itself that its program has to end.
 func IsFatal(line string) bool {
-	r, text := explain([]string{line}, 0)
+	r, text := explanationAt([]string{line}, 0)
 	return r >= stated && !harmless.MatchString(text)
 }

@@ -22,13 +22,13 @@ func FindComponents[N ~int32](nodes int, within *Components[N], next func(n N, a
 	s := depthFirst[N]{Components: c, next: next, within: within, part: int32(nodes) + 1}
 	if within == nil {
 		for n := range nodes {
-			s.explore(N(n))
+			s.exploreFrom(N(n))
 		}
 		return c
 	}
 	for _, part := range within.Cycles {
 		for _, n := range part {
-			s.explore(n)
+			s.exploreFrom(n)
 		}
 	}
 	return c
@@ -42,52 +42,52 @@ type depthFirst[N ~int32] struct {
 	within  *Components[N]
 	reached int32
 	part    int32 // the number of the last part
-	way     []visit[N]
+	way     []pathEntry[N]
 	waiting []N // for their part
 }
 
-// visit is a node on the path of the search, and where to continue with its successors.
-type visit[N ~int32] struct {
+// pathEntry is a node on the path of the search, and where to continue with its successors.
+type pathEntry[N ~int32] struct {
 	node N
 	at   uint32
 	low  bool // whether it leads back to a node before it
 }
 
-func (s *depthFirst[N]) explore(first N) {
+func (s *depthFirst[N]) exploreFrom(first N) {
 	if s.Of[first] != 0 {
 		return
 	}
-	s.reach(first)
+	s.enterNode(first)
 	for len(s.way) > 0 {
 		v := &s.way[len(s.way)-1]
 		var to N
 		switch to, v.at = s.next(v.node, v.at); {
 		case to == End:
-			s.leave()
+			s.leaveNode()
 		case s.within != nil && s.within.Of[v.node] != s.within.Of[to]:
 		case s.Of[to] == 0:
-			s.reach(to)
+			s.enterNode(to)
 		default:
-			s.back(v, to)
+			s.lowerLink(v, to)
 		}
 	}
 }
 
-func (s *depthFirst[N]) reach(n N) {
+func (s *depthFirst[N]) enterNode(n N) {
 	s.reached++
 	s.Of[n] = s.reached
-	s.way = append(s.way, visit[N]{node: n})
+	s.way = append(s.way, pathEntry[N]{node: n})
 }
 
-// back records that a node leads to another. The numbers of parts are above all others.
-func (s *depthFirst[N]) back(v *visit[N], to N) {
+// lowerLink records that a node leads to another. The numbers of parts are above all others.
+func (s *depthFirst[N]) lowerLink(v *pathEntry[N], to N) {
 	if s.Of[to] < s.Of[v.node] {
 		s.Of[v.node] = s.Of[to]
 		v.low = true
 	}
 }
 
-func (s *depthFirst[N]) leave() {
+func (s *depthFirst[N]) leaveNode() {
 	v := s.way[len(s.way)-1]
 	s.way = s.way[:len(s.way)-1]
 	if v.low {
@@ -96,7 +96,7 @@ func (s *depthFirst[N]) leave() {
 		s.close(v.node)
 	}
 	if len(s.way) > 0 {
-		s.back(&s.way[len(s.way)-1], v.node)
+		s.lowerLink(&s.way[len(s.way)-1], v.node)
 	}
 }
 

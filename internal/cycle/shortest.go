@@ -50,7 +50,7 @@ func (s *Search[E]) Through(start int32) {
 	s.queue = append(s.queue[:0], start)
 	for at, length := 0, 1; at < len(s.queue) && (s.Best == nil || length < len(s.Best)); length++ {
 		for end := len(s.queue); at < end; at++ {
-			s.leave(s.queue[at])
+			s.followEdges(s.queue[at])
 			if s.reached[start].mark == s.mark {
 				s.Best = make([]E, length)
 				for i := range slices.Backward(s.Best) {
@@ -63,8 +63,8 @@ func (s *Search[E]) Through(start int32) {
 	}
 }
 
-// leave follows the edges of a node.
-func (s *Search[E]) leave(node int32) {
+// followEdges follows the edges of a node.
+func (s *Search[E]) followEdges(node int32) {
 	for _, e := range s.from(node) {
 		if next := s.to(e); s.reached[next].mark != s.mark {
 			s.reached[next] = arrival[E]{s.mark, node, e}

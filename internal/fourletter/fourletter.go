@@ -86,18 +86,18 @@ func (s *Status) Set(field Field, value string) (err error) {
 	case Mode:
 		s.Mode = value
 	case Zxid:
-		s.Zxid, err = number("Zxid", value) // old versions of Keeper write it in decimal
+		s.Zxid, err = parseNumber("Zxid", value) // old versions of Keeper write it in decimal
 	case Znodes:
-		s.Znodes, err = count("the number of znodes", value)
+		s.Znodes, err = parseCount("the number of znodes", value)
 	case Outstanding:
-		s.Outstanding, err = count("the number of requests", value)
+		s.Outstanding, err = parseCount("the number of requests", value)
 	case DigestMismatches:
-		s.DigestMismatches, err = count("the number of mismatches", value)
+		s.DigestMismatches, err = parseCount("the number of mismatches", value)
 	}
 	return err
 }
 
-func number(name, value string) (int64, error) {
+func parseNumber(name, value string) (int64, error) {
 	n, err := strconv.ParseUint(value, 0, 64)
 	if err != nil {
 		return Unknown, fmt.Errorf("%s is %q: %w", name, value, ErrNoNumber)
@@ -105,8 +105,8 @@ func number(name, value string) (int64, error) {
 	return int64(n), nil
 }
 
-// count is like number. ZooKeeper's provider for Prometheus writes counts as floats, such as 6.0 or 1.6308337E7.
-func count(name, value string) (int64, error) {
+// parseCount is like number. ZooKeeper's provider for Prometheus writes counts as floats, such as 6.0 or 1.6308337E7.
+func parseCount(name, value string) (int64, error) {
 	x, err := strconv.ParseFloat(value, 64)
 	if err != nil || x < 0 || x != math.Trunc(x) || x > 1<<53 {
 		return Unknown, fmt.Errorf("%s is %q: %w", name, value, ErrNoNumber)

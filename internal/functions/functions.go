@@ -27,46 +27,46 @@ const (
 
 // The functions.
 var (
-	Read   = declare("read", reads|returns)
-	Write  = declare("write", changes|stores)
-	CAS    = declare("cas", changes|conditional)
-	Append = declare("append", changes|stores)
-	Delete = declare("delete", changes|conditional)
-	Add    = declare("add", changes|stores)
+	Read   = declareFunction("read", reads|returns)
+	Write  = declareFunction("write", changes|stores)
+	CAS    = declareFunction("cas", changes|conditional)
+	Append = declareFunction("append", changes|stores)
+	Delete = declareFunction("delete", changes|conditional)
+	Add    = declareFunction("add", changes|stores)
 	// AddAndGet is an addition to a counter that returns the new sum.
-	AddAndGet = declare("add-and-get", changes|returns)
+	AddAndGet = declareFunction("add-and-get", changes|returns)
 
-	Enqueue = declare("enqueue", changes|stores)
-	Dequeue = declare("dequeue", reads|changes|returns)
-	Push    = declare("push", changes|stores)
-	Pop     = declare("pop", reads|changes|returns)
-	Drain   = declare("drain", reads|changes|returns)
-	Ack     = declare("ack", changes)
+	Enqueue = declareFunction("enqueue", changes|stores)
+	Dequeue = declareFunction("dequeue", reads|changes|returns)
+	Push    = declareFunction("push", changes|stores)
+	Pop     = declareFunction("pop", reads|changes|returns)
+	Drain   = declareFunction("drain", reads|changes|returns)
+	Ack     = declareFunction("ack", changes)
 
-	Acquire  = declare("acquire", changes|returns|conditional)
-	Release  = declare("release", changes)
-	Transfer = declare("transfer", changes|stores|conditional)
-	Generate = declare("generate", reads|changes|returns)
+	Acquire  = declareFunction("acquire", changes|returns|conditional)
+	Release  = declareFunction("release", changes)
+	Transfer = declareFunction("transfer", changes|stores|conditional)
+	Generate = declareFunction("generate", reads|changes|returns)
 	// Txn can do both. Only its steps show what one transaction does.
-	Txn = declare("txn", reads|changes|returns|steps)
+	Txn = declareFunction("txn", reads|changes|returns|steps)
 
-	Send      = declare("send", changes|returns|steps)
-	Batch     = declare("batch", changes|returns|steps)
-	Poll      = declare("poll", reads|returns|steps)
-	Assign    = declare("assign", 0)
-	Subscribe = declare("subscribe", 0)
-	Crash     = declare("crash", 0)
+	Send      = declareFunction("send", changes|returns|steps)
+	Batch     = declareFunction("batch", changes|returns|steps)
+	Poll      = declareFunction("poll", reads|returns|steps)
+	Assign    = declareFunction("assign", 0)
+	Subscribe = declareFunction("subscribe", 0)
+	Crash     = declareFunction("crash", 0)
 	// DebugTopicPartitions is in the histories of Jepsen's Kafka workload.
-	DebugTopicPartitions = declare("debug-topic-partitions", 0)
+	DebugTopicPartitions = declareFunction("debug-topic-partitions", 0)
 
-	Create = declare("create", changes|returns|conditional)
-	Elect  = declare("elect", changes|returns|conditional)
-	Close  = declare("close", 0)
+	Create = declareFunction("create", changes|returns|conditional)
+	Elect  = declareFunction("elect", changes|returns|conditional)
+	Close  = declareFunction("close", 0)
 )
 
 var all []Function
 
-func declare(name string, t traits) Function {
+func declareFunction(name string, t traits) Function {
 	f := Function{name: name, traits: t}
 	all = append(all, f)
 	return f

@@ -20,11 +20,11 @@ import (
 // candidates is of how many moves the one is taken that was tried least.
 const candidates = 3
 
-// mostRemembered limits the moves that a hunt counts. Then it begins anew.
-const mostRemembered = 20_000
+// maxRememberedMoves limits the moves that a hunt counts. Then it begins anew.
+const maxRememberedMoves = 20_000
 
-// drawer draws a schedule.
-type drawer struct {
+// scheduleGenerator draws a schedule.
+type scheduleGenerator struct {
 	rng      *rand.Rand
 	settings nemesis.Settings
 	disks    bool // can have faults
@@ -39,7 +39,7 @@ type drawer struct {
 	spared   []nemesis.Fault
 
 	// failover is how long the system takes to replace its leader, and longest the most that it should.
-	failover, longest time.Duration
+	failover, maxFailover time.Duration
 	// electionLimit and writeLimit are how long these are awaited.
 	electionLimit, writeLimit time.Duration
 }
@@ -49,7 +49,7 @@ func kindOf(f nemesis.Fault) string { return cmp.Or(f.Action(), f.Name()) }
 
 // findFaults finds the faults that are possible, among the faults in the list if there is one. It leaves
 // out useless kinds, unless there are no others.
-func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, useless func(kind string) bool) error {
+func (d *scheduleGenerator) findFaults(x lab.Experiment, shape systems.Shape, list string, useless func(kind string) bool) error {
 	d.settings = settingsOf(x)
 	d.settings.Shape = &shape
 	d.settings.LateLogs = !x.Place.LogsAtOnce()
@@ -57,7 +57,7 @@ func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, 
 		if f.Role() == systems.Controller && f.PlainTarget() == nemesis.AtLeader { // another name of the leader
 			return true
 		}
-		if shape.Roles.Of(f.Role()) == 1 && wide(f) { // another name of its only node
+		if shape.Roles.Of(f.Role()) == 1 && hitsMostNodes(f) { // another name of its only node
 			return true
 		}
 		if shape.Pods && f.Family() == nemesis.Processes && f.Traits().Any(histories.Kills) { // Kubernetes would soon wait five minutes after each
@@ -71,50 +71,50 @@ func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, 
 		}
 	}
 	d.possible = slices.DeleteFunc(d.possible, func(f nemesis.Fault) bool { return f.Available(shape) != nil })
-	if rest := wanted(d.possible, func(f nemesis.Fault) bool { return !useless(kindOf(f)) }); len(rest) > 0 {
+	if rest := filterFaults(d.possible, func(f nemesis.Fault) bool { return !useless(kindOf(f)) }); len(rest) > 0 {
 		d.possible = rest
 	}
 	return nil
 }
 
-// schedule draws moves up to a size. It ends when writes succeed again.
-func (d *drawer) schedule(limit size) (lines []Fault) {
-	uncovered := d.uncovered()
-	interruptions := d.interruptions()
+// generateSchedule draws moves up to a size. It ends when writes succeed again.
+func (d *scheduleGenerator) generateSchedule(limit scheduleSize) (lines []Fault) {
+	uncovered := d.uncoveredFaults()
+	interruptions := d.untriedInterruptions()
 	var kinds []func() []Fault
-	crashes := wanted(d.possible, crashesMost)
+	crashes := filterFaults(d.possible, crashesMost)
 	for n, last := 0, limit.moves == 0; !last; n++ {
 		if n == len(uncovered) {
 			d.choosePool()
 			kinds = d.kindsOfMoves()
 		}
 		var move []Fault
-		switch last = limit.full(n, lines); {
+		switch last = limit.isNearlyFull(n, lines); {
 		case last && len(d.spared) > 0 && d.rng.IntN(3) > 0:
 			move = d.lastStanding()
 		case n < len(uncovered):
-			move = d.cover(uncovered[n])
+			move = d.coverFault(uncovered[n])
 		case n < len(uncovered)+len(interruptions):
 			move = d.shortChain(interruptions[n-len(uncovered)])
 		case n == 0 && limit.isYoung && d.canInterruptRestart() && d.rng.IntN(6) == 0:
 			move = d.interruptedRestart()
 		case last && !limit.isYoung && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
-			move = d.single(d.weighted(crashes))
+			move = d.singleFaultMove(d.pickWeighted(crashes))
 		default:
-			move = d.newest(pick(d.rng, kinds))
+			move = d.leastTriedMove(pickRandom(d.rng, kinds))
 		}
-		at := end(lines) + d.time(0.1, 0.8)
+		at := scheduleEnd(lines) + d.randomDuration(0.1, 0.8)
 		if n > 0 {
-			lines = append(lines, d.await(at, nemesis.Recovered))
+			lines = append(lines, d.awaitLine(at, nemesis.Recovered))
 		}
-		lines = append(lines, shifted(d.withAmounts(move), at)...)
+		lines = append(lines, shiftLines(d.withAmounts(move), at)...)
 	}
-	return append(lines, d.await(end(lines)+step, nemesis.Recovered))
+	return append(lines, d.awaitLine(scheduleEnd(lines)+timeStep, nemesis.Recovered))
 }
 
-// uncovered returns the faults that are still to be covered. The families take turns, and in each the
+// uncoveredFaults returns the faults that are still to be covered. The families take turns, and in each the
 // kinds that matter most come first.
-func (d *drawer) uncovered() []nemesis.Fault {
+func (d *scheduleGenerator) uncoveredFaults() []nemesis.Fault {
 	has := func(kind string, target nemesis.Target) bool {
 		return slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return kindOf(f) == kind && f.Target() == target })
 	}
@@ -144,16 +144,16 @@ func (d *drawer) uncovered() []nemesis.Fault {
 	return slices.DeleteFunc(faults, func(f nemesis.Fault) bool { return d.tried[f.Name()] > 0 })
 }
 
-func (d *drawer) cover(f nemesis.Fault) []Fault {
+func (d *scheduleGenerator) coverFault(f nemesis.Fault) []Fault {
 	d.tried[f.Name()]++
 	if f.Deposes() && d.failsOver() {
-		return d.depose(f)
+		return d.deposeMove(f)
 	}
-	return d.single(f)
+	return d.singleFaultMove(f)
 }
 
-// newest draws a few moves, and returns the one whose faults, roles and moments were tried least.
-func (d *drawer) newest(draw func() []Fault) (best []Fault) {
+// leastTriedMove draws a few moves, and returns the one whose faults, roles and moments were tried least.
+func (d *scheduleGenerator) leastTriedMove(draw func() []Fault) (best []Fault) {
 	key := func(move []Fault) (text string) {
 		for _, line := range move {
 			text += line.What + ";"
@@ -165,7 +165,7 @@ func (d *drawer) newest(draw func() []Fault) (best []Fault) {
 			best = move
 		}
 	}
-	if len(d.moves) >= mostRemembered {
+	if len(d.moves) >= maxRememberedMoves {
 		clear(d.moves)
 	}
 	d.moves[key(best)]++
@@ -174,7 +174,7 @@ func (d *drawer) newest(draw func() []Fault) (best []Fault) {
 
 // choosePool chooses the kinds of faults of a trial. One of them can depose a leader, if any can.
 // Each kind has a share of the trials by its weight, and the kinds that are furthest behind their share come first.
-func (d *drawer) choosePool() {
+func (d *scheduleGenerator) choosePool() {
 	var kinds []string
 	for n := range 2 + d.rng.IntN(3) {
 		best := ""
@@ -192,11 +192,11 @@ func (d *drawer) choosePool() {
 		kinds = append(kinds, best)
 		d.tried["pool "+best]++
 	}
-	d.pool = wanted(d.possible, func(f nemesis.Fault) bool { return slices.Contains(kinds, kindOf(f)) })
+	d.pool = filterFaults(d.possible, func(f nemesis.Fault) bool { return slices.Contains(kinds, kindOf(f)) })
 }
 
-// wanted returns the faults that pass a test.
-func wanted(faults []nemesis.Fault, test func(nemesis.Fault) bool) (some []nemesis.Fault) {
+// filterFaults returns the faults that pass a test.
+func filterFaults(faults []nemesis.Fault, test func(nemesis.Fault) bool) (some []nemesis.Fault) {
 	for _, f := range faults {
 		if test(f) {
 			some = append(some, f)
@@ -205,16 +205,18 @@ func wanted(faults []nemesis.Fault, test func(nemesis.Fault) bool) (some []nemes
 	return some
 }
 
-func (d *drawer) deposers() []nemesis.Fault { return wanted(d.pool, nemesis.Fault.Deposes) }
+func (d *scheduleGenerator) deposingFaults() []nemesis.Fault {
+	return filterFaults(d.pool, nemesis.Fault.Deposes)
+}
 
-func (d *drawer) any() nemesis.Fault { return d.weighted(d.pool) }
+func (d *scheduleGenerator) randomFault() nemesis.Fault { return d.pickWeighted(d.pool) }
 
 // plainPerRole is how much more a target counts than one within a role. Targets within roles are many, and would
 // otherwise take half of all draws.
 const plainPerRole = 4
 
-// weighted draws one of some faults.
-func (d *drawer) weighted(from []nemesis.Fault) (chosen nemesis.Fault) {
+// pickWeighted draws one of some faults.
+func (d *scheduleGenerator) pickWeighted(from []nemesis.Fault) (chosen nemesis.Fault) {
 	roles := slices.ContainsFunc(from, func(f nemesis.Fault) bool { return f.Role() != "" })
 	sum := 0
 	for _, f := range from {
@@ -251,7 +253,7 @@ func weightOfTarget(f nemesis.Fault) int {
 		return 4
 	case t == nemesis.AtKeyLeader:
 		return 8 // it stands for all keys
-	case t == nemesis.AtAll && recovers(f):
+	case t == nemesis.AtAll && causesCrashRecovery(f):
 		return 4
 	}
 	return 1
@@ -259,11 +261,11 @@ func weightOfTarget(f nemesis.Fault) int {
 
 // PossibleFaults lists the faults that trials may have in a cluster of some shape.
 func (h *Hunt) PossibleFaults(shape systems.Shape) ([]nemesis.Fault, error) {
-	x, err := h.experiment(nil)
+	x, err := h.prepareExperiment(nil)
 	if err != nil {
 		return nil, err
 	}
-	var d drawer
-	err = d.findFaults(x, shape, h.Faults, h.useless)
+	var d scheduleGenerator
+	err = d.findFaults(x, shape, h.Faults, h.isKindGivenUp)
 	return d.possible, err
 }

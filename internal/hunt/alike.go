@@ -72,20 +72,20 @@ func (s Symptom) sameCulprit(o Symptom) bool {
 	return s.Culprit == o.Culprit || s.Culprit == "" || o.Culprit == ""
 }
 
-// akin reports whether two symptoms are different degrees of the same.
-func (s Symptom) akin(o Symptom) bool {
+// isSameKindAs reports whether two symptoms are different degrees of the same.
+func (s Symptom) isSameKindAs(o Symptom) bool {
 	graded := func(s Symptom) bool { return slices.Contains(degrees, s.What) && s.Cause == "" && !s.Known }
 	return graded(s) && graded(o) && s.What != o.What && s.sameCulprit(o) && (s.Paths == nil || o.Paths == nil || s.sharesPath(o))
 }
 
-// worse reports whether a symptom is a worse degree of another.
-func (s Symptom) worse(o Symptom) bool {
-	return s.akin(o) && slices.Index(degrees, s.What) < slices.Index(degrees, o.What)
+// isWorseThan reports whether a symptom is a worse degree of another.
+func (s Symptom) isWorseThan(o Symptom) bool {
+	return s.isSameKindAs(o) && slices.Index(degrees, s.What) < slices.Index(degrees, o.What)
 }
 
 // shownBy reports whether a run with the symptom o shows s. A run has only its worst degree as a
 // symptom, which includes the lesser ones.
-func (s Symptom) shownBy(o Symptom) bool { return s.like(o) || o.worse(s) }
+func (s Symptom) shownBy(o Symptom) bool { return s.isRepeatedBy(o) || o.isWorseThan(s) }
 
 // A Variant is another way in which a finding has shown. It keeps a run, since it may yet be another bug.
 type Variant struct {
@@ -97,19 +97,19 @@ type Variant struct {
 // add adds what a trial or a shard has found, and returns the finding to which it belongs. That is
 // f itself if it is new, or worse than what was seen so far.
 func (s *State) add(f *Finding) *Finding {
-	old := s.finding(f.Symptom)
+	old := s.findingFor(f.Symptom)
 	if old != nil && old.sameCulprit(f.Symptom) {
 		old.Seen += f.Seen
 		old.addVariants(f.Variants...)
 		return old
 	}
-	i := slices.IndexFunc(s.Findings, func(g *Finding) bool { return g.akin(f.Symptom) })
+	i := slices.IndexFunc(s.Findings, func(g *Finding) bool { return g.isSameKindAs(f.Symptom) })
 	switch {
-	case i >= 0 && old == nil && f.replaces(s.Findings[i]):
+	case i >= 0 && old == nil && f.shouldReplace(s.Findings[i]):
 		old = s.Findings[i]
 		s.Findings[i] = f
 		f.After = min(f.After, old.After)
-		f.absorb(old)
+		f.mergeVariants(old)
 		return f
 	case i >= 0:
 		old = s.Findings[i]
@@ -117,16 +117,16 @@ func (s *State) add(f *Finding) *Finding {
 		s.Findings = append(s.Findings, f)
 		return f
 	}
-	old.absorb(f)
+	old.mergeVariants(f)
 	return old
 }
 
-// replaces reports whether a finding is a worse degree of another, on which no work would be lost.
-func (f *Finding) replaces(old *Finding) bool {
-	return f.worse(old.Symptom) && old.Shrinking == 0 && old.Repeats == 0
+// shouldReplace reports whether a finding is a worse degree of another, on which no work would be lost.
+func (f *Finding) shouldReplace(old *Finding) bool {
+	return f.isWorseThan(old.Symptom) && old.Shrinking == 0 && old.Repeats == 0
 }
 
-func (f *Finding) absorb(other *Finding) {
+func (f *Finding) mergeVariants(other *Finding) {
 	f.addVariants(Variant{other.Symptom, other.Seen, other.Run})
 	f.addVariants(other.Variants...)
 }

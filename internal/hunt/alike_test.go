@@ -82,13 +82,13 @@ func TestTheCulpritIsWhoAnsweredWrongly(t *testing.T) {
 func TestTrialsAvoidWhatAFrequentBugNeeds(t *testing.T) {
 	h := huntOf("zookeeper")
 	h.Faults = "kill,pause"
-	h.blame(&Finding{Suspects: []Fault{{0, step, "kill-leader"}}})
+	h.blameLastFaults(&Finding{Suspects: []Fault{{0, timeStep, "kill-leader"}}})
 	const trials = 20
 	killing := 0
 	for n := range trials {
-		trial, err := h.draw(t.Context(), 1, n, size{moves: 8}, true)
+		trial, err := h.generateTrial(t.Context(), 1, n, scheduleSize{moves: 8}, true)
 		must(t, err)
-		if strings.Contains(trial.schedule(), "kill") {
+		if strings.Contains(trial.scheduleText(), "kill") {
 			killing++
 		}
 	}
@@ -106,7 +106,7 @@ func TestLostWritesRepeatADivergence(t *testing.T) {
 	h.For = time.Minute
 	s, err := h.Run(t.Context())
 	must(t, err)
-	if f := s.Findings[0]; f.Failures != h.Repeat || f.Trial.faults() == f.Drawn {
+	if f := s.Findings[0]; f.Failures != h.Repeat || f.Trial.faultCount() == f.Drawn {
 		t.Error(s.Summary(reports.TextOptions{}))
 	}
 }

@@ -31,24 +31,24 @@ const (
 	powerLosses = "power losses"
 )
 
-// blame counts the sorts of the last faults before a finding that was seen before.
-func (h *Hunt) blame(f *Finding) {
-	x, err := h.experiment(f.Trial.Flags)
+// blameLastFaults counts the sorts of the last faults before a finding that was seen before.
+func (h *Hunt) blameLastFaults(f *Finding) {
+	x, err := h.prepareExperiment(f.Trial.Flags)
 	if err != nil || f.Known {
 		return
 	}
 	last := Trial{Faults: f.Suspects[max(0, len(f.Suspects)-lastFaults):]}
-	steps, _ := nemesis.ParseSteps([]byte(last.schedule()), "", settingsOf(x)) // they were played
+	steps, _ := nemesis.ParseSteps([]byte(last.scheduleText()), "", settingsOf(x)) // they were played
 	for _, step := range steps {
 		h.blamed.add(counts{sortOf(step.Fault()): 1})
 	}
 }
 
-// avoid leaves out one sort of faults, unless there are no others. The more often a sort was blamed,
+// avoidBlamedSort leaves out one sort of faults, unless there are no others. The more often a sort was blamed,
 // the more likely it is that one.
-func (d *drawer) avoid(blamed counts) {
+func (d *scheduleGenerator) avoidBlamedSort(blamed counts) {
 	sort := drawByCount(d.rng, blamed)
-	rest := wanted(d.possible, func(f nemesis.Fault) bool {
+	rest := filterFaults(d.possible, func(f nemesis.Fault) bool {
 		return sortOf(f) != sort && (sort != restarts || sortOf(f) != powerLosses)
 	})
 	if len(rest) > 0 {

@@ -17,7 +17,7 @@ func TestAHuntKeepsToItsBudgets(t *testing.T) {
 		h.Repeat = 0
 		h.now = time.Now
 		play := h.play
-		h.play = func(ctx context.Context, trial Trial, patient bool) (outcome, error) {
+		h.play = func(ctx context.Context, trial Trial, patient bool) (trialOutcome, error) {
 			for moves := 0; moves < 10 && ctx.Err() == nil && (trial.enough == nil || !trial.enough()); moves++ {
 				select {
 				case <-time.After(10 * time.Second):
@@ -39,16 +39,16 @@ func TestNoTrialAwaitsAFailoverOnceTheLeaderIsKnownToStay(t *testing.T) {
 	h := huntOf("zookeeper")
 	awaits := func() (n int) {
 		for number := range 10 {
-			trial, err := h.draw(t.Context(), 1, number, size{moves: mostMoves}, true)
+			trial, err := h.generateTrial(t.Context(), 1, number, scheduleSize{moves: maxMoves}, true)
 			must(t, err)
-			n += strings.Count(trial.schedule(), "failover") + strings.Count(trial.schedule(), "election")
+			n += strings.Count(trial.scheduleText(), "failover") + strings.Count(trial.scheduleText(), "election")
 		}
 		return n
 	}
 	before := awaits()
-	h.pace.learn(Trial{}, outcome{vainFailovers: mostVainFailovers}, 0)
+	h.pace.recordTrial(Trial{}, trialOutcome{vainFailovers: maxMissedFailovers}, 0)
 	fixed := awaits()
-	h.pace.learn(Trial{}, outcome{leaderChanges: 1}, 0)
+	h.pace.recordTrial(Trial{}, trialOutcome{leaderChanges: 1}, 0)
 	if after := awaits(); before == 0 || fixed > 0 || after == 0 {
 		t.Errorf("%d lines await one at first, %d with a fixed leader, and %d after a change of leader", before, fixed, after)
 	}

@@ -14,11 +14,11 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
+func pickRandom[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
-// draw returns the nth trial of the seed, with a size. It depends on what the hunt has
+// generateTrial returns the nth trial of the seed, with a size. It depends on what the hunt has
 // tried and measured so far. Unless anyLoad is set, the load is one that the system is known to take.
-func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad bool) (t Trial, err error) {
+func (h *Hunt) generateTrial(ctx context.Context, seed int64, n int, limit scheduleSize, anyLoad bool) (t Trial, err error) {
 	if h.Given != nil && h.compare != nil {
 		return h.Given.withLaterSeed(n), nil
 	}
@@ -26,31 +26,31 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		return *h.Given, nil
 	}
 	rng := workloads.Rand(uint64(seed), fmt.Sprint("trial ", n))
-	described := describe(h.Target)
-	if x, err := h.experiment(nil); err == nil && described.Name != "" { // the user's flags may rule choices out
+	described := describeTarget(h.Target)
+	if x, err := h.prepareExperiment(nil); err == nil && described.Name != "" { // the user's flags may rule choices out
 		described = x.System.Describe()
 	}
 	for range 100 { // a cluster may be too small for the faults
 		t.Flags = []Flag{{Name: "seed", Value: fmt.Sprint(rng.Uint32())}}
-		t.Flags = append(t.Flags, h.choose(rng, described.Choices)...)
+		t.Flags = append(t.Flags, h.pickFlags(rng, described.Choices)...)
 		for _, f := range slices.Concat(t.Flags, h.Flags) {
 			for _, w := range described.Workloads {
 				if f == (Flag{Name: "workload", Value: w.Name}) {
-					t.Flags = append(t.Flags, h.choose(rng, w.Choices)...)
+					t.Flags = append(t.Flags, h.pickFlags(rng, w.Choices)...)
 				}
 			}
 		}
-		x, err := h.experiment(t.Flags)
+		x, err := h.prepareExperiment(t.Flags)
 		if err == nil && x.Adopts { // its servers have their own settings
 			t.Flags = slices.DeleteFunc(t.Flags, func(f Flag) bool {
 				s, _ := lab.Find(x.Settings, f.Name)
 				return s.Places != nil && !slices.Contains(s.Places, systems.Connected)
 			})
-			x, err = h.experiment(t.Flags)
+			x, err = h.prepareExperiment(t.Flags)
 		}
 		if err == nil && anyLoad {
 			t.Flags = append(t.Flags, h.chooseLoad(rng, x, described.Choices)...)
-			x, err = h.experiment(t.Flags)
+			x, err = h.prepareExperiment(t.Flags)
 		}
 		if err == nil {
 			err = x.Check()
@@ -65,21 +65,21 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		// The instances of an election keep it in their store, so faults of their disks would waste trials.
 		h.findDisks.Do(func() { h.disks = x.Workload != systems.ElectionWorkload && x.HasDisks(ctx) })
 		shape.FixedLeader = shape.FixedLeader || h.pace.fixedLeader()
-		d := drawer{disks: h.disks, syncs: h.disks && !h.useless(slowDisk), traits: h.traits, rng: rng, tried: h.tried, moves: h.moves}
+		d := scheduleGenerator{disks: h.disks, syncs: h.disks && !h.isKindGivenUp(slowDisk), traits: h.traits, rng: rng, tried: h.tried, moves: h.moves}
 		h.pace.setTimes(&d, x.System.Describe().Usual)
-		if err := d.findFaults(x, shape, h.Faults, h.useless); err != nil {
+		if err := d.findFaults(x, shape, h.Faults, h.isKindGivenUp); err != nil {
 			return t, err
 		}
 		if KeepsUsualFaults(h.Faults) {
 			d.sparePower(workloadOf(x).Unsynced)
 		}
 		if len(h.blamed) > 0 && rng.IntN(2) == 0 {
-			d.avoid(h.blamed)
+			d.avoidBlamedSort(h.blamed)
 		}
 		if len(d.possible) > 0 {
-			t.Faults = d.schedule(limit)
+			t.Faults = d.generateSchedule(limit)
 			if limit.isYoung && anyLoad {
-				t.Flags = append(t.Flags, h.choose(rng, d.firstStartFaults(x))...)
+				t.Flags = append(t.Flags, h.pickFlags(rng, d.firstStartFaults(x))...)
 			}
 			return t, nil
 		}
@@ -87,16 +87,16 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 	return t, errors.New("none of the faults is possible in this cluster; see `stalemate help faults`")
 }
 
-// mostIdle is after how many faults without effect their kind is given up, if none had one.
-const mostIdle = 4
+// maxIneffectiveFaults is after how many faults without effect their kind is given up, if none had one.
+const maxIneffectiveFaults = 4
 
-// useless reports whether a kind of fault has been given up.
-func (h *Hunt) useless(kind string) bool {
+// isKindGivenUp reports whether a kind of fault has been given up.
+func (h *Hunt) isKindGivenUp(kind string) bool {
 	if h.state == nil {
 		return false
 	}
 	k := h.state.Covered.Kinds[kind]
-	return k.Effective == 0 && k.Idle >= mostIdle
+	return k.Effective == 0 && k.Idle >= maxIneffectiveFaults
 }
 
 // shapeOf returns the shape of an experiment's cluster. It looks at the user's containers only once.
@@ -113,9 +113,9 @@ func (h *Hunt) shapeOf(ctx context.Context, x lab.Experiment) (systems.Shape, er
 	return shape, err
 }
 
-// describe returns the description of a built-in system. For an experiment file the description is empty, even
+// describeTarget returns the description of a built-in system. For an experiment file the description is empty, even
 // if it uses the clients of such a system: the file decides its settings and promises.
-func describe(target string) systems.Description {
+func describeTarget(target string) systems.Description {
 	if s := runcheck.Named(target); s != nil {
 		return s.Describe()
 	}
@@ -132,18 +132,18 @@ func workloadOf(x lab.Experiment) systems.Workload {
 	return systems.Workload{}
 }
 
-// choose draws a flag for each choice.
-func (h *Hunt) choose(rng *rand.Rand, choices []systems.Choice) (flags []Flag) {
+// pickFlags draws a flag for each choice.
+func (h *Hunt) pickFlags(rng *rand.Rand, choices []systems.Choice) (flags []Flag) {
 	for _, c := range choices {
-		if f := (Flag{Name: c.Setting, Value: pick(rng, c.Values)}); f.Value != "" && !h.given(f) {
+		if f := (Flag{Name: c.Setting, Value: pickRandom(rng, c.Values)}); f.Value != "" && !h.isSetByUser(f) {
 			flags = append(flags, f)
 		}
 	}
 	return flags
 }
 
-// given reports whether the user has decided what a flag would set. Read paths belong to a workload.
-func (h *Hunt) given(f Flag) bool {
+// isSetByUser reports whether the user has decided what a flag would set. Read paths belong to a workload.
+func (h *Hunt) isSetByUser(f Flag) bool {
 	key, _, _ := strings.Cut(f.Value, "=")
 	return slices.ContainsFunc(h.Flags, func(g Flag) bool {
 		return (g.Name == f.Name && (f.Name != "set" || strings.HasPrefix(g.Value, key+"="))) || (g.Name == "read" && f.Name == "workload")

@@ -16,24 +16,24 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// proof describes a run and its verdict.
-func proof(run *runs.Run, v *checker.Verdict, r *policy.Ruling) string {
+// describeRun describes a run and its verdict.
+func describeRun(run *runs.Run, v *checker.Verdict, r *policy.Ruling) string {
 	var text strings.Builder
 	judged := reports.Judged{Name: "the run", Verdict: v, Ruling: r}
 	_ = judged.Text(&text, reports.TextOptions{Width: 100}) // a Builder does not fail
 	if run.Info.Crashes != nil && run.Info.Error != "" {
-		return circumstances(run) + section("Proof", text.String()) + section("How the run ended", run.Info.Error)
+		return versionAndSettingSections(run) + markdownSection("Proof", text.String()) + markdownSection("How the run ended", run.Info.Error)
 	}
-	return circumstances(run) + section("Proof", text.String())
+	return versionAndSettingSections(run) + markdownSection("Proof", text.String())
 }
 
-func circumstances(run *runs.Run) string {
-	return section("Versions", pairs(run.Info.Versions)) + section("Settings", pairs(run.Info.Settings))
+func versionAndSettingSections(run *runs.Run) string {
+	return markdownSection("Versions", formatPairs(run.Info.Versions)) + markdownSection("Settings", formatPairs(run.Info.Settings))
 }
 
-// moment returns when the first proof of a symptom was complete, or 0.
-func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
-	if s.unproven() {
+// firstProofTime returns when the first proof of a symptom was complete, or 0.
+func firstProofTime(s Symptom, r *policy.Ruling) (first time.Duration) {
+	if s.isUnproven() {
 		return 0
 	}
 	for _, f := range r.Findings {
@@ -41,13 +41,13 @@ func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
 			continue
 		}
 		if incident := f.Verdict.Incident; f.Added() && f.Outage == nil && incident != nil && !incident.IsOnlyStory() && incident.FromMS != nil && first == 0 {
-			first = duration(*incident.FromMS)
+			first = millisToDuration(*incident.FromMS)
 		}
 		for _, a := range f.Verdict.Anomalies {
 			var last time.Duration
 			for _, w := range a.Witness {
 				if w.ReturnMS != nil {
-					last = max(last, duration(*w.ReturnMS))
+					last = max(last, millisToDuration(*w.ReturnMS))
 				}
 			}
 			if slices.Contains(f.Kinds, a.Kind) && (s.Cause == "" || s.Cause == runcheck.CauseOfDivergence(&a)) && last > 0 && (first == 0 || last < first) {
@@ -58,22 +58,22 @@ func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
 	return first
 }
 
-// healed returns when the faults around a moment had ended. Servers log most while they recover.
-func healed(moment time.Duration, faults []checker.TestedFault) time.Duration {
+// healTimeAfter returns when the faults around a moment had ended. Servers log most while they recover.
+func healTimeAfter(moment time.Duration, faults []checker.TestedFault) time.Duration {
 	last := moment
 	for _, f := range faults {
-		if moment > 0 && f.FromMS != nil && f.ToMS != nil && duration(*f.FromMS) < moment+time.Second {
-			last = max(last, duration(*f.ToMS))
+		if moment > 0 && f.FromMS != nil && f.ToMS != nil && millisToDuration(*f.FromMS) < moment+time.Second {
+			last = max(last, millisToDuration(*f.ToMS))
 		}
 	}
 	return last
 }
 
-func duration(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
+func millisToDuration(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
 
-// origin returns when the trouble began whose proof was complete at a moment: at the start of that
+// troubleStartTime returns when the trouble began whose proof was complete at a moment: at the start of that
 // proof, or with the first fault that may have caused an episode up to then.
-func origin(moment time.Duration, v *checker.Verdict) time.Duration {
+func troubleStartTime(moment time.Duration, v *checker.Verdict) time.Duration {
 	first := moment
 	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		for _, a := range of.Anomalies {
@@ -89,7 +89,7 @@ func origin(moment time.Duration, v *checker.Verdict) time.Duration {
 		}
 		for _, fault := range e.Faults() {
 			if fault.FromMS != nil {
-				first = min(first, duration(*fault.FromMS))
+				first = min(first, millisToDuration(*fault.FromMS))
 			}
 		}
 	}
@@ -99,14 +99,14 @@ func origin(moment time.Duration, v *checker.Verdict) time.Duration {
 // logsBetween returns the rarest lines of all nodes from a second before one time to a second after
 // another. If both are 0, it returns the rarest lines of the whole run.
 func logsBetween(log serverlog.Log, from, to time.Duration) string {
-	const most, width = 75, 300
+	const maxLines, width = 75, 300
 	from = max(0, from-time.Second)
 	title := fmt.Sprintf("Logs from %.1f s to %.1f s", from.Seconds(), (to + time.Second).Seconds())
 	if to == 0 {
 		title = "Logs"
 		to = math.MaxInt64 - time.Second
 	}
-	lines, leftOut, err := log.Rarest(from, to+time.Second, most)
+	lines, leftOut, err := log.Rarest(from, to+time.Second, maxLines)
 	if err != nil || len(lines) == 0 {
 		return "" // simulated nodes have none
 	}
@@ -117,5 +117,5 @@ func logsBetween(log serverlog.Log, from, to time.Duration) string {
 	for _, l := range lines {
 		text = append(text, fmt.Sprintf("%.3f %s  %.*s", l.At.Seconds(), l.Node, width, l.Text))
 	}
-	return section(title, strings.Join(text, "\n"))
+	return markdownSection(title, strings.Join(text, "\n"))
 }

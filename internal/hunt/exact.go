@@ -20,7 +20,7 @@ func (h *Hunt) playTwice(ctx context.Context, f *Finding) (err error) {
 	t := f.Trial
 	t.Flags = slices.Concat(t.Flags, f.Length)
 	defer func(began time.Time) { h.twoPlays = h.now().Sub(began) }(h.now())
-	var plays [2]outcome
+	var plays [2]trialOutcome
 	defer func() { err = errors.Join(err, h.clearStore(plays[0].store), h.clearStore(plays[1].store)) }()
 	for i := range plays {
 		if plays[i], err = h.play(ctx, t, false); err != nil || ctx.Err() != nil {
@@ -36,7 +36,7 @@ func (h *Hunt) playTwice(ctx context.Context, f *Finding) (err error) {
 	}
 	f.Exact = f.Differs == ""
 	f.Run = plays[0].name()
-	return h.state.keep(plays[0])
+	return h.state.saveWithRun(plays[0])
 }
 
 // withLaterSeed returns the trial with its seed raised. A schedule that passes with its own seed may still fail
@@ -62,7 +62,7 @@ func (s *shrinker) cutEnd() {
 		shorter = append(shorter, Trial{Flags: whole.Flags, Faults: whole.Faults, Rounds: rounds})
 	}
 	for len(shorter) > 0 {
-		if middle := (len(shorter) - 1) / 2; s.try(shorter[middle]) {
+		if middle := (len(shorter) - 1) / 2; s.reproducesWith(shorter[middle]) {
 			shorter = shorter[:middle]
 		} else {
 			shorter = shorter[middle+1:]

@@ -35,7 +35,7 @@ func FaultsAskedFor(list string) string {
 }
 
 // applyList changes the possible faults, which are the usual ones so far.
-func (d *drawer) applyList(list string) error {
+func (d *scheduleGenerator) applyList(list string) error {
 	if !KeepsUsualFaults(list) {
 		d.possible = nil
 	}
@@ -65,8 +65,8 @@ const plainPowerLoss = "power-loss"
 
 // leaveOut takes away the faults that one word stands for. A word without a target, such as kill, stands
 // for its kind at every target. The plain power loss also stands for the other kinds, which do all that it does.
-func (d *drawer) leaveOut(meant []nemesis.Fault) {
-	hasNoTarget := len(wanted(meant, func(f nemesis.Fault) bool { return f.Target() != nemesis.AtKeyLeader })) > 1
+func (d *scheduleGenerator) leaveOut(meant []nemesis.Fault) {
+	hasNoTarget := len(filterFaults(meant, func(f nemesis.Fault) bool { return f.Target() != nemesis.AtKeyLeader })) > 1
 	d.possible = slices.DeleteFunc(d.possible, func(f nemesis.Fault) bool {
 		return slices.ContainsFunc(meant, func(m nemesis.Fault) bool {
 			isPowerLoss := m.Action() == plainPowerLoss && f.Traits().Any(histories.CutsPower)
@@ -76,7 +76,7 @@ func (d *drawer) leaveOut(meant []nemesis.Fault) {
 }
 
 // add adds the faults that one word stands for. amount may be empty.
-func (d *drawer) add(meant []nemesis.Fault, amount string) error {
+func (d *scheduleGenerator) add(meant []nemesis.Fault, amount string) error {
 	shape := *d.settings.Shape
 	isPossible := slices.ContainsFunc(meant, func(f nemesis.Fault) bool { return f.Available(shape) == nil })
 	if !isPossible && d.traits.OneShape { // otherwise, a trial may draw a cluster that can have it
@@ -94,7 +94,7 @@ func (d *drawer) add(meant []nemesis.Fault, amount string) error {
 }
 
 // withDelay returns the name of a fault with the amount that a move wants, unless the user has given one.
-func (d *drawer) withDelay(name string, delay time.Duration) string {
+func (d *scheduleGenerator) withDelay(name string, delay time.Duration) string {
 	if d.amounts[name] != "" {
 		return name
 	}
@@ -102,7 +102,7 @@ func (d *drawer) withDelay(name string, delay time.Duration) string {
 }
 
 // withAmounts writes the user's amounts into the lines of a move.
-func (d *drawer) withAmounts(move []Fault) []Fault {
+func (d *scheduleGenerator) withAmounts(move []Fault) []Fault {
 	for i, line := range move {
 		if name, rest, _ := strings.Cut(line.What, " "); d.amounts[name] != "" {
 			move[i].What = strings.TrimSpace(name + " " + d.amounts[name] + " " + rest)

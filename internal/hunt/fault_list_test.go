@@ -24,7 +24,7 @@ func TestSignsChangeTheUsualFaults(t *testing.T) {
 		{list: "kill,-", problem: "expected a fault"},
 		{list: "+clock 2x", problem: "after clock-ahead-leader: expected a duration"},
 	} {
-		d := drawer{disks: true}
+		d := scheduleGenerator{disks: true}
 		err := d.findFaults(prepared(t, x), systems.ShapeIn(x.System, x.Place), test.list, func(string) bool { return false })
 		if (err == nil) != (test.problem == "") || (err != nil && !strings.Contains(err.Error(), test.problem)) {
 			t.Errorf("%q: %v", test.list, err)
@@ -39,8 +39,8 @@ func TestSignsChangeTheUsualFaults(t *testing.T) {
 }
 
 func TestAnAmountReplacesThatOfAMove(t *testing.T) {
-	move := func(d *drawer) []Fault {
-		return d.withAmounts(pick(d.rng, []func() []Fault{d.comeback, d.chain, d.burst})())
+	move := func(d *scheduleGenerator) []Fault {
+		return d.withAmounts(pickRandom(d.rng, []func() []Fault{d.faultDuringCatchUpMove, d.chainMove, d.nestedFaultsMove})())
 	}
 	drawsAll(t, "kill,slow-link 77ms", false, move, `slow-link 77ms follower-1\n`, `slow-link 77ms\n`)
 }

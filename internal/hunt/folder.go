@@ -28,11 +28,11 @@ const (
 
 var errNoHunt = errors.New("expected the folder of a hunt, found no " + stateFile)
 
-// claim creates and locks a folder. A hunt deletes files there, so it must hold nothing else.
-func claim(dir string) (*os.File, error) {
+// createAndLockFolder creates and locks a folder. A hunt deletes files there, so it must hold nothing else.
+func createAndLockFolder(dir string) (*os.File, error) {
 	entries, _ := os.ReadDir(dir)
 	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == stateFile || e.Name() == lockFile }) {
-		return nil, refuse("--out %s: expected an empty folder or that of a hunt", dir)
+		return nil, refusedErrorf("--out %s: expected an empty folder or that of a hunt", dir)
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func claim(dir string) (*os.File, error) {
 		return nil, err
 	}
 	if ours, err := local.Lock(f); !ours {
-		return nil, errors.Join(refuse("another hunt is using %s: choose another --out", dir), err, f.Close())
+		return nil, errors.Join(refusedErrorf("another hunt is using %s: choose another --out", dir), err, f.Close())
 	}
 	return f, nil
 }
@@ -52,20 +52,20 @@ func Read(dir string) (*State, error) {
 	file := filepath.Join(dir, stateFile)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, refuse("%s: %w", dir, errNoHunt)
+		return nil, refusedErrorf("%s: %w", dir, errNoHunt)
 	} else if err != nil {
-		return nil, refuse("%w", err)
+		return nil, refusedErrorf("%w", err)
 	}
 	s := &State{dir: dir}
 	switch err := json.Unmarshal([]byte(strings.TrimPrefix(string(text), "\ufeff")), s); {
 	case err != nil:
-		return nil, refuse("%s: expected the JSON of a hunt: %w", file, err)
+		return nil, refusedErrorf("%s: expected the JSON of a hunt: %w", file, err)
 	case s.Format != format:
-		return nil, refuse("%s: expected format %d, found %d; a later stalemate may read it", file, format, s.Format)
+		return nil, refusedErrorf("%s: expected format %d, found %d; a later stalemate may read it", file, format, s.Format)
 	case len(s.Shards) == 0 || slices.Min(s.Shards) < 0 || slices.Max(s.Shards) >= s.Of:
-		return nil, refuse("%s: expected shards from 0 to n-1, found %v of %d", file, s.Shards, s.Of)
-	case slices.Contains(s.Findings, nil) || slices.ContainsFunc(s.runs(), func(run string) bool { return !filepath.IsLocal(run) || run != filepath.Base(run) }):
-		return nil, refuse("%s: expected each finding and sample to name a folder in %s", file, runsDir)
+		return nil, refusedErrorf("%s: expected shards from 0 to n-1, found %v of %d", file, s.Shards, s.Of)
+	case slices.Contains(s.Findings, nil) || slices.ContainsFunc(s.keptRuns(), func(run string) bool { return !filepath.IsLocal(run) || run != filepath.Base(run) }):
+		return nil, refusedErrorf("%s: expected each finding and sample to name a folder in %s", file, runsDir)
 	}
 	return s, nil
 }
@@ -74,10 +74,10 @@ func (s *State) runDir(name string) string { return filepath.Join(s.dir, runsDir
 
 func (s *State) findingDir(f *Finding) string { return filepath.Join(s.dir, findingsDir, f.name()) }
 
-// keep saves the state, and before it the run of an outcome if the state names it. The nodes' data
+// saveWithRun saves the state, and before it the run of an outcome if the state names it. The nodes' data
 // is left out: etcd alone reserves 128 MB for each.
-func (s *State) keep(o outcome) error {
-	if slices.Contains(s.runs(), o.name()) {
+func (s *State) saveWithRun(o trialOutcome) error {
+	if slices.Contains(s.keptRuns(), o.name()) {
 		files, _ := fs.Glob(os.DirFS(o.dir), runs.NodesDir+"/*/*")
 		for _, file := range files {
 			path := filepath.Join(o.dir, file)
@@ -99,7 +99,7 @@ func (s *State) keep(o outcome) error {
 func (s *State) save() error {
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err == nil {
-		err = update(s.dir, stateFile, string(text)+"\n")
+		err = writeIfChanged(s.dir, stateFile, string(text)+"\n")
 	}
 	if err != nil {
 		return err
@@ -107,15 +107,15 @@ func (s *State) save() error {
 	for _, f := range s.Findings {
 		dir := s.findingDir(f)
 		err = errors.Join(err, os.MkdirAll(dir, 0o777),
-			update(dir, runs.ScheduleFile, s.scheduleFile(f)),
-			update(dir, reportFile, s.report(f)))
+			writeIfChanged(dir, runs.ScheduleFile, s.scheduleFile(f)),
+			writeIfChanged(dir, reportFile, s.markdownReport(f)))
 		if s.PlainSchedule(f) != "" {
-			err = errors.Join(err, update(dir, plainScheduleFile, s.plainFaults(f)))
+			err = errors.Join(err, writeIfChanged(dir, plainScheduleFile, s.plainFaults(f)))
 		} else { // shrinking may have left no fault
 			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, plainScheduleFile)))
 		}
 		if text := f.policyText(); text != "" {
-			err = errors.Join(err, update(dir, PolicyBeside(runs.ScheduleFile), text))
+			err = errors.Join(err, writeIfChanged(dir, PolicyBeside(runs.ScheduleFile), text))
 		}
 		for _, v := range f.Variants { // which may have been a finding
 			if v.name() != "" && !slices.ContainsFunc(s.Findings, func(g *Finding) bool { return g.name() == v.name() }) {
@@ -125,7 +125,7 @@ func (s *State) save() error {
 	}
 	entries, _ := os.ReadDir(s.runDir(""))
 	for _, e := range entries {
-		if !slices.Contains(s.runs(), e.Name()) {
+		if !slices.Contains(s.keptRuns(), e.Name()) {
 			err = errors.Join(err, os.RemoveAll(s.runDir(e.Name())))
 		}
 	}
@@ -135,8 +135,8 @@ func (s *State) save() error {
 // writeFile is replaced by tests, which would spend their time on syncs.
 var writeFile = runfolder.WriteFile
 
-// update writes a file atomically, unless it has the text already.
-func update(dir, name, text string) error {
+// writeIfChanged writes a file atomically, unless it has the text already.
+func writeIfChanged(dir, name, text string) error {
 	if old, err := os.ReadFile(filepath.Join(dir, name)); err == nil && string(old) == text {
 		return nil
 	}
@@ -156,30 +156,30 @@ func Merge(out string, dirs []string) (*State, error) {
 			all = &State{Format: format, Subject: s.Subject, Seed: s.Seed, Of: s.Of, Finished: true, dir: out}
 		}
 		if s.Subject.String() != all.Subject.String() || s.Of != all.Of {
-			return nil, refuse("%s: expected a hunt of %v in %s, found one of %v in %d", dir, all.Subject, english.Count(all.Of, "shard"), s.Subject, s.Of)
+			return nil, refusedErrorf("%s: expected a hunt of %v in %s, found one of %v in %d", dir, all.Subject, english.Count(all.Of, "shard"), s.Subject, s.Of)
 		}
 		for _, n := range s.Shards {
 			if slices.Contains(all.Shards, n) {
-				return nil, refuse("%s: expected each shard once, found %d/%d again", dir, n, s.Of)
+				return nil, refusedErrorf("%s: expected each shard once, found %d/%d again", dir, n, s.Of)
 			}
 			all.Shards = append(all.Shards, n)
 		}
-		all.merge(s, func(run string) string {
+		all.mergeShard(s, func(run string) string {
 			name := fmt.Sprintf("%s-%d", run, s.Shards[0])
 			sources[name] = s.runDir(run)
 			return name
 		})
 	}
 	slices.Sort(all.Shards)
-	lock, err := claim(out)
+	lock, err := createAndLockFolder(out)
 	if err != nil {
 		return nil, err
 	}
 	defer lock.Close()
 	if _, err := Read(out); !errors.Is(err, errNoHunt) {
-		return nil, refuse("--out %s holds a hunt already: expected a new folder", out)
+		return nil, refusedErrorf("--out %s holds a hunt already: expected a new folder", out)
 	}
-	for _, name := range all.runs() {
+	for _, name := range all.keptRuns() {
 		if err := errors.Join(os.RemoveAll(all.runDir(name)), os.CopyFS(all.runDir(name), os.DirFS(sources[name]))); err != nil {
 			return nil, fmt.Errorf("copying %s: %w", sources[name], err)
 		}
@@ -187,13 +187,13 @@ func Merge(out string, dirs []string) (*State, error) {
 	return all, errors.Join(all.restoreReplay(), all.save())
 }
 
-// merge adds a shard, whose runs get new names. Of two examples it prefers one that failed again,
+// mergeShard adds a shard, whose runs get new names. Of two examples it prefers one that failed again,
 // and then the shorter.
-func (s *State) merge(shard *State, rename func(string) string) {
+func (s *State) mergeShard(shard *State, rename func(string) string) {
 	s.Finished = s.Finished && shard.Finished
 	s.Covered.add(shard.Covered)
 	for result, run := range shard.Samples {
-		s.sample(result, rename(run))
+		s.setSampleRun(result, rename(run))
 	}
 	for _, f := range shard.Findings {
 		f.Run = rename(f.Run)
@@ -203,9 +203,9 @@ func (s *State) merge(shard *State, rename func(string) string) {
 		old := s.add(f)
 		better := f.Failures > 0
 		if better == (old.Failures > 0) {
-			better = f.Trial.faults() < old.Trial.faults()
+			better = f.Trial.faultCount() < old.Trial.faultCount()
 		}
-		if better && old.like(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) {
+		if better && old.isRepeatedBy(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) {
 			f.Seen = old.Seen
 			f.Variants = old.Variants
 			*old = *f

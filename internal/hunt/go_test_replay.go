@@ -46,7 +46,7 @@ func (GoTest) Header(flags []Flag) string {
 
 // restoreReplay has go test play the findings of a stored hunt, if its runs were in virtual time.
 func (s *State) restoreReplay() (err error) {
-	for _, name := range s.runs() {
+	for _, name := range s.keptRuns() {
 		if run, unread := runs.Open(s.runDir(name)); unread == nil && run.Info.Deployment == string(systems.InProcess) {
 			s.replay = GoTest{Name: s.Subject.Target}
 			s.dir, err = filepath.Abs(s.dir) // go test runs in another folder
@@ -61,7 +61,7 @@ const plainScheduleFile = "faults.txt"
 
 // PlainSchedule returns the file with just the faults of a finding, or "" if it has none of its own.
 func (s *State) PlainSchedule(f *Finding) string {
-	if s.replay == nil || f.Trial.faults() == 0 {
+	if s.replay == nil || f.Trial.faultCount() == 0 {
 		return ""
 	}
 	return filepath.Join(s.findingDir(f), plainScheduleFile)
@@ -79,15 +79,15 @@ func (s *State) plainFaults(f *Finding) string {
 			caveat = "# The trial also had a crash before the load, which no schedule can play: " + flag.Value + "\n"
 		}
 	}
-	lines := f.Trial.lines()
+	lines := f.Trial.allLines()
 	for i, line := range lines {
 		if !line.awaitsRecovery() {
 			continue
 		}
 		if moves == 1 {
-			return caveat + Trial{Faults: lines[:i+1]}.schedule()
+			return caveat + Trial{Faults: lines[:i+1]}.scheduleText()
 		}
 		moves--
 	}
-	return caveat + f.Trial.schedule()
+	return caveat + f.Trial.scheduleText()
 }

@@ -52,20 +52,20 @@ type Hunt struct {
 	stores       atomic.Int64   // folders of trials so far
 	traits       lab.Traits
 	compare      func(first, second string) (string, error) // nil unless the lab is seeded
-	pace         pace
-	stalls       stalls
+	pace         measuredPace
+	stalls       stallTracker
 	twoPlays     time.Duration // how long playTwice last took
 	tried, moves counts        // see drawer
 	// useful and spoilt count the trials with each flag that had a result, and that had none.
 	useful, spoilt counts
 	blamed         counts // see blame
 	// Tests replace these.
-	play func(ctx context.Context, t Trial, patient bool) (outcome, error)
+	play func(ctx context.Context, t Trial, patient bool) (trialOutcome, error)
 	now  func() time.Time
 }
 
-// mostFailures is how many trials in a row may fail to run.
-const mostFailures = 3
+// maxConsecutiveFailures is how many trials in a row may fail to run.
+const maxConsecutiveFailures = 3
 
 // RefusedError reports a hunt that cannot be done as it is described.
 type RefusedError struct{ Err error }
@@ -73,7 +73,7 @@ type RefusedError struct{ Err error }
 func (e *RefusedError) Error() string { return e.Err.Error() }
 func (e *RefusedError) Unwrap() error { return e.Err }
 
-func refuse(format string, a ...any) error { return &RefusedError{fmt.Errorf(format, a...)} }
+func refusedErrorf(format string, a ...any) error { return &RefusedError{fmt.Errorf(format, a...)} }
 
 // Run begins or resumes the hunt, and saves it after each trial. If it has begun, its state is
 // returned even with an error.
@@ -86,29 +86,29 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	h.moves = counts{}
 	h.useful = counts{}
 	h.spoilt = counts{}
-	x, err := h.experiment(nil)
+	x, err := h.prepareExperiment(nil)
 	if err != nil {
-		return nil, refuse("%w", err)
+		return nil, refusedErrorf("%w", err)
 	}
 	h.traits = x.Traits
 	h.compare = x.Compare
-	if _, err := h.draw(ctx, h.Seed, 0, size{}, false); err != nil {
-		return nil, refuse("%w", err)
+	if _, err := h.generateTrial(ctx, h.Seed, 0, scheduleSize{}, false); err != nil {
+		return nil, refusedErrorf("%w", err)
 	}
-	lock, err := claim(h.Dir)
+	lock, err := createAndLockFolder(h.Dir)
 	if err != nil {
 		return nil, err
 	}
 	defer lock.Close()
-	if err := h.open(); err != nil {
+	if err := h.loadOrCreateState(); err != nil {
 		return nil, err
 	}
 	s := h.state
 	if err = h.clearScratch(); err == nil {
-		err = h.search(ctx)
+		err = h.runSearch(ctx)
 	}
 	for _, f := range s.Findings {
-		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrink, h.playTwice, h.repeat} {
+		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrinkFinding, h.playTwice, h.measureFailureRate} {
 			if err == nil && !f.Known {
 				err = step(ctx, f)
 			}
@@ -121,7 +121,7 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	return s, errors.Join(err, s.save(), h.clearScratch())
 }
 
-func (h *Hunt) open() error {
+func (h *Hunt) loadOrCreateState() error {
 	s, err := Read(h.Dir)
 	switch {
 	case errors.Is(err, errNoHunt):
@@ -133,7 +133,7 @@ func (h *Hunt) open() error {
 	case err != nil:
 		return err
 	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed) || s.Of != h.Shards || !slices.Equal(s.Shards, []int{h.Shard}):
-		return refuse("%s holds another hunt (%v, seed %d, shards %v of %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed, s.Shards, s.Of)
+		return refusedErrorf("%s holds another hunt (%v, seed %d, shards %v of %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed, s.Shards, s.Of)
 	default:
 		h.Say("resuming %s after %s and %s", h.Dir, english.Count(s.Covered.Trials.sum(), "trial"), english.Count(len(s.Findings), "finding"))
 	}

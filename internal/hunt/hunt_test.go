@@ -55,7 +55,7 @@ func huntWith(target string, create func() (experiment.Experiment, error)) *Hunt
 // prepared returns an experiment as a hunt sees it.
 func prepared(t *testing.T, x experiment.Experiment) lab.Experiment {
 	t.Helper()
-	seen, err := huntWith("", func() (experiment.Experiment, error) { return x, nil }).experiment(nil)
+	seen, err := huntWith("", func() (experiment.Experiment, error) { return x, nil }).prepareExperiment(nil)
 	must(t, err)
 	return seen
 }
@@ -66,9 +66,9 @@ func fake(dir string, bug func(Trial) []Symptom) *Hunt {
 	h.Dir, h.Faults, h.Seed, h.Shards, h.For, h.ShrinkFor, h.Repeat = dir, "kill,pause", 1, 1, 5*time.Minute, 5*time.Hour, 4
 	var clock time.Time
 	h.Say, h.now = func(string, ...any) {}, func() time.Time { return clock }
-	h.play = func(_ context.Context, t Trial, _ bool) (o outcome, err error) {
+	h.play = func(_ context.Context, t Trial, _ bool) (o trialOutcome, err error) {
 		clock = clock.Add(time.Minute)
-		o = outcome{result: passed, symptoms: bug(t), played: t.Faults, evidence: func(Symptom) (string, time.Duration, []Fault) { return "the proof", 0, nil }}
+		o = trialOutcome{result: passed, symptoms: bug(t), played: t.Faults, evidence: func(Symptom) (string, time.Duration, []Fault) { return "the proof", 0, nil }}
 		scratch := filepath.Join(dir, scratchDir)
 		if err = os.MkdirAll(scratch, 0o777); err == nil {
 			o.store, err = os.MkdirTemp(scratch, "")
@@ -85,7 +85,7 @@ func fake(dir string, bug func(Trial) []Symptom) *Hunt {
 // planted always has stale reads, and diverges if the leader is killed and later one is paused.
 func planted(t Trial) []Symptom {
 	all := []Symptom{{What: "not linearizable", Paths: []string{"sync"}, Known: true}}
-	if _, after, _ := strings.Cut(Trial{Faults: t.Faults}.schedule(), "kill-leader\n"); strings.Contains(after, "pause-leader\n") {
+	if _, after, _ := strings.Cut(Trial{Faults: t.Faults}.scheduleText(), "kill-leader\n"); strings.Contains(after, "pause-leader\n") {
 		all = append(all, Symptom{What: divergence, Paths: []string{"sync"}})
 	}
 	return all
@@ -97,7 +97,7 @@ func checkPlanted(t *testing.T, s *State, trials int) {
 		t.Fatal(s.Summary(reports.TextOptions{}))
 	}
 	known, f := s.Findings[0], s.Findings[1]
-	if known.Seen != trials || known.Repeats != 0 || !f.Minimal || f.Trial.faults() != 2 || strings.Contains(words(f.Trial.Flags), "--set") {
+	if known.Seen != trials || known.Repeats != 0 || !f.Minimal || f.Trial.faultCount() != 2 || strings.Contains(formatFlags(f.Trial.Flags), "--set") {
 		t.Error(s.Summary(reports.TextOptions{}))
 	}
 	report, err := os.ReadFile(filepath.Join(s.dir, "findings/divergence-on-sync/report.md"))
@@ -140,7 +140,7 @@ func TestResumesWhereverItWasKilled(t *testing.T) {
 func TestShrinksAndCountsWhatFailsOnlySometimes(t *testing.T) {
 	played := counts{}
 	h := fake(t.TempDir(), func(trial Trial) []Symptom {
-		key := words(trial.Flags) + trial.schedule()
+		key := formatFlags(trial.Flags) + trial.scheduleText()
 		if played[key]++; len(trial.Faults) == 0 || (len(played) > 1 && played[key]%2 == 1) {
 			return nil
 		}
@@ -149,7 +149,7 @@ func TestShrinksAndCountsWhatFailsOnlySometimes(t *testing.T) {
 	h.For = time.Minute
 	s, err := h.Run(t.Context())
 	must(t, err)
-	if f := s.Findings[0]; f.Trial.faults() != 1 || f.Failures != 2 || f.Repeats != 4 {
+	if f := s.Findings[0]; f.Trial.faultCount() != 1 || f.Failures != 2 || f.Repeats != 4 {
 		t.Error(f.Standing())
 	}
 }
@@ -208,19 +208,19 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 		}
 		h, twin := huntOf(d.Name), huntOf(d.Name)
 		for n := range scale.Count(t, 30) {
-			trial, err := h.draw(t.Context(), 1, n, size{moves: firstMoves}, true)
+			trial, err := h.generateTrial(t.Context(), 1, n, scheduleSize{moves: firstMoves}, true)
 			must(t, err)
-			if again, _ := twin.draw(t.Context(), 1, n, size{moves: firstMoves}, true); !reflect.DeepEqual(again, trial) {
+			if again, _ := twin.generateTrial(t.Context(), 1, n, scheduleSize{moves: firstMoves}, true); !reflect.DeepEqual(again, trial) {
 				t.Fatalf("%s: the seed does not decide trial %d", d.Name, n)
 			}
 			file := filepath.Join(dir, fmt.Sprint(d.Name, n))
 			x := experiment.New(experiment.Named(d.Name))
 			x.Place = systems.Processes
-			must(t, errors.Join(lab.Apply(x.Settings(), trial.Flags), os.WriteFile(file, []byte(trial.schedule()), 0o666)))
+			must(t, errors.Join(lab.Apply(x.Settings(), trial.Flags), os.WriteFile(file, []byte(trial.scheduleText()), 0o666)))
 			x.Schedule = file
 			x.FitLoad()
 			if x.Check() != nil {
-				t.Fatalf("%s: %v\n%s", d.Name, x.Check(), trial.schedule())
+				t.Fatalf("%s: %v\n%s", d.Name, x.Check(), trial.scheduleText())
 			}
 			for _, f := range trial.Flags {
 				if _, ok := lab.Find(x.Settings(), f.Name); !ok {
@@ -281,7 +281,7 @@ func TestWorkloadsAreDrawnUnlessFlagsDecide(t *testing.T) {
 		h, drawn := huntOf("etcd"), map[string]bool{}
 		h.Flags = []Flag{given}
 		for n := range 20 {
-			trial, err := h.draw(t.Context(), 1, n, size{moves: firstMoves}, true)
+			trial, err := h.generateTrial(t.Context(), 1, n, scheduleSize{moves: firstMoves}, true)
 			must(t, err)
 			for _, f := range trial.Flags {
 				if f.Name == "workload" || f.Name == "compact" {
@@ -305,7 +305,7 @@ func TestReportsShowTheLogOfTheMoment(t *testing.T) {
 
 func TestCommandsNameTheFlagsThatHelpLists(t *testing.T) {
 	stored := []Flag{{Name: "seed", Value: "1"}, {Name: "replicas", Value: "3"}, {Name: "redis-image", Value: "redis:8"}}
-	if got, want := spelt("redis", stored), " --seed=1 --size=4 --image=redis:8"; got != want || stored[1].Name != "replicas" {
+	if got, want := formatFlagsAsInHelp("redis", stored), " --seed=1 --size=4 --image=redis:8"; got != want || stored[1].Name != "replicas" {
 		t.Errorf("got %q, want %q; stored: %v", got, want, stored)
 	}
 }

@@ -16,10 +16,10 @@ type interruption struct {
 	cued     bool // by the party's first step; otherwise it crashes before anybody has noticed
 }
 
-// interruptions returns the interruptions that are possible and were not tried yet.
-func (d *drawer) interruptions() (all []interruption) {
-	for _, party := range d.parties() {
-		if !d.failsOver() || !slices.ContainsFunc(d.stoppers(party), recovers) {
+// untriedInterruptions returns the interruptions that are possible and were not tried yet.
+func (d *scheduleGenerator) untriedInterruptions() (all []interruption) {
+	for _, party := range d.targetsAroundLeader() {
+		if !d.failsOver() || !slices.ContainsFunc(d.stoppingFaults(party), causesCrashRecovery) {
 			continue
 		}
 		for _, i := range []interruption{{party, false, true}, {party, true, true}, {party, false, false}, {party, true, false}} {
@@ -31,20 +31,22 @@ func (d *drawer) interruptions() (all []interruption) {
 	return all
 }
 
-func (d *drawer) deposersFor(i interruption) []nemesis.Fault {
-	return wanted(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && d.overlaps(f) && recovers(f) == i.restarts })
+func (d *scheduleGenerator) deposersFor(i interruption) []nemesis.Fault {
+	return filterFaults(d.possible, func(f nemesis.Fault) bool {
+		return f.Deposes() && d.canOverlap(f) && causesCrashRecovery(f) == i.restarts
+	})
 }
 
-func (d *drawer) shortChain(i interruption) []Fault {
+func (d *scheduleGenerator) shortChain(i interruption) []Fault {
 	d.tried[fmt.Sprint(i)]++
 	c := d.newChain()
-	c.begin(c.weighted(c.deposersFor(i)), thisAct)
-	c.at += step
-	crash := Fault{c.at, step, c.weighted(c.crashes(i.party)).Name()}
+	c.beginFault(c.pickWeighted(c.deposersFor(i)), thisAct)
+	c.at += timeStep
+	crash := Fault{c.at, timeStep, c.pickWeighted(c.crashFaults(i.party)).Name()}
 	if i.cued {
 		crash = c.atFirst(crash, groupOf(i.party), c.syncAt(1), systems.CatchUp, election)
 	}
 	c.lines = append(c.lines, crash)
-	c.at += c.time(1.5, 2)
-	return c.finish()
+	c.at += c.randomDuration(1.5, 2)
+	return c.finishMove()
 }

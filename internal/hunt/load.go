@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	mostClients     = 24
-	shortestTimeout = 30 * time.Millisecond
-	// mostSpoilt is after how many trials without a result a flag is given up, if none with it had one.
-	mostSpoilt = 2
+	maxClients = 24
+	minTimeout = 30 * time.Millisecond
+	// maxSpoiltTrials is after how many trials without a result a flag is given up, if none with it had one.
+	maxSpoiltTrials = 2
 )
 
 // writeOnce is a load that overwrites little in the usual length of a trial. More keys would take
@@ -28,34 +28,34 @@ var writeOnce = []Flag{{Name: "write-once", Value: "true"}, {Name: "keys", Value
 // A low rate leaves room for more trials side by side.
 func (h *Hunt) chooseLoad(rng *rand.Rand, x lab.Experiment, chosen []systems.Choice) (flags []Flag) {
 	open := func(f Flag) bool {
-		return x.Open(f.Name) && !h.given(f) && (h.useful[f.String()] > 0 || h.spoilt[f.String()] < mostSpoilt) &&
+		return x.Open(f.Name) && !h.isSetByUser(f) && (h.useful[f.String()] > 0 || h.spoilt[f.String()] < maxSpoiltTrials) &&
 			!slices.ContainsFunc(chosen, func(c systems.Choice) bool { return c.Setting == f.Name }) &&
 			!slices.ContainsFunc(flags, func(g Flag) bool { return g.Name == f.Name })
 	}
-	if x.Choices == nil && rng.IntN(5) == 0 && overwrites(x) && !slices.ContainsFunc(writeOnce, func(f Flag) bool { return !open(f) }) {
+	if x.Choices == nil && rng.IntN(5) == 0 && writesRegisters(x) && !slices.ContainsFunc(writeOnce, func(f Flag) bool { return !open(f) }) {
 		flags = slices.Clone(writeOnce)
 	}
-	failover := h.pace.failover(x.System.Describe().Usual)
-	clients := func(times int) string { return fmt.Sprint(max(x.Clients, min(times*x.Clients, mostClients))) }
+	failover := h.pace.expectedFailover(x.System.Describe().Usual)
+	clients := func(times int) string { return fmt.Sprint(max(x.Clients, min(times*x.Clients, maxClients))) }
 	choices := []systems.Choice{
 		systems.OneOf("keys", "", "30", "100", "100"),
 		systems.OneOf("clients", "", clients(3), clients(8)),
 		systems.OneOf("rate", "", fmt.Sprint(x.Rate/4)),
-		systems.OneOf("op-timeout", "", max(shortestTimeout, (failover/8).Round(step)).String(), failover.String()),
+		systems.OneOf("op-timeout", "", max(minTimeout, (failover/8).Round(timeStep)).String(), failover.String()),
 	}
 	if x.Choices != nil {
-		choices = x.Choices(failover, overwrites(x))
+		choices = x.Choices(failover, writesRegisters(x))
 	}
 	for _, c := range choices {
-		if f := (Flag{Name: c.Setting, Value: pick(rng, c.Values)}); f.Value != "" && open(f) {
+		if f := (Flag{Name: c.Setting, Value: pickRandom(rng, c.Values)}); f.Value != "" && open(f) {
 			flags = append(flags, f)
 		}
 	}
 	return flags
 }
 
-// overwrites reports whether the workload of an experiment writes to registers.
-func overwrites(x lab.Experiment) bool {
+// writesRegisters reports whether the workload of an experiment writes to registers.
+func writesRegisters(x lab.Experiment) bool {
 	m, _ := checker.ParseModel(workloadOf(x).Model)
 	return m.IsRegister()
 }

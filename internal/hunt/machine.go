@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	// lookEvery is over how long the load of the machine is averaged.
-	lookEvery = 2 * time.Second
+	// loadSampleInterval is over how long the load of the machine is averaged.
+	loadSampleInterval = 2 * time.Second
 	// Another trial begins if the processors would then be busy for less than the share roomy. One
 	// fewer runs if they are for more than crowded, or if less than the share scarce of memory is left.
 	roomy, crowded, scarce = 0.8, 0.92, 0.2
 )
 
-// usage is what a machine has used: ticks of its processors since it started, and a share of its memory.
-type usage struct {
+// machineUsage is what a machine has used: ticks of its processors since it started, and a share of its memory.
+type machineUsage struct {
 	busy, all int64
 	memory    float64
 }
 
 // readUsage asks Linux.
-func readUsage() (u usage, err error) {
+func readUsage() (u machineUsage, err error) {
 	ticks, err := cputime.Read()
 	if err != nil {
 		return u, err
@@ -46,9 +46,9 @@ func readUsage() (u usage, err error) {
 
 // throttle decides how many trials run side by side.
 type throttle struct {
-	limit, most int
-	read        func() (usage, error) // nil if the limit is fixed
-	last        usage
+	limit, maxLimit int
+	read            func() (machineUsage, error) // nil if the limit is fixed
+	last            machineUsage
 	// grown is set if the limit rose at the last look. The load of the new trial does not show yet.
 	grown bool
 }
@@ -60,15 +60,15 @@ func newThrottle(trials int) *throttle {
 	if trials > 0 || err != nil {
 		return &throttle{limit: max(trials, 1)}
 	}
-	t := &throttle{limit: 1, most: 3 * runtime.GOMAXPROCS(0), read: readUsage, last: first}
+	t := &throttle{limit: 1, maxLimit: 3 * runtime.GOMAXPROCS(0), read: readUsage, last: first}
 	if runtime.GOMAXPROCS(0) < runtime.NumCPU() { // a container's share, whose use is not seen
-		t.most = runtime.GOMAXPROCS(0)
+		t.maxLimit = runtime.GOMAXPROCS(0)
 	}
 	return t
 }
 
-// look adjusts the limit to the load since the last look, under which so many trials ran.
-func (t *throttle) look(running int) {
+// adjustLimit adjusts the limit to the load since the last look, under which so many trials ran.
+func (t *throttle) adjustLimit(running int) {
 	now, err := t.read()
 	if err != nil || now.all == t.last.all || running == 0 {
 		return
@@ -79,7 +79,7 @@ func (t *throttle) look(running int) {
 	case busy > crowded || now.memory > 1-scarce:
 		t.limit = max(1, min(t.limit, running-1))
 	case !grown && busy*float64(running+1)/float64(running) < roomy:
-		t.limit = min(t.most, running+1)
+		t.limit = min(t.maxLimit, running+1)
 		t.grown = true
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// outcome is the result of a trial.
-type outcome struct {
+// trialOutcome is the result of a trial.
+type trialOutcome struct {
 	store     string // a folder of its own
 	dir       string // of the run in it, if there is one
 	result    string // passed, partly, undecided, misread, unformed, failed, ignored or found
@@ -46,7 +46,7 @@ type outcome struct {
 }
 
 // name returns the name under which the run is kept. Runs side by side may begin at the same time.
-func (o outcome) name() string { return filepath.Base(o.dir) + "-" + filepath.Base(o.store) }
+func (o trialOutcome) name() string { return filepath.Base(o.dir) + "-" + filepath.Base(o.store) }
 
 // The results of trials.
 const (
@@ -68,8 +68,8 @@ func (h *Hunt) ofEachTrial() judge.Options {
 	return o
 }
 
-// assess judges the run of a trial, and completes its outcome.
-func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.Ended) {
+// assessTrial judges the run of a trial, and completes its outcome.
+func (h *Hunt) assessTrial(ctx context.Context, o *trialOutcome, x lab.Experiment, r lab.Ended) {
 	v := r.Verdict
 	required := h.ofEachTrial()
 	o.required = r.Run.Info.Required
@@ -105,23 +105,23 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 	if h.traits.Undisturbed && v.Tested.Writes.OK > 0 { // the clients' timeout has been enough
 		o.stuck = true
 	}
-	o.classify(v, ruling.Answer, r.LeftOut)
+	o.setResult(v, ruling.Answer, r.LeftOut)
 	// A short trial may have a single fault. The coverage tells if faults of its kind never take effect.
 	isOnlyIdle := len(v.Doubts) == 1 && v.Doubts[0].Code == checker.CodeNoFault
 	if o.result == undecided && isOnlyIdle && h.traits.Cheap && h.Given == nil {
 		o.result = partly
 	}
-	o.cover(v, x, r.LeftOut)
+	o.recordCoverage(v, x, r.LeftOut)
 	played := o.played
 	o.evidence = func(s Symptom) (string, time.Duration, []Fault) {
-		at := moment(s, ruling)
-		logs := logsBetween(serverlog.In(os.DirFS(r.Run.Dir), r.Run.Dir), origin(at, v), healed(at, v.Tested.Faults))
-		return proof(r.Run, v, ruling) + logs, at, suspects(played, v.Tested.Faults, at, settingsOf(x))
+		at := firstProofTime(s, ruling)
+		logs := logsBetween(serverlog.In(os.DirFS(r.Run.Dir), r.Run.Dir), troubleStartTime(at, v), healTimeAfter(at, v.Tested.Faults))
+		return describeRun(r.Run, v, ruling) + logs, at, suspectFaults(played, v.Tested.Faults, at, settingsOf(x))
 	}
 }
 
-// classify sets the result of a trial whose symptoms are known.
-func (o *outcome) classify(v *checker.Verdict, answer checker.Answer, leftOut counts) {
+// setResult sets the result of a trial whose symptoms are known.
+func (o *trialOutcome) setResult(v *checker.Verdict, answer checker.Answer, leftOut counts) {
 	switch {
 	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
 		o.symptoms = nil
@@ -140,15 +140,15 @@ func (o *outcome) classify(v *checker.Verdict, answer checker.Answer, leftOut co
 	}
 }
 
-// cover notes what a trial has tested, and how long its failovers took.
-func (o *outcome) cover(v *checker.Verdict, x lab.Experiment, leftOut counts) {
+// recordCoverage notes what a trial has tested, and how long its failovers took.
+func (o *trialOutcome) recordCoverage(v *checker.Verdict, x lab.Experiment, leftOut counts) {
 	o.covered = Coverage{Operations: v.Operations, Events: v.Tested.Activity, Faults: counts{}, LeftOut: leftOut, Untested: gapsOf(v)}
 	if v.NamesLeaders() && v.WhyUntested() == "" {
 		o.covered.StaleLeaderTrials = 1
 	}
 	o.leaderChanges = len(v.Tested.LeaderChanges)
 	o.vainFailovers = awaitedInVain(o.played, v.Tested)
-	o.failovers, o.faulty = measure(v.Tested.Faults, v.Leaders, x.System.Describe().Usual)
+	o.failovers, o.faulty = measureFailovers(v.Tested.Faults, v.Leaders, x.System.Describe().Usual)
 	catalog := nemesis.Catalog(settingsOf(x))
 	for _, f := range v.Tested.Faults {
 		name := f.Name
@@ -173,7 +173,7 @@ func symptomsOfInvariant(text string) []Symptom {
 }
 
 // setAside takes the symptoms that the user knows of out of the outcome.
-func (o *outcome) setAside(known lab.Ignored, r lab.Ended) {
+func (o *trialOutcome) setAside(known lab.Ignored, r lab.Ended) {
 	o.ignored = symptomsOfInvariant(r.IgnoredInvariant)
 	var others []Symptom
 	for _, s := range o.symptoms {
@@ -190,7 +190,7 @@ func (o *outcome) setAside(known lab.Ignored, r lab.Ended) {
 }
 
 // addUnchecked makes findings of the crashes and the broken invariant of a run that has no verdict.
-func (o *outcome) addUnchecked(r lab.Ended) {
+func (o *trialOutcome) addUnchecked(r lab.Ended) {
 	run := r.Run
 	var crashed []checker.Crash
 	for _, c := range run.Info.Crashes {
@@ -203,10 +203,10 @@ func (o *outcome) addUnchecked(r lab.Ended) {
 }
 
 // markUnchecked completes an outcome that has symptoms, but no verdict.
-func (o *outcome) markUnchecked(run *runs.Run) {
+func (o *trialOutcome) markUnchecked(run *runs.Run) {
 	o.result = found
 	o.unchecked = true
-	text := circumstances(run) + section("The run left nothing to check", o.why)
-	faults := slices.DeleteFunc(slices.Clone(o.played), Fault.awaits)
+	text := versionAndSettingSections(run) + markdownSection("The run left nothing to check", o.why)
+	faults := slices.DeleteFunc(slices.Clone(o.played), Fault.isAwait)
 	o.evidence = func(Symptom) (string, time.Duration, []Fault) { return text, 0, faults }
 }

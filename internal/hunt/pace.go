@@ -12,15 +12,15 @@ import (
 
 const (
 	// A trial injects faults for worthStarting times as long as it needs to start and end, within limits.
-	worthStarting                 = 4
-	shortestFaults, longestFaults = 10 * time.Second, time.Minute
-	firstMoves                    = 6 // of a trial before anything is measured
-	fewestMoves, mostMoves        = 3, 32
-	remembered                    = 15 // measurements of each kind
+	worthStarting                  = 4
+	minFaultPeriod, maxFaultPeriod = 10 * time.Second, time.Minute
+	firstMoves                     = 6 // of a trial before anything is measured
+	minMoves, maxMoves             = 3, 32
+	remembered                     = 15 // measurements of each kind
 )
 
-// pace is what a hunt has measured of a system.
-type pace struct {
+// measuredPace is what a hunt has measured of a system.
+type measuredPace struct {
 	// failovers are fractions of Usual.FaultFor, which follows the timeouts that a trial draws.
 	failovers []float64
 	// stretches say how many times as long as it was written a schedule took. Awaits and restarts add to it.
@@ -31,12 +31,12 @@ type pace struct {
 	leaderChanges, vainFailovers int
 }
 
-// mostVainFailovers is after how many failovers that did not come a leader is taken to be fixed.
-const mostVainFailovers = 2
+// maxMissedFailovers is after how many failovers that did not come a leader is taken to be fixed.
+const maxMissedFailovers = 2
 
 // fixedLeader reports whether the system seems never to replace its leader.
-func (p *pace) fixedLeader() bool {
-	return p.leaderChanges == 0 && p.vainFailovers >= mostVainFailovers
+func (p *measuredPace) fixedLeader() bool {
+	return p.leaderChanges == 0 && p.vainFailovers >= maxMissedFailovers
 }
 
 // awaitedInVain returns how often a run awaited a failover, if faults at its leader never led to one.
@@ -55,48 +55,48 @@ func awaitedInVain(played []Fault, t *checker.Tested) (n int) {
 	return n
 }
 
-func remember(all []float64, more ...float64) []float64 {
+func appendRecent(all []float64, more ...float64) []float64 {
 	all = append(all, more...)
 	return all[max(0, len(all)-remembered):]
 }
 
-// learn takes the measurements of a trial.
-func (p *pace) learn(t Trial, o outcome, took time.Duration) {
+// recordTrial takes the measurements of a trial.
+func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) {
 	p.leaderChanges += o.leaderChanges
 	p.vainFailovers += o.vainFailovers
-	p.failovers = remember(p.failovers, o.failovers...)
+	p.failovers = appendRecent(p.failovers, o.failovers...)
 	if o.faulty > 0 {
-		p.stretches = remember(p.stretches, o.faulty.Seconds()/max(step, end(t.Faults)).Seconds())
-		p.overheads = remember(p.overheads, (took - o.faulty).Seconds())
+		p.stretches = appendRecent(p.stretches, o.faulty.Seconds()/max(timeStep, scheduleEnd(t.Faults)).Seconds())
+		p.overheads = appendRecent(p.overheads, (took - o.faulty).Seconds())
 	}
 }
 
-// A size limits a schedule. Moves differ too much for their number alone to say how long they take.
-type size struct {
+// A scheduleSize limits a schedule. Moves differ too much for their number alone to say how long they take.
+type scheduleSize struct {
 	moves  int
 	length time.Duration // as written; 0 for any
 	// isYoung is set for a trial that is kept short, so that all its faults meet a young cluster.
 	isYoung bool
 }
 
-// full reports whether a schedule with so many moves has room for only one more.
-func (s size) full(moves int, lines []Fault) bool {
-	return moves+1 >= s.moves || (s.length > 0 && moves+1 >= fewestMoves && end(lines)+end(lines)/time.Duration(moves) >= s.length)
+// isNearlyFull reports whether a schedule with so many moves has room for only one more.
+func (s scheduleSize) isNearlyFull(moves int, lines []Fault) bool {
+	return moves+1 >= s.moves || (s.length > 0 && moves+1 >= minMoves && scheduleEnd(lines)+scheduleEnd(lines)/time.Duration(moves) >= s.length)
 }
 
 // sizeOfTrial returns the size of the next trial, if so much time is left.
-func (p *pace) sizeOfTrial(left time.Duration) size {
+func (p *measuredPace) sizeOfTrial(left time.Duration) scheduleSize {
 	if p.stretches == nil {
-		return size{moves: firstMoves}
+		return scheduleSize{moves: firstMoves}
 	}
-	length := min(max(worthStarting*median.Of(p.overheads), shortestFaults.Seconds()), longestFaults.Seconds())
+	length := min(max(worthStarting*median.Of(p.overheads), minFaultPeriod.Seconds()), maxFaultPeriod.Seconds())
 	length = min(length, left.Seconds()-median.Of(p.overheads))
-	return size{moves: mostMoves, length: max(step, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
+	return scheduleSize{moves: maxMoves, length: max(timeStep, time.Duration(length/median.Of(p.stretches)*float64(time.Second)))}
 }
 
-// failover returns how long a system with these defaults is expected to have no leader or no writes
+// expectedFailover returns how long a system with these defaults is expected to have no leader or no writes
 // after it has lost its leader.
-func (p *pace) failover(usual systems.Usual) time.Duration {
+func (p *measuredPace) expectedFailover(usual systems.Usual) time.Duration {
 	share := 0.25
 	if p.failovers != nil {
 		share = median.Of(p.failovers)
@@ -105,7 +105,7 @@ func (p *pace) failover(usual systems.Usual) time.Duration {
 }
 
 func timeOfShare(share float64, usual systems.Usual) time.Duration {
-	return max(10*step, time.Duration(min(share, 1)*float64(usual.FaultFor)).Round(step))
+	return max(10*timeStep, time.Duration(min(share, 1)*float64(usual.FaultFor)).Round(timeStep))
 }
 
 // writeLimit returns how long a system with these defaults may take until it accepts writes again.
@@ -114,9 +114,9 @@ func writeLimit(usual systems.Usual) time.Duration {
 }
 
 // setTimes gives a drawer the times of the system.
-func (p *pace) setTimes(d *drawer, usual systems.Usual) {
-	d.failover = p.failover(usual)
-	d.longest = usual.FaultFor
+func (p *measuredPace) setTimes(d *scheduleGenerator, usual systems.Usual) {
+	d.failover = p.expectedFailover(usual)
+	d.maxFailover = usual.FaultFor
 	d.electionLimit = max(usual.FaultFor, usual.Takeover)
 	d.writeLimit = writeLimit(usual)
 	if p.failovers != nil {
@@ -130,9 +130,9 @@ func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 	}
 }
 
-// measure returns the failovers of a run, as pace keeps them, and the time from its first fault to the
+// measureFailovers returns the failovers of a run, as pace keeps them, and the time from its first fault to the
 // end of its last. Faults that overlap with others say nothing about a failover.
-func measure(faults []checker.TestedFault, leaders []checker.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
+func measureFailovers(faults []checker.TestedFault, leaders []checker.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
 	var last float64
 	for i, f := range faults {
 		if f.FromMS == nil || f.ToMS == nil {
@@ -141,18 +141,18 @@ func measure(faults []checker.TestedFault, leaders []checker.Term, usual systems
 		alone := *f.FromMS >= last && (i+1 == len(faults) || (faults[i+1].FromMS != nil && *faults[i+1].FromMS >= *f.ToMS))
 		last = max(last, *f.ToMS)
 		if alone && f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged && usual.FaultFor > 0 {
-			failovers = append(failovers, duration(max(f.WritesUnavailableMS, leaderless(*f.FromMS, leaders))).Seconds()/usual.FaultFor.Seconds())
+			failovers = append(failovers, millisToDuration(max(f.WritesUnavailableMS, leaderlessMillis(*f.FromMS, leaders))).Seconds()/usual.FaultFor.Seconds())
 		}
 	}
 	if last > 0 && faults[0].FromMS != nil {
-		faulty = duration(last - *faults[0].FromMS)
+		faulty = millisToDuration(last - *faults[0].FromMS)
 	}
 	return failovers, faulty
 }
 
-// leaderless returns for how many milliseconds after a moment no new leader had taken over. Writes
+// leaderlessMillis returns for how many milliseconds after a moment no new leader had taken over. Writes
 // may succeed meanwhile: Kafka's brokers take messages without a controller.
-func leaderless(fromMS float64, leaders []checker.Term) float64 {
+func leaderlessMillis(fromMS float64, leaders []checker.Term) float64 {
 	for _, t := range leaders {
 		if t.FromMS != nil && *t.FromMS > fromMS {
 			return *t.FromMS - fromMS

@@ -15,11 +15,11 @@ func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 	var sum time.Duration
 	const trials = 20
 	for n := range 1 + trials {
-		trial, err := h.draw(t.Context(), 1, n, h.pace.sizeOfTrial(time.Hour), true)
+		trial, err := h.generateTrial(t.Context(), 1, n, h.pace.sizeOfTrial(time.Hour), true)
 		must(t, err)
-		faulty := stretch * end(trial.Faults)
+		faulty := stretch * scheduleEnd(trial.Faults)
 		if n == 0 { // the others begin before the next one ends
-			h.pace.learn(trial, outcome{faulty: faulty}, faulty+overhead)
+			h.pace.recordTrial(trial, trialOutcome{faulty: faulty}, faulty+overhead)
 		} else {
 			sum += faulty
 		}
@@ -37,7 +37,7 @@ func TestAFailoverLastsUntilThereAreALeaderAndWrites(t *testing.T) {
 	for withoutWrites, want := range map[float64]float64{20: 0.75, 1800: 0.9} {
 		f := checker.TestedFault{AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: withoutWrites}
 		f.FromMS, f.ToMS = new(1000.0), new(3000.0)
-		got, _ := measure([]checker.TestedFault{f}, leaders, systems.Usual{FaultFor: 2 * time.Second})
+		got, _ := measureFailovers([]checker.TestedFault{f}, leaders, systems.Usual{FaultFor: 2 * time.Second})
 		if len(got) != 1 || got[0] != want {
 			t.Errorf("with no writes for %v ms: %v of a fault, want %v", withoutWrites, got, want)
 		}

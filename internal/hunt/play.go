@@ -16,12 +16,12 @@ import (
 // shortTail is how long clients go on after the last fault, twice, once writes succeed again.
 const shortTail = 200 * time.Millisecond
 
-// margin returns how long a run of a fixed length lasts, besides its faults.
-func margin(usual systems.Usual) time.Duration { return 2*usual.Healthy + 5*time.Second }
+// runTimeMargin returns how long a run of a fixed length lasts, besides its faults.
+func runTimeMargin(usual systems.Usual) time.Duration { return 2*usual.Healthy + 5*time.Second }
 
 // run runs a trial on a new cluster. An error means that no other trial would do better.
-func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err error) {
-	x, err := h.experiment(t.Flags)
+func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, err error) {
+	x, err := h.prepareExperiment(t.Flags)
 	if err != nil {
 		return o, err
 	}
@@ -30,28 +30,28 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		return o, err
 	}
 	usual := x.System.Describe().Usual
-	stall, done := h.stalls.follow(x.Settle, patient)
+	stall, done := h.stalls.trackTrial(x.Settle, patient)
 	defer done()
 	job := lab.Job{
-		Store: o.store, Load: margin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout, Ignore: h.Ignore,
-		Fault: stall.faultsChanged, Overdue: stall.overdue, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
+		Store: o.store, Load: runTimeMargin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout, Ignore: h.Ignore,
+		Fault: stall.faultsChanged, Overdue: stall.shouldKeepWaiting, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
 	}
 	if patient {
 		t = Trial{Faults: endingInRecovery(t, writeLimit(usual))}
 		job.Settle *= patience
 		job.Timeout = max(x.Timeout, x.UsualTimeout)
-	} else if n := len(t.Faults); n > 0 && t.Faults[n-1].awaits() { // writes succeed again, so clients need not go on
+	} else if n := len(t.Faults); n > 0 && t.Faults[n-1].isAwait() { // writes succeed again, so clients need not go on
 		job.Healthy = min(usual.Healthy, shortTail)
 	}
 	if len(t.Faults) > 0 {
 		job.Schedule = filepath.Join(o.store, runs.ScheduleFile)
-		if err := os.WriteFile(job.Schedule, []byte(t.schedule()), 0o666); err != nil {
+		if err := os.WriteFile(job.Schedule, []byte(t.scheduleText()), 0o666); err != nil {
 			return o, err
 		}
 	}
 	r := x.Run(ctx, job)
 	if len(t.Faults) == 0 || x.Load != usual.Load { // otherwise the command run fits its length to the schedule
-		length := max(r.Length, end(t.lines()))*5/4 + margin(usual)
+		length := max(r.Length, scheduleEnd(t.allLines()))*5/4 + runTimeMargin(usual)
 		o.length = []Flag{{Name: "time", Value: length.Round(time.Second).String()}}
 	}
 	o.length = append(o.length, r.Chosen...)
@@ -63,7 +63,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	schedule, _ := os.ReadFile(r.Run.Path(runs.ScheduleFile)) // a run without faults has none
 	o.played = t.playedFaults(schedule, settingsOf(x))
 	x.Timeout = job.Timeout
-	h.assess(context.WithoutCancel(ctx), &o, x, r)
+	h.assessTrial(context.WithoutCancel(ctx), &o, x, r)
 	o.setAside(h.Ignore, r)
 	return o, nil
 }

@@ -23,8 +23,8 @@ func (c counts) String() string {
 	return cmp.Or(strings.Join(all, ", "), "none")
 }
 
-// pairs lists versions or settings, except the settings that the schedule replaces.
-func pairs(m map[string]string) (text string) {
+// formatPairs lists versions or settings, except the settings that the schedule replaces.
+func formatPairs(m map[string]string) (text string) {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		if m[key] != "" && !strings.HasPrefix(key, "fault") && !slices.Contains([]string{"schedule", "time", "depose-within"}, key) {
 			text += key + ": " + strings.ReplaceAll(m[key], "\n", " ") + "\n"
@@ -33,8 +33,8 @@ func pairs(m map[string]string) (text string) {
 	return text
 }
 
-// section returns a heading and a block of code that no text can leave.
-func section(title, text string) string {
+// markdownSection returns a heading and a block of code that no text can leave.
+func markdownSection(title, text string) string {
 	fence := "```"
 	for strings.Contains(text, fence) {
 		fence += "`"
@@ -44,14 +44,14 @@ func section(title, text string) string {
 
 // Replay returns the flags of run that play a finding, and the folder of the run that showed it.
 func (s *State) Replay(f *Finding) (flags []Flag, run string) {
-	return s.flags(f, s.findingDir(f)), s.runDir(f.Run)
+	return s.replayFlags(f, s.findingDir(f)), s.runDir(f.Run)
 }
 
 // Schedule returns the file with the schedule of a finding.
 func (s *State) Schedule(f *Finding) string { return filepath.Join(s.findingDir(f), runs.ScheduleFile) }
 
-// flags returns the flags that play a finding whose schedule is in dir.
-func (s *State) flags(f *Finding, dir string) []Flag {
+// replayFlags returns the flags that play a finding whose schedule is in dir.
+func (s *State) replayFlags(f *Finding, dir string) []Flag {
 	faults := Flag{Name: "schedule", Value: filepath.Join(dir, runs.ScheduleFile)}
 	if len(f.Trial.Faults) == 0 {
 		faults = Flag{Name: "faults", Value: "none"}
@@ -70,16 +70,16 @@ type Replay interface {
 // scheduleFile returns the content of a finding's schedule.
 func (s *State) scheduleFile(f *Finding) string {
 	if s.replay == nil {
-		return f.Trial.schedule()
+		return f.Trial.scheduleText()
 	}
-	return s.replay.Header(slices.Concat(f.Trial.Flags, f.Length)) + f.Trial.schedule()
+	return s.replay.Header(slices.Concat(f.Trial.Flags, f.Length)) + f.Trial.scheduleText()
 }
 
-func (s *State) command(f *Finding, dir string) string {
+func (s *State) replayCommand(f *Finding, dir string) string {
 	if s.replay != nil {
 		return s.replay.Command(filepath.Join(dir, runs.ScheduleFile))
 	}
-	return "stalemate run " + reports.ShellWord(s.Subject.Target) + spelt(s.Subject.Target, s.flags(f, dir))
+	return "stalemate run " + reports.ShellWord(s.Subject.Target) + formatFlagsAsInHelp(s.Subject.Target, s.replayFlags(f, dir))
 }
 
 // Standing says how far a finding was shrunk, and how often it repeats.
@@ -88,7 +88,7 @@ func (f *Finding) Standing() string {
 	if f.Known {
 		return text + "This is known behaviour, so it was not shrunk."
 	}
-	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faults(), english.Count(f.Drawn, "fault"))
+	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faultCount(), english.Count(f.Drawn, "fault"))
 	if f.Trial.Rounds > 1 {
 		text += fmt.Sprintf(", played %d times in a row", f.Trial.Rounds)
 	}
@@ -111,12 +111,12 @@ func (f *Finding) Standing() string {
 	return text
 }
 
-// report returns a finding as Markdown, for the system's bug tracker.
-func (s *State) report(f *Finding) string {
+// markdownReport returns a finding as Markdown, for the system's bug tracker.
+func (s *State) markdownReport(f *Finding) string {
 	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
 	return "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n" +
-		f.Standing() + "\n" + section("Command", s.command(f, "")) +
-		section("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none")) + f.policySection() + f.Evidence + s.untestedSection()
+		f.Standing() + "\n" + markdownSection("Command", s.replayCommand(f, "")) +
+		markdownSection("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none")) + f.policySection() + f.Evidence + s.untestedSection()
 }
 
 // untestedSection returns the end of a report, if the trials left something untested.
@@ -125,17 +125,17 @@ func (s *State) untestedSection() string {
 	if len(lines) == 0 {
 		return ""
 	}
-	return section("What the hunt did not test", strings.Join(lines, "\n"))
+	return markdownSection("What the hunt did not test", strings.Join(lines, "\n"))
 }
 
-// mostShown is how many lines of a schedule a summary has.
-const mostShown = 12
+// maxScheduleLinesShown is how many lines of a schedule a summary has.
+const maxScheduleLinesShown = 12
 
 // ShortSchedule returns the first lines of a finding's schedule, indented.
 func (f *Finding) ShortSchedule() string {
 	var b strings.Builder
-	shown := f.Trial.Faults[:min(len(f.Trial.Faults), mostShown)]
-	for line := range strings.Lines(Trial{Faults: shown}.schedule()) {
+	shown := f.Trial.Faults[:min(len(f.Trial.Faults), maxScheduleLinesShown)]
+	for line := range strings.Lines(Trial{Faults: shown}.scheduleText()) {
 		b.WriteString("    " + line)
 	}
 	if more := len(f.Trial.Faults) - len(shown); more > 0 {
@@ -149,7 +149,7 @@ func (c *Coverage) NotTested() (lines []string) {
 	for _, line := range c.Gaps() {
 		lines = append(lines, strings.TrimSuffix(line, ".")+".")
 	}
-	idle := c.idle()
+	idle := c.ineffectiveKinds()
 	if len(idle) > 0 {
 		lines = append(lines, "These faults never took effect, so they were not tested:")
 	}
@@ -215,7 +215,7 @@ func (s *State) Summary(style reports.TextOptions) string {
 			b.WriteString(f.ShortSchedule())
 		}
 		dir := s.findingDir(f)
-		fmt.Fprintf(&b, "  report  %s\n  run     %s\n  play    %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run), s.command(f, dir))
+		fmt.Fprintf(&b, "  report  %s\n  run     %s\n  play    %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run), s.replayCommand(f, dir))
 		for _, v := range f.Variants {
 			say("%v", v)
 			fmt.Fprintf(&b, "  run     %s\n", s.runDir(v.Run))

@@ -29,7 +29,7 @@ func (f *Finding) policySection() string {
 	if f.policyText() == "" {
 		return ""
 	}
-	return section("Policy, as "+PolicyBeside(runs.ScheduleFile), f.policyText())
+	return markdownSection("Policy, as "+PolicyBeside(runs.ScheduleFile), f.policyText())
 }
 
 // requiringFlags returns the flags of run for the requirements of a finding whose files are in dir.

@@ -15,7 +15,7 @@ func TestAPlayRequiresWhatTheTrialRequired(t *testing.T) {
 	const policy = "version: 1\nmax-outage: 3s\n"
 	h := fake(t.TempDir(), planted)
 	play := h.play
-	h.play = func(ctx context.Context, trial Trial, patient bool) (outcome, error) {
+	h.play = func(ctx context.Context, trial Trial, patient bool) (trialOutcome, error) {
 		o, err := play(ctx, trial, patient)
 		o.required = &runs.Required{FailOn: []string{"untested", "stale-leader"}, MaxOverlap: time.Second, Policy: "gone.yaml", PolicyText: policy}
 		return o, err
@@ -26,7 +26,7 @@ func TestAPlayRequiresWhatTheTrialRequired(t *testing.T) {
 	must(t, err)
 	f := s.Findings[0]
 	const want = "--schedule=schedule.txt --fail-on=stale-leader --max-overlap=1s --policy=schedule.policy.yaml\n"
-	if report := s.report(f); !strings.Contains(report, want) || !strings.Contains(report, policy) {
+	if report := s.markdownReport(f); !strings.Contains(report, want) || !strings.Contains(report, policy) {
 		t.Errorf("expected %q and the policy in\n%s", want, report)
 	}
 	if kept, err := os.ReadFile(filepath.Join(s.findingDir(f), "schedule.policy.yaml")); string(kept) != policy {

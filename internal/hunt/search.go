@@ -14,65 +14,65 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// job is a trial of the search.
-type job struct {
+// trialJob is a trial of the search.
+type trialJob struct {
 	Trial
 	number  int
 	crowded bool // others ran beside it
 	// doubted is set if it repeats a trial that did not recover. It runs alone, and waits longer.
 	doubted bool
 
-	outcome
+	trialOutcome
 	took time.Duration
 	err  error
-	done chan *job // gets it when it has ended
+	done chan *trialJob // gets it when it has ended
 }
 
 // searcher runs trials side by side, and notes their results one at a time.
 type searcher struct {
 	*Hunt
 	throttle  *throttle
-	running   []*job
-	doubted   []*job // that wait for the others to end
-	done      chan *job
+	running   []*trialJob
+	doubted   []*trialJob // that wait for the others to end
+	done      chan *trialJob
 	failures  int       // in a row
 	unchecked int       // trials in a row whose crash left nothing to check
 	earlier   int       // findings from before a resume
 	saved     time.Time // when the state last was
 }
 
-func (h *Hunt) search(ctx context.Context) (err error) {
+func (h *Hunt) runSearch(ctx context.Context) (err error) {
 	trials, stop := context.WithCancel(ctx)
 	defer stop()
-	r := &searcher{Hunt: h, throttle: newThrottle(h.sideBySide()), done: make(chan *job), earlier: len(h.state.Findings)}
+	r := &searcher{Hunt: h, throttle: newThrottle(h.sideBySide()), done: make(chan *trialJob), earlier: len(h.state.Findings)}
 	var look <-chan time.Time
 	if r.throttle.read != nil {
-		ticker := time.NewTicker(lookEvery)
+		ticker := time.NewTicker(loadSampleInterval)
 		defer ticker.Stop()
 		look = ticker.C
 	}
 	for last := h.now(); ; {
 		if trials.Err() == nil {
-			if err = r.begin(trials); err != nil {
+			if err = r.startTrials(trials); err != nil {
 				stop()
 			}
 		}
 		if len(r.running) == 0 {
 			return err
 		}
-		var j *job
+		var j *trialJob
 		select {
 		case j = <-r.running[0].done:
 		case <-look:
-			r.throttle.look(len(r.running))
+			r.throttle.adjustLimit(len(r.running))
 		}
 		now := h.now()
 		h.state.Spent += now.Sub(last)
 		h.state.Covered.Time += now.Sub(last)
 		last = now
 		if j != nil {
-			r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
-			if err = cmp.Or(err, r.end(trials, j), r.clearStore(j.store)); err != nil || r.foundEnough() {
+			r.running = slices.DeleteFunc(r.running, func(other *trialJob) bool { return other == j })
+			if err = cmp.Or(err, r.finishTrial(trials, j), r.clearStore(j.store)); err != nil || r.foundEnough() {
 				stop()
 			}
 		}
@@ -81,7 +81,7 @@ func (h *Hunt) search(ctx context.Context) (err error) {
 
 // foundEnough reports whether StopOnViolation ends the search, or a crash that no trial gets past.
 func (r *searcher) foundEnough() bool {
-	if r.unchecked >= mostFailures {
+	if r.unchecked >= maxConsecutiveFailures {
 		return true
 	}
 	return r.StopOnViolation && slices.ContainsFunc(r.state.Findings[r.earlier:], func(f *Finding) bool { return !f.Known })
@@ -89,7 +89,7 @@ func (r *searcher) foundEnough() bool {
 
 // sideBySide returns how many trials run at once; 0 for as many as the machine has room for.
 func (h *Hunt) sideBySide() int {
-	x, err := h.experiment(nil)
+	x, err := h.prepareExperiment(nil)
 	sharesMachine := systems.SystemAbilitiesOf(x.System).SharesMachine
 	if err != nil || x.Adopts || (h.Parallel == 0 && sharesMachine != nil && !sharesMachine()) {
 		return 1
@@ -97,15 +97,15 @@ func (h *Hunt) sideBySide() int {
 	return h.Parallel
 }
 
-// begin begins as many trials as may run now.
-func (r *searcher) begin(ctx context.Context) error {
+// startTrials begins as many trials as may run now.
+func (r *searcher) startTrials(ctx context.Context) error {
 	s := r.state
-	reported := s.finding(Symptom{What: noRecovery}) != nil
+	reported := s.findingFor(Symptom{What: noRecovery}) != nil
 	r.stalls.setReported(reported)
 	if reported {
 		r.doubted = nil // they would show the same
 	}
-	if r.stalls.pending() {
+	if r.stalls.hasWaitingTrial() {
 		return nil
 	}
 	if len(r.doubted) > 0 && len(r.running) == 0 {
@@ -115,9 +115,9 @@ func (r *searcher) begin(ctx context.Context) error {
 	}
 	for len(r.doubted) == 0 && r.wantsMore() && len(r.running) < r.throttle.limit && (len(r.running) == 0 || !r.running[0].doubted) {
 		s.Begun = max(s.Begun, s.Covered.Trials.sum())
-		j := &job{number: s.Begun*r.Shards + r.Shard}
+		j := &trialJob{number: s.Begun*r.Shards + r.Shard}
 		var err error
-		if j.Trial, err = r.draw(ctx, s.Seed, j.number, r.sizeOfTrial(), s.Begun > 0 && r.failures == 0); err != nil {
+		if j.Trial, err = r.generateTrial(ctx, s.Seed, j.number, r.sizeOfTrial(), s.Begun > 0 && r.failures == 0); err != nil {
 			return err
 		}
 		s.Begun++
@@ -125,7 +125,7 @@ func (r *searcher) begin(ctx context.Context) error {
 			deadline := r.now().Add(r.For - s.Spent)
 			j.enough = func() bool { return !r.now().Before(deadline) }
 		}
-		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faults(), "fault"), spelt(r.Target, j.Flags[1:]))
+		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faultCount(), "fault"), formatFlagsAsInHelp(r.Target, j.Flags[1:]))
 		r.start(ctx, j)
 	}
 	return nil
@@ -141,17 +141,17 @@ func (r *searcher) wantsMore() bool {
 }
 
 // sizeOfTrial returns the size of the next trial. The size of a cheap trial does not depend on the time that is left.
-func (r *searcher) sizeOfTrial() size {
+func (r *searcher) sizeOfTrial() scheduleSize {
 	if r.traits.Cheap && r.pace.stretches != nil {
 		return sizeOfCheapTrial(r.state.Begun, r.Parallel)
 	}
 	return r.pace.sizeOfTrial(r.For - r.state.Spent)
 }
 
-func (r *searcher) start(ctx context.Context, j *job) {
+func (r *searcher) start(ctx context.Context, j *trialJob) {
 	j.done = r.done
 	if r.compare != nil { // results are taken in order, so that a seed always leads to the same trials
-		j.done = make(chan *job)
+		j.done = make(chan *trialJob)
 	}
 	r.running = append(r.running, j)
 	for _, other := range r.running {
@@ -159,19 +159,19 @@ func (r *searcher) start(ctx context.Context, j *job) {
 	}
 	go func() {
 		start := r.now()
-		j.outcome, j.err = r.play(ctx, j.Trial, j.doubted)
+		j.trialOutcome, j.err = r.play(ctx, j.Trial, j.doubted)
 		j.took = r.now().Sub(start)
 		j.done <- j
 	}()
 }
 
-// end takes the result of a trial.
-func (r *searcher) end(ctx context.Context, j *job) error {
+// finishTrial takes the result of a trial.
+func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 	if r.compare != nil && r.foundEnough() { // whether it got to its end is chance
 		return nil
 	}
 	if ctx.Err() != nil { // only what is proven counts
-		if j.symptoms = slices.DeleteFunc(j.symptoms, Symptom.unproven); len(j.symptoms) == 0 {
+		if j.symptoms = slices.DeleteFunc(j.symptoms, Symptom.isUnproven); len(j.symptoms) == 0 {
 			return nil
 		}
 	}
@@ -179,19 +179,19 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 		return j.err
 	}
 	s := r.state
-	if stuck := (Symptom{What: noRecovery}); !j.doubted && !j.stuck && s.finding(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.like) {
+	if stuck := (Symptom{What: noRecovery}); !j.doubted && !j.stuck && s.findingFor(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.isRepeatedBy) {
 		again := Trial{Flags: j.Flags, Faults: j.Faults}
 		if j.stalled {
-			again.Faults = retrial(j.played)
+			again.Faults = stallRetrySchedule(j.played)
 		}
-		r.doubted = append(r.doubted, &job{Trial: again, number: j.number, doubted: true})
-		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.like); len(j.symptoms) == 0 {
+		r.doubted = append(r.doubted, &trialJob{Trial: again, number: j.number, doubted: true})
+		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.isRepeatedBy); len(j.symptoms) == 0 {
 			j.result = undecided
 			j.why = "it did not recover in time"
 		}
 	}
 	if !j.doubted && !j.stalled {
-		r.pace.learn(j.Trial, j.outcome, j.took)
+		r.pace.recordTrial(j.Trial, j.trialOutcome, j.took)
 	}
 	j.covered.Trials = counts{j.result: 1}
 	j.covered.Settings = counts{}
@@ -205,7 +205,7 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	}
 	s.Covered.add(j.covered)
 	r.noteIgnored(j)
-	if err := r.note(j); err != nil {
+	if err := r.recordOutcome(j); err != nil {
 		return err
 	}
 	if j.unchecked {
@@ -219,10 +219,10 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	case j.mistaken && s.Covered.Trials.sum() == s.Covered.Trials[failed]:
 		return errors.New(j.why)
 	case j.crowded && !r.traits.Undisturbed: // they may have been in each other's way
-		r.throttle.most = max(1, min(r.throttle.most, len(r.running)))
+		r.throttle.maxLimit = max(1, min(r.throttle.maxLimit, len(r.running)))
 		r.throttle.limit = max(1, min(r.throttle.limit, len(r.running)))
 	default:
-		if r.failures++; r.failures == mostFailures {
+		if r.failures++; r.failures == maxConsecutiveFailures {
 			return fmt.Errorf("%d trials in a row failed to run: %s\n(the last is in %s)", r.failures, j.why, s.runDir(s.Samples[failed]))
 		}
 	}
@@ -230,10 +230,10 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 }
 
 // noteIgnored counts the known symptoms of a trial. Like a finding that repeats, they make later trials avoid their faults.
-func (r *searcher) noteIgnored(j *job) {
+func (r *searcher) noteIgnored(j *trialJob) {
 	s := r.state
 	for _, symptom := range j.ignored {
-		i := slices.IndexFunc(s.ignored, func(v Variant) bool { return v.like(symptom) })
+		i := slices.IndexFunc(s.ignored, func(v Variant) bool { return v.isRepeatedBy(symptom) })
 		if i < 0 {
 			i = len(s.ignored)
 			s.ignored = append(s.ignored, Variant{Symptom: symptom})
@@ -242,15 +242,15 @@ func (r *searcher) noteIgnored(j *job) {
 	}
 	if j.result == ignored {
 		_, _, suspects := j.evidence(j.ignored[len(j.ignored)-1])
-		r.blame(&Finding{Trial: j.Trial, Suspects: suspects})
+		r.blameLastFaults(&Finding{Trial: j.Trial, Suspects: suspects})
 	}
 }
 
-// saveEvery is how often a search saves its state while cheap trials pass. It keeps none of their runs.
-const saveEvery = time.Second
+// saveInterval is how often a search saves its state while cheap trials pass. It keeps none of their runs.
+const saveInterval = time.Second
 
-// note saves the outcome of a trial.
-func (r *searcher) note(j *job) error {
+// recordOutcome saves the outcome of a trial.
+func (r *searcher) recordOutcome(j *trialJob) error {
 	s := r.state
 	if len(j.symptoms) == 0 {
 		why := j.why
@@ -259,34 +259,34 @@ func (r *searcher) note(j *job) error {
 		}
 		r.Say("  trial %d %s", j.number, strings.TrimSuffix(j.result+": "+why, ": "))
 		if !r.traits.Cheap || (j.result != passed && j.result != partly && j.result != ignored) {
-			s.sample(j.result, j.name())
+			s.setSampleRun(j.result, j.name())
 			s.whyOfSample[j.result] = why
-		} else if r.now().Sub(r.saved) < saveEvery {
+		} else if r.now().Sub(r.saved) < saveInterval {
 			return nil
 		}
 	}
 	t := Trial{Flags: j.Flags, Faults: j.played}
 	for _, symptom := range j.symptoms {
-		f := &Finding{Symptom: s.unseen(symptom), Seen: 1, After: s.Covered.Time, Drawn: t.faults()}
+		f := &Finding{Symptom: s.withoutKnownPaths(symptom), Seen: 1, After: s.Covered.Time, Drawn: t.faultCount()}
 		if len(f.Paths) == 0 { // all were seen
 			f.Symptom = symptom
 		}
-		f.show(t, j.outcome)
+		f.setExample(t, j.trialOutcome)
 		if n := len(f.Suspects); n > 0 && f.Moment > 0 { // later moves came after the proof
 			f.Trial.Faults = upTo(t.Faults, f.Suspects[n-1])
 		}
 		if r.compare != nil { // any other schedule is another run
 			f.played = f.Trial.Faults
 			f.Trial.Faults = j.Faults
-			f.Drawn = j.faults()
+			f.Drawn = j.faultCount()
 		}
 		if s.add(f) == f {
 			r.Say("  trial %d found: %v", j.number, f.Symptom)
 		} else {
 			r.Say("  trial %d again: %v", j.number, symptom)
-			r.blame(f)
+			r.blameLastFaults(f)
 		}
 	}
 	r.saved = r.now()
-	return s.keep(j.outcome)
+	return s.saveWithRun(j.trialOutcome)
 }

@@ -23,7 +23,7 @@ import (
 // faultsOf returns the faults of some lines.
 func faultsOf(t *testing.T, lines []Fault) (faults []nemesis.Fault) {
 	t.Helper()
-	steps, err := nemesis.ParseSteps([]byte(Trial{Faults: lines}.schedule()), "", nemesis.Settings{Signs: systems.Signs{systems.CatchUp: "."}})
+	steps, err := nemesis.ParseSteps([]byte(Trial{Faults: lines}.scheduleText()), "", nemesis.Settings{Signs: systems.Signs{systems.CatchUp: "."}})
 	must(t, err)
 	for _, s := range steps {
 		if s.Awaits() == "" {
@@ -35,7 +35,7 @@ func faultsOf(t *testing.T, lines []Fault) (faults []nemesis.Fault) {
 
 func TestEachFamilyHitsTheLeaderAndAllNodesFirst(t *testing.T) {
 	h := huntOf("zookeeper")
-	trial, err := h.draw(t.Context(), 1, 0, size{moves: firstMoves}, false)
+	trial, err := h.generateTrial(t.Context(), 1, 0, scheduleSize{moves: firstMoves}, false)
 	must(t, err)
 	hit := map[string]bool{}
 	for _, f := range faultsOf(t, trial.Faults) {
@@ -47,13 +47,13 @@ func TestEachFamilyHitsTheLeaderAndAllNodesFirst(t *testing.T) {
 	}
 	for _, family := range families {
 		if !hit[string(family)+" leader"] || !hit[string(family)+" all"] {
-			t.Errorf("%s is not covered by\n%s", family, trial.schedule())
+			t.Errorf("%s is not covered by\n%s", family, trial.scheduleText())
 		}
 	}
 	const trials = 14
 	var deposing int
 	for n := 1; n <= trials; n++ {
-		trial, err := h.draw(t.Context(), 1, n, size{moves: mostMoves}, true)
+		trial, err := h.generateTrial(t.Context(), 1, n, scheduleSize{moves: maxMoves}, true)
 		must(t, err)
 		for _, f := range faultsOf(t, trial.Faults) {
 			if f.Deposes() && !f.Traits().Any(histories.Kills) {
@@ -61,8 +61,8 @@ func TestEachFamilyHitsTheLeaderAndAllNodesFirst(t *testing.T) {
 			}
 		}
 	}
-	if deposing < trials*mostMoves/3 {
-		t.Errorf("only %d faults in %d moves cut off or pause the leader", deposing, trials*mostMoves)
+	if deposing < trials*maxMoves/3 {
+		t.Errorf("only %d faults in %d moves cut off or pause the leader", deposing, trials*maxMoves)
 	}
 }
 
@@ -70,14 +70,14 @@ func TestTheLoadVariesUnlessSomebodyHasSetIt(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "x.yaml")
 	must(t, os.WriteFile(file, []byte("name: x\nprocesses:\n  a: serve ${port}\nclient: ask\nclients: 2\nreads: {get: linearizable}\n"), 0o666))
 	h := huntWith(file, func() (experiment.Experiment, error) { return experiment.ReadFile(file) })
-	h.Flags, h.spoilt = []Flag{{Name: "op-timeout", Value: "1s"}}, counts{"--keys=30": mostSpoilt}
+	h.Flags, h.spoilt = []Flag{{Name: "op-timeout", Value: "1s"}}, counts{"--keys=30": maxSpoiltTrials}
 	drawn := map[string]bool{}
 	for n := range 40 {
-		trial, err := h.draw(t.Context(), 1, n, size{moves: 1}, true)
+		trial, err := h.generateTrial(t.Context(), 1, n, scheduleSize{moves: 1}, true)
 		must(t, err)
-		drawn[words(trial.Flags[1:])] = true
+		drawn[formatFlags(trial.Flags[1:])] = true
 	}
-	if got, want := slices.Sorted(maps.Keys(drawn)), []string{"", " --keys=100", " --keys=100 --rate=100", " --rate=100", words(writeOnce)}; !slices.Equal(got, want) {
+	if got, want := slices.Sorted(maps.Keys(drawn)), []string{"", " --keys=100", " --keys=100 --rate=100", " --rate=100", formatFlags(writeOnce)}; !slices.Equal(got, want) {
 		t.Errorf("drew %q, want %q", got, want)
 	}
 	h.Parallel = 0
@@ -90,11 +90,11 @@ func TestFaultsWithoutEffectAreNamedAndGivenUp(t *testing.T) {
 	var paused []bool
 	h := fake(t.TempDir(), func(Trial) []Symptom { return nil })
 	play := h.play
-	h.play = func(ctx context.Context, trial Trial, patient bool) (outcome, error) {
+	h.play = func(ctx context.Context, trial Trial, patient bool) (trialOutcome, error) {
 		o, err := play(ctx, trial, patient)
-		paused = append(paused, strings.Contains(trial.schedule(), "pause-"))
-		o.covered.addKind("kill", Kind{Effective: 1, Idle: mostIdle})
-		o.covered.addKind("pause", Kind{Idle: mostIdle, Why: "it went on"})
+		paused = append(paused, strings.Contains(trial.scheduleText(), "pause-"))
+		o.covered.addKind("kill", Kind{Effective: 1, Idle: maxIneffectiveFaults})
+		o.covered.addKind("pause", Kind{Idle: maxIneffectiveFaults, Why: "it went on"})
 		return o, err
 	}
 	s, err := h.Run(t.Context())
@@ -111,15 +111,15 @@ func TestNoRecoveryIsReportedOnlyIfAPatientRunAloneShowsIt(t *testing.T) {
 			h := fake(t.TempDir(), func(Trial) []Symptom { return nil })
 			h.Parallel, h.ShrinkFor, h.Repeat, h.now = 3, 0, 0, time.Now
 			var mu sync.Mutex
-			play, running, most, first := h.play, 0, 0, true
-			h.play = func(ctx context.Context, trial Trial, patient bool) (outcome, error) {
+			play, running, maxRunning, first := h.play, 0, 0, true
+			h.play = func(ctx context.Context, trial Trial, patient bool) (trialOutcome, error) {
 				mu.Lock()
 				o, err := play(ctx, trial, patient)
 				running++
 				if first || (patient && lasting) {
 					o.symptoms, o.result, first = []Symptom{{What: noRecovery}}, found, false
 				}
-				most = max(most, running)
+				maxRunning = max(maxRunning, running)
 				mu.Unlock()
 				time.Sleep(time.Minute)
 				mu.Lock()
@@ -131,8 +131,8 @@ func TestNoRecoveryIsReportedOnlyIfAPatientRunAloneShowsIt(t *testing.T) {
 			}
 			s, err := h.Run(t.Context())
 			must(t, err)
-			if most != 3 || (len(s.Findings) == 1) != lasting || s.Covered.Trials[undecided] != 1 || s.Covered.Time > h.For+time.Minute {
-				t.Errorf("lasting %v: %d at once\n%s", lasting, most, s.Summary(reports.TextOptions{}))
+			if maxRunning != 3 || (len(s.Findings) == 1) != lasting || s.Covered.Trials[undecided] != 1 || s.Covered.Time > h.For+time.Minute {
+				t.Errorf("lasting %v: %d at once\n%s", lasting, maxRunning, s.Summary(reports.TextOptions{}))
 			}
 		})
 	}
@@ -152,15 +152,15 @@ func TestStopsAtTheFirstFindingThatIsNotKnown(t *testing.T) {
 }
 
 func TestTheThrottleFollowsTheLoad(t *testing.T) {
-	var now usage
-	th := throttle{limit: 1, most: 3, read: func() (usage, error) { return now, nil }}
+	var now machineUsage
+	th := throttle{limit: 1, maxLimit: 3, read: func() (machineUsage, error) { return now, nil }}
 	for i, c := range []struct {
 		busy   int64 // of 100
 		memory float64
 		want   int
 	}{{30, 0, 2}, {30, 0, 2}, {50, 0, 3}, {70, 0, 3}, {70, 0, 3}, {99, 0, 2}, {10, 0.9, 1}, {99, 0, 1}, {1, 0, 2}, {1, 0, 2}, {1, 0, 3}, {1, 0, 3}, {1, 0, 3}} {
-		now = usage{now.busy + c.busy, now.all + 100, c.memory}
-		th.look(th.limit)
+		now = machineUsage{now.busy + c.busy, now.all + 100, c.memory}
+		th.adjustLimit(th.limit)
 		if th.limit != c.want {
 			t.Fatalf("look %d: %d trials, want %d", i, th.limit, c.want)
 		}
@@ -170,14 +170,14 @@ func TestTheThrottleFollowsTheLoad(t *testing.T) {
 func TestOnlyKeepsWhatItsFaultsAwait(t *testing.T) {
 	const s = time.Second
 	cut, kill := Fault{0, s, "isolate-leader"}, Fault{2 * s, s, "kill-leader"}
-	lines := []Fault{{0, s, "await write"}, cut, {step, s, "await failover"}, {2 * s, s, "await pending-write"}, kill, {2*s + step, s, "await election"}, {4 * s, s, "await write"}}
+	lines := []Fault{{0, s, "await write"}, cut, {timeStep, s, "await failover"}, {2 * s, s, "await pending-write"}, kill, {2*s + timeStep, s, "await election"}, {4 * s, s, "await write"}}
 	for _, c := range []struct{ kept, want []Fault }{
 		{nil, nil},
 		{[]Fault{cut, kill}, lines},
 		{[]Fault{cut}, []Fault{lines[0], cut, lines[2], lines[6]}},
 		{[]Fault{kill}, lines[3:]},
 	} {
-		if got := only(lines, c.kept); !slices.Equal(got, c.want) {
+		if got := keepOnlyFaults(lines, c.kept); !slices.Equal(got, c.want) {
 			t.Errorf("keeping %v leaves %v", c.kept, got)
 		}
 	}
@@ -185,15 +185,15 @@ func TestOnlyKeepsWhatItsFaultsAwait(t *testing.T) {
 
 func TestShrinkingSkipsWhatCannotFail(t *testing.T) {
 	h := fake(t.TempDir(), func(trial Trial) []Symptom {
-		if !strings.Contains(trial.schedule(), "kill-") {
-			t.Errorf("no node restarts in\n%s", trial.schedule())
+		if !strings.Contains(trial.scheduleText(), "kill-") {
+			t.Errorf("no node restarts in\n%s", trial.scheduleText())
 		}
 		return []Symptom{{What: notRestarted}}
 	})
 	h.For = time.Minute
 	s, err := h.Run(t.Context())
 	must(t, err)
-	if f := s.Findings[0]; f.Trial.faults() != 1 || f.Trial.Rounds < 2 || !f.Minimal {
+	if f := s.Findings[0]; f.Trial.faultCount() != 1 || f.Trial.Rounds < 2 || !f.Minimal {
 		t.Error(s.Summary(reports.TextOptions{}))
 	}
 }

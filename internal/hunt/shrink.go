@@ -17,13 +17,13 @@ import (
 // trial had.
 
 const (
-	mostRounds = 8
+	maxRounds  = 8
 	lastFaults = 3 // before the first anomaly, which are tried first
-	longestGap = 500 * time.Millisecond
+	maxGap     = 500 * time.Millisecond
 )
 
-// mostAttempts returns how often a smaller schedule is played before it counts as passing.
-func (s *shrinker) mostAttempts() int {
+// maxAttempts returns how often a smaller schedule is played before it counts as passing.
+func (s *shrinker) maxAttempts() int {
 	switch {
 	case s.exact:
 		return 1
@@ -46,20 +46,20 @@ type shrinker struct {
 	err      error
 }
 
-func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
+func (h *Hunt) shrinkFinding(ctx context.Context, f *Finding) error {
 	s := &shrinker{Hunt: h, Finding: f, ctx: ctx, misses: counts{}, attempts: 1, exact: f.Exact, limit: h.ShrinkFor}
 	if !h.Until.IsZero() {
 		s.limit = min(s.limit, h.timeToShrink(f))
 	}
-	if f.Minimal || !s.more() {
+	if f.Minimal || !s.canContinue() {
 		return nil
 	}
-	x, err := h.experiment(f.Trial.Flags)
+	x, err := h.prepareExperiment(f.Trial.Flags)
 	if err != nil {
 		return err
 	}
 	s.settings = settingsOf(x)
-	h.Say("shrinking %v: %s, for up to %v", f.Symptom, english.Count(f.Trial.faults(), "fault"), s.left())
+	h.Say("shrinking %v: %s, for up to %v", f.Symptom, english.Count(f.Trial.faultCount(), "fault"), s.timeLeft())
 	played := f.played
 	if played == nil {
 		played = f.Trial.Faults
@@ -69,19 +69,19 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 		s.cutEnd()
 	}
 	// Servers do not fail every time, so what passed is tried again in later rounds.
-	for s.attempts = 1; s.attempts <= s.mostAttempts(); s.attempts++ {
+	for s.attempts = 1; s.attempts <= s.maxAttempts(); s.attempts++ {
 		lines := played
-		with := func(faults []Fault) bool { return s.with(lines, faults) }
-		if len(suspects) > 0 && !with(likeliest(lines, suspects)) {
+		with := func(faults []Fault) bool { return s.failsWithFaults(lines, faults) }
+		if len(suspects) > 0 && !with(likeliestSuspects(lines, suspects)) {
 			with(suspects)
 		}
 		lines = f.Trial.Faults
-		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.awaits), with)
+		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.isAwait), with)
 		for i, flag := range slices.Backward(f.Trial.Flags) {
 			if flag.Name == "set" || (slices.Contains(x.Dispensable, flag.Name) && flag.Value != "0") {
 				t := f.Trial
 				t.Flags = slices.Delete(slices.Clone(t.Flags), i, i+1)
-				s.try(t)
+				s.reproducesWith(t)
 			}
 		}
 		suspects = f.Suspects
@@ -89,7 +89,7 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 	if s.exact {
 		s.cutEnd()
 	}
-	f.Minimal = s.more()
+	f.Minimal = s.canContinue()
 	return s.err
 }
 
@@ -102,8 +102,8 @@ func (h *Hunt) timeToShrink(f *Finding) time.Duration {
 	return left * 2 / 3
 }
 
-// likeliest returns the last few suspects, and the others of the move in which these begin.
-func likeliest(lines, suspects []Fault) []Fault {
+// likeliestSuspects returns the last few suspects, and the others of the move in which these begin.
+func likeliestSuspects(lines, suspects []Fault) []Fault {
 	first := suspects[max(0, len(suspects)-lastFaults)].At
 	for _, line := range slices.Backward(lines) {
 		if line.awaitsRecovery() && line.At <= first {
@@ -114,25 +114,25 @@ func likeliest(lines, suspects []Fault) []Fault {
 	return slices.DeleteFunc(slices.Clone(suspects), func(f Fault) bool { return f.At < first })
 }
 
-func (s *shrinker) more() bool {
+func (s *shrinker) canContinue() bool {
 	return s.err == nil && s.ctx.Err() == nil && s.Shrinking < s.limit
 }
 
-func (s *shrinker) left() time.Duration { return max(0, s.limit-s.Shrinking).Round(time.Second) }
+func (s *shrinker) timeLeft() time.Duration { return max(0, s.limit-s.Shrinking).Round(time.Second) }
 
-// with tries some of the faults of a schedule, and reports whether they show the finding.
-func (s *shrinker) with(lines, faults []Fault) bool {
-	if len(faults) >= s.Trial.faults() || !s.mayFail(faults) {
+// failsWithFaults tries some of the faults of a schedule, and reports whether they show the finding.
+func (s *shrinker) failsWithFaults(lines, faults []Fault) bool {
+	if len(faults) >= s.Trial.faultCount() || !s.mayFail(faults) {
 		return false
 	}
-	t := Trial{Flags: s.Trial.Flags, Faults: closeGaps(only(lines, faults), longestGap)}
-	if s.exact && s.try(t) { // one failure is enough, so rounds only give it more chances
+	t := Trial{Flags: s.Trial.Flags, Faults: closeGaps(keepOnlyFaults(lines, faults), maxGap)}
+	if s.exact && s.reproducesWith(t) { // one failure is enough, so rounds only give it more chances
 		return true
 	}
 	if len(faults) > 0 {
-		t.Rounds = min(max(s.Drawn/len(faults), 1), mostRounds)
+		t.Rounds = min(max(s.Drawn/len(faults), 1), maxRounds)
 	}
-	return s.try(t)
+	return s.reproducesWith(t)
 }
 
 // mayFail reports whether it is worth a run to see if some faults show the finding.
@@ -143,18 +143,18 @@ func (s *shrinker) mayFail(faults []Fault) bool {
 	case s.What != notRestarted:
 		return true
 	}
-	steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: faults}.schedule()), "", s.settings) // a run reports the error
+	steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: faults}.scheduleText()), "", s.settings) // a run reports the error
 	return steps == nil || slices.ContainsFunc(steps, func(step nemesis.Step) bool {
 		f := step.Fault()
 		return f.Traits().Any(histories.Restarts) || (f.Family() != nemesis.Network && !f.Traits().Any(histories.Pauses))
 	})
 }
 
-// try plays a trial until it shows the finding, or has missed it in all attempts. A trial that shows it
+// reproducesWith plays a trial until it shows the finding, or has missed it in all attempts. A trial that shows it
 // becomes its example.
-func (s *shrinker) try(t Trial) bool {
-	key := words(t.Flags) + t.schedule()
-	for s.more() && s.misses[key] < s.attempts {
+func (s *shrinker) reproducesWith(t Trial) bool {
+	key := formatFlags(t.Flags) + t.scheduleText()
+	for s.canContinue() && s.misses[key] < s.attempts {
 		start := s.now()
 		limited, cancel := context.WithTimeout(s.ctx, s.limit-s.Shrinking)
 		o, err := s.play(limited, t, s.What == noRecovery && !s.exact)
@@ -176,14 +176,14 @@ func (s *shrinker) try(t Trial) bool {
 		shown := slices.ContainsFunc(o.symptoms, s.shownBy)
 		result := "still fails"
 		if shown {
-			s.show(t, o)
+			s.setExample(t, o)
 			s.Suspects = nil // they were for the first trial
 		} else {
 			s.misses[key]++
 			result = "not seen"
 		}
-		s.Say("  %s: %s; %d of %d kept, %v left", english.Count(t.faults(), "fault"), result, s.Trial.faults(), s.Drawn, s.left())
-		s.err = cmp.Or(s.state.keep(o), s.clearStore(o.store))
+		s.Say("  %s: %s; %d of %d kept, %v left", english.Count(t.faultCount(), "fault"), result, s.Trial.faultCount(), s.Drawn, s.timeLeft())
+		s.err = cmp.Or(s.state.saveWithRun(o), s.clearStore(o.store))
 		if shown {
 			return true
 		}
@@ -191,24 +191,24 @@ func (s *shrinker) try(t Trial) bool {
 	return false
 }
 
-// only returns a schedule without the faults that are not kept, and without the lines that await
+// keepOnlyFaults returns a schedule without the faults that are not kept, and without the lines that await
 // something only for the removed faults.
-func only(lines, kept []Fault) (rest []Fault) {
+func keepOnlyFaults(lines, kept []Fault) (rest []Fault) {
 	for _, line := range lines {
-		if line.awaits() || slices.Contains(kept, line) {
+		if line.isAwait() || slices.Contains(kept, line) {
 			rest = append(rest, line)
 		}
 	}
 	needed := func(i int) bool {
 		line := rest[i]
-		inForce := slices.ContainsFunc(rest[:i], func(f Fault) bool { return !f.awaits() && f.At+f.For > line.At })
+		inForce := slices.ContainsFunc(rest[:i], func(f Fault) bool { return !f.isAwait() && f.At+f.For > line.At })
 		if line.What == nemesis.Elected.Await() || line.What == nemesis.FailedOver.Await() {
 			return inForce
 		}
 		if line.awaitsRecovery() { // the first one after a fault
-			return slices.ContainsFunc(lastMove(rest[:i+1]), func(f Fault) bool { return !f.awaits() })
+			return slices.ContainsFunc(lastMove(rest[:i+1]), func(f Fault) bool { return !f.isAwait() })
 		}
-		return !line.awaits() || (i+1 == len(rest) && len(kept) > 0) || (i+1 < len(rest) && !rest[i+1].awaits())
+		return !line.isAwait() || (i+1 == len(rest) && len(kept) > 0) || (i+1 < len(rest) && !rest[i+1].isAwait())
 	}
 	for i := len(rest) - 1; i >= 0; i-- {
 		if !needed(i) {
@@ -218,8 +218,8 @@ func only(lines, kept []Fault) (rest []Fault) {
 	return rest
 }
 
-// repeat measures how often a finding's schedule fails. The run that selected it does not count.
-func (h *Hunt) repeat(ctx context.Context, f *Finding) error {
+// measureFailureRate measures how often a finding's schedule fails. The run that selected it does not count.
+func (h *Hunt) measureFailureRate(ctx context.Context, f *Finding) error {
 	began := h.now()
 	hasTime := func() bool {
 		return (h.RepeatFor == 0 || h.now().Sub(began) < h.RepeatFor) && (h.Until.IsZero() || h.now().Before(h.Until))

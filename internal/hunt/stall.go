@@ -29,30 +29,30 @@ func (f Fault) awaitsRecovery() bool { return f.What == nemesis.Recovered.Await(
 func lastMove(lines []Fault) []Fault {
 	for i := len(lines) - 2; i >= 0; i-- {
 		if lines[i].awaitsRecovery() {
-			return shifted(lines[i+1:], -lines[i].At)
+			return shiftLines(lines[i+1:], -lines[i].At)
 		}
 	}
 	return lines
 }
 
-// retrial returns the faults that show whether a stall repeats. The last move is the likely cause, so
+// stallRetrySchedule returns the faults that show whether a stall repeats. The last move is the likely cause, so
 // it comes first. All that was played follows.
-func retrial(played []Fault) []Fault {
-	first := Trial{Faults: lastMove(played), Rounds: secondChances}.lines()
-	return append(first, shifted(played, end(first)+step)...)
+func stallRetrySchedule(played []Fault) []Fault {
+	first := Trial{Faults: lastMove(played), Rounds: secondChances}.allLines()
+	return append(first, shiftLines(played, scheduleEnd(first)+timeStep)...)
 }
 
 // endingInRecovery returns the lines of a trial, of which the last awaits a recovery.
 func endingInRecovery(t Trial, limit time.Duration) []Fault {
-	lines := t.lines()
+	lines := t.allLines()
 	if n := len(lines); n > 0 && lines[n-1].awaitsRecovery() {
 		return lines
 	}
-	return append(lines, Fault{end(lines) + step, limit, nemesis.Recovered.Await()})
+	return append(lines, Fault{scheduleEnd(lines) + timeStep, limit, nemesis.Recovered.Await()})
 }
 
-// stalls knows which of the running trials have stalled.
-type stalls struct {
+// stallTracker knows which of the running trials have stalled.
+type stallTracker struct {
 	mu       sync.Mutex
 	running  []*stall
 	reported bool // a stall is a finding already, so the next need no proof
@@ -60,19 +60,19 @@ type stalls struct {
 
 // stall is a trial's wait for a recovery.
 type stall struct {
-	of      *stalls
-	patient bool
-	least   time.Duration // that a proof takes
-	healed  time.Time     // when the faults last changed
-	waits   int           // in vain, since then
-	alone   bool          // no trial was at work when the last of them began
+	of           *stallTracker
+	patient      bool
+	minProofTime time.Duration // that a proof takes
+	healed       time.Time     // when the faults last changed
+	waits        int           // in vain, since then
+	alone        bool          // no trial was at work when the last of them began
 }
 
-// follow adds a trial, until done is called.
-func (all *stalls) follow(least time.Duration, patient bool) (s *stall, done func()) {
+// trackTrial adds a trial, until done is called.
+func (all *stallTracker) trackTrial(minProofTime time.Duration, patient bool) (s *stall, done func()) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	s = &stall{of: all, least: least, patient: patient, healed: time.Now()}
+	s = &stall{of: all, minProofTime: minProofTime, patient: patient, healed: time.Now()}
 	all.running = append(all.running, s)
 	return s, func() {
 		all.mu.Lock()
@@ -81,14 +81,14 @@ func (all *stalls) follow(least time.Duration, patient bool) (s *stall, done fun
 	}
 }
 
-// pending reports whether a trial waits to have the machine to itself.
-func (all *stalls) pending() bool {
+// hasWaitingTrial reports whether a trial waits to have the machine to itself.
+func (all *stallTracker) hasWaitingTrial() bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	return slices.ContainsFunc(all.running, func(s *stall) bool { return s.waits > 0 })
 }
 
-func (all *stalls) setReported(reported bool) {
+func (all *stallTracker) setReported(reported bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.reported = reported
@@ -103,8 +103,8 @@ func (s *stall) faultsChanged(string) {
 	s.alone = false
 }
 
-// overdue is meant for experiment.Watch.Overdue.
-func (s *stall) overdue() (again bool) {
+// shouldKeepWaiting is meant for experiment.Watch.Overdue.
+func (s *stall) shouldKeepWaiting() (again bool) {
 	s.of.mu.Lock()
 	defer s.of.mu.Unlock()
 	if s.of.reported && !s.patient {
@@ -113,7 +113,7 @@ func (s *stall) overdue() (again bool) {
 	s.waits++
 	wasAlone := s.alone
 	s.alone = !slices.ContainsFunc(s.of.running, func(other *stall) bool { return other.waits == 0 })
-	return !wasAlone || !s.alone || s.waits < patience || time.Since(s.healed) < s.least
+	return !wasAlone || !s.alone || s.waits < patience || time.Since(s.healed) < s.minProofTime
 }
 
 // timedOut reports whether clients were still giving up on operations at the end of a history.

@@ -21,19 +21,19 @@ func TestAStalledClusterGetsTheMachineToItself(t *testing.T) {
 		{55 * time.Second, time.Minute, true, 10 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			all := stalls{reported: c.reported}
-			_, done := all.follow(0, false)
+			all := stallTracker{reported: c.reported}
+			_, done := all.trackTrial(0, false)
 			defer time.AfterFunc(c.othersEnd, done).Stop()
-			s, _ := all.follow(c.settle, false)
+			s, _ := all.trackTrial(c.settle, false)
 			start := time.Now()
-			for again := true; again; again = s.overdue() {
+			for again := true; again; again = s.shouldKeepWaiting() {
 				time.Sleep(10 * time.Second)
 			}
-			if got := time.Since(start); got != c.want || all.pending() == c.reported {
-				t.Errorf("%+v: waited %v; pending: %v", c, got, all.pending())
+			if got := time.Since(start); got != c.want || all.hasWaitingTrial() == c.reported {
+				t.Errorf("%+v: waited %v; pending: %v", c, got, all.hasWaitingTrial())
 			}
 			s.faultsChanged("")
-			if all.pending() {
+			if all.hasWaitingTrial() {
 				t.Error("a trial that goes on holds the others up")
 			}
 		})
@@ -53,7 +53,7 @@ func TestOnlyTimeoutsAtTheEndExcuseAStall(t *testing.T) {
 func TestARetrialBeginsWithTheLastMove(t *testing.T) {
 	const s = time.Second
 	got := ""
-	for _, line := range retrial([]Fault{{0, s, "a"}, {2 * s, s, "await recovery"}, {2 * s, s, "b"}, {4 * s, s, "await recovery"}}) {
+	for _, line := range stallRetrySchedule([]Fault{{0, s, "a"}, {2 * s, s, "await recovery"}, {2 * s, s, "b"}, {4 * s, s, "await recovery"}}) {
 		got += strings.ReplaceAll(line.What, "await recovery", ".")
 	}
 	if got != "b.b.b.b.a.b." {
@@ -64,7 +64,7 @@ func TestARetrialBeginsWithTheLastMove(t *testing.T) {
 func TestShrinkingBeginsWithWholeMoves(t *testing.T) {
 	suspects := []Fault{{0, 1, "a"}, {2, 1, "b"}, {3, 1, "c"}, {4, 1, "d"}, {5, 1, "e"}}
 	lines := inOrder(append([]Fault{{2, 1, "await recovery"}, {7, 1, "await recovery"}}, suspects...))
-	if got := likeliest(lines, suspects); len(got) != 4 || got[0].What != "b" {
+	if got := likeliestSuspects(lines, suspects); len(got) != 4 || got[0].What != "b" {
 		t.Error(got)
 	}
 }

@@ -22,9 +22,9 @@ type Subject struct {
 
 func (s Subject) String() string {
 	if s.Faults == "" {
-		return s.Target + spelt(s.Target, s.Flags)
+		return s.Target + formatFlagsAsInHelp(s.Target, s.Flags)
 	}
-	return s.Target + spelt(s.Target, s.Flags) + words([]Flag{{Name: "faults", Value: s.Faults}})
+	return s.Target + formatFlagsAsInHelp(s.Target, s.Flags) + formatFlags([]Flag{{Name: "faults", Value: s.Faults}})
 }
 
 // State is the content of hunt.json.
@@ -85,8 +85,8 @@ type Finding struct {
 	played []Fault
 }
 
-// show makes a trial the finding's example.
-func (f *Finding) show(t Trial, o outcome) {
+// setExample makes a trial the finding's example.
+func (f *Finding) setExample(t Trial, o trialOutcome) {
 	f.Trial, f.Length, f.Run, f.Repeats, f.Failures = t, o.length, o.name(), 0, 0
 	f.Exact = false
 	f.Required = o.required
@@ -96,10 +96,10 @@ func (f *Finding) show(t Trial, o outcome) {
 
 var notInName = regexp.MustCompile(`[^\pL\pN]+`)
 
-func (s Symptom) name() string { return notInName.ReplaceAllString(s.label(), "-") }
+func (s Symptom) name() string { return notInName.ReplaceAllString(s.shortLabel(), "-") }
 
-// unseen returns the symptom without the paths that findings have.
-func (s *State) unseen(symptom Symptom) Symptom {
+// withoutKnownPaths returns the symptom without the paths that findings have.
+func (s *State) withoutKnownPaths(symptom Symptom) Symptom {
 	symptom.Paths = slices.DeleteFunc(slices.Clone(symptom.Paths), func(path string) bool {
 		return slices.ContainsFunc(s.Findings, func(f *Finding) bool {
 			return f.What == symptom.What && f.Cause == symptom.Cause && slices.Contains(f.Paths, path)
@@ -108,24 +108,24 @@ func (s *State) unseen(symptom Symptom) Symptom {
 	return symptom
 }
 
-// finding returns the finding that a symptom repeats, or nil if any of it is new.
-func (s *State) finding(symptom Symptom) *Finding {
-	i := slices.IndexFunc(s.Findings, func(f *Finding) bool { return f.like(symptom) && f.Cause == symptom.Cause })
-	if i < 0 || len(s.unseen(symptom).Paths) > 0 {
+// findingFor returns the finding that a symptom repeats, or nil if any of it is new.
+func (s *State) findingFor(symptom Symptom) *Finding {
+	i := slices.IndexFunc(s.Findings, func(f *Finding) bool { return f.isRepeatedBy(symptom) && f.Cause == symptom.Cause })
+	if i < 0 || len(s.withoutKnownPaths(symptom).Paths) > 0 {
 		return nil
 	}
 	return s.Findings[i]
 }
 
-func (s *State) sample(result, run string) {
+func (s *State) setSampleRun(result, run string) {
 	if s.Samples == nil {
 		s.Samples = map[string]string{}
 	}
 	s.Samples[result] = run
 }
 
-// runs names the runs that are kept.
-func (s *State) runs() []string {
+// keptRuns names the runs that are kept.
+func (s *State) keptRuns() []string {
 	names := slices.Collect(maps.Values(s.Samples))
 	for _, f := range s.Findings {
 		names = append(names, f.Run)
@@ -185,8 +185,8 @@ func (c *Coverage) addKind(name string, k Kind) {
 	c.Kinds[name] = Kind{old.Effective + k.Effective, old.Idle + k.Idle, cmp.Or(k.Why, old.Why)}
 }
 
-// idle returns the kinds of faults that were tried and never took effect.
-func (c *Coverage) idle() []string {
+// ineffectiveKinds returns the kinds of faults that were tried and never took effect.
+func (c *Coverage) ineffectiveKinds() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Kinds)), func(name string) bool { return c.Kinds[name].Effective > 0 })
 }
 

@@ -45,7 +45,7 @@ var byKind = []string{"log", "coordination"}
 
 // knownStale reports whether a read path of a system is known not to be linearizable.
 func knownStale(system, path string) bool {
-	for _, w := range describe(system).Workloads {
+	for _, w := range describeTarget(system).Workloads {
 		for _, p := range w.Paths {
 			if p.Name == path && p.KnownStale {
 				return true
@@ -66,8 +66,8 @@ func (s *State) Crashed() bool {
 	return slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Crash() })
 }
 
-// label is like String, and short enough for the name of a folder.
-func (s Symptom) label() string {
+// shortLabel is like String, and short enough for the name of a folder.
+func (s Symptom) shortLabel() string {
 	if s.Line == "" {
 		return s.String()
 	}
@@ -95,8 +95,8 @@ func (s Symptom) String() string {
 // NoRecovery reports whether the cluster only failed to recover in time.
 func (s Symptom) NoRecovery() bool { return s.What == noRecovery }
 
-// like reports whether a run with the symptom o repeats a run with s. If s has no cause, any will do.
-func (s Symptom) like(o Symptom) bool {
+// isRepeatedBy reports whether a run with the symptom o repeats a run with s. If s has no cause, any will do.
+func (s Symptom) isRepeatedBy(o Symptom) bool {
 	if s.Line != "" && o.Line != "" {
 		return s.Gist == o.Gist
 	}
@@ -148,7 +148,7 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 	if v.Tested != nil {
 		down = v.Tested.NotRestarted
 	}
-	switch crashed := crashes(v); {
+	switch crashed := crashSymptomsOfRun(v); {
 	case crashed != nil:
 		all = append(all, crashed...)
 	case len(down) > 0: // a slow machine can cause this, and must not hide a node that cannot start
@@ -197,8 +197,8 @@ func causesOf(v *checker.Verdict) (causes []string) {
 	return causes
 }
 
-// crashes returns a symptom for each different crash of a run.
-func crashes(v *checker.Verdict) (all []Symptom) {
+// crashSymptomsOfRun returns a symptom for each different crash of a run.
+func crashSymptomsOfRun(v *checker.Verdict) (all []Symptom) {
 	if len(reports.Crashes(v)) == 0 {
 		return nil
 	}
@@ -222,14 +222,14 @@ func symptomsOfCrashes(crashed []checker.Crash, nodes []string) (all []Symptom) 
 		if c.Fault != "" {
 			s.What = notRestarted
 		}
-		if !slices.ContainsFunc(all, s.like) {
+		if !slices.ContainsFunc(all, s.isRepeatedBy) {
 			all = append(all, s)
 		}
 	}
 	return all
 }
 
-// unproven reports whether the symptom breaks no promise, so that its run is only undecided.
-func (s Symptom) unproven() bool {
+// isUnproven reports whether the symptom breaks no promise, so that its run is only undecided.
+func (s Symptom) isUnproven() bool {
 	return s.Crash() || s.What == noRecovery
 }

@@ -26,7 +26,7 @@ func TestCrashesAreFindingsByTheirLine(t *testing.T) {
 	)
 	s, names := &State{}, map[string]bool{}
 	for _, symptom := range found {
-		if s.Crashed() == (len(s.Findings) == 0) || s.finding(symptom) != nil {
+		if s.Crashed() == (len(s.Findings) == 0) || s.findingFor(symptom) != nil {
 			t.Fatalf("%v is not new after %v", symptom, s.Findings)
 		}
 		f := &Finding{Symptom: symptom}
@@ -64,8 +64,8 @@ func TestADivergenceDoesNotHideOneWithAnotherCause(t *testing.T) {
 	} {
 		news := ""
 		for _, symptom := range diverged(c.causes...) {
-			if s.finding(symptom) == nil {
-				s.Findings = append(s.Findings, &Finding{Symptom: s.unseen(symptom)})
+			if s.findingFor(symptom) == nil {
+				s.Findings = append(s.Findings, &Finding{Symptom: s.withoutKnownPaths(symptom)})
 				news += s.Findings[len(s.Findings)-1].String()
 			}
 		}
@@ -74,7 +74,7 @@ func TestADivergenceDoesNotHideOneWithAnotherCause(t *testing.T) {
 		}
 	}
 	stored, lost, unsent := s.Findings[0], s.Findings[1], s.Findings[2]
-	if lost.like(unsent.Symptom) || lost.like(stored.Symptom) || !stored.like(lost.Symptom) {
+	if lost.isRepeatedBy(unsent.Symptom) || lost.isRepeatedBy(stored.Symptom) || !stored.isRepeatedBy(lost.Symptom) {
 		t.Error("shrinking must keep the cause of a finding, if it has one")
 	}
 }
@@ -85,7 +85,7 @@ func TestAStoredCrashWithoutALineStillRepeats(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := crashSymptoms(checker.Crash{Node: "east", Fault: "kill-node", Line: "panic: torn"})
-	if !f.like(again[0]) || !f.Crash() || f.name() != "a-node-does-not-restart" {
+	if !f.isRepeatedBy(again[0]) || !f.Crash() || f.name() != "a-node-does-not-restart" {
 		t.Errorf("%v in %s is not like %v", f.Symptom, f.name(), again)
 	}
 }

@@ -16,15 +16,15 @@ import (
 // Flag is a setting that the hunt or its user has chosen.
 type Flag = lab.Flag
 
-func words(flags []Flag) (text string) {
+func formatFlags(flags []Flag) (text string) {
 	for _, f := range flags {
 		text += " " + f.String()
 	}
 	return text
 }
 
-// spelt returns flags of the target by the names that its help lists.
-func spelt(target string, flags []Flag) string {
+// formatFlagsAsInHelp returns flags of the target by the names that its help lists.
+func formatFlagsAsInHelp(target string, flags []Flag) string {
 	flags = slices.Clone(flags)
 	if system := runcheck.Named(target); system != nil {
 		for _, s := range system.Settings() {
@@ -35,7 +35,7 @@ func spelt(target string, flags []Flag) string {
 			}
 		}
 	}
-	return words(flags)
+	return formatFlags(flags)
 }
 
 // Fault is a line of a schedule.
@@ -56,17 +56,17 @@ type Trial struct {
 	enough func() bool
 }
 
-// lines returns the lines of all rounds.
-func (t Trial) lines() (all []Fault) {
+// allLines returns the lines of all rounds.
+func (t Trial) allLines() (all []Fault) {
 	for round := range max(t.Rounds, 1) {
-		all = append(all, shifted(t.Faults, time.Duration(round)*(end(t.Faults)+step))...)
+		all = append(all, shiftLines(t.Faults, time.Duration(round)*(scheduleEnd(t.Faults)+timeStep))...)
 	}
 	return all
 }
 
-func (t Trial) schedule() string {
+func (t Trial) scheduleText() string {
 	var text strings.Builder
-	for _, f := range t.lines() {
+	for _, f := range t.allLines() {
 		text.WriteString("at " + f.At.String())
 		if f.For > 0 {
 			text.WriteString(" for " + f.For.String())
@@ -76,15 +76,15 @@ func (t Trial) schedule() string {
 	return text.String()
 }
 
-// faults counts the faults of one round.
-func (t Trial) faults() int { return len(slices.DeleteFunc(slices.Clone(t.Faults), Fault.awaits)) }
+// faultCount counts the faults of one round.
+func (t Trial) faultCount() int { return len(slices.DeleteFunc(slices.Clone(t.Faults), Fault.isAwait)) }
 
-// awaits reports whether a line awaits a state of the cluster, and so is no fault.
-func (f Fault) awaits() bool {
+// isAwait reports whether a line awaits a state of the cluster, and so is no fault.
+func (f Fault) isAwait() bool {
 	return slices.ContainsFunc(nemesis.States(), func(s nemesis.State) bool { return s.Await() == f.What })
 }
 
-func shifted(lines []Fault, by time.Duration) []Fault {
+func shiftLines(lines []Fault, by time.Duration) []Fault {
 	lines = slices.Clone(lines)
 	for i := range lines {
 		lines[i].At += by
@@ -92,11 +92,11 @@ func shifted(lines []Fault, by time.Duration) []Fault {
 	return lines
 }
 
-// end returns when the last fault ends, by the clock of the schedule.
-func end(faults []Fault) (last time.Duration) {
+// scheduleEnd returns when the last fault ends, by the clock of the schedule.
+func scheduleEnd(faults []Fault) (last time.Duration) {
 	for _, f := range faults {
 		last = max(last, f.At)
-		if !f.awaits() {
+		if !f.isAwait() {
 			last = max(last, f.At+f.For)
 		}
 	}
@@ -133,11 +133,11 @@ func Lines(steps nemesis.Script) (lines []Fault) {
 	return lines
 }
 
-// suspects returns the faults of a run that took effect, and began before a moment unless that is 0.
-func suspects(played []Fault, tested []checker.TestedFault, moment time.Duration, settings nemesis.Settings) (faults []Fault) {
+// suspectFaults returns the faults of a run that took effect, and began before a moment unless that is 0.
+func suspectFaults(played []Fault, tested []checker.TestedFault, moment time.Duration, settings nemesis.Settings) (faults []Fault) {
 	tested = slices.Clone(tested)
 	for _, line := range played {
-		steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: []Fault{line}}.schedule()), "", settings)
+		steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: []Fault{line}}.scheduleText()), "", settings)
 		// Lines and faults of one name are in the same order.
 		i := slices.IndexFunc(tested, func(f checker.TestedFault) bool { return len(steps) > 0 && f.Name == steps[0].Fault().Name() })
 		if i < 0 {
@@ -145,7 +145,7 @@ func suspects(played []Fault, tested []checker.TestedFault, moment time.Duration
 		}
 		f := tested[i]
 		acted := f.TookEffect || len(f.Disks) > 0 // a power loss that dropped nothing has still killed
-		if acted && (moment == 0 || f.FromMS == nil || duration(*f.FromMS) < moment) {
+		if acted && (moment == 0 || f.FromMS == nil || millisToDuration(*f.FromMS) < moment) {
 			faults = append(faults, line)
 		}
 		tested = slices.Delete(tested, i, i+1)
@@ -167,14 +167,14 @@ func upTo(lines []Fault, last Fault) []Fault {
 func closeGaps(faults []Fault, gap time.Duration) (closed []Fault) {
 	var saved time.Duration
 	for _, f := range faults {
-		saved += max(0, f.At-saved-end(closed)-gap)
+		saved += max(0, f.At-saved-scheduleEnd(closed)-gap)
 		f.At -= saved
 		closed = append(closed, f)
 	}
 	return closed
 }
 
-// experiment returns the experiment with these flags and, after them, the user's.
-func (h *Hunt) experiment(flags []Flag) (lab.Experiment, error) {
+// prepareExperiment returns the experiment with these flags and, after them, the user's.
+func (h *Hunt) prepareExperiment(flags []Flag) (lab.Experiment, error) {
 	return h.Lab.Prepare(slices.Concat(flags, h.Flags))
 }

@@ -31,7 +31,7 @@ at 2s for 1s slow-disk-node 200ms follower-1 # zk2 is on a disk that is slow
 		return checker.TestedFault{Fault: checker.Fault{Name: name, FromMS: &ms}, TookEffect: effect}
 	}
 	tested := []checker.TestedFault{began("mine", 1500, true), began("slow-disk-node", 2500, false), began("kill-node", 9000, true)}
-	if got := suspects(want, tested, 5*time.Second, settings); !slices.Equal(got, want[:1]) {
+	if got := suspectFaults(want, tested, 5*time.Second, settings); !slices.Equal(got, want[:1]) {
 		t.Errorf("of one fault in time, one without effect and one too late, the suspects are %v", got)
 	}
 	if got := drawn.playedFaults([]byte("at 1s for 1s kil"), settings); !slices.Equal(got, drawn.Faults) {

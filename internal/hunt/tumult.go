@@ -10,8 +10,8 @@ import (
 
 // withCheapMoves adds the moves that need many tries to the others of a trial in virtual time. Each trial has
 // its own mix, as it has its own kinds of faults.
-func (d *drawer) withCheapMoves(kinds []func() []Fault) []func() []Fault {
-	tumults := []func() []Fault{d.tumult}
+func (d *scheduleGenerator) withCheapMoves(kinds []func() []Fault) []func() []Fault {
+	tumults := []func() []Fault{d.randomFaultsMove}
 	longShots := d.longShots()
 	switch d.rng.IntN(5) {
 	case 0:
@@ -21,58 +21,58 @@ func (d *drawer) withCheapMoves(kinds []func() []Fault) []func() []Fault {
 	case 2:
 		return slices.Concat(kinds, slices.Repeat(tumults, 4*len(kinds)))
 	case 4:
-		return slices.Concat(kinds, slices.Repeat([]func() []Fault{d.scenes}, 4*len(kinds)))
+		return slices.Concat(kinds, slices.Repeat([]func() []Fault{d.shiftingPartitionsMove}, 4*len(kinds)))
 	}
 	return slices.Concat(kinds, slices.Repeat(longShots, 2*len(kinds)))
 }
 
-// tumult is many faults in quick succession, with no plan and no rest. The other moves each aim at one kind of
+// randomFaultsMove is many faults in quick succession, with no plan and no rest. The other moves each aim at one kind of
 // bug. This one reaches the orders of events that nobody has thought of, but needs thousands of tries for that.
 // So it is for virtual time.
 //
 // Each tumult has its own character: a few kinds of faults, how closely they follow each other, how long they
 // last, and how many wait for a sync. A mix of everything would be the same every time.
-func (d *drawer) tumult() []Fault {
+func (d *scheduleGenerator) randomFaultsMove() []Fault {
 	faults := d.tumultFaults()
 	if len(faults) == 0 {
-		return d.single(d.any())
+		return d.singleFaultMove(d.randomFault())
 	}
-	gap := pick(d.rng, []float64{0.2, 0.5, 1})
-	length := pick(d.rng, []float64{0.3, 1, 3})
-	cued := pick(d.rng, []float64{0, 0.3, 0.7})
-	brief := pick(d.rng, []float64{0.3, 0.9}) // of the crashes
-	move := []Fault{d.opening()}
+	gap := pickRandom(d.rng, []float64{0.2, 0.5, 1})
+	length := pickRandom(d.rng, []float64{0.3, 1, 3})
+	cued := pickRandom(d.rng, []float64{0, 0.3, 0.7})
+	brief := pickRandom(d.rng, []float64{0.3, 0.9}) // of the crashes
+	move := []Fault{d.openingLine()}
 	var at time.Duration
 	for range 8 + d.rng.IntN(16) {
-		f := pick(d.rng, pick(d.rng, faults))
-		line := Fault{at, d.time(0, length), f.Name()}
-		if recovers(f) && (wide(f) || d.rng.Float64() < brief) {
-			line.For = step
+		f := pickRandom(d.rng, pickRandom(d.rng, faults))
+		line := Fault{at, d.randomDuration(0, length), f.Name()}
+		if causesCrashRecovery(f) && (hitsMostNodes(f) || d.rng.Float64() < brief) {
+			line.For = timeStep
 		}
 		if d.rng.Float64() < cued && f.Target() != "" {
-			line = d.atSync(line, groupOf(pick(d.rng, append(d.parties(), nemesis.AtNode))))
+			line = d.atSync(line, groupOf(pickRandom(d.rng, append(d.targetsAroundLeader(), nemesis.AtNode))))
 		}
 		move = append(move, line)
-		at += d.time(0, gap)
+		at += d.randomDuration(0, gap)
 	}
 	return move
 }
 
 // tumultFaults returns the faults of a tumult by their kinds: one that restarts nodes, one on the network, and
 // perhaps another of the trial's pool.
-func (d *drawer) tumultFaults() (kinds [][]nemesis.Fault) {
-	usable := wanted(d.possible, func(f nemesis.Fault) bool { return d.overlaps(f) && (!wide(f) || recovers(f)) })
+func (d *scheduleGenerator) tumultFaults() (kinds [][]nemesis.Fault) {
+	usable := filterFaults(d.possible, func(f nemesis.Fault) bool { return d.canOverlap(f) && (!hitsMostNodes(f) || causesCrashRecovery(f)) })
 	inPool := func(f nemesis.Fault) bool {
 		return slices.ContainsFunc(d.pool, func(g nemesis.Fault) bool { return kindOf(g) == kindOf(f) })
 	}
-	for _, test := range []func(nemesis.Fault) bool{recovers, onNetwork, pick(d.rng, []func(nemesis.Fault) bool{inPool, recovers, onNetwork})} {
-		some := wanted(usable, test)
+	for _, test := range []func(nemesis.Fault) bool{causesCrashRecovery, onNetwork, pickRandom(d.rng, []func(nemesis.Fault) bool{inPool, causesCrashRecovery, onNetwork})} {
+		some := filterFaults(usable, test)
 		if len(some) == 0 {
 			continue
 		}
-		kind := kindOf(d.weighted(some))
+		kind := kindOf(d.pickWeighted(some))
 		var targets []nemesis.Fault
-		for _, f := range wanted(some, func(f nemesis.Fault) bool { return kindOf(f) == kind }) {
+		for _, f := range filterFaults(some, func(f nemesis.Fault) bool { return kindOf(f) == kind }) {
 			targets = append(targets, slices.Repeat([]nemesis.Fault{f}, weightInTumult(f))...)
 		}
 		kinds = append(kinds, targets)
@@ -92,9 +92,9 @@ func weightInTumult(f nemesis.Fault) int {
 }
 
 // atSync makes a fault wait briefly for one of the next syncs at a node, or in a group.
-func (d drawer) atSync(f Fault, node string) Fault {
+func (d scheduleGenerator) atSync(f Fault, node string) Fault {
 	d.writeLimit = 2 * d.failover
-	if cued, ok := d.onEvent(f, node, d.sync(4)); ok {
+	if cued, ok := d.onEvent(f, node, d.randomSyncEvent(4)); ok {
 		return cued
 	}
 	return f

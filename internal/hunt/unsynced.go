@@ -13,31 +13,31 @@ import (
 
 // sparePower takes the power losses out of the faults that are possible, unless there are no others.
 // It keeps the power losses of a single node for lastStanding.
-func (d *drawer) sparePower(unsynced []string) {
+func (d *scheduleGenerator) sparePower(unsynced []string) {
 	cutsPower := func(f nemesis.Fault) bool { return f.Traits().Any(histories.CutsPower) }
-	rest := wanted(d.possible, func(f nemesis.Fault) bool { return !cutsPower(f) })
+	rest := filterFaults(d.possible, func(f nemesis.Fault) bool { return !cutsPower(f) })
 	if len(unsynced) == 0 || len(rest) == 0 {
 		return
 	}
-	d.spared = wanted(d.possible, func(f nemesis.Fault) bool { return cutsPower(f) && f.Target() == nemesis.AtNode })
+	d.spared = filterFaults(d.possible, func(f nemesis.Fault) bool { return cutsPower(f) && f.Target() == nemesis.AtNode })
 	d.possible = rest
 	d.unsynced = unsynced
 }
 
 // lastStanding takes some of the unsynced nodes away until the others have given them up. Then one that
 // remains loses power. What it has lost must come back from the nodes that were away.
-func (d *drawer) lastStanding() []Fault {
+func (d *scheduleGenerator) lastStanding() []Fault {
 	nodes := slices.Clone(d.unsynced)
 	d.rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	last := nodes[0]
 	others := nodes[1:]
-	if len(d.absences()) == 0 || len(others) == 0 {
-		return []Fault{d.opening(), {0, step, d.weighted(d.spared).Name() + " " + last}}
+	if len(d.followerStoppingFaults()) == 0 || len(others) == 0 {
+		return []Fault{d.openingLine(), {0, timeStep, d.pickWeighted(d.spared).Name() + " " + last}}
 	}
-	silence := (d.longest + time.Duration(d.rng.Float64()*float64(d.longest)/2)).Round(step)
-	move := []Fault{d.opening()}
-	for _, node := range others[pick(d.rng, []int{0, 0, 1}):] {
-		move = append(move, Fault{0, silence + d.time(0.5, 3), d.weighted(d.absences()).Name() + " " + node})
+	silence := (d.maxFailover + time.Duration(d.rng.Float64()*float64(d.maxFailover)/2)).Round(timeStep)
+	move := []Fault{d.openingLine()}
+	for _, node := range others[pickRandom(d.rng, []int{0, 0, 1}):] {
+		move = append(move, Fault{0, silence + d.randomDuration(0.5, 3), d.pickWeighted(d.followerStoppingFaults()).Name() + " " + node})
 	}
-	return append(move, Fault{silence, d.time(0.05, 0.6), d.weighted(d.spared).Name() + " " + last})
+	return append(move, Fault{silence, d.randomDuration(0.05, 0.6), d.pickWeighted(d.spared).Name() + " " + last})
 }

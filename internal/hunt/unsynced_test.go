@@ -11,9 +11,9 @@ func TestATrialOfKafkaCutsThePowerOfOneBrokerAtMost(t *testing.T) {
 	h, sends, seen := huntOf("kafka-kraft"), 0, false
 	h.findDisks.Do(func() { h.disks = true })
 	for n := range 60 {
-		trial, err := h.draw(t.Context(), 1, n, size{moves: 12}, true)
+		trial, err := h.generateTrial(t.Context(), 1, n, scheduleSize{moves: 12}, true)
 		must(t, err)
-		flags, text := words(trial.Flags), trial.schedule()
+		flags, text := formatFlags(trial.Flags), trial.scheduleText()
 		if !strings.Contains(flags, "--workload=log") {
 			continue
 		}
@@ -32,9 +32,9 @@ func TestTheUserDecidesOnKafkasPowerLossesAndSize(t *testing.T) {
 	h := huntOf("kafka-kraft")
 	h.findDisks.Do(func() { h.disks = true })
 	h.Flags, h.Faults = []Flag{{Name: "workload", Value: "log"}, {Name: "brokers", Value: "1"}}, "power-loss-all,kill"
-	trial, err := h.draw(t.Context(), 1, 0, size{moves: firstMoves}, false)
+	trial, err := h.generateTrial(t.Context(), 1, 0, scheduleSize{moves: firstMoves}, false)
 	must(t, err)
-	if flags, text := words(trial.Flags), trial.schedule(); strings.Contains(flags, "min-insync") || !strings.Contains(text, "power-loss-all") {
+	if flags, text := formatFlags(trial.Flags), trial.scheduleText(); strings.Contains(flags, "min-insync") || !strings.Contains(text, "power-loss-all") {
 		t.Errorf("drew%s\n%s", flags, text)
 	}
 }
@@ -43,7 +43,7 @@ func TestKafkaOfAnImpossibleSizeIsRefused(t *testing.T) {
 	for _, n := range []string{"-1", "50000000"} {
 		h := huntOf("kafka-kraft")
 		h.Flags = []Flag{{Name: "brokers", Value: n}}
-		if _, err := h.draw(t.Context(), 1, 0, size{moves: firstMoves}, false); err == nil || !strings.Contains(err.Error(), "expected 1 to 9") {
+		if _, err := h.generateTrial(t.Context(), 1, 0, scheduleSize{moves: firstMoves}, false); err == nil || !strings.Contains(err.Error(), "expected 1 to 9") {
 			t.Errorf("%s brokers: got %v", n, err)
 		}
 	}

@@ -65,7 +65,7 @@ func (g *Gaps) add(other Gaps) {
 func (c *Coverage) Gaps() (lines []string) {
 	for _, code := range slices.Sorted(maps.Keys(c.Untested)) {
 		gap := c.Untested[code]
-		if code == staleLeaders && gap.Trials < c.checked() { // one trial that deposes a leader tests them
+		if code == staleLeaders && gap.Trials < c.checkedTrials() { // one trial that deposes a leader tests them
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("In %d of %s: %s", gap.Trials, english.Count(c.Trials.sum(), "trial"), gap.Text))
@@ -73,5 +73,5 @@ func (c *Coverage) Gaps() (lines []string) {
 	return lines
 }
 
-// checked counts the trials that have a verdict.
-func (c *Coverage) checked() int { return c.Trials.sum() - c.Trials[failed] }
+// checkedTrials counts the trials that have a verdict.
+func (c *Coverage) checkedTrials() int { return c.Trials.sum() - c.Trials[failed] }

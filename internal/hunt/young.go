@@ -19,19 +19,19 @@ var movesOfCheapTrials = []int{1, 1, 12, 1, 3, 1}
 
 // sizeOfCheapTrial returns the size of the nth trial, if so many are under way at once. Results are taken in order, so
 // neighbours have the same size. A short trial would otherwise leave its processor idle until the long one has ended.
-func sizeOfCheapTrial(n, underWay int) size {
+func sizeOfCheapTrial(n, underWay int) scheduleSize {
 	neighbours := max(1, underWay/2)
 	moves := movesOfCheapTrials[n/neighbours%len(movesOfCheapTrials)]
-	return size{moves: moves, isYoung: moves < slices.Max(movesOfCheapTrials)}
+	return scheduleSize{moves: moves, isYoung: moves < slices.Max(movesOfCheapTrials)}
 }
 
 // firstStartFaults returns a choice of crashes for every other trial. They are of the kinds that its schedule may have.
-func (d *drawer) firstStartFaults(x lab.Experiment) []systems.Choice {
+func (d *scheduleGenerator) firstStartFaults(x lab.Experiment) []systems.Choice {
 	if x.FirstStartFaults == nil || d.rng.IntN(2) == 0 {
 		return nil
 	}
 	var actions []string
-	for _, f := range d.crashes(nemesis.AtNode) {
+	for _, f := range d.crashFaults(nemesis.AtNode) {
 		actions = append(actions, f.Action())
 	}
 	if choice := x.FirstStartFaults(actions); len(choice.Values) > 0 {
@@ -40,28 +40,30 @@ func (d *drawer) firstStartFaults(x lab.Experiment) []systems.Choice {
 	return nil
 }
 
-func (d *drawer) canInterruptRestart() bool { return d.syncs && len(d.crashes(nemesis.AtNode)) > 0 }
+func (d *scheduleGenerator) canInterruptRestart() bool {
+	return d.syncs && len(d.crashFaults(nemesis.AtNode)) > 0
+}
 
 // interruptedRestart crashes nodes, and again while they recover from their disks. A first recovery often does more than
 // later ones, such as converting or compacting the files of the first start. A leader would hide what one follower
 // loses, so it mostly hits all nodes.
-func (d *drawer) interruptedRestart() []Fault {
-	crashes := d.crashes(nemesis.AtAll)
+func (d *scheduleGenerator) interruptedRestart() []Fault {
+	crashes := d.crashFaults(nemesis.AtAll)
 	follower := ""
 	if len(crashes) == 0 || d.rng.IntN(3) == 0 {
-		crashes = d.crashes(nemesis.AtNode)
-		if len(d.absences()) > 0 {
-			follower = d.followers()[0]
+		crashes = d.crashFaults(nemesis.AtNode)
+		if len(d.followerStoppingFaults()) > 0 {
+			follower = d.shuffledFollowers()[0]
 		}
 	}
-	first := Fault{0, d.time(0, 0.5), strings.TrimSpace(d.weighted(crashes).Name() + " " + follower)}
-	second := Fault{first.For, step, d.weighted(crashes).Name()}
-	return []Fault{d.opening(), first, d.atSync(second, cmp.Or(follower, "*"))}
+	first := Fault{0, d.randomDuration(0, 0.5), strings.TrimSpace(d.pickWeighted(crashes).Name() + " " + follower)}
+	second := Fault{first.For, timeStep, d.pickWeighted(crashes).Name()}
+	return []Fault{d.openingLine(), first, d.atSync(second, cmp.Or(follower, "*"))}
 }
 
 // assessUnformed completes the outcome of a trial whose cluster did not come up after a crash in a first start. The
 // steps that form a cluster need not bear a second try, so that is a finding only if the user has asked for it.
-func (h *Hunt) assessUnformed(o *outcome, r lab.Ended) {
+func (h *Hunt) assessUnformed(o *trialOutcome, r lab.Ended) {
 	o.result = unformed
 	o.why = r.Failure.Error()
 	if !h.failsOnFirstStart() {
@@ -85,5 +87,5 @@ func (h *Hunt) failsOnFirstStart() bool {
 			return fails
 		}
 	}
-	return h.Given != nil || h.given(Flag{Name: lab.FirstStartSetting})
+	return h.Given != nil || h.isSetByUser(Flag{Name: lab.FirstStartSetting})
 }

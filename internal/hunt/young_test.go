@@ -24,8 +24,8 @@ func TestAClusterThatDoesNotFormIsAFindingOnlyOnRequest(t *testing.T) {
 	} {
 		run := &runs.Run{Dir: t.TempDir(), Info: runs.Info{Crashes: []runs.Crash{{Node: "n2", Line: "cannot join: already a member"}}}}
 		h := &Hunt{Subject: Subject{Flags: c.flags}}
-		var o outcome
-		h.assess(t.Context(), &o, lab.Experiment{}, lab.Ended{Run: run, Failure: errors.New("n2 exited"), Unformed: true, GaveUpOnPeer: c.gaveUpOnPeer})
+		var o trialOutcome
+		h.assessTrial(t.Context(), &o, lab.Experiment{}, lab.Ended{Run: run, Failure: errors.New("n2 exited"), Unformed: true, GaveUpOnPeer: c.gaveUpOnPeer})
 		switch {
 		case c.want == "" && (o.result != unformed || o.symptoms != nil):
 			t.Errorf("%s: the trial is one %s: %v", name, o.result, o.symptoms)

@@ -11,12 +11,12 @@ import (
 	"unicode"
 )
 
-// reorders reports whether a character changes the direction of text or breaks its line.
-func reorders(r rune) bool {
+// reordersText reports whether a character changes the direction of text or breaks its line.
+func reordersText(r rune) bool {
 	return r > unicode.MaxLatin1 && (unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029')
 }
 
-func harmful(r rune) bool { return unicode.IsControl(r) || reorders(r) }
+func isHarmful(r rune) bool { return unicode.IsControl(r) || reordersText(r) }
 
 // Runners of GitHub and Azure obey these anywhere in a line.
 var commands = strings.NewReplacer("##[", `##\[`, "##vso[", `##vso\[`)
@@ -24,7 +24,7 @@ var commands = strings.NewReplacer("##[", `##\[`, "##vso[", `##vso\[`)
 // Text returns text for any place within a line.
 func Text(s string) string {
 	s = strings.Map(func(r rune) rune {
-		if harmful(r) {
+		if isHarmful(r) {
 			return '?'
 		}
 		return r
@@ -39,7 +39,7 @@ func Text(s string) string {
 func Line(s string) string { return Lines(Text(s)) }
 
 // Lines returns a text as a Writer writes it.
-func Lines(s string) string { return new(Writer).escape(s) }
+func Lines(s string) string { return new(Writer).escapeText(s) }
 
 var links = strings.NewReplacer("](", "] (", "://", "[:]//", "www.", "www[.]", "< ", "< ", "<", "‹")
 
@@ -55,7 +55,7 @@ func XML(s string) string {
 
 // HTML returns a page without the characters that reorder text, which html/template keeps.
 func HTML(page []byte) []byte {
-	return replace(page, reorders, func(rune) string { return "?" })
+	return replaceRunes(page, reordersText, func(rune) string { return "?" })
 }
 
 // JSON returns the same JSON with escapes for what encoding/json keeps.
@@ -63,10 +63,10 @@ func JSON(text []byte) []byte {
 	if bytes.Contains(text, []byte("##")) {
 		text = bytes.ReplaceAll(text, []byte("##"), []byte(`\u0023\u0023`))
 	}
-	return replace(text, func(r rune) bool { return reorders(r) || (r > '~' && unicode.IsControl(r)) }, func(r rune) string { return fmt.Sprintf(`\u%04x`, r) })
+	return replaceRunes(text, func(r rune) bool { return reordersText(r) || (r > '~' && unicode.IsControl(r)) }, func(r rune) string { return fmt.Sprintf(`\u%04x`, r) })
 }
 
-func replace(text []byte, unwanted func(rune) bool, by func(rune) string) []byte {
+func replaceRunes(text []byte, unwanted func(rune) bool, by func(rune) string) []byte {
 	if !bytes.ContainsFunc(text, unwanted) {
 		return text
 	}

@@ -48,7 +48,7 @@ func (w *Writer) WriteByte(c byte) error {
 func (w *Writer) Paint(color, text string) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	out := w.escape(text)
+	out := w.escapeText(text)
 	if color != "" && out != "" {
 		out = "\x1b[" + color + "m" + out + "\x1b[0m"
 	}
@@ -58,7 +58,7 @@ func (w *Writer) Paint(color, text string) (int, error) {
 	return len(text), nil
 }
 
-func (w *Writer) escape(text string) string {
+func (w *Writer) escapeText(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
 	for text, w.partial = w.partial+text, ""; text != ""; {
@@ -76,7 +76,7 @@ func (w *Writer) escape(text string) string {
 		case r == '\t':
 			r = ' '
 			out.WriteString("   ")
-		case harmful(r):
+		case isHarmful(r):
 			r = '?'
 			w.begun = true
 		case r == '[' && (string(w.last[:]) == "##vso" || string(w.last[3:]) == "##"):
@@ -105,14 +105,14 @@ func (w *Writer) escape(text string) string {
 // for text that has passed a Writer already, and for moving the cursor.
 func Raw(w io.Writer) io.Writer {
 	if e, ok := w.(*Writer); ok {
-		return raw{e}
+		return rawWriter{e}
 	}
 	return w
 }
 
-type raw struct{ w *Writer }
+type rawWriter struct{ w *Writer }
 
-func (r raw) Write(text []byte) (int, error) {
+func (r rawWriter) Write(text []byte) (int, error) {
 	r.w.mu.Lock()
 	defer r.w.mu.Unlock()
 	r.w.begun, r.w.colon = false, false // what follows may begin a line

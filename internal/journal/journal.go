@@ -29,10 +29,10 @@ var ErrInUse = errors.New("the run is still in progress")
 type File[R any] struct{ f *os.File }
 
 const (
-	// createTime is how long Create waits for a process that looks at the new file.
-	createTime = 5 * time.Second
-	// tryEvery is the pause between two tries to get a lock.
-	tryEvery = 20 * time.Millisecond
+	// createTimeout is how long Create waits for a process that looks at the new file.
+	createTimeout = 5 * time.Second
+	// lockRetryInterval is the pause between two tries to get a lock.
+	lockRetryInterval = 20 * time.Millisecond
 )
 
 // Create begins a journal with its first record. It replaces one that nobody has locked.
@@ -40,8 +40,8 @@ func Create[R any](path string, first *R) (*File[R], error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
-	for end := time.Now().Add(createTime); ; time.Sleep(tryEvery) {
-		f, err := lock(path, os.O_CREATE)
+	for end := time.Now().Add(createTimeout); ; time.Sleep(lockRetryInterval) {
+		f, err := openAndLock(path, os.O_CREATE)
 		if contested := errors.Is(err, ErrInUse) || errors.Is(err, fs.ErrNotExist); contested && time.Now().Before(end) {
 			continue
 		}
@@ -56,8 +56,8 @@ func Create[R any](path string, first *R) (*File[R], error) {
 	}
 }
 
-// lock opens and locks a file. It returns fs.ErrNotExist if the last owner has just removed it.
-func lock(path string, flag int) (*os.File, error) {
+// openAndLock opens and locks a file. It returns fs.ErrNotExist if the last owner has just removed it.
+func openAndLock(path string, flag int) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|flag, 0o600)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func isAt(f *os.File, path string) bool {
 // Take locks the journal of a run that has died, and returns it with its last record. Both are nil
 // if there is nothing to undo.
 func Take[R any](path string) (*File[R], *R, error) {
-	f, err := lock(path, 0)
+	f, err := openAndLock(path, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
 	}
@@ -153,7 +153,7 @@ func AwaitTurn(ctx context.Context, dir string) (done func(), err error) {
 		if free, err := filelock.Lock(f); free || err != nil { // not every file system locks folders
 			return func() { f.Close() }, nil
 		}
-		if !sleep.For(ctx, tryEvery) {
+		if !sleep.For(ctx, lockRetryInterval) {
 			return nil, errors.Join(context.Cause(ctx), f.Close())
 		}
 	}

@@ -45,11 +45,11 @@ const (
 	Resolved Event = "resolved"
 )
 
-// alarms follows a watch from status to status. There is one alarm for all differences of a field, and one for each kind
+// alarmTracker follows a watch from status to status. There is one alarm for all differences of a field, and one for each kind
 // of hazard.
-type alarms struct {
+type alarmTracker struct {
 	maxDelay time.Duration
-	previous *status
+	previous *passStatus
 	// open has the text with which each open alarm ends, by its key.
 	open map[string]string
 	// knownAt is the last time at which nothing kept a copy from being compared.
@@ -61,23 +61,23 @@ type alarms struct {
 	longGap     string
 }
 
-func newAlarms(maxDelay time.Duration) alarms {
-	return alarms{maxDelay: maxDelay, open: map[string]string{}, differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{}}
+func newAlarms(maxDelay time.Duration) alarmTracker {
+	return alarmTracker{maxDelay: maxDelay, open: map[string]string{}, differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{}}
 }
 
-// gaps returns what keeps the comparison from being complete, apart from brokers that do not answer.
-func (s *status) gaps() (texts []string) {
+// describeGaps returns what keeps the comparison from being complete, apart from brokers that do not answer.
+func (s *passStatus) describeGaps() (texts []string) {
 	for _, err := range slices.Concat(s.failures, s.hidden) {
 		texts = append(texts, err.Error())
 	}
 	return texts
 }
 
-func (s *status) confirmedDifferences() []kafkameta.Difference {
+func (s *passStatus) confirmedDifferences() []kafkameta.Difference {
 	return slices.DeleteFunc(slices.Clone(s.differences), func(d kafkameta.Difference) bool { return !d.IsConfirmed })
 }
 
-func (a *alarms) next(s *status, changes *Changes) {
+func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 	if a.previous == nil {
 		a.knownAt = s.at
 	}
@@ -112,7 +112,7 @@ func (a *alarms) next(s *status, changes *Changes) {
 		a.hazards[h.Kind] = h
 		raise(Notice{Event: Alarm, Key: string(h.Kind), Text: h.Text, Hazards: []Hazard{h}}, hazardEndings[h.Kind])
 	}
-	gaps := s.gaps()
+	gaps := s.describeGaps()
 	if gaps == nil {
 		a.knownAt = s.at
 	} else if s.at-a.knownAt >= a.maxDelay {
@@ -158,20 +158,20 @@ func (c *Changes) add(n Notice) {
 }
 
 // describeChanges adds lines for what raises no alarm: a new phase, and copies that cannot be compared.
-func (a *alarms) describeChanges(s *status, changes *Changes) {
+func (a *alarmTracker) describeChanges(s *passStatus, changes *Changes) {
 	before := a.previous
 	if before == nil {
-		before = &status{}
+		before = &passStatus{}
 	}
 	if s.phase != before.phase && s.phase != PhaseUnknown {
 		changes.Lines = append(changes.Lines, fmt.Sprintf("phase: %s (%s)", s.phase, s.phase.Description()))
 	}
 	// The texts of errors change from pass to pass, so only their number is compared.
-	gaps := s.gaps()
-	if len(gaps) > len(before.gaps()) {
+	gaps := s.describeGaps()
+	if len(gaps) > len(before.describeGaps()) {
 		changes.Lines = append(changes.Lines, gaps...)
 	}
-	isFirstOrComplete := a.previous == nil || (gaps == nil && before.gaps() != nil)
+	isFirstOrComplete := a.previous == nil || (gaps == nil && before.describeGaps() != nil)
 	if isFirstOrComplete && len(s.copies) > 1 && a.open[unknownKey] == "" {
 		changes.Lines = append(changes.Lines, "comparing "+kafkameta.NameCopies(s.copies))
 	}

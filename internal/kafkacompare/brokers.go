@@ -45,16 +45,16 @@ type brokerAnswers struct {
 	kraftBroker Connection
 }
 
-func (r *brokerReader) source(id int32) kafkameta.Source {
+func (r *brokerReader) sourceOf(id int32) kafkameta.Source {
 	return kafkameta.Source{Kind: kafkameta.Broker, Name: cmp.Or(r.options.BrokerNames[id], fmt.Sprint("broker ", id))}
 }
 
 // read asks each broker that has an address. expected are the topics that ZooKeeper or the log have.
-func (r *brokerReader) read(ctx context.Context, addresses map[int32]string, within scope, expected map[string]bool) *brokerAnswers {
+func (r *brokerReader) read(ctx context.Context, addresses map[int32]string, within passScope, expected map[string]bool) *brokerAnswers {
 	r.closeAllBut(slices.Collect(maps.Values(addresses)))
 	answers := &brokerAnswers{deniedTopics: map[string]bool{}}
 	for _, id := range slices.Sorted(maps.Keys(addresses)) {
-		held := &kafkameta.Copy{Source: r.source(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
+		held := &kafkameta.Copy{Source: r.sourceOf(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
 		err := errNoAddress
 		if addresses[id] != "" {
 			err = answers.readBroker(ctx, r.connect(addresses[id]), held, within, expected)
@@ -87,7 +87,7 @@ func (r *brokerReader) closeAllBut(addresses []string) {
 	}
 }
 
-func (a *brokerAnswers) readBroker(ctx context.Context, broker Connection, held *kafkameta.Copy, within scope, expected map[string]bool) error {
+func (a *brokerAnswers) readBroker(ctx context.Context, broker Connection, held *kafkameta.Copy, within passScope, expected map[string]bool) error {
 	supported, err := broker.Versions(ctx)
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func (a *brokerAnswers) readMetadata(ctx context.Context, broker Connection, ver
 		partitions += len(described.Partitions)
 		switch name := *described.Topic; described.ErrorCode {
 		case 0:
-			held.Topics[name] = a.share(name, convertTopic(described, version))
+			held.Topics[name] = a.deduplicateTopic(name, convertTopic(described, version))
 		case kerr.TopicAuthorizationFailed.Code:
 			a.deniedTopics[name] = true
 		case kerr.UnknownTopicOrPartition.Code, kerr.InvalidTopicException.Code, kerr.LeaderNotAvailable.Code:
@@ -159,9 +159,9 @@ func (a *brokerAnswers) readMetadata(ctx context.Context, broker Connection, ver
 	return pauseAfter(ctx, partitions*bytesPerPartition, maxBrokerBytesPerSecond)
 }
 
-// share returns the previous broker's topic if it is equal. Brokers nearly always agree, so the memory then does not grow
+// deduplicateTopic returns the previous broker's topic if it is equal. Brokers nearly always agree, so the memory then does not grow
 // with their number.
-func (a *brokerAnswers) share(name string, topic *kafkameta.Topic) *kafkameta.Topic {
+func (a *brokerAnswers) deduplicateTopic(name string, topic *kafkameta.Topic) *kafkameta.Topic {
 	if len(a.copies) == 0 {
 		return topic
 	}

@@ -266,7 +266,7 @@ func (c *fakeCluster) watchFor(seconds int, beforeEachPass func()) Verdict {
 		}
 		within := c.comparer.openScope()
 		within.isFull = second == 0 || c.comparer.last.needsFullPass
-		if !c.watch.record(c.comparer.pass(c.t.Context(), addresses, within)) {
+		if !c.watch.publishStatus(c.comparer.runPass(c.t.Context(), addresses, within)) {
 			break
 		}
 		time.Sleep(time.Second)

@@ -102,7 +102,7 @@ func (d *stallDetector) pause(now time.Duration) {
 	}
 }
 
-func (d *stallDetector) next(ctx context.Context, r *reading, maxDelay time.Duration) stallState {
+func (d *stallDetector) next(ctx context.Context, r *passData, maxDelay time.Duration) stallState {
 	for _, broker := range r.brokers.copies {
 		if broker.NextOffset > d.brokerOffset {
 			d.brokerOffset = broker.NextOffset
@@ -136,7 +136,7 @@ func (d *stallDetector) next(ctx context.Context, r *reading, maxDelay time.Dura
 // mayBeFinalized reports whether the end of the migration can explain a standing offset. Finalizing restarts the
 // controllers, so it cannot if the controller that claimed ZooKeeper is still active. Nor can it if the whole log stands
 // still.
-func (d *stallDetector) mayBeFinalized(ctx context.Context, r *reading) bool {
+func (d *stallDetector) mayBeFinalized(ctx context.Context, r *passData) bool {
 	if r.log != nil || r.phase != PhaseDualWrite {
 		return false
 	}
@@ -150,7 +150,7 @@ func (d *stallDetector) mayBeFinalized(ctx context.Context, r *reading) bool {
 	return !isKnown || epoch != r.zooKeeper.kraftEpoch
 }
 
-func (d *stallDetector) hazard(r *reading) *Hazard {
+func (d *stallDetector) stallHazard(r *passData) *Hazard {
 	text := fmt.Sprintf("the KRaft controller has stopped writing to ZooKeeper: /migration has stood at offset %d for %s", d.offset, (r.began - d.since).Round(time.Second))
 	if r.log != nil {
 		text += fmt.Sprintf(", while the log has reached %d", r.log.Copy().NextOffset-1)

@@ -89,7 +89,7 @@ func (r *logReader) catchUpFrom(ctx context.Context, c controller) error {
 	}
 	end := int64(-1)
 	for end < 0 || r.nextOffset < end {
-		partition, err := r.fetch(ctx, c)
+		partition, err := r.fetchRecords(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -117,8 +117,8 @@ func checkController(ctx context.Context, c controller) error {
 	return nil
 }
 
-// fetch returns the next records. A controller reveals the quorum's epoch by refusing a fetch with an older one.
-func (r *logReader) fetch(ctx context.Context, c controller) (*kmsg.FetchResponseTopicPartition, error) {
+// fetchRecords returns the next records. A controller reveals the quorum's epoch by refusing a fetch with an older one.
+func (r *logReader) fetchRecords(ctx context.Context, c controller) (*kmsg.FetchResponseTopicPartition, error) {
 	partition, err := r.fetchOnce(ctx, c)
 	if err == nil && partition.CurrentLeader.LeaderEpoch > r.leaderEpoch {
 		r.leaderEpoch = partition.CurrentLeader.LeaderEpoch
@@ -193,7 +193,7 @@ func (r *logReader) applyResponse(ctx context.Context, c controller, partition *
 		if record.Offset >= partition.HighWatermark {
 			break
 		}
-		err := r.state.apply(record)
+		err := r.state.applyFetchedRecord(record)
 		if err != nil {
 			return err
 		}
@@ -203,7 +203,7 @@ func (r *logReader) applyResponse(ctx context.Context, c controller, partition *
 	return pauseAfter(ctx, len(partition.RecordBatches), maxLogBytesPerSecond)
 }
 
-func (s *logState) apply(record *kgo.Record) error {
+func (s *logState) applyFetchedRecord(record *kgo.Record) error {
 	if record.Attrs.IsControl() {
 		s.skipRecord(record.Offset)
 		return nil
@@ -233,7 +233,7 @@ func (r *logReader) loadSnapshot(ctx context.Context, c controller, endOffset in
 	records, err := decodeBatches(batches, 0)
 	state := newLogState()
 	for i := 0; i < len(records) && err == nil; i++ {
-		err = state.apply(records[i])
+		err = state.applyFetchedRecord(records[i])
 	}
 	if err != nil {
 		return fmt.Errorf("snapshot at offset %d: %w", endOffset, err)

@@ -25,7 +25,7 @@ func (w *Watch) WriteMetrics(to io.Writer) error {
 		out.Put(counts[field], "field", string(field))
 	}
 	out.Begin("metadata_comparison_complete", "gauge", "Whether everything that was asked for could be read (1) or not (0), apart from brokers that do not answer.")
-	out.Put(oneIf(s.gaps() == nil))
+	out.Put(oneIf(s.describeGaps() == nil))
 	out.Begin("metadata_last_comparison_timestamp_seconds", "gauge", "Unix time at which all metadata was last compared.")
 	out.Put(float64(s.finishedAt.UnixMilli()) / 1000)
 	out.Begin("migration_hazard", "gauge", "Whether ZooKeeper is in a state that breaks a migration to KRaft or its rollback (1) or not (0), by kind.")

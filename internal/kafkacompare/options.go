@@ -82,8 +82,8 @@ func isUnusable(err error) bool {
 	return unusable || denied
 }
 
-// scope is what a pass reads, apart from the list of brokers and the state of a migration.
-type scope struct {
+// passScope is what a pass reads, apart from the list of brokers and the state of a migration.
+type passScope struct {
 	isFull bool
 	// topics and fields say what a partial pass reads. Only the fields of settings matter.
 	topics map[string]bool

@@ -12,11 +12,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
-// status is what is known after a pass. It does not change.
-type status struct {
+// passStatus is what is known after a pass. It does not change.
+type passStatus struct {
 	at    time.Duration
 	phase Phase
-	coverage
+	passCoverage
 	differences []kafkameta.Difference
 	hazards     []Hazard
 	// openItems are the items that differ, or did when their copies were last read, and whether each is confirmed.
@@ -31,8 +31,8 @@ type status struct {
 	needsFullPass bool
 }
 
-// coverage is what the last full pass has compared.
-type coverage struct {
+// passCoverage is what the last full pass has compared.
+type passCoverage struct {
 	fullyRead  []kafkameta.Source
 	partitions int
 	fields     []kafkameta.Field
@@ -45,34 +45,34 @@ type coverage struct {
 	finishedAt       time.Time
 }
 
-func (s *status) hasRead(source kafkameta.Source) bool { return slices.Contains(s.copies, source) }
+func (s *passStatus) hasRead(source kafkameta.Source) bool { return slices.Contains(s.copies, source) }
 
-func (s *status) hasHazard(kind HazardKind) bool {
+func (s *passStatus) hasHazard(kind HazardKind) bool {
 	return slices.ContainsFunc(s.hazards, func(h Hazard) bool { return h.Kind == kind })
 }
 
 // isPending reports whether something may still turn out to be wrong.
-func (s *status) isPending() bool {
+func (s *passStatus) isPending() bool {
 	return s.stall == offsetMayStand || slices.ContainsFunc(s.differences, func(d kafkameta.Difference) bool { return !d.IsConfirmed })
 }
 
 // comparer does one pass after another.
 type comparer struct {
-	*readers
+	*copyReaders
 	tracker kafkameta.Tracker
 	stall   stallDetector
 	// newestPartition is kept from the last full pass, because a partial pass reads few partitions.
 	newestPartition partitionStamp
-	last            status
+	last            passStatus
 }
 
 func newComparer(o Options) *comparer {
-	return &comparer{readers: newReaders(o), tracker: kafkameta.Tracker{MaxDelay: o.MaxDelay}}
+	return &comparer{copyReaders: newReaders(o), tracker: kafkameta.Tracker{MaxDelay: o.MaxDelay}}
 }
 
 // openScope returns the scope of a partial pass.
-func (c *comparer) openScope() scope {
-	within := scope{topics: map[string]bool{}, fields: map[kafkameta.Field]bool{}}
+func (c *comparer) openScope() passScope {
+	within := passScope{topics: map[string]bool{}, fields: map[kafkameta.Field]bool{}}
 	for item := range c.last.openItems {
 		within.fields[item.Field] = true
 		if item.Topic != "" {
@@ -82,22 +82,22 @@ func (c *comparer) openScope() scope {
 	return within
 }
 
-// pass reads and compares the copies once.
-func (c *comparer) pass(ctx context.Context, addresses map[int32]string, within scope) *status {
+// runPass reads and compares the copies once.
+func (c *comparer) runPass(ctx context.Context, addresses map[int32]string, within passScope) *passStatus {
 	return c.compare(ctx, c.read(ctx, addresses, within))
 }
 
 // compare is the second half of a pass.
-func (c *comparer) compare(ctx context.Context, r *reading) *status {
+func (c *comparer) compare(ctx context.Context, r *passData) *passStatus {
 	within := r.scope
-	s := status{at: r.ended, phase: r.phase, coverage: c.last.coverage, unreadBrokers: r.brokers.unread}
+	s := passStatus{at: r.ended, phase: r.phase, passCoverage: c.last.passCoverage, unreadBrokers: r.brokers.unread}
 	c.findHazards(ctx, r, &s)
 	if s.stall == stalledOrFinalized {
 		r.zooKeeper = nil
 		r.zooKeeperErr = errors.New("the offset in /migration stands still, so the migration is finalized or has stalled; only the metadata log shows which (--controllers)")
 	}
-	s.failures = r.failures()
-	observation := r.observation(c.options)
+	s.failures = r.readFailures()
+	observation := r.buildObservation(c.options)
 	result := c.tracker.Next(observation, r.began, r.ended)
 	s.differences = result.Differences
 	s.openItems = c.tracker.OpenItems()
@@ -106,7 +106,7 @@ func (c *comparer) compare(ctx context.Context, r *reading) *status {
 		read = append(read, held.Source)
 	}
 	if within.isFull {
-		s.coverage = r.coverage(result)
+		s.passCoverage = r.computeCoverage(result)
 		s.fullyRead = slices.Clone(read)
 	}
 	isNew := func(source kafkameta.Source) bool { return !slices.Contains(s.fullyRead, source) }
@@ -116,7 +116,7 @@ func (c *comparer) compare(ctx context.Context, r *reading) *status {
 	return &s
 }
 
-func (c *comparer) findHazards(ctx context.Context, r *reading, s *status) {
+func (c *comparer) findHazards(ctx context.Context, r *passData, s *passStatus) {
 	z := r.zooKeeper
 	if z == nil {
 		c.stall.pause(r.ended)
@@ -138,7 +138,7 @@ func (c *comparer) findHazards(ctx context.Context, r *reading, s *status) {
 	}
 	found := []*Hazard{findLeftover(z, r.phase)}
 	if s.stall == offsetStands {
-		found = append(found, c.stall.hazard(r))
+		found = append(found, c.stall.stallHazard(r))
 	}
 	// The epoch is harmless after the migration is finalized. Without the log, only a moving offset rules that out.
 	if r.phase != PhaseDualWrite || r.log != nil || s.stall != offsetMayStand || c.last.hasHazard(ControllerEpochAhead) {
@@ -151,8 +151,8 @@ func (c *comparer) findHazards(ctx context.Context, r *reading, s *status) {
 	}
 }
 
-func (r *reading) coverage(result kafkameta.Result) coverage {
-	c := coverage{partitions: result.Compared[kafkameta.FieldLeader], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now()}
+func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
+	c := passCoverage{partitions: result.Compared[kafkameta.FieldLeader], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now()}
 	for _, field := range append(kafkameta.Fields(), kafkameta.ReplicaFields()...) {
 		isReadSetting := r.zooKeeper != nil && r.log != nil && r.phase.writesToBoth() && slices.Contains(r.zooKeeper.SettingFields, field)
 		if result.Compared[field] > 0 || isReadSetting {

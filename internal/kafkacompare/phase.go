@@ -35,7 +35,7 @@ func (p Phase) writesToBoth() bool { return p == PhaseHybrid || p == PhaseDualWr
 
 // findPhase takes the phase from ZooKeeper where it can, because after a rollback the controllers' log still says that
 // a migration is under way. Only the log shows that a migration is finalized.
-func (r *reading) findPhase() Phase {
+func (r *passData) findPhase() Phase {
 	if r.log != nil && r.log.migration == postMigration {
 		return PhaseFinalized
 	}
@@ -56,7 +56,7 @@ func (r *reading) findPhase() Phase {
 	return PhaseDualWrite
 }
 
-func (r *reading) findPhaseInZooKeeper() Phase {
+func (r *passData) findPhaseInZooKeeper() Phase {
 	z := r.zooKeeper
 	logIsEmpty := r.log != nil && r.log.migration == preMigration
 	kraftDecides := z.isCopiedToLog() && !logIsEmpty && (z.kraftEpoch > 0 || r.brokers.kraftBroker != nil)
@@ -71,7 +71,7 @@ func (r *reading) findPhaseInZooKeeper() Phase {
 	return PhaseZooKeeper
 }
 
-func (r *reading) hasZooKeeperBroker() bool {
+func (r *passData) hasZooKeeperBroker() bool {
 	for _, broker := range r.brokers.copies {
 		if broker.NextOffset == 0 {
 			return true

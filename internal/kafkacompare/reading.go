@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/kafkameta"
 )
 
-// readers has the connections to all copies. zooKeeper and log are nil if the user did not ask for them.
-type readers struct {
+// copyReaders has the connections to all copies. zooKeeper and log are nil if the user did not ask for them.
+type copyReaders struct {
 	options   Options
 	start     time.Time
 	zooKeeper *zooKeeperReader
@@ -19,9 +19,9 @@ type readers struct {
 	brokers   *brokerReader
 }
 
-// reading is what one pass has read.
-type reading struct {
-	scope        scope
+// passData is what one pass has read.
+type passData struct {
+	scope        passScope
 	began, ended time.Duration
 	phase        Phase
 	// zooKeeper and log are nil if they were not asked for, or could not be read. Then their error says why.
@@ -31,8 +31,8 @@ type reading struct {
 	brokers              *brokerAnswers
 }
 
-func newReaders(o Options) *readers {
-	r := &readers{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]BrokerConnection{}}}
+func newReaders(o Options) *copyReaders {
+	r := &copyReaders{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]BrokerConnection{}}}
 	if o.ConnectZooKeeper != nil {
 		r.zooKeeper = &zooKeeperReader{options: o}
 	}
@@ -42,21 +42,21 @@ func newReaders(o Options) *readers {
 	return r
 }
 
-func (r *readers) close() {
+func (r *copyReaders) close() {
 	r.brokers.closeAllBut(nil)
 	r.closeZooKeeper()
 	r.closeLog()
 }
 
 // closeZooKeeper leaves ZooKeeper out of all further passes, and closeLog the log.
-func (r *readers) closeZooKeeper() {
+func (r *copyReaders) closeZooKeeper() {
 	if r.zooKeeper != nil {
 		r.zooKeeper.close()
 		r.zooKeeper = nil
 	}
 }
 
-func (r *readers) closeLog() {
+func (r *copyReaders) closeLog() {
 	if r.log != nil {
 		r.log.close()
 		r.log = nil
@@ -64,7 +64,7 @@ func (r *readers) closeLog() {
 }
 
 // setClusterID replaces Options.ClusterID before the first pass.
-func (r *readers) setClusterID(id string) {
+func (r *copyReaders) setClusterID(id string) {
 	r.options.ClusterID = id
 	if r.zooKeeper != nil {
 		r.zooKeeper.options.ClusterID = id
@@ -76,8 +76,8 @@ func (r *readers) setClusterID(id string) {
 
 // read reads the log last, so that it has every record that another copy can reflect. It also reads the log first: the
 // first load may take long, and after it the log's history reaches back to the offsets of the other copies.
-func (r *readers) read(ctx context.Context, addresses map[int32]string, within scope) *reading {
-	result := &reading{scope: within, began: time.Since(r.start)}
+func (r *copyReaders) read(ctx context.Context, addresses map[int32]string, within passScope) *passData {
+	result := &passData{scope: within, began: time.Since(r.start)}
 	if r.log != nil {
 		result.readLog(ctx, r.log)
 	}
@@ -96,7 +96,7 @@ func (r *readers) read(ctx context.Context, addresses map[int32]string, within s
 	return result
 }
 
-func (r *reading) readLog(ctx context.Context, reader *logReader) {
+func (r *passData) readLog(ctx context.Context, reader *logReader) {
 	r.log = nil
 	r.logErr = reader.catchUp(ctx)
 	if r.logErr == nil {
@@ -105,7 +105,7 @@ func (r *reading) readLog(ctx context.Context, reader *logReader) {
 }
 
 // expectedTopics returns the selected topics that ZooKeeper or the log have, for a full pass.
-func (r *reading) expectedTopics(o Options) map[string]bool {
+func (r *passData) expectedTopics(o Options) map[string]bool {
 	names := map[string]bool{}
 	add := func(held *kafkameta.Copy) {
 		for name := range held.Topics {
@@ -125,7 +125,7 @@ func (r *reading) expectedTopics(o Options) map[string]bool {
 
 // dropOutdatedLog distrusts a log that ends before another copy. A controller that is cut off from the quorum goes on
 // serving its log for a while, and everything newer would look like a divergence.
-func (r *reading) dropOutdatedLog(reader *logReader) {
+func (r *passData) dropOutdatedLog(reader *logReader) {
 	if r.log == nil {
 		return
 	}
@@ -146,7 +146,7 @@ func (r *reading) dropOutdatedLog(reader *logReader) {
 }
 
 // dropAbandonedZooKeeper leaves out a ZooKeeper that the cluster does not use. Its old contents are no divergence.
-func (r *reading) dropAbandonedZooKeeper() {
+func (r *passData) dropAbandonedZooKeeper() {
 	switch {
 	case r.zooKeeper == nil:
 	case r.phase == PhaseFinalized:
@@ -160,8 +160,8 @@ func (r *reading) dropAbandonedZooKeeper() {
 	}
 }
 
-// failures returns why ZooKeeper or the log could not be compared.
-func (r *reading) failures() (errs []error) {
+// readFailures returns why ZooKeeper or the log could not be compared.
+func (r *passData) readFailures() (errs []error) {
 	if r.zooKeeperErr != nil {
 		errs = append(errs, fmt.Errorf("ZooKeeper was not compared: %w", r.zooKeeperErr))
 	}
@@ -171,10 +171,10 @@ func (r *reading) failures() (errs []error) {
 	return errs
 }
 
-// observation chooses the copies to compare, and the authority among them.
-func (r *reading) observation(o Options) kafkameta.Observation {
+// buildObservation chooses the copies to compare, and the authority among them.
+func (r *passData) buildObservation(o Options) kafkameta.Observation {
 	observation := kafkameta.Observation{
-		IsOwn: o.OwnTopics, MayHaveProxy: true, Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includes(o, topic) },
+		IsOwn: o.OwnTopics, MayHaveProxy: true, Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includesTopic(o, topic) },
 	}
 	if r.zooKeeperErr != nil {
 		observation.Unread = append(observation.Unread, zooKeeperSource)
@@ -202,7 +202,7 @@ func (r *reading) observation(o Options) kafkameta.Observation {
 	return observation
 }
 
-func (r *reading) includes(o Options, topic string) bool {
+func (r *passData) includesTopic(o Options, topic string) bool {
 	switch {
 	case !r.scope.isFull && !r.scope.topics[topic]:
 		return false

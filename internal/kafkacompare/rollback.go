@@ -14,7 +14,7 @@ const maxLossesListed = 8
 
 // describeRollback says what a rollback would lose or break at the time of a status. It returns nothing outside of a
 // migration.
-func describeRollback(s *status) []string {
+func describeRollback(s *passStatus) []string {
 	switch {
 	case s.phase == PhaseFinalized:
 		return []string{"is no longer possible"}
@@ -36,7 +36,7 @@ func describeRollback(s *status) []string {
 	return effects
 }
 
-func describeLosses(s *status) (losses []string) {
+func describeLosses(s *passStatus) (losses []string) {
 	if !s.hasRead(logSource) {
 		if s.hasHazard(MigrationStalled) {
 			return []string{"would lose every change since ZooKeeper was last written; only the metadata log shows which (--controllers)"}

@@ -36,8 +36,8 @@ type Cluster struct {
 	NotCompared []string
 }
 
-// settling is the state of one call of CompareSettled.
-type settling struct {
+// settledComparison is the state of one call of CompareSettled.
+type settledComparison struct {
 	*comparer
 	cluster Cluster
 	result  kafkameta.Settled
@@ -51,13 +51,13 @@ type settling struct {
 // CompareSettled implements kafkameta.Cluster. If the first pass finds that all copies agree, it is the only one.
 func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOptions) *kafkameta.Settled {
 	cluster.MaxDelay = o.MaxDelay
-	s := &settling{comparer: newComparer(cluster.Options), cluster: cluster, ownTopics: map[string]bool{}, answered: map[kafkameta.Source]bool{}}
+	s := &settledComparison{comparer: newComparer(cluster.Options), cluster: cluster, ownTopics: map[string]bool{}, answered: map[kafkameta.Source]bool{}}
 	defer s.close()
 	s.tracker.IsHealed = true
 	s.tracker.HealedFor = o.HealedFor
 	s.result.NotCompared = slices.Clone(cluster.NotCompared)
 	s.learnClusterID(ctx)
-	within := scope{isFull: true}
+	within := passScope{isFull: true}
 	for {
 		r := s.read(ctx, cluster.Brokers, within)
 		if ctx.Err() != nil {
@@ -66,9 +66,9 @@ func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOpt
 		s.noteWhatWasRead(r)
 		s.leaveOutUnreachableStores(r)
 		status := s.compare(ctx, r)
-		awaited := s.awaited(r, status)
+		awaited := s.reasonForAnotherPass(r, status)
 		if awaited == "" {
-			return s.conclude(r, status)
+			return s.finalResult(r, status)
 		}
 		if o.Waiting != nil {
 			o.Waiting(awaited)
@@ -82,7 +82,7 @@ func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOpt
 
 // learnClusterID asks the brokers for the id that ZooKeeper and the controllers must have too. If no broker answers
 // within MaxDelay, the stores are left out, and the passes report the brokers.
-func (s *settling) learnClusterID(ctx context.Context) {
+func (s *settledComparison) learnClusterID(ctx context.Context) {
 	for s.zooKeeper != nil || s.log != nil {
 		for _, id := range slices.Sorted(maps.Keys(s.cluster.Brokers)) {
 			request := kmsg.NewPtrMetadataRequest()
@@ -102,8 +102,8 @@ func (s *settling) learnClusterID(ctx context.Context) {
 	}
 }
 
-func (s *settling) noteWhatWasRead(r *reading) {
-	for _, held := range r.observation(s.options).Copies {
+func (s *settledComparison) noteWhatWasRead(r *passData) {
+	for _, held := range r.buildObservation(s.options).Copies {
 		s.answered[held.Source] = true
 		for name := range held.PartitionsOf(s.options.OwnTopics) {
 			s.ownTopics[name.Topic] = true
@@ -117,7 +117,7 @@ func (s *settling) noteWhatWasRead(r *reading) {
 }
 
 // leaveOutUnreachableStores stops reading a store that this run has no way to read.
-func (s *settling) leaveOutUnreachableStores(r *reading) {
+func (s *settledComparison) leaveOutUnreachableStores(r *passData) {
 	isOutOfReach := func(source kafkameta.Source, err error) bool {
 		if err == nil || s.answered[source] {
 			return false
@@ -136,14 +136,14 @@ func (s *settling) leaveOutUnreachableStores(r *reading) {
 	}
 }
 
-// awaited says why another pass is needed, or returns "".
-func (s *settling) awaited(r *reading, status *status) string {
+// reasonForAnotherPass says why another pass is needed, or returns "".
+func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus) string {
 	// A difference may appear late, or change. The second half of this time lets a late difference be confirmed.
 	if status.at >= 2*max(s.options.MaxDelay, kafkameta.MaxISRDelay) {
 		return ""
 	}
 	pending := pendingDifferences(status)
-	gaps := s.gaps(r, status)
+	gaps := s.describeGaps(r, status)
 	switch {
 	case len(pending) > 0:
 		return "the copies differ on the " + pending[0].Item.String()
@@ -155,12 +155,12 @@ func (s *settling) awaited(r *reading, status *status) string {
 	return ""
 }
 
-func pendingDifferences(status *status) []kafkameta.Difference {
+func pendingDifferences(status *passStatus) []kafkameta.Difference {
 	return slices.DeleteFunc(slices.Clone(status.differences), func(d kafkameta.Difference) bool { return d.IsConfirmed })
 }
 
-// gaps returns what a pass should have compared and could not.
-func (s *settling) gaps(r *reading, status *status) (gaps []string) {
+// describeGaps returns what a pass should have compared and could not.
+func (s *settledComparison) describeGaps(r *passData, status *passStatus) (gaps []string) {
 	for _, err := range status.failures {
 		gaps = append(gaps, err.Error())
 	}
@@ -178,10 +178,10 @@ func (s *settling) gaps(r *reading, status *status) (gaps []string) {
 	return gaps
 }
 
-// conclude returns the result after the last pass.
-func (s *settling) conclude(r *reading, status *status) *kafkameta.Settled {
+// finalResult returns the result after the last pass.
+func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkameta.Settled {
 	result := &s.result
-	for _, held := range r.observation(s.options).Copies {
+	for _, held := range r.buildObservation(s.options).Copies {
 		result.Copies = append(result.Copies, kafkameta.ComparedCopy{Name: held.Name, Kind: held.Kind})
 	}
 	result.Fields = status.fields
@@ -190,7 +190,7 @@ func (s *settling) conclude(r *reading, status *status) *kafkameta.Settled {
 	slices.SortFunc(lasting, kafkameta.CompareDifferences)
 	result.Differences = lasting[:min(len(lasting), maxSettledDifferences)]
 	result.MoreDifferences = len(lasting) - len(result.Differences)
-	result.Gaps = append(result.Gaps, s.gaps(r, status)...)
+	result.Gaps = append(result.Gaps, s.describeGaps(r, status)...)
 	if status.needsFullPass {
 		result.Gaps = append(result.Gaps, "a copy answered too late to be compared in full")
 	}
@@ -206,7 +206,7 @@ func (s *settling) conclude(r *reading, status *status) *kafkameta.Settled {
 }
 
 // describeHidden names what the brokers did not tell.
-func describeHidden(r *reading, status *status) (texts []string) {
+func describeHidden(r *passData, status *passStatus) (texts []string) {
 	if status.deniedTopics > 0 {
 		texts = append(texts, english.Count(status.deniedTopics, "topic")+" that this user may not describe")
 	}

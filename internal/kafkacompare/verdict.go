@@ -55,7 +55,7 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 	}
 	v.Gaps = describeGaps(s)
 	v.Open = slices.Clone(v.Gaps)
-	if sinceStart && w.alarms.longGap != "" && s.gaps() == nil {
+	if sinceStart && w.alarms.longGap != "" && s.describeGaps() == nil {
 		v.Open = append(v.Open, w.alarms.longGap)
 	}
 	pending := slices.DeleteFunc(slices.Clone(s.differences), func(d kafkameta.Difference) bool {
@@ -99,8 +99,8 @@ func (w *Watch) Progress() string {
 	return fmt.Sprintf("%s; waiting to see whether that lasts for %s (--page-after)", finding, w.options.MaxDelay)
 }
 
-func describeGaps(s *status) []string {
-	gaps := s.gaps()
+func describeGaps(s *passStatus) []string {
+	gaps := s.describeGaps()
 	for _, broker := range s.unreadBrokers {
 		gaps = append(gaps, "the metadata of "+broker.Name+" was not compared, because it did not answer")
 	}
@@ -115,7 +115,7 @@ func describeGaps(s *status) []string {
 }
 
 // describeAgreement names only the fields that were compared, with the copies that had them.
-func describeAgreement(s *status) (sentences []string) {
+func describeAgreement(s *passStatus) (sentences []string) {
 	var common, settings []string
 	for _, field := range s.fields {
 		switch {
@@ -132,7 +132,7 @@ func describeAgreement(s *status) (sentences []string) {
 	return sentences
 }
 
-func describeUnchecked(s *status, o Options) (texts []string) {
+func describeUnchecked(s *passStatus, o Options) (texts []string) {
 	usesZooKeeper := s.phase != PhaseFinalized && s.phase != PhaseKRaft
 	switch {
 	case s.phase.writesToBoth() && o.ConnectZooKeeper == nil:

@@ -26,9 +26,9 @@ type Watch struct {
 	mu        sync.Mutex
 	addresses map[int32]string
 	// first and last are nil until a pass has ended.
-	first, last *status
+	first, last *passStatus
 	passes      int
-	alarms      alarms
+	alarms      alarmTracker
 	changes     Changes
 	err         error
 }
@@ -54,8 +54,8 @@ func (w *Watch) Run(ctx context.Context) {
 		began := time.Now()
 		within := c.openScope()
 		within.isFull = c.last.needsFullPass || !began.Before(nextFullPass)
-		s := c.pass(ctx, w.brokers(), within)
-		if ctx.Err() != nil || !w.record(s) {
+		s := c.runPass(ctx, w.brokerAddresses(), within)
+		if ctx.Err() != nil || !w.publishStatus(s) {
 			return
 		}
 		idleTime := idlePasses * w.options.Interval
@@ -72,14 +72,14 @@ func (w *Watch) Run(ctx context.Context) {
 	}
 }
 
-func (w *Watch) brokers() map[int32]string {
+func (w *Watch) brokerAddresses() map[int32]string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.addresses
 }
 
-// record publishes a status, and reports whether the watch can go on.
-func (w *Watch) record(s *status) bool {
+// publishStatus publishes a status, and reports whether the watch can go on.
+func (w *Watch) publishStatus(s *passStatus) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.first == nil {

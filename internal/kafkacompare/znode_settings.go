@@ -29,7 +29,7 @@ type settingsReader struct {
 
 // readSettings goes on without a kind of setting that an ACL hides. With zookeeper.set.acl, only Kafka's own user may read
 // the configs of brokers and users.
-func (s *zooKeeperState) readSettings(ctx context.Context, t *znodeTree, within scope) error {
+func (s *zooKeeperState) readSettings(ctx context.Context, t *znodeTree, within passScope) error {
 	r := &settingsReader{tree: t, settings: map[kafkameta.Item]string{}}
 	readers := map[kafkameta.Field]func(context.Context) error{
 		kafkameta.FieldTopicConfig:  func(ctx context.Context) error { return r.readTopicConfigs(ctx, slices.Collect(maps.Keys(s.Topics))) },
@@ -63,7 +63,7 @@ func (r *settingsReader) set(item kafkameta.Item, value string) {
 
 // forEachChild calls read concurrently with the name of each child of a znode.
 func (r *settingsReader) forEachChild(ctx context.Context, path string, read func(ctx context.Context, name string) error) error {
-	names, err := r.tree.children(ctx, path)
+	names, err := r.tree.listChildren(ctx, path)
 	if err != nil {
 		return err
 	}

@@ -37,8 +37,8 @@ type partitionStamp struct {
 
 // readKafkaZnodes reads /migration first, so that its offset is a lower bound for all that follows. It reads
 // /controller_epoch last, so that no partition can have a newer epoch merely because the controller changed meanwhile.
-func readKafkaZnodes(ctx context.Context, t *znodeTree, o Options, within scope) (*zooKeeperState, error) {
-	err := t.sync()
+func readKafkaZnodes(ctx context.Context, t *znodeTree, o Options, within passScope) (*zooKeeperState, error) {
+	err := t.syncWithLeader()
 	if err == nil {
 		err = checkClusterID(ctx, t, o.ClusterID)
 	}
@@ -89,7 +89,7 @@ func checkClusterID(ctx context.Context, t *znodeTree, expected string) error {
 // suggestChroot looks for the cluster at the root of ZooKeeper, and directly below it.
 func suggestChroot(ctx context.Context, t *znodeTree, clusterID string) string {
 	const maxCandidates = 50
-	whole := &znodeTree{session: t.session, pause: t.pause}
+	whole := &znodeTree{session: t.session, requestInterval: t.requestInterval}
 	isThere := func(chroot string) bool {
 		cluster, _, err := readJSON[clusterZnode](ctx, whole, chroot+"/cluster/id")
 		return err == nil && cluster.ID == clusterID
@@ -97,7 +97,7 @@ func suggestChroot(ctx context.Context, t *znodeTree, clusterID string) string {
 	if isThere("") {
 		return "the cluster is at the root, so leave out the chroot"
 	}
-	names, _ := whole.children(ctx, "/") // without them, the general advice remains
+	names, _ := whole.listChildren(ctx, "/") // without them, the general advice remains
 	for _, name := range names[:min(len(names), maxCandidates)] {
 		if isThere("/" + name) {
 			return "the cluster is below /" + name + ", so end --zookeeper with that chroot"
@@ -129,7 +129,7 @@ func (s *zooKeeperState) readMigration(ctx context.Context, t *znodeTree) error 
 }
 
 func (s *zooKeeperState) readBrokers(ctx context.Context, t *znodeTree) error {
-	names, err := t.children(ctx, "/brokers/ids")
+	names, err := t.listChildren(ctx, "/brokers/ids")
 	if err != nil {
 		return err
 	}
@@ -167,10 +167,10 @@ func parseEndpoints(endpoints []string) map[string]string {
 	return addresses
 }
 
-func (s *zooKeeperState) readTopics(ctx context.Context, t *znodeTree, o Options, within scope) (err error) {
+func (s *zooKeeperState) readTopics(ctx context.Context, t *znodeTree, o Options, within passScope) (err error) {
 	names := slices.Collect(maps.Keys(within.topics))
 	if within.isFull {
-		names, err = t.children(ctx, "/brokers/topics")
+		names, err = t.listChildren(ctx, "/brokers/topics")
 		if err != nil {
 			return err
 		}
@@ -192,7 +192,7 @@ func (s *zooKeeperState) readTopics(ctx context.Context, t *znodeTree, o Options
 	if err != nil {
 		return err
 	}
-	deleted, err := t.children(ctx, "/admin/delete_topics")
+	deleted, err := t.listChildren(ctx, "/admin/delete_topics")
 	for _, name := range deleted {
 		s.unsettledTopics[name] = true
 	}

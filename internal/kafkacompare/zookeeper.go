@@ -68,7 +68,7 @@ type zooKeeperReader struct {
 }
 
 // read returns what ZooKeeper has within a scope.
-func (r *zooKeeperReader) read(ctx context.Context, within scope) (*zooKeeperState, error) {
+func (r *zooKeeperReader) read(ctx context.Context, within passScope) (*zooKeeperState, error) {
 	if r.session == nil {
 		connecting, cancel := context.WithTimeout(ctx, connectTimeout)
 		defer cancel()
@@ -82,7 +82,7 @@ func (r *zooKeeperReader) read(ctx context.Context, within scope) (*zooKeeperSta
 	session := r.session
 	stop := context.AfterFunc(ctx, func() { _ = session.Close() })
 	defer stop()
-	tree := &znodeTree{session: session, chroot: r.options.Chroot, pause: time.Duration(float64(time.Second) / r.options.ZnodeRate)}
+	tree := &znodeTree{session: session, chroot: r.options.Chroot, requestInterval: time.Duration(float64(time.Second) / r.options.ZnodeRate)}
 	state, err := readKafkaZnodes(ctx, tree, r.options, within)
 	if err != nil {
 		r.close()
@@ -99,9 +99,9 @@ func (r *zooKeeperReader) close() {
 
 // znodeTree reads the znodes below a chroot at a limited rate. It may be used concurrently.
 type znodeTree struct {
-	session Session
-	chroot  string
-	pause   time.Duration // between two requests, on average
+	session         Session
+	chroot          string
+	requestInterval time.Duration // between two requests, on average
 
 	mu          sync.Mutex
 	nextRequest time.Time
@@ -114,7 +114,7 @@ func (t *znodeTree) waitForTurn(ctx context.Context) error {
 		t.nextRequest = now
 	}
 	wait := t.nextRequest.Sub(now)
-	t.nextRequest = t.nextRequest.Add(t.pause)
+	t.nextRequest = t.nextRequest.Add(t.requestInterval)
 	t.mu.Unlock()
 	if wait >= minPause {
 		sleep.For(ctx, wait)
@@ -127,23 +127,23 @@ func (t *znodeTree) closeAfterTimeout() *time.Timer {
 	return time.AfterFunc(znodeTimeout, func() { _ = t.session.Close() })
 }
 
-// sync waits until the server has all that its leader had committed. A follower may be behind otherwise.
-func (t *znodeTree) sync() error {
+// syncWithLeader waits until the server has all that its leader had committed. A follower may be behind otherwise.
+func (t *znodeTree) syncWithLeader() error {
 	defer t.closeAfterTimeout().Stop()
 	_, err := t.session.Sync("/")
 	return err
 }
 
-// explain adds the path to an error. It keeps zk.ErrNoAuth for callers that can do without the znode.
-func (t *znodeTree) explain(path string, err error) error {
+// wrapError adds the path to an error. It keeps zk.ErrNoAuth for callers that can do without the znode.
+func (t *znodeTree) wrapError(path string, err error) error {
 	if errors.Is(err, zk.ErrNoAuth) {
 		return unusableError{fmt.Errorf("an ACL of ZooKeeper hides %s%s (%w); log in with --user as a user who may read it", t.chroot, path, err)}
 	}
 	return fmt.Errorf("%s%s: %w", t.chroot, path, err)
 }
 
-// children returns nothing for a znode that does not exist.
-func (t *znodeTree) children(ctx context.Context, path string) ([]string, error) {
+// listChildren returns nothing for a znode that does not exist.
+func (t *znodeTree) listChildren(ctx context.Context, path string) ([]string, error) {
 	err := t.waitForTurn(ctx)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func (t *znodeTree) children(ctx context.Context, path string) ([]string, error)
 	defer t.closeAfterTimeout().Stop()
 	names, _, err := t.session.Children(t.chroot + path)
 	if err != nil && !errors.Is(err, zk.ErrNoNode) {
-		return nil, t.explain(path, err)
+		return nil, t.wrapError(path, err)
 	}
 	return names, nil
 }
@@ -169,7 +169,7 @@ func readJSON[T any](ctx context.Context, t *znodeTree, path string) (value T, s
 	case errors.Is(err, zk.ErrNoNode):
 		return value, nil, nil
 	case err != nil:
-		return value, nil, t.explain(path, err)
+		return value, nil, t.wrapError(path, err)
 	case len(data) == 0:
 		return value, nil, nil
 	case json.Unmarshal(data, &value) != nil:

@@ -144,10 +144,10 @@ func TestAnAlarmEndsOnlyWhenTheCopiesAreSeenToAgree(t *testing.T) {
 
 func TestRequestsToZooKeeperKeepTheirRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		tree := &znodeTree{session: newFakeCluster(t).zooKeeper, pause: time.Millisecond}
+		tree := &znodeTree{session: newFakeCluster(t).zooKeeper, requestInterval: time.Millisecond}
 		began := time.Now()
 		err := forEach(t.Context(), 1000, func(ctx context.Context, _ int) error {
-			_, err := tree.children(ctx, "/brokers/ids")
+			_, err := tree.listChildren(ctx, "/brokers/ids")
 			return err
 		})
 		if took := time.Since(began); err != nil || took < time.Second-2*minPause || took > time.Second {
@@ -179,7 +179,7 @@ func TestAZooKeeperThatNeverAnswersDoesNotHoldUpThePass(t *testing.T) {
 		hung.isClosed, hung.close = context.WithCancel(t.Context())
 		reader := zooKeeperReader{options: Options{ZnodeRate: 1}, session: hung}
 		began := time.Now()
-		_, err := reader.read(t.Context(), scope{isFull: true})
+		_, err := reader.read(t.Context(), passScope{isFull: true})
 		if err == nil || time.Since(began) != znodeTimeout {
 			t.Errorf("got %v after %s", err, time.Since(began))
 		}

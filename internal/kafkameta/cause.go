@@ -1,10 +1,10 @@
 package kafkameta
 
-// cause is the evidence from which a deviation gets its class.
-type cause uint8
+// deviationCause is the evidence from which a deviation gets its class.
+type deviationCause uint8
 
 const (
-	twoLeadersInEpoch cause = iota
+	twoLeadersInEpoch deviationCause = iota
 	neverInLog
 	outlastedDelay
 	twoISRsInVersion
@@ -41,7 +41,7 @@ var causes = [...]struct {
 }
 
 // findCause returns the best evidence for why a value disagrees with the reference.
-func (c *comparison) findCause(item Item, v, reference view) cause {
+func (c *comparison) findCause(item Item, v, reference copyValue) deviationCause {
 	hasEpochs := v.leaderEpoch() != Unknown && reference.leaderEpoch() != Unknown
 	if item.Field == FieldLeader && hasEpochs && namesAnotherLeaderInSameEpoch(v, reference) {
 		return twoLeadersInEpoch
@@ -70,7 +70,7 @@ func (c *comparison) findCause(item Item, v, reference view) cause {
 
 // znodeVersion returns the version of a partition's znode, which orders the copies of ZooKeeper's servers among each
 // other. It cannot be compared with the partition epoch in the log, because one write of a znode may stand for several changes.
-func (v view) znodeVersion() int32 {
+func (v copyValue) znodeVersion() int32 {
 	if v.Kind != ZooKeeper || v.partition == nil {
 		return Unknown
 	}
@@ -79,14 +79,14 @@ func (v view) znodeVersion() int32 {
 
 // namesAnotherLeaderInSameEpoch needs the topic's id on both sides, because epochs start again at 0 when a topic is
 // deleted and created again.
-func namesAnotherLeaderInSameEpoch(a, b view) bool {
+func namesAnotherLeaderInSameEpoch(a, b copyValue) bool {
 	return a.topic.hasID() && a.topic.ID == b.topic.ID && a.leaderEpoch() == b.leaderEpoch() && a.partition.Leader >= 0 && b.partition.Leader >= 0
 }
 
 // findCauseInLog looks for a value in the log's past. A copy that has reached an offset may hold any value that the
 // item had from there on. For example, /migration says 10, and records 11 and 12 set a quota to 1 and then to 2.
 // ZooKeeper may then have the quota of offset 10, or 1, or 2, but not a quota that record 9 removed.
-func (c *comparison) findCauseInLog(item Item, v view, past *history) cause {
+func (c *comparison) findCauseInLog(item Item, v copyValue, past *replacedValues) deviationCause {
 	switch {
 	case past.hadSince(item, v.value, c.listener, v.NextOffset):
 		return earlierInLog

@@ -45,8 +45,8 @@ type comparison struct {
 	wasCompared map[*Copy]bool
 }
 
-// view is a copy's value for the item that is being compared.
-type view struct {
+// copyValue is a copy's value for the item that is being compared.
+type copyValue struct {
 	*Copy
 	value string
 	// topic and partition are the copy's topic and partition to which the item belongs, or nil.
@@ -128,10 +128,10 @@ func (c *comparison) compareTopic(name string) []*Copy {
 
 // compareItem compares one item among the copies that have a value for it, and returns the reference: the
 // value with which the others were compared. It is zero if no copy has a value.
-func (c *comparison) compareItem(item Item, copies []*Copy) view {
-	views := make([]view, 0, len(copies))
+func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
+	views := make([]copyValue, 0, len(copies))
 	for _, held := range copies {
-		v := view{Copy: held, value: held.valueOf(item, c.listener), topic: held.Topics[item.Topic]}
+		v := copyValue{Copy: held, value: held.valueOf(item, c.listener), topic: held.Topics[item.Topic]}
 		if item.Field.isOfPartition() {
 			v.partition = v.topic.Partition(item.Number)
 		}
@@ -140,7 +140,7 @@ func (c *comparison) compareItem(item Item, copies []*Copy) view {
 		}
 	}
 	if len(views) == 0 {
-		return view{}
+		return copyValue{}
 	}
 	reference := c.chooseReference(views)
 	if len(views) == 1 {
@@ -150,7 +150,7 @@ func (c *comparison) compareItem(item Item, copies []*Copy) view {
 	d := Difference{Item: item, Reference: reference.Source}
 	for _, v := range views {
 		c.wasCompared[v.Copy] = true
-		if !c.agrees(item, v, reference) {
+		if !c.agreesWithReference(item, v, reference) {
 			d.deviations = append(d.deviations, deviation{Cell: Cell{v.Source, v.value}, cause: c.findCause(item, v, reference)})
 		}
 	}
@@ -160,34 +160,34 @@ func (c *comparison) compareItem(item Item, copies []*Copy) view {
 	for _, v := range views {
 		d.Cells = append(d.Cells, Cell{v.Source, v.value})
 	}
-	d.classify()
+	d.classifyByWorstDeviation()
 	c.result.Differences = append(c.result.Differences, d)
 	return reference
 }
 
 // chooseReference returns the authority's value. Without an authority it returns the value that is most likely right:
 // one from a copy that is not behind, with the highest leader epoch, and held by most of the copies that remain.
-func (c *comparison) chooseReference(views []view) view {
-	position := slices.IndexFunc(views, func(v view) bool { return v.Copy == c.Authority })
+func (c *comparison) chooseReference(views []copyValue) copyValue {
+	position := slices.IndexFunc(views, func(v copyValue) bool { return v.Copy == c.Authority })
 	if position >= 0 {
 		return views[position]
 	}
-	if !slices.ContainsFunc(views, func(v view) bool { return v.value != views[0].value }) {
+	if !slices.ContainsFunc(views, func(v copyValue) bool { return v.value != views[0].value }) {
 		return views[0]
 	}
 	newest := slices.MaxFunc(views, compareFreshness)
-	candidates := slices.DeleteFunc(slices.Clone(views), func(v view) bool { return compareFreshness(v, newest) < 0 })
+	candidates := slices.DeleteFunc(slices.Clone(views), func(v copyValue) bool { return compareFreshness(v, newest) < 0 })
 	votes := map[string]int{}
 	for _, v := range candidates {
 		votes[v.value]++
 	}
-	return slices.MaxFunc(candidates, func(a, b view) int {
+	return slices.MaxFunc(candidates, func(a, b copyValue) int {
 		// "Exists" agrees with every address of a broker, so as the reference it would hide that two addresses differ.
 		return cmp.Or(compareBools(a.value != Exists, b.value != Exists), cmp.Compare(votes[a.value], votes[b.value]))
 	})
 }
 
-func compareFreshness(a, b view) int {
+func compareFreshness(a, b copyValue) int {
 	return cmp.Or(compareBools(!a.IsBehind, !b.IsBehind), cmp.Compare(a.leaderEpoch(), b.leaderEpoch()), cmp.Compare(a.znodeVersion(), b.znodeVersion()))
 }
 
@@ -201,15 +201,15 @@ func compareBools(a, b bool) int {
 	return -1
 }
 
-func (v view) leaderEpoch() int32 {
+func (v copyValue) leaderEpoch() int32 {
 	if v.partition == nil {
 		return Unknown
 	}
 	return v.partition.LeaderEpoch
 }
 
-// agrees reports whether a value equals the reference, or differs from it only as it may in a healthy cluster.
-func (c *comparison) agrees(item Item, v, reference view) bool {
+// agreesWithReference reports whether a value equals the reference, or differs from it only as it may in a healthy cluster.
+func (c *comparison) agreesWithReference(item Item, v, reference copyValue) bool {
 	switch {
 	case v.value == reference.value:
 		return true
@@ -227,7 +227,7 @@ func (c *comparison) agrees(item Item, v, reference view) bool {
 	return address == v.value || address == Exists || (v.value == Exists && address != Missing)
 }
 
-func leadersAgree(a, b view) bool {
+func leadersAgree(a, b copyValue) bool {
 	epochsDiffer := a.leaderEpoch() != Unknown && b.leaderEpoch() != Unknown && a.leaderEpoch() != b.leaderEpoch()
 	if epochsDiffer {
 		return false
@@ -237,7 +237,7 @@ func leadersAgree(a, b view) bool {
 
 // hidesLeader reports whether a broker names no leader because it does not list that leader as alive. If the broker is
 // wrong about that, the item for the leader's registration shows it.
-func (v view) hidesLeader(leader int32) bool {
+func (v copyValue) hidesLeader(leader int32) bool {
 	_, isListed := v.Brokers[leader]
 	return v.Kind == Broker && v.partition.Leader == NoLeader && leader >= 0 && v.HasAllBrokers && !isListed
 }

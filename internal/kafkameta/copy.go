@@ -52,7 +52,7 @@ type Copy struct {
 	Replicas *Replicas
 
 	// history is set only in the copy of a Log.
-	history *history
+	history *replacedValues
 }
 
 // Topic is a topic in one copy.
@@ -110,7 +110,7 @@ func (t *Topic) Partition(index int32) *Partition {
 	if t == nil {
 		return nil
 	}
-	position, found := t.search(index)
+	position, found := t.searchPartition(index)
 	if !found {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (t *Topic) Partition(index int32) *Partition {
 
 // SetPartition adds a partition, or replaces the one with the same index.
 func (t *Topic) SetPartition(p Partition) {
-	position, found := t.search(p.Index)
+	position, found := t.searchPartition(p.Index)
 	if found {
 		t.Partitions[position] = p
 		return
@@ -127,7 +127,7 @@ func (t *Topic) SetPartition(p Partition) {
 	t.Partitions = slices.Insert(t.Partitions, position, p)
 }
 
-func (t *Topic) search(index int32) (position int, found bool) {
+func (t *Topic) searchPartition(index int32) (position int, found bool) {
 	return slices.BinarySearchFunc(t.Partitions, index, func(p Partition, index int32) int { return cmp.Compare(p.Index, index) })
 }
 

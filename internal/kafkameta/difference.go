@@ -52,13 +52,13 @@ type Cell struct {
 // deviation is the value of one copy that disagrees with the reference.
 type deviation struct {
 	Cell
-	cause cause
+	cause deviationCause
 	// progress changes while the copy works towards agreement, although its value stays the same.
 	progress int64
 }
 
-// classify describes the difference by its most serious deviations.
-func (d *Difference) classify() {
+// classifyByWorstDeviation describes the difference by its most serious deviations.
+func (d *Difference) classifyByWorstDeviation() {
 	worst := slices.MinFunc(d.deviations, func(a, b deviation) int { return compareClasses(causes[a.cause].class, causes[b.cause].class) })
 	d.Class = causes[worst.cause].class
 	d.Reason = causes[worst.cause].reason

@@ -21,7 +21,7 @@ func (d *Difference) Finding() string {
 		}
 		return nameSources(wrong) + " " + verb + " " + fmt.Sprintf(format, args...)
 	}
-	subject := d.Item.subject()
+	subject := d.Item.nameSubject()
 	reference := d.Reference.nameInSentence()
 	expected := d.ValueIn(d.Reference)
 	switch field := d.Item.Field; {

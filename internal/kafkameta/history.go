@@ -5,8 +5,8 @@ import "slices"
 // maxHistory is how many replaced values a log remembers, so that a watch of months does not grow.
 const maxHistory = 200_000
 
-// history has the values that the records of a log have replaced.
-type history struct {
+// replacedValues has the values that the records of a log have replaced.
+type replacedValues struct {
 	// start is the offset from which on no record is forgotten.
 	start int64
 	// byItem has the replaced values of each item, and order has the item of every value. Both begin with the oldest.
@@ -22,11 +22,11 @@ type replacedValue struct {
 	registration Registration
 }
 
-func newHistory(start int64) *history {
-	return &history{start: start, byItem: map[Item][]replacedValue{}}
+func newHistory(start int64) *replacedValues {
+	return &replacedValues{start: start, byItem: map[Item][]replacedValue{}}
 }
 
-func (h *history) add(item Item, old replacedValue) {
+func (h *replacedValues) add(item Item, old replacedValue) {
 	h.byItem[item] = append(h.byItem[item], old)
 	h.order = append(h.order, item)
 	if len(h.order) > maxHistory {
@@ -34,7 +34,7 @@ func (h *history) add(item Item, old replacedValue) {
 	}
 }
 
-func (h *history) forgetOldest() {
+func (h *replacedValues) forgetOldest() {
 	item := h.order[0]
 	h.order = h.order[1:]
 	values := h.byItem[item]
@@ -47,19 +47,19 @@ func (h *history) forgetOldest() {
 }
 
 // changedSince reports whether a record at or after an offset has changed an item.
-func (h *history) changedSince(item Item, offset int64) bool {
+func (h *replacedValues) changedSince(item Item, offset int64) bool {
 	values := h.byItem[item]
 	return len(values) > 0 && values[len(values)-1].offset >= offset
 }
 
 // hadSince reports whether a record at or after an offset has replaced a value of an item.
-func (h *history) hadSince(item Item, text, listener string, offset int64) bool {
+func (h *replacedValues) hadSince(item Item, text, listener string, offset int64) bool {
 	return slices.ContainsFunc(h.byItem[item], func(old replacedValue) bool {
 		if old.offset < offset {
 			return false
 		}
 		if old.registration.Addresses != nil {
-			listed := old.registration.text(listener)
+			listed := old.registration.expectedText(listener)
 			return listed == text || (listed == Exists && text != Missing) // without a listener, any address will do
 		}
 		return old.text == text

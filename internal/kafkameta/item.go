@@ -87,10 +87,10 @@ type Item struct {
 }
 
 // String names the item, such as "leader of orders-0".
-func (i Item) String() string { return i.prefix() + i.subject() }
+func (i Item) String() string { return i.namePrefix() + i.nameSubject() }
 
-// prefix and subject are the two parts of an item's name. A row for several items repeats only the subject.
-func (i Item) prefix() string {
+// namePrefix and subject are the two parts of an item's name. A row for several items repeats only the subject.
+func (i Item) namePrefix() string {
 	name := fieldNames[i.Field].one
 	switch i.Field {
 	case FieldTopic:
@@ -110,7 +110,7 @@ func (i Item) preposition() string {
 	return "of"
 }
 
-func (i Item) subject() string {
+func (i Item) nameSubject() string {
 	switch {
 	case i.Alias != "":
 		return i.Alias

@@ -36,8 +36,8 @@ func (l *Log) EndSnapshot(nextOffset int64) {
 	l.copy.history = newHistory(nextOffset)
 }
 
-// remember keeps the present value of an item that is about to change.
-func (l *Log) remember(item Item) {
+// rememberOldValue keeps the present value of an item that is about to change.
+func (l *Log) rememberOldValue(item Item) {
 	old := replacedValue{offset: l.copy.NextOffset - 1, text: l.copy.valueOf(item, noListener)}
 	if item.Field == FieldBroker {
 		old.registration = l.copy.Brokers[item.Number]
@@ -47,7 +47,7 @@ func (l *Log) remember(item Item) {
 
 // CreateTopic adds a topic without partitions.
 func (l *Log) CreateTopic(name, id string) {
-	l.remember(Item{Field: FieldTopic, Topic: name})
+	l.rememberOldValue(Item{Field: FieldTopic, Topic: name})
 	l.copy.Topics[name] = &Topic{ID: id}
 	l.topicNames[id] = name
 }
@@ -58,8 +58,8 @@ func (l *Log) RemoveTopic(id string) {
 	if !exists {
 		return
 	}
-	l.remember(Item{Field: FieldTopic, Topic: name})
-	l.remember(Item{Field: FieldTopicID, Topic: name})
+	l.rememberOldValue(Item{Field: FieldTopic, Topic: name})
+	l.rememberOldValue(Item{Field: FieldTopicID, Topic: name})
 	delete(l.topicNames, id)
 	delete(l.copy.Topics, name)
 	maps.DeleteFunc(l.copy.Settings, func(item Item, _ string) bool { return item.Topic == name })
@@ -74,11 +74,11 @@ func (l *Log) SetPartition(topicID string, p Partition) {
 	}
 	old := topic.Partition(p.Index)
 	if old == nil {
-		l.remember(Item{Field: FieldPartitionCount, Topic: name})
+		l.rememberOldValue(Item{Field: FieldPartitionCount, Topic: name})
 	}
 	for _, field := range partitionFields {
 		if old != nil && old.valueOf(field) != p.valueOf(field) {
-			l.remember(Item{Field: field, Topic: name, Number: p.Index})
+			l.rememberOldValue(Item{Field: field, Topic: name, Number: p.Index})
 		}
 	}
 	topic.SetPartition(p)
@@ -109,13 +109,13 @@ func (l *Log) ChangePartition(topicID string, change Partition) {
 
 // RegisterBroker adds a broker, or replaces it.
 func (l *Log) RegisterBroker(id int32, r Registration) {
-	l.remember(Item{Field: FieldBroker, Number: id})
+	l.rememberOldValue(Item{Field: FieldBroker, Number: id})
 	l.copy.Brokers[id] = r
 }
 
 // UnregisterBroker removes a broker.
 func (l *Log) UnregisterBroker(id int32) {
-	l.remember(Item{Field: FieldBroker, Number: id})
+	l.rememberOldValue(Item{Field: FieldBroker, Number: id})
 	delete(l.copy.Brokers, id)
 }
 
@@ -130,13 +130,13 @@ func (l *Log) SetFenced(id int32, isFenced bool) {
 
 // SetSetting sets a config, an ACL or a quota.
 func (l *Log) SetSetting(item Item, value string) {
-	l.remember(item)
+	l.rememberOldValue(item)
 	l.copy.Settings[item] = value
 }
 
 // RemoveSetting removes a config, an ACL or a quota.
 func (l *Log) RemoveSetting(item Item) {
-	l.remember(item)
+	l.rememberOldValue(item)
 	delete(l.copy.Settings, item)
 }
 

@@ -26,7 +26,7 @@ const (
 // Remedies returns what is usually done about some differences, each remedy once.
 func Remedies(differences []Difference) (remedies []string) {
 	for _, d := range bySeriousness(differences) {
-		remedy := d.remedy()
+		remedy := d.usualRemedy()
 		if remedy != "" && !slices.Contains(remedies, remedy) {
 			remedies = append(remedies, remedy)
 		}
@@ -34,8 +34,8 @@ func Remedies(differences []Difference) (remedies []string) {
 	return remedies
 }
 
-// remedy returns "" if there is no usual remedy, as for two servers of ZooKeeper that disagree.
-func (d *Difference) remedy() string {
+// usualRemedy returns "" if there is no usual remedy, as for two servers of ZooKeeper that disagree.
+func (d *Difference) usualRemedy() string {
 	brokers := 0
 	agreeingBrokers := 0
 	lacksID := false

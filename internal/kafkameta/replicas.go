@@ -195,7 +195,7 @@ func (c *comparison) addResult(d Difference) {
 		c.result.Compared[d.Item.Field]++
 	}
 	if d.deviations != nil {
-		d.classify()
+		d.classifyByWorstDeviation()
 		c.result.Differences = append(c.result.Differences, d)
 	}
 }

@@ -100,7 +100,7 @@ func (s *Settled) WithAliases(aliases map[string]string) *Settled {
 	for i := range named.Differences {
 		item := &named.Differences[i].Item
 		if item.Field.isOfPartition() {
-			item.Alias = aliases[item.subject()]
+			item.Alias = aliases[item.nameSubject()]
 		}
 	}
 	return &named

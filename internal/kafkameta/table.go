@@ -71,7 +71,7 @@ func bySeriousness(differences []Difference) []Difference {
 func groupEqual(differences []Difference) (groups [][]Difference) {
 	positions := map[string]int{}
 	for _, d := range bySeriousness(differences) {
-		key := fmt.Sprint(d.Item.prefix(), d.Class, d.Cells)
+		key := fmt.Sprint(d.Item.namePrefix(), d.Class, d.Cells)
 		position, exists := positions[key]
 		if !exists {
 			position = len(groups)
@@ -86,12 +86,12 @@ func groupEqual(differences []Difference) (groups [][]Difference) {
 func nameItems(group []Difference) string {
 	var subjects []string
 	for _, d := range group[:min(len(group), maxItemsInRow)] {
-		subjects = append(subjects, d.Item.subject())
+		subjects = append(subjects, d.Item.nameSubject())
 	}
 	if len(group) > maxItemsInRow {
 		subjects = append(subjects, fmt.Sprint(len(group)-maxItemsInRow, " more"))
 	}
-	return group[0].Item.prefix() + english.List(subjects)
+	return group[0].Item.namePrefix() + english.List(subjects)
 }
 
 // column has the value of some copies in each row.

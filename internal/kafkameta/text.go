@@ -90,12 +90,12 @@ func Summaries(differences []Difference) (sentences []string) {
 		}
 	}
 	for _, group := range groups {
-		sentences = append(sentences, summarize(group))
+		sentences = append(sentences, summarizeGroup(group))
 	}
 	return sentences
 }
 
-func summarize(group []Difference) string {
+func summarizeGroup(group []Difference) string {
 	first := &group[0]
 	items := first.itemInSentence()
 	if len(group) > 1 {

@@ -66,7 +66,7 @@ func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 			tracked.reference = d.Reference
 			open[key] = tracked
 		}
-		t.confirm(d, open, began)
+		t.countSighting(d, open, began)
 	}
 	for key, tracked := range t.open {
 		wasNotCompared := slices.Contains(o.Unread, key.source) || slices.Contains(o.Unread, tracked.reference)
@@ -91,9 +91,9 @@ func (t *Tracker) markCopiesBehind(copies []*Copy) {
 	t.previousOffset = highest
 }
 
-// confirm counts one more sighting of a difference. If some of its deviations are confirmed, the difference is
+// countSighting counts one more sighting of a difference. If some of its deviations are confirmed, the difference is
 // described by these deviations alone, so that a broker that is late for a moment is not blamed with them.
-func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation, began time.Duration) {
+func (t *Tracker) countSighting(d *Difference, open map[deviationKey]*trackedDeviation, began time.Duration) {
 	var confirmed []deviation
 	for _, v := range d.deviations {
 		tracked := open[deviationKey{d.Item, v.Source}]
@@ -114,12 +114,12 @@ func (t *Tracker) confirm(d *Difference, open map[deviationKey]*trackedDeviation
 	if confirmed != nil {
 		d.IsConfirmed = true
 		d.deviations = confirmed
-		d.classify()
+		d.classifyByWorstDeviation()
 	}
 }
 
 // lastingCause returns the cause of a deviation that is confirmed.
-func (t *Tracker) lastingCause(first cause) cause {
+func (t *Tracker) lastingCause(first deviationCause) deviationCause {
 	switch {
 	case first == outOfSync:
 		return neverInSync

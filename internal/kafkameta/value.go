@@ -30,7 +30,7 @@ func (c *Copy) valueOf(item Item, listener string) string {
 		registration, isListed := c.Brokers[item.Number]
 		switch {
 		case isListed:
-			return registration.text(listener)
+			return registration.expectedText(listener)
 		case c.HasAllBrokers || c.AbsentBrokers[item.Number]:
 			return Missing
 		}
@@ -111,8 +111,8 @@ func formatBrokerSet(brokers []int32) string {
 	return string(text[1:])
 }
 
-// text returns what a broker that is asked through a listener should say about this registration.
-func (r Registration) text(listener string) string {
+// expectedText returns what a broker that is asked through a listener should say about this registration.
+func (r Registration) expectedText(listener string) string {
 	if r.IsFenced {
 		return Missing
 	}

@@ -127,7 +127,7 @@ func TestRead(t *testing.T) {
 		want      Range
 		isInvalid bool
 	}{
-		"a run of an earlier release": {want: exactly(5 * time.Second)},
+		"a run of an earlier release": {want: exactRange(5 * time.Second)},
 		"a run that was killed":       {text: line + line[:20], want: Range{10, 12}},
 		"other text":                  {text: "clock", isInvalid: true},
 		"other JSON":                  {text: "{}", isInvalid: true},

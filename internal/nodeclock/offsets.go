@@ -32,7 +32,7 @@ const (
 // Range is a time of clock.Now that is known only within two bounds.
 type Range struct{ Earliest, Latest time.Duration }
 
-func exactly(at time.Duration) Range { return Range{at, at} }
+func exactRange(at time.Duration) Range { return Range{at, at} }
 
 func (r Range) union(other Range) Range {
 	return Range{min(r.Earliest, other.Earliest), max(r.Latest, other.Latest)}
@@ -56,18 +56,18 @@ func (s sample) isOfOurKernel() bool {
 // whichClock selects one of the two clocks of a reading.
 type whichClock func(clock.Moment) time.Duration
 
-func monotonic(m clock.Moment) time.Duration { return m.Mono }
-func wall(m clock.Moment) time.Duration      { return time.Duration(m.Wall.UnixNano()) }
+func monotonicTime(m clock.Moment) time.Duration { return m.Mono }
+func wallTime(m clock.Moment) time.Duration      { return time.Duration(m.Wall.UnixNano()) }
 
-// translate returns when the node's clock showed a time, if its offset was the same as in this sample.
-func (s sample) translate(of whichClock, showed time.Duration) Range {
+// toLocalRange returns when the node's clock showed a time, if its offset was the same as in this sample.
+func (s sample) toLocalRange(of whichClock, showed time.Duration) Range {
 	elapsed := showed - of(s.Node)
 	return Range{s.Sent + elapsed, s.Received + elapsed}
 }
 
-// extrapolate is like translate, and allows for drift.
-func (s sample) extrapolate(of whichClock, showed time.Duration) Range {
-	r := s.translate(of, showed)
+// toLocalRangeWithDrift is like translate, and allows for drift.
+func (s sample) toLocalRangeWithDrift(of whichClock, showed time.Duration) Range {
+	r := s.toLocalRange(of, showed)
 	drift := (showed - of(s.Node)).Abs() / maxDriftDivisor
 	return Range{r.Earliest - drift, r.Latest + drift}
 }
@@ -75,7 +75,7 @@ func (s sample) extrapolate(of whichClock, showed time.Duration) Range {
 // interpolate translates a time that the node's clock showed between two samples. The offset may have changed at any
 // moment between them, so both offsets count.
 func interpolate(before, after sample, of whichClock, showed time.Duration) Range {
-	r := before.translate(of, showed).union(after.translate(of, showed))
+	r := before.toLocalRange(of, showed).union(after.toLocalRange(of, showed))
 	return Range{max(r.Earliest, before.Sent), min(r.Latest, after.Received)}
 }
 
@@ -90,11 +90,11 @@ func (all samples) fromMonotonic(showed time.Duration) Range {
 	next := sort.Search(len(all), func(i int) bool { return all[i].Node.Mono > showed })
 	switch next {
 	case 0:
-		return all[0].extrapolate(monotonic, showed)
+		return all[0].toLocalRangeWithDrift(monotonicTime, showed)
 	case len(all):
-		return all[next-1].extrapolate(monotonic, showed)
+		return all[next-1].toLocalRangeWithDrift(monotonicTime, showed)
 	}
-	return interpolate(all[next-1], all[next], monotonic, showed)
+	return interpolate(all[next-1], all[next], monotonicTime, showed)
 }
 
 // fromWall returns a range that covers every moment at which the clock can have shown t. A clock that was set back has
@@ -104,24 +104,24 @@ func (all samples) fromWall(t time.Time) Range {
 	found := Range{math.MaxInt64, math.MinInt64}
 	for i := 1; i < len(all); i++ {
 		if mayHaveShown(all[i-1], all[i], showed) {
-			found = found.union(interpolate(all[i-1], all[i], wall, showed))
+			found = found.union(interpolate(all[i-1], all[i], wallTime, showed))
 		}
 	}
 	isFound := found.Earliest <= found.Latest
 	last := all[len(all)-1]
-	sinceLast := showed - wall(last.Node)
+	sinceLast := showed - wallTime(last.Node)
 	switch {
 	case sinceLast >= 0 && (!isFound || sinceLast <= 2*sampleInterval):
-		return found.union(last.extrapolate(wall, showed))
+		return found.union(last.toLocalRangeWithDrift(wallTime, showed))
 	case !isFound:
-		return all[0].extrapolate(wall, showed)
+		return all[0].toLocalRangeWithDrift(wallTime, showed)
 	}
 	return found
 }
 
 // mayHaveShown reports whether the wall clock can have shown a time between two samples.
 func mayHaveShown(before, after sample, showed time.Duration) bool {
-	from, to := wall(before.Node), wall(after.Node)
+	from, to := wallTime(before.Node), wallTime(after.Node)
 	if from <= showed && showed <= to {
 		return true
 	}
@@ -140,7 +140,7 @@ type Offsets struct {
 // FromMonotonic returns when clock.Now showed a time on a node.
 func (o Offsets) FromMonotonic(showed time.Duration) Range {
 	if len(o.measured) == 0 {
-		return exactly(showed)
+		return exactRange(showed)
 	}
 	return o.measured.fromMonotonic(showed)
 }
@@ -148,7 +148,7 @@ func (o Offsets) FromMonotonic(showed time.Duration) Range {
 // FromWall returns when a node's wall clock showed a time.
 func (o Offsets) FromWall(showed time.Time) Range {
 	if len(o.measured) == 0 {
-		return exactly(o.ours.At(showed))
+		return exactRange(o.ours.At(showed))
 	}
 	return o.measured.fromWall(showed)
 }
@@ -158,7 +158,7 @@ func (o Offsets) FromWall(showed time.Time) Range {
 func (o Offsets) MaxMonotonicError() (widest time.Duration) {
 	for i, s := range o.measured {
 		previous := o.measured[max(0, i-1)]
-		r := s.translate(monotonic, s.Node.Mono).union(previous.translate(monotonic, s.Node.Mono))
+		r := s.toLocalRange(monotonicTime, s.Node.Mono).union(previous.toLocalRange(monotonicTime, s.Node.Mono))
 		widest = max(widest, r.Latest-r.Earliest+2*sampleInterval/maxDriftDivisor)
 	}
 	return widest

@@ -56,5 +56,5 @@ func repairLatest(folder string, runs []string) error {
 		return os.RemoveAll(path)
 	}
 	newest := slices.MaxFunc(runs, func(a, b string) int { return strings.Compare(filepath.Base(a), filepath.Base(b)) })
-	return link(newest, path)
+	return replaceSymlink(newest, path)
 }

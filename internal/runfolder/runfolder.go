@@ -63,10 +63,10 @@ func Create(store, name string, start time.Time) (string, error) {
 // MarkLatest points the links "latest" to a folder that Create returned.
 func MarkLatest(dir string) error {
 	parent, base := filepath.Dir(dir), filepath.Base(dir)
-	if err := link(base, filepath.Join(parent, "latest")); err != nil {
+	if err := replaceSymlink(base, filepath.Join(parent, "latest")); err != nil {
 		return err
 	}
-	return link(filepath.Join(filepath.Base(parent), base), filepath.Join(filepath.Dir(parent), "latest"))
+	return replaceSymlink(filepath.Join(filepath.Base(parent), base), filepath.Join(filepath.Dir(parent), "latest"))
 }
 
 // makeRunDir creates the folder for a start time; if two runs start within one
@@ -86,9 +86,9 @@ func makeRunDir(parent string, start time.Time) (string, error) {
 // linking keeps the runs of one process from using the same temporary link at once.
 var linking sync.Mutex
 
-// link points a symbolic link to a target atomically, so that readers see the old one or
+// replaceSymlink points a symbolic link to a target atomically, so that readers see the old one or
 // the new one. An existing file that is not a link is left alone.
-func link(target, path string) error {
+func replaceSymlink(target, path string) error {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSymlink == 0 {
 		return fmt.Errorf("%s: expected a link to the newest run, found something else; move it away", path)
 	}

@@ -25,7 +25,7 @@ type passwordFlag struct {
 
 // passwordsOfClients finds the values of passwordFlags. The client need not be the first word of its command, since it
 // may follow sudo or docker exec.
-func passwordsOfClients(words []shellWord) (all []literal) {
+func passwordsOfClients(words []shellWord) (all []literalSecret) {
 	var flag passwordFlag    // of the present command
 	var outer []passwordFlag // of the commands around a $(...)
 	for i, word := range words {
@@ -53,7 +53,7 @@ func passwordsOfClients(words []shellWord) (all []literal) {
 }
 
 // passwordAt returns the password if the first word is this flag.
-func (f passwordFlag) passwordAt(words []shellWord) []literal {
+func (f passwordFlag) passwordAt(words []shellWord) []literalSecret {
 	found := f.pattern.FindStringSubmatch(words[0].text)
 	if found == nil {
 		return nil
@@ -72,9 +72,9 @@ func (f passwordFlag) passwordAt(words []shellWord) []literal {
 	if isVariable || !mayBeSecret(password) {
 		return nil
 	}
-	l := literal{key: "password", value: password}
+	l := literalSecret{key: "password", value: password}
 	if !strings.Contains(typed, password) {
 		l.asTyped = typed
 	}
-	return []literal{l}
+	return []literalSecret{l}
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/yamltabs"
 )
 
-// literal is a secret that is written out.
-type literal struct {
+// literalSecret is a secret that is written out.
+type literalSecret struct {
 	key, value string
 	// asTyped is set if quotes or backslashes interrupt the value.
 	asTyped string
 }
 
 // literalsInFile is like literalsIn for YAML, whose quotes are no part of a value.
-func literalsInFile(text string) []literal {
+func literalsInFile(text string) []literalSecret {
 	var document yaml.Node
 	expanded, err := yamltabs.Expand([]byte(text))
 	if err != nil || yaml.Unmarshal(expanded, &document) != nil {
@@ -34,7 +34,7 @@ var patternKeys = []string{"leads", "resigns", "works"}
 // wildcard matches a value that is a regular expression for any value, as in grep 'token=[0-9]+'.
 var wildcard = regexp.MustCompile(`^(?:\\?\()?(?:\[[^\]]+\]\]?|\\[dwS]|\.)\\?(?:[*+]|\{\d)[^A-Za-z]*$`)
 
-func literalsBelow(node *yaml.Node) []literal {
+func literalsBelow(node *yaml.Node) []literalSecret {
 	all := literalsIn(node.Value)
 	for i, child := range node.Content {
 		key := ""
@@ -45,7 +45,7 @@ func literalsBelow(node *yaml.Node) []literal {
 			continue
 		}
 		if IsSecretKey(key) && mayBeSecret(child.Value) {
-			all = append(all, literal{key: key, value: child.Value})
+			all = append(all, literalSecret{key: key, value: child.Value})
 		}
 		all = append(all, literalsBelow(child)...)
 	}
@@ -58,16 +58,16 @@ func mayBeSecret(value string) bool {
 }
 
 // literalsIn finds the secrets that are written out in a command or a setting.
-func literalsIn(text string) []literal {
+func literalsIn(text string) []literalSecret {
 	all := literalsInWords(text)
 	for _, form := range literalForms {
 		for _, found := range form.FindAllStringSubmatch(text, -1) {
 			if value := cmp.Or(found[2:]...); !notSecret.MatchString(found[1]) && value != "true" && value != "false" {
-				all = append(all, literal{key: cmp.Or(found[1], "password"), value: value})
+				all = append(all, literalSecret{key: cmp.Or(found[1], "password"), value: value})
 			}
 		}
 	}
-	return slices.DeleteFunc(all, func(l literal) bool { return wildcard.MatchString(l.value) })
+	return slices.DeleteFunc(all, func(l literalSecret) bool { return wildcard.MatchString(l.value) })
 }
 
 // switchFlag matches a flag that names a secret but takes no value, such as --no-password.
@@ -77,14 +77,14 @@ var switchFlag = regexp.MustCompile(`(?i)^--?(?:(?:no|skip|without|prompt)[_-]|(
 var assignment = regexp.MustCompile(`(?i)^\S*?([\w.-]*` + secretWords + `)=`)
 
 // literalsInWords takes the whole shell word of a value, whatever it contains.
-func literalsInWords(text string) []literal {
+func literalsInWords(text string) []literalSecret {
 	words := shellWords(text)
 	all := slices.Concat(quotedRedisPasswords(words), passwordsOfClients(words))
 	flag := ""
 	for _, word := range words {
-		l := literal{key: flag, value: word.text, asTyped: word.raw}
+		l := literalSecret{key: flag, value: word.text, asTyped: word.raw}
 		if found := assignment.FindStringSubmatch(word.text); found != nil {
-			l = literal{key: found[1], value: word.text[len(found[0]):]}
+			l = literalSecret{key: found[1], value: word.text[len(found[0]):]}
 			_, l.asTyped, _ = strings.Cut(word.raw, found[1]+"=")
 		} else if strings.HasPrefix(word.raw, "--") {
 			l.key = ""
@@ -109,7 +109,7 @@ func literalsInWords(text string) []literal {
 
 // quotedRedisPasswords finds the passwords among the rules of a user, as in --user app on '>/secret'. Without its
 // quotes, the ">" is a word of its own, which redirects the output.
-func quotedRedisPasswords(words []shellWord) (all []literal) {
+func quotedRedisPasswords(words []shellWord) (all []literalSecret) {
 	start := slices.IndexFunc(words, beginsRedisUser)
 	if start < 0 {
 		return nil
@@ -123,7 +123,7 @@ func quotedRedisPasswords(words []shellWord) (all []literal) {
 		}
 		for _, rule := range rules {
 			if password, found := strings.CutPrefix(rule, ">"); found && mayBeSecret(password) && password[0] != '$' {
-				all = append(all, literal{key: "password", value: password})
+				all = append(all, literalSecret{key: "password", value: password})
 			}
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// shortest is the length below which a value would be found in texts by chance.
-const shortest = 4
+// minSecretLength is the length below which a value would be found in texts by chance.
+const minSecretLength = 4
 
 // Mask replaces secrets with their references. The zero value has none.
 type Mask struct {
@@ -39,15 +39,15 @@ func (m Mask) Hide(text string) string {
 func Of(texts ...string) Mask {
 	var all []secret
 	for _, text := range texts {
-		all = slices.Concat(all, written(text), variables(text))
+		all = slices.Concat(all, secretsFromLiterals(text), secretsFromVariables(text))
 	}
 	return maskOf(all)
 }
 
 // OfVariables returns the mask for the secrets in the environment variables that a text names.
 // OfLiterals returns the mask for the secrets that are written out in the text.
-func OfVariables(text string) Mask { return maskOf(variables(text)) }
-func OfLiterals(text string) Mask  { return maskOf(written(text)) }
+func OfVariables(text string) Mask { return maskOf(secretsFromVariables(text)) }
+func OfLiterals(text string) Mask  { return maskOf(secretsFromLiterals(text)) }
 
 type secret struct {
 	reference, value string
@@ -55,7 +55,7 @@ type secret struct {
 	isEmbedded bool
 }
 
-func variables(text string) (all []secret) {
+func secretsFromVariables(text string) (all []secret) {
 	text = strings.ReplaceAll(text, "$$", "")
 	for _, at := range reference.FindAllStringSubmatchIndex(text, -1) {
 		ref := text[at[0]:at[1]]
@@ -68,7 +68,7 @@ func variables(text string) (all []secret) {
 	return all
 }
 
-func written(text string) (all []secret) {
+func secretsFromLiterals(text string) (all []secret) {
 	for _, l := range literalsInFile(text) {
 		unescaped := strings.ReplaceAll(l.value, "$$", "$")
 		ref := referenceTo(l.key, unescaped)
@@ -89,7 +89,7 @@ func maskOf(all []secret) Mask {
 		_, token, _ := strings.Cut(s.value, "Bearer ")
 		lines := strings.FieldsFunc(s.value, func(r rune) bool { return r == '\n' || r == '\r' }) // logs are masked line by line
 		for _, v := range append(lines, s.value, inQuery, inPath, token) {
-			if len(v) < shortest {
+			if len(v) < minSecretLength {
 				continue
 			}
 			if ordinaryWord.MatchString(v) && !s.isEmbedded {

@@ -39,9 +39,9 @@ func canInject(f nemesis.Fault) bool {
 	return slices.Contains(playable, f.Action()) && f.Role() != systems.Store && f.Target() != nemesis.AtKeyLeader
 }
 
-// cluster is a simulated cluster as a fault sees it. It changes nothing, and collects what is asked
+// recordingCluster is a simulated cluster as a fault sees it. It changes nothing, and collects what is asked
 // of it as faults of the simulator. Nothing is healed through it: the simulator undoes its own faults.
-type cluster struct {
+type recordingCluster struct {
 	of *toys.Cluster
 
 	mu    sync.Mutex
@@ -49,15 +49,15 @@ type cluster struct {
 }
 
 var (
-	_ systems.Dependent   = (*cluster)(nil)
-	_ systems.Specialized = (*cluster)(nil)
-	_ systems.Pushing     = (*cluster)(nil)
-	_ systems.Updating    = (*cluster)(nil)
-	_ systems.Catching    = (*cluster)(nil)
-	_ systems.Machines    = (*cluster)(nil)
+	_ systems.Dependent   = (*recordingCluster)(nil)
+	_ systems.Specialized = (*recordingCluster)(nil)
+	_ systems.Pushing     = (*recordingCluster)(nil)
+	_ systems.Updating    = (*recordingCluster)(nil)
+	_ systems.Catching    = (*recordingCluster)(nil)
+	_ systems.Machines    = (*recordingCluster)(nil)
 )
 
-func (c *cluster) requestFault(f sim.Fault) error {
+func (c *recordingCluster) requestFault(f sim.Fault) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.asked = append(c.asked, f)
@@ -65,20 +65,20 @@ func (c *cluster) requestFault(f sim.Fault) error {
 }
 
 // requestedParts returns what was asked, in an order that does not depend on who asked first.
-func (c *cluster) requestedParts() []sim.Fault {
+func (c *recordingCluster) requestedParts() []sim.Fault {
 	return slices.SortedFunc(slices.Values(c.asked), func(a, b sim.Fault) int { return strings.Compare(a.String(), b.String()) })
 }
 
-func (c *cluster) Nodes() []string { return protocol.Names(c.of.Nodes()) }
+func (c *recordingCluster) Nodes() []string { return protocol.Names(c.of.Nodes()) }
 
-func (c *cluster) Dependencies() []string {
+func (c *recordingCluster) Dependencies() []string {
 	if store := c.of.Store(); store != nil {
 		return protocol.Names(store.Servers())
 	}
 	return nil
 }
 
-func (c *cluster) NodesOf(role systems.NodeRole) []string {
+func (c *recordingCluster) NodesOf(role systems.NodeRole) []string {
 	switch role {
 	case systems.Controller:
 		return protocol.Names(c.of.Controllers)
@@ -88,48 +88,50 @@ func (c *cluster) NodesOf(role systems.NodeRole) []string {
 	return nil
 }
 
-func (c *cluster) StoreLeader(context.Context) (string, error) { return "", errors.ErrUnsupported }
+func (c *recordingCluster) StoreLeader(context.Context) (string, error) {
+	return "", errors.ErrUnsupported
+}
 
-func (c *cluster) Pushed() []string { return protocol.Names(c.of.Brokers) }
+func (c *recordingCluster) Pushed() []string { return protocol.Names(c.of.Brokers) }
 
-func (c *cluster) Leader(context.Context) (string, error) {
+func (c *recordingCluster) Leader(context.Context) (string, error) {
 	if active := c.of.Active(); active != "" {
 		return string(active), nil
 	}
 	return "", errors.New("no controller is active")
 }
 
-func (c *cluster) Kill(_ context.Context, name string) error {
+func (c *recordingCluster) Kill(_ context.Context, name string) error {
 	return c.requestFault(sim.Fault{Kind: "kill-node", Nodes: toIDs(name)})
 }
 
-func (c *cluster) Pause(_ context.Context, name string) error {
+func (c *recordingCluster) Pause(_ context.Context, name string) error {
 	return c.requestFault(sim.Fault{Kind: "pause-node", Nodes: toIDs(name)})
 }
 
-func (c *cluster) Cut(from, to string) error {
+func (c *recordingCluster) Cut(from, to string) error {
 	return c.requestFault(sim.Fault{Kind: "cut-one-way", Nodes: toIDs(from), Peers: toIDs(to)})
 }
 
-func (c *cluster) Delay(from, to string, d time.Duration) error {
+func (c *recordingCluster) Delay(from, to string, d time.Duration) error {
 	return c.requestFault(sim.Fault{Kind: "slow-link", Amount: d, Nodes: toIDs(from), Peers: toIDs(to)})
 }
 
-func (c *cluster) HoldPush(to string, d time.Duration) error {
+func (c *recordingCluster) HoldPush(to string, d time.Duration) error {
 	return c.requestFault(sim.Fault{Kind: "delay-message", Message: "UpdateMetadata", Nth: 1, Amount: d, Nodes: c.of.Controllers, Peers: toIDs(to)})
 }
 
-func (c *cluster) Updates() systems.Updates { return c.of.Config.Updates() }
+func (c *recordingCluster) Updates() systems.Updates { return c.of.Config.Updates() }
 
 // UpdatePattern has the kind of the request, since simulated messages have no bytes.
-func (c *cluster) UpdatePattern(_, _ string) systems.Pattern {
+func (c *recordingCluster) UpdatePattern(_, _ string) systems.Pattern {
 	if c.Updates().By == systems.ByPush {
 		return systems.Pattern{Bytes: []byte(new(push.UpdateMetadataRequest).Kind())}
 	}
 	return systems.Pattern{Bytes: []byte(new(raft.FetchRequest).Kind())}
 }
 
-func (c *cluster) CatchMessages(from, to string, what systems.Catch) (caught func() int, release func(), err error) {
+func (c *recordingCluster) CatchMessages(from, to string, what systems.Catch) (caught func() int, release func(), err error) {
 	kind := sim.KeepRequests
 	if what.Drop {
 		kind = sim.DropRequests
@@ -137,16 +139,16 @@ func (c *cluster) CatchMessages(from, to string, what systems.Catch) (caught fun
 	return nil, nil, c.requestFault(sim.Fault{Kind: kind, Message: string(what.Bytes), Nodes: toIDs(from), Peers: toIDs(to)})
 }
 
-func (c *cluster) Links() systems.Links                 { return c }
-func (c *cluster) Machine(name string) systems.Machine  { return machine{c, toIDs(name)} }
-func (c *cluster) Start(context.Context, string) error  { return errors.ErrUnsupported }
-func (c *cluster) Resume(context.Context, string) error { return errors.ErrUnsupported }
-func (c *cluster) Heal(string, string) error            { return errors.ErrUnsupported }
-func (c *cluster) Close() error                         { return nil }
+func (c *recordingCluster) Links() systems.Links                 { return c }
+func (c *recordingCluster) Machine(name string) systems.Machine  { return machine{c, toIDs(name)} }
+func (c *recordingCluster) Start(context.Context, string) error  { return errors.ErrUnsupported }
+func (c *recordingCluster) Resume(context.Context, string) error { return errors.ErrUnsupported }
+func (c *recordingCluster) Heal(string, string) error            { return errors.ErrUnsupported }
+func (c *recordingCluster) Close() error                         { return nil }
 
 // machine is the disk and the clock of one node of a cluster.
 type machine struct {
-	cluster *cluster
+	cluster *recordingCluster
 	node    []node.ID
 }
 

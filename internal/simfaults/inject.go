@@ -16,7 +16,7 @@ func Begin(k *toys.Cluster, step nemesis.Step, rng *rand.Rand) error {
 	if !canInject(step.Fault()) {
 		return fmt.Errorf("the simulator cannot play %s", step.What())
 	}
-	_, heal, err := inject(k, step.Fault(), step.Plan, rng)
+	_, heal, err := injectFault(k, step.Fault(), step.Plan, rng)
 	if err == nil && step.For() > 0 {
 		k.At(k.Now()+step.For(), heal)
 	}
@@ -26,12 +26,12 @@ func Begin(k *toys.Cluster, step nemesis.Step, rng *rand.Rand) error {
 // planner chooses the targets of a fault.
 type planner func(context.Context, systems.Cluster, *rand.Rand) (nemesis.Disruption, error)
 
-// inject begins a fault now, and returns it as the history records it.
-func inject(k *toys.Cluster, f nemesis.Fault, plan planner, rng *rand.Rand) (whole histories.Fault, heal func(), err error) {
+// injectFault begins a fault now, and returns it as the history records it.
+func injectFault(k *toys.Cluster, f nemesis.Fault, plan planner, rng *rand.Rand) (whole histories.Fault, heal func(), err error) {
 	// No leader can be elected while virtual time stands still, so the fault must not wait for one.
 	over, cancel := context.WithCancel(context.Background())
 	cancel()
-	c := &cluster{of: k}
+	c := &recordingCluster{of: k}
 	d, err := plan(over, c, rng)
 	if err != nil {
 		return whole, nil, err

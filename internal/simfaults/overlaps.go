@@ -10,7 +10,7 @@ import (
 // endWhenMeasured ends a fault as soon as each old leader has stopped or has exceeded the limit.
 func (f *inForce) endWhenMeasured() {
 	if !f.Overlaps.IsSet() {
-		f.end()
+		f.endFault()
 		return
 	}
 	k := f.cluster
@@ -35,7 +35,7 @@ func (f *inForce) endWhenMeasured() {
 			return
 		}
 		k.OnRecord(nil)
-		f.end()
+		f.endFault()
 	}
 	look()
 }

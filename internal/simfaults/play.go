@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// poll is how often a fault looks for a leader, or for its successor.
-	poll = 10 * time.Millisecond
+	// leaderPollInterval is how often a fault looks for a leader, or for its successor.
+	leaderPollInterval = 10 * time.Millisecond
 	// afterTakeover is how long a fault goes on after the leader was replaced, so that the old one has
 	// something to miss.
 	afterTakeover = time.Second
@@ -77,9 +77,9 @@ func (p *Player) beginWindows(windows []nemesis.Window) {
 		p.playWindows(windows[1:], 0)
 		return
 	}
-	whole, heal, err := inject(k, w.Fault, w.Fault.Plan, p.Rand)
+	whole, heal, err := injectFault(k, w.Fault, w.Fault.Plan, p.Rand)
 	if errors.Is(err, nemesis.ErrNoLeader) {
-		p.playWindows(windows, k.Now()+poll)
+		p.playWindows(windows, k.Now()+leaderPollInterval)
 		return
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ type inForce struct {
 	heal           func()
 	later          []nemesis.Window
 
-	writer *spare // once there is a successor
+	writer *spareClient // once there is a successor
 }
 
 // awaitSuccessor keeps a fault at the leader in force until that was replaced, or time is up.
@@ -123,7 +123,7 @@ func (f *inForce) awaitSuccessor() {
 	case k.Now() >= limit:
 		f.endWhenMeasured()
 	default:
-		k.At(min(k.Now()+poll, limit), f.awaitSuccessor)
+		k.At(min(k.Now()+leaderPollInterval, limit), f.awaitSuccessor)
 	}
 }
 
@@ -138,13 +138,13 @@ func (f *inForce) isReplaced() bool {
 		return true
 	}
 	if f.writer == nil {
-		f.writer = &spare{cluster: f.cluster}
+		f.writer = &spareClient{cluster: f.cluster}
 		f.Err = errors.Join(f.Err, f.writer.joinCluster(node.ID(fmt.Sprintf("spare%d", len(f.Played)+1))))
 	}
 	return f.writer.acknowledged
 }
 
-func (f *inForce) end() {
+func (f *inForce) endFault() {
 	now := f.cluster.Now()
 	f.heal()
 	if f.writer != nil {

@@ -10,28 +10,28 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// sparePause is the time between two moves of a spare client.
-const sparePause = 50 * time.Millisecond
+// spareMoveInterval is the time between two moves of a spare client.
+const spareMoveInterval = 50 * time.Millisecond
 
-// spare is a client that moves leaders of partitions at a new controller. The ordinary clients may
+// spareClient is a client that moves leaders of partitions at a new controller. The ordinary clients may
 // all wait for the old one until it has resigned, and so it would never miss a change.
-type spare struct {
+type spareClient struct {
 	cluster      *toys.Cluster
 	acknowledged bool // a move has succeeded
 	stopped      bool
 }
 
 // joinCluster adds the client to the cluster.
-func (s *spare) joinCluster(id node.ID) error {
-	return s.cluster.AddClient(node.Client(protocol.Client{ID: id, Start: s.work}))
+func (s *spareClient) joinCluster(id node.ID) error {
+	return s.cluster.AddClient(node.Client(protocol.Client{ID: id, Start: s.moveLeaders}))
 }
 
-func (s *spare) work(env protocol.Env) {
+func (s *spareClient) moveLeaders(env protocol.Env) {
 	k := s.cluster
 	client := leadership.NewPerformer(leadership.Options{Controllers: k.Controllers}, spareRecording{k.Recording(), s})
 	client.Boot(env)
 	var move func()
-	pause := func() { env.After(sparePause, move) }
+	pause := func() { env.After(spareMoveInterval, move) }
 	move = func() {
 		switch active := k.Active(); {
 		case s.stopped:
@@ -49,7 +49,7 @@ func (s *spare) work(env protocol.Env) {
 // spareRecording tells a spare client of its successes.
 type spareRecording struct {
 	leadership.Recording
-	of *spare
+	of *spareClient
 }
 
 func (r spareRecording) OK(result histories.Event) {

@@ -53,9 +53,9 @@ func Pattern(test string) string {
 // finding there. The next hunt might not find it again.
 func NewDir(t testing.TB) (string, error) {
 	for {
-		dir := untaken(t, Name(t))
+		dir := reserveFolderName(t, Name(t))
 		if findings, _ := os.ReadDir(filepath.Join(dir, HuntDir, "findings")); len(findings) == 0 {
-			return emptied(dir)
+			return makeEmptyFolder(dir)
 		}
 	}
 }
@@ -64,14 +64,14 @@ func NewDir(t testing.TB) (string, error) {
 // other that has the schedule.
 func NewPlayDir(t testing.TB, schedule string) (string, error) {
 	for {
-		if dir := untaken(t, Name(t)+".play"); !contains(dir, schedule) {
-			return emptied(dir)
+		if dir := reserveFolderName(t, Name(t)+".play"); !folderContains(dir, schedule) {
+			return makeEmptyFolder(dir)
 		}
 	}
 }
 
-// contains reports whether a file is in a folder or below it.
-func contains(dir, file string) bool {
+// folderContains reports whether a file is in a folder or below it.
+func folderContains(dir, file string) bool {
 	wanted, _ := os.Stat(file) // os.SameFile takes nil
 	found := false
 	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, _ error) error {
@@ -81,9 +81,9 @@ func contains(dir, file string) bool {
 	return found
 }
 
-// untaken returns the path of a folder that this process has not handed out.
-func untaken(t testing.TB, name string) string {
-	dir := filepath.Join(root(t), name)
+// reserveFolderName returns the path of a folder that this process has not handed out.
+func reserveFolderName(t testing.TB, name string) string {
+	dir := filepath.Join(reportsRoot(t), name)
 	takenMu.Lock()
 	defer takenMu.Unlock()
 	taken[dir]++
@@ -93,8 +93,8 @@ func untaken(t testing.TB, name string) string {
 	return dir
 }
 
-// emptied creates or empties a folder, and returns it.
-func emptied(dir string) (string, error) {
+// makeEmptyFolder creates or empties a folder, and returns it.
+func makeEmptyFolder(dir string) (string, error) {
 	marker := filepath.Join(dir, markerFile)
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
 		if text, _ := os.ReadFile(marker); string(text) != markerText {
@@ -127,7 +127,7 @@ func keepsArtifacts() bool {
 	return f != nil && f.Value.String() == "true"
 }
 
-func root(t testing.TB) string {
+func reportsRoot(t testing.TB) string {
 	dir := os.Getenv(Variable)
 	switch {
 	case filepath.IsAbs(dir):

@@ -55,7 +55,7 @@ type token struct {
 // tokensOf returns the nodes of a text, or nil if it is invalid. All spaces in their values become ordinary ones.
 func tokensOf(text []byte) []token {
 	var document yaml.Node
-	withoutTabs, _ := expand(text, 2)
+	withoutTabs, _ := expandTabs(text, 2)
 	if yaml.Unmarshal(withoutTabs, &document) != nil {
 		return nil
 	}

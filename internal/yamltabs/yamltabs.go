@@ -15,17 +15,17 @@ func Expand(text []byte) ([]byte, error) {
 	if err := RefuseOddSpaces(text); err != nil {
 		return nil, err
 	}
-	result, first := expand(text, 2)
-	if first == 0 || meaning(text) != nil {
+	result, first := expandTabs(text, 2)
+	if first == 0 || normalizeYAML(text) != nil {
 		return text, nil
 	}
-	meant := meaning(result)
+	meant := normalizeYAML(result)
 	if meant != nil && !bytes.Contains(text, []byte("\n ")) {
 		return result, nil // there are only tabs
 	}
 	for _, width := range []int{4, 8} {
-		wider, _ := expand(text, width)
-		switch m := meaning(wider); {
+		wider, _ := expandTabs(text, width)
+		switch m := normalizeYAML(wider); {
 		case m == nil:
 		case meant == nil:
 			result = wider
@@ -37,8 +37,8 @@ func Expand(text []byte) ([]byte, error) {
 	return result, nil
 }
 
-// expand also returns the first line that it changed, or 0.
-func expand(text []byte, width int) (out []byte, first int) {
+// expandTabs also returns the first line that it changed, or 0.
+func expandTabs(text []byte, width int) (out []byte, first int) {
 	n := 0
 	for line := range bytes.Lines(text) {
 		rest := bytes.TrimLeft(line, " \t")
@@ -52,8 +52,8 @@ func expand(text []byte, width int) (out []byte, first int) {
 	return out, first
 }
 
-// meaning returns a text with uniform indentation, or nil if it is invalid.
-func meaning(text []byte) []byte {
+// normalizeYAML returns a text with uniform indentation, or nil if it is invalid.
+func normalizeYAML(text []byte) []byte {
 	var document yaml.Node
 	if yaml.Unmarshal(text, &document) != nil {
 		return nil

@@ -34,13 +34,13 @@ type Adopted struct {
 	image  string // of its helpers; empty if there can be none
 	began  time.Time
 
-	all     map[string]*adoptee // never changed after Adopt
+	all     map[string]*adoptedContainer // never changed after Adopt
 	fleet   *fleet.Fleet
 	cluster fleet.Cluster
 	links   *fleet.Links // nil unless they can have faults
 	undo    *undoFile
 
-	outputs []*output
+	outputs []*logCopier
 	// clockOffset measures the engine's clock. It is nil unless there are instances.
 	clockOffset *nodeclock.Meter
 
@@ -60,8 +60,8 @@ var (
 	_ systems.Logged = (*Adopted)(nil)
 )
 
-// adoptee is one container.
-type adoptee struct {
+// adoptedContainer is one container.
+type adoptedContainer struct {
 	name, id string
 	likely   bool // its Compose service looks like a node
 
@@ -82,13 +82,13 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	}
 	a := &Adopted{
 		choice: c, trace: traceOf(ctx, c), dir: dir, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), began: time.Now(),
-		all: map[string]*adoptee{}, fleet: fleet.New(), unwatch: func() {},
+		all: map[string]*adoptedContainer{}, fleet: fleet.New(), unwatch: func() {},
 	}
 	if a.engine, err = Connect(ctx); err != nil {
 		return nil, err
 	}
 	a.fleet.Remote = a.engine.isRemote()
-	a.fleet.Revive = a.revive
+	a.fleet.Revive = a.replaceLostHelpers
 	a.fleet.MayExit = c.Instances.Names
 	if a.undo, err = newUndoFile(dir, a.engine.Host()); err != nil {
 		return nil, errors.Join(err, a.engine.Close())
@@ -130,7 +130,7 @@ func (a *Adopted) ClientAddr(node string) string { return a.fleet.ClientAddr(nod
 
 // Published returns where the engine publishes the client port of a node now, or "".
 func (a *Adopted) Published(node string) string {
-	return published(a.state(a.all[node]))[a.fleet.Port(node)]
+	return publishedAddresses(a.lastSeenState(a.all[node]))[a.fleet.Port(node)]
 }
 
 // Named returns the container that has a host name or an IP address, or "" if it is none of ours.
@@ -153,31 +153,31 @@ func (a *Adopted) Proxy() (string, error) { return a.fleet.Proxy() }
 
 // ReadFile returns a small file of a container that runs. It needs Choice.ReadsFiles.
 func (a *Adopted) ReadFile(ctx context.Context, node, path string) ([]byte, error) {
-	if _, err := a.member(node); err != nil {
+	if _, err := a.memberNamed(node); err != nil {
 		return nil, err
 	}
 	return a.fleet.ReadFile(ctx, node, path)
 }
 
-func (a *Adopted) state(c *adoptee) container.InspectResponse {
+func (a *Adopted) lastSeenState(c *adoptedContainer) container.InspectResponse {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return c.seen
 }
 
-func (a *Adopted) member(name string) (*adoptee, error) {
+func (a *Adopted) memberNamed(name string) (*adoptedContainer, error) {
 	if !slices.Contains(a.cluster.Members(), name) {
 		return nil, fmt.Errorf("no node %q: expected %s", name, systems.Either(a.cluster.Nodes))
 	}
 	return a.all[name], nil
 }
 
-// act does something to a container, which is noted as broken from before it until Start or Resume.
+// actOnContainer does something to a container, which is noted as broken from before it until Start or Resume.
 // It finishes even if ctx is over, so that its outcome is known.
-func (a *Adopted) act(ctx context.Context, name string, do func(context.Context, *adoptee) error) error {
-	c, err := a.member(name)
+func (a *Adopted) actOnContainer(ctx context.Context, name string, do func(context.Context, *adoptedContainer) error) error {
+	c, err := a.memberNamed(name)
 	if err == nil {
-		err = a.undo.note(c.id, true)
+		err = a.undo.setBroken(c.id, true)
 	}
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func (a *Adopted) Kill(ctx context.Context, node string) error {
 	if err := a.Killable(); err != nil {
 		return err
 	}
-	return a.act(ctx, node, func(ctx context.Context, c *adoptee) error {
+	return a.actOnContainer(ctx, node, func(ctx context.Context, c *adoptedContainer) error {
 		a.mu.Lock()
 		c.down = true
 		a.mu.Unlock()
@@ -209,21 +209,21 @@ func (a *Adopted) Kill(ctx context.Context, node string) error {
 // Start starts a container unless it runs, with the cuts that are in force. It does not wait until
 // the node serves.
 func (a *Adopted) Start(ctx context.Context, node string) error {
-	return a.act(ctx, node, func(ctx context.Context, c *adoptee) error {
-		seen, err := a.engine.revive(ctx, c.id)
+	return a.actOnContainer(ctx, node, func(ctx context.Context, c *adoptedContainer) error {
+		seen, err := a.engine.ensureRunning(ctx, c.id)
 		if err != nil {
 			return err
 		}
 		a.mu.Lock()
 		c.seen, c.down, c.revived = seen, false, false
 		a.mu.Unlock()
-		return errors.Join(a.undo.note(c.id, false), a.attend(ctx, c))
+		return errors.Join(a.undo.setBroken(c.id, false), a.registerAndStartHelper(ctx, c))
 	})
 }
 
 // Pause freezes the processes of a container.
 func (a *Adopted) Pause(ctx context.Context, node string) error {
-	return a.act(ctx, node, func(ctx context.Context, c *adoptee) error {
+	return a.actOnContainer(ctx, node, func(ctx context.Context, c *adoptedContainer) error {
 		_, err := a.engine.api.ContainerPause(ctx, c.id, client.ContainerPauseOptions{})
 		return err
 	})
@@ -231,13 +231,13 @@ func (a *Adopted) Pause(ctx context.Context, node string) error {
 
 // Resume thaws them. Resuming a container that is not paused is no error.
 func (a *Adopted) Resume(ctx context.Context, node string) error {
-	return a.act(ctx, node, func(ctx context.Context, c *adoptee) error {
+	return a.actOnContainer(ctx, node, func(ctx context.Context, c *adoptedContainer) error {
 		if _, err := a.engine.api.ContainerUnpause(ctx, c.id, client.ContainerUnpauseOptions{}); err != nil {
-			if now, unknown := a.engine.inspect(ctx, c.id); unknown != nil || now.State.Paused {
+			if now, unknown := a.engine.inspectContainer(ctx, c.id); unknown != nil || now.State.Paused {
 				return err
 			}
 		}
-		return a.undo.note(c.id, false)
+		return a.undo.setBroken(c.id, false)
 	})
 }
 
@@ -245,17 +245,17 @@ func (a *Adopted) Resume(ctx context.Context, node string) error {
 func (a *Adopted) Died() (err error) {
 	for _, name := range a.cluster.Members() {
 		if !slices.Contains(a.choice.Instances.Names, name) {
-			err = errors.Join(err, a.died(a.all[name]))
+			err = errors.Join(err, a.unexpectedExit(a.all[name]))
 		}
 	}
 	return err
 }
 
-func (a *Adopted) died(c *adoptee) error {
+func (a *Adopted) unexpectedExit(c *adoptedContainer) error {
 	ctx, cancel := context.WithTimeout(context.Background(), actTimeout)
 	defer cancel()
-	before := a.state(c).State.StartedAt
-	now, err := a.engine.inspect(ctx, c.id)
+	before := a.lastSeenState(c).State.StartedAt
+	now, err := a.engine.inspectContainer(ctx, c.id)
 	a.mu.Lock()
 	expected, revived, life := c.down || c.seen.State.StartedAt != before, c.revived, c.life
 	a.mu.Unlock()
@@ -306,7 +306,7 @@ func (a *Adopted) followOutputs(context.Context) error {
 			ended = func() { instances.Ended(name) }
 		}
 		instance := stamped.NewInstance(name, a.choice.Instances, a.clockOffset)
-		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, after, a.Log(name), ended, instance)
+		followed, err := a.engine.followOutput(c.id, a.lastSeenState(c).Config.Tty, after, a.Log(name), ended, instance)
 		if err != nil {
 			return err
 		}
@@ -317,8 +317,8 @@ func (a *Adopted) followOutputs(context.Context) error {
 
 // endOfEarlierProcess returns a time after which all lines of a container are of its present process. Its start
 // will not do, since some engines note that after the first lines.
-func (a *Adopted) endOfEarlierProcess(c *adoptee) time.Time {
-	finished, _ := time.Parse(time.RFC3339Nano, a.state(c).State.FinishedAt) // zero if there was none
+func (a *Adopted) endOfEarlierProcess(c *adoptedContainer) time.Time {
+	finished, _ := time.Parse(time.RFC3339Nano, a.lastSeenState(c).State.FinishedAt) // zero if there was none
 	return finished
 }
 
@@ -336,7 +336,7 @@ func (a *Adopted) Close() (err error) {
 			wait.Go(func() { _ = followed.Close(ctx) }) // not every logging driver keeps one
 		}
 		wait.Wait()
-		err = errors.Join(a.clockOffset.Close(), a.engine.awaitRemoval(ctx, a.name), a.undo.restore(ctx, a.engine, nil), a.engine.Close())
+		err = errors.Join(a.clockOffset.Close(), a.engine.awaitRemoval(ctx, a.name), a.undo.restoreContainers(ctx, a.engine, nil), a.engine.Close())
 	})
 	return err
 }

@@ -38,7 +38,7 @@ func (e *Engine) readClock(ctx context.Context) (clock.Moment, error) {
 
 // clockWarnings says if the engine's stamps limit what an election can show.
 func (a *Adopted) clockWarnings() []string {
-	if !slices.ContainsFunc(a.outputs, func(o *output) bool { return o.instance.HasWholeSeconds() }) {
+	if !slices.ContainsFunc(a.outputs, func(o *logCopier) bool { return o.instance.HasWholeSeconds() }) {
 		return nil
 	}
 	return []string{"an overlap of less than a second may be missed: the engine stamps log lines in whole seconds, so they were dated by polling. " +

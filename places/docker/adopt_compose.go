@@ -28,13 +28,13 @@ func (a *Adopted) findServices(ctx context.Context) error {
 		return err
 	}
 	for _, text := range p.remarks {
-		a.say("%s", text)
+		a.printProgress("%s", text)
 	}
 	for _, text := range p.warnings {
-		a.warn("%s", text)
+		a.addWarning("%s", text)
 	}
 	if p.config == nil {
-		a.warn("the containers that run are used without a look at their Compose file: %v", p.unresolved)
+		a.addWarning("the containers that run are used without a look at their Compose file: %v", p.unresolved)
 		return a.takeContainers(p)
 	}
 	a.warnOutdated(ctx, p)
@@ -49,7 +49,7 @@ func (a *Adopted) warnOutdated(ctx context.Context, p *project) {
 	existing := slices.DeleteFunc(slices.Clone(p.needs.All), func(service string) bool { return p.own[service] == nil })
 	hashes, err := p.Hashes(ctx, p.config, existing)
 	if err != nil {
-		a.warn("the containers could not be compared with their Compose file: %v", err)
+		a.addWarning("the containers could not be compared with their Compose file: %v", err)
 		return
 	}
 	outdated := slices.DeleteFunc(existing, func(service string) bool {
@@ -58,7 +58,7 @@ func (a *Adopted) warnOutdated(ctx context.Context, p *project) {
 		})
 	})
 	if len(outdated) > 0 {
-		a.warn("the containers of %s are older than their Compose file, or were made with other variables, and are tested as they are; to update them, run %s",
+		a.addWarning("the containers of %s are older than their Compose file, or were made with other variables, and are tested as they are; to update them, run %s",
 			strings.Join(outdated, ", "), p.Hint(append([]string{"up", "--detach"}, outdated...)...))
 	}
 }
@@ -67,18 +67,18 @@ func (a *Adopted) warnOutdated(ctx context.Context, p *project) {
 // the names of their containers.
 func (a *Adopted) takeContainers(p *project) error {
 	of := map[string][]string{}
-	for _, service := range p.services() {
+	for _, service := range p.servicesWithContainers() {
 		for _, c := range p.own[service] {
 			name := a.nameOf(p, service, c)
 			of[service] = append(of[service], name)
-			likely := a.choice.Services == nil && (exposes(c, a.choice.Port) || (slices.Contains(p.needs.Servers, service) && !isDone(c)))
-			found := &adoptee{name: name, id: c.ID, likely: likely, seen: c}
+			likely := a.choice.Services == nil && (publishesPort(c, a.choice.Port) || (slices.Contains(p.needs.Servers, service) && !isDone(c)))
+			found := &adoptedContainer{name: name, id: c.ID, likely: likely, seen: c}
 			switch {
 			case c.State.Running && !c.State.Paused:
 				a.all[name] = found
 			case !likely && !slices.Contains(a.choice.Services, service):
-			case a.undo.started(c.ID):
-				return a.died(found)
+			case a.undo.wasStartedByRun(c.ID):
+				return a.unexpectedExit(found)
 			case p.config == nil:
 				return fmt.Errorf("%s is %s, and cannot be started: %w", name, c.State.Status, p.unresolved)
 			}
@@ -88,7 +88,7 @@ func (a *Adopted) takeContainers(p *project) error {
 	for _, service := range a.choice.Services {
 		running := slices.DeleteFunc(of[service], func(name string) bool { return a.all[name] == nil })
 		if len(running) == 0 {
-			return fmt.Errorf("%s has no running container of a service %q: expected %s", a.choice.Compose, service, systems.Either(p.services()))
+			return fmt.Errorf("%s has no running container of a service %q: expected %s", a.choice.Compose, service, systems.Either(p.servicesWithContainers()))
 		}
 		chosen = append(chosen, slices.Sorted(slices.Values(running))...)
 	}
@@ -107,8 +107,8 @@ func (p *project) nameIn(service string, c container.InspectResponse) string {
 	return service
 }
 
-// exposes reports whether a container publishes a port when it runs.
-func exposes(c container.InspectResponse, port int) bool {
+// publishesPort reports whether a container publishes a port when it runs.
+func publishesPort(c container.InspectResponse, port int) bool {
 	for exposed := range c.HostConfig.PortBindings {
 		if int(exposed.Num()) == port {
 			return true

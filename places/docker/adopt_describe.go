@@ -17,9 +17,9 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 )
 
-// describe returns what a fleet has to know about a container.
-func (e *Engine) describe(ctx context.Context, name string, c container.InspectResponse) (fleet.Host, error) {
-	h := fleet.Host{Name: name, Aliases: aliasesOf(c), Published: published(c), Shares: sharedNetwork(c)}
+// describeHost returns what a fleet has to know about a container.
+func (e *Engine) describeHost(ctx context.Context, name string, c container.InspectResponse) (fleet.Host, error) {
+	h := fleet.Host{Name: name, Aliases: aliasesOf(c), Published: publishedAddresses(c), Shares: sharedNetwork(c)}
 	if started, err := time.Parse(time.RFC3339Nano, c.State.StartedAt); err == nil {
 		h.Started = started.Add(e.maxClockLag)
 	}
@@ -70,8 +70,8 @@ func aliasesOf(c container.InspectResponse) []string {
 	return names
 }
 
-// published returns the addresses on the engine's machine of a container's TCP ports.
-func published(c container.InspectResponse) map[int]string {
+// publishedAddresses returns the addresses on the engine's machine of a container's TCP ports.
+func publishedAddresses(c container.InspectResponse) map[int]string {
 	all := map[int]string{}
 	for port, bindings := range c.NetworkSettings.Ports {
 		for _, b := range slices.Backward(bindings) { // the first counts

@@ -21,7 +21,7 @@ func (p *project) refuseForeign() error {
 	var foreign []container.Summary
 	for _, c := range p.everyone {
 		needed := slices.Contains(p.needs.All, c.Labels[compose.ServiceLabel])
-		if needed && c.Labels[compose.ProjectLabel] == p.Name && !compose.OneOff(c.Labels) && !p.owns(c.Labels) {
+		if needed && c.Labels[compose.ProjectLabel] == p.Name && !compose.OneOff(c.Labels) && !p.ownsContainer(c.Labels) {
 			foreign = append(foreign, c)
 		}
 	}
@@ -75,7 +75,7 @@ func (p *project) refuseTaken(services []string) error {
 	for _, service := range services {
 		s := p.config.Services[service]
 		for _, c := range p.everyone {
-			if p.owns(c.Labels) {
+			if p.ownsContainer(c.Labels) {
 				continue
 			}
 			if nameOf(c) == s.ContainerName {
@@ -83,7 +83,7 @@ func (p *project) refuseTaken(services []string) error {
 					service, s.ContainerName, originOf(c))
 			}
 			origin := compose.Origin(c.Labels)
-			if origin.Name != p.Name || compose.SameFile(origin.Dir, p.folder()) {
+			if origin.Name != p.Name || compose.SameFile(origin.Dir, p.projectDir()) {
 				continue
 			}
 			for _, mount := range s.Volumes {

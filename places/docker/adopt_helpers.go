@@ -12,12 +12,12 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 )
 
-// attend describes a container to the fleet, and starts its helper. Other containers learn its addresses
+// registerAndStartHelper describes a container to the fleet, and starts its helper. Other containers learn its addresses
 // first, since that takes no time.
-func (a *Adopted) attend(ctx context.Context, c *adoptee) error {
+func (a *Adopted) registerAndStartHelper(ctx context.Context, c *adoptedContainer) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), actTimeout)
 	defer cancel()
-	host, err := a.engine.describe(ctx, c.name, a.state(c))
+	host, err := a.engine.describeHost(ctx, c.name, a.lastSeenState(c))
 	if err != nil {
 		return err
 	}
@@ -33,8 +33,8 @@ func (a *Adopted) attend(ctx context.Context, c *adoptee) error {
 
 // helperOptions describes the helper of a container. It is in that container's network and among its
 // processes, so it ends when the container does. It gets only the rights that the run needs.
-func (a *Adopted) helperOptions(c *adoptee, host fleet.Host) client.ContainerCreateOptions {
-	beside := a.state(c).HostConfig
+func (a *Adopted) helperOptions(c *adoptedContainer, host fleet.Host) client.ContainerCreateOptions {
+	beside := a.lastSeenState(c).HostConfig
 	config := helperConfig(a.image, map[string]string{runLabel: a.name, hostLabel: c.name})
 	place := &container.HostConfig{
 		NetworkMode: container.NetworkMode("container:" + c.id), PidMode: container.PidMode("container:" + c.id),
@@ -49,6 +49,6 @@ func (a *Adopted) helperOptions(c *adoptee, host fleet.Host) client.ContainerCre
 		place.CapAdd = append(place.CapAdd, "SYS_PTRACE", "DAC_READ_SEARCH")
 	}
 	// The helper from before a restart may not have been removed yet.
-	name := fmt.Sprintf("%s-%s-helper-%s", a.name, strings.TrimPrefix(a.state(c).Name, "/"), strings.ToLower(rand.Text()[:4]))
+	name := fmt.Sprintf("%s-%s-helper-%s", a.name, strings.TrimPrefix(a.lastSeenState(c).Name, "/"), strings.ToLower(rand.Text()[:4]))
 	return client.ContainerCreateOptions{Name: name, Config: config, HostConfig: place}
 }

@@ -26,15 +26,15 @@ func (a *Adopted) awaitInstances(ctx context.Context, p *project) error {
 				}
 				steady = 0
 				starts[c.ID] = c.State.StartedAt
-				if isStopped(c) && a.undo.started(c.ID) {
-					_, _ = a.engine.revive(ctx, c.ID) // the next look shows whether it runs
+				if isStopped(c) && a.undo.wasStartedByRun(c.ID) {
+					_, _ = a.engine.ensureRunning(ctx, c.ID) // the next look shows whether it runs
 				}
 			}
 		}
 		if steady < steadyLooks && !sleep.For(ctx, time.Second) {
 			return context.Cause(ctx)
 		}
-		if err := a.engine.refresh(ctx, p); err != nil {
+		if err := a.engine.refreshProject(ctx, p); err != nil {
 			return err
 		}
 	}

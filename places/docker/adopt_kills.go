@@ -7,7 +7,7 @@ import (
 // Killable returns an error if a container would not come back after Kill.
 func (a *Adopted) Killable() error {
 	for _, name := range a.cluster.Members() {
-		if a.state(a.all[name]).HostConfig.AutoRemove {
+		if a.lastSeenState(a.all[name]).HostConfig.AutoRemove {
 			return fmt.Errorf("%s was started with --rm, so a kill would delete it and its data; use faults that pause or partition", name)
 		}
 	}

@@ -25,7 +25,7 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 			return err
 		}
 		for _, text := range strangers {
-			a.warn("%s", text)
+			a.addWarning("%s", text)
 		}
 	}
 	a.links = a.fleet.OpenLinks(strangers)
@@ -34,7 +34,7 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 	}
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a.unwatch = stop
-	a.watching.Go(func() { a.links.WatchRoster(watching, a.choice.adoption(), a.cluster.Nodes) })
+	a.watching.Go(func() { a.links.WatchRoster(watching, a.choice.toAdoption(), a.cluster.Nodes) })
 	a.watching.Go(func() { a.links.KeepCounts(watching) })
 	return nil
 }
@@ -51,9 +51,9 @@ func (a *Adopted) Links() systems.Links {
 // WhyUnbreakable says why the links of the containers can have no faults, or returns "". Until the nodes
 // are known, it has a reason only if that holds for whichever they are.
 func (a *Adopted) WhyUnbreakable() string {
-	shares := func(name string) bool { return sharedNetwork(a.state(a.all[name])) != "" }
+	shares := func(name string) bool { return sharedNetwork(a.lastSeenState(a.all[name])) != "" }
 	names := a.cluster.Members()
-	if candidates := a.candidates(); names == nil && !slices.ContainsFunc(candidates, func(name string) bool { return !shares(name) }) {
+	if candidates := a.candidateNames(); names == nil && !slices.ContainsFunc(candidates, func(name string) bool { return !shares(name) }) {
 		names = candidates
 	}
 	i := slices.IndexFunc(names, shares)
@@ -61,7 +61,7 @@ func (a *Adopted) WhyUnbreakable() string {
 		return ""
 	}
 	return fmt.Sprintf("%s has %s, so its traffic cannot be told from that of others; use faults that kill or pause",
-		names[i], sharedNetwork(a.state(a.all[names[i]])))
+		names[i], sharedNetwork(a.lastSeenState(a.all[names[i]])))
 }
 
 // unnamedPartners has a sentence for each container that a node has connected to, and that the user has not
@@ -90,17 +90,17 @@ func (a *Adopted) unnamedPartners(ctx context.Context) (sentences []string, err 
 	return sentences, nil
 }
 
-// revive gives new helpers to the members that somebody else has started again, such as the engine
+// replaceLostHelpers gives new helpers to the members that somebody else has started again, such as the engine
 // after a crash. It gives up the helpers of jobs that have finished.
-func (a *Adopted) revive(ctx context.Context) (err error) {
-	var restarted []*adoptee
+func (a *Adopted) replaceLostHelpers(ctx context.Context) (err error) {
+	var restarted []*adoptedContainer
 	for _, name := range a.cluster.Members() {
 		c := a.all[name]
-		now, unknown := a.engine.inspect(ctx, c.id)
+		now, unknown := a.engine.inspectContainer(ctx, c.id)
 		if unknown == nil && a.isFinishedJob(name, now) {
 			a.fleet.Drop(name)
 		}
-		if unknown != nil || !now.State.Running || now.State.StartedAt == a.state(c).State.StartedAt {
+		if unknown != nil || !now.State.Running || now.State.StartedAt == a.lastSeenState(c).State.StartedAt {
 			continue
 		}
 		a.mu.Lock()
@@ -112,7 +112,7 @@ func (a *Adopted) revive(ctx context.Context) (err error) {
 		restarted = append(restarted, c)
 	}
 	for _, c := range restarted {
-		err = errors.Join(err, a.attend(ctx, c))
+		err = errors.Join(err, a.registerAndStartHelper(ctx, c))
 	}
 	return err
 }

@@ -28,7 +28,7 @@ func (c Choice) Preview(ctx context.Context) (Preview, error) {
 	}
 	defer e.Close()
 	p, err := e.findProject(ctx, c)
-	if err != nil || anyRuns(p.containersOf(p.services())) {
+	if err != nil || anyRuns(p.containersOf(p.servicesWithContainers())) {
 		return Preview{}, err
 	}
 	var preview Preview

@@ -36,7 +36,7 @@ type project struct {
 
 // findProject finds the project that a choice means. It changes nothing.
 func (e *Engine) findProject(ctx context.Context, c Choice) (*project, error) {
-	p, err := c.project(ctx)
+	p, err := c.loadProject(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (e *Engine) findProject(ctx context.Context, c Choice) (*project, error) {
 		}
 	}
 	if p.config, p.unresolved = p.Resolve(ctx, also); p.unresolved != nil {
-		if ctx.Err() != nil || !anyRuns(p.containersOf(p.services())) {
+		if ctx.Err() != nil || !anyRuns(p.containersOf(p.servicesWithContainers())) {
 			return nil, p.unresolved
 		}
 		return p, nil
@@ -82,8 +82,8 @@ func (e *Engine) findProject(ctx context.Context, c Choice) (*project, error) {
 	return p, p.refuseForeign()
 }
 
-// project returns the project as the choice and the environment describe it.
-func (c Choice) project(ctx context.Context) (*project, error) {
+// loadProject returns the project as the choice and the environment describe it.
+func (c Choice) loadProject(ctx context.Context) (*project, error) {
 	envFiles := c.EnvFiles
 	if listed := os.Getenv("COMPOSE_ENV_FILES"); envFiles == nil && listed != "" {
 		envFiles = strings.Split(listed, ",")
@@ -112,7 +112,7 @@ func (p *project) fromFiles(labels map[string]string) bool {
 	return compose.SameFile(filepath.Dir(origin.Files[0]), filepath.Dir(p.given[0]))
 }
 
-func (p *project) owns(labels map[string]string) bool {
+func (p *project) ownsContainer(labels map[string]string) bool {
 	return labels[compose.ProjectLabel] == p.Name && p.fromFiles(labels)
 }
 
@@ -147,7 +147,7 @@ func (p *project) chooseName(ctx context.Context) error {
 func (p *project) followLabels() {
 	var others bool
 	for _, c := range p.everyone {
-		if !p.owns(c.Labels) {
+		if !p.ownsContainer(c.Labels) {
 			continue
 		}
 		origin := compose.Origin(c.Labels)
@@ -158,7 +158,7 @@ func (p *project) followLabels() {
 		if p.EnvFiles == nil && allExist(origin.EnvFiles...) {
 			p.EnvFiles = origin.EnvFiles
 		}
-		if allExist(origin.Dir) && origin.Dir != p.folder() {
+		if allExist(origin.Dir) && origin.Dir != p.projectDir() {
 			p.Dir = origin.Dir // as it was spelt, since paths are part of a service's hash
 		}
 	}
@@ -180,10 +180,10 @@ func allExist(paths ...string) bool {
 func (e *Engine) inspectOwn(ctx context.Context, p *project) error {
 	p.own = map[string][]container.InspectResponse{}
 	for _, listed := range p.everyone {
-		if !p.owns(listed.Labels) {
+		if !p.ownsContainer(listed.Labels) {
 			continue
 		}
-		c, err := e.inspect(ctx, listed.ID)
+		c, err := e.inspectContainer(ctx, listed.ID)
 		if err != nil {
 			return err
 		}
@@ -193,8 +193,8 @@ func (e *Engine) inspectOwn(ctx context.Context, p *project) error {
 	return nil
 }
 
-// services lists the services that have containers.
-func (p *project) services() []string { return slices.Sorted(maps.Keys(p.own)) }
+// servicesWithContainers lists the services that have containers.
+func (p *project) servicesWithContainers() []string { return slices.Sorted(maps.Keys(p.own)) }
 
 func (p *project) containersOf(services []string) (all []container.InspectResponse) {
 	for _, service := range services {
@@ -251,5 +251,5 @@ func (e *Engine) defaultsOf(ctx context.Context, image string) (d compose.Defaul
 	return d
 }
 
-// folder returns the folder that Compose uses as the project directory.
-func (p *project) folder() string { return cmp.Or(p.Dir, filepath.Dir(p.Files[0])) }
+// projectDir returns the folder that Compose uses as the project directory.
+func (p *project) projectDir() string { return cmp.Or(p.Dir, filepath.Dir(p.Files[0])) }

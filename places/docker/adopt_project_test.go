@@ -79,8 +79,8 @@ func TestWhoseAContainerIs(t *testing.T) {
 	} {
 		p := described(t, at("p/a.yml"))
 		p.everyone = []container.Summary{test.c}
-		if err := p.refuseForeign(); p.owns(test.c.Labels) != test.own || !refuses(err, test.refusal) {
-			t.Errorf("%s: own is %v, and the error %v", test.name, p.owns(test.c.Labels), err)
+		if err := p.refuseForeign(); p.ownsContainer(test.c.Labels) != test.own || !refuses(err, test.refusal) {
+			t.Errorf("%s: own is %v, and the error %v", test.name, p.ownsContainer(test.c.Labels), err)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestWhatIsStartedOfAProject(t *testing.T) {
 			service, state, _ := strings.Cut(word, "=")
 			p.own[service] = append(p.own[service], container.InspectResponse{State: states[state]})
 		}
-		plan, err := p.plan(test.named != "")
+		plan, err := p.planStart(test.named != "")
 		got := fmt.Sprintf("start %v, creates %v, jobs %v, absent %v", plan.start, plan.creates, plan.jobs, plan.absent)
 		if err != nil {
 			got = err.Error()
@@ -149,7 +149,7 @@ func TestADoubtStopsOnlyAClusterThatDoesNotRun(t *testing.T) {
 		p := described(t, "a.yml")
 		p.needs.Doubtful = []string{"init"}
 		p.own[running] = []container.InspectResponse{{State: &container.State{Running: true}}}
-		if _, err := p.plan(false); !refuses(err, want) {
+		if _, err := p.planStart(false); !refuses(err, want) {
 			t.Errorf("while %s runs: got %v, want %q", running, err, want)
 		}
 	}

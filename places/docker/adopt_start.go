@@ -29,8 +29,8 @@ type startPlan struct {
 	absent []string
 }
 
-// plan decides which services to start. named is set if the user has named the servers.
-func (p *project) plan(named bool) (plan startPlan, err error) {
+// planStart decides which services to start. named is set if the user has named the servers.
+func (p *project) planStart(named bool) (plan startPlan, err error) {
 	servers := p.needs.Servers
 	if len(servers) == 0 {
 		servers = p.needs.All
@@ -92,7 +92,7 @@ func isDone(c container.InspectResponse) bool {
 
 // startServices starts what the cluster needs and does not run, after it has noted how to undo that.
 func (a *Adopted) startServices(ctx context.Context, p *project) error {
-	plan, err := p.plan(a.choice.Services != nil)
+	plan, err := p.planStart(a.choice.Services != nil)
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (a *Adopted) startServices(ctx context.Context, p *project) error {
 	if err := a.awaitHealth(ctx, p, running); err != nil {
 		return err
 	}
-	if err := a.unmet(ctx, p, plan.start, running); err != nil {
+	if err := a.checkDependencies(ctx, p, plan.start, running); err != nil {
 		return err
 	}
 	if err := a.undo.noteStart(ctx, a.engine, p, plan, networks.Items); err != nil {
@@ -127,14 +127,14 @@ func (a *Adopted) startServices(ctx context.Context, p *project) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if err := a.engine.refresh(ctx, p); err != nil {
+	if err := a.engine.refreshProject(ctx, p); err != nil {
 		return errors.Join(failed, err)
 	}
 	if err := a.undo.noteMade(p, plan); err != nil {
 		return errors.Join(failed, err)
 	}
 	if failed != nil {
-		return cmp.Or(a.unmet(ctx, p, plan.start, p.awaitedBy(plan.start)), failed)
+		return cmp.Or(a.checkDependencies(ctx, p, plan.start, p.awaitedBy(plan.start)), failed)
 	}
 	if err := a.awaitInstances(ctx, p); err != nil {
 		return err
@@ -155,7 +155,7 @@ func (a *Adopted) Temporary() bool {
 	}
 	for _, name := range a.cluster.Members() {
 		c := a.all[name]
-		if !slices.Contains(start.Made, c.id) || slices.ContainsFunc(a.state(c).Mounts, a.outlivesRun) {
+		if !slices.Contains(start.Made, c.id) || slices.ContainsFunc(a.lastSeenState(c).Mounts, a.outlivesRun) {
 			return false
 		}
 	}
@@ -173,13 +173,13 @@ func (a *Adopted) outlivesRun(m container.MountPoint) bool {
 // sayPlan says which services are started, and which are not.
 func (a *Adopted) sayPlan(p *project, plan startPlan) {
 	if len(plan.start) > 0 {
-		a.say("starting the services %s", strings.Join(plan.start, ", "))
+		a.printProgress("starting the services %s", strings.Join(plan.start, ", "))
 	}
 	if len(plan.jobs) > 0 {
-		a.say("taken for jobs that have finished, and not started again: %s", strings.Join(plan.jobs, ", "))
+		a.printProgress("taken for jobs that have finished, and not started again: %s", strings.Join(plan.jobs, ", "))
 	}
 	if len(plan.absent) > 0 {
-		a.warn("the cluster is tested without %s, for which there is no container; to include it, first run %s",
+		a.addWarning("the cluster is tested without %s, for which there is no container; to include it, first run %s",
 			strings.Join(plan.absent, ", "), p.Hint(append([]string{"up", "--detach"}, plan.absent...)...))
 	}
 	var left, members []string
@@ -193,20 +193,20 @@ func (a *Adopted) sayPlan(p *project, plan startPlan) {
 		}
 	}
 	if left != nil {
-		a.say("not started: %s; if the cluster needs one, name it with --services", strings.Join(left, ", "))
+		a.printProgress("not started: %s; if the cluster needs one, name it with --services", strings.Join(left, ", "))
 	}
 	if members != nil {
-		a.warn("not started: %s, although %s may be among them; if so, add them to --services", strings.Join(members, ", "), a.choice.Marks.DialledBy)
+		a.addWarning("not started: %s, although %s may be among them; if so, add them to --services", strings.Join(members, ", "), a.choice.Marks.DialledBy)
 	}
 }
 
 // awaitedBy lists the services whose health or end one of these waits for.
 func (p *project) awaitedBy(services []string) []string {
-	return slices.DeleteFunc(p.config.Names(), func(dependency string) bool { return p.waiter(services, dependency) == "" })
+	return slices.DeleteFunc(p.config.Names(), func(dependency string) bool { return p.serviceWaitingFor(services, dependency) == "" })
 }
 
-// waiter returns one of the services that waits for the health or the end of a dependency, or "".
-func (p *project) waiter(services []string, dependency string) string {
+// serviceWaitingFor returns one of the services that waits for the health or the end of a dependency, or "".
+func (p *project) serviceWaitingFor(services []string, dependency string) string {
 	for _, service := range services {
 		if condition := p.config.Services[service].DependsOn[dependency].Condition; condition == compose.Healthy || condition == compose.Completed {
 			return service
@@ -215,8 +215,8 @@ func (p *project) waiter(services []string, dependency string) string {
 	return ""
 }
 
-// unmet returns why one of the dependencies keeps services from starting, or nil.
-func (a *Adopted) unmet(ctx context.Context, p *project, services, dependencies []string) error {
+// checkDependencies returns why one of the dependencies keeps services from starting, or nil.
+func (a *Adopted) checkDependencies(ctx context.Context, p *project, services, dependencies []string) error {
 	for _, dependency := range dependencies {
 		for _, c := range p.own[dependency] {
 			var why, output string
@@ -233,7 +233,7 @@ func (a *Adopted) unmet(ctx context.Context, p *project, services, dependencies 
 			default:
 				continue
 			}
-			return errors.New(strings.TrimSuffix(fmt.Sprintf("%s depends on %s, which %s: %s", p.waiter(services, dependency), dependency, why, output), ": "))
+			return errors.New(strings.TrimSuffix(fmt.Sprintf("%s depends on %s, which %s: %s", p.serviceWaitingFor(services, dependency), dependency, why, output), ": "))
 		}
 	}
 	return nil
@@ -247,7 +247,7 @@ func (a *Adopted) awaitHealth(ctx context.Context, p *project, services []string
 	return systems.Await(ctx, a, "the services to be healthy", func() error {
 		for _, service := range services {
 			for i, c := range p.own[service] {
-				c, err := a.engine.inspect(ctx, c.ID)
+				c, err := a.engine.inspectContainer(ctx, c.ID)
 				if err != nil {
 					return err
 				}
@@ -262,8 +262,8 @@ func (a *Adopted) awaitHealth(ctx context.Context, p *project, services []string
 	})
 }
 
-// refresh looks again at the containers of a project.
-func (e *Engine) refresh(ctx context.Context, p *project) (err error) {
+// refreshProject looks again at the containers of a project.
+func (e *Engine) refreshProject(ctx context.Context, p *project) (err error) {
 	if p.everyone, err = e.allContainers(ctx); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (a *Adopted) Terminate(ctx context.Context, node string) error {
 	if err := a.Killable(); err != nil {
 		return err
 	}
-	c, err := a.member(node)
+	c, err := a.memberNamed(node)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (a *Adopted) Terminate(ctx context.Context, node string) error {
 	c.down = true
 	a.mu.Unlock()
 
-	gracePeriod := gracePeriodOf(a.state(c))
+	gracePeriod := gracePeriodOf(a.lastSeenState(c))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), gracePeriod+actTimeout)
 	defer cancel()
 	began := time.Now()
@@ -45,7 +45,7 @@ func (a *Adopted) Terminate(ctx context.Context, node string) error {
 	if time.Since(began) < gracePeriod {
 		return nil
 	}
-	stopped, err := a.engine.inspect(ctx, c.id)
+	stopped, err := a.engine.inspectContainer(ctx, c.id)
 	if err != nil {
 		return fmt.Errorf("%s: %w", node, err)
 	}
@@ -73,7 +73,7 @@ func (e *Engine) stop(ctx context.Context, id string, gracePeriod time.Duration)
 // finishStop waits for the end of a container that a killed run had told to stop. Such a container may still be
 // running. It would then look healthy, and exit for good a moment later.
 func (e *Engine) finishStop(ctx context.Context, id string) error {
-	c, err := e.inspect(ctx, id)
+	c, err := e.inspectContainer(ctx, id)
 	if err != nil || !c.State.Running {
 		return err
 	}

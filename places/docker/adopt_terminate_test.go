@@ -35,7 +35,7 @@ func TestAStopIsInTheJournalUntilTheRestart(t *testing.T) {
 	if err := u.noteStopping("a"); err != nil || !slices.Equal(u.Stopping, []string{"a"}) || !slices.Equal(u.Broken, []string{"a"}) {
 		t.Errorf("during the stop: stopping %v, broken %v, %v", u.Stopping, u.Broken, err)
 	}
-	if err := u.note("a", false); err != nil || len(u.Stopping)+len(u.Broken) > 0 {
+	if err := u.setBroken("a", false); err != nil || len(u.Stopping)+len(u.Broken) > 0 {
 		t.Errorf("after the restart: stopping %v, broken %v, %v", u.Stopping, u.Broken, err)
 	}
 }

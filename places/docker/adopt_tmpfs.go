@@ -32,7 +32,7 @@ func (c Choice) Tmpfs(ctx context.Context) (Tmpfs, error) {
 	all := Tmpfs{}
 	existing := map[string]container.InspectResponse{}
 	for _, name := range c.Containers {
-		if found, err := e.inspect(ctx, name); err == nil { // Adopt reports the error
+		if found, err := e.inspectContainer(ctx, name); err == nil { // Adopt reports the error
 			existing[name] = found
 		}
 	}
@@ -57,7 +57,7 @@ func (c Choice) Tmpfs(ctx context.Context) (Tmpfs, error) {
 func (p *project) mayBeKilled() []string {
 	switch {
 	case p.config == nil:
-		return p.services()
+		return p.servicesWithContainers()
 	case len(p.needs.Servers) == 0:
 		return p.needs.All
 	}
@@ -68,7 +68,7 @@ func (p *project) mayBeKilled() []string {
 func (a *Adopted) Tmpfs(ctx context.Context) (Tmpfs, error) {
 	members := map[string]container.InspectResponse{}
 	for _, name := range slices.Concat(a.Nodes(), a.Others()) {
-		members[name] = a.state(a.all[name])
+		members[name] = a.lastSeenState(a.all[name])
 	}
 	all := Tmpfs{}
 	return all, a.engine.addTmpfs(ctx, all, members, a.choice.Marks)

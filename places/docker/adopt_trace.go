@@ -37,15 +37,15 @@ func (a *Adopted) traceFound(context.Context) error {
 	return a.trace.Found(a)
 }
 
-// say tells the user something before the load.
-func (a *Adopted) say(format string, args ...any) {
+// printProgress tells the user something before the load.
+func (a *Adopted) printProgress(format string, args ...any) {
 	if a.trace.Say != nil {
 		a.trace.Say(fmt.Sprintf(format, args...))
 	}
 }
 
-// warn is like say for something that the verdict has to show too.
-func (a *Adopted) warn(format string, args ...any) {
+// addWarning is like say for something that the verdict has to show too.
+func (a *Adopted) addWarning(format string, args ...any) {
 	a.warnings = append(a.warnings, fmt.Sprintf(format, args...))
-	a.say(format, args...)
+	a.printProgress(format, args...)
 }

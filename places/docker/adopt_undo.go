@@ -54,8 +54,8 @@ func newUndoFile(dir, engine string) (_ *undoFile, err error) {
 
 func (u *undoFile) write() error { return u.file.Write(u) }
 
-// note records whether a container may be broken.
-func (u *undoFile) note(id string, broken bool) error {
+// setBroken records whether a container may be broken.
+func (u *undoFile) setBroken(id string, broken bool) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.Broken = slices.DeleteFunc(u.Broken, func(other string) bool { return other == id })
@@ -78,9 +78,9 @@ func (u *undoFile) noteStopping(id string) error {
 	return u.write()
 }
 
-// restore undoes what the file notes, and closes it. running, if not nil, is called while all
+// restoreContainers undoes what the file notes, and closes it. running, if not nil, is called while all
 // containers run.
-func (u *undoFile) restore(ctx context.Context, e *Engine, running func() error) (err error) {
+func (u *undoFile) restoreContainers(ctx context.Context, e *Engine, running func() error) (err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	defer u.file.Close()
@@ -88,7 +88,7 @@ func (u *undoFile) restore(ctx context.Context, e *Engine, running func() error)
 		err = errors.Join(err, ignoreGone(e.finishStop(ctx, id)))
 	}
 	for _, id := range u.Broken {
-		_, failed := e.revive(ctx, id)
+		_, failed := e.ensureRunning(ctx, id)
 		err = errors.Join(err, ignoreGone(failed))
 	}
 	var tidied error
@@ -101,9 +101,9 @@ func (u *undoFile) restore(ctx context.Context, e *Engine, running func() error)
 	return errors.Join(tidied, u.file.Remove())
 }
 
-// revive makes a container run, whether it is paused or has ended, and returns its state.
-func (e *Engine) revive(ctx context.Context, id string) (container.InspectResponse, error) {
-	c, err := e.inspect(ctx, id)
+// ensureRunning makes a container run, whether it is paused or has ended, and returns its state.
+func (e *Engine) ensureRunning(ctx context.Context, id string) (container.InspectResponse, error) {
+	c, err := e.inspectContainer(ctx, id)
 	switch {
 	case err != nil:
 	case c.State.Paused:
@@ -114,13 +114,13 @@ func (e *Engine) revive(ctx context.Context, id string) (container.InspectRespon
 	if err != nil {
 		return c, err
 	}
-	return e.inspect(ctx, id)
+	return e.inspectContainer(ctx, id)
 }
 
 // awaitRemoval waits until the routers of a run have healed their cuts and were removed. It removes the
 // routers that never started.
 func (e *Engine) awaitRemoval(ctx context.Context, run string) error {
-	for end := time.Now().Add(actTimeout); ; time.Sleep(lookEvery / 4) {
+	for end := time.Now().Add(actTimeout); ; time.Sleep(pollInterval / 4) {
 		left, err := e.containers(ctx, runLabel+"="+run)
 		if err != nil || len(left) == 0 {
 			return err
@@ -160,5 +160,5 @@ func Restore(ctx context.Context, dir string, running func() error) (found bool,
 	if u.Engine != "" && u.Engine != e.Host() {
 		return true, fmt.Errorf("the containers of %s are on another engine: set DOCKER_HOST=%s", f.Name(), u.Engine)
 	}
-	return true, u.restore(ctx, e, running)
+	return true, u.restoreContainers(ctx, e, running)
 }

@@ -93,8 +93,8 @@ func (u *undoFile) noteMade(p *project, plan startPlan) error {
 	return u.write()
 }
 
-// started reports whether the run has started a container that did not run.
-func (u *undoFile) started(id string) bool {
+// wasStartedByRun reports whether the run has started a container that did not run.
+func (u *undoFile) wasStartedByRun(id string) bool {
 	return u.Start != nil && slices.Contains(slices.Concat(u.Start.Made, slices.Concat(u.Start.Stopped...)), id)
 }
 

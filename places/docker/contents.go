@@ -33,7 +33,7 @@ func (s *Space) Locate(ctx context.Context, image string, names ...string) (file
 	}
 	files = map[string]string{}
 	for _, name := range names {
-		for _, file := range candidates(name, c.Container.Config.Env) {
+		for _, file := range candidatePaths(name, c.Container.Config.Env) {
 			found, err := api.ContainerStatPath(ctx, made.ID, client.ContainerStatPathOptions{Path: file})
 			if errdefs.IsNotFound(err) {
 				continue
@@ -51,8 +51,8 @@ func (s *Space) Locate(ctx context.Context, image string, names ...string) (file
 	return files, nil
 }
 
-// candidates returns where a name may be in a container with an environment.
-func candidates(name string, env []string) (files []string) {
+// candidatePaths returns where a name may be in a container with an environment.
+func candidatePaths(name string, env []string) (files []string) {
 	if path.IsAbs(name) {
 		return []string{name}
 	}

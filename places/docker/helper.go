@@ -62,7 +62,7 @@ func (e *Engine) startHelper(ctx context.Context, o client.ContainerCreateOption
 	}
 	if _, err := c.Count(ctx); err != nil {
 		c.Close()
-		if said := streams.complaint(); said != "" {
+		if said := streams.firstErrorLine(); said != "" {
 			err = fmt.Errorf("%w: %s", err, said)
 		}
 		return nil, made.ID, err
@@ -92,8 +92,8 @@ func (s *helperStreams) Write(b []byte) (int, error) { return s.conn.Write(b) }
 
 func (s *helperStreams) Close() error { return errors.Join(s.conn.Close(), s.PipeReader.Close()) }
 
-// complaint returns the first line of the helper's error output, after Close.
-func (s *helperStreams) complaint() string {
+// firstErrorLine returns the first line of the helper's error output, after Close.
+func (s *helperStreams) firstErrorLine() string {
 	s.copying.Wait()
 	line, _, _ := strings.Cut(strings.TrimSpace(s.stderr.String()), "\n")
 	return line

@@ -70,7 +70,7 @@ func (e *Engine) ownImage(ctx context.Context, imported func(ref string)) (strin
 	if err != nil {
 		return "", err
 	}
-	archive, err := pack(files)
+	archive, err := buildArchive(files)
 	if err != nil {
 		return "", err
 	}

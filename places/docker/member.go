@@ -73,7 +73,7 @@ type Member struct {
 	host    *Host
 	command Command
 	id      string
-	output  *output
+	output  *logCopier
 
 	mu     sync.Mutex
 	exit   *exit // from the last start, unless the node was killed; otherwise nil
@@ -233,7 +233,7 @@ func (m *Member) Terminate(ctx context.Context) error {
 func (m *Member) beginShutdown(ctx context.Context) (*exit, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c, err := m.host.space.engine.inspect(ctx, m.id)
+	c, err := m.host.space.engine.inspectContainer(ctx, m.id)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.host.node, err)
 	}
@@ -323,7 +323,7 @@ func (m *Member) died() error {
 	}
 	died := &local.DiedError{Node: m.host.node, Exit: how, Log: m.command.Log, Tail: strings.TrimRight(tail.String(), "\n")}
 	engine := m.host.space.engine
-	if now, err := engine.inspect(ctx, m.id); err == nil {
+	if now, err := engine.inspectContainer(ctx, m.id); err == nil {
 		died.Line = crash.Line(engine.printed(ctx, m.id, false, now.State.StartedAt, ""), int(m.exit.status))
 	}
 	return died

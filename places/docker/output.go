@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
 
-// An output appends what a container prints to a file while it runs, also after its restarts.
-type output struct {
+// An logCopier appends what a container prints to a file while it runs, also after its restarts.
+type logCopier struct {
 	engine *Engine
 	id     string
 	tty    bool
@@ -31,14 +31,14 @@ type output struct {
 	running sync.WaitGroup
 }
 
-// restartPoll is how often an output asks whether a container that has ended runs again.
-const restartPoll = 50 * time.Millisecond
+// restartPollInterval is how often an output asks whether a container that has ended runs again.
+const restartPollInterval = 50 * time.Millisecond
 
 // logPollInterval is the pause between two requests for a log that is polled.
 const logPollInterval = 100 * time.Millisecond
 
 // followOutput copies what a container prints after a time of the engine's clock, until Close.
-func (e *Engine) followOutput(id string, tty bool, after time.Time, path string, ended func(), instance *stamped.Instance) (*output, error) {
+func (e *Engine) followOutput(id string, tty bool, after time.Time, path string, ended func(), instance *stamped.Instance) (*logCopier, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
@@ -48,18 +48,18 @@ func (e *Engine) followOutput(id string, tty bool, after time.Time, path string,
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	start := stamped.Position{Time: after}
-	o := &output{engine: e, id: id, tty: tty, file: file, stdout: start, stderr: start, stop: stop, ended: ended, instance: instance}
-	o.running.Go(func() { o.follow(ctx) })
+	o := &logCopier{engine: e, id: id, tty: tty, file: file, stdout: start, stderr: start, stop: stop, ended: ended, instance: instance}
+	o.running.Go(func() { o.followRestarts(ctx) })
 	return o, nil
 }
 
-// follow asks for the output of each start, since the engine ends its answer with the process. It asks again if an
+// followRestarts asks for the output of each start, since the engine ends its answer with the process. It asks again if an
 // answer ends earlier.
-func (o *output) follow(ctx context.Context) {
+func (o *logCopier) followRestarts(ctx context.Context) {
 	// finished is the start of the last process whose lines the file has.
 	finished := ""
-	for ; ctx.Err() == nil; sleep.For(ctx, restartPoll) {
-		before, err := o.engine.inspect(ctx, o.id)
+	for ; ctx.Err() == nil; sleep.For(ctx, restartPollInterval) {
+		before, err := o.engine.inspectContainer(ctx, o.id)
 		if err != nil || before.State.StartedAt == finished {
 			continue
 		}
@@ -71,23 +71,23 @@ func (o *output) follow(ctx context.Context) {
 }
 
 // followProcess copies lines until the process with some start has ended, and reports whether ctx allowed that.
-func (o *output) followProcess(ctx context.Context, startedAt string) bool {
+func (o *logCopier) followProcess(ctx context.Context, startedAt string) bool {
 	hasEnded := func() bool {
-		now, err := o.engine.inspect(ctx, o.id)
+		now, err := o.engine.inspectContainer(ctx, o.id)
 		return err == nil && (!now.State.Running || now.State.Restarting || now.State.StartedAt != startedAt)
 	}
 	for ctx.Err() == nil {
 		if o.instance.HasWholeSeconds() {
 			return o.pollProcess(ctx, hasEnded)
 		}
-		_ = o.instance.Stream(func() error { return o.copy(ctx, true) }) // Close fetches what is missing, and reports the error
+		_ = o.instance.Stream(func() error { return o.copyNewLines(ctx, true) }) // Close fetches what is missing, and reports the error
 		// A stamp in whole seconds cuts the stream short, so lines may be missing even if the process has ended.
 		if o.instance.HasWholeSeconds() {
 			continue
 		}
 		// The engine may end the stream before it shows the end. Without a second look, the next stream
 		// could come from a process which a restart policy has begun meanwhile.
-		if hasEnded() || (sleep.For(ctx, restartPoll) && hasEnded()) {
+		if hasEnded() || (sleep.For(ctx, restartPollInterval) && hasEnded()) {
 			return true
 		}
 	}
@@ -95,10 +95,10 @@ func (o *output) followProcess(ctx context.Context, startedAt string) bool {
 }
 
 // pollProcess is like followProcess for an engine whose stamps are too coarse: see stamped.Instance.
-func (o *output) pollProcess(ctx context.Context, hasEnded func() bool) bool {
+func (o *logCopier) pollProcess(ctx context.Context, hasEnded func() bool) bool {
 	for ; ctx.Err() == nil; sleep.For(ctx, logPollInterval) {
 		isLastPoll := hasEnded()
-		_ = o.instance.Poll(func() error { return o.copy(ctx, false) }) // the next poll or Close fetches what is missing
+		_ = o.instance.Poll(func() error { return o.copyNewLines(ctx, false) }) // the next poll or Close fetches what is missing
 		if isLastPoll {
 			return true
 		}
@@ -106,8 +106,8 @@ func (o *output) pollProcess(ctx context.Context, hasEnded func() bool) bool {
 	return false
 }
 
-// copy appends the lines that the file lacks.
-func (o *output) copy(ctx context.Context, follow bool) error {
+// copyNewLines appends the lines that the file lacks.
+func (o *logCopier) copyNewLines(ctx context.Context, follow bool) error {
 	options := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: follow}
 	latest := o.stdout.Time
 	if o.stderr.Time.After(latest) {
@@ -130,8 +130,8 @@ func (o *output) copy(ctx context.Context, follow bool) error {
 }
 
 // Close copies the rest.
-func (o *output) Close(ctx context.Context) error {
+func (o *logCopier) Close(ctx context.Context) error {
 	o.stop()
 	o.running.Wait()
-	return errors.Join(o.copy(ctx, false), o.file.Close())
+	return errors.Join(o.copyNewLines(ctx, false), o.file.Close())
 }

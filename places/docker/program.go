@@ -29,9 +29,9 @@ func (e *Engine) ownFiles(ctx context.Context) (map[string]string, error) {
 	return e.program.Files(ctx, e.arch)
 }
 
-// pack returns an archive of files that every user may run. The same files always give
+// buildArchive returns an archive of files that every user may run. The same files always give
 // the same bytes.
-func pack(files map[string]string) ([]byte, error) {
+func buildArchive(files map[string]string) ([]byte, error) {
 	entries := maps.Clone(files)
 	for name := range files {
 		for dir := path.Dir(name); len(dir) > 1; dir = path.Dir(dir) {

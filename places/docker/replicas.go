@@ -13,7 +13,7 @@ import (
 // Replicas returns names for the containers of each of the Services that has several, such as worker-1 and worker-2.
 // A run knows the containers by these names if they are among the Instances. It needs Compose, but no engine.
 func (c Choice) Replicas(ctx context.Context) (map[string][]string, error) {
-	p, err := c.project(ctx)
+	p, err := c.loadProject(ctx)
 	if err != nil {
 		return nil, err
 	}

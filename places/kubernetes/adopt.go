@@ -41,7 +41,7 @@ type Adopted struct {
 	dir      string
 	began    time.Time
 
-	routes  []route
+	routes  []serviceRoute
 	all     map[string]*node // never changed after Adopt
 	fleet   *fleet.Fleet
 	cluster fleet.Cluster
@@ -106,12 +106,12 @@ func (a *Adopted) watchPods(ctx context.Context) error {
 		return err
 	}
 	a.closers = append(a.closers, endHelpers)
-	unwatch, err := a.pods.watch(ctx)
+	unwatch, err := a.pods.watchPods(ctx)
 	if err != nil {
 		return err
 	}
 	a.atClose(unwatch)
-	a.routes, err = a.pods.routes(ctx)
+	a.routes, err = a.pods.listRoutes(ctx)
 	return err
 }
 
@@ -120,13 +120,13 @@ func (a *Adopted) watchPods(ctx context.Context) error {
 func (a *Adopted) startHelpers(ctx context.Context) error {
 	a.atClose(a.fleet.Close)
 	for _, name := range a.pods.names {
-		one := a.pods.latest(name)
-		if err := one.usable(); err != nil {
+		one := a.pods.latestPod(name)
+		if err := one.checkUsable(); err != nil {
 			return err
 		}
-		a.all[name] = &node{Adopted: a, name: name, server: one.server(a.adoption.Port)}
+		a.all[name] = &node{Adopted: a, name: name, server: one.serverContainer(a.adoption.Port)}
 	}
-	for _, name := range a.pods.unlike(a.run.Needs) {
+	for _, name := range a.pods.oneNodePerImage(a.run.Needs) {
 		server := a.all[name].server
 		if _, err := a.pods.containerFor(ctx, name, server, networkSpec(server, a.run.Needs)); err != nil {
 			return fmt.Errorf("the helper in %s: %w", name, err)
@@ -138,7 +138,7 @@ func (a *Adopted) startHelpers(ctx context.Context) error {
 // findCluster decides which pods are nodes and which work with them.
 func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	a.cluster, err = a.fleet.Find(ctx, fleet.Search{
-		Adoption: a.adoption, Candidates: a.pods.Names(), Named: true, DNSTime: dnsTime, Say: a.say,
+		Adoption: a.adoption, Candidates: a.pods.Names(), Named: true, DNSTime: dnsTimeout, Say: a.printProgress,
 		Follow: func(ctx context.Context, name string) error { return a.all[name].attendNetwork(ctx) },
 	})
 	if err != nil {
@@ -147,16 +147,16 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	a.fleet.Keep(a.cluster.Members())
 	maps.DeleteFunc(a.all, func(name string, _ *node) bool { return !slices.Contains(a.cluster.Members(), name) })
 	if a.adoption.Instances.Names == nil { // which need no port
-		a.cluster.Introduce(a.say, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
+		a.cluster.Introduce(a.printProgress, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
 	}
 	if len(a.cluster.Strangers) == 0 && a.run.Needs.Breaks {
 		var outside []string
 		if a.cluster.Strangers, outside = a.pods.unnamedPartners(a.cluster, a.routes); outside != nil {
-			a.warn("the nodes are connected to " + strings.Join(outside, ", ") + ", outside their namespace, from which no partition cuts them off; a leader that has its lock there keeps it")
+			a.addWarning("the nodes are connected to " + strings.Join(outside, ", ") + ", outside their namespace, from which no partition cuts them off; a leader that has its lock there keeps it")
 		}
 	}
 	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
-		a.warn(text)
+		a.addWarning(text)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 	for _, n := range a.all {
 		a.atClose(n.dismissProcessHelper)
 	}
-	if err := systems.Each(a.all, func(n *node) error { return n.begin(ctx) }); err != nil {
+	if err := systems.Each(a.all, func(n *node) error { return n.prepareForFaults(ctx) }); err != nil {
 		return err
 	}
 	for _, n := range a.all {
@@ -175,8 +175,8 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 			return err
 		}
 		a.closers = append(a.closers, o.close)
-		a.untilClose(o.follow)
-		a.untilClose(n.attend)
+		a.untilClose(o.followRestarts)
+		a.untilClose(n.keepHelpersRunning)
 		a.untilClose(n.followEnds)
 		a.untilClose(n.followRestarts)
 	}
@@ -272,15 +272,15 @@ func (a *Adopted) Warnings() []string {
 	return slices.Clone(a.warnings)
 }
 
-func (a *Adopted) say(format string, args ...any) {
+func (a *Adopted) printProgress(format string, args ...any) {
 	if a.run.Say != nil {
 		a.run.Say(fmt.Sprintf(format, args...))
 	}
 }
 
-// warn is like say for something that the verdict has to show too.
-func (a *Adopted) warn(text string) {
-	a.say("%s", text)
+// addWarning is like say for something that the verdict has to show too.
+func (a *Adopted) addWarning(text string) {
+	a.printProgress("%s", text)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !slices.Contains(a.warnings, text) {

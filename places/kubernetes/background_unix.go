@@ -4,5 +4,5 @@ package kubernetes
 
 import "syscall"
 
-// background keeps Ctrl-C from kubectl. If this program is killed, kubectl ends with its next output.
-func background() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+// backgroundProcAttr keeps Ctrl-C from kubectl. If this program is killed, kubectl ends with its next output.
+func backgroundProcAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

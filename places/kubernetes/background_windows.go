@@ -2,7 +2,7 @@ package kubernetes
 
 import "syscall"
 
-// background keeps Ctrl-C from kubectl.
-func background() *syscall.SysProcAttr {
+// backgroundProcAttr keeps Ctrl-C from kubectl.
+func backgroundProcAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// cause says why a server has ended that no fault has killed.
-type cause int
+// exitCause says why a server has ended that no fault has killed.
+type exitCause int
 
 const (
-	crashed  cause = iota
-	shutdown       // with its pod
+	crashed  exitCause = iota
+	shutdown           // with its pod
 	badShutdown
 	machineRestart
 	failedProbe
-	refusal // to start: see mostRefusals
+	refusal // to start: see maxStartRefusals
 	staleName
 )
 
-// circumstances are what is known about such an end, besides its exit status.
-type circumstances struct {
+// exitCircumstances are what is known about such an end, besides its exit status.
+type exitCircumstances struct {
 	server   container
 	created  time.Time // its pod
 	killings []event   // of its pod
@@ -34,11 +34,11 @@ const outOfMemory = "OOMKilled"
 const (
 	// cannotBind is the exit code of a ZooKeeper that cannot listen at its own name. It may have served by then.
 	cannotBind = 14
-	// dnsTime is for how long the name of a new pod may lead nowhere, or to the pod before it.
-	dnsTime = 2 * time.Minute
+	// dnsTimeout is for how long the name of a new pod may lead nowhere, or to the pod before it.
+	dnsTimeout = 2 * time.Minute
 )
 
-func (c circumstances) causeOf(t *termination) cause {
+func (c exitCircumstances) causeOf(t *termination) exitCause {
 	// A server that gets SIGTERM exits by itself, or by that signal, or later by SIGKILL.
 	obeyed := slices.Contains([]int{0, 128 + 15, 128 + 9}, t.ExitCode)
 	announced := slices.ContainsFunc(c.killings, func(e event) bool {
@@ -60,7 +60,7 @@ func (c circumstances) causeOf(t *termination) cause {
 		return failedProbe
 	case c.mayRefuse && t.ExitCode == 1:
 		return refusal
-	case t.ExitCode == cannotBind && t.StartedAt.Before(c.created.Add(dnsTime)):
+	case t.ExitCode == cannotBind && t.StartedAt.Before(c.created.Add(dnsTimeout)):
 		return staleName
 	}
 	return crashed

@@ -32,9 +32,11 @@ type Needs struct {
 // HasFaults reports whether anything is broken.
 func (n Needs) HasFaults() bool { return n.Breaks || n.Pauses || n.Kills || n.Deletes }
 
-// processes reports whether pods need a process helper. Files only show who leads, so a run without
+// needsProcessHelper reports whether pods need a process helper. Files only show who leads, so a run without
 // faults does without them, and without capabilities.
-func (n Needs) processes() bool { return n.Pauses || n.Kills || (n.ReadsFiles && n.HasFaults()) }
+func (n Needs) needsProcessHelper() bool {
+	return n.Pauses || n.Kills || (n.ReadsFiles && n.HasFaults())
+}
 
 // Check returns why a run is impossible in these pods, or nil. It changes nothing.
 func (p *Pods) Check(ctx context.Context, n Needs) error {
@@ -73,9 +75,9 @@ type permission struct {
 
 func (p permission) String() string { return p.Verb + " " + path.Join(p.Resource, p.Subresource) }
 
-// permissions lists what a run needs, besides what Find has used.
-func (p *Pods) permissions(n Needs) []permission {
-	one := p.latest(p.names[0]).Metadata.Name // a Role may be limited to some pods
+// neededPermissions lists what a run needs, besides what Find has used.
+func (p *Pods) neededPermissions(n Needs) []permission {
+	one := p.latestPod(p.names[0]).Metadata.Name // a Role may be limited to some pods
 	all := []permission{
 		{Verb: "watch", Resource: "pods"},
 		{Verb: "list", Resource: "services"},
@@ -84,7 +86,7 @@ func (p *Pods) permissions(n Needs) []permission {
 		{Verb: "create", Resource: "pods", Subresource: "exec", Name: one},
 		{Verb: "update", Resource: "pods", Subresource: "ephemeralcontainers", Name: one},
 	}
-	if slices.ContainsFunc(p.names, func(name string) bool { return p.latest(name).server(n.Port).isProbed() }) {
+	if slices.ContainsFunc(p.names, func(name string) bool { return p.latestPod(name).serverContainer(n.Port).isProbed() }) {
 		all = append(all, permission{Verb: "list", Resource: "events"})
 	}
 	if n.Deletes {
@@ -95,12 +97,12 @@ func (p *Pods) permissions(n Needs) []permission {
 
 // CheckPermissions returns an error that names all permissions that the user lacks for a run.
 func (p *Pods) CheckPermissions(ctx context.Context, n Needs) error {
-	all := p.permissions(n)
+	all := p.neededPermissions(n)
 	allowed := make([]bool, len(all))
 	errs := make([]error, len(all))
 	var wait sync.WaitGroup
 	for i := range all {
-		wait.Go(func() { allowed[i], errs[i] = p.kubectl.may(ctx, all[i]) })
+		wait.Go(func() { allowed[i], errs[i] = p.kubectl.isAllowed(ctx, all[i]) })
 	}
 	wait.Wait()
 	var missing []string
@@ -115,7 +117,7 @@ func (p *Pods) CheckPermissions(ctx context.Context, n Needs) error {
 	return fmt.Errorf("you lack these permissions (%s): %s; examples/kubernetes/role.yaml grants them", p.Where(), strings.Join(missing, ", "))
 }
 
-func (k kubectl) may(ctx context.Context, do permission) (bool, error) {
+func (k kubectl) isAllowed(ctx context.Context, do permission) (bool, error) {
 	type review struct{ Status struct{ Allowed bool } }
 	do.Namespace = k.namespace
 	attributes, err := json.Marshal(do)
@@ -123,20 +125,20 @@ func (k kubectl) may(ctx context.Context, do permission) (bool, error) {
 		return false, err
 	}
 	question := fmt.Appendf(nil, `{"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview", "spec": {"resourceAttributes": %s}}`, attributes)
-	answer, err := ask[review](ctx, k, question, "create", "--raw", k.prefix+"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "--filename=-")
+	answer, err := runForJSON[review](ctx, k, question, "create", "--raw", k.prefix+"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "--filename=-")
 	return answer.Status.Allowed, err
 }
 
 // CheckAdmission returns an error if the cluster would refuse the helpers of a run, as the security level of
 // a namespace does. It asks with a dry run.
 func (p *Pods) CheckAdmission(ctx context.Context, n Needs) error {
-	for _, name := range p.unlike(n) {
-		one := p.latest(name)
-		server := one.server(n.Port)
-		image := base{cmp.Or(p.choice.HelperImage, server.Image), "sh"}
-		specs := []spec{networkSpec(server, n).in(image)}
-		if n.processes() {
-			specs = append(specs, processSpec(server).in(image))
+	for _, name := range p.oneNodePerImage(n) {
+		one := p.latestPod(name)
+		server := one.serverContainer(n.Port)
+		image := helperBase{cmp.Or(p.choice.HelperImage, server.Image), "sh"}
+		specs := []ephemeralSpec{networkSpec(server, n).withBase(image)}
+		if n.needsProcessHelper() {
+			specs = append(specs, processSpec(server).withBase(image))
 		}
 		if err := p.kubectl.addContainers(ctx, one, dryRun, specs...); err != nil {
 			return fmt.Errorf("the pod %s may not have the helpers of this run: %w\n%s", name, err, p.admissionAdvice(n))
@@ -146,18 +148,18 @@ func (p *Pods) CheckAdmission(ctx context.Context, n Needs) error {
 }
 
 func (p *Pods) admissionAdvice(n Needs) string {
-	if !n.Breaks && !n.processes() {
+	if !n.Breaks && !n.needsProcessHelper() {
 		return "they are ephemeral containers without capabilities, which need Kubernetes 1.25 or later"
 	}
 	return "faults of the network need NET_ADMIN, and access to a server's process needs SYS_PTRACE. Only the security level privileged allows these: " +
 		"kubectl label namespace " + p.kubectl.namespace + " pod-security.kubernetes.io/enforce=privileged --overwrite"
 }
 
-// unlike returns one node for each image of a server.
-func (p *Pods) unlike(n Needs) (names []string) {
+// oneNodePerImage returns one node for each image of a server.
+func (p *Pods) oneNodePerImage(n Needs) (names []string) {
 	seen := map[string]bool{}
 	for _, name := range p.names {
-		image := p.latest(name).server(n.Port).Image
+		image := p.latestPod(name).serverContainer(n.Port).Image
 		if !seen[image] {
 			names = append(names, name)
 		}
@@ -169,9 +171,9 @@ func (p *Pods) unlike(n Needs) (names []string) {
 // CheckImages returns the images of the helpers, and an error unless it has seen that they can be used. That
 // is certain only for the pods' own images. With try, it also starts a helper from any other.
 func (p *Pods) CheckImages(ctx context.Context, n Needs, try bool) (images []string, err error) {
-	for _, name := range p.unlike(n) {
-		one := p.latest(name)
-		server := one.server(n.Port)
+	for _, name := range p.oneNodePerImage(n) {
+		one := p.latestPod(name)
+		server := one.serverContainer(n.Port)
 		image := p.basesFor(ctx, one, server)[0].image
 		images = append(images, image)
 		switch {
@@ -187,14 +189,14 @@ func (p *Pods) CheckImages(ctx context.Context, n Needs, try bool) (images []str
 
 // hasImage reports whether a machine lists an image. It lists only its largest, and not every user may ask.
 func (k kubectl) hasImage(ctx context.Context, machine, image string) bool {
-	out, _ := k.output(ctx, nil, "get", "node/"+machine, "--output=jsonpath={.status.images[*].names[*]}")
+	out, _ := k.runForOutput(ctx, nil, "get", "node/"+machine, "--output=jsonpath={.status.images[*].names[*]}")
 	name, err := reference.ParseDockerRef(image)
 	return err == nil && slices.Contains(strings.Fields(string(out)), name.String())
 }
 
 // tryHelper starts the network helper of a node, and ends it.
 func (p *Pods) tryHelper(ctx context.Context, node string, n Needs) (err error) {
-	stop, err := p.watch(ctx)
+	stop, err := p.watchPods(ctx)
 	if err != nil {
 		return err
 	}
@@ -202,7 +204,7 @@ func (p *Pods) tryHelper(ctx context.Context, node string, n Needs) (err error) 
 		stop()
 		err = errors.Join(err, p.endHelpers())
 	}()
-	server := p.latest(node).server(n.Port)
+	server := p.latestPod(node).serverContainer(n.Port)
 	client, err := p.startHelper(ctx, node, server, networkSpec(server, n))
 	if err != nil {
 		return err

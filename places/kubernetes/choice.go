@@ -28,8 +28,8 @@ type Choice struct {
 // isSelector reports whether a word has an operator of selectors, which no name can have.
 func isSelector(word string) bool { return strings.ContainsAny(word, "=!(") }
 
-// words splits Pods into selectors, workloads and names.
-func (c Choice) words() (all []string) {
+// podArguments splits Pods into selectors, workloads and names.
+func (c Choice) podArguments() (all []string) {
 	for _, text := range c.Pods {
 		if isSelector(text) {
 			all = append(all, text)
@@ -50,7 +50,7 @@ func (c Choice) Check() error {
 	if len(c.Pods) == 0 {
 		return errors.New("expected a name, found nothing")
 	}
-	for _, word := range c.words() {
+	for _, word := range c.podArguments() {
 		if !isSelector(word) && !namedObject.MatchString(word) {
 			return fmt.Errorf("expected statefulset/NAME, a selector such as app=zk, or names of pods; found %q", word)
 		}
@@ -75,7 +75,7 @@ func (k kubectl) podsOf(ctx context.Context, word string) ([]pod, error) {
 	if !strings.Contains(word, "/") {
 		word = "pod/" + word
 	}
-	w, err := ask[workload](ctx, k, nil, "get", word, "--output=json")
+	w, err := runForJSON[workload](ctx, k, nil, "get", word, "--output=json")
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (k kubectl) podsOf(ctx context.Context, word string) ([]pod, error) {
 
 // listPods leaves out the pods of jobs that have finished.
 func (k kubectl) listPods(ctx context.Context, filter string) ([]pod, error) {
-	all, err := ask[list[pod]](ctx, k, nil, "get", "pods", filter, "--output=json")
+	all, err := runForJSON[list[pod]](ctx, k, nil, "get", "pods", filter, "--output=json")
 	return slices.DeleteFunc(all.Items, func(p pod) bool { return p.Status.Phase == "Succeeded" }), err
 }
 

@@ -12,26 +12,26 @@ import (
 
 const (
 	// The kubelet restarts a container at once the first time. Then it waits for firstBackoff, and twice as
-	// long each time, up to longestBackoff.
-	firstBackoff   = 10 * time.Second
-	longestBackoff = 5 * time.Minute
-	// startTime is how long a pod or a helper may take to be scheduled, to get its image and to start.
-	startTime = 2 * time.Minute
+	// long each time, up to maxBackoff.
+	firstBackoff = 10 * time.Second
+	maxBackoff   = 5 * time.Minute
+	// startTimeout is how long a pod or a helper may take to be scheduled, to get its image and to start.
+	startTimeout = 2 * time.Minute
 )
 
 // scratch are directories that often have a volume although the data has none.
 var scratch = []string{"/tmp", "/dev/shm", "/run", "/var/run", "/var/log", "/logs"}
 
-// comeback describes how a pod would come back. A container that is restarted keeps only its volumes.
-func (p pod) comeback(server container) systems.Comeback {
+// describeComeback describes how a pod would come back. A container that is restarted keeps only its volumes.
+func (p pod) describeComeback(server container) systems.Comeback {
 	back := systems.Comeback{KillWipes: true, DeleteWipes: true}
 	backoff := firstBackoff
 	for range p.statusOf(server.Name).RestartCount {
-		backoff = min(2*backoff, longestBackoff)
+		backoff = min(2*backoff, maxBackoff)
 	}
-	back.Delay = backoff + startTime
+	back.Delay = backoff + startTimeout
 	for _, m := range slices.Concat(server.VolumeMounts, server.VolumeDevices) {
-		v := first(p.Spec.Volumes, func(v volume) bool { return v.Name == m.Name })
+		v := firstMatch(p.Spec.Volumes, func(v volume) bool { return v.Name == m.Name })
 		if m.ReadOnly || slices.Contains(scratch, path.Clean(m.MountPath)) || len(slices.Concat(v.ConfigMap, v.Secret, v.Projected, v.DownwardAPI, v.Image)) > 0 {
 			continue
 		}
@@ -47,9 +47,9 @@ func (p pod) comeback(server container) systems.Comeback {
 func (p *Pods) Risks(n Needs) (all []string) {
 	var wiped, hooked, tight, operated []string
 	for _, name := range p.names {
-		one := p.latest(name)
-		server := one.server(n.Port)
-		back := one.comeback(server)
+		one := p.latestPod(name)
+		server := one.serverContainer(n.Port)
+		back := one.describeComeback(server)
 		probed := server.LivenessProbe != nil && n.HasFaults() // any fault may then restart it
 		wipes := ((n.Kills || probed) && back.KillWipes) || (n.Deletes && back.DeleteWipes)
 		isInstance := n.Instances != nil && slices.Contains(n.Instances.Names, name)
@@ -85,12 +85,12 @@ func (p *Pods) Risks(n Needs) (all []string) {
 // checkComeback returns an error if a pod would not come back after a fault.
 func (p *Pods) checkComeback(n Needs) error {
 	for _, name := range p.names {
-		switch one := p.latest(name); {
+		switch one := p.latestPod(name); {
 		case n.Kills && one.Spec.RestartPolicy == "Never":
 			return fmt.Errorf("the pod %s has restartPolicy Never, so it would not come back after a kill; use faults that pause or partition", name)
 		case n.Deletes && !one.controller().Controller:
 			return fmt.Errorf("the pod %s belongs to no StatefulSet or other controller, so nothing would replace it; use faults that kill, pause or partition", name)
-		case n.Deletes && one.controller().renames() && p.partial[one.controller()]:
+		case n.Deletes && one.controller().renamesReplacement() && p.partial[one.controller()]:
 			return fmt.Errorf("the pod that replaces %s could not be told from the others of its %s; choose all of them", name, one.controller().Kind)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func (a *Adopted) CatchUp(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	sleep.For(ctx, 3*time.Second/2)
-	if _, err := a.pods.refresh(ctx); err != nil {
+	if _, err := a.pods.refreshPods(ctx); err != nil {
 		return fmt.Errorf("it is not known whether a server has crashed: %w", err)
 	}
 	for _, n := range a.all {
@@ -27,13 +27,13 @@ func (a *Adopted) CatchUp(ctx context.Context) error {
 func (n *node) describeCrash(ctx context.Context, t *termination) error {
 	var out []byte
 	for asked := ""; ; { // until no restart came between the question and its answer
-		now := n.pod()
+		now := n.currentPod()
 		id := now.statusOf(n.server.Name).ContainerID
 		if id == asked {
 			break
 		}
 		asked = id
-		out, _ = n.pods.kubectl.output(ctx, nil, "logs", now.Metadata.Name, "--container="+n.server.Name, "--tail=1000", fmt.Sprint("--previous=", id != t.ContainerID))
+		out, _ = n.pods.kubectl.runForOutput(ctx, nil, "logs", now.Metadata.Name, "--container="+n.server.Name, "--tail=1000", fmt.Sprint("--previous=", id != t.ContainerID))
 	}
 	exit := t.String()
 	if t.Reason == outOfMemory {
@@ -48,12 +48,12 @@ func (n *node) describeCrash(ctx context.Context, t *termination) error {
 // Died reports the servers that have crashed, also if Kubernetes has started them again.
 func (a *Adopted) Died() (err error) {
 	for _, name := range a.cluster.Members() {
-		err = errors.Join(err, a.all[name].died())
+		err = errors.Join(err, a.all[name].deathError())
 	}
 	return err
 }
 
-func (n *node) died() error {
+func (n *node) deathError() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.ends.died

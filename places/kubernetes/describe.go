@@ -18,9 +18,9 @@ func (p pod) addresses() (all []netip.Addr) {
 	return all
 }
 
-// describe returns what a fleet has to know about the pod of a node. The address of a Service that
+// describeHost returns what a fleet has to know about the pod of a node. The address of a Service that
 // always leads to this pod is one of its own.
-func describe(node string, p pod, server container, routes []route) fleet.Host {
+func describeHost(node string, p pod, server container, routes []serviceRoute) fleet.Host {
 	hostname := cmp.Or(p.Spec.Hostname, p.Metadata.Name)
 	h := fleet.Host{
 		Name: node, Aliases: []string{node, hostname}, Addresses: p.addresses(), Gateways: []netip.Addr{p.Status.HostIP},
@@ -62,7 +62,7 @@ func describe(node string, p pod, server container, routes []route) fleet.Host {
 			r.addNames(h.Group)
 		}
 		for _, port := range r.Spec.Ports {
-			if inside := server.port(port.TargetPort); len(r.now) == 1 || h.Published[inside] == "" {
+			if inside := server.resolvePort(port.TargetPort); len(r.now) == 1 || h.Published[inside] == "" {
 				publish(inside, port.NodePort)
 			}
 		}
@@ -76,7 +76,7 @@ func addName(to *fleet.Host, name, namespace string) {
 	to.Stems = append(to.Stems, name+"."+namespace+".svc")
 }
 
-func (r route) addNames(to *fleet.Host) {
+func (r serviceRoute) addNames(to *fleet.Host) {
 	addName(to, r.Metadata.Name, r.Metadata.Namespace)
 	for _, address := range r.addresses {
 		to.Aliases = append(to.Aliases, address.String())
@@ -86,11 +86,11 @@ func (r route) addNames(to *fleet.Host) {
 	}
 }
 
-// port returns the port that a Service gives by its number or by its name.
-func (c container) port(target json.RawMessage) (number int) {
+// resolvePort returns the port that a Service gives by its number or by its name.
+func (c container) resolvePort(target json.RawMessage) (number int) {
 	var name string
 	if json.Unmarshal(target, &name) == nil {
-		return first(c.Ports, func(p containerPort) bool { return p.Name == name }).ContainerPort
+		return firstMatch(c.Ports, func(p containerPort) bool { return p.Name == name }).ContainerPort
 	}
 	_ = json.Unmarshal(target, &number) // the API server has checked it
 	return number

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// ends is what a node knows about the ends of its server. Only a crash is held against the system.
-type ends struct {
+// exitTracker is what a node knows about the ends of its server. Only a crash is held against the system.
+type exitTracker struct {
 	// explained has the ids of the containers and the UIDs of the pods whose end needs no more attention.
 	explained map[string]bool
 	last      pod // as it was at the last look
@@ -19,19 +19,19 @@ type ends struct {
 	died         error // its first crash
 }
 
-// mostRefusals is how often a server may refuse to start. A broker of Kafka does while its old session with
+// maxStartRefusals is how often a server may refuse to start. A broker of Kafka does while its old session with
 // ZooKeeper lasts, and the kubelet starts it after 0, 10 and 30 seconds.
-const mostRefusals = 2
+const maxStartRefusals = 2
 
 // endsBefore returns the state of a node at the beginning of a run, for which earlier ends do not count.
-func endsBefore(now pod, server container) ends {
-	e := ends{explained: map[string]bool{}, last: now}
-	e.news(now, server)
+func endsBefore(now pod, server container) exitTracker {
+	e := exitTracker{explained: map[string]bool{}, last: now}
+	e.unexpectedEnds(now, server)
 	return e
 }
 
-// news returns what has ended since the last look, and was not expected.
-func (e *ends) news(now pod, server container) (deleted bool, ended []*termination) {
+// unexpectedEnds returns what has ended since the last look, and was not expected.
+func (e *exitTracker) unexpectedEnds(now pod, server container) (deleted bool, ended []*termination) {
 	if old := e.last.Metadata.UID; (now.isDeleted() || now.Metadata.UID != old) && !e.explained[old] {
 		e.explained[old] = true
 		deleted = true
@@ -49,7 +49,7 @@ func (e *ends) news(now pod, server container) (deleted bool, ended []*terminati
 
 // followEnds finds the cause of each end of the server, until ctx is over.
 func (n *node) followEnds(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep.For(ctx, lookEvery) {
+	for ; ctx.Err() == nil; sleep.For(ctx, pollInterval) {
 		n.explainEnds(ctx)
 	}
 }
@@ -57,35 +57,35 @@ func (n *node) followEnds(ctx context.Context) {
 func (n *node) explainEnds(ctx context.Context) {
 	n.explaining.Lock()
 	defer n.explaining.Unlock()
-	now := n.pod()
+	now := n.currentPod()
 	n.mu.Lock()
-	deleted, ended := n.ends.news(now, n.server)
+	deleted, ended := n.ends.unexpectedEnds(now, n.server)
 	mayRefuse := n.ends.refusalsLeft > 0
 	n.mu.Unlock()
-	back := now.comeback(n.server)
+	back := now.describeComeback(n.server)
 	if deleted {
-		n.report("outside-deletion", "the pod of "+n.name+" was deleted or evicted by somebody else", histories.Restarts, back.DeleteWipes)
+		n.reportOutsideFault("outside-deletion", "the pod of "+n.name+" was deleted or evicted by somebody else", histories.Restarts, back.DeleteWipes)
 	}
 	for _, t := range ended {
-		seen := circumstances{server: n.server, created: now.Metadata.CreationTimestamp, deleted: now.isDeleted(), mayRefuse: mayRefuse, disturbed: n.wasDisturbed()}
+		seen := exitCircumstances{server: n.server, created: now.Metadata.CreationTimestamp, deleted: now.isDeleted(), mayRefuse: mayRefuse, disturbed: n.wasDisturbed()}
 		if n.server.isProbed() && !seen.deleted {
-			seen.killings = n.killings(ctx, now)
+			seen.killings = n.fetchKillEvents(ctx, now)
 		}
 		switch seen.causeOf(t) {
 		case badShutdown:
-			n.warn(fmt.Sprintf("%s did not shut down cleanly when its pod was deleted (%s); see its log", n.name, t))
+			n.addWarning(fmt.Sprintf("%s did not shut down cleanly when its pod was deleted (%s); see its log", n.name, t))
 		case machineRestart:
-			n.report("machine-restart", n.name+" ended with its machine or its container runtime", histories.Restarts|histories.Kills, back.KillWipes)
+			n.reportOutsideFault("machine-restart", n.name+" ended with its machine or its container runtime", histories.Restarts|histories.Kills, back.KillWipes)
 		case failedProbe:
-			n.report("liveness-restart", n.name+" was restarted by Kubernetes, since its liveness probe failed", histories.Restarts|histories.Kills, back.KillWipes)
+			n.reportOutsideFault("liveness-restart", n.name+" was restarted by Kubernetes, since its liveness probe failed", histories.Restarts|histories.Kills, back.KillWipes)
 			n.expectEnd(t.ContainerID)
 		case refusal:
-			n.warn(n.name + " refused to start after a fault, and was started once more; see its log")
+			n.addWarning(n.name + " refused to start after a fault, and was started once more; see its log")
 			n.mu.Lock()
 			n.ends.refusalsLeft--
 			n.mu.Unlock()
 		case staleName:
-			n.warn(n.name + " ended in its new pod, probably since DNS did not have its address yet, and was started once more; to avoid that, give the servers the full names of their pods")
+			n.addWarning(n.name + " ended in its new pod, probably since DNS did not have its address yet, and was started once more; to avoid that, give the servers the full names of their pods")
 		case crashed:
 			if n.isInstance() {
 				continue
@@ -100,10 +100,10 @@ func (n *node) explainEnds(ctx context.Context) {
 
 // followRestarts notices when a server serves again, after which it has no reason to exit.
 func (n *node) followRestarts(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep.For(ctx, 4*lookEvery) {
-		id := n.running()
+	for ; ctx.Err() == nil; sleep.For(ctx, 4*pollInterval) {
+		id := n.runningContainerID()
 		restarting := func() bool {
-			return n.ends.refusalsLeft > 0 && id != "" && !n.ends.explained[id] && !n.ends.explained[n.pod().Metadata.UID]
+			return n.ends.refusalsLeft > 0 && id != "" && !n.ends.explained[id] && !n.ends.explained[n.currentPod().Metadata.UID]
 		}
 		n.mu.Lock()
 		waits := restarting()
@@ -111,7 +111,7 @@ func (n *node) followRestarts(ctx context.Context) {
 		if !waits {
 			continue
 		}
-		brief, cancel := context.WithTimeout(ctx, noticeTime)
+		brief, cancel := context.WithTimeout(ctx, exitNoticeTimeout)
 		err := n.adoption.Serves(brief, n.ClientAddr(n.name))
 		cancel()
 		n.mu.Lock()
@@ -122,12 +122,12 @@ func (n *node) followRestarts(ctx context.Context) {
 	}
 }
 
-// killings lists the events with which the kubelet has announced that it ends a container of a pod.
-func (n *node) killings(ctx context.Context, of pod) []event {
+// fetchKillEvents lists the events with which the kubelet has announced that it ends a container of a pod.
+func (n *node) fetchKillEvents(ctx context.Context, of pod) []event {
 	var all list[event]
-	await(ctx, noticeTime, func() bool {
+	pollUntil(ctx, exitNoticeTimeout, func() bool {
 		var err error
-		all, err = get[list[event]](ctx, n.pods.kubectl, "events?fieldSelector=reason=Killing,involvedObject.uid="+of.Metadata.UID)
+		all, err = getResource[list[event]](ctx, n.pods.kubectl, "events?fieldSelector=reason=Killing,involvedObject.uid="+of.Metadata.UID)
 		return err == nil
 	})
 	return all.Items

@@ -14,33 +14,33 @@ import (
 // DefaultImage is the image of the helpers beside a server whose own image has no shell.
 const DefaultImage = "busybox:1.37"
 
-// base is the image of a helper's container, and the shell in it.
-type base struct{ image, shell string }
+// helperBase is the image of a helper's container, and the shell in it.
+type helperBase struct{ image, shell string }
 
 var shells = []string{"sh", "bash"}
 
 // basesFor returns the bases to try beside a server. Its own image comes first, since that is on its machine
 // already, and the cluster's policies allow it.
-func (p *Pods) basesFor(ctx context.Context, in pod, server container) (all []base) {
+func (p *Pods) basesFor(ctx context.Context, in pod, server container) (all []helperBase) {
 	p.mu.Lock()
 	known, tried := p.bases[server.Image]
 	p.mu.Unlock()
 	if tried {
-		return []base{known}
+		return []helperBase{known}
 	}
 	for _, shell := range shells {
 		if p.choice.HelperImage == "" || p.choice.HelperImage == server.Image {
-			if _, err := p.kubectl.toolsOf(ctx, ephemeral{Pod: in.Metadata.Name, Name: server.Name, Shell: shell}); err == nil {
-				return []base{{server.Image, shell}}
+			if _, err := p.kubectl.toolsOf(ctx, ephemeralContainer{Pod: in.Metadata.Name, Name: server.Name, Shell: shell}); err == nil {
+				return []helperBase{{server.Image, shell}}
 			}
 		}
-		all = append(all, base{cmp.Or(p.choice.HelperImage, DefaultImage), shell})
+		all = append(all, helperBase{cmp.Or(p.choice.HelperImage, DefaultImage), shell})
 	}
 	return all
 }
 
-// ephemeral is the container of a helper.
-type ephemeral struct {
+// ephemeralContainer is the container of a helper.
+type ephemeralContainer struct {
 	Pod   string `json:"pod"`
 	Name  string `json:"name"`
 	Shell string `json:"shell"`
@@ -49,18 +49,18 @@ type ephemeral struct {
 	command string // of the helper, once it was copied
 }
 
-// exec returns the arguments with which kubectl runs a script in the container.
-func (c ephemeral) exec(script string) []string {
+// execArgs returns the arguments with which kubectl runs a script in the container.
+func (c ephemeralContainer) execArgs(script string) []string {
 	return []string{"exec", c.Pod, "--container=" + c.Name, "--stdin", "--", c.Shell, "-c", script}
 }
 
 // startHelper runs a helper in the pod of a node, and returns once it answers. It uses the container of an
 // earlier one if that still runs.
-func (p *Pods) startHelper(ctx context.Context, node string, server container, s spec) (*helper.Client, error) {
+func (p *Pods) startHelper(ctx context.Context, node string, server container, s ephemeralSpec) (*helper.Client, error) {
 	c, err := p.containerFor(ctx, node, server, s)
 	if err == nil && c.command == "" {
-		if c.command, err = p.kubectl.upload(ctx, c); err == nil {
-			err = p.note(c)
+		if c.command, err = p.kubectl.uploadProgram(ctx, c); err == nil {
+			err = p.recordHelper(c)
 		}
 	}
 	if err != nil {
@@ -70,21 +70,21 @@ func (p *Pods) startHelper(ctx context.Context, node string, server container, s
 }
 
 // containerFor returns a container that runs.
-func (p *Pods) containerFor(ctx context.Context, node string, server container, s spec) (c ephemeral, err error) {
-	in := p.latest(node)
+func (p *Pods) containerFor(ctx context.Context, node string, server container, s ephemeralSpec) (c ephemeralContainer, err error) {
+	in := p.latestPod(node)
 	beside := in.Metadata.UID
 	if s.Target != "" {
 		beside = in.statusOf(s.Target).ContainerID
 	}
-	for _, c := range p.noted() {
+	for _, c := range p.recordedHelpers() {
 		if c.beside == beside && in.statusOf(c.Name).State.Running != nil {
 			return c, nil
 		}
 	}
 	for _, b := range p.basesFor(ctx, in, server) {
-		s = s.in(b)
-		c = ephemeral{Pod: in.Metadata.Name, Name: s.Name, Shell: b.shell, beside: beside}
-		if err := p.note(c); err != nil {
+		s = s.withBase(b)
+		c = ephemeralContainer{Pod: in.Metadata.Name, Name: s.Name, Shell: b.shell, beside: beside}
+		if err := p.recordHelper(c); err != nil {
 			return c, err
 		}
 		if err := p.kubectl.addContainers(ctx, in, forReal, s); err != nil {
@@ -110,9 +110,9 @@ var (
 	imageReasons = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "RegistryUnavailable"}
 )
 
-func (p *Pods) awaitContainer(ctx context.Context, node string, in pod, s spec) (err error) {
-	decided := await(ctx, startTime, func() bool {
-		now := p.latest(node)
+func (p *Pods) awaitContainer(ctx context.Context, node string, in pod, s ephemeralSpec) (err error) {
+	decided := pollUntil(ctx, startTimeout, func() bool {
+		now := p.latestPod(node)
 		switch state := now.statusOf(s.Name).State; {
 		case now.Metadata.UID != in.Metadata.UID || now.isDeleted():
 			err = errors.New("the pod was deleted")
@@ -131,7 +131,7 @@ func (p *Pods) awaitContainer(ctx context.Context, node string, in pod, s spec) 
 		return true
 	})
 	if !decided {
-		return cmp.Or(context.Cause(ctx), fmt.Errorf("it did not start within %v; kubectl describe pod %s says why", startTime, in.Metadata.Name))
+		return cmp.Or(context.Cause(ctx), fmt.Errorf("it did not start within %v; kubectl describe pod %s says why", startTimeout, in.Metadata.Name))
 	}
 	return err
 }

@@ -25,15 +25,15 @@ type Pods struct {
 	// new one with another name replaces.
 	partial map[owner]bool
 
-	checked *Needs                  // the last that passed Check
-	kept    *Needs                  // see KeepHelpers
-	record  func([]ephemeral) error // see openJournal
+	checked *Needs                           // the last that passed Check
+	kept    *Needs                           // see KeepHelpers
+	record  func([]ephemeralContainer) error // see openJournal
 
 	mu        sync.Mutex
 	nodes     map[string]pod
-	namespace map[string]pod  // all its pods, by their names
-	helpers   []ephemeral     // that may still run
-	bases     map[string]base // by the image of the server
+	namespace map[string]pod        // all its pods, by their names
+	helpers   []ephemeralContainer  // that may still run
+	bases     map[string]helperBase // by the image of the server
 	// earlier has the UIDs of the pods that replace no node: they were there at first, or have been nodes.
 	earlier map[string]bool
 }
@@ -52,17 +52,17 @@ func Find(ctx context.Context, c Choice) (*Pods, error) {
 	if err := c.Check(); err != nil {
 		return nil, err
 	}
-	p, err := connect(ctx, c)
+	p, err := connectToCluster(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	for _, word := range c.words() {
+	for _, word := range c.podArguments() {
 		found, err := p.kubectl.podsOf(ctx, word)
 		if err == nil && len(found) == 0 {
 			err = errors.New("found no pod; check --namespace and --context")
 		}
 		for _, one := range found {
-			err = cmp.Or(err, one.usable())
+			err = cmp.Or(err, one.checkUsable())
 			p.nodes[one.Metadata.Name] = one
 			p.byWord[word] = append(p.byWord[word], one.Metadata.Name)
 			p.kubectl.namespace = one.Metadata.Namespace // inside a pod, only kubectl knows the default
@@ -72,7 +72,7 @@ func Find(ctx context.Context, c Choice) (*Pods, error) {
 		}
 	}
 	p.names = slices.Sorted(maps.Keys(p.nodes))
-	if _, err := p.refresh(ctx); err != nil {
+	if _, err := p.refreshPods(ctx); err != nil {
 		return nil, err
 	}
 	p.noteOthers()
@@ -82,7 +82,7 @@ func Find(ctx context.Context, c Choice) (*Pods, error) {
 func newPods(c Choice) *Pods {
 	return &Pods{
 		kubectl: kubectl{context: c.Context, namespace: c.Namespace}, choice: c, byWord: map[string][]string{},
-		nodes: map[string]pod{}, earlier: map[string]bool{}, bases: map[string]base{}, partial: map[owner]bool{},
+		nodes: map[string]pod{}, earlier: map[string]bool{}, bases: map[string]helperBase{}, partial: map[owner]bool{},
 	}
 }
 
@@ -96,10 +96,10 @@ func (p *Pods) noteOthers() {
 	}
 }
 
-// connect fixes the context and the namespace.
-func connect(ctx context.Context, c Choice) (*Pods, error) {
+// connectToCluster fixes the context and the namespace.
+func connectToCluster(ctx context.Context, c Choice) (*Pods, error) {
 	p := newPods(c)
-	config, err := ask[kubeconfig](ctx, p.kubectl, nil, "config", "view", "--minify", "--output=json")
+	config, err := runForJSON[kubeconfig](ctx, p.kubectl, nil, "config", "view", "--minify", "--output=json")
 	if err != nil && c.Context == "" && os.Getenv("KUBERNETES_SERVICE_HOST") != "" { // a pod needs no kubeconfig
 		return p, nil
 	}
@@ -121,12 +121,12 @@ func connect(ctx context.Context, c Choice) (*Pods, error) {
 	return p, nil
 }
 
-// usable returns why a pod cannot be a node, or nil.
-func (p pod) usable() error {
+// checkUsable returns why a pod cannot be a node, or nil.
+func (p pod) checkUsable() error {
 	switch {
 	case p.isDeleted():
 		return fmt.Errorf("the pod %s is being deleted; wait until it is replaced", p.Metadata.Name)
-	case !p.runs():
+	case !p.isRunning():
 		return fmt.Errorf("the pod %s is %s: expected it to run; kubectl describe pod %[1]s says why it does not", p.Metadata.Name, p.Status.Phase)
 	case p.Spec.HostNetwork:
 		return fmt.Errorf("the pod %s has the network of its machine (hostNetwork), which stalemate does not touch; test it without faults, with --on connect", p.Metadata.Name)
@@ -139,7 +139,7 @@ func (p *Pods) Names() []string { return slices.Clone(p.names) }
 
 // NamesOf is like Names for some words of the choice.
 func (p *Pods) NamesOf(words []string) (names []string) {
-	for _, word := range (Choice{Pods: words}).words() {
+	for _, word := range (Choice{Pods: words}).podArguments() {
 		names = append(names, p.byWord[word]...)
 	}
 	slices.Sort(names)
@@ -155,7 +155,7 @@ func (p *Pods) Where() string {
 func (p *Pods) Pinned() Choice {
 	c := p.choice
 	c.Context, c.Namespace = p.kubectl.context, p.kubectl.namespace
-	if !slices.ContainsFunc(p.names, func(name string) bool { return p.latest(name).controller().renames() }) {
+	if !slices.ContainsFunc(p.names, func(name string) bool { return p.latestPod(name).controller().renamesReplacement() }) {
 		c.Pods = p.Names()
 	}
 	return c

@@ -21,8 +21,8 @@ type kubectl struct {
 	prefix             string // see findPrefix
 }
 
-// askTime limits a call that asks the API server one question.
-const askTime = 30 * time.Second
+// requestTimeout limits a call that asks the API server one question.
+const requestTimeout = 30 * time.Second
 
 func (k kubectl) command(ctx context.Context, args ...string) *exec.Cmd {
 	var flags []string
@@ -33,13 +33,13 @@ func (k kubectl) command(ctx context.Context, args ...string) *exec.Cmd {
 		flags = append(flags, "--namespace="+k.namespace)
 	}
 	c := exec.CommandContext(ctx, "kubectl", slices.Concat(flags, args)...)
-	c.SysProcAttr = background()
+	c.SysProcAttr = backgroundProcAttr()
 	c.WaitDelay = time.Second // a plugin for logins may keep the output open
 	return c
 }
 
-// stream lets read follow the output of a call. in may be nil.
-func (k kubectl) stream(ctx context.Context, in io.Reader, read func(io.Reader) error, args ...string) error {
+// streamOutput lets read follow the output of a call. in may be nil.
+func (k kubectl) streamOutput(ctx context.Context, in io.Reader, read func(io.Reader) error, args ...string) error {
 	var stderr bytes.Buffer
 	out, stdout := io.Pipe()
 	running, cancel := context.WithCancel(ctx)
@@ -60,7 +60,7 @@ func (k kubectl) stream(ctx context.Context, in io.Reader, read func(io.Reader) 
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("kubectl %s: %v", args[0], context.Cause(ctx))
 	case err != nil && unread == nil:
-		return fmt.Errorf("kubectl %s: %s", args[0], cmp.Or(complaint(stderr.String()), err.Error()))
+		return fmt.Errorf("kubectl %s: %s", args[0], cmp.Or(stderrAsOneLine(stderr.String()), err.Error()))
 	}
 	return unread
 }
@@ -68,25 +68,25 @@ func (k kubectl) stream(ctx context.Context, in io.Reader, read func(io.Reader) 
 // logLine matches what kubectl logs on its way to an error, such as each try to connect.
 var logLine = regexp.MustCompile(`(?m)^[IWE]\d{4} \d\d:.*$`)
 
-// complaint returns the error output of kubectl in one line.
-func complaint(stderr string) string {
+// stderrAsOneLine returns the error output of kubectl in one line.
+func stderrAsOneLine(stderr string) string {
 	return strings.Join(strings.Fields(logLine.ReplaceAllString(stderr, "")), " ")
 }
 
-// output returns the output of a short call.
-func (k kubectl) output(ctx context.Context, in []byte, args ...string) (out []byte, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, askTime, fmt.Errorf("no answer within %v", askTime))
+// runForOutput returns the output of a short call.
+func (k kubectl) runForOutput(ctx context.Context, in []byte, args ...string) (out []byte, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("no answer within %v", requestTimeout))
 	defer cancel()
-	err = k.stream(ctx, bytes.NewReader(in), func(r io.Reader) (err error) {
+	err = k.streamOutput(ctx, bytes.NewReader(in), func(r io.Reader) (err error) {
 		out, err = io.ReadAll(r)
 		return err
 	}, args...)
 	return out, err
 }
 
-// ask is like output for a call that prints JSON.
-func ask[T any](ctx context.Context, k kubectl, in []byte, args ...string) (answer T, err error) {
-	out, err := k.output(ctx, in, args...)
+// runForJSON is like output for a call that prints JSON.
+func runForJSON[T any](ctx context.Context, k kubectl, in []byte, args ...string) (answer T, err error) {
+	out, err := k.runForOutput(ctx, in, args...)
 	if err != nil {
 		return answer, err
 	}
@@ -96,13 +96,13 @@ func ask[T any](ctx context.Context, k kubectl, in []byte, args ...string) (answ
 	return answer, nil
 }
 
-// get returns what the API has under a path in the namespace, such as pods/zk-1.
-func get[T any](ctx context.Context, k kubectl, path string) (T, error) {
-	return ask[T](ctx, k, nil, "get", "--raw", k.url(path))
+// getResource returns what the API has under a path in the namespace, such as pods/zk-1.
+func getResource[T any](ctx context.Context, k kubectl, path string) (T, error) {
+	return runForJSON[T](ctx, k, nil, "get", "--raw", k.resourceURL(path))
 }
 
-// url returns the whole path of something in the namespace.
-func (k kubectl) url(path string) string {
+// resourceURL returns the whole path of something in the namespace.
+func (k kubectl) resourceURL(path string) string {
 	return k.prefix + "/api/v1/namespaces/" + k.namespace + "/" + path
 }
 
@@ -113,7 +113,7 @@ func (k *kubectl) findPrefix(ctx context.Context, path string) {
 		return
 	}
 	type version struct{ GitVersion string }
-	if v, err := ask[version](ctx, *k, nil, "get", "--raw", path+"/version"); err == nil && v.GitVersion != "" {
+	if v, err := runForJSON[version](ctx, *k, nil, "get", "--raw", path+"/version"); err == nil && v.GitVersion != "" {
 		k.prefix = path
 	}
 }

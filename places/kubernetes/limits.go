@@ -20,7 +20,7 @@ const (
 // helperShare says how much memory the helpers of a pod need.
 func helperShare(n Needs) string {
 	helpers := 1
-	if n.processes() {
+	if n.needsProcessHelper() {
 		helpers++
 	}
 	return fmt.Sprintf("about %d MiB", helpers*helperMiB)

@@ -28,44 +28,44 @@ type node struct {
 	explaining sync.Mutex
 
 	mu               sync.Mutex
-	network, process attendant
+	network, process attachedHelper
 	trouble          error // why it lacks a helper
-	ends             ends
-	paused           *attendant // the helper that has frozen the server
+	ends             exitTracker
+	paused           *attachedHelper // the helper that has frozen the server
 }
 
-// attendant is a helper, and what it was started beside: see ephemeral.
-type attendant struct {
+// attachedHelper is a helper, and what it was started beside: see ephemeral.
+type attachedHelper struct {
 	*helper.Client
 	beside string
 }
 
-func (h attendant) works(beside string) bool {
+func (h attachedHelper) isRunningBeside(beside string) bool {
 	return h.Client != nil && h.beside == beside && !h.Ended()
 }
 
-func (n *node) pod() pod { return n.pods.latest(n.name) }
+func (n *node) currentPod() pod { return n.pods.latestPod(n.name) }
 
-// running returns the id of the server's container, or "" if that does not run.
-func (n *node) running() string {
-	if now := n.pod(); now.runs() && now.statusOf(n.server.Name).State.Running != nil {
+// runningContainerID returns the id of the server's container, or "" if that does not run.
+func (n *node) runningContainerID() string {
+	if now := n.currentPod(); now.isRunning() && now.statusOf(n.server.Name).State.Running != nil {
 		return now.statusOf(n.server.Name).ContainerID
 	}
 	return ""
 }
 
-func (n *node) helpers() (network, process attendant) {
+func (n *node) currentHelpers() (network, process attachedHelper) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.network, n.process
 }
 
-// begin prepares a member for faults, once the port for its clients is known.
-func (n *node) begin(ctx context.Context) error {
-	now := n.pod()
+// prepareForFaults prepares a member for faults, once the port for its clients is known.
+func (n *node) prepareForFaults(ctx context.Context) error {
+	now := n.currentPod()
 	port := n.fleet.Port(n.name)
-	n.server = now.server(port)
-	if n.running() == "" {
+	n.server = now.serverContainer(port)
+	if n.runningContainerID() == "" {
 		return fmt.Errorf("the container %s of %s does not run; kubectl logs %[2]s says why", n.server.Name, n.name)
 	}
 	n.ends = endsBefore(now, n.server)
@@ -73,29 +73,29 @@ func (n *node) begin(ctx context.Context) error {
 		return err
 	}
 	// A pause of a sidecar would test nothing.
-	if n.listens(ctx, n.network, false) && !n.listens(ctx, n.process, true) {
+	if n.isListening(ctx, n.network, false) && !n.isListening(ctx, n.process, true) {
 		return fmt.Errorf("the container %s of %s is not the one that listens at port %d; name that one in the pod's annotation %s", n.server.Name, n.name, port, defaultContainer)
 	}
 	return nil
 }
 
-// listens reports whether a helper sees the port for clients open. With own, one of its processes must have it.
-func (n *node) listens(ctx context.Context, h attendant, own bool) bool {
+// isListening reports whether a helper sees the port for clients open. With own, one of its processes must have it.
+func (n *node) isListening(ctx context.Context, h attachedHelper, own bool) bool {
 	view, _ := h.Look(ctx, own)
 	return slices.ContainsFunc(view.Listening, func(at netip.AddrPort) bool { return int(at.Port()) == n.fleet.Port(n.name) })
 }
 
-// attend replaces the helpers that the node loses, until ctx is over. It waits longer after each failure,
+// keepHelpersRunning replaces the helpers that the node loses, until ctx is over. It waits longer after each failure,
 // since each try may leave a record in the pod.
-func (n *node) attend(ctx context.Context) {
-	for pause := lookEvery; ctx.Err() == nil; sleep.For(ctx, pause) {
+func (n *node) keepHelpersRunning(ctx context.Context) {
+	for pause := pollInterval; ctx.Err() == nil; sleep.For(ctx, pause) {
 		err := errors.Join(n.attendNetwork(ctx), n.attendProcess(ctx))
 		n.mu.Lock()
 		n.trouble = err
 		n.mu.Unlock()
-		pause = min(max(retryAfter, 2*pause), askTime)
+		pause = min(max(retryInterval, 2*pause), requestTimeout)
 		if err == nil {
-			pause = lookEvery
+			pause = pollInterval
 		}
 	}
 }
@@ -103,22 +103,22 @@ func (n *node) attend(ctx context.Context) {
 // attendNetwork describes the pod to the fleet, and starts its network helper, unless it has one. The
 // others learn a new address first, since that takes no time.
 func (n *node) attendNetwork(ctx context.Context) error {
-	now := n.pod()
-	old, _ := n.helpers()
-	if old.works(now.Metadata.UID) && (!now.isDeleted() || n.listens(ctx, old, false)) {
+	now := n.currentPod()
+	old, _ := n.currentHelpers()
+	if old.isRunningBeside(now.Metadata.UID) && (!now.isDeleted() || n.isListening(ctx, old, false)) {
 		return nil
 	}
 	if now.isDeleted() { // which waits for the helpers
 		n.dismissProcessHelper()
 	} else if old.beside == now.Metadata.UID {
-		n.warn("the connection to " + n.name + " through kubectl was lost for a while; what its clients missed then is no doing of the system")
+		n.addWarning("the connection to " + n.name + " through kubectl was lost for a while; what its clients missed then is no doing of the system")
 	}
 	if now.gone { // another pod may get its address
 		now.Status.PodIPs = nil
 	}
-	host := describe(n.name, now, n.server, n.routes)
-	n.tellFleet(host, attendant{})
-	if !now.runs() || len(now.Status.PodIPs) == 0 {
+	host := describeHost(n.name, now, n.server, n.routes)
+	n.tellFleet(host, attachedHelper{})
+	if !now.isRunning() || len(now.Status.PodIPs) == 0 {
 		return nil
 	}
 	client, err := n.pods.startHelper(ctx, n.name, n.server, networkSpec(n.server, n.run.Needs))
@@ -126,17 +126,17 @@ func (n *node) attendNetwork(ctx context.Context) error {
 		return err
 	}
 	// The helper of the last run, or of a lost connection, may still have to notice its end.
-	if n.run.Needs.HasFaults() && !await(ctx, helper.Lease, func() bool { return client.Claim(ctx) == nil }) {
+	if n.run.Needs.HasFaults() && !pollUntil(ctx, helper.Lease, func() bool { return client.Claim(ctx) == nil }) {
 		client.Close()
 		return cmp.Or(context.Cause(ctx), fmt.Errorf("another run injects faults into %s; wait until it has ended", n.name))
 	}
-	n.tellFleet(host, attendant{client, now.Metadata.UID})
+	n.tellFleet(host, attachedHelper{client, now.Metadata.UID})
 	return nil
 }
 
 // tellFleet gives the fleet another network helper, or none. An error at this point may come from any helper,
 // so it is left to the next change of a link, or the end of a cut, which tell all helpers again.
-func (n *node) tellFleet(host fleet.Host, with attendant) {
+func (n *node) tellFleet(host fleet.Host, with attachedHelper) {
 	n.describing.Lock()
 	defer n.describing.Unlock()
 	if with.Client == nil {
@@ -153,7 +153,7 @@ func (n *node) tellFleet(host fleet.Host, with attendant) {
 func (a *Adopted) dropEndedHelpers(context.Context) error {
 	for _, n := range a.all {
 		n.describing.Lock()
-		if network, _ := n.helpers(); network.Client != nil && network.Ended() {
+		if network, _ := n.currentHelpers(); network.Client != nil && network.Ended() {
 			a.fleet.Drop(n.name)
 		}
 		n.describing.Unlock()
@@ -163,9 +163,9 @@ func (a *Adopted) dropEndedHelpers(context.Context) error {
 
 // attendProcess starts the process helper, if the run needs one and the server has none.
 func (n *node) attendProcess(ctx context.Context) error {
-	id := n.running()
-	_, old := n.helpers()
-	if !n.run.Needs.processes() || id == "" || old.works(id) {
+	id := n.runningContainerID()
+	_, old := n.currentHelpers()
+	if !n.run.Needs.needsProcessHelper() || id == "" || old.isRunningBeside(id) {
 		return nil
 	}
 	if old.beside == id && n.endsSoon(ctx, id) { // the helper has ended with it
@@ -183,28 +183,28 @@ func (n *node) attendProcess(ctx context.Context) error {
 	n.dismissProcessHelper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.process = attendant{client, id}
+	n.process = attachedHelper{client, id}
 	return nil
 }
 
-// noticeTime is how long Kubernetes may take to show that a container has ended. It usually takes a second.
-const noticeTime = 10 * time.Second
+// exitNoticeTimeout is how long Kubernetes may take to show that a container has ended. It usually takes a second.
+const exitNoticeTimeout = 10 * time.Second
 
 // endsSoon reports whether a container of the server turns out to have ended.
 func (n *node) endsSoon(ctx context.Context, id string) bool {
-	return await(ctx, noticeTime, func() bool { return n.running() != id })
+	return pollUntil(ctx, exitNoticeTimeout, func() bool { return n.runningContainerID() != id })
 }
 
 func (n *node) dismissProcessHelper() {
-	if _, process := n.helpers(); process.Client != nil {
+	if _, process := n.currentHelpers(); process.Client != nil {
 		process.Close()
 	}
 }
 
-// unready returns nil if the server runs and has its helpers, and otherwise what it lacks.
-func (n *node) unready() error {
-	now := n.pod()
-	id := n.running()
+// checkReady returns nil if the server runs and has its helpers, and otherwise what it lacks.
+func (n *node) checkReady() error {
+	now := n.currentPod()
+	id := n.runningContainerID()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch waiting := now.statusOf(n.server.Name).State.Waiting; {
@@ -214,7 +214,7 @@ func (n *node) unready() error {
 		return fmt.Errorf("it was not started (%s)", waiting.Reason)
 	case id == "":
 		return fmt.Errorf("it was not started (the pod is %s)", now.Status.Phase)
-	case !n.network.works(now.Metadata.UID) || (n.run.Needs.processes() && !n.process.works(id)):
+	case !n.network.isRunningBeside(now.Metadata.UID) || (n.run.Needs.needsProcessHelper() && !n.process.isRunningBeside(id)):
 		return cmp.Or(n.trouble, errors.New("its helper has not started"))
 	}
 	return nil

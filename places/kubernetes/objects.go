@@ -33,8 +33,8 @@ const (
 	strimziPodSet = "StrimziPodSet"
 )
 
-// renames reports whether a controller gives another name to the pod with which it replaces one.
-func (o owner) renames() bool { return o.Kind == "ReplicaSet" || o.Kind == "DaemonSet" }
+// renamesReplacement reports whether a controller gives another name to the pod with which it replaces one.
+func (o owner) renamesReplacement() bool { return o.Kind == "ReplicaSet" || o.Kind == "DaemonSet" }
 
 type pod struct {
 	Metadata metadata
@@ -50,7 +50,7 @@ type pod struct {
 		Phase, Reason                                 string
 		HostIP                                        netip.Addr
 		PodIPs                                        []struct{ IP netip.Addr }
-		ContainerStatuses, EphemeralContainerStatuses []status
+		ContainerStatuses, EphemeralContainerStatuses []containerStatus
 	}
 	gone bool // it was deleted, and this is the last that was seen of it
 }
@@ -89,14 +89,14 @@ type volume struct {
 	ConfigMap, Secret, Projected, DownwardAPI, Image json.RawMessage
 }
 
-// status is the status of a container. Each start gives it another ContainerID.
-type status struct {
+// containerStatus is the status of a container. Each start gives it another ContainerID.
+type containerStatus struct {
 	Name, ContainerID string
 	RestartCount      int
-	State, LastState  state
+	State, LastState  containerState
 }
 
-type state struct {
+type containerState struct {
 	Waiting    *struct{ Reason, Message string }
 	Running    *struct{ StartedAt time.Time }
 	Terminated *termination
@@ -132,7 +132,7 @@ type event struct {
 
 // controller returns what replaces the pod after its deletion. It is zero if nothing does.
 func (p pod) controller() owner {
-	return first(p.Metadata.OwnerReferences, func(o owner) bool { return o.Controller })
+	return firstMatch(p.Metadata.OwnerReferences, func(o owner) bool { return o.Controller })
 }
 
 // isDeleted also reports a pod that its machine has evicted, which is deleted later.
@@ -140,19 +140,19 @@ func (p pod) isDeleted() bool {
 	return p.gone || !p.Metadata.DeletionTimestamp.IsZero() || (p.Status.Phase == "Failed" && p.Status.Reason != "")
 }
 
-func (p pod) runs() bool { return p.Status.Phase == "Running" && !p.isDeleted() }
+func (p pod) isRunning() bool { return p.Status.Phase == "Running" && !p.isDeleted() }
 
 // statusOf returns the status of a container, which is zero if it has none yet.
-func (p pod) statusOf(container string) status {
-	return first(slices.Concat(p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses), func(s status) bool { return s.Name == container })
+func (p pod) statusOf(container string) containerStatus {
+	return firstMatch(slices.Concat(p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses), func(s containerStatus) bool { return s.Name == container })
 }
 
 // defaultContainer is the annotation that tells kubectl which container of a pod is meant.
 const defaultContainer = "kubectl.kubernetes.io/default-container"
 
-// server returns the container that declares the port for clients, or else the one that kubectl would choose.
+// serverContainer returns the container that declares the port for clients, or else the one that kubectl would choose.
 // It has the pod's user unless it names its own.
-func (p pod) server(port int) container {
+func (p pod) serverContainer(port int) container {
 	c := p.containerAt(port)
 	own := &c.SecurityContext
 	own.RunAsUser = cmp.Or(own.RunAsUser, p.Spec.SecurityContext.RunAsUser)
@@ -173,8 +173,8 @@ func (p pod) containerAt(port int) container {
 // isProbed reports whether Kubernetes restarts the container when it does not answer.
 func (c container) isProbed() bool { return c.LivenessProbe != nil || c.StartupProbe != nil }
 
-// first returns the first item that fits, or the zero value.
-func first[T any](items []T, fits func(T) bool) (found T) {
+// firstMatch returns the first item that fits, or the zero value.
+func firstMatch[T any](items []T, fits func(T) bool) (found T) {
 	if i := slices.IndexFunc(items, fits); i >= 0 {
 		return items[i]
 	}

@@ -54,8 +54,8 @@ func TestWordsOfAChoice(t *testing.T) {
 		"":                              "", "a,,b": "", "--all": "", "sts/": "", "a b": "", "../a": "",
 	} {
 		c := Choice{Pods: []string{text}}
-		if err := c.Check(); (err != nil) != (want == "") || (err == nil && strings.Join(c.words(), "|") != want) {
-			t.Errorf("%q: got %q, %v", text, c.words(), err)
+		if err := c.Check(); (err != nil) != (want == "") || (err == nil && strings.Join(c.podArguments(), "|") != want) {
+			t.Errorf("%q: got %q, %v", text, c.podArguments(), err)
 		}
 	}
 }
@@ -89,9 +89,9 @@ func TestANodeFollowsOnlyThePodThatReplacesItsOwn(t *testing.T) {
 		{"ReplicaSet", 2, "other", "c", false},
 	} {
 		p := chosen(test.nodes, podOf(t, test.kind, "zk", "a", 1), podOf(t, test.kind, "zk", "b", 2))
-		p.update(func() { delete(p.namespace, "a") })
-		p.update(func() { p.namespace[test.name] = podOf(t, test.kind, test.app, test.name, 3) })
-		if now := p.latest("a"); now.gone == test.follows || (now.Metadata.UID == "3") != test.follows {
+		p.updatePods(func() { delete(p.namespace, "a") })
+		p.updatePods(func() { p.namespace[test.name] = podOf(t, test.kind, test.app, test.name, 3) })
+		if now := p.latestPod("a"); now.gone == test.follows || (now.Metadata.UID == "3") != test.follows {
 			t.Errorf("%+v: a is now %+v", test, now.Metadata)
 		}
 	}
@@ -99,7 +99,7 @@ func TestANodeFollowsOnlyThePodThatReplacesItsOwn(t *testing.T) {
 
 func TestWhereAddressesAndServicesLead(t *testing.T) {
 	p := chosen(2, podOf(t, statefulSet, "zk", "a", 1), podOf(t, statefulSet, "zk", "b", 2), podOf(t, statefulSet, "other", "c", 3))
-	var routes []route
+	var routes []serviceRoute
 	for i, s := range [][2]string{{"only-a", `"name": "a"`}, {"both", `"app": "zk"`}, {"primary", `"n": "2"`}, {"other", `"app": "other"`}} {
 		routes = append(routes, p.routeOf(parse[service](t, fmt.Sprintf(`{"metadata": {"name": %q, "namespace": "ns"},
 			"spec": {"selector": {%s}, "clusterIPs": ["10.1.0.%d"], "ports": [{"targetPort": "client", "nodePort": 3000%[3]d}]},
@@ -107,7 +107,7 @@ func TestWhereAddressesAndServicesLead(t *testing.T) {
 	}
 	f := fleet.New()
 	for name, want := range map[string]string{"a": "[10.0.0.1 10.1.0.1] [10.1.0.2 10.1.0.3]", "b": "[10.0.0.2] [10.1.0.2 10.1.0.3]"} {
-		h := describe(name, p.latest(name), p.latest(name).server(0), routes)
+		h := describeHost(name, p.latestPod(name), p.latestPod(name).serverContainer(0), routes)
 		if err := f.Set(h, nil); err != nil || fmt.Sprint(h.Addresses, h.Balanced) != want {
 			t.Errorf("%s has the addresses %v and shares %v, want %s: %v", name, h.Addresses, h.Balanced, want, err)
 		}
@@ -143,7 +143,7 @@ func TestWhichVolumesKeepData(t *testing.T) {
 		{"configMap", "/conf", true, true},
 	} {
 		p := parse[pod](t, fmt.Sprintf(`{"spec": {"volumes": [{"name": "v", %q: {}}], "containers": [{"volumeMounts": [{"name": "v", "mountPath": %q}]}]}}`, test.kind, test.path))
-		if got := p.comeback(p.server(0)); got.KillWipes != test.killWipes || got.DeleteWipes != test.deleteWipes {
+		if got := p.describeComeback(p.serverContainer(0)); got.KillWipes != test.killWipes || got.DeleteWipes != test.deleteWipes {
 			t.Errorf("%+v: got %+v", test, got)
 		}
 	}
@@ -158,27 +158,27 @@ func TestOnlyACrashIsHeldAgainstAServer(t *testing.T) {
 		return []event{e}
 	}
 	for name, test := range map[string]struct {
-		seen   circumstances
+		seen   exitCircumstances
 		code   int
 		reason string
-		want   cause
+		want   exitCause
 	}{
-		"an event":                    {circumstances{server: probed, killings: killing("s", time.Minute)}, 1, "Error", failedProbe},
-		"an event of the last life":   {circumstances{server: probed, killings: killing("s", 0)}, 2, "Error", crashed},
-		"an event of a sidecar":       {circumstances{server: probed, killings: killing("x", time.Minute)}, 2, "Error", crashed},
-		"a lost event":                {circumstances{server: probed, disturbed: true}, 137, "Error", failedProbe},
-		"a kill without a fault":      {circumstances{server: probed}, 137, "Error", crashed},
-		"a kill without a probe":      {circumstances{disturbed: true}, 137, "Error", crashed},
-		"a panic under a fault":       {circumstances{server: probed, disturbed: true}, 2, "Error", crashed},
-		"no memory under a fault":     {circumstances{server: probed, disturbed: true}, 137, outOfMemory, crashed},
-		"an exit before it serves":    {circumstances{mayRefuse: true}, 1, "Error", refusal},
-		"a panic before it serves":    {circumstances{mayRefuse: true}, 2, "Error", crashed},
-		"an exit after it has served": {circumstances{}, 1, "Error", crashed},
-		"no address in a new pod":     {circumstances{created: started.Add(-time.Minute)}, cannotBind, "Error", staleName},
-		"no address in an old pod":    {circumstances{created: started.Add(-time.Hour)}, cannotBind, "Error", crashed},
-		"a deletion":                  {circumstances{deleted: true}, 143, "Error", shutdown},
-		"a panic in a deletion":       {circumstances{deleted: true}, 2, "Error", badShutdown},
-		"a restart of the machine":    {circumstances{}, 255, "Unknown", machineRestart},
+		"an event":                    {exitCircumstances{server: probed, killings: killing("s", time.Minute)}, 1, "Error", failedProbe},
+		"an event of the last life":   {exitCircumstances{server: probed, killings: killing("s", 0)}, 2, "Error", crashed},
+		"an event of a sidecar":       {exitCircumstances{server: probed, killings: killing("x", time.Minute)}, 2, "Error", crashed},
+		"a lost event":                {exitCircumstances{server: probed, disturbed: true}, 137, "Error", failedProbe},
+		"a kill without a fault":      {exitCircumstances{server: probed}, 137, "Error", crashed},
+		"a kill without a probe":      {exitCircumstances{disturbed: true}, 137, "Error", crashed},
+		"a panic under a fault":       {exitCircumstances{server: probed, disturbed: true}, 2, "Error", crashed},
+		"no memory under a fault":     {exitCircumstances{server: probed, disturbed: true}, 137, outOfMemory, crashed},
+		"an exit before it serves":    {exitCircumstances{mayRefuse: true}, 1, "Error", refusal},
+		"a panic before it serves":    {exitCircumstances{mayRefuse: true}, 2, "Error", crashed},
+		"an exit after it has served": {exitCircumstances{}, 1, "Error", crashed},
+		"no address in a new pod":     {exitCircumstances{created: started.Add(-time.Minute)}, cannotBind, "Error", staleName},
+		"no address in an old pod":    {exitCircumstances{created: started.Add(-time.Hour)}, cannotBind, "Error", crashed},
+		"a deletion":                  {exitCircumstances{deleted: true}, 143, "Error", shutdown},
+		"a panic in a deletion":       {exitCircumstances{deleted: true}, 2, "Error", badShutdown},
+		"a restart of the machine":    {exitCircumstances{}, 255, "Unknown", machineRestart},
 	} {
 		if got := test.seen.causeOf(&termination{ExitCode: test.code, Reason: test.reason, StartedAt: started}); got != test.want {
 			t.Errorf("%s: cause %d, want %d", name, got, test.want)

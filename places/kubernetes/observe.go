@@ -30,11 +30,11 @@ func (a *Adopted) Observe(record func(histories.Fault)) {
 	a.observer = record
 }
 
-func (n *node) report(name, what string, traits histories.Traits, wipes bool) {
+func (n *node) reportOutsideFault(name, what string, traits histories.Traits, wipes bool) {
 	if wipes {
 		traits |= histories.Wipes
 	}
-	n.warn(what)
+	n.addWarning(what)
 	n.Adopted.mu.Lock()
 	defer n.Adopted.mu.Unlock()
 	if n.observer != nil {

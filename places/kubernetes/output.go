@@ -19,8 +19,8 @@ import (
 // maxClockWait limits the wait for the clock of a new machine. After it, only the arrival of a line tells its time.
 const maxClockWait = 15 * time.Second
 
-// An output appends what a server prints to its log, also after its restarts and in the pods that replace its own.
-type output struct {
+// An logCopier appends what a server prints to its log, also after its restarts and in the pods that replace its own.
+type logCopier struct {
 	*node
 	file *os.File
 	// The file has the lines of this pod and container up to last.
@@ -34,7 +34,7 @@ type output struct {
 	machine     netip.Addr
 }
 
-func (n *node) newOutput(ctx context.Context) (*output, error) {
+func (n *node) newOutput(ctx context.Context) (*logCopier, error) {
 	path := n.Log(n.name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (n *node) newOutput(ctx context.Context) (*output, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &output{node: n, file: file, machine: n.pod().Status.HostIP}
+	o := &logCopier{node: n, file: file, machine: n.currentPod().Status.HostIP}
 	if n.isInstance() {
 		if o.clockOffset, err = nodeclock.Start(ctx, filepath.Dir(path), n.readClock); err != nil {
 			return nil, errors.Join(err, file.Close())
@@ -55,17 +55,17 @@ func (n *node) newOutput(ctx context.Context) (*output, error) {
 
 // readClock reads the clock of the machine that the node's present pod is on.
 func (n *node) readClock(ctx context.Context) (clock.Moment, error) {
-	network, _ := n.helpers()
-	if network.Client == nil || network.beside != n.pod().Metadata.UID {
+	network, _ := n.currentHelpers()
+	if network.Client == nil || network.beside != n.currentPod().Metadata.UID {
 		return clock.Moment{}, errors.New("the pod has no helper")
 	}
 	return network.ReadClock(ctx)
 }
 
-// follow asks again whenever an answer ends, which it does with the container.
-func (o *output) follow(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep.For(ctx, lookEvery) {
-		if id := o.pod().statusOf(o.server.Name).ContainerID; id == "" || (id == o.container && o.running() == "") {
+// followRestarts asks again whenever an answer ends, which it does with the container.
+func (o *logCopier) followRestarts(ctx context.Context) {
+	for ; ctx.Err() == nil; sleep.For(ctx, pollInterval) {
+		if id := o.currentPod().statusOf(o.server.Name).ContainerID; id == "" || (id == o.container && o.runningContainerID() == "") {
 			if id != "" && o.isInstance() && o.reported != id { // its last stream may have ended before it did
 				o.catchUp(ctx)
 			}
@@ -74,26 +74,26 @@ func (o *output) follow(ctx context.Context) {
 		}
 		o.followToMachine(ctx)
 		o.catchUp(ctx, "--follow")
-		await(ctx, retryAfter, func() bool { return o.running() != o.container })
+		pollUntil(ctx, retryInterval, func() bool { return o.runningContainerID() != o.container })
 	}
 }
 
 // followToMachine measures the clock again if the pod is now on another machine. The new pod's lines wait in its
 // log until its helper has responded, since they cannot be dated before.
-func (o *output) followToMachine(ctx context.Context) {
-	machine := o.pod().Status.HostIP
+func (o *logCopier) followToMachine(ctx context.Context) {
+	machine := o.currentPod().Status.HostIP
 	if o.clockOffset == nil || machine == o.machine {
 		return
 	}
 	o.machine = machine
 	o.clockOffset.Reset()
-	await(ctx, maxClockWait, func() bool { return o.clockOffset.Err() == nil })
+	pollUntil(ctx, maxClockWait, func() bool { return o.clockOffset.Err() == nil })
 }
 
 func (n *node) isInstance() bool { return slices.Contains(n.adoption.Instances.Names, n.name) }
 
 // reportEnd says once that the container has ended whose lines were copied last.
-func (o *output) reportEnd() {
+func (o *logCopier) reportEnd() {
 	if o.isInstance() && o.reported != o.container {
 		o.reported = o.container
 		o.adoption.Instances.Ended(o.name)
@@ -101,8 +101,8 @@ func (o *output) reportEnd() {
 }
 
 // catchUp appends the lines that the file lacks, first the lines of a container that has ended meanwhile.
-func (o *output) catchUp(ctx context.Context, flags ...string) {
-	now := o.pod()
+func (o *logCopier) catchUp(ctx context.Context, flags ...string) {
+	now := o.currentPod()
 	s := now.statusOf(o.server.Name)
 	if now.Metadata.UID != o.uid {
 		o.uid = now.Metadata.UID
@@ -110,15 +110,15 @@ func (o *output) catchUp(ctx context.Context, flags ...string) {
 	}
 	if s.ContainerID != o.container {
 		if s.LastState.Terminated != nil && (o.container != "" || !o.isInstance()) {
-			_ = o.copy(ctx, now, "--previous") // that log may be gone
+			_ = o.copyNewLines(ctx, now, "--previous") // that log may be gone
 		}
 		o.reportEnd()
 	}
 	o.container = s.ContainerID
-	_ = o.instance.Stream(func() error { return o.copy(ctx, now, flags...) }) // the next call asks for the same lines
+	_ = o.instance.Stream(func() error { return o.copyNewLines(ctx, now, flags...) }) // the next call asks for the same lines
 }
 
-func (o *output) copy(ctx context.Context, of pod, flags ...string) error {
+func (o *logCopier) copyNewLines(ctx context.Context, of pod, flags ...string) error {
 	since := fmt.Sprint("--since=", time.Since(o.began).Round(time.Second)+time.Second)
 	if o.isInstance() { // it may have been elected long ago
 		since = "--tail=-1"
@@ -127,12 +127,12 @@ func (o *output) copy(ctx context.Context, of pod, flags ...string) error {
 		since = "--since-time=" + o.last.Time.Format(time.RFC3339)
 	}
 	args := append([]string{"logs", of.Metadata.Name, "--container=" + o.server.Name, "--timestamps", since}, flags...)
-	return o.pods.kubectl.stream(ctx, nil, stamped.NewWriter(o.file, &o.last, o.instance).CopyLines, args...)
+	return o.pods.kubectl.streamOutput(ctx, nil, stamped.NewWriter(o.file, &o.last, o.instance).CopyLines, args...)
 }
 
 // close copies the rest. follow must have returned.
-func (o *output) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), noticeTime)
+func (o *logCopier) close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), exitNoticeTimeout)
 	defer cancel()
 	o.catchUp(ctx)
 	return errors.Join(o.clockOffset.Close(), o.file.Close())

@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 )
 
-// route is a Service, and the pods to which it leads. Pods have the names of their nodes, if they are nodes.
-type route struct {
+// serviceRoute is a Service, and the pods to which it leads. Pods have the names of their nodes, if they are nodes.
+type serviceRoute struct {
 	service
 	addresses []netip.Addr
 	// now are the pods that it selected at the beginning, and ever are the pods that it may select. A Service for
@@ -22,9 +22,9 @@ type route struct {
 	chosen bool
 }
 
-// routes lists the Services of the namespace.
-func (p *Pods) routes(ctx context.Context) (all []route, err error) {
-	services, err := get[list[service]](ctx, p.kubectl, "services")
+// listRoutes lists the Services of the namespace.
+func (p *Pods) listRoutes(ctx context.Context) (all []serviceRoute, err error) {
+	services, err := getResource[list[service]](ctx, p.kubectl, "services")
 	for _, s := range services.Items {
 		all = append(all, p.routeOf(s))
 	}
@@ -35,18 +35,18 @@ func (p *Pods) routes(ctx context.Context) (all []route, err error) {
 func (p *Pods) apiServerAddresses(ctx context.Context) ([]netip.Addr, error) {
 	inDefault := p.kubectl
 	inDefault.namespace = "default"
-	s, err := get[service](ctx, inDefault, "services/kubernetes")
+	s, err := getResource[service](ctx, inDefault, "services/kubernetes")
 	return s.addresses(), err
 }
 
-func (p *Pods) routeOf(s service) route {
-	r := route{service: s, addresses: s.addresses(), chosen: true}
-	pods := p.all()
+func (p *Pods) routeOf(s service) serviceRoute {
+	r := serviceRoute{service: s, addresses: s.addresses(), chosen: true}
+	pods := p.allPods()
 	var controllers []owner
 	for _, one := range pods {
 		// The load balancer of k3s has the addresses of the machines.
 		r.addresses = slices.DeleteFunc(r.addresses, func(a netip.Addr) bool { return a == one.Status.HostIP })
-		if !one.runs() || !s.selects(one) {
+		if !one.isRunning() || !s.selectsPod(one) {
 			continue
 		}
 		r.now = append(r.now, p.nameOf(one))
@@ -71,10 +71,10 @@ func (s service) isBoundTo(p pod) bool {
 
 // nameOf returns the name of a pod's node, or else its own.
 func (p *Pods) nameOf(one pod) string {
-	return cmp.Or(first(p.names, func(node string) bool { return p.latest(node).Metadata.UID == one.Metadata.UID }), one.Metadata.Name)
+	return cmp.Or(firstMatch(p.names, func(node string) bool { return p.latestPod(node).Metadata.UID == one.Metadata.UID }), one.Metadata.Name)
 }
 
-func (s service) selects(p pod) bool {
+func (s service) selectsPod(p pod) bool {
 	for key, wanted := range s.Spec.Selector {
 		if value, has := p.Metadata.Labels[key]; !has || value != wanted {
 			return false
@@ -100,10 +100,10 @@ func (s service) addresses() (all []netip.Addr) {
 // unnamedPartners has a sentence for each pod of the namespace that a node has connected to, and that the
 // user has not named. It may be part of the cluster, as the etcd of Patroni is. outside lists the other
 // addresses that nodes have connected to, such as addresses of the API server and of other namespaces.
-func (p *Pods) unnamedPartners(c fleet.Cluster, routes []route) (sentences, outside []string) {
+func (p *Pods) unnamedPartners(c fleet.Cluster, routes []serviceRoute) (sentences, outside []string) {
 	behind := map[netip.Addr][]string{}
-	for _, one := range p.all() {
-		if !one.runs() || one.Spec.HostNetwork {
+	for _, one := range p.allPods() {
+		if !one.isRunning() || one.Spec.HostNetwork {
 			continue
 		}
 		for _, address := range one.addresses() {
@@ -121,7 +121,7 @@ func (p *Pods) unnamedPartners(c fleet.Cluster, routes []route) (sentences, outs
 			if behind[to] == nil && !to.IsLoopback() && !slices.Contains(outside, to.String()) {
 				outside = append(outside, to.String())
 			}
-			if other := first(behind[to], func(name string) bool { return !slices.Contains(known, name) }); other != "" {
+			if other := firstMatch(behind[to], func(name string) bool { return !slices.Contains(known, name) }); other != "" {
 				known = append(known, behind[to]...)
 				sentences = append(sentences, fmt.Sprintf("%s is connected to the pod %s, which cannot be cut off; name that one too, with --pods", node, other))
 			}

@@ -26,10 +26,10 @@ func (s session) Close() error {
 }
 
 // openSession runs the helper in its container, and returns once it answers.
-func (k kubectl) openSession(ctx context.Context, c ephemeral) (*helper.Client, error) {
+func (k kubectl) openSession(ctx context.Context, c ephemeralContainer) (*helper.Client, error) {
 	running, kill := context.WithCancel(context.Background())
 	// The helper's memory counts towards the limit of the pod, and Go would take some for each processor.
-	cmd := k.command(running, c.exec(busy+"export GOMAXPROCS=2; exec "+c.command+" "+helper.RemoteFlag)...)
+	cmd := k.command(running, c.execArgs(busy+"export GOMAXPROCS=2; exec "+c.command+" "+helper.RemoteFlag)...)
 	var stderr bytes.Buffer
 	out, stdout := io.Pipe()
 	cmd.Stdout, cmd.Stderr = stdout, &stderr
@@ -51,7 +51,7 @@ func (k kubectl) openSession(ctx context.Context, c ephemeral) (*helper.Client, 
 	if _, err := client.Count(ctx); err != nil {
 		client.Close()
 		exit := <-ended
-		return nil, fmt.Errorf("the helper in %s does not answer: %s", c.Pod, cmp.Or(complaint(stderr.String()), cmp.Or(exit, err).Error()))
+		return nil, fmt.Errorf("the helper in %s does not answer: %s", c.Pod, cmp.Or(stderrAsOneLine(stderr.String()), cmp.Or(exit, err).Error()))
 	}
 	return client, nil
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// spec describes an ephemeral container to Kubernetes.
-type spec struct {
+// ephemeralSpec describes an ephemeral container to Kubernetes.
+type ephemeralSpec struct {
 	Name            string   `json:"name"`
 	Image           string   `json:"image"`
 	ImagePullPolicy string   `json:"imagePullPolicy"`
@@ -50,19 +50,19 @@ func securityWith(server container, capabilities ...string) security {
 	return s
 }
 
-func networkSpec(server container, n Needs) spec {
+func networkSpec(server container, n Needs) ephemeralSpec {
 	if n.Breaks {
-		return spec{Security: securityWith(server, "NET_ADMIN", "NET_RAW", "MKNOD")}
+		return ephemeralSpec{Security: securityWith(server, "NET_ADMIN", "NET_RAW", "MKNOD")}
 	}
-	return spec{Security: securityWith(server)}
+	return ephemeralSpec{Security: securityWith(server)}
 }
 
-func processSpec(server container) spec {
-	return spec{Target: server.Name, Security: securityWith(server, "SYS_PTRACE", "DAC_READ_SEARCH")}
+func processSpec(server container) ephemeralSpec {
+	return ephemeralSpec{Target: server.Name, Security: securityWith(server, "SYS_PTRACE", "DAC_READ_SEARCH")}
 }
 
-// in completes a spec, with a name that no other has.
-func (s spec) in(b base) spec {
+// withBase completes a spec, with a name that no other has.
+func (s ephemeralSpec) withBase(b helperBase) ephemeralSpec {
 	s.Name = "stalemate-" + strings.ToLower(rand.Text()[:8])
 	s.Image = b.image
 	s.ImagePullPolicy = "IfNotPresent"
@@ -86,10 +86,10 @@ type object = map[string]json.RawMessage
 // does with each change of its status.
 //
 // kubectl debug has no dry run, and kubectl patch cannot add them in all versions.
-func (k kubectl) addContainers(ctx context.Context, to pod, how query, specs ...spec) (refused error) {
+func (k kubectl) addContainers(ctx context.Context, to pod, how query, specs ...ephemeralSpec) (refused error) {
 	path := "pods/" + to.Metadata.Name
 	for tried := ""; ; {
-		whole, err := get[object](ctx, k, path)
+		whole, err := getResource[object](ctx, k, path)
 		if err != nil {
 			return err
 		}
@@ -107,14 +107,14 @@ func (k kubectl) addContainers(ctx context.Context, to pod, how query, specs ...
 		if err != nil {
 			return err
 		}
-		if _, refused = k.output(ctx, body, "replace", "--raw", k.url(path+"/ephemeralcontainers"+string(how)), "--filename=-"); refused == nil {
+		if _, refused = k.runForOutput(ctx, body, "replace", "--raw", k.resourceURL(path+"/ephemeralcontainers"+string(how)), "--filename=-"); refused == nil {
 			return nil
 		}
 	}
 }
 
 // withContainers returns a pod with further ephemeral containers. It keeps the fields that it does not know.
-func withContainers(whole object, specs []spec) (_ []byte, err error) {
+func withContainers(whole object, specs []ephemeralSpec) (_ []byte, err error) {
 	var podSpec object
 	var old struct{ EphemeralContainers []json.RawMessage }
 	if err := errors.Join(json.Unmarshal(whole["spec"], &podSpec), json.Unmarshal(whole["spec"], &old)); err != nil {

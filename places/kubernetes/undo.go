@@ -14,10 +14,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// undo is the journal of a run: the containers that it has added to pods.
-type undo struct {
-	Choice  Choice      `json:"choice"`
-	Helpers []ephemeral `json:"helpers"`
+// undoJournal is the journal of a run: the containers that it has added to pods.
+type undoJournal struct {
+	Choice  Choice               `json:"choice"`
+	Helpers []ephemeralContainer `json:"helpers"`
 }
 
 const undoFile = "pods-to-restore.json"
@@ -28,11 +28,11 @@ func (p *Pods) openJournal(dir string) (end func() error, err error) {
 		return nil, err
 	}
 	choice := p.Pinned()
-	file, err := journal.Create(filepath.Join(dir, undoFile), &undo{choice, p.noted()})
+	file, err := journal.Create(filepath.Join(dir, undoFile), &undoJournal{choice, p.recordedHelpers()})
 	if err != nil {
 		return nil, err
 	}
-	p.record = func(helpers []ephemeral) error { return file.Write(&undo{choice, helpers}) }
+	p.record = func(helpers []ephemeralContainer) error { return file.Write(&undoJournal{choice, helpers}) }
 	return func() error {
 		p.record = nil
 		if p.kept != nil {
@@ -45,18 +45,18 @@ func (p *Pods) openJournal(dir string) (end func() error, err error) {
 	}, nil
 }
 
-// note remembers a container before it is added, or its command.
-func (p *Pods) note(c ephemeral) error {
+// recordHelper remembers a container before it is added, or its command.
+func (p *Pods) recordHelper(c ephemeralContainer) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.helpers = append(slices.DeleteFunc(p.helpers, func(old ephemeral) bool { return old.Name == c.Name }), c)
+	p.helpers = append(slices.DeleteFunc(p.helpers, func(old ephemeralContainer) bool { return old.Name == c.Name }), c)
 	if p.record == nil {
 		return nil
 	}
 	return p.record(p.helpers)
 }
 
-func (p *Pods) noted() []ephemeral {
+func (p *Pods) recordedHelpers() []ephemeralContainer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.helpers)
@@ -74,17 +74,17 @@ func (p *Pods) KeepHelpers(n Needs) (end func() error) {
 
 // endHelpers ends the containers of all helpers, and returns once Kubernetes shows that. No watch may run.
 func (p *Pods) endHelpers() error {
-	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	for len(p.helpers) > 0 {
-		if _, err := p.refresh(ctx); err != nil {
+		if _, err := p.refreshPods(ctx); err != nil {
 			return fmt.Errorf("the helpers could not be ended, and will end by themselves in about a minute: %w", err)
 		}
-		p.helpers = slices.DeleteFunc(p.helpers, func(c ephemeral) bool { return p.namespace[c.Pod].statusOf(c.Name).State.Running == nil })
+		p.helpers = slices.DeleteFunc(p.helpers, func(c ephemeralContainer) bool { return p.namespace[c.Pod].statusOf(c.Name).State.Running == nil })
 		var wait sync.WaitGroup
 		for _, c := range p.helpers {
 			wait.Go(func() {
-				_, _ = p.kubectl.output(ctx, nil, c.exec(endScript)...) // the next round shows the effect
+				_, _ = p.kubectl.runForOutput(ctx, nil, c.execArgs(endScript)...) // the next round shows the effect
 				sleep.For(ctx, time.Second)
 			})
 		}
@@ -95,12 +95,12 @@ func (p *Pods) endHelpers() error {
 
 // Restore ends the helpers of a run that was killed, whose nodes had dir. found is false if there are none.
 func Restore(ctx context.Context, dir string) (found bool, err error) {
-	file, left, err := journal.Take[undo](filepath.Join(dir, undoFile))
+	file, left, err := journal.Take[undoJournal](filepath.Join(dir, undoFile))
 	if file == nil {
 		return false, err
 	}
 	defer file.Close()
-	p, err := connect(ctx, left.Choice)
+	p, err := connectToCluster(ctx, left.Choice)
 	if err == nil {
 		p.helpers = left.Helpers
 		err = p.endHelpers()

@@ -31,12 +31,12 @@ type encoding struct {
 
 // encodings has the quickest first.
 var encodings = []encoding{
-	{"gzip", compress, "gzip -d"},
+	{"gzip", encodeGzip, "gzip -d"},
 	{"cat", func(b []byte) []byte { return b }, "cat"},
-	{"bash", escape, fmt.Sprintf(`LC_ALL=C bash -c 'while IFS= read -r -N %d part; do printf %%b "$part" || exit; done'`, partSize)},
+	{"bash", encodeForPrintf, fmt.Sprintf(`LC_ALL=C bash -c 'while IFS= read -r -N %d part; do printf %%b "$part" || exit; done'`, partSize)},
 }
 
-func compress(content []byte) []byte {
+func encodeGzip(content []byte) []byte {
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed) // none of these fails with a buffer
 	_, _ = w.Write(content)
@@ -47,9 +47,9 @@ func compress(content []byte) []byte {
 // partSize is how many bytes bash reads at once.
 const partSize = 16 << 10
 
-// escape encodes a file in parts for bash's printf %b. A variable of bash cannot hold a zero, and old
+// encodeForPrintf encodes a file in parts for bash's printf %b. A variable of bash cannot hold a zero, and old
 // versions lose the bytes 1 and 127. Each part ends with \c, after which printf ignores the padding.
-func escape(content []byte) (parts []byte) {
+func encodeForPrintf(content []byte) (parts []byte) {
 	const digits = "0123456789abcdef"
 	for len(content) > 0 {
 		end := len(parts) + partSize
@@ -87,24 +87,24 @@ func parseTools(out string) (tools, error) {
 	return tools{arch, lines[1], encodings[i]}, nil
 }
 
-func (k kubectl) toolsOf(ctx context.Context, c ephemeral) (tools, error) {
-	out, err := k.output(ctx, nil, c.exec(toolsScript)...)
+func (k kubectl) toolsOf(ctx context.Context, c ephemeralContainer) (tools, error) {
+	out, err := k.runForOutput(ctx, nil, c.execArgs(toolsScript)...)
 	if err != nil {
 		return tools{}, err
 	}
 	return parseTools(string(out))
 }
 
-// uploadTime limits the copy of this program, which has about 15 MB with gzip.
-const uploadTime = 10 * time.Minute
+// uploadTimeout limits the copy of this program, which has about 15 MB with gzip.
+const uploadTimeout = 10 * time.Minute
 
-// upload copies this program into a container, and returns the command that runs it there.
-func (k kubectl) upload(ctx context.Context, c ephemeral) (command string, err error) {
+// uploadProgram copies this program into a container, and returns the command that runs it there.
+func (k kubectl) uploadProgram(ctx context.Context, c ephemeralContainer) (command string, err error) {
 	t, err := k.toolsOf(ctx, c)
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, uploadTime)
+	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
 	defer cancel()
 	stop := k.keepBusy(ctx, c)
 	load, err := payloadFor(ctx, t)
@@ -117,7 +117,7 @@ func (k kubectl) upload(ctx context.Context, c ephemeral) (command string, err e
 		return err
 	}
 	for file, content := range load.files {
-		if err := k.stream(ctx, bytes.NewReader(content), discard, c.exec(t.encoding.script(file))...); err != nil {
+		if err := k.streamOutput(ctx, bytes.NewReader(content), discard, c.execArgs(t.encoding.installScript(file))...); err != nil {
 			return "", err
 		}
 	}
@@ -125,18 +125,18 @@ func (k kubectl) upload(ctx context.Context, c ephemeral) (command string, err e
 }
 
 // keepBusy keeps a container from ending until stop is called. A build for another platform takes minutes.
-func (k kubectl) keepBusy(ctx context.Context, c ephemeral) (stop func()) {
+func (k kubectl) keepBusy(ctx context.Context, c ephemeralContainer) (stop func()) {
 	ctx, stop = context.WithCancel(ctx)
 	go func() {
-		for sleep.For(ctx, askTime); ctx.Err() == nil; sleep.For(ctx, askTime) {
-			_, _ = k.output(ctx, nil, c.exec(busy+"sleep 3")...) // the upload shows if it has ended
+		for sleep.For(ctx, requestTimeout); ctx.Err() == nil; sleep.For(ctx, requestTimeout) {
+			_, _ = k.runForOutput(ctx, nil, c.execArgs(busy+"sleep 3")...) // the upload shows if it has ended
 		}
 	}()
 	return stop
 }
 
-// script writes its input to an executable file.
-func (e encoding) script(file string) string {
+// installScript writes its input to an executable file.
+func (e encoding) installScript(file string) string {
 	return busy + fmt.Sprintf("%s >%s && { [ -x %[2]s ] || chmod +x %[2]s; }", e.decode, shell.Word(file))
 }
 
@@ -174,14 +174,14 @@ func payloadFor(ctx context.Context, t tools) (payload, error) {
 		if err != nil {
 			return payload{}, err
 		}
-		load.files[cmp.Or(paths[name], path.Base(name))] = t.encoding.encode(loaded(content))
+		load.files[cmp.Or(paths[name], path.Base(name))] = t.encoding.encode(stripDebugSections(content))
 	}
 	payloads.made[key] = load
 	return load, nil
 }
 
-// loaded returns the part of a program that the kernel loads. The rest is for debuggers.
-func loaded(content []byte) []byte {
+// stripDebugSections returns the part of a program that the kernel loads. The rest is for debuggers.
+func stripDebugSections(content []byte) []byte {
 	f, err := elf.NewFile(bytes.NewReader(content))
 	if err != nil {
 		return content

@@ -42,7 +42,7 @@ func TestTheLoadedPartOfAProgramRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(t.TempDir(), "part")
-	if err := os.WriteFile(file, loaded(whole), 0o755); err != nil {
+	if err := os.WriteFile(file, stripDebugSections(whole), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if out, err := exec.Command(file, "-test.list", t.Name()).Output(); string(out) != t.Name()+"\n" {

@@ -13,27 +13,27 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// latest returns the pod of a node as it was seen last.
-func (p *Pods) latest(node string) pod {
+// latestPod returns the pod of a node as it was seen last.
+func (p *Pods) latestPod(node string) pod {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.nodes[node]
 }
 
-// all returns all pods of the namespace.
-func (p *Pods) all() []pod {
+// allPods returns all pods of the namespace.
+func (p *Pods) allPods() []pod {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Collect(maps.Values(p.namespace))
 }
 
-// refresh lists the pods again, and returns the version of that list.
-func (p *Pods) refresh(ctx context.Context) (version string, err error) {
-	all, err := get[list[pod]](ctx, p.kubectl, "pods")
+// refreshPods lists the pods again, and returns the version of that list.
+func (p *Pods) refreshPods(ctx context.Context) (version string, err error) {
+	all, err := getResource[list[pod]](ctx, p.kubectl, "pods")
 	if err != nil {
 		return "", err
 	}
-	p.update(func() {
+	p.updatePods(func() {
 		p.namespace = map[string]pod{}
 		for _, one := range all.Items {
 			p.namespace[one.Metadata.Name] = one
@@ -42,25 +42,25 @@ func (p *Pods) refresh(ctx context.Context) (version string, err error) {
 	return all.Metadata.ResourceVersion, nil
 }
 
-// update changes the pods of the namespace, and finds the current pod of each node among them.
-func (p *Pods) update(change func()) {
+// updatePods changes the pods of the namespace, and finds the current pod of each node among them.
+func (p *Pods) updatePods(change func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	change()
 	for _, node := range p.names {
-		now := p.successor(p.nodes[node])
+		now := p.currentOrReplacement(p.nodes[node])
 		p.nodes[node] = now
 		p.earlier[now.Metadata.UID] = true
 	}
 }
 
-// successor returns a pod as it is now, or the one that has replaced it. A StatefulSet gives that the
+// currentOrReplacement returns a pod as it is now, or the one that has replaced it. A StatefulSet gives that the
 // same name, and a Deployment another.
-func (p *Pods) successor(old pod) pod {
+func (p *Pods) currentOrReplacement(old pod) pod {
 	if now, exists := p.namespace[old.Metadata.Name]; exists && (now.Metadata.UID == old.Metadata.UID || now.controller() == old.controller()) {
 		return now
 	}
-	if by := old.controller(); by.renames() && !p.partial[by] {
+	if by := old.controller(); by.renamesReplacement() && !p.partial[by] {
 		for _, other := range p.namespace {
 			if other.controller() == by && !p.earlier[other.Metadata.UID] && !other.isDeleted() {
 				return other
@@ -71,12 +71,12 @@ func (p *Pods) successor(old pod) pod {
 	return old
 }
 
-// watchTime is after how long a watch begins anew, since its connection may have been lost in silence.
-const watchTime = time.Minute
+// watchRenewInterval is after how long a watch begins anew, since its connection may have been lost in silence.
+const watchRenewInterval = time.Minute
 
-// watch keeps the pods up to date until stop is called.
-func (p *Pods) watch(ctx context.Context) (stop func(), err error) {
-	version, err := p.refresh(ctx)
+// watchPods keeps the pods up to date until stop is called.
+func (p *Pods) watchPods(ctx context.Context) (stop func(), err error) {
+	version, err := p.refreshPods(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -85,9 +85,9 @@ func (p *Pods) watch(ctx context.Context) (stop func(), err error) {
 	running.Go(func() {
 		for ctx.Err() == nil {
 			if version == "" || p.watchFrom(ctx, version) != nil {
-				sleep.For(ctx, retryAfter)
+				sleep.For(ctx, retryInterval)
 			}
-			version, _ = p.refresh(ctx) // whoever waits for a change has a time limit
+			version, _ = p.refreshPods(ctx) // whoever waits for a change has a time limit
 		}
 	})
 	return func() {
@@ -97,10 +97,10 @@ func (p *Pods) watch(ctx context.Context) (stop func(), err error) {
 }
 
 func (p *Pods) watchFrom(ctx context.Context, version string) error {
-	ctx, cancel := context.WithTimeout(ctx, watchTime+askTime)
+	ctx, cancel := context.WithTimeout(ctx, watchRenewInterval+requestTimeout)
 	defer cancel()
-	path := fmt.Sprintf("pods?watch=true&resourceVersion=%s&timeoutSeconds=%.0f", version, watchTime.Seconds())
-	return p.kubectl.stream(ctx, nil, p.readChanges, "get", "--raw", p.kubectl.url(path))
+	path := fmt.Sprintf("pods?watch=true&resourceVersion=%s&timeoutSeconds=%.0f", version, watchRenewInterval.Seconds())
+	return p.kubectl.streamOutput(ctx, nil, p.readChanges, "get", "--raw", p.kubectl.resourceURL(path))
 }
 
 func (p *Pods) readChanges(r io.Reader) error {
@@ -112,7 +112,7 @@ func (p *Pods) readChanges(r io.Reader) error {
 		if err := changes.Decode(&change); err != nil { // also for the type ERROR, whose object is no pod
 			return err
 		}
-		p.update(func() {
+		p.updatePods(func() {
 			switch name := change.Object.Metadata.Name; change.Type {
 			case "ADDED", "MODIFIED":
 				p.namespace[name] = change.Object
@@ -125,20 +125,20 @@ func (p *Pods) readChanges(r io.Reader) error {
 }
 
 const (
-	// lookEvery is the pause between two looks at what the watch has seen, and retryAfter that after a failed call.
-	lookEvery  = 50 * time.Millisecond
-	retryAfter = time.Second
+	// pollInterval is the pause between two looks at what the watch has seen, and retryInterval that after a failed call.
+	pollInterval  = 50 * time.Millisecond
+	retryInterval = time.Second
 )
 
-// await reports whether done became true within a time, and before ctx was over.
-func await(ctx context.Context, within time.Duration, done func() bool) bool {
+// pollUntil reports whether done became true within a time, and before ctx was over.
+func pollUntil(ctx context.Context, within time.Duration, done func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	for !done() {
 		if ctx.Err() != nil {
 			return false
 		}
-		sleep.For(ctx, lookEvery)
+		sleep.For(ctx, pollInterval)
 	}
 	return true
 }

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// gatherTime is how long a sender may go on after its first bytes were caught, so that what
+	// gatherPeriod is how long a sender may go on after its first bytes were caught, so that what
 	// arrives late is a whole message.
-	gatherTime = 20 * time.Millisecond
-	// lingerTime is how long a receiver's connection stays open after the late bytes have arrived.
+	gatherPeriod = 20 * time.Millisecond
+	// lingerPeriod is how long a receiver's connection stays open after the late bytes have arrived.
 	// Many servers abandon a request when its connection ends.
-	lingerTime = 250 * time.Millisecond
+	lingerPeriod = 250 * time.Millisecond
 )
 
 // Reset resets the TCP connections between two nodes at both ends, and returns their number.
@@ -38,14 +38,14 @@ func (m *Mesh) Reset(a, b string) (int, error) {
 	return n, nil
 }
 
-// proxied is a connection through a proxy.
-type proxied struct {
+// proxiedConn is a connection through a proxy.
+type proxiedConn struct {
 	link            *link // from the dialler
 	dialler, target end
 }
 
-// register lets Reset find a connection until forget is called.
-func (m *Mesh) register(p *proxied) (forget func()) {
+// registerConn lets Reset find a connection until forget is called.
+func (m *Mesh) registerConn(p *proxiedConn) (forget func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.proxied[p] = struct{}{}
@@ -77,7 +77,7 @@ func (m *Mesh) setUntilReleased(from, to string, t *trap) (caught func() int, re
 	if err != nil {
 		return nil, nil, err
 	}
-	return t.count, sync.OnceFunc(func() {
+	return t.caughtCount, sync.OnceFunc(func() {
 		remove()
 		close(t.released)
 	}), nil
@@ -92,11 +92,11 @@ func (m *Mesh) HoldMessage(from, to string, pattern systems.Pattern, d time.Dura
 	}
 	t := &trap{released: make(chan struct{}), pattern: pattern, delay: d, window: max(1, d/2)}
 	cancel, err = m.set(from, to, t)
-	return t.count, cancel, err
+	return t.caughtCount, cancel, err
 }
 
-// mostMessages is how many a trap keeps within its window.
-const mostMessages = 5
+// maxCaughtMessages is how many a trap keeps within its window.
+const maxCaughtMessages = 5
 
 // set puts a trap on a link until remove is called.
 func (m *Mesh) set(from, to string, t *trap) (remove func(), err error) {
@@ -125,8 +125,8 @@ type trap struct {
 	caught int
 }
 
-// matches reports whether a packet begins a message that the trap waits for. t may be nil.
-func (t *trap) matches(p packet) bool {
+// matchesPacket reports whether a packet begins a message that the trap waits for. t may be nil.
+func (t *trap) matchesPacket(p packet) bool {
 	if t == nil || p.payload <= t.pattern.Offset {
 		return false
 	}
@@ -136,7 +136,7 @@ func (t *trap) matches(p packet) bool {
 	if t.pattern.ToPort != 0 && t.pattern.ToPort != int(p.to.Port()) {
 		return false
 	}
-	return t.matchesBytes(p.data())
+	return t.matchesBytes(p.payloadBytes())
 }
 
 // matchesBytes is like matches for what a proxy has read.
@@ -144,8 +144,8 @@ func (t *trap) matchesBytes(data []byte) bool {
 	return t != nil && len(data) > t.pattern.Offset && bytes.HasPrefix(data[t.pattern.Offset:], t.pattern.Bytes)
 }
 
-// catches reports whether the trap takes a connection on which something is being sent. t may be nil.
-func (t *trap) catches(opened time.Time) bool {
+// catchesConnection reports whether the trap takes a connection on which something is being sent. t may be nil.
+func (t *trap) catchesConnection(opened time.Time) bool {
 	if t == nil {
 		return false
 	}
@@ -170,23 +170,23 @@ func (t *trap) catches(opened time.Time) bool {
 // isDue reports whether it is time for the next of several messages. The trap must be locked.
 func (t *trap) isDue() bool {
 	since := time.Since(t.sprung)
-	return since < t.window && since >= time.Duration(t.caught)*t.window/mostMessages
+	return since < t.window && since >= time.Duration(t.caught)*t.window/maxCaughtMessages
 }
 
-func (t *trap) count() int {
+func (t *trap) caughtCount() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.caught
 }
 
-// trapped is called when bytes were read. It returns the trap that has caught the stream, now or
+// checkTrap is called when bytes were read. It returns the trap that has caught the stream, now or
 // earlier, or nil.
-func (s *stream) trapped(data []byte) *trap {
+func (s *stream) checkTrap(data []byte) *trap {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.link.trap.Load(); s.trap == nil && s.src != nil && t.matchesBytes(data) && t.catches(s.opened) {
+	if t := s.link.trap.Load(); s.trap == nil && s.src != nil && t.matchesBytes(data) && t.catchesConnection(s.opened) {
 		s.trap = t
-		time.AfterFunc(gatherTime, s.src.Reset)
+		time.AfterFunc(gatherPeriod, s.src.Reset)
 	}
 	return s.trap
 }
@@ -195,14 +195,14 @@ func (s *stream) trapped(data []byte) *trap {
 func (s *stream) awaitRelease(c chunk) bool {
 	select {
 	case <-c.trap.released:
-		return !c.last || sleep(lingerTime, s.stop)
+		return !c.last || sleepUnlessStopped(lingerPeriod, s.stop)
 	case <-s.stop:
 		return false
 	}
 }
 
-// sleep waits for d, and reports whether stop stayed open.
-func sleep(d time.Duration, stop <-chan struct{}) bool {
+// sleepUnlessStopped waits for d, and reports whether stop stayed open.
+func sleepUnlessStopped(d time.Duration, stop <-chan struct{}) bool {
 	select {
 	case <-time.After(d):
 		return true

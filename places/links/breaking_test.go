@@ -139,7 +139,7 @@ func TestMessagesAreCaughtInTheFirstHalfOfTheirDelay(t *testing.T) {
 		want   bool
 	}{{1, time.Hour / 2, false}, {1, time.Hour, true}, {3, 2 * time.Hour, false}, {4, 4 * time.Hour, true}, {5, 9 * time.Hour / 2, false}, {1, 6 * time.Hour, false}} {
 		trap := &trap{delay: 10 * time.Hour, window: 5 * time.Hour, caught: test.caught, sprung: time.Now().Add(-test.since)}
-		if got := trap.catches(time.Now()); got != test.want {
+		if got := trap.catchesConnection(time.Now()); got != test.want {
 			t.Errorf("after %d in %v, catches is %v", test.caught, test.since, got)
 		}
 	}

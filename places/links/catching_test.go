@@ -32,7 +32,7 @@ func TestDroppedMessagesNeverArrive(t *testing.T) {
 	onEachCarrier(t, func(t *testing.T, n *twoNodes) {
 		caught, release, err := n.CatchMessages("a", "b", systems.Catch{Pattern: pushes, Drop: true})
 		must(t, err)
-		const tries = mostMessages + 2
+		const tries = maxCaughtMessages + 2
 		for range tries {
 			a, b := n.connect()
 			tell(t, a, b, "1 vote")

@@ -52,7 +52,7 @@ func (m *Mesh) serve(r Route, accepted *net.TCPConn) {
 	}
 	target := tcpEnd{conn}
 	defer m.own(conn)()
-	defer m.register(&proxied{there, dialler, target})()
+	defer m.registerConn(&proxiedConn{there, dialler, target})()
 	backward := newStream(back, target, stop)
 	backward.connect(dialler)
 	forward.connect(target)

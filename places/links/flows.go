@@ -10,15 +10,15 @@ import (
 // flows are the TCP connections between nodes that are plugged in.
 type flows struct {
 	mu  sync.Mutex
-	all map[ends]*flow
+	all map[flowEnds]*flow
 }
 
-// ends name one direction of a connection.
-type ends struct{ from, to netip.AddrPort }
+// flowEnds name one direction of a connection.
+type flowEnds struct{ from, to netip.AddrPort }
 
 // flow is one direction of a connection.
 type flow struct {
-	ends
+	flowEnds
 	nodes  pair
 	back   *flow
 	opened time.Time
@@ -42,50 +42,50 @@ const (
 	refused             // segments are answered with a reset
 )
 
-// passes notes a segment between two nodes, and reports whether it goes on to its receiver.
-func (m *Mesh) passes(nodes pair, p packet) bool {
+// admitSegment notes a segment between two nodes, and reports whether it goes on to its receiver.
+func (m *Mesh) admitSegment(nodes pair, p packet) bool {
 	s := &m.packets
 	s.flows.mu.Lock()
 	defer s.flows.mu.Unlock()
-	f := s.flows.all[ends{p.from, p.to}]
+	f := s.flows.all[flowEnds{p.from, p.to}]
 	if p.flags&flagSYN != 0 {
-		s.flows.forget(f)
+		s.flows.forgetFlow(f)
 		if p.flags&flagACK != 0 {
-			s.flows.open(nodes, p)
+			s.flows.addAccepted(nodes, p)
 		} else if m.links[nodes].trap.Load() != nil { // the answer may not pass the mesh
-			s.flows.track(nodes, ends{p.from, p.to})
+			s.flows.addUnseen(nodes, flowEnds{p.from, p.to})
 		}
 		return true
 	}
 	if f == nil {
 		return true
 	}
-	if f.unseen || int32(p.end()-f.next) > 0 {
-		f.next = p.end()
+	if f.unseen || int32(p.nextSequenceNumber()-f.next) > 0 {
+		f.next = p.nextSequenceNumber()
 		f.unseen = false
 	}
 	if p.flags&flagACK != 0 {
 		f.ack, f.window = p.ack, p.window
 	}
-	if t := m.links[nodes].trap.Load(); f.state == flowing && t.matches(p) && t.catches(f.opened) {
+	if t := m.links[nodes].trap.Load(); f.state == flowing && t.matchesPacket(p) && t.catchesConnection(f.opened) {
 		f.state, f.back.state = gathering, ignored
 		m.wg.Go(func() { m.deliverLate(f, t) })
 	}
 	switch f.state {
 	case flowing:
 		if p.flags&(flagFIN|flagRST) != 0 {
-			s.flows.forget(f)
+			s.flows.forgetFlow(f)
 		}
 		return true
 	case gathering:
 		if p.payload > 0 && p.flags&flagRST == 0 && len(f.kept) < maxKept {
 			f.kept = append(f.kept, slices.Clone(p.frame))
-			s.inject(segment{from: p.to, to: p.from, seq: p.ack, ack: p.end(), flags: flagACK, window: f.back.window})
+			s.injectSegment(segment{from: p.to, to: p.from, seq: p.ack, ack: p.nextSequenceNumber(), flags: flagACK, window: f.back.window})
 		}
 	case refused:
-		s.refuse(p)
+		s.answerWithReset(p)
 		if f.back.state == refused { // this may be the first number that its receiver accepts
-			s.inject(segment{from: p.from, to: p.to, seq: p.seq, flags: flagRST})
+			s.injectSegment(segment{from: p.from, to: p.to, seq: p.seq, flags: flagRST})
 		}
 	}
 	return false
@@ -94,14 +94,14 @@ func (m *Mesh) passes(nodes pair, p packet) bool {
 // maxKept is the number of segments that a trap keeps of one connection.
 const maxKept = 256
 
-// open adds the connection that a segment accepts.
-func (t *flows) open(nodes pair, p packet) *flow {
+// addAccepted adds the connection that a segment accepts.
+func (t *flows) addAccepted(nodes pair, p packet) *flow {
 	if t.all == nil {
-		t.all = map[ends]*flow{}
+		t.all = map[flowEnds]*flow{}
 	}
-	f := &flow{ends: ends{p.from, p.to}, nodes: nodes, opened: time.Now(), next: p.end(), ack: p.ack, window: p.window}
-	f.back = &flow{ends: ends{p.to, p.from}, nodes: pair{nodes.to, nodes.from}, opened: f.opened, next: p.ack, ack: p.end(), window: p.window, back: f}
-	t.all[f.ends], t.all[f.back.ends] = f, f.back
+	f := &flow{flowEnds: flowEnds{p.from, p.to}, nodes: nodes, opened: time.Now(), next: p.nextSequenceNumber(), ack: p.ack, window: p.window}
+	f.back = &flow{flowEnds: flowEnds{p.to, p.from}, nodes: pair{nodes.to, nodes.from}, opened: f.opened, next: p.ack, ack: p.nextSequenceNumber(), window: p.window, back: f}
+	t.all[f.flowEnds], t.all[f.back.flowEnds] = f, f.back
 	return f
 }
 
@@ -111,23 +111,23 @@ func (m *Mesh) Track(from, to string, near, far netip.AddrPort) {
 	t := &m.packets.flows
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.all[ends{near, far}] == nil {
-		t.track(pair{from, to}, ends{near, far})
+	if t.all[flowEnds{near, far}] == nil {
+		t.addUnseen(pair{from, to}, flowEnds{near, far})
 	}
 }
 
-// track adds a connection of which no segment was seen.
-func (t *flows) track(nodes pair, e ends) {
+// addUnseen adds a connection of which no segment was seen.
+func (t *flows) addUnseen(nodes pair, e flowEnds) {
 	const anyWindow = 1024
-	f := t.open(nodes, packet{segment: segment{from: e.from, to: e.to, window: anyWindow}})
+	f := t.addAccepted(nodes, packet{segment: segment{from: e.from, to: e.to, window: anyWindow}})
 	f.unseen, f.back.unseen = true, true
 }
 
-// forget removes a connection. f may be nil.
-func (t *flows) forget(f *flow) {
+// forgetFlow removes a connection. f may be nil.
+func (t *flows) forgetFlow(f *flow) {
 	if f != nil {
-		delete(t.all, f.ends)
-		delete(t.all, f.back.ends)
+		delete(t.all, f.flowEnds)
+		delete(t.all, f.back.flowEnds)
 	}
 }
 
@@ -152,15 +152,15 @@ func (s *packetSwitch) reset(a, b string) (n int) {
 // If no number is known, a SYN makes it give the same answer.
 func (s *packetSwitch) resetSender(f *flow) {
 	f.state = refused
-	if s.flows.all[f.ends] != f { // a new connection has the same ports
+	if s.flows.all[f.flowEnds] != f { // a new connection has the same ports
 		return
 	}
 	if f.unseen && f.back.unseen {
-		s.inject(segment{from: f.to, to: f.from, flags: flagSYN})
+		s.injectSegment(segment{from: f.to, to: f.from, flags: flagSYN})
 		return
 	}
 	for _, seq := range []uint32{f.back.next, f.ack} {
-		s.inject(segment{from: f.to, to: f.from, seq: seq, flags: flagRST})
+		s.injectSegment(segment{from: f.to, to: f.from, seq: seq, flags: flagRST})
 	}
 }
 
@@ -173,7 +173,7 @@ func (m *Mesh) deliverLate(f *flow, t *trap) {
 		defer s.flows.mu.Unlock()
 		s.resetSender(f)
 	}
-	if !sleep(gatherTime, stop) {
+	if !sleepUnlessStopped(gatherPeriod, stop) {
 		return
 	}
 	reset(f)
@@ -187,12 +187,12 @@ func (m *Mesh) deliverLate(f *flow, t *trap) {
 	case <-stop:
 		return
 	}
-	cable := s.cable(f.nodes)
+	cable := s.cableOf(f.nodes)
 	for _, frame := range f.kept {
 		cable.forward(frame)
 	}
 	f.kept = nil
-	if sleep(lingerTime, stop) {
+	if sleepUnlessStopped(lingerPeriod, stop) {
 		reset(f.back)
 	}
 }

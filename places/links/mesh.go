@@ -31,7 +31,7 @@ type Mesh struct {
 	mu        sync.Mutex
 	listeners []net.Listener
 	conns     map[net.Conn]struct{}
-	proxied   map[*proxied]struct{}
+	proxied   map[*proxiedConn]struct{}
 }
 
 var (
@@ -74,7 +74,7 @@ type Route struct {
 // proxies listen on an address of this machine that nodes can reach: the loopback
 // address, if they share it.
 func New(host string, nodes ...string) *Mesh {
-	m := &Mesh{host: host, nodes: nodes, links: make(map[pair]*link), conns: make(map[net.Conn]struct{}), proxied: make(map[*proxied]struct{})}
+	m := &Mesh{host: host, nodes: nodes, links: make(map[pair]*link), conns: make(map[net.Conn]struct{}), proxied: make(map[*proxiedConn]struct{})}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	for _, from := range nodes {
 		for _, to := range nodes {

@@ -23,8 +23,8 @@ type Wire interface {
 // maxPacket is the size of the largest IP packet.
 const maxPacket = 1<<16 - 1
 
-// plug is a host on the mesh.
-type plug struct {
+// pluggedHost is a host on the mesh.
+type pluggedHost struct {
 	Wire
 	node string // "" for a client
 }
@@ -32,9 +32,9 @@ type plug struct {
 // packetSwitch forwards the packets of the hosts that are plugged into a mesh.
 type packetSwitch struct {
 	mu     sync.RWMutex
-	plugs  map[netip.Addr]*plug
-	nodes  map[string]*plug // nil for one that was unplugged
-	cables map[pair]*stream // the packets on each link
+	plugs  map[netip.Addr]*pluggedHost
+	nodes  map[string]*pluggedHost // nil for one that was unplugged
+	cables map[pair]*stream        // the packets on each link
 
 	flows flows
 }
@@ -47,7 +47,7 @@ func (m *Mesh) Plug(node string, address netip.Addr, w Wire) {
 
 // PlugAll is like Plug for a host with several addresses. It takes the place of the node's earlier host.
 func (m *Mesh) PlugAll(node string, addresses []netip.Addr, w Wire) {
-	p, s := &plug{w, node}, &m.packets
+	p, s := &pluggedHost{w, node}, &m.packets
 	keep := context.AfterFunc(m.ctx, func() { w.Close() })
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -58,11 +58,11 @@ func (m *Mesh) PlugAll(node string, addresses []netip.Addr, w Wire) {
 		m.wg.Go(func() { old.Close() })
 	}
 	m.wg.Go(func() {
-		m.carry(p)
+		m.forwardPacketsFrom(p)
 		keep()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		maps.DeleteFunc(s.plugs, func(_ netip.Addr, other *plug) bool { return other == p })
+		maps.DeleteFunc(s.plugs, func(_ netip.Addr, other *pluggedHost) bool { return other == p })
 		if s.nodes[node] == p {
 			s.nodes[node] = nil
 		}
@@ -70,17 +70,17 @@ func (m *Mesh) PlugAll(node string, addresses []netip.Addr, w Wire) {
 }
 
 // connect gives addresses to a host, and returns the hosts that it replaces.
-func (m *Mesh) connect(p *plug, addresses []netip.Addr) (replaced map[*plug]bool) {
+func (m *Mesh) connect(p *pluggedHost, addresses []netip.Addr) (replaced map[*pluggedHost]bool) {
 	s := &m.packets
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.plugs == nil {
-		s.plugs = map[netip.Addr]*plug{}
-		s.nodes = map[string]*plug{}
+		s.plugs = map[netip.Addr]*pluggedHost{}
+		s.nodes = map[string]*pluggedHost{}
 		s.cables = map[pair]*stream{}
 	}
 	earlier, known := s.nodes[p.node]
-	replaced = map[*plug]bool{earlier: true}
+	replaced = map[*pluggedHost]bool{earlier: true}
 	for _, address := range addresses {
 		replaced[s.plugs[address]] = true
 		s.plugs[address] = p
@@ -91,8 +91,8 @@ func (m *Mesh) connect(p *plug, addresses []netip.Addr) (replaced map[*plug]bool
 	}
 	if !known {
 		for other := range s.nodes {
-			m.lay(pair{p.node, other})
-			m.lay(pair{other, p.node})
+			m.createCable(pair{p.node, other})
+			m.createCable(pair{other, p.node})
 		}
 	}
 	s.nodes[p.node] = p
@@ -100,18 +100,18 @@ func (m *Mesh) connect(p *plug, addresses []netip.Addr) (replaced map[*plug]bool
 }
 
 // Plugged reports whether a host has an address.
-func (m *Mesh) Plugged(address netip.Addr) bool { return m.packets.plug(address) != nil }
+func (m *Mesh) Plugged(address netip.Addr) bool { return m.packets.hostAt(address) != nil }
 
-// lay makes the cable of a link. The switch must be locked.
-func (m *Mesh) lay(between pair) {
+// createCable makes the cable of a link. The switch must be locked.
+func (m *Mesh) createCable(between pair) {
 	cable := newStream(m.links[between], nil, m.ctx.Done())
-	cable.connect(socket{&m.packets, between.to})
+	cable.connect(cableEnd{&m.packets, between.to})
 	m.packets.cables[between] = cable
 	m.wg.Go(cable.write)
 }
 
-// carry forwards what a host sends until its wire is closed.
-func (m *Mesh) carry(from *plug) {
+// forwardPacketsFrom forwards what a host sends until its wire is closed.
+func (m *Mesh) forwardPacketsFrom(from *pluggedHost) {
 	header := len(from.Header())
 	buf := make([]byte, header+maxPacket)
 	for {
@@ -120,21 +120,21 @@ func (m *Mesh) carry(from *plug) {
 			return
 		}
 		if err != nil { // only one frame is lost
-			if !sleep(acceptPause, m.ctx.Done()) {
+			if !sleepUnlessStopped(acceptPause, m.ctx.Done()) {
 				return
 			}
 			continue
 		}
 		if p, ok := parsePacket(buf[:n], header); ok {
-			m.forward(from, p)
+			m.forwardPacket(from, p)
 		}
 	}
 }
 
-// forward passes on one packet.
-func (m *Mesh) forward(from *plug, p packet) {
+// forwardPacket passes on one packet.
+func (m *Mesh) forwardPacket(from *pluggedHost, p packet) {
 	s := &m.packets
-	switch to := s.plug(p.to.Addr()); {
+	switch to := s.hostAt(p.to.Addr()); {
 	case m.ctx.Err() != nil:
 		// A closing mesh unplugs hosts that live on, such as the user's containers. A reset would
 		// break their connections, while TCP sends a lost packet again.
@@ -143,56 +143,56 @@ func (m *Mesh) forward(from *plug, p packet) {
 			s.send(from, to, p)
 		}
 	case to == nil: // as if there were a host at which nothing runs
-		s.refuse(p)
-	case from.node == "" || to.node == "" || !p.tcp || m.passes(pair{from.node, to.node}, p):
+		s.answerWithReset(p)
+	case from.node == "" || to.node == "" || !p.tcp || m.admitSegment(pair{from.node, to.node}, p):
 		s.send(from, to, p)
 	}
 }
 
 // send puts a packet on its way. A link that is cut loses datagrams, and holds TCP segments as far
 // as it has room.
-func (s *packetSwitch) send(from, to *plug, p packet) {
-	switch cable := s.cable(pair{from.node, to.node}); {
+func (s *packetSwitch) send(from, to *pluggedHost, p packet) {
+	switch cable := s.cableOf(pair{from.node, to.node}); {
 	case cable == nil:
 		_, _ = to.Write(p.frame)
-	case cable.full() || (!p.tcp && cable.link.condition().cut):
+	case cable.isFull() || (!p.tcp && cable.link.condition().cut):
 		cable.link.held.Add(1)
 	default:
 		cable.forward(p.frame)
 	}
 }
 
-// refuse answers a TCP segment with a reset.
-func (s *packetSwitch) refuse(p packet) {
+// answerWithReset answers a TCP segment with a reset.
+func (s *packetSwitch) answerWithReset(p packet) {
 	switch {
 	case !p.tcp || p.flags&flagRST != 0:
 	case p.flags&flagACK != 0:
-		s.inject(segment{from: p.to, to: p.from, seq: p.ack, flags: flagRST})
+		s.injectSegment(segment{from: p.to, to: p.from, seq: p.ack, flags: flagRST})
 	default:
-		s.inject(segment{from: p.to, to: p.from, ack: p.end(), flags: flagRST | flagACK})
+		s.injectSegment(segment{from: p.to, to: p.from, ack: p.nextSequenceNumber(), flags: flagRST | flagACK})
 	}
 }
 
-// inject delivers a segment of the switch's own, whatever the state of the links.
-func (s *packetSwitch) inject(g segment) {
-	if to := s.plug(g.to.Addr()); to != nil {
+// injectSegment delivers a segment of the switch's own, whatever the state of the links.
+func (s *packetSwitch) injectSegment(g segment) {
+	if to := s.hostAt(g.to.Addr()); to != nil {
 		_, _ = to.Write(g.appendTo(slices.Clone(to.Header())))
 	}
 }
 
-func (s *packetSwitch) plug(address netip.Addr) *plug {
+func (s *packetSwitch) hostAt(address netip.Addr) *pluggedHost {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.plugs[address]
 }
 
-func (s *packetSwitch) cable(between pair) *stream {
+func (s *packetSwitch) cableOf(between pair) *stream {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.cables[between]
 }
 
-func (s *packetSwitch) nodesBut(one string) (all []*plug) {
+func (s *packetSwitch) nodesBut(one string) (all []*pluggedHost) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for node, p := range s.nodes {
@@ -203,14 +203,14 @@ func (s *packetSwitch) nodesBut(one string) (all []*plug) {
 	return all
 }
 
-// socket is the end of a cable: whichever host is a node.
-type socket struct {
+// cableEnd is the end of a cable: whichever host is a node.
+type cableEnd struct {
 	*packetSwitch
 	node string
 }
 
 // Write loses the frame if the host cannot take it.
-func (s socket) Write(frame []byte) (int, error) {
+func (s cableEnd) Write(frame []byte) (int, error) {
 	s.mu.RLock()
 	to := s.nodes[s.node]
 	s.mu.RUnlock()
@@ -220,12 +220,12 @@ func (s socket) Write(frame []byte) (int, error) {
 	return len(frame), nil
 }
 
-func (socket) Read([]byte) (int, error) { return 0, io.EOF }
-func (socket) CloseWrite() error        { return nil }
-func (socket) Reset()                   {}
+func (cableEnd) Read([]byte) (int, error) { return 0, io.EOF }
+func (cableEnd) CloseWrite() error        { return nil }
+func (cableEnd) Reset()                   {}
 
-// full reports whether push would wait.
-func (s *stream) full() bool {
+// isFull reports whether push would wait.
+func (s *stream) isFull() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.held >= holdLimit

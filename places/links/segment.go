@@ -79,8 +79,8 @@ func Receiver(packet []byte) netip.Addr {
 	return to
 }
 
-// data returns the bytes in the segment.
-func (p packet) data() []byte { return p.frame[len(p.frame)-p.payload:] }
+// payloadBytes returns the bytes in the segment.
+func (p packet) payloadBytes() []byte { return p.frame[len(p.frame)-p.payload:] }
 
 // toAll reports whether a packet to an address that no host has is a multicast or a broadcast.
 func (p packet) toAll() bool {
@@ -88,8 +88,8 @@ func (p packet) toAll() bool {
 	return to.IsMulticast() || (to.Is4() && to.As4()[3] == 255)
 }
 
-// end returns the sequence number that follows the segment.
-func (p packet) end() uint32 {
+// nextSequenceNumber returns the sequence number that follows the segment.
+func (p packet) nextSequenceNumber() uint32 {
 	if p.flags&(flagSYN|flagFIN) != 0 {
 		return p.seq + uint32(p.payload) + 1
 	}

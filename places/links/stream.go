@@ -107,7 +107,7 @@ func (s *stream) read(greeting func(io.Reader) ([]byte, error)) {
 // saves a copy and a switch of goroutines; only the reader adds to the queue, so the
 // order is kept.
 func (s *stream) forward(b []byte) bool {
-	free := s.trapped(b) == nil
+	free := s.checkTrap(b) == nil
 	s.mu.Lock()
 	dst, direct := s.dst, free && s.dst != nil && len(s.queue) == 0 && !s.writing
 	s.mu.Unlock()
@@ -127,7 +127,7 @@ func (s *stream) push(c chunk) bool {
 		s.link.held.Add(1)
 	}
 	if len(c.bytes) > 0 {
-		s.trapped(c.bytes)
+		s.checkTrap(c.bytes)
 	}
 	for {
 		if s.isGone() && !c.last {

@@ -101,12 +101,12 @@ func descendants(leader int, m mark) []int {
 // isOrphanOf reports whether a child of this program descends from a group's leader.
 func isOrphanOf(pid, leader int, m mark) bool {
 	group, _ := syscall.Getpgid(pid)
-	return pid != leader && (group == leader || m.on(pid))
+	return pid != leader && (group == leader || m.isOn(pid))
 }
 
 func childrenByParent() map[int][]int {
 	children := map[int][]int{}
-	for pid, parent := range allProcesses.parents() {
+	for pid, parent := range allProcesses.readParents() {
 		children[parent] = append(children[parent], pid)
 	}
 	return children

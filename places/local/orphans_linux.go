@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// orphansEvery is how often a node's orphans are looked for.
-const orphansEvery = 100 * time.Millisecond
+// orphanPollInterval is how often a node's orphans are looked for.
+const orphanPollInterval = 100 * time.Millisecond
 
 // tendOrphans reaps the processes of a node that have lost their parent, until the node has ended.
 // Otherwise a daemon that was stopped would keep its id, and the node would wait for it for ever.
@@ -20,7 +20,7 @@ const orphansEvery = 100 * time.Millisecond
 // It never waits for just any child, since that would take exit statuses from os/exec.
 func (p *Process) tendOrphans() {
 	p.markDescendants()
-	ticker := time.NewTicker(orphansEvery)
+	ticker := time.NewTicker(orphanPollInterval)
 	defer ticker.Stop()
 	var children map[int]childState
 	for {
@@ -42,7 +42,7 @@ func (p *Process) markDescendants() {
 		return
 	}
 	for _, pid := range descendants(p.Pid(), p.mark) {
-		p.mark.put(pid)
+		p.mark.applyTo(pid)
 	}
 }
 

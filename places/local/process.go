@@ -158,7 +158,7 @@ func (p *Process) supervise(started chan<- error, c Command) {
 		started <- err
 		return
 	}
-	p.mark.put(p.Pid())
+	p.mark.applyTo(p.Pid())
 	if err := g.watch(p.Pid(), p.mark); err != nil {
 		p.signal(signalKill)
 		p.reap()

@@ -16,8 +16,8 @@ type processTable struct {
 
 var allProcesses = processTable{read: parents}
 
-// parents returns the parent of every process, as read after the call began. The caller must not change it.
-func (t *processTable) parents() map[int]int {
+// readParents returns the parent of every process, as read after the call began. The caller must not change it.
+func (t *processTable) readParents() map[int]int {
 	t.mu.Lock()
 	if t.next == nil {
 		t.next = sync.OnceValue(t.readNext)

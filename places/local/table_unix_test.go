@@ -16,7 +16,7 @@ func TestASharedReadingIsNeverOlderThanTheCall(t *testing.T) {
 		wait.Go(func() {
 			for range 100 {
 				started := int(newest.Add(1))
-				if got := table.parents()[0]; got < started {
+				if got := table.readParents()[0]; got < started {
 					t.Errorf("a reading from before process %d ends at %d", started, got)
 				}
 			}

@@ -12,8 +12,8 @@ import (
 // terminalSize is wide, since some loggers wrap their lines to fit.
 var terminalSize = pty.Winsize{Rows: 50, Cols: 500}
 
-// drainTime limits the wait for a terminal that a process which we cannot kill keeps open.
-const drainTime = 5 * time.Second
+// drainTimeout limits the wait for a terminal that a process which we cannot kill keeps open.
+const drainTimeout = 5 * time.Second
 
 // openTerminal returns a terminal whose output is appended to a file. await returns when everybody has closed the
 // terminal, and the file has all of its output.
@@ -37,7 +37,7 @@ func openTerminal(path string) (terminal *os.File, await func(), _ error) {
 	return terminal, func() {
 		select {
 		case <-copied:
-		case <-time.After(drainTime):
+		case <-time.After(drainTimeout):
 		}
 	}, nil
 }

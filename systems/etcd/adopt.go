@@ -13,13 +13,13 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 2379, Serves: s.serves, Connect: s.adopt, Roster: s.roster, FixedRoster: true}
+	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 2379, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster, FixedRoster: true}
 }
 
 // needsMajority is the advice for a member that runs and does not serve.
 const needsMajority = "a majority of the members in its --initial-cluster have to run, and to reach each other at their peer URLs"
 
-func (s *System) serves(ctx context.Context, address string) error {
+func (s *System) checkServes(ctx context.Context, address string) error {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return &systems.DeniedError{Err: err}
@@ -44,7 +44,7 @@ func (s *System) serves(ctx context.Context, address string) error {
 	return secured.Explain(ctx, access, address, err)
 }
 
-func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
+func (s *System) adoptCluster(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return nil, err

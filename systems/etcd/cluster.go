@@ -55,7 +55,7 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cl
 	}, func(servers *places.Servers) (err error) {
 		c = &cluster{Hosts: servers, versions: servers.Versions, servers: servers, peers: peers, compact: s.compact}
 		if s.upgradeTo != "" {
-			if c.upgrade, err = servers.Command(ctx, s.upgraded()); err != nil {
+			if c.upgrade, err = servers.Command(ctx, s.upgradeProgram()); err != nil {
 				return err
 			}
 		}
@@ -165,7 +165,7 @@ func (c *cluster) Registers(run, _ string) systems.Registers {
 func (c *cluster) registers(run string) *registers {
 	r := &registers{names: c.Nodes(), address: c.ClientAddr, access: c.access, prefix: "stalemate-" + run + "/", caches: map[string]*cache{}}
 	if c.access != nil {
-		r.space = &space{left: blindWrites}
+		r.space = &quotaGuard{left: blindWrites}
 	}
 	return r
 }

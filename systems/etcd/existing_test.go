@@ -96,7 +96,7 @@ func TestForeignWatchesAfterCompaction(t *testing.T) {
 	succeed(t, r.Create(t.Context(), operator.name, "0", histories.Int(3)).Err)
 	awaitCached(t, cache, 3)
 
-	f := (&changes{registers: r, keys: 1}).follow(operator.name)
+	f := (&changes{registers: r, keys: 1}).newFollower(operator.name)
 	defer f.Close()
 	patience.Receive(t, f.ended)
 	if d := f.Do(t.Context(), true, nil); d.Type != histories.Fail || !errors.Is(d.Err, errCompacted) || len(r.Remarks()) != 1 {

@@ -11,19 +11,19 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// follower is a client that wants to receive every change.
-type follower struct {
+// changeFollower is a client that wants to receive every change.
+type changeFollower struct {
 	*subscription
 	polls int // that returned changes
 
 	mu      sync.Mutex
-	news    []change
+	news    []pendingChange
 	skipped bool  // since the last change
 	wrong   error // a change that cannot be understood
 }
 
-// change is a message that was not polled yet.
-type change struct {
+// pendingChange is a message that was not polled yet.
+type pendingChange struct {
 	systems.Message
 	afterSkip bool // the member said that changes before it were compacted
 }
@@ -39,16 +39,16 @@ const (
 // compactTimeout limits how long a follower waits for a compaction.
 const compactTimeout = 5 * time.Second
 
-func (l *changes) follow(node string) *follower {
-	f := &follower{polls: int(l.followers.Add(1)-1) * pollsInATurn} // half of them begin with each turn
+func (l *changes) newFollower(node string) *changeFollower {
+	f := &changeFollower{polls: int(l.followers.Add(1)-1) * pollsInATurn} // half of them begin with each turn
 	hooks := listener{change: func(p keyValue) {
 		m, err := l.message(p)
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		f.news, f.skipped, f.wrong = append(f.news, change{m, f.skipped}), false, errors.Join(f.wrong, err)
+		f.news, f.skipped, f.wrong = append(f.news, pendingChange{m, f.skipped}), false, errors.Join(f.wrong, err)
 	}}
 	if l.compact {
-		hooks.away = f.compact
+		hooks.away = f.compactBeforeResume
 		hooks.skip = func() {
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -59,9 +59,9 @@ func (l *changes) follow(node string) *follower {
 	return f
 }
 
-// compact discards all revisions before the one at which the follower resumes, which is the most
+// compactBeforeResume discards all revisions before the one at which the follower resumes, which is the most
 // that it can afford. It waits until the history has them, or they would count as lost.
-func (f *follower) compact(ctx context.Context, m *member, next int64) {
+func (f *changeFollower) compactBeforeResume(ctx context.Context, m *member, next int64) {
 	ctx, cancel := context.WithTimeout(ctx, compactTimeout)
 	defer cancel()
 	for ; ctx.Err() == nil; time.Sleep(watchAgain) { // in which the revision comes to exist
@@ -76,12 +76,12 @@ func (f *follower) compact(ctx context.Context, m *member, next int64) {
 	}
 }
 
-// take returns the next changes. The first after a skip comes alone, since no order is checked in
+// takeChanges returns the next changes. The first after a skip comes alone, since no order is checked in
 // a poll that moves.
-func (f *follower) take() (d systems.Delivery) {
+func (f *changeFollower) takeChanges() (d systems.Delivery) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	n := slices.IndexFunc(f.news, func(c change) bool { return c.afterSkip })
+	n := slices.IndexFunc(f.news, func(c pendingChange) bool { return c.afterSkip })
 	switch n {
 	case -1:
 		n = len(f.news)
@@ -98,9 +98,9 @@ func (f *follower) take() (d systems.Delivery) {
 }
 
 // Do returns the changes since the last call, once there are some.
-func (f *follower) Do(context.Context, bool, []systems.Message) (d systems.Delivery) {
+func (f *changeFollower) Do(context.Context, bool, []systems.Message) (d systems.Delivery) {
 	for end := time.Now().Add(systems.PollFor); len(d.Polled) == 0 && d.Err == nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
-		d = f.take()
+		d = f.takeChanges()
 	}
 	if len(d.Polled) > 0 {
 		if f.polls++; f.polls%pollsInARow == 0 && f.polls/pollsInATurn%2 == 0 {
@@ -118,7 +118,7 @@ func (f *follower) Do(context.Context, bool, []systems.Message) (d systems.Deliv
 }
 
 // Close ends the watch.
-func (f *follower) Close() error {
+func (f *changeFollower) Close() error {
 	f.close()
 	return nil
 }

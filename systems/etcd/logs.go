@@ -20,7 +20,7 @@ func (c *cluster) Logs(ctx context.Context, run string, count int) (systems.Logs
 	if err := l.begin(ctx, l.names[0]); err != nil {
 		return l, err
 	}
-	return l, l.reserve()
+	return l, l.reserveSpace()
 }
 
 type changes struct {
@@ -42,7 +42,7 @@ func (l *changes) Open(_ context.Context, node string, role systems.Role) (syste
 		w.Send = w.send
 		return w, nil
 	case systems.Reader:
-		return l.follow(node), nil
+		return l.newFollower(node), nil
 	}
 	return nil, fmt.Errorf("no %s: %w", role, errors.ErrUnsupported)
 }
@@ -82,7 +82,7 @@ func (w *writer) send(ctx context.Context, m systems.Message) (o systems.Outcome
 }
 
 func (w *writer) delete(ctx context.Context, key string) systems.Outcome {
-	if err := w.reserve(); err != nil {
+	if err := w.reserveSpace(); err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: err}
 	}
 	var done deleteResponse

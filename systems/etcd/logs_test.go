@@ -29,13 +29,13 @@ func TestChangesStandForTheirMessages(t *testing.T) {
 
 // The checker ignores the order of a poll that moves, so such a poll must hide no other change.
 func TestOnlyTheFirstChangeAfterASkipMoves(t *testing.T) {
-	var f follower
+	var f changeFollower
 	for n := range int64(6) {
-		f.news = append(f.news, change{systems.Message{Value: n}, n == 2 || n == 3})
+		f.news = append(f.news, pendingChange{systems.Message{Value: n}, n == 2 || n == 3})
 	}
 	var got []string
 	for range 5 {
-		d := f.take()
+		d := f.takeChanges()
 		got = append(got, fmt.Sprint(len(d.Polled), d.Moved))
 	}
 	if want := []string{"2 []", "1 [0]", "1 [0]", "2 []", "0 []"}; !slices.Equal(got, want) {
@@ -63,8 +63,8 @@ func TestWatchesReportDeletesAndGoOnAfterACompaction(t *testing.T) {
 	if len(left.Pairs) != 2 {
 		t.Errorf("%d keys are left, want the two lasting ones", len(left.Pairs))
 	}
-	expect := func(want []systems.Message, moves int) *follower {
-		f := l.follow(operator.name)
+	expect := func(want []systems.Message, moves int) *changeFollower {
+		f := l.newFollower(operator.name)
 		t.Cleanup(f.close)
 		var got []systems.Message
 		eventually(t, "the last message", func() error {
@@ -81,7 +81,7 @@ func TestWatchesReportDeletesAndGoOnAfterACompaction(t *testing.T) {
 	}
 	fifth, _ := sent[4].Offset.Get() // a write: old versions lose a delete at this revision
 	for f := expect(sent, 0); !compacted(t, operator, l); {
-		f.compact(t.Context(), operator, fifth) // gives up on a slow machine
+		f.compactBeforeResume(t.Context(), operator, fifth) // gives up on a slow machine
 	}
 	expect(sent[4:], 1)
 }

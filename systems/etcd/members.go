@@ -27,8 +27,8 @@ type memberList struct {
 	Members []peer `json:"members"`
 }
 
-// members asks a member for the configuration that it knows. It needs no leader.
-func (m *member) members(ctx context.Context) (list memberList, err error) {
+// listMembers asks a member for the configuration that it knows. It needs no leader.
+func (m *member) listMembers(ctx context.Context) (list memberList, err error) {
 	err = m.call(ctx, "cluster/member/list", struct{}{}, &list)
 	return list, err
 }
@@ -38,7 +38,7 @@ func (c *cluster) RemoveMember(ctx context.Context, node string) error {
 	if c.servers == nil {
 		return errors.ErrUnsupported
 	}
-	return c.configure(ctx, node, false)
+	return c.setMembership(ctx, node, false)
 }
 
 // AddMember implements systems.Reconfiguring. etcd never takes a removed member back, so the node
@@ -61,23 +61,23 @@ func (c *cluster) AddMember(ctx context.Context, node string) error {
 	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
 		return err
 	}
-	if err := c.configure(ctx, node, true); err != nil {
+	if err := c.setMembership(ctx, node, true); err != nil {
 		return err
 	}
 	defer systems.FlushDisks(c, []string{node})
 	return c.Start(ctx, node)
 }
 
-// configure returns once every other member knows that a node belongs to the cluster, or does not.
+// setMembership returns once every other member knows that a node belongs to the cluster, or does not.
 // etcd refuses changes until its members have been connected for five seconds.
-func (c *cluster) configure(ctx context.Context, node string, belongs bool) error {
+func (c *cluster) setMembership(ctx context.Context, node string, belongs bool) error {
 	url := "http://" + c.peers[node]
 	for _, name := range c.Nodes() {
 		if name == node {
 			continue
 		}
 		m := newMember(name, c.ClientAddr(name), nil)
-		err := systems.Await(ctx, c.servers.Members[name], "the membership of "+node+" to change", func() error { return m.configure(ctx, url, belongs) })
+		err := systems.Await(ctx, c.servers.Members[name], "the membership of "+node+" to change", func() error { return m.setMembership(ctx, url, belongs) })
 		m.close()
 		if err != nil {
 			return err
@@ -86,10 +86,10 @@ func (c *cluster) configure(ctx context.Context, node string, belongs bool) erro
 	return nil
 }
 
-func (m *member) configure(ctx context.Context, url string, belongs bool) error {
+func (m *member) setMembership(ctx context.Context, url string, belongs bool) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	list, err := m.members(ctx)
+	list, err := m.listMembers(ctx)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (c *cluster) Upgrade(ctx context.Context, node string) error {
 	})
 }
 
-// upgraded returns the program that members run after an upgrade.
-func (s *System) upgraded() places.Program {
+// upgradeProgram returns the program that members run after an upgrade.
+func (s *System) upgradeProgram() places.Program {
 	return places.Program{Software: Software, Path: s.upgradeTo, Setting: "upgrade-to", Image: s.upgradeTo}
 }

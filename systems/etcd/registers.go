@@ -45,7 +45,7 @@ type registers struct {
 	access  *systems.Credentials
 	prefix  string
 	keep    func(*histories.Log, error) // receives what was written, at the end
-	space   *space                      // nil for members that we started
+	space   *quotaGuard                 // nil for members that we started
 	remarks sync.Map                    // the first error of each kind
 
 	mu     sync.Mutex
@@ -268,7 +268,7 @@ func (p keyValue) number() (int64, error) {
 // write puts a value; a conditional write only succeeds if no other client wrote
 // since Prepare.
 func (c *client) write(ctx context.Context, m *member, op systems.Op) systems.Outcome {
-	if err := c.reserve(); err != nil {
+	if err := c.reserveSpace(); err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: err}
 	}
 	request := txnRequest{Success: []operation{{&putRequest{c.key(op.Key), []byte(op.Value.String())}}}}

@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
-// roster implements systems.Adoption.Roster.
-func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+// fetchRoster implements systems.Adoption.Roster.
+func (s *System) fetchRoster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}
@@ -35,7 +35,7 @@ func askLists(ctx context.Context, site systems.Site, access *systems.Credential
 	lists, err := roster.Ask(ctx, site.Nodes(), func(ctx context.Context, node string) (nodeList, error) {
 		m := newMember(node, site.ClientAddr(node), access)
 		defer m.close()
-		list, err := m.members(ctx)
+		list, err := m.listMembers(ctx)
 		return nodeList{node, list}, err
 	})
 	if err != nil {
@@ -61,7 +61,7 @@ func entriesOf(site systems.Site, lists []nodeList) (entries []systems.RosterEnt
 		// The only member needs no peer URL that leads to it, and members on the host's network have local ones.
 		remote := roster.Remote(hostsOf(p.URLs))
 		unnamed := len(remote) == 0 || (len(lists[0].Members) == 1 && roster.Locate(site, remote) == "")
-		if nodes := answering(lists, p.ID); unnamed && nodes != nil {
+		if nodes := nodesOfMember(lists, p.ID); unnamed && nodes != nil {
 			if e.Container, err = roster.Behind(site, nodes, roster.Remote(e.Addresses)); err != nil {
 				return nil, err
 			}
@@ -71,8 +71,8 @@ func entriesOf(site systems.Site, lists []nodeList) (entries []systems.RosterEnt
 	return entries, nil
 }
 
-// answering returns the nodes at which a member answers.
-func answering(lists []nodeList, id uint64) (nodes []string) {
+// nodesOfMember returns the nodes at which a member answers.
+func nodesOfMember(lists []nodeList, id uint64) (nodes []string) {
 	for _, l := range lists {
 		if l.Header.MemberID == id {
 			nodes = append(nodes, l.node)

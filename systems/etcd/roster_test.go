@@ -35,7 +35,7 @@ func TestTheRosterHasMembersThatDoNotAnswer(t *testing.T) {
 	site.Expect(t, NewSystem(), "(e3 learner), ? member, e1 member, e2 member")
 
 	site.Serving["other"] = answers(t, 8, 1, list)
-	_, err := NewSystem().roster(t.Context(), site)
+	_, err := NewSystem().fetchRoster(t.Context(), site)
 	rostertest.Denied(t, err, "e1 and other belong to different ones")
 }
 
@@ -46,15 +46,15 @@ func TestAMemberWithLocalURLsIsFoundByItsID(t *testing.T) {
 
 	// The ids follow from the peer URLs, so two such clusters have the same.
 	site.Serving["second"] = answers(t, 9, 1, list)
-	_, err := NewSystem().roster(t.Context(), site)
+	_, err := NewSystem().fetchRoster(t.Context(), site)
 	rostertest.Denied(t, err, "--services")
 }
 
 func TestLearnersAndMembersWithoutALeaderDoNotServe(t *testing.T) {
-	if err := NewSystem().serves(t.Context(), answers(t, 9, 3, `"leader":"1","isLearner":true`)); !errors.Is(err, systems.ErrOtherRole) {
+	if err := NewSystem().checkServes(t.Context(), answers(t, 9, 3, `"leader":"1","isLearner":true`)); !errors.Is(err, systems.ErrOtherRole) {
 		t.Errorf("a learner: %v", err)
 	}
-	if err := NewSystem().serves(t.Context(), answers(t, 9, 1, `"raftTerm":"4"`)); err == nil || !strings.Contains(err.Error(), "no leader") {
+	if err := NewSystem().checkServes(t.Context(), answers(t, 9, 1, `"raftTerm":"4"`)); err == nil || !strings.Contains(err.Error(), "no leader") {
 		t.Errorf("a member without a leader: %v", err)
 	}
 }
@@ -63,7 +63,7 @@ func TestAnAdoptedMemberTellsItsTimeout(t *testing.T) {
 	theirs, _ := existingMember(t, "--election-timeout=1500")
 	s, site := NewSystem(), rostertest.Of(theirs)
 	site.Expect(t, s, site.Nodes()[0]+" member")
-	if _, err := s.adopt(t.Context(), site); err != nil {
+	if _, err := s.adoptCluster(t.Context(), site); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.Describe().Usual.Takeover; got < 4*time.Second || got > 5*time.Second {

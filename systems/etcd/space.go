@@ -20,23 +20,25 @@ const (
 	reservedBytes = 1024
 	// blindWrites is how many writes are allowed while no member reports its size.
 	blindWrites = 100_000
-	// Members are asked every measureEvery, and every measureFull while there is no room. A write
+	// Members are asked every measureInterval, and every measureIntervalWhenFull while there is no room. A write
 	// shows in their sizes after measureLag.
-	measureEvery = 30 * time.Second
-	measureFull  = 5 * time.Second
-	measureLag   = 200 * time.Millisecond
+	measureInterval         = 30 * time.Second
+	measureIntervalWhenFull = 5 * time.Second
+	measureLag              = 200 * time.Millisecond
 )
 
-// size is the size of a member's database in bytes: the file, the part of it in use, and the quota
+// databaseSize is the size of a member's database in bytes: the file, the part of it in use, and the quota
 // of the file.
-type size struct{ file, used, quota int64 }
+type databaseSize struct{ file, used, quota int64 }
 
-// room returns how many writes fit until half of the quota is in use, or the file has four fifths.
-func (s size) room() int64 { return min(s.quota/2-s.used, s.quota/5*4-s.file) / reservedBytes }
+// writesThatFit returns how many writes fit until half of the quota is in use, or the file has four fifths.
+func (s databaseSize) writesThatFit() int64 {
+	return min(s.quota/2-s.used, s.quota/5*4-s.file) / reservedBytes
+}
 
 // size asks a member for its size. Its metrics need no role. Its status needs root in some
 // versions, and has no quota before 3.6.
-func (m *member) size(ctx context.Context) (s size, known bool) {
+func (m *member) size(ctx context.Context) (s databaseSize, known bool) {
 	metrics, _ := m.get(ctx, "metrics")
 	fields := map[string]*int64{
 		"etcd_mvcc_db_total_size_in_bytes": &s.file, "etcd_mvcc_db_total_size_in_use_in_bytes": &s.used, "etcd_server_quota_backend_bytes": &s.quota,
@@ -49,35 +51,35 @@ func (m *member) size(ctx context.Context) (s size, known bool) {
 	}
 	if s.file <= 0 {
 		status, _ := m.status(ctx)
-		s = size{status.Size, status.Used, status.Quota}
+		s = databaseSize{status.Size, status.Used, status.Quota}
 	}
 	if s.quota < 0 { // it is turned off
 		s.quota = 1 << 62
 	}
-	return size{s.file, cmp.Or(s.used, s.file), cmp.Or(s.quota, defaultQuota)}, s.file > 0
+	return databaseSize{s.file, cmp.Or(s.used, s.file), cmp.Or(s.quota, defaultQuota)}, s.file > 0
 }
 
-// space keeps our writes from filling a cluster that somebody else runs. etcd keeps every
+// quotaGuard keeps our writes from filling a cluster that somebody else runs. etcd keeps every
 // revision until it is compacted, and refuses the writes of all clients once one member has
 // reached its quota.
-type space struct {
+type quotaGuard struct {
 	mu       sync.Mutex
 	measured time.Time
 	left     int64 // writes that are allowed
 	full     error // why none is
 }
 
-// reserve returns a DeniedError if there is no room for another write.
-func (r *registers) reserve() error {
+// reserveSpace returns a DeniedError if there is no room for another write.
+func (r *registers) reserveSpace() error {
 	s := r.space
 	if s == nil {
 		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if age := time.Since(s.measured); age > measureEvery || (s.left <= 0 && (s.full == nil || age > measureFull)) {
+	if age := time.Since(s.measured); age > measureInterval || (s.left <= 0 && (s.full == nil || age > measureIntervalWhenFull)) {
 		time.Sleep(measureLag - age)
-		r.measure()
+		r.measureSpace()
 	}
 	if s.left <= 0 {
 		r.remark("space", s.full)
@@ -87,11 +89,11 @@ func (r *registers) reserve() error {
 	return nil
 }
 
-// measure finds the member with the least room. If none answers, what was left stays.
-func (r *registers) measure() {
+// measureSpace finds the member with the least room. If none answers, what was left stays.
+func (r *registers) measureSpace() {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
-	sizes := make([]size, len(r.names))
+	sizes := make([]databaseSize, len(r.names))
 	known := make([]bool, len(r.names))
 	var wait sync.WaitGroup
 	for i, name := range r.names {
@@ -103,11 +105,11 @@ func (r *registers) measure() {
 	}
 	wait.Wait()
 	s := r.space
-	least := -1
+	fullest := -1
 	for i := range sizes {
-		if known[i] && (least < 0 || sizes[i].room() < sizes[least].room()) {
-			least = i
-			s.left = sizes[i].room()
+		if known[i] && (fullest < 0 || sizes[i].writesThatFit() < sizes[fullest].writesThatFit()) {
+			fullest = i
+			s.left = sizes[i].writesThatFit()
 		}
 	}
 	s.measured = time.Now()
@@ -115,12 +117,12 @@ func (r *registers) measure() {
 	switch {
 	case s.left > 0:
 		s.full = nil
-	case least < 0:
+	case fullest < 0:
 		s.full = &systems.DeniedError{Err: fmt.Errorf("%s: no member reports the size of its database", stopped), Advice: "let clients read /metrics"}
 	default:
-		of := sizes[least]
+		of := sizes[fullest]
 		s.full = &systems.DeniedError{
-			Err:    fmt.Errorf("%s: the database of %s has %d%% of it, and %d%% are in use", stopped, r.names[least], 100*of.file/of.quota, 100*of.used/of.quota),
+			Err:    fmt.Errorf("%s: the database of %s has %d%% of it, and %d%% are in use", stopped, r.names[fullest], 100*of.file/of.quota, 100*of.used/of.quota),
 			Advice: "make room with etcdctl compact and etcdctl defrag, and start the members with --auto-compaction-retention",
 		}
 	}

@@ -141,7 +141,7 @@ func (s *System) Check(p systems.Place) error {
 // Find looks for etcd, or for a Docker engine.
 func (s *System) Find(ctx context.Context, p systems.Place) error {
 	if s.upgradeTo != "" {
-		if err := places.Find(ctx, p, s.upgraded()); err != nil {
+		if err := places.Find(ctx, p, s.upgradeProgram()); err != nil {
 			return fmt.Errorf("--upgrade-to: %w", err)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.checkFiles, Port: 4222, Serves: s.serves, Connect: s.adopt, Roster: s.roster}
+	return systems.Adoption{CheckFiles: s.checkFiles, Port: 4222, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster}
 }
 
-func (s *System) serves(ctx context.Context, address string) error {
+func (s *System) checkServes(ctx context.Context, address string) error {
 	c, err := s.on(systems.Foreign{address})
 	if err != nil {
 		return &systems.DeniedError{Err: err}
@@ -42,7 +42,7 @@ func (s *System) serves(ctx context.Context, address string) error {
 	return fmt.Errorf("JetStream has no leader: %w; a majority of the servers have to run with JetStream, and to reach each other through their routes", err)
 }
 
-func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
+func (s *System) adoptCluster(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	c, err := s.on(hosts)
 	if err != nil {
 		return nil, err

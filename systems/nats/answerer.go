@@ -19,8 +19,8 @@ import (
 // systems.DataAbilities.
 func (*registers) Forwards(path string) bool { return path != pathWatch }
 
-// answerer returns the server that has just answered a read, or "".
-func (c *cluster) answerer(asked, path string, sent time.Time) string {
+// answeringServer returns the server that has just answered a read, or "".
+func (c *cluster) answeringServer(asked, path string, sent time.Time) string {
 	reached := c.cuts.reachedSince(sent, asked, c.Nodes())
 	if len(reached) == 1 && (!c.foreign || c.adopted) { // of a foreign cluster, only some servers may be known
 		return asked
@@ -40,21 +40,21 @@ func (c *cluster) answerer(asked, path string, sent time.Time) string {
 
 type link struct{ from, to string }
 
-// cuts knows since when each link is cut.
-type cuts struct {
+// cutLinks knows since when each link is cut.
+type cutLinks struct {
 	mu    sync.Mutex
 	since map[link]time.Time
 }
 
 // reachedSince returns the nodes that node may have asked and heard since a time, including node itself.
-func (c *cuts) reachedSince(at time.Time, node string, nodes []string) []string {
+func (c *cutLinks) reachedSince(at time.Time, node string, nodes []string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wasCut := func(l link) bool { return !c.since[l].IsZero() && c.since[l].Before(at) }
 	return slices.DeleteFunc(slices.Clone(nodes), func(other string) bool { return wasCut(link{node, other}) || wasCut(link{other, node}) })
 }
 
-func (c *cuts) set(l link, since time.Time) {
+func (c *cutLinks) set(l link, since time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.since == nil {
@@ -74,7 +74,7 @@ func (c *cluster) Links() systems.Links {
 
 type knownLinks struct {
 	systems.Links
-	cuts *cuts
+	cuts *cutLinks
 }
 
 func (l knownLinks) Cut(from, to string) error {

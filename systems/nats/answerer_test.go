@@ -31,7 +31,7 @@ func TestAReadCountsOnlyForAServerThatMustHaveAnswered(t *testing.T) {
 		for node := range strings.FieldsSeq(test.leaders) {
 			c.claimants.Tell(node, systems.OwnRole{Known: true, Leads: true}, time.Now())
 		}
-		if got := c.answerer(test.asked, test.path, time.Now()); got != test.want {
+		if got := c.answeringServer(test.asked, test.path, time.Now()); got != test.want {
 			t.Errorf("%+v: got %q", test, got)
 		}
 	}

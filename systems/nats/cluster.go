@@ -36,7 +36,7 @@ type cluster struct {
 	direct    bool
 	versions  map[string]string
 	keys      *registers // of the latest run
-	cuts      cuts
+	cuts      cutLinks
 	claimants roles.Claimants
 }
 
@@ -193,7 +193,7 @@ func (c *cluster) tryBucket(ctx context.Context) error {
 	}
 	defer conn.Close()
 	const bucket = "stalemate-is-ready"
-	if _, err := js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucket, Replicas: c.copies()}); err != nil {
+	if _, err := js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucket, Replicas: c.replicaCount()}); err != nil {
 		return err
 	}
 	return js.DeleteKeyValue(ctx, bucket)

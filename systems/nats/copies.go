@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
-// copies returns how many servers should have a copy of the bucket. NATS allows five.
-func (c *cluster) copies() int { return max(1, min(5, len(c.Nodes())-c.storeless)) }
+// replicaCount returns how many servers should have a copy of the bucket. NATS allows five.
+func (c *cluster) replicaCount() int { return max(1, min(5, len(c.Nodes())-c.storeless)) }
 
 // createBucket creates the bucket. On an existing cluster it may get fewer copies, since a server that
 // is down cannot have one. Faults on containers would then miss it, so there it is refused.
@@ -21,7 +21,7 @@ func (r *registers) createBucket(ctx context.Context, js jetstream.JetStream) er
 		_, err := js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: r.bucket, Replicas: copies})
 		return err
 	}
-	wanted := r.copies()
+	wanted := r.replicaCount()
 	var err error
 	if r.adopted { // a new leader does not know at once how much room the servers have
 		err = roster.Await(ctx, r.Hosts, "the bucket", func(ctx context.Context) error { return create(ctx, wanted) })

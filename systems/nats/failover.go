@@ -7,8 +7,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// probeTime is how long Accepts waits. A request that meets no leader is never answered.
-const probeTime = 150 * time.Millisecond
+// probeTimeout is how long Accepts waits. A request that meets no leader is never answered.
+const probeTimeout = 150 * time.Millisecond
 
 // Accepts implements systems.Probing. Every server passes writes on once it reaches a leader.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
@@ -16,7 +16,7 @@ func (r *registers) Accepts(ctx context.Context, node string) bool {
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	stream, err := js.Stream(ctx, r.stream())
 	return err == nil && stream.CachedInfo().Cluster != nil && stream.CachedInfo().Cluster.Leader != ""

@@ -22,7 +22,7 @@ func (c *cluster) Leadership() systems.Leadership {
 		askers[node] = &roleAsker{keys: c.keys, node: node}
 	}
 	return systems.Leadership{Nodes: c.Nodes(), Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
-		role, err := askers[node].ask(ctx)
+		role, err := askers[node].fetchRole(ctx)
 		if err == nil {
 			c.claimants.Tell(node, role, time.Now())
 		}
@@ -43,15 +43,15 @@ type roleAsker struct {
 }
 
 const (
-	// answerTime is how long the first answer is waited for, besides the time of a round trip.
-	answerTime = 250 * time.Millisecond
-	// refusalTime replaces that for a server that has led. Without a leader, servers delay their refusals.
-	refusalTime = 1500 * time.Millisecond
-	// ownAnswerTime is by how much the answer of a former leader may trail its successor's answer.
-	ownAnswerTime = 100 * time.Millisecond
+	// firstAnswerTimeout is how long the first answer is waited for, besides the time of a round trip.
+	firstAnswerTimeout = 250 * time.Millisecond
+	// formerLeaderTimeout replaces that for a server that has led. Without a leader, servers delay their refusals.
+	formerLeaderTimeout = 1500 * time.Millisecond
+	// maxOwnAnswerLag is by how much the answer of a former leader may trail its successor's answer.
+	maxOwnAnswerLag = 100 * time.Millisecond
 )
 
-func (a *roleAsker) ask(ctx context.Context) (role systems.OwnRole, err error) {
+func (a *roleAsker) fetchRole(ctx context.Context) (role systems.OwnRole, err error) {
 	js, err := a.keys.probeOf(a.node)
 	if err != nil {
 		return role, err
@@ -80,9 +80,9 @@ func (a *roleAsker) ask(ctx context.Context) (role systems.OwnRole, err error) {
 
 func (a *roleAsker) readAnswers(ctx context.Context, answers *nats.Subscription, server string) (role systems.OwnRole) {
 	role.Known = !a.led
-	wait := answerTime
+	wait := firstAnswerTimeout
 	if a.led {
-		wait = refusalTime
+		wait = formerLeaderTimeout
 	}
 	for {
 		limited, cancel := context.WithTimeout(ctx, wait)
@@ -96,7 +96,7 @@ func (a *roleAsker) readAnswers(ctx context.Context, answers *nats.Subscription,
 		if role.Leads || !a.led {
 			return role
 		}
-		wait = ownAnswerTime
+		wait = maxOwnAnswerLag
 	}
 }
 

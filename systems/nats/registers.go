@@ -281,7 +281,7 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	sent := time.Now()
 	o := c.send(ctx, op)
 	if o.Type == histories.OK && op.F == "read" && c.cache == nil {
-		o.Node = c.answerer(c.node, op.Path, sent)
+		o.Node = c.answeringServer(c.node, op.Path, sent)
 	}
 	return o
 }

@@ -15,32 +15,32 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
-// identity is a server as it names itself.
-type identity struct {
+// serverIdentity is a server as it names itself.
+type serverIdentity struct {
 	ID        string `json:"id"`
 	Name      string `json:"name"`
 	Cluster   string `json:"cluster"`
 	JetStream bool   `json:"jetstream"`
 }
 
-// view is the cluster as one node tells it.
-type view struct {
+// clusterView is the cluster as one node tells it.
+type clusterView struct {
 	node string
-	identity
+	serverIdentity
 	// advertised are the client addresses of all servers, unless these are set not to tell them. A
 	// server may have several.
 	advertised []string
 	// all are the servers that have answered a roll call, which the user may not be allowed to make.
-	all []identity
+	all []serverIdentity
 }
 
 // lacksJetStream reports whether the server has found others, and none of them runs JetStream.
-func (v view) lacksJetStream() bool {
-	return !v.JetStream && len(v.all) > 1 && !slices.ContainsFunc(v.all, func(server identity) bool { return server.JetStream })
+func (v clusterView) lacksJetStream() bool {
+	return !v.JetStream && len(v.all) > 1 && !slices.ContainsFunc(v.all, func(server serverIdentity) bool { return server.JetStream })
 }
 
-// roster implements systems.Adoption.Roster.
-func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+// fetchRoster implements systems.Adoption.Roster.
+func (s *System) fetchRoster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	c, err := s.on(siteHosts{site: site})
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}
@@ -62,7 +62,7 @@ func (h siteHosts) Nodes() []string               { return h.site.Nodes() }
 func (h siteHosts) ClientAddr(node string) string { return h.site.ClientAddr(node) }
 
 // askViews asks all nodes. It fails if they are not one cluster.
-func (c *cluster) askViews(ctx context.Context) ([]view, error) {
+func (c *cluster) askViews(ctx context.Context) ([]clusterView, error) {
 	views, err := roster.Ask(ctx, c.Nodes(), c.askView)
 	if err != nil {
 		return nil, err
@@ -73,24 +73,24 @@ func (c *cluster) askViews(ctx context.Context) ([]view, error) {
 			return nil, roster.Apart(first.node, v.node)
 		}
 		// Two clusters may have the same name.
-		if len(first.all) > 0 && !slices.ContainsFunc(first.all, func(server identity) bool { return server.ID == v.ID }) {
+		if len(first.all) > 0 && !slices.ContainsFunc(first.all, func(server serverIdentity) bool { return server.ID == v.ID }) {
 			return nil, fmt.Errorf("%s has no route to %s; if they belong to different clusters, name the nodes of one with --services, --containers or --pods", first.node, v.node)
 		}
 	}
 	return views, nil
 }
 
-func (c *cluster) askView(ctx context.Context, node string) (view, error) {
+func (c *cluster) askView(ctx context.Context, node string) (clusterView, error) {
 	quiet := nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})
 	conn, err := nats.Connect("nats://"+c.ClientAddr(node), append([]nats.Option{nats.NoReconnect(), quiet}, c.access...)...)
 	if err != nil {
-		return view{}, c.explain(err)
+		return clusterView{}, c.explain(err)
 	}
 	defer conn.Close()
-	v := view{node: node, identity: identity{ID: conn.ConnectedServerId(), Name: conn.ConnectedServerName(), Cluster: conn.ConnectedClusterName()}}
+	v := clusterView{node: node, serverIdentity: serverIdentity{ID: conn.ConnectedServerId(), Name: conn.ConnectedServerName(), Cluster: conn.ConnectedClusterName()}}
 	v.JetStream, _ = conn.ConnectedServerJetStream()
 	if v.Cluster == "" {
-		v.all = []identity{v.identity}
+		v.all = []serverIdentity{v.serverIdentity}
 		return v, nil
 	}
 	v.all = rollCall(ctx, conn)
@@ -105,23 +105,23 @@ func (c *cluster) askView(ctx context.Context, node string) (view, error) {
 const (
 	// rollSubject is answered by every server, for users of any account, with that account's connections.
 	rollSubject = "$SYS.REQ.SERVER.PING.CONNZ"
-	// rollTime is how long the next answer is waited for.
-	rollTime = 300 * time.Millisecond
+	// nextAnswerTimeout is how long the next answer is waited for.
+	nextAnswerTimeout = 300 * time.Millisecond
 )
 
 // rollCall returns the servers in the cluster of a connection.
-func rollCall(ctx context.Context, conn *nats.Conn) (all []identity) {
+func rollCall(ctx context.Context, conn *nats.Conn) (all []serverIdentity) {
 	answers, err := conn.SubscribeSync(conn.NewInbox())
 	if err != nil || conn.PublishRequest(rollSubject, answers.Subject, []byte(`{"limit":1}`)) != nil {
 		return nil
 	}
 	for ctx.Err() == nil {
-		message, err := answers.NextMsg(rollTime)
+		message, err := answers.NextMsg(nextAnswerTimeout)
 		if err != nil {
 			break
 		}
 		var answer struct {
-			Server identity `json:"server"`
+			Server serverIdentity `json:"server"`
 		}
 		if json.Unmarshal(message.Data, &answer) == nil && answer.Server.Cluster == conn.ConnectedClusterName() {
 			all = append(all, answer.Server)
@@ -130,7 +130,7 @@ func rollCall(ctx context.Context, conn *nats.Conn) (all []identity) {
 	return all
 }
 
-func entriesOf(site systems.Site, views []view) (entries []systems.RosterEntry, err error) {
+func entriesOf(site systems.Site, views []clusterView) (entries []systems.RosterEntry, err error) {
 	var advertised []string
 	nodes := map[string][]string{}
 	for _, v := range views {

@@ -15,38 +15,38 @@ import (
 
 func TestTheRosterHasServersThatDoNotAnswer(t *testing.T) {
 	site := &rostertest.Site{Containers: map[string]string{"10.0.0.1:4222": "a", "10.0.1.1:4222": "a", "10.0.0.2:4222": "b", "10.0.1.2:4222": "b"}}
-	a, b, far := identity{"A", "a", "c", true}, identity{"B", "b", "c", true}, identity{"F", "far", "c", true}
+	a, b, far := serverIdentity{"A", "a", "c", true}, serverIdentity{"B", "b", "c", true}, serverIdentity{"F", "far", "c", true}
 	advertised := []string{"10.0.0.1:4222", "10.0.1.1:4222", "10.0.0.2:4222", "10.0.1.2:4222", "[fd00::9]:4222"}
-	at := func(node string, server identity, all ...identity) view {
-		return view{node: node, identity: server, advertised: advertised, all: all}
+	at := func(node string, server serverIdentity, all ...serverIdentity) clusterView {
+		return clusterView{node: node, serverIdentity: server, advertised: advertised, all: all}
 	}
 	for _, c := range []struct {
-		views []view
+		views []clusterView
 		want  string
 	}{
-		{[]view{at("a", a, a, b)}, "a server, b server"},
-		{[]view{at("proxy", b, a, b), at("b", b, a, b)}, "a server, b server"},
-		{[]view{at("a", a, a, b, far), at("b", b, a, b, far)}, "? server, a server, b server"},
-		{[]view{at("proxy", b, a, b)}, "a server, b server"},
-		{[]view{at("a", a)}, "? server, a server, b server"},
+		{[]clusterView{at("a", a, a, b)}, "a server, b server"},
+		{[]clusterView{at("proxy", b, a, b), at("b", b, a, b)}, "a server, b server"},
+		{[]clusterView{at("a", a, a, b, far), at("b", b, a, b, far)}, "? server, a server, b server"},
+		{[]clusterView{at("proxy", b, a, b)}, "a server, b server"},
+		{[]clusterView{at("a", a)}, "? server, a server, b server"},
 	} {
 		entries, err := entriesOf(site, c.views)
 		if got := site.Roles(entries); got != c.want {
 			t.Errorf("got %q, want %q; %v", got, c.want, err)
 		}
 	}
-	if _, err := entriesOf(site, []view{{node: "a", identity: a}}); !errors.Is(err, errors.ErrUnsupported) {
+	if _, err := entriesOf(site, []clusterView{{node: "a", serverIdentity: a}}); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("without a list: %v", err)
 	}
 }
 
 func TestAClusterWithoutJetStream(t *testing.T) {
-	without, with := identity{}, identity{JetStream: true}
+	without, with := serverIdentity{}, serverIdentity{JetStream: true}
 	for i, c := range []struct {
-		all  []identity
+		all  []serverIdentity
 		want bool
-	}{{nil, false}, {[]identity{without}, false}, {[]identity{without, with}, false}, {[]identity{without, without}, true}} {
-		if got := (view{all: c.all}).lacksJetStream(); got != c.want {
+	}{{nil, false}, {[]serverIdentity{without}, false}, {[]serverIdentity{without, with}, false}, {[]serverIdentity{without, without}, true}} {
+		if got := (clusterView{all: c.all}).lacksJetStream(); got != c.want {
 			t.Errorf("case %d: got %v", i, got)
 		}
 	}

@@ -16,12 +16,12 @@ func (*System) Software() []systems.Software { return []systems.Software{release
 func (*System) Releases() systems.Releases {
 	return systems.Releases{
 		Program: "nats-server", Image: "nats-image", Tag: "nats:",
-		Get: build,
+		Get: buildRelease,
 	}
 }
 
-// build builds a release from its source.
-func build(ctx context.Context, version string, say func(string)) (string, error) {
+// buildRelease builds a release from its source.
+func buildRelease(ctx context.Context, version string, say func(string)) (string, error) {
 	if major, _, _ := strings.Cut(version, "."); major == "0" || major == "1" {
 		return "", fmt.Errorf("%w: expected a release of NATS 2, since earlier ones have no JetStream", release.ErrTooOld)
 	}

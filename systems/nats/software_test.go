@@ -9,7 +9,7 @@ import (
 
 func TestAReleaseWithoutJetStreamIsRefused(t *testing.T) {
 	t.Setenv("GOPROXY", "off")
-	if _, err := build(t.Context(), "1.0.0", func(string) {}); !errors.Is(err, release.ErrTooOld) {
+	if _, err := buildRelease(t.Context(), "1.0.0", func(string) {}); !errors.Is(err, release.ErrTooOld) {
 		t.Errorf("got %v", err)
 	}
 }

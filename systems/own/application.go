@@ -31,8 +31,8 @@ type application struct {
 // applicationKeys are the keys which show that a file describes an application.
 var applicationKeys = []string{"instances", "command", "store", "leads", "resigns", "works"}
 
-// mostInstances limits a number of instances.
-const mostInstances = 32
+// maxInstances limits a number of instances.
+const maxInstances = 32
 
 func (f *file) isApplication() bool { return f.firstKey(applicationKeys...) != "" }
 
@@ -62,8 +62,8 @@ func (f *file) readInstances(n *yaml.Node) error {
 		return f.fail(n.Line, "expected the number of instances, or their names; their commands go under command or processes")
 	case err != nil:
 		return f.words(n, "the number of instances, or their names", &f.instances)
-	case count < 2 || count > mostInstances:
-		return f.fail(n.Line, "expected 2 to %d instances, found %d", mostInstances, count)
+	case count < 2 || count > maxInstances:
+		return f.fail(n.Line, "expected 2 to %d instances, found %d", maxInstances, count)
 	}
 	for i := range count {
 		f.instances = append(f.instances, fmt.Sprint("a", i+1))
@@ -73,7 +73,7 @@ func (f *file) readInstances(n *yaml.Node) error {
 
 // completeApplication adds the nodes that only instances and store name. It needs all keys of the file.
 func (f *file) completeApplication() error {
-	if f.command != "" && (f.contained() || f.foreign) {
+	if f.command != "" && (f.usesContainersOrPods() || f.foreign) {
 		return f.fail(f.line["command"], "command is for instances that stalemate starts as processes")
 	}
 	if f.command != "" && f.instances == nil {
@@ -83,7 +83,7 @@ func (f *file) completeApplication() error {
 		return err
 	}
 	for i, name := range f.instances {
-		if slices.Contains(f.instances[:i], name) || slices.Contains(f.store.servers(), name) {
+		if slices.Contains(f.instances[:i], name) || slices.Contains(f.store.serverNames(), name) {
 			return f.fail(f.line["instances"], "%s is named twice among the instances and the servers of their store", name)
 		}
 	}
@@ -97,7 +97,7 @@ func (f *file) addNodes(key string, names []string, command string) error {
 		case slices.Contains(f.names(), name) || slices.Contains(f.pods, name):
 		case f.pods != nil:
 			f.pods = append(f.pods, name)
-		case !f.contained() && command == "":
+		case !f.usesContainersOrPods() && command == "":
 			return f.fail(f.line[key], "%s: nothing says how to start %s; expected command, or an entry under processes", key, name)
 		default:
 			if err := f.nodeName(&yaml.Node{Kind: yaml.ScalarNode, Value: name, Line: f.line[key]}); err != nil {
@@ -130,10 +130,10 @@ func (f *file) checkApplication() error {
 		return f.fail(f.line["role"], "role: without a client, expected a command or a request, and no ${key}")
 	case f.foreign && pattern != "":
 		return f.fail(f.line[pattern], "%s needs the output of the instances, which nodes at addresses do not give; use role", pattern)
-	case len(f.members()) < 2 && f.compose.unresolved != nil:
+	case len(f.memberNodes()) < 2 && f.compose.unresolved != nil:
 		return f.fail(f.line["instances"], "the replicas of its service cannot be counted: %v", f.compose.unresolved)
-	case len(f.members()) < 2 && (f.pods == nil || f.foundPods != nil):
-		return f.fail(f.line["instances"], "expected at least two instances, found %d", len(f.members()))
+	case len(f.memberNodes()) < 2 && (f.pods == nil || f.foundPods != nil):
+		return f.fail(f.line["instances"], "expected at least two instances, found %d", len(f.memberNodes()))
 	}
 	return cmp.Or(f.checkLineSource(), f.checkStore())
 }
@@ -144,14 +144,14 @@ func (f *file) needsPort() bool {
 	return !f.isElection() || hasAddress(f.ready) || (f.role != nil && (f.role.request != "" || hasAddress(f.role.command)))
 }
 
-// longestTakeover leaves room for a session of a minute, the default of Curator and of etcd's package concurrency.
-const longestTakeover = 80 * time.Second
+// maxTakeover leaves room for a session of a minute, the default of Curator and of etcd's package concurrency.
+const maxTakeover = 80 * time.Second
 
 // describeElection replaces what a description says about clients.
 func (s *System) describeElection(d *systems.Description) {
 	d.Workloads = []systems.Workload{{Name: systems.ElectionWorkload}}
-	d.Usual.Takeover = longestTakeover
-	d.Usual.Settle = longestTakeover
+	d.Usual.Takeover = maxTakeover
+	d.Usual.Settle = maxTakeover
 	if s.foreign {
 		return
 	}

@@ -15,14 +15,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A claim is a node that takes itself for the leader.
-type claim struct {
+// A leaderClaim is a node that takes itself for the leader.
+type leaderClaim struct {
 	node  string
 	epoch int64 // -1 if the command printed none
 }
 
 // parseClaims reads what a command printed: names of nodes, each perhaps followed by its epoch.
-func parseClaims(out string, nodes []string) (claims []claim, err error) {
+func parseClaims(out string, nodes []string) (claims []leaderClaim, err error) {
 	for line := range strings.Lines(out) {
 		named := false // the word before is a node
 		for _, word := range strings.Fields(line) {
@@ -32,7 +32,7 @@ func parseClaims(out string, nodes []string) (claims []claim, err error) {
 				claims[len(claims)-1].epoch = epoch
 				named = false
 			case slices.Contains(nodes, word):
-				claims = append(claims, claim{node: word, epoch: -1})
+				claims = append(claims, leaderClaim{node: word, epoch: -1})
 				named = true
 			default:
 				return nil, fmt.Errorf("expected the name of a node, found %q", strings.TrimSpace(line))
@@ -60,26 +60,26 @@ type printedClaims struct {
 	shared    histories.Version // an epoch in which two nodes have led, so that it tells nothing
 }
 
-// current returns the leader. It must be called with the lock held.
-func (c *printedClaims) current() systems.Leader {
+// currentLeader returns the leader. It must be called with the lock held.
+func (c *printedClaims) currentLeader() systems.Leader {
 	if c.leader.Epoch == c.shared {
 		return systems.Leader{Node: c.leader.Node}
 	}
 	return c.leader
 }
 
-// newest takes the answer to a question that was asked at some time.
+// updateLeader takes the answer to a question that was asked at some time.
 //
 // A node that is not printed may follow, or may just not have answered. It counts as silent if it is asleep, since it may
 // wake up with its old claim. So does the newest claimant, during a fault and for claimGrace.
-func (c *printedClaims) newest(claims []claim, asked time.Time, duringFault bool, asleep func(node string) bool) (systems.Leader, error) {
+func (c *printedClaims) updateLeader(claims []leaderClaim, asked time.Time, duringFault bool, asleep func(node string) bool) (systems.Leader, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if asked.Before(c.confirmed) { // a later question has overtaken it
-		return c.current(), nil
+		return c.currentLeader(), nil
 	}
 	isPrinted := map[string]bool{}
-	for _, one := range slices.SortedStableFunc(slices.Values(claims), func(a, b claim) int { return cmp.Compare(b.epoch, a.epoch) }) {
+	for _, one := range slices.SortedStableFunc(slices.Values(claims), func(a, b leaderClaim) int { return cmp.Compare(b.epoch, a.epoch) }) {
 		if !isPrinted[one.node] {
 			c.Tell(one.node, systems.OwnRole{Known: true, Leads: true, Epoch: c.terms.Epoch(one.epoch)}, asked)
 		}
@@ -102,16 +102,16 @@ func (c *printedClaims) newest(claims []claim, asked time.Time, duringFault bool
 	}
 	c.leader = newest
 	c.confirmed = asked
-	return c.current(), nil
+	return c.currentLeader(), nil
 }
 
-// sleepers knows which nodes cannot answer, since they are paused or killed.
-type sleepers struct {
+// pauseTracker knows which nodes cannot answer, since they are paused or killed.
+type pauseTracker struct {
 	mu   sync.Mutex
 	woke map[string]time.Time // zero while the node is paused
 }
 
-func (s *sleepers) set(node string, woke time.Time) {
+func (s *pauseTracker) set(node string, woke time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.woke == nil {
@@ -120,8 +120,8 @@ func (s *sleepers) set(node string, woke time.Time) {
 	s.woke[node] = woke
 }
 
-// after returns a function that reports whether a node was paused at some time after a moment.
-func (s *sleepers) after(moment time.Time) func(node string) bool {
+// wasPausedSince returns a function that reports whether a node was paused at some time after a moment.
+func (s *pauseTracker) wasPausedSince(moment time.Time) func(node string) bool {
 	return func(node string) bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()

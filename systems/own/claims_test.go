@@ -23,7 +23,7 @@ func TestTheNewestClaimantLeads(t *testing.T) {
 			now = now.Add(300 * time.Millisecond)
 			claims, err := parseClaims(out, []string{"n1", "n2", "n3"})
 			must(t, err)
-			leader, err := known.newest(claims, now, false, func(node string) bool { return node == c.asleep })
+			leader, err := known.updateLeader(claims, now, false, func(node string) bool { return node == c.asleep })
 			if err != nil {
 				leader.Node = "-"
 			}

@@ -43,7 +43,7 @@ type client struct {
 	tried      exchange // the last try of the first operation
 
 	// With a scout, node is home or the leader, unless the client stays at home.
-	scout *scout
+	scout *leaderProber
 	home  string
 	stays bool
 }
@@ -53,7 +53,7 @@ var _ systems.Client = (*client)(nil)
 func (r *registers) conn(node, path string) (conn, error) {
 	switch {
 	case r.http != nil:
-		return r.masks().guard(r.http.open(r.address(node), r.dial)), nil
+		return r.masks().wrapConn(r.http.open(r.address(node), r.dial)), nil
 	case r.client == redisClient:
 		return r.newRedis(node, r.Model), nil
 	}
@@ -63,10 +63,10 @@ func (r *registers) conn(node, path string) (conn, error) {
 	}
 	in, err := r.folder()
 	hidden := r.masks()
-	return hidden.guard(&program{among: &r.programs, secrets: hidden, command: local.Command{
+	return hidden.wrapConn(&program{among: &r.programs, secrets: hidden, command: local.Command{
 		Path: shell, Args: []string{"-c", command}, Dir: in, Log: filepath.Join(r.dir, node, "clients.log"),
 		Env:     append(os.Environ(), "PYTHONUNBUFFERED=1"), // otherwise Python buffers answers
-		Starter: r.starter(),
+		Starter: r.commandStarter(),
 	}}), err
 }
 
@@ -92,9 +92,9 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 	for tries := 0; ; tries++ {
 		try, giveUp := patience, func() {}
 		if !c.of.runsPrograms() { // a node may pass it on to a leader that is gone; a program may be slow to start
-			try, giveUp = context.WithTimeout(patience, scoutTime)
+			try, giveUp = context.WithTimeout(patience, probeAttemptTimeout)
 		}
-		out := c.exchange(try, op)
+		out := c.doOnce(try, op)
 		giveUp()
 		if tries == 0 {
 			c.noteStart(start, out.broke)
@@ -104,10 +104,10 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		}
 		if out.Type == histories.OK && op.F == c.of.Read {
 			if err := c.of.Impossible(out.Value); err != nil {
-				return c.of.misread(out, err)
+				return c.of.wrongReadError(out, err)
 			}
 		}
-		if out.Type == histories.OK || out.doubtful() { // the preflight or the run reports the latter
+		if out.Type == histories.OK || out.looksLikeHiddenError() { // the preflight or the run reports the latter
 			return nil
 		}
 		err := out.broke
@@ -121,7 +121,7 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 			err = refused.Err
 		case unnamed != nil && !unnamed.mayPass() && time.Since(start) > crashTime:
 			err = out.Err
-		case errors.Is(err, errSilent) && c.of.programs.work():
+		case errors.Is(err, errSilent) && c.of.programs.anyHasAnswered():
 			return fmt.Errorf("a client program of %s did not answer within %v, although others did", c.node, beginTime)
 		case errors.Is(err, errSilent):
 			err = fmt.Errorf("the client received an operation but did not answer within %v. Does it flush its output?", beginTime)
@@ -140,7 +140,7 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		default:
 			err = out.Err
 		}
-		return c.of.explain(c.of.unsuccessful(out, fmt.Errorf("the first %s through %s does not succeed: %w", op.F, c.node, err)))
+		return c.of.explain(c.of.failedOperationError(out, fmt.Errorf("the first %s through %s does not succeed: %w", op.F, c.node, err)))
 	}
 }
 
@@ -180,7 +180,7 @@ func (c *client) first() operation {
 // Prepare reads the value that a cas is to replace.
 func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
 	c.Identity()
-	seen := c.exchange(ctx, operation{F: "read", Key: c.of.prefix + op.Key})
+	seen := c.doOnce(ctx, operation{F: "read", Key: c.of.prefix + op.Key})
 	op.Expected = seen.Value
 	return seen.Err
 }
@@ -189,9 +189,9 @@ func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
 func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	e := c.invoke(ctx, op)
 	switch {
-	case e.doubtful():
+	case e.looksLikeHiddenError():
 		c.of.doubtful.add(e)
-	case e.misfit():
+	case e.isMismatchedSuccess():
 		err := e.Err
 		c.of.wrong.CompareAndSwap(nil, &err)
 	}
@@ -208,11 +208,11 @@ func (c *client) invoke(ctx context.Context, op systems.Op) exchange {
 	case "txn":
 		asked.Key, asked.Value = "", rename(op.Value, func(key string) string { return c.of.prefix + key })
 	}
-	o := c.exchange(ctx, asked)
+	o := c.doOnce(ctx, asked)
 	if c.scout != nil {
 		o.Node = cmp.Or(o.Node, c.node)
 		if c.path != "" && ctx.Err() == nil { // a write may fail for other reasons than the node's role
-			c.scout.saw(attempt{node: c.node, served: o.Type == histories.OK})
+			c.scout.recordAttempt(probeAttempt{node: c.node, served: o.Type == histories.OK})
 		}
 	}
 	if op.F == "txn" && o.Type == histories.OK {
@@ -230,7 +230,7 @@ func (c *client) Identity() string {
 	}
 	node := c.node
 	if c.scout != nil && !c.stays {
-		node = c.scout.guide(c.home)
+		node = c.scout.nodeForClient(c.home)
 	}
 	if now := c.of.address(node); now != c.address || node != c.node {
 		if way, err := c.of.conn(node, c.path); err == nil {
@@ -321,10 +321,10 @@ type registers struct {
 
 	doubtful doubtfulAnswers
 	idle     idleClients
-	programs programs
+	programs clientProgramStats
 
 	surveying sync.Mutex
-	scouts    map[string]scouting // by read path; "" for writes
+	scouts    map[string]surveyResult // by read path; "" for writes
 
 	roleClients systems.PerNode[chan *roleClient] // each holds one while that is not in use
 
@@ -334,7 +334,7 @@ type registers struct {
 
 // Registers returns the registers of a run.
 func (c *cluster) Registers(run, model string) systems.Registers {
-	return &registers{cluster: c, words: wordsOf(model), prefix: "s" + run + "-", scouts: map[string]scouting{}}
+	return &registers{cluster: c, words: wordsOf(model), prefix: "s" + run + "-", scouts: map[string]surveyResult{}}
 }
 
 // Create creates a register by writing to it.
@@ -373,7 +373,7 @@ func (r *registers) begin(ctx context.Context, node string) error {
 	if routed, ok := c.conn.(*router); ok {
 		routed.creates = true
 	}
-	r.startup = min(time.Since(begun), scoutTime)
+	r.startup = min(time.Since(begun), probeAttemptTimeout)
 	if r.first != nil {
 		err = r.first.Close()
 	}
@@ -384,7 +384,7 @@ func (r *registers) begin(ctx context.Context, node string) error {
 // Open returns a client of a node for reads along path, or for writes if path is
 // empty.
 func (r *registers) Open(ctx context.Context, node, path string) (systems.Client, error) {
-	r.programs.noteSeat(seat{node: node, path: path})
+	r.programs.noteSeat(clientPurpose{node: node, path: path})
 	c, err := r.open(ctx, node, path)
 	if err != nil {
 		return nil, systems.Lasting(err) // it has waited already
@@ -409,13 +409,13 @@ func (r *registers) open(ctx context.Context, node, path string) (*client, error
 	if c.scout, err = r.scoutOf(ctx, path); err != nil {
 		return nil, err
 	}
-	if r.sharded() && (c.scout != nil || path == "") {
+	if r.isSharded() && (c.scout != nil || path == "") {
 		_ = c.conn.Close() // it was not used
 		c.conn = r.newRouter(node, path, c.scout == nil)
 		c.scout = nil
 	}
 	if c.scout != nil {
-		c.scout.join(node)
+		c.scout.registerHome(node)
 		c.Identity()
 	}
 	if err := c.begin(ctx, nil); err != nil {

@@ -33,7 +33,7 @@ type cluster struct {
 	mu   sync.Mutex
 	open *wound // what is broken by a command, nil for nothing
 
-	adopted adopted         // nil unless the nodes are containers or pods
+	adopted adoptedHosts    // nil unless the nodes are containers or pods
 	created bool            // they were, for this run
 	proxy   string          // see systems.HostAbilities
 	network *places.Network // nil unless they are processes with their own addresses
@@ -45,24 +45,24 @@ type cluster struct {
 	stopSupervisor func()
 	hadTwoLeaders  atomic.Bool
 
-	peerPorts    map[string]string         // the placeholders of the first process, for setup
-	writeScout   atomic.Pointer[scout]     // nil unless only the leader accepts writes
-	hangs        atomic.Int64              // how often the command leader did not end in time
-	listsAll     atomic.Bool               // it has printed several claimants at once
-	printsTerms  atomic.Bool               // it did so when the writeScout began
-	asker        atomic.Pointer[registers] // see roleAsker
-	misreadRole  atomic.Pointer[string]    // a warning about the first answer that was no role
+	peerPorts    map[string]string            // the placeholders of the first process, for setup
+	writeScout   atomic.Pointer[leaderProber] // nil unless only the leader accepts writes
+	hangs        atomic.Int64                 // how often the command leader did not end in time
+	listsAll     atomic.Bool                  // it has printed several claimants at once
+	printsTerms  atomic.Bool                  // it did so when the writeScout began
+	asker        atomic.Pointer[registers]    // see roleAsker
+	misreadRole  atomic.Pointer[string]       // a warning about the first answer that was no role
 	leadership   leadership
 	faultPeriods faultPeriods
 	keyLeaders   keyLeaders
-	sleepers     sleepers // paused
-	killed       sleepers
+	sleepers     pauseTracker // paused
+	killed       pauseTracker
 }
 
 // Start starts the nodes, and returns once they are set up and ready. The first operation of each
 // client shows whether they serve.
 func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (systems.Running, error) {
-	if s.contained() && !s.foreign {
+	if s.usesContainersOrPods() && !s.foreign {
 		return s.findHostsAndConnect(ctx, dir)
 	}
 	c := &cluster{file: &s.file, Group: new(places.Group), breaksLinks: places.HardwareOf(ctx)&systems.Dials != 0, contenders: s.newContenders(dir)}
@@ -101,7 +101,7 @@ func (c *cluster) keepFile() error {
 }
 
 // Nodes lists the nodes in the order of the file, without those of the store.
-func (c *cluster) Nodes() []string { return c.members() }
+func (c *cluster) Nodes() []string { return c.memberNodes() }
 
 // hosts returns the processes or containers of the nodes. There are none if these run elsewhere.
 func (c *cluster) hosts() systems.Hosts {
@@ -169,7 +169,7 @@ func (c *cluster) Kill(ctx context.Context, node string) error {
 
 // wasAway reports whether a node was paused or killed at some time after a moment.
 func (c *cluster) wasAway(node string, moment time.Time) bool {
-	return c.sleepers.after(moment)(node) || c.killed.after(moment)(node)
+	return c.sleepers.wasPausedSince(moment)(node) || c.killed.wasPausedSince(moment)(node)
 }
 
 func (c *cluster) Pause(ctx context.Context, node string) error {
@@ -199,7 +199,7 @@ func (c *cluster) Start(ctx context.Context, node string) error {
 	if err := c.startHost(ctx, node); err != nil {
 		return err
 	}
-	if c.asksStore() && c.has(node, systems.Store) {
+	if c.asksStore() && c.hasRole(node, systems.Store) {
 		return c.awaitStoreServer(ctx, node)
 	}
 	if c.adopted != nil { // a published port accepts connections before its server does

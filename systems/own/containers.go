@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// project is what a file says about a Compose project.
-type project struct {
+// composeProject is what a file says about a Compose project.
+type composeProject struct {
 	name                      string
 	files, profiles, envFiles []string
 	// unresolved says why its replicas are not known, or is nil.
@@ -30,23 +30,25 @@ func (f *file) checkProject() error {
 	return nil
 }
 
-// contained reports whether the nodes are containers or pods of the user.
-func (f *file) contained() bool { return f.compose.files != nil || f.containers || f.pods != nil }
+// usesContainersOrPods reports whether the nodes are containers or pods of the user.
+func (f *file) usesContainersOrPods() bool {
+	return f.compose.files != nil || f.containers || f.pods != nil
+}
 
 // Choice returns the containers that are the nodes, if they are containers.
 func (s *System) Choice() (c docker.Choice, ok bool) {
 	c.Port = portNumber(s.ports[0])
 	if s.containers {
 		c.Containers = s.names()
-	} else if files := s.beside(s.compose.files); files != nil {
+	} else if files := s.resolvePaths(s.compose.files); files != nil {
 		c.Compose = files[0]
 		c.MoreFiles = files[1:]
-		c.Services = s.services()
+		c.Services = s.serviceNames()
 		c.Project = s.compose.name
 		c.Profiles = s.compose.profiles
-		c.EnvFiles = s.beside(s.compose.envFiles)
+		c.EnvFiles = s.resolvePaths(s.compose.envFiles)
 	}
-	return c, s.contained() && s.pods == nil
+	return c, s.usesContainersOrPods() && s.pods == nil
 }
 
 // findReplicas replaces each service among the instances that has several containers by these
@@ -58,7 +60,7 @@ func (s *System) findReplicas() {
 	}
 	replicas, err := choice.Replicas(context.Background())
 	s.compose.unresolved = err
-	for _, service := range s.members() {
+	for _, service := range s.memberNodes() {
 		names := replicas[service]
 		if names == nil {
 			continue
@@ -75,8 +77,8 @@ func (s *System) findReplicas() {
 	}
 }
 
-// services lists the Compose services that the nodes belong to.
-func (f *file) services() (services []string) {
+// serviceNames lists the Compose services that the nodes belong to.
+func (f *file) serviceNames() (services []string) {
 	for i, n := range f.nodes {
 		if n.service == "" || i == 0 || n.service != f.nodes[i-1].service {
 			services = append(services, cmp.Or(n.service, n.name))
@@ -85,8 +87,8 @@ func (f *file) services() (services []string) {
 	return services
 }
 
-// beside resolves paths that are relative to the file.
-func (f *file) beside(paths []string) (all []string) {
+// resolvePaths resolves paths that are relative to the file.
+func (f *file) resolvePaths(paths []string) (all []string) {
 	for _, path := range paths {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(f.path), path)
@@ -102,7 +104,7 @@ func (s *System) Client() string { return s.client }
 // Delegate checks a file whose client belongs to a built-in system, which then takes the place of s.
 // It returns the first workload that has the file's read paths, and these with their promises.
 func (s *System) Delegate(to systems.Description) (workload string, reads []systems.Path, err error) {
-	if !s.contained() {
+	if !s.usesContainersOrPods() {
 		return "", nil, s.fail(s.line["client"], "the client %s needs compose, containers or pods. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
 	}
 	for _, key := range append([]string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader", "role", "leader-only"}, applicationKeys...) {

@@ -75,7 +75,7 @@ func (d *doubtfulAnswers) add(e exchange) {
 	defer d.mu.Unlock()
 	d.count++
 	if d.count == 1 {
-		d.first = fmt.Sprintf("%s answered the operation %s with %s", e.node, e.op.F, excerpt(e.answered))
+		d.first = fmt.Sprintf("%s answered the operation %s with %s", e.node, e.op.F, oneLineExcerpt(e.answered))
 	}
 }
 

@@ -26,20 +26,20 @@ func (f *file) newContenders(dir string) contenders {
 	}
 	all := contenders{}
 	application := rolelines.NewApplication(f.patterns)
-	for _, name := range f.members() {
-		all[name] = &contender{Instance: application.Add(name, f.delays()), application: application}
-		if !f.contained() {
+	for _, name := range f.memberNodes() {
+		all[name] = &contender{Instance: application.Add(name, f.logDelays()), application: application}
+		if !f.usesContainersOrPods() {
 			all[name].Output = &serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)}
 		}
 	}
 	return all
 }
 
-func (f *file) delays() rolelines.Delays {
+func (f *file) logDelays() rolelines.Delays {
 	switch {
 	case f.pods != nil:
 		return podDelays
-	case f.contained():
+	case f.usesContainersOrPods():
 		return containerDelays
 	case f.hasTerminal && f.logFile == "":
 		return terminalDelays
@@ -61,8 +61,8 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 			c.leadership.roles.Tell(node, systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading}, time.Now())
 		}
 	}
-	leads := func(node string) bool { return c.leadership.roles.Has(node) && !c.killed.after(asked)(node) }
-	if leads(node) && len(c.where(leads)) > 1 {
+	leads := func(node string) bool { return c.leadership.roles.Has(node) && !c.killed.wasPausedSince(asked)(node) }
+	if leads(node) && len(c.nodesWhere(leads)) > 1 {
 		c.hadTwoLeaders.Store(true)
 	}
 	if c.role == nil || isDown {
@@ -78,11 +78,11 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 }
 
 const (
-	// calmTime is for how long an election must look right before the run begins. It is longer than restartPause, so
+	// stablePeriod is for how long an election must look right before the run begins. It is longer than restartDelay, so
 	// that an instance which keeps exiting is noticed.
-	calmTime = 1500 * time.Millisecond
-	// mostEarlyExits is how often a process may exit until then, for example because its database is not up yet.
-	mostEarlyExits = 2
+	stablePeriod = 1500 * time.Millisecond
+	// maxEarlyExits is how often a process may exit until then, for example because its database is not up yet.
+	maxEarlyExits = 2
 )
 
 // awaitElection waits until each instance shows a role, and one leads.
@@ -90,7 +90,7 @@ func (c *cluster) awaitElection(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, c.startLimit())
 	defer cancel()
 	troubled := time.Now()
-	culprit := c.members()[0]
+	culprit := c.memberNodes()[0]
 	var trouble error
 	err := systems.Await(limited, c, "the first election", func() error {
 		if node, err := c.lookAtElection(limited); err != nil && limited.Err() == nil {
@@ -98,10 +98,10 @@ func (c *cluster) awaitElection(ctx context.Context) error {
 			culprit = node
 			trouble = err
 		}
-		if c.misreadRole.Load() != nil || (c.adopted == nil && c.contenders[culprit].exits.Load() > mostEarlyExits) {
+		if c.misreadRole.Load() != nil || (c.adopted == nil && c.contenders[culprit].exits.Load() > maxEarlyExits) {
 			cancel()
 		}
-		if time.Since(troubled) < calmTime {
+		if time.Since(troubled) < stablePeriod {
 			return errors.New("the instances have only just begun")
 		}
 		return nil
@@ -120,11 +120,11 @@ func (c *cluster) awaitElection(ctx context.Context) error {
 
 // lookAtElection returns what keeps the run from beginning, and the instance whose output may tell why.
 func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
-	for _, node := range c.members() {
+	for _, node := range c.memberNodes() {
 		if c.contenders[node].hasExited.Load() {
 			return node, fmt.Errorf("%s keeps exiting", node)
 		}
-		limited, cancel := context.WithTimeout(ctx, scoutTime)
+		limited, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
 		var err error
 		tellsRole := func(s systems.RoleSign) bool { return s.Kind != systems.Working }
 		if !slices.ContainsFunc(c.RoleSigns(limited, node), tellsRole) && c.role != nil {
@@ -141,15 +141,15 @@ func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
 	case err == nil:
 		return "", nil
 	case c.role != nil:
-		return c.members()[0], c.fail(c.line["role"], "role: %v", err)
+		return c.memberNodes()[0], c.fail(c.line["role"], "role: %v", err)
 	}
-	return c.members()[0], c.fail(c.line["leads"], "no instance leads: expected a line that matches leads and not resigns. "+
+	return c.memberNodes()[0], c.fail(c.line["leads"], "no instance leads: expected a line that matches leads and not resigns. "+
 		"Check the patterns, and name the program's log with log-file if it does not print its lines. %s", c.flushRemedy())
 }
 
 // showElection prints what each instance takes itself for.
 func (c *cluster) showElection(w io.Writer) {
-	for _, node := range c.members() {
+	for _, node := range c.memberNodes() {
 		role := "follows"
 		if c.leadership.roles.Has(node) {
 			role = "leads"

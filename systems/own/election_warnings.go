@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-func (all contenders) application() *rolelines.Application {
+func (all contenders) sharedApplication() *rolelines.Application {
 	for _, in := range all {
 		return in.application
 	}
@@ -33,20 +33,20 @@ func (c *cluster) electionWarnings() (all []string) {
 		all = append(all, english.List(orphaning)+" exited and left processes running, which stalemate killed. The answer assumes that "+
 			"your supervisor kills them too, as a container does. Otherwise they may work on beside the next leader")
 	}
-	if text := c.contenders.application().ShardsWarning(); text != "" {
+	if text := c.contenders.sharedApplication().ShardsWarning(); text != "" {
 		all = append(all, c.masks().hide(text))
 	}
 	if c.patterns.Leads != "" && c.patterns.Resigns == "" && exits == nil && c.hadTwoLeaders.Load() {
 		all = append(all, c.fail(c.line["leads"], "without the pattern resigns, only an exit ends a role, and no instance exited").Error())
 	}
-	if text := c.contenders.application().ResignsWarning(); text != "" && c.hadTwoLeaders.Load() {
+	if text := c.contenders.sharedApplication().ResignsWarning(); text != "" && c.hadTwoLeaders.Load() {
 		all = append(all, c.fail(c.line["resigns"], "%s", text).Error())
 	}
 	return append(all, c.workWarnings()...)
 }
 
 func (c *cluster) workWarnings() []string {
-	if text := c.contenders.application().WorksWarning(); text != "" {
+	if text := c.contenders.sharedApplication().WorksWarning(); text != "" {
 		return []string{c.fail(c.line["works"], "%s", text).Error()}
 	}
 	return nil
@@ -54,5 +54,5 @@ func (c *cluster) workWarnings() []string {
 
 // DoubtfulSigns implements systems.SignDoubting.
 func (c *cluster) DoubtfulSigns() string {
-	return c.masks().hide(c.contenders.application().Doubt(c.flushRemedy()))
+	return c.masks().hide(c.contenders.sharedApplication().Doubt(c.flushRemedy()))
 }

@@ -18,15 +18,15 @@ type exchange struct {
 	broke  error // see conn.ask
 }
 
-// exchange does an operation once.
-func (c *client) exchange(ctx context.Context, op operation) exchange {
+// doOnce does an operation once.
+func (c *client) doOnce(ctx context.Context, op operation) exchange {
 	e := exchange{node: c.node, op: op}
 	e.answer, e.broke = c.ask(ctx, op)
 	e.asked, e.answered = c.last()
 	e.Outcome = c.of.masks().hideInOutcome(op, c.of.outcome(op, e.answer, e.broke))
-	if e.doubtful() {
+	if e.looksLikeHiddenError() {
 		unknown := answer{Type: "info", Node: e.answer.Node}
-		e.Outcome = c.of.outcome(op, unknown, errors.New("the answer claims success and looks like an error: "+excerpt(e.answered)))
+		e.Outcome = c.of.outcome(op, unknown, errors.New("the answer claims success and looks like an error: "+oneLineExcerpt(e.answered)))
 	}
 	return e
 }
@@ -36,16 +36,18 @@ func (e exchange) claimsSuccess() bool {
 	return e.broke == nil && e.answer.Type == "ok" && (e.op.F != "cas" || e.answer.Value != histories.Bool(false))
 }
 
-// doubtful reports whether the answer claims success and looks like an error.
-func (e exchange) doubtful() bool { return e.claimsSuccess() && e.answer.errorLike }
+// looksLikeHiddenError reports whether the answer claims success and looks like an error.
+func (e exchange) looksLikeHiddenError() bool { return e.claimsSuccess() && e.answer.errorLike }
 
-// misfit reports whether the answer claims success and does not fit its request.
-func (e exchange) misfit() bool { return e.claimsSuccess() && !e.doubtful() && e.Err != nil }
+// isMismatchedSuccess reports whether the answer claims success and does not fit its request.
+func (e exchange) isMismatchedSuccess() bool {
+	return e.claimsSuccess() && !e.looksLikeHiddenError() && e.Err != nil
+}
 
 // Result, AskedNode and LooksLikeError implement preflight.Exchange.
 func (e exchange) Result() systems.Outcome { return e.Outcome }
 func (e exchange) AskedNode() string       { return e.node }
 
 func (e exchange) LooksLikeError() (doubtful, empty bool) {
-	return e.doubtful(), e.answer.Value.IsNil()
+	return e.looksLikeHiddenError(), e.answer.Value.IsNil()
 }

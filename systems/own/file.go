@@ -33,13 +33,13 @@ type file struct {
 
 	name         string
 	nodes        []node
-	foreign      bool      // the nodes run elsewhere
-	compose      project   // whose services the nodes are, if it has files
-	containers   bool      // the nodes are containers that run already
-	pods         []string  // the words that choose pods as the nodes
-	ports        []string  // names of the ports of each process
-	client       string    // the command of a client, or redisClient
-	http         *requests // instead of a client
+	foreign      bool           // the nodes run elsewhere
+	compose      composeProject // whose services the nodes are, if it has files
+	containers   bool           // the nodes are containers that run already
+	pods         []string       // the words that choose pods as the nodes
+	ports        []string       // names of the ports of each process
+	client       string         // the command of a client, or redisClient
+	http         *requests      // instead of a client
 	reads        []systems.Path
 	writes       []string      // nodes
 	leader       string        // a node, or a command that prints one
@@ -47,7 +47,7 @@ type file struct {
 	keyLeader    string        // a command that prints the leader of a key
 	role         *roleQuestion // nil unless nodes are asked whether they lead
 	leaderOnly   []string      // read paths
-	roles        map[systems.NodeRole]cast
+	roles        map[systems.NodeRole]nodesWithRole
 	serves       []string // roles
 	setup, ready string   // commands
 	inOrder      bool     // start: in-order

@@ -13,34 +13,34 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// scout finds out which nodes serve something that only a leader serves: writes, or the reads
+// leaderProber finds out which nodes serve something that only a leader serves: writes, or the reads
 // of one path. It tries each node again and again, with operations that are not recorded.
 // Asking a node who leads would not do: during a fault that node may be wrong, or silent.
-type scout struct {
+type leaderProber struct {
 	nodes []string
 	stop  func()
 
 	mu      sync.Mutex
-	serving []string        // in the order in which they began to; a node that is silent stays
-	homes   map[string]bool // of the clients that follow this scout
-	terms   *succession     // nil for reads
+	serving []string          // in the order in which they began to; a node that is silent stays
+	homes   map[string]bool   // of the clients that follow this scout
+	terms   *electionDetector // nil for reads
 }
 
 const (
-	// scoutPause is the pause between two tries at a node. It is leisurely at the leader, for
+	// probeInterval is the pause between two tries at a node. It is leisurely at the leader, for
 	// which a try is work, and at nodes that somebody else runs.
-	scoutPause     = 100 * time.Millisecond
-	leisurelyPause = 500 * time.Millisecond
-	// scoutTime limits one try.
-	scoutTime = 5 * time.Second
-	// aloneTime is how long one node has to serve alone at the start to be taken for a leader.
-	aloneTime = time.Second
-	// mostElections is how often that node may change meanwhile.
-	mostElections = 5
+	probeInterval     = 100 * time.Millisecond
+	slowProbeInterval = 500 * time.Millisecond
+	// probeAttemptTimeout limits one try.
+	probeAttemptTimeout = 5 * time.Second
+	// minSoleServingTime is how long one node has to serve alone at the start to be taken for a leader.
+	minSoleServingTime = time.Second
+	// maxInitialElections is how often that node may change meanwhile.
+	maxInitialElections = 5
 )
 
-// saw records whether a node served.
-func (s *scout) saw(a attempt) {
+// recordAttempt records whether a node served.
+func (s *leaderProber) recordAttempt(a probeAttempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch i := slices.Index(s.serving, a.node); {
@@ -50,12 +50,12 @@ func (s *scout) saw(a attempt) {
 		s.serving = slices.Delete(s.serving, i, i+1)
 	}
 	if s.terms != nil {
-		s.terms.note(a)
+		s.terms.recordAttempt(a)
 	}
 }
 
-// newest returns the node that was elected last, or "" if it accepts no writes, and since when it leads.
-func (s *scout) newest() (node string, since time.Time) {
+// newestLeader returns the node that was elected last, or "" if it accepts no writes, and since when it leads.
+func (s *leaderProber) newestLeader() (node string, since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Contains(s.serving, s.terms.leader) {
@@ -64,17 +64,17 @@ func (s *scout) newest() (node string, since time.Time) {
 	return s.terms.leader, s.terms.elected
 }
 
-// servers lists the nodes that serve.
-func (s *scout) servers() []string {
+// servingNodes lists the nodes that serve.
+func (s *leaderProber) servingNodes() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.serving)
 }
 
-// guide returns the node that a client is to use: its home until that refuses, so that a
+// nodeForClient returns the node that a client is to use: its home until that refuses, so that a
 // deposed leader keeps some clients, and otherwise the newest leader. If all clients have the
 // same home they do not stay, or the successor would have none.
-func (s *scout) guide(home string) string {
+func (s *leaderProber) nodeForClient(home string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.serving) == 0 || (len(s.homes) > 1 && slices.Contains(s.serving, home)) {
@@ -86,36 +86,36 @@ func (s *scout) guide(home string) string {
 	return s.serving[len(s.serving)-1]
 }
 
-// join registers a client that belongs to a node.
-func (s *scout) join(home string) {
+// registerHome registers a client that belongs to a node.
+func (s *leaderProber) registerHome(home string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.homes[home] = true
 }
 
-// watch tries the node of a client until ctx is over.
-func (s *scout) watch(ctx context.Context, c *client) {
+// probeUntilDone tries the node of a client until ctx is over.
+func (s *leaderProber) probeUntilDone(ctx context.Context, c *client) {
 	for ctx.Err() == nil {
 		c.Identity()
-		limited, cancel := context.WithTimeout(ctx, scoutTime)
-		a, err := c.try(limited)
+		limited, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
+		a, err := c.tryLeaderOperation(limited)
 		if limited.Err() == nil {
-			s.saw(a)
+			s.recordAttempt(a)
 		}
 		cancel()
-		pause := scoutPause
-		if slices.Equal(s.servers(), []string{c.node}) || c.of.foreign || err != nil {
-			pause = leisurelyPause
+		pause := probeInterval
+		if slices.Equal(s.servingNodes(), []string{c.node}) || c.of.foreign || err != nil {
+			pause = slowProbeInterval
 		}
 		sleep.For(ctx, pause)
 	}
 }
 
-// try does the first operation, which only a leader serves. A node that refuses a write does not lead
+// tryLeaderOperation does the first operation, which only a leader serves. A node that refuses a write does not lead
 // the cluster yet. The error comes from conn.ask.
-func (c *client) try(ctx context.Context) (attempt, error) {
+func (c *client) tryLeaderOperation(ctx context.Context) (probeAttempt, error) {
 	op := c.first()
-	tried := attempt{node: c.node, asked: time.Now()}
+	tried := probeAttempt{node: c.node, asked: time.Now()}
 	a, err := c.ask(ctx, op)
 	tried.served = c.of.outcome(op, a, err).Type == histories.OK
 	tried.duringFault = c.of.faultPeriods.inForceAt(time.Now())
@@ -127,15 +127,15 @@ func (c *client) try(ctx context.Context) (attempt, error) {
 	return tried, err
 }
 
-// scouting is the result of a survey. It has no scout if several nodes serve.
-type scouting struct {
-	scout *scout
+// surveyResult is the result of a survey. It has no scout if several nodes serve.
+type surveyResult struct {
+	scout *leaderProber
 	err   error
 }
 
 // scoutOf returns the scout for a read path, or for writes if path is empty; nil if clients
 // stay at their nodes. Reads can only be the leader's if writes are, or if the file says so.
-func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
+func (r *registers) scoutOf(ctx context.Context, path string) (*leaderProber, error) {
 	nodes := r.Nodes()
 	if path != "" {
 		if s, err := r.scoutOf(ctx, ""); err != nil || (s == nil && !slices.Contains(r.leaderOnly, path)) {
@@ -153,19 +153,19 @@ func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
 	if known {
 		return found.scout, found.err
 	}
-	found.scout, found.err = r.survey(ctx, nodes, path)
+	found.scout, found.err = r.surveyNodes(ctx, nodes, path)
 	if found.err == nil || ctx.Err() == nil {
 		r.scouts[path] = found
 	}
-	if path == "" && !r.sharded() {
+	if path == "" && !r.isSharded() {
 		r.printsTerms.Store(found.scout != nil && r.findsTerms(ctx))
 		r.writeScout.Store(found.scout)
 	}
 	return found.scout, found.err
 }
 
-// survey tries all nodes, and starts a scout if only one serves.
-func (r *registers) survey(ctx context.Context, nodes []string, path string) (*scout, error) {
+// surveyNodes tries all nodes, and starts a scout if only one serves.
+func (r *registers) surveyNodes(ctx context.Context, nodes []string, path string) (*leaderProber, error) {
 	clients := make([]*client, len(nodes))
 	for i, node := range nodes {
 		var err error
@@ -174,7 +174,7 @@ func (r *registers) survey(ctx context.Context, nodes []string, path string) (*s
 		}
 	}
 	required := path == "" && r.leaderWrites
-	patience := aloneTime + crashTime
+	patience := minSoleServingTime + crashTime
 	if required || slices.Contains(r.leaderOnly, path) { // the run cannot go on without an answer, and programs may be slow to start
 		patience = beginTime
 	}
@@ -190,15 +190,15 @@ func (r *registers) survey(ctx context.Context, nodes []string, path string) (*s
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var wait sync.WaitGroup
-	s := &scout{nodes: nodes, serving: []string{leader}, homes: map[string]bool{}, stop: func() { cancel(); wait.Wait() }}
+	s := &leaderProber{nodes: nodes, serving: []string{leader}, homes: map[string]bool{}, stop: func() { cancel(); wait.Wait() }}
 	if path == "" {
-		s.terms = &succession{leader: leader, refused: map[string]bool{}}
+		s.terms = &electionDetector{leader: leader, refused: map[string]bool{}}
 	}
 	for _, c := range clients {
 		wait.Go(func() {
 			defer c.Close()
-			if !r.sharded() { // otherwise it would only find the leader of its own key
-				s.watch(ctx, c)
+			if !r.isSharded() { // otherwise it would only find the leader of its own key
+				s.probeUntilDone(ctx, c)
 			}
 		})
 	}
@@ -235,10 +235,10 @@ func onlyServer(ctx context.Context, clients []*client, patience time.Duration) 
 			switch {
 			case r.err != nil:
 				err = cmp.Or(err, r.err)
-			case leader != "" && elections == mostElections:
+			case leader != "" && elections == maxInitialElections:
 				return "", nil
-			case leader != "" && leading.serves(ctx):
-				if r.serves(ctx) {
+			case leader != "" && leading.isServed(ctx):
+				if r.isServed(ctx) {
 					return "", nil
 				}
 				try(r.client) // it led before, and its answer came late
@@ -255,7 +255,7 @@ func onlyServer(ctx context.Context, clients []*client, patience time.Duration) 
 				leading, leader, since, silence = r.client, r.node, time.Now(), time.After(patience)
 			}
 		case <-refusals:
-			if leader != "" && time.Since(since) > aloneTime {
+			if leader != "" && time.Since(since) > minSoleServingTime {
 				return leader, nil
 			}
 		case <-silence:
@@ -271,12 +271,12 @@ func onlyServer(ctx context.Context, clients []*client, patience time.Duration) 
 	return "", fmt.Errorf("no node serves\n%s\n%w", answersOf(clients), err)
 }
 
-// serves reports whether the client's node does its first operation now.
-func (c *client) serves(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, scoutTime)
+// isServed reports whether the client's node does its first operation now.
+func (c *client) isServed(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
 	defer cancel()
-	c.tried = c.exchange(ctx, c.first())
-	return c.tried.Type == histories.OK || c.tried.doubtful()
+	c.tried = c.doOnce(ctx, c.first())
+	return c.tried.Type == histories.OK || c.tried.looksLikeHiddenError()
 }
 
 // stopScouts ends all scouts.

@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// adopted is containers or pods of the user, as a place gives them to Adoption.Connect.
-type adopted interface {
+// adoptedHosts is containers or pods of the user, as a place gives them to Adoption.Connect.
+type adoptedHosts interface {
 	systems.Hosts
 	systems.Site
 }
@@ -21,7 +21,7 @@ type adopted interface {
 func (s *System) AdoptionIn(dir string) systems.Adoption {
 	contenders := s.newContenders(dir)
 	connect := func(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
-		site, ok := hosts.(adopted)
+		site, ok := hosts.(adoptedHosts)
 		if !ok {
 			return nil, errors.New("the hosts are no systems.Site")
 		}

@@ -37,7 +37,7 @@ type requests struct {
 	// "header X" a header. By default the body is the value, and there is no version.
 	value, version string
 	headers        map[string]string
-	rules          []*rule // the first that fits says what an answer means
+	rules          []*answerRule // the first that fits says what an answer means
 }
 
 var request = regexp.MustCompile(`^([A-Z]+) (/\S*)(?: (.*))?$`)
@@ -51,7 +51,7 @@ func (f *file) requests(n *yaml.Node) error {
 	return f.entries(n, func(key, value *yaml.Node) error {
 		f.line["client."+key.Value] = key.Line
 		if key.Value == "answers" {
-			return f.rules(value)
+			return f.parseAnswerRules(value)
 		}
 		if key.Value == "headers" {
 			return f.entries(value, func(name, text *yaml.Node) error {
@@ -234,7 +234,7 @@ func forbidResending(r *http.Request) {
 
 // answer interprets a reply.
 func (c *caller) answer(op operation, r *reply) answer {
-	means, line := c.meaning(op, r)
+	means, line := c.interpretReply(op, r)
 	a := answer{Type: "ok", reply: r, rule: line}
 	switch means {
 	case meansAbsent:
@@ -249,16 +249,16 @@ func (c *caller) answer(op operation, r *reply) answer {
 		return a
 	}
 	saysFalse := strings.EqualFold(r.body, "false")
-	if op.F == "cas" && (saysFalse || strings.EqualFold(r.part(c.value).String(), "false")) {
+	if op.F == "cas" && (saysFalse || strings.EqualFold(r.valueAtOrBody(c.value).String(), "false")) {
 		a.Value = histories.Bool(false)
 		return a
 	}
-	a.errorLike = line == 0 && (saysFalse || looksLikeError(r.at(".")))
+	a.errorLike = line == 0 && (saysFalse || looksLikeError(r.valueAt(".")))
 	if functions.Named(op.F).Reads() {
-		a.Value = r.part(c.value)
+		a.Value = r.valueAtOrBody(c.value)
 	}
 	if c.version != "" {
-		if n, ok := r.part(c.version).AsInt(); ok {
+		if n, ok := r.valueAtOrBody(c.version).AsInt(); ok {
 			a.Version = &n
 		}
 	}

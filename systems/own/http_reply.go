@@ -26,8 +26,8 @@ func newReply(op operation, response *http.Response, body []byte) *reply {
 	return r
 }
 
-// fill replaces the placeholders of a text, which were checked when the file was read.
-func (r *reply) fill(text string) string {
+// fillPlaceholders replaces the placeholders of a text, which were checked when the file was read.
+func (r *reply) fillPlaceholders(text string) string {
 	if strings.Contains(text, "$") {
 		text, _ = fillAll(text, r.values)
 	}
@@ -40,9 +40,9 @@ func isPlace(text string) bool {
 	return strings.HasPrefix(text, ".") || strings.HasPrefix(text, "header ")
 }
 
-// at returns what a reply has at a place, or nil if there is nothing.
-func (r *reply) at(place string) histories.Value {
-	place = r.fill(place)
+// valueAt returns what a reply has at a place, or nil if there is nothing.
+func (r *reply) valueAt(place string) histories.Value {
+	place = r.fillPlaceholders(place)
 	if name, ok := strings.CutPrefix(place, "header "); ok {
 		return keyops.Number(r.header.Get(name))
 	}
@@ -51,7 +51,7 @@ func (r *reply) at(place string) histories.Value {
 		at = histories.String(r.body)
 	}
 	for _, name := range strings.FieldsFunc(place, func(r rune) bool { return strings.ContainsRune(".[]", r) }) {
-		at = within(at, name)
+		at = childValue(at, name)
 	}
 	if text, ok := at.AsString(); ok {
 		return keyops.Number(text)
@@ -59,12 +59,12 @@ func (r *reply) at(place string) histories.Value {
 	return at
 }
 
-// part is like at, but takes the whole body if no place is given or the body has no parts.
-func (r *reply) part(place string) histories.Value {
+// valueAtOrBody is like at, but takes the whole body if no place is given or the body has no parts.
+func (r *reply) valueAtOrBody(place string) histories.Value {
 	if (place == "" && !strings.HasPrefix(r.body, "[")) || (strings.HasPrefix(place, ".") && !r.isJSON) {
 		return keyops.Number(r.body)
 	}
-	return r.at(place)
+	return r.valueAt(place)
 }
 
 // placeOf returns the place of a part of v that is wanted, or "".
@@ -88,8 +88,8 @@ func placeOf(v histories.Value, wanted func(histories.Value) bool) string {
 	return ""
 }
 
-// within returns a field of an object or an element of a list.
-func within(v histories.Value, name string) histories.Value {
+// childValue returns a field of an object or an element of a list.
+func childValue(v histories.Value, name string) histories.Value {
 	if pairs, ok := v.Pairs(); ok {
 		for _, p := range pairs {
 			if key, _ := p.Key.Name(); key == name {

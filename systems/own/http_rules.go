@@ -14,14 +14,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// meaning is what a reply says about its operation.
-type meaning string
+// replyMeaning is what a reply says about its operation.
+type replyMeaning string
 
 const (
-	meansDone    meaning = "done"
-	meansFailed  meaning = "failed" // it certainly had no effect
-	meansUnknown meaning = "unknown"
-	meansAbsent  meaning = "absent" // a read found nothing
+	meansDone    replyMeaning = "done"
+	meansFailed  replyMeaning = "failed" // it certainly had no effect
+	meansUnknown replyMeaning = "unknown"
+	meansAbsent  replyMeaning = "absent" // a read found nothing
 )
 
 var meanings = []string{string(meansDone), string(meansFailed), string(meansUnknown), string(meansAbsent)}
@@ -29,20 +29,20 @@ var meanings = []string{string(meansDone), string(meansFailed), string(meansUnkn
 // finders are the operations that may find nothing.
 var finders = []string{"read", "dequeue", "poll"}
 
-// rule is an entry of the client's answers:
+// answerRule is an entry of the client's answers:
 //
 //	answers:
 //	  - {to: cas, status: 200, .swapped: false, means: failed}
-type rule struct {
+type answerRule struct {
 	line     int
 	to       []string // operations; none for all
 	statuses []string // such as 409 or 5xx; none for all
 	tests    []func(*reply) bool
 	finds    bool // a test needs something to be in the reply
-	means    meaning
+	means    replyMeaning
 }
 
-func (u *rule) fits(f string, r *reply) bool {
+func (u *answerRule) matchesReply(f string, r *reply) bool {
 	status := strconv.Itoa(r.status)
 	switch {
 	case u.to != nil && !slices.Contains(u.to, f):
@@ -60,7 +60,7 @@ const statusCancelled = 499
 
 // byStatus returns what a status means if the file does not say: a refusal means that nothing
 // happened, and an error of the server leaves that open.
-func byStatus(status int) meaning {
+func byStatus(status int) replyMeaning {
 	switch {
 	case status >= 500, status == http.StatusRequestTimeout, status == statusCancelled, status == http.StatusAccepted,
 		status == http.StatusFound, status == http.StatusSeeOther: // these two may point to the result
@@ -71,10 +71,10 @@ func byStatus(status int) meaning {
 	return meansDone
 }
 
-// meaning returns what a reply means, and the line of the rule that says so, or 0.
-func (q *requests) meaning(op operation, r *reply) (means meaning, line int) {
+// interpretReply returns what a reply means, and the line of the rule that says so, or 0.
+func (q *requests) interpretReply(op operation, r *reply) (means replyMeaning, line int) {
 	for _, u := range q.rules {
-		if u.fits(op.F, r) {
+		if u.matchesReply(op.F, r) {
 			return u.means, u.line
 		}
 	}
@@ -86,13 +86,13 @@ func (q *requests) meaning(op operation, r *reply) (means meaning, line int) {
 
 const sampleRule = "{status: 200, body: not leader, means: failed}"
 
-// rules reads the key answers.
-func (f *file) rules(n *yaml.Node) error {
+// parseAnswerRules reads the key answers.
+func (f *file) parseAnswerRules(n *yaml.Node) error {
 	if n.Kind != yaml.SequenceNode {
 		return f.fail(n.Line, "answers: expected a list of rules, such as [%s], found %s", sampleRule, found(n))
 	}
 	for _, entry := range n.Content {
-		u := &rule{line: entry.Line}
+		u := &answerRule{line: entry.Line}
 		if err := f.entries(entry, func(key, value *yaml.Node) error { return f.ruleKey(u, key, value) }); err != nil {
 			return err
 		}
@@ -113,14 +113,14 @@ func (f *file) rules(n *yaml.Node) error {
 var statusPattern = regexp.MustCompile(`^[2-5](\d\d|xx)$`)
 
 // ruleKey reads one key of a rule.
-func (f *file) ruleKey(u *rule, key, value *yaml.Node) error {
+func (f *file) ruleKey(u *answerRule, key, value *yaml.Node) error {
 	var text string
 	switch name := key.Value; {
 	case name == "means":
 		if !slices.Contains(meanings, value.Value) {
 			return f.fail(value.Line, "means: expected done, failed, unknown or absent, found %s", found(value))
 		}
-		u.means = meaning(value.Value)
+		u.means = replyMeaning(value.Value)
 		return nil
 	case name == "to":
 		known := func(word string) bool { return slices.Contains(operations, word) }
@@ -128,21 +128,21 @@ func (f *file) ruleKey(u *rule, key, value *yaml.Node) error {
 	case name == "status":
 		return f.validWords(value, "a status, such as 409 or 5xx", statusPattern.MatchString, &u.statuses)
 	case name == "body":
-		u.require(func(r *reply) bool { return strings.Contains(r.body, r.fill(text)) })
+		u.addContentTest(func(r *reply) bool { return strings.Contains(r.body, r.fillPlaceholders(text)) })
 		return f.requestText(value, "a text that the body contains", &text)
 	case name == "has":
-		u.require(func(r *reply) bool { return !isEmpty(r.at(text)) })
+		u.addContentTest(func(r *reply) bool { return !isEmpty(r.valueAt(text)) })
 		return f.place(value, &text)
 	case name == "lacks":
-		u.tests = append(u.tests, func(r *reply) bool { return isEmpty(r.at(text)) })
+		u.tests = append(u.tests, func(r *reply) bool { return isEmpty(r.valueAt(text)) })
 		return f.place(value, &text)
 	case isPlace(name):
 		if err := f.place(key, &name); err != nil {
 			return err
 		}
-		u.require(func(r *reply) bool {
-			v := r.at(name)
-			return !v.IsNil() && strings.EqualFold(v.String(), keyops.Number(r.fill(text)).String())
+		u.addContentTest(func(r *reply) bool {
+			v := r.valueAt(name)
+			return !v.IsNil() && strings.EqualFold(v.String(), keyops.Number(r.fillPlaceholders(text)).String())
 		})
 		return f.requestText(value, "the value at "+name+" (for none, write lacks: "+name+")", &text)
 	}
@@ -151,8 +151,8 @@ func (f *file) ruleKey(u *rule, key, value *yaml.Node) error {
 		suggest.Or(key.Value, known, "expected "+strings.Join(known, ", ")+", or a selector such as ."+key.Value))
 }
 
-// require adds a test that looks for something in a reply.
-func (u *rule) require(test func(*reply) bool) {
+// addContentTest adds a test that looks for something in a reply.
+func (u *answerRule) addContentTest(test func(*reply) bool) {
 	u.tests = append(u.tests, test)
 	u.finds = true
 }

@@ -75,8 +75,8 @@ func TestWhatAnswersMean(t *testing.T) {
 	} {
 		c, err := served(t, "register", requests+test.client, &service{status: test.status, body: test.body}).newClient("a", "")
 		must(t, err)
-		e := c.exchange(t.Context(), operation{F: test.f, Key: "k"})
-		if got := e.takenAs(); got != test.want || (e.doubtful() && e.Type == histories.OK) {
+		e := c.doOnce(t.Context(), operation{F: test.f, Key: "k"})
+		if got := e.takenAs(); got != test.want || (e.looksLikeHiddenError() && e.Type == histories.OK) {
 			t.Errorf("%+v: taken as %s", test, got)
 		}
 		must(t, c.Close())
@@ -137,7 +137,7 @@ func TestAChangeIsSentOnce(t *testing.T) {
 		})).newClient("a", "")
 		must(t, err)
 		for _, want := range []histories.Type{histories.OK, histories.Info, histories.OK} {
-			if e := c.exchange(t.Context(), operation{F: "add", Value: preflight.Sample}); e.Type != want {
+			if e := c.doOnce(t.Context(), operation{F: "add", Value: preflight.Sample}); e.Type != want {
 				t.Errorf("%s: %v after %d requests, want %v", client, e.Type, received.Load(), want)
 			}
 		}

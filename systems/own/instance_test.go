@@ -134,7 +134,7 @@ func TestInstancesWaitForAStoreWithANumberedPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if awaited := strings.Join(f.where(f.hasToListen), " "); awaited != "db" {
+	if awaited := strings.Join(f.nodesWhere(f.hasToListen), " "); awaited != "db" {
 		t.Errorf("expected a wait for db, found one for %q", awaited)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// mostQuestions is how many questions are asked at once for a look at all keys.
-const mostQuestions = 8
+// maxConcurrentQueries is how many questions are asked at once for a look at all keys.
+const maxConcurrentQueries = 8
 
 // keyLeaders is what is known about the leaders of keys.
 type keyLeaders struct {
@@ -37,8 +37,8 @@ func (f *file) keyValues(key string, address func(node string) string, proxy str
 	return values
 }
 
-// entry must be called with the lock held.
-func (l *keyLeaders) entry(key string) *keyLeader {
+// entryFor must be called with the lock held.
+func (l *keyLeaders) entryFor(key string) *keyLeader {
 	if l.byKey == nil {
 		l.byKey = map[string]*keyLeader{}
 	}
@@ -48,11 +48,11 @@ func (l *keyLeaders) entry(key string) *keyLeader {
 	return l.byKey[key]
 }
 
-// known returns the last known leader of a key, or "", and how long ago it was asked for.
-func (l *keyLeaders) known(key string) (node string, age time.Duration) {
+// lastKnownLeader returns the last known leader of a key, or "", and how long ago it was asked for.
+func (l *keyLeaders) lastKnownLeader(key string) (node string, age time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e := l.entry(key)
+	e := l.entryFor(key)
 	return e.node, time.Since(e.asked)
 }
 
@@ -60,21 +60,21 @@ func (l *keyLeaders) known(key string) (node string, age time.Duration) {
 func (l *keyLeaders) noteWriter(key, home string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entry(key).homes[home] = true
+	l.entryFor(key).homes[home] = true
 }
 
 // writerHomes returns to how many nodes the writers of a key belong.
 func (l *keyLeaders) writerHomes(key string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.entry(key).homes)
+	return len(l.entryFor(key).homes)
 }
 
-// asking records that a key's leader is being asked for, and returns what is known about it.
-func (l *keyLeaders) asking(key string) *leadership {
+// markAsked records that a key's leader is being asked for, and returns what is known about it.
+func (l *keyLeaders) markAsked(key string) *leadership {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e := l.entry(key)
+	e := l.entryFor(key)
 	e.asked = time.Now()
 	return &e.leadership
 }
@@ -82,12 +82,12 @@ func (l *keyLeaders) asking(key string) *leadership {
 func (l *keyLeaders) set(key, node string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entry(key).node = node
+	l.entryFor(key).node = node
 }
 
 // askForKey runs the command key-leader. If there is none, it asks the nodes for their roles.
 func (r *registers) askForKey(ctx context.Context, key string) (leader systems.Leader, err error) {
-	known := r.keyLeaders.asking(key)
+	known := r.keyLeaders.markAsked(key)
 	if r.keyLeader == "" {
 		leader, err = r.leaderByRoles(ctx, key, &known.roles)
 	} else {
@@ -109,7 +109,7 @@ func (c *cluster) keyLeaderByCommand(ctx context.Context, key string, known *lea
 
 // askForKeyRole asks a node whether it leads a key.
 func (r *registers) askForKeyRole(ctx context.Context, node, key string) systems.OwnRole {
-	book := &r.keyLeaders.asking(key).roles
+	book := &r.keyLeaders.markAsked(key).roles
 	role := r.noteRole(ctx, node, key, book)
 	if leader, err := book.Leader(); err == nil && r.keyLeader == "" {
 		r.keyLeaders.set(key, leader.Node)
@@ -136,7 +136,7 @@ func askAbout[A any](ctx context.Context, keys []string, atOnce int, ask func(ke
 }
 
 func (r *registers) askForKeys(ctx context.Context, keys []string) []systems.Leader {
-	return askAbout(ctx, keys, mostQuestions, func(key string) systems.Leader {
+	return askAbout(ctx, keys, maxConcurrentQueries, func(key string) systems.Leader {
 		leader, _ := r.askForKey(ctx, r.prefix+key) // a key may have none
 		return leader
 	})
@@ -149,7 +149,7 @@ func (r *registers) KeyLeadership(keys []string) (l systems.Leadership) {
 		l.Leaders = func(ctx context.Context) ([]systems.Leader, error) { return r.askForKeys(ctx, keys), nil }
 	}
 	if r.asksKeyRoles() {
-		l.Nodes = r.candidates()
+		l.Nodes = r.roleCandidates()
 		l.Roles = func(ctx context.Context, node string) ([]systems.OwnRole, error) {
 			return askAbout(ctx, keys, 1, func(key string) systems.OwnRole { return r.askForKeyRole(ctx, node, r.prefix+key) }), nil
 		}
@@ -159,7 +159,7 @@ func (r *registers) KeyLeadership(keys []string) (l systems.Leadership) {
 
 // LeadersOf implements systems.Sharded.
 func (r *registers) LeadersOf(ctx context.Context, keys []string) (nodes []string, err error) {
-	if !r.sharded() {
+	if !r.isSharded() {
 		return nil, errors.ErrUnsupported
 	}
 	for _, leader := range r.askForKeys(ctx, keys) {

@@ -13,13 +13,13 @@ import (
 
 // Elects reports whether another node can be seen to lead the cluster, or a key.
 func (c *cluster) Elects() bool {
-	return c.sharded() || (!c.leaderless() && !slices.Contains(c.Nodes(), c.leader))
+	return c.isSharded() || (!c.leaderless() && !slices.Contains(c.Nodes(), c.leader))
 }
 
 // Leadership implements systems.Governed. What nodes say about themselves replaces what their writes show.
 func (c *cluster) Leadership() (l systems.Leadership) {
 	if c.asksClusterRoles() {
-		l.Nodes = c.candidates()
+		l.Nodes = c.roleCandidates()
 		l.Roles = func(ctx context.Context, node string) ([]systems.OwnRole, error) {
 			return []systems.OwnRole{c.roleAsker().noteRole(ctx, node, "", &c.leadership.roles)}, nil
 		}
@@ -49,7 +49,7 @@ func (c *cluster) findLeader(ctx context.Context) (systems.Leader, error) {
 		return systems.Leader{Node: c.leader}, nil
 	case c.leader == "" && c.asksClusterRoles():
 		return c.roleAsker().leaderByRoles(ctx, "", &c.leadership.roles)
-	case c.leader != "" && (s == nil || len(s.servers()) == len(s.nodes)):
+	case c.leader != "" && (s == nil || len(s.servingNodes()) == len(s.nodes)):
 		return c.leaderByCommand(ctx)
 	case s == nil:
 		return systems.Leader{}, errors.New("the leader is not known")
@@ -60,19 +60,19 @@ func (c *cluster) findLeader(ctx context.Context) (systems.Leader, error) {
 }
 
 // leaderByTerms prefers the command leader, unless that has missed an election which the scout saw.
-func (c *cluster) leaderByTerms(ctx context.Context, s *scout) (systems.Leader, error) {
+func (c *cluster) leaderByTerms(ctx context.Context, s *leaderProber) (systems.Leader, error) {
 	asked := time.Now()
 	named, err := c.leaderByCommand(ctx)
-	writer, since := s.newest()
+	writer, since := s.newestLeader()
 	if writer != named.Node && since.After(c.leadership.claimants.Newest().Since) && asked.Sub(since) > claimGrace {
 		return c.leaderByWrites(s)
 	}
 	return named, err
 }
 
-func (c *cluster) leaderByWrites(s *scout) (systems.Leader, error) {
+func (c *cluster) leaderByWrites(s *leaderProber) (systems.Leader, error) {
 	asked := time.Now()
-	node, _ := s.newest()
+	node, _ := s.newestLeader()
 	if node == "" {
 		return systems.Leader{}, errors.New("no node accepts writes")
 	}
@@ -83,7 +83,7 @@ func (c *cluster) leaderByWrites(s *scout) (systems.Leader, error) {
 func (c *cluster) leaderByCommand(ctx context.Context) (systems.Leader, error) {
 	began := time.Now()
 	leader, err := c.askWhoLeads(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), &c.leadership, &c.listsAll)
-	if errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= hangTime {
+	if errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= hangThreshold {
 		c.hangs.Add(1)
 		return leader, errors.New(c.leaderHangs())
 	}
@@ -99,7 +99,7 @@ func (c *cluster) findsTerms(ctx context.Context) bool {
 	if c.leader == "" || slices.Contains(c.Nodes(), c.leader) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, scoutTime)
+	ctx, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
 	defer cancel()
 	for range tries {
 		if claims, err := c.askForClaims(ctx, c.leader, c.clientValues("", "", c.address, c.proxy)); err == nil {
@@ -112,7 +112,7 @@ func (c *cluster) findsTerms(ctx context.Context) bool {
 // leadership is what is known about the leaders of the cluster, or of one key.
 type leadership struct {
 	claimants printedClaims
-	takeovers takeovers
+	takeovers takeoverTimes
 	roles     roleBook
 }
 
@@ -129,8 +129,8 @@ func (c *cluster) askWhoLeads(ctx context.Context, command string, values map[st
 
 // askForClaims runs a command, and returns the claimants that it prints. Its exit status then does not
 // matter: a loop over the nodes fails whenever the last of them does not lead. The error is a *leaderError.
-func (c *cluster) askForClaims(ctx context.Context, command string, values map[string]string) ([]claim, error) {
-	t, failed := c.execute(ctx, command, values, commandTime)
+func (c *cluster) askForClaims(ctx context.Context, command string, values map[string]string) ([]leaderClaim, error) {
+	t, failed := c.runFileCommand(ctx, command, values, commandTime)
 	claims, err := parseClaims(t.out, c.Nodes())
 	if err != nil {
 		return nil, &leaderError{t, failed, errors.New(secretsOf(command).hide(err.Error()))}
@@ -139,25 +139,25 @@ func (c *cluster) askForClaims(ctx context.Context, command string, values map[s
 }
 
 // weighClaims returns the newest of the claimants in the answer to a question that was asked at some time.
-func (c *cluster) weighClaims(claims []claim, asked time.Time, known *leadership, listsAll *atomic.Bool) (systems.Leader, error) {
-	if slices.ContainsFunc(claims, func(one claim) bool { return one.node != claims[0].node }) {
+func (c *cluster) weighClaims(claims []leaderClaim, asked time.Time, known *leadership, listsAll *atomic.Bool) (systems.Leader, error) {
+	if slices.ContainsFunc(claims, func(one leaderClaim) bool { return one.node != claims[0].node }) {
 		listsAll.Store(true)
 	}
-	asleep := c.sleepers.after(asked)
-	leader, err := known.claimants.newest(claims, asked, c.faultPeriods.inForceAt(asked), asleep)
+	asleep := c.sleepers.wasPausedSince(asked)
+	leader, err := known.claimants.updateLeader(claims, asked, c.faultPeriods.inForceAt(asked), asleep)
 	if err == nil {
 		known.takeovers.noteLeader(leader.Node, asked, listsAll.Load(), &c.faultPeriods)
 	}
 	for _, node := range c.names() {
-		if !asleep(node) && !slices.ContainsFunc(claims, func(one claim) bool { return one.node == node }) {
+		if !asleep(node) && !slices.ContainsFunc(claims, func(one leaderClaim) bool { return one.node == node }) {
 			known.takeovers.noteUnlisted(node, asked)
 		}
 	}
 	return leader, err
 }
 
-// hangTime is how long the command leader must have run before it was ended, to count as hanging.
-const hangTime = 1500 * time.Millisecond
+// hangThreshold is how long the command leader must have run before it was ended, to count as hanging.
+const hangThreshold = 1500 * time.Millisecond
 
 // leaderHangs describes a command leader that does not end, with the remedy.
 func (f *file) leaderHangs() string {

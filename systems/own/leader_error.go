@@ -39,11 +39,11 @@ func leaderErrorOf(e exchange) *leaderError {
 // noLeaderNamed shows what the command under a key of the file did, and says what to change.
 func (c *cluster) noLeaderNamed(key string, e *leaderError) *PreflightError {
 	hide := c.masks().hide
-	text := fmt.Sprintf("the command %s names no node\n  ran       %s\n  printed   %s", key, excerpt(e.command), cmp.Or(excerpt(hide(e.out)), "nothing"))
+	text := fmt.Sprintf("the command %s names no node\n  ran       %s\n  printed   %s", key, oneLineExcerpt(e.command), cmp.Or(oneLineExcerpt(hide(e.out)), "nothing"))
 	if exit, ok := errors.AsType[*exec.ExitError](e.failed); ok {
 		text += "\n  ended by  " + exit.Error()
 	}
-	text += quoted("its error output ends with", hide(e.log))
+	text += captionedOutput("its error output ends with", hide(e.log))
 	return &PreflightError{
 		File: c.path, Line: c.line[key], Key: key, Unserved: e.mayPass(), problem: hiddenError{e, text}, remedy: c.leaderRemedy(e),
 	}
@@ -62,8 +62,8 @@ func (c *cluster) leaderRemedy(e *leaderError) string {
 	return "expected only names of nodes (" + names + "), each perhaps followed by its term"
 }
 
-// quoted returns the lines of some output under a caption, or nothing if there are none.
-func quoted(caption, output string) string {
+// captionedOutput returns the lines of some output under a caption, or nothing if there are none.
+func captionedOutput(caption, output string) string {
 	if strings.TrimSpace(output) == "" {
 		return ""
 	}
@@ -75,14 +75,14 @@ func answersOf(clients []*client) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, c := range clients {
-		fmt.Fprintf(table, "  %s\t%s\n", c.node, excerpt(c.tried.summary()))
+		fmt.Fprintf(table, "  %s\t%s\n", c.node, oneLineExcerpt(c.tried.describeOutcome()))
 	}
 	_ = table.Flush() // to memory
 	return strings.TrimSuffix(text.String(), "\n")
 }
 
-// summary says in a few words what became of an operation.
-func (e exchange) summary() string {
+// describeOutcome says in a few words what became of an operation.
+func (e exchange) describeOutcome() string {
 	switch {
 	case e.Type == histories.OK:
 		return "accepted"
@@ -112,13 +112,13 @@ func (r *registers) noOnlyWriter(clients []*client) error {
 	switch {
 	case accepted > 1:
 		remedy = "\nSeveral nodes accept writes. If they pass them on, remove this line"
-		if r.leader == "" && r.role == nil && !r.sharded() {
+		if r.leader == "" && r.role == nil && !r.isSharded() {
 			remedy += ", and set leader to a command that prints the leader"
 		}
 	case crashed != nil:
-		remedy = quoted("the output of the client of "+crashed.node+" ends with", crashed.tried.lastOutput()) +
+		remedy = captionedOutput("the output of the client of "+crashed.node+" ends with", crashed.tried.lastOutput()) +
 			"\nA client that ends has not been refused, since its write may have happened. Catch the error of a follower, and answer with the type fail"
-	case r.http != nil && slices.ContainsFunc(clients, func(c *client) bool { return c.tried.doubtful() }):
+	case r.http != nil && slices.ContainsFunc(clients, func(c *client) bool { return c.tried.looksLikeHiddenError() }):
 		remedy = "\nAdd a rule to client.answers by which the answer of a follower means failed"
 	default:
 		remedy = "\nNo node refused. Check that clients reach the other nodes, and answer with the type fail at once if their node does not lead"

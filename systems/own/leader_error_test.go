@@ -57,7 +57,7 @@ func TestACommandThatNamesNoLeaderIsShown(t *testing.T) {
 	} {
 		l := startLed(t, "", line+"\n")
 		key, command, _ := strings.Cut(line, ": ")
-		_, _ = l.execute(t.Context(), "echo of another command >&2", nil, commandTime)
+		_, _ = l.runFileCommand(t.Context(), "echo of another command >&2", nil, commandTime)
 		_, err := l.askForClaims(t.Context(), command, l.keyValues("sx-k", l.address, ""))
 		unnamed, _ := errors.AsType[*leaderError](err)
 		expectParts(t, l.noLeaderNamed(key, unnamed), append(want, "!another")...)
@@ -77,7 +77,7 @@ func TestThePreflightAsksForTheLeader(t *testing.T) {
 			l := startLed(t, test.serving, test.line+"\n")
 			err := l.keys.begin(t.Context(), "n1")
 			if err == nil {
-				err = l.keys.findLeaders(t.Context(), l.keys.checks(Preflight{}), Preflight{})
+				err = l.keys.findLeaders(t.Context(), l.keys.preflightChecks(Preflight{}), Preflight{})
 			}
 			if test.want == "" {
 				must(t, err)

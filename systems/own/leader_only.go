@@ -26,7 +26,7 @@ func (f *file) checkLeaderOnly() error {
 			return f.fail(line, "leader-only: no read path %q; %s", path, suggest.Among(path, paths))
 		}
 	}
-	if len(f.leaderOnly) > 0 && f.leaderless() && !f.sharded() {
+	if len(f.leaderOnly) > 0 && f.leaderless() && !f.isSharded() {
 		return f.fail(line, "leader-only needs a way to find the leader: add role, leader or writes: leader")
 	}
 	return nil
@@ -56,7 +56,7 @@ func (r *registers) tryLeaderOnly(ctx context.Context, checks *preflight.Checks[
 			problem: fmt.Errorf("a follower serves the path %s: reads were answered by %s\n%s", path, strings.Join(servers, ", "), answersOf(clients)),
 			remedy:  "remove " + path + ", unless followers can refuse these reads; they must not forward them",
 		}
-		return wrong.again()
+		return wrong.asRetryable()
 	})
 }
 

@@ -21,7 +21,7 @@ func TestALeaderCommandThatHangsGetsAWarning(t *testing.T) {
 	if _, err := r.Leader(ended); err == nil || len(r.(systems.Warner).Warnings()) > 0 {
 		t.Errorf("the end of a run: got %v and a warning", err)
 	}
-	limited, cancel := context.WithTimeout(t.Context(), hangTime+time.Second)
+	limited, cancel := context.WithTimeout(t.Context(), hangThreshold+time.Second)
 	defer cancel()
 	_, err = r.Leader(limited)
 	const want = "redis.yaml:5: the command leader hung"

@@ -26,9 +26,9 @@ func (f *file) checkLineSource() error {
 		return nil
 	case f.firstKey("leads", "works") == "":
 		return f.fail(line, "%s has no effect without the pattern leads or works", key)
-	case f.contained() && f.logFile != "":
+	case f.usesContainersOrPods() && f.logFile != "":
 		return f.fail(line, "log-file is for processes; in a container, log to standard output, or make the file a link to /dev/stdout")
-	case f.contained():
+	case f.usesContainersOrPods():
 		return f.fail(line, "terminal is for processes; a container gets one from tty: true in its Compose file or its pod")
 	case f.logFile != "" && !uses(f.logFile, "dir") && !uses(f.logFile, "node"):
 		return f.fail(line, "log-file: each instance needs a file of its own, so expected ${dir} or ${node} in the path")
@@ -42,7 +42,7 @@ func (f *file) checkLineSource() error {
 // logFileOf returns the log of an instance whose ${dir} is dir.
 func (f *file) logFileOf(node, dir string) (string, error) {
 	path, err := fill(f.logFile, map[string]string{"node": node, "dir": dir})
-	return filepath.Clean(f.beside([]string{os.ExpandEnv(path)})[0]), err
+	return filepath.Clean(f.resolvePaths([]string{os.ExpandEnv(path)})[0]), err
 }
 
 // followLogFile makes an instance that has not started yet read log-file, if the file has that key. The lines are copied
@@ -65,7 +65,7 @@ func (f *file) followLogFile(in *contender, dir string) error {
 // flushRemedy says how to get each line of an instance at once.
 func (f *file) flushRemedy() string {
 	switch {
-	case f.contained():
+	case f.usesContainersOrPods():
 		return "Let the program flush each line, or give its container a terminal with tty: true"
 	case f.logFile != "" || f.hasTerminal:
 		return "Let the program flush each line"

@@ -15,7 +15,7 @@ import (
 // command names such an address, or if ports gives the number of the port that all of them use.
 func (f *file) ownAddresses() bool {
 	switch {
-	case f.foreign || f.contained() || len(f.nodes) == 0 || slices.Contains(f.ports, ipName):
+	case f.foreign || f.usesContainersOrPods() || len(f.nodes) == 0 || slices.Contains(f.ports, ipName):
 		return false
 	case portNumber(f.ports[0]) != 0 && !f.nodesUse(f.ports[0]):
 		return true
@@ -83,8 +83,8 @@ func (c *cluster) dial(ctx context.Context, network, address string) (net.Conn, 
 	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
-// starter returns the local.Command.Starter for a command that has to reach the nodes.
-func (c *cluster) starter() func(*exec.Cmd) error {
+// commandStarter returns the local.Command.Starter for a command that has to reach the nodes.
+func (c *cluster) commandStarter() func(*exec.Cmd) error {
 	if c.network == nil {
 		return nil
 	}

@@ -12,17 +12,17 @@ import (
 )
 
 var (
-	// slowStart is the time to a program's first answer from which it is slow, and slowEnd the time that
+	// slowStartThreshold is the time to a program's first answer from which it is slow, and slowEndThreshold the time that
 	// it takes to end after it was killed.
-	slowStart = 10 * time.Second
-	slowEnd   = 2 * time.Second
+	slowStartThreshold = 10 * time.Second
+	slowEndThreshold   = 2 * time.Second
 )
 
 // manySlow is the fewest slow programs that point to the machine.
 const manySlow = 4
 
-// programs knows how quickly the client programs of a run start and end. Its zero value is ready.
-type programs struct {
+// clientProgramStats knows how quickly the client programs of a run start and end. Its zero value is ready.
+type clientProgramStats struct {
 	ending sync.WaitGroup
 	// missing is set once a client could not be opened, which fails the run.
 	missing atomic.Bool
@@ -30,32 +30,32 @@ type programs struct {
 	mu                   sync.Mutex
 	opened, answered     int
 	slowStarts, slowEnds int
-	seats                map[seat]int
+	seats                map[clientPurpose]int
 }
 
 // noteStart records how long a new client waited for the answer to its first operation, and whether one came.
-func (p *programs) noteStart(waited time.Duration, answered bool) {
+func (p *clientProgramStats) noteStart(waited time.Duration, answered bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.opened++
 	if answered {
 		p.answered++
 	}
-	if waited >= slowStart {
+	if waited >= slowStartThreshold {
 		p.slowStarts++
 	}
 }
 
-// work reports whether any program has answered, so that silence is no mistake in their code.
-func (p *programs) work() bool {
+// anyHasAnswered reports whether any program has answered, so that silence is no mistake in their code.
+func (p *clientProgramStats) anyHasAnswered() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.answered > 0
 }
 
 // kill ends a program. One that is slow to go is no error, since it executes nothing any more.
-func (p *programs) kill(process killable) error {
-	ctx, cancel := context.WithTimeout(context.Background(), slowEnd)
+func (p *clientProgramStats) kill(process killable) error {
+	ctx, cancel := context.WithTimeout(context.Background(), slowEndThreshold)
 	defer cancel()
 	if err := process.Kill(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		return err
@@ -73,9 +73,9 @@ type killable interface {
 	Close() error
 }
 
-// slow returns how many programs were slow to start, or else to end. It is 0 unless these are so many that
+// slowCount returns how many programs were slow to start, or else to end. It is 0 unless these are so many that
 // the machine seems overloaded. The lock must be held.
-func (p *programs) slow() int {
+func (p *clientProgramStats) slowCount() int {
 	switch {
 	case p.answered > 0 && p.slowStarts >= manySlow && 2*p.slowStarts > p.opened: // fewer may wait for one node
 		return p.slowStarts
@@ -85,24 +85,24 @@ func (p *programs) slow() int {
 	return 0
 }
 
-// seat is what a client is for.
-type seat struct {
+// clientPurpose is what a client is for.
+type clientPurpose struct {
 	node, path string
 	spare      bool
 }
 
 // noteSeat records that the run has asked for a client.
-func (p *programs) noteSeat(s seat) {
+func (p *clientProgramStats) noteSeat(s clientPurpose) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.seats == nil {
-		p.seats = map[seat]int{}
+		p.seats = map[clientPurpose]int{}
 	}
 	p.seats[s]++
 }
 
-// remedies lists the settings that can still lighten the run. The lock must be held.
-func (p *programs) remedies(finalPath string) (all []string) {
+// waysToReduceLoad lists the settings that can still lighten the run. The lock must be held.
+func (p *clientProgramStats) waysToReduceLoad(finalPath string) (all []string) {
 	var spares, readers int
 	paths := map[string]bool{}
 	for s, count := range p.seats {
@@ -133,11 +133,11 @@ func (r *registers) Remarks() []string {
 	p := &r.programs
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.slow() == 0 {
+	if p.slowCount() == 0 {
 		return nil
 	}
-	remedies := systems.Either(p.remedies(r.reads[0].Name))
-	return []string{fmt.Sprintf("the machine seems overloaded, since %d client programs were slow to start or end; use %s", p.slow(), remedies)}
+	remedies := systems.Either(p.waysToReduceLoad(r.reads[0].Name))
+	return []string{fmt.Sprintf("the machine seems overloaded, since %d client programs were slow to start or end; use %s", p.slowCount(), remedies)}
 }
 
 var _ systems.Remarking = (*registers)(nil)

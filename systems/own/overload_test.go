@@ -23,9 +23,9 @@ func TestOnlyManySlowStartsPointToTheMachine(t *testing.T) {
 			r.programs.noteStart(time.Millisecond, true)
 		}
 		for i := range test.slow + test.silent {
-			r.programs.noteStart(slowStart, i < test.slow)
+			r.programs.noteStart(slowStartThreshold, i < test.slow)
 		}
-		if got := r.programs.slow(); got != test.want {
+		if got := r.programs.slowCount(); got != test.want {
 			t.Errorf("%+v: got %d", test, got)
 		}
 	}
@@ -59,13 +59,13 @@ func TestProgramsThatEndSlowlyAreAwaitedAndNoError(t *testing.T) {
 }
 
 func TestRemediesLeaveOutWhatTheRunHas(t *testing.T) {
-	for want, seats := range map[string]map[seat]int{
+	for want, seats := range map[string]map[clientPurpose]int{
 		"a lower --rate":                    {{path: "final"}: 1, {path: "other"}: 1, {}: 3},
 		"--spare-clients 0, a lower --rate": {{path: "final"}: 2, {path: "final", spare: true}: 1},
 		"--spare-clients 1, fewer --clients, --read with one path, a lower --rate": {{path: "final"}: 3, {path: "other"}: 2, {spare: true}: 3},
 	} {
-		p := programs{seats: seats}
-		if got := strings.Join(p.remedies("final"), ", "); got != want {
+		p := clientProgramStats{seats: seats}
+		if got := strings.Join(p.waysToReduceLoad("final"), ", "); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

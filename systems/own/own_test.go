@@ -18,7 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	owntest.Main()
 	startTime, beginTime, crashTime, lateTime = 4*time.Second, 4*time.Second, time.Second, time.Second
-	arriveTime = 0 // leaves a fixed number of rounds
+	arrivalTimeout = 0 // leaves a fixed number of rounds
 	goleak.VerifyTestMain(m)
 }
 
@@ -240,7 +240,7 @@ func TestALateAnswerIsNobodys(t *testing.T) {
 }
 
 func BenchmarkClient(b *testing.B) {
-	p := &program{among: new(programs)}
+	p := &program{among: new(clientProgramStats)}
 	p.command.Path, p.command.Args = shell, []string{"-c", `exec "$STALEMATE_OWNTEST" client echo -`}
 	p.command.Log = filepath.Join(b.TempDir(), "log")
 	defer p.Close()

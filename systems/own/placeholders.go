@@ -48,8 +48,8 @@ func (f *file) withLists(values map[string]string) map[string]string {
 	return all
 }
 
-// parts adds the host and the port of an address to values.
-func parts(values map[string]string, prefix, address string) {
+// addHostAndPort adds the host and the port of an address to values.
+func addHostAndPort(values map[string]string, prefix, address string) {
 	values[prefix+ipName], values[prefix+clientPortName], _ = net.SplitHostPort(address)
 }
 
@@ -57,10 +57,10 @@ func parts(values map[string]string, prefix, address string) {
 func (f *file) addressValues(address func(node string) string) map[string]string {
 	values := map[string]string{}
 	for _, n := range f.names() {
-		parts(values, n+".", address(n))
+		addHostAndPort(values, n+".", address(n))
 	}
-	if !f.contained() {
-		maps.Copy(values, f.store.values(address))
+	if !f.usesContainersOrPods() {
+		maps.Copy(values, f.store.placeholderValues(address))
 	}
 	return values
 }
@@ -70,8 +70,8 @@ func (f *file) addressValues(address func(node string) string) map[string]string
 // port returns the port of a node: "" means the one at which the node itself listens.
 func (f *file) nodeValues(name, dir string, address func(node string) string, port func(to string, i int) int) map[string]string {
 	values := f.addressValues(address)
-	parts(values, "", address(name))
-	parts(values, "self.", address(name))
+	addHostAndPort(values, "", address(name))
+	addHostAndPort(values, "self.", address(name))
 	values["node"], values["dir"], values["stalemate"] = name, dir, thisProgram()
 	for i, p := range f.ports {
 		values[p] = fmt.Sprint(port("", i))
@@ -81,7 +81,7 @@ func (f *file) nodeValues(name, dir string, address func(node string) string, po
 		}
 	}
 	if !f.ownAddresses() {
-		maps.Copy(values, f.store.values(func(server string) string { return fmt.Sprint("127.0.0.1:", port(server, 0)) }))
+		maps.Copy(values, f.store.placeholderValues(func(server string) string { return fmt.Sprint("127.0.0.1:", port(server, 0)) }))
 	}
 	return f.withLists(values)
 }
@@ -90,10 +90,10 @@ func (f *file) nodeValues(name, dir string, address func(node string) string, po
 // of that and of every other node, the path on which it reads and, for containers, their proxy.
 func (f *file) clientValues(node, path string, address func(node string) string, proxy string) map[string]string {
 	values := f.addressValues(address)
-	if f.contained() {
+	if f.usesContainersOrPods() {
 		values["proxy"] = proxy
 	}
-	parts(values, "", address(node))
+	addHostAndPort(values, "", address(node))
 	values["address"] = address(node)
 	values["node"] = node
 	values["path"] = path
@@ -111,7 +111,7 @@ func (f *file) setupValues(address func(node string) string, peerPorts map[strin
 	for _, node := range f.names() {
 		values[node] = address(node)
 		for _, port := range f.ports {
-			if !f.contained() {
+			if !f.usesContainersOrPods() {
 				values[node+"."+port] = peerPorts[node+"."+port]
 			}
 		}

@@ -27,15 +27,15 @@ type Preflight struct {
 	LeaderOptional bool
 }
 
-// arriveTime is how long a write may take to reach a node. See preflight.Checks.
-var arriveTime = 5 * time.Second
+// arrivalTimeout is how long a write may take to reach a node. See preflight.Checks.
+var arrivalTimeout = 5 * time.Second
 
-// checks returns the checks of the file's client. begin must have been called.
-func (r *registers) checks(o Preflight) *preflight.Checks[exchange] {
+// preflightChecks returns the checks of the file's client. begin must have been called.
+func (r *registers) preflightChecks(o Preflight) *preflight.Checks[exchange] {
 	return &preflight.Checks[exchange]{
 		Words: r.Words, FinalPath: r.reads[0].Name,
-		Timeout: max(scoutTime, o.Timeout), Settle: o.Settle, ArriveTime: arriveTime,
-		Writer: r.first.invoke, Readers: r.readers(), OpenReader: r.openReader, Explain: r.explainCheck,
+		Timeout: max(probeAttemptTimeout, o.Timeout), Settle: o.Settle, ArrivalTimeout: arrivalTimeout,
+		Writer: r.first.invoke, Readers: r.readNodes(), OpenReader: r.openReader, Explain: r.explainCheck,
 	}
 }
 
@@ -77,10 +77,10 @@ func (r *registers) runChecks(ctx context.Context, paths []systems.Path, o Prefl
 	if err := r.tryRouting(ctx, o); err != nil {
 		return err
 	}
-	if err := r.begin(ctx, r.writers()[0]); err != nil {
+	if err := r.begin(ctx, r.writeNodes()[0]); err != nil {
 		return err
 	}
-	checks := r.checks(o)
+	checks := r.preflightChecks(o)
 	if err := checks.Run(ctx, paths); err != nil {
 		return err
 	}
@@ -105,16 +105,16 @@ func (r *registers) runChecks(ctx context.Context, paths []systems.Path, o Prefl
 func (r *registers) findLeaders(ctx context.Context, checks *preflight.Checks[exchange], o Preflight) error {
 	find := func(key, command string, values map[string]string) error {
 		return checks.Repeat(ctx, 0, func() error {
-			ctx, cancel := context.WithTimeout(ctx, scoutTime)
+			ctx, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
 			defer cancel()
 			_, err := r.askForClaims(ctx, command, values)
 			if unnamed, ok := errors.AsType[*leaderError](err); ok {
-				return r.noLeaderNamed(key, unnamed).again()
+				return r.noLeaderNamed(key, unnamed).asRetryable()
 			}
 			return err
 		})
 	}
-	if r.leader != "" && !o.LeaderOptional && !slices.Contains(r.members(), r.leader) && r.writeScout.Load() == nil {
+	if r.leader != "" && !o.LeaderOptional && !slices.Contains(r.memberNodes(), r.leader) && r.writeScout.Load() == nil {
 		if err := find("leader", r.leader, r.clientValues("", "", r.address, r.proxy)); err != nil {
 			return err
 		}
@@ -133,23 +133,23 @@ func (r *registers) hasRequests() error {
 	}
 	for _, f := range needed {
 		if r.http != nil && r.http.ops[f] == "" {
-			return r.mistake(exchange{}, errNoRequest(f), f, "add it, or choose another workload")
+			return r.preflightError(exchange{}, errNoRequest(f), f, "add it, or choose another workload")
 		}
 	}
 	return nil
 }
 
-// writers lists the nodes that get writes.
-func (r *registers) writers() []string {
+// writeNodes lists the nodes that get writes.
+func (r *registers) writeNodes() []string {
 	if len(r.writes) > 0 {
 		return r.writes
 	}
 	return r.Nodes()
 }
 
-// readers lists the nodes that get reads, first the nodes that also get writes.
-func (r *registers) readers() []string {
-	nodes := slices.Clone(r.writers())
+// readNodes lists the nodes that get reads, first the nodes that also get writes.
+func (r *registers) readNodes() []string {
+	nodes := slices.Clone(r.writeNodes())
 	for _, node := range r.Nodes() {
 		if !slices.Contains(nodes, node) && r.Model != "queue" {
 			nodes = append(nodes, node)

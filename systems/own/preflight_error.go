@@ -33,10 +33,10 @@ func (e *PreflightError) Unwrap() error { return e.problem }
 func (e *PreflightError) Error() string {
 	text := e.problem.Error()
 	if x := e.exchange; x.asked != "" {
-		text += fmt.Sprintf("\n  asked     %s\n  answered  %s\n  taken as  %s", x.asked, cmp.Or(excerpt(x.answered), "nothing"), excerpt(x.takenAs()))
+		text += fmt.Sprintf("\n  asked     %s\n  answered  %s\n  taken as  %s", x.asked, cmp.Or(oneLineExcerpt(x.answered), "nothing"), oneLineExcerpt(x.takenAs()))
 	}
 	if output := e.exchange.lastOutput(); strings.Contains(output, "\n") { // the problem has a single line already
-		text += quoted("the client's output ends with", output)
+		text += captionedOutput("the client's output ends with", output)
 	}
 	text += fmt.Sprintf("\n%s:%d: %s: %s", e.File, e.Line, e.Key, e.remedy)
 	if e.optional {
@@ -45,12 +45,12 @@ func (e *PreflightError) Error() string {
 	return text
 }
 
-// excerpt returns the beginning of a text, in one line.
-func excerpt(text string) string {
-	const most = 400
+// oneLineExcerpt returns the beginning of a text, in one line.
+func oneLineExcerpt(text string) string {
+	const maxRunes = 400
 	runes := []rune(strings.Join(strings.Fields(text), " "))
-	if len(runes) > most {
-		return string(runes[:most]) + "…"
+	if len(runes) > maxRunes {
+		return string(runes[:maxRunes]) + "…"
 	}
 	return string(runes)
 }
@@ -58,7 +58,7 @@ func excerpt(text string) string {
 // takenAs says what was made of the answer.
 func (e exchange) takenAs() string {
 	switch {
-	case e.doubtful():
+	case e.looksLikeHiddenError():
 		return "unknown, since it claims success and looks like an error"
 	case e.Type == histories.OK && e.op.changes() && e.op.F != "dequeue":
 		return "done"
@@ -80,9 +80,9 @@ func (e exchange) takenAs() string {
 // lineOf returns the line of a key of the HTTP client, or else the line of the key client.
 func (f *file) lineOf(key string) int { return cmp.Or(f.line["client."+key], f.line["client"]) }
 
-// mistake returns the error for an exchange. key and remedy are for an HTTP client, and are used
+// preflightError returns the error for an exchange. key and remedy are for an HTTP client, and are used
 // unless the answer points to something else.
-func (r *registers) mistake(e exchange, problem error, key, remedy string) *PreflightError {
+func (r *registers) preflightError(e exchange, problem error, key, remedy string) *PreflightError {
 	m := &PreflightError{File: r.path, Line: r.lineOf(key), Key: "client." + key, problem: problem, exchange: e, remedy: remedy}
 	switch {
 	case r.http == nil:
@@ -91,7 +91,7 @@ func (r *registers) mistake(e exchange, problem error, key, remedy string) *Pref
 		if !r.runsPrograms() {
 			m.remedy = "check that the nodes serve this command as Redis does, or write a client program"
 		}
-	case e.doubtful():
+	case e.looksLikeHiddenError():
 		m.Key = "client.answers"
 		m.Line = r.lineOf("answers")
 		m.remedy = "add a rule that says what this answer means, or correct client." + e.op.F
@@ -101,39 +101,39 @@ func (r *registers) mistake(e exchange, problem error, key, remedy string) *Pref
 	return m
 }
 
-// unsuccessful returns the error for an operation that did not succeed.
-func (r *registers) unsuccessful(e exchange, problem error) *PreflightError {
+// failedOperationError returns the error for an operation that did not succeed.
+func (r *registers) failedOperationError(e exchange, problem error) *PreflightError {
 	if unnamed := leaderErrorOf(e); unnamed != nil {
 		return r.noLeaderNamed("key-leader", unnamed)
 	}
-	if e.misfit() {
-		return r.misread(e, problem)
+	if e.isMismatchedSuccess() {
+		return r.wrongReadError(e, problem)
 	}
-	m := r.mistake(e, problem, e.op.F, "check this request; if the answer means success, say so under client.answers")
-	m.Unserved = !e.doubtful()
+	m := r.preflightError(e, problem, e.op.F, "check this request; if the answer means success, say so under client.answers")
+	m.Unserved = !e.looksLikeHiddenError()
 	return m
 }
 
-// misread returns the error for a read that did not return what was written.
-func (r *registers) misread(e exchange, problem error) *PreflightError {
+// wrongReadError returns the error for a read that did not return what was written.
+func (r *registers) wrongReadError(e exchange, problem error) *PreflightError {
 	reply := e.answer.reply
 	if reply != nil {
 		if place := placeOf(reply.json, r.isSample); place != "" && e.op.Key != "" {
 			place = r.masks().hide(strings.ReplaceAll(place, e.op.Key, "${key}"))
-			return r.mistake(e, problem, "value", fmt.Sprintf("what was written is at %q", place))
+			return r.preflightError(e, problem, "value", fmt.Sprintf("what was written is at %q", place))
 		}
 	}
 	requests := fmt.Sprintf("check that client.%s stores ${value} under the ${key} that client.%s asks for", r.Write, r.Read)
-	m := r.mistake(e, problem, r.Read, requests)
+	m := r.preflightError(e, problem, r.Read, requests)
 	if reply != nil && byStatus(reply.status) == meansDone {
-		m = r.mistake(e, problem, "value", "say where the answer has the value; if it has none, "+requests)
+		m = r.preflightError(e, problem, "value", "say where the answer has the value; if it has none, "+requests)
 	}
 	m.stale = e.Type == histories.OK && r.Impossible(e.Value) == nil
 	return m
 }
 
-// again wraps the error in a preflight.Mistake, which makes the check try another round.
-func (e *PreflightError) again() *preflight.Mistake {
+// asRetryable wraps the error in a preflight.Mistake, which makes the check try another round.
+func (e *PreflightError) asRetryable() *preflight.Mistake {
 	return &preflight.Mistake{Err: e, Unserved: e.Unserved, Stale: e.stale}
 }
 
@@ -142,9 +142,9 @@ func (r *registers) explainCheck(kind preflight.Kind, e exchange, problem error)
 	var key, remedy string
 	switch kind {
 	case preflight.Refused:
-		return r.unsuccessful(e, problem).again()
+		return r.failedOperationError(e, problem).asRetryable()
 	case preflight.Misread:
-		return r.misread(e, problem).again()
+		return r.wrongReadError(e, problem).asRetryable()
 	case preflight.NotAdded:
 		key = r.Write
 		remedy = "check that the request adds to what the key holds"
@@ -161,7 +161,7 @@ func (r *registers) explainCheck(kind preflight.Kind, e exchange, problem error)
 		key = "poll"
 		remedy = "send the offset as ${value}"
 	}
-	return r.mistake(e, problem, key, remedy).again()
+	return r.preflightError(e, problem, key, remedy).asRetryable()
 }
 
 // isSample reports whether a part of an answer is what the first check wrote.

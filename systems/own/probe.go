@@ -10,16 +10,16 @@ import (
 
 const (
 	// A node that passes a write on to a leader that has failed may never answer it, so a probe is
-	// given up after probeTime, and a node has up to mostProbes in flight. A program has to be
+	// given up after probeTimeout, and a node has up to maxProbesInFlight in flight. A program has to be
 	// restarted for that, so there is only one for each node.
-	probeTime  = 150 * time.Millisecond
-	mostProbes = 8
+	probeTimeout      = 150 * time.Millisecond
+	maxProbesInFlight = 8
 )
 
 // OpenAt implements systems.Routed. The first operation starts the client's program; what the node
 // answers does not matter.
 func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Client, error) {
-	r.programs.noteSeat(seat{node: node, path: path, spare: true})
+	r.programs.noteSeat(clientPurpose{node: node, path: path, spare: true})
 	c, err := r.newClient(node, path)
 	if err != nil {
 		return nil, err
@@ -52,24 +52,24 @@ func (r *registers) Accepts(ctx context.Context, node string) bool {
 	default:
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTime+r.startup)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout+r.startup)
 	defer cancel()
 	c.Identity()
 	if r, ok := c.conn.(*redis); ok {
 		r.stays = true // a node that redirects a write does not accept it
 	}
-	a, err := c.try(ctx)
+	a, err := c.tryLeaderOperation(ctx)
 	if errors.Is(err, errSilent) {
 		_ = c.Close() // the next operation starts it again
 	}
 	if s := r.writeScout.Load(); s != nil && (a.served || a.refused) {
-		s.saw(a)
+		s.recordAttempt(a)
 	}
 	return a.served
 }
 
 func (r *registers) newProbes(node string) (chan *client, error) {
-	count := mostProbes
+	count := maxProbesInFlight
 	if r.runsPrograms() {
 		count = 1
 	}

@@ -23,12 +23,12 @@ import (
 
 // startProcesses starts the nodes as processes, and returns once they listen.
 func (c *cluster) startProcesses(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{c.startStore, c.layOut, c.install} {
+	for _, step := range []func(context.Context) error{c.startStore, c.layOut, c.installCommands} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
-	helpers := c.helpers()
+	helpers := c.helperNodes()
 	if c.isApplication() && len(helpers) == 0 {
 		if err := c.prepareHelpers(ctx); err != nil {
 			return err
@@ -37,7 +37,7 @@ func (c *cluster) startProcesses(ctx context.Context) error {
 	err := c.StartInOrder(func(node string) error {
 		return crash.Interrupt(ctx, c.Died, func(ctx context.Context) error {
 			if c.inOrder {
-				if err := c.awaitFirstStart(ctx, node, c.listens); err != nil {
+				if err := c.awaitFirstStart(ctx, node, c.awaitListening); err != nil {
 					return err
 				}
 				if err := c.awaitFirstStart(ctx, node, c.awaitReady); err != nil {
@@ -53,18 +53,18 @@ func (c *cluster) startProcesses(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return systems.Each(c.Members, func(n *places.Node) error { return c.awaitFirstStart(ctx, n.Name, c.listens) })
+	return systems.Each(c.Members, func(n *places.Node) error { return c.awaitFirstStart(ctx, n.Name, c.awaitListening) })
 }
 
-// helpers lists the nodes of an application that are no instances. They start first.
-func (f *file) helpers() []string {
-	return f.where(func(node string) bool { return f.isApplication() && !slices.Contains(f.members(), node) })
+// helperNodes lists the nodes of an application that are no instances. They start first.
+func (f *file) helperNodes() []string {
+	return f.nodesWhere(func(node string) bool { return f.isApplication() && !slices.Contains(f.memberNodes(), node) })
 }
 
 // prepareHelpers makes the store and the services of an application ready for its instances.
 func (c *cluster) prepareHelpers(ctx context.Context) error {
-	for _, node := range c.helpers() {
-		if err := c.awaitFirstStart(ctx, node, c.listens); err != nil {
+	for _, node := range c.helperNodes() {
+		if err := c.awaitFirstStart(ctx, node, c.awaitListening); err != nil {
 			return err
 		}
 	}
@@ -80,7 +80,7 @@ func (c *cluster) layOut(ctx context.Context) (err error) {
 		Dir: c.dir, Names: c.names(), Ports: c.portNumbers(), PortNames: c.ports, Log: runfolder.ServerLog, OneAddress: local.TellsDiallers, WatchDials: true,
 	}
 	if c.isApplication() {
-		l.Names = append(c.helpers(), c.members()...)
+		l.Names = append(c.helperNodes(), c.memberNodes()...)
 		l.Others = c.store.otherServers()
 	}
 	if !c.ownAddresses() {
@@ -94,10 +94,10 @@ func (c *cluster) layOut(ctx context.Context) (err error) {
 	return err
 }
 
-// install gives every node its command. If the kernel shows which process dials a proxy, a node
+// installCommands gives every node its command. If the kernel shows which process dials a proxy, a node
 // has one address for all others, which they may tell each other; otherwise it has one
 // for each.
-func (c *cluster) install(ctx context.Context) error {
+func (c *cluster) installCommands(ctx context.Context) error {
 	in, err := c.folder()
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func portOf(address string) int {
 
 // hasToListen reports whether a node gets clients, or is a helper that uses its first port.
 func (f *file) hasToListen(name string) bool {
-	if !slices.Contains(f.helpers(), name) {
+	if !slices.Contains(f.helperNodes(), name) {
 		return !f.isElection()
 	}
 	isAtStorePort := slices.Contains(f.store.nodes, name) && slices.ContainsFunc([]string{storeName, "store.urls", "store.port"}, f.nodesUse)
@@ -174,14 +174,14 @@ func (f *file) hasToListen(name string) bool {
 
 // awaitNode waits until a node that was restarted listens and is ready.
 func (c *cluster) awaitNode(ctx context.Context, node string) error {
-	if err := c.listens(ctx, node); err != nil {
+	if err := c.awaitListening(ctx, node); err != nil {
 		return err
 	}
 	return c.awaitReady(ctx, node)
 }
 
-// listens waits until a node listens at its first port, if it has to.
-func (c *cluster) listens(ctx context.Context, node string) error {
+// awaitListening waits until a node listens at its first port, if it has to.
+func (c *cluster) awaitListening(ctx context.Context, node string) error {
 	if !c.hasToListen(node) {
 		return nil
 	}

@@ -79,7 +79,7 @@ var lateTime = 15 * time.Second
 // has ended.
 type program struct {
 	command local.Command
-	among   *programs
+	among   *clientProgramStats
 	secrets masks
 
 	process *local.Process // nil while there is none

@@ -129,7 +129,7 @@ func (c *redis) follow(ctx context.Context, words []string) (reply any, node str
 		reply, err = c.send(ctx, address, words...)
 		refused, _ := errors.AsType[redigo.Error](err)
 		to, redirected := parseRedirect(string(refused), address)
-		if !redirected || c.locate == nil || c.stays && !to.ask || redirects == mostRedirects {
+		if !redirected || c.locate == nil || c.stays && !to.ask || redirects == maxRedirects {
 			return reply, node, err
 		}
 		next := ""
@@ -149,7 +149,7 @@ func (c *redis) ask(ctx context.Context, op operation) (a answer, err error) {
 	if op.F == roleFunction {
 		return c.askRole(ctx, op.Key)
 	}
-	words := tagged(command(c.model, op), c.tag)
+	words := withHashTag(command(c.model, op), c.tag)
 	c.asked, c.answered = strings.Join(words, " "), ""
 	reply, node, err := c.follow(ctx, words)
 	a = answer{Type: "info", Node: node}

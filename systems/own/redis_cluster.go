@@ -18,9 +18,9 @@ import (
 // it answers them, and the others reach the successor as soon as their nodes know of it.
 
 const (
-	// mostRedirects limits the redirects of one operation. During a failover, nodes may point at
+	// maxRedirects limits the redirects of one operation. During a failover, nodes may point at
 	// each other.
-	mostRedirects = 5
+	maxRedirects = 5
 	// oneSlot is a hash tag: all keys that end with it are in the same slot.
 	oneSlot = "{stalemate}"
 )
@@ -29,15 +29,15 @@ const (
 // in which one node is to accept all writes. There the scout leads clients to that node, and has to
 // see which nodes refuse.
 func (c *cluster) newRedis(node, model string) *redis {
-	r := &redis{address: c.address(node), model: model, dial: c.dial, locate: c.locate, stays: c.leaderWrites}
+	r := &redis{address: c.address(node), model: model, dial: c.dial, locate: c.redirectTarget, stays: c.leaderWrites}
 	if c.leaderWrites || model == "list-append" {
 		r.tag = oneSlot
 	}
 	return r
 }
 
-// tagged appends a hash tag to the keys of a command.
-func tagged(words []string, tag string) []string {
+// withHashTag appends a hash tag to the keys of a command.
+func withHashTag(words []string, tag string) []string {
 	keys := words[1:2]
 	if words[0] == "EVAL" {
 		count, _ := strconv.Atoi(words[2])
@@ -73,9 +73,9 @@ func parseRedirect(reply, address string) (r redirect, ok bool) {
 	return r, true
 }
 
-// locate returns the node that a redirect names, and the address at which clients reach it. Clients
+// redirectTarget returns the node that a redirect names, and the address at which clients reach it. Clients
 // go only to the nodes of the file: an answer from elsewhere could not be attributed.
-func (c *cluster) locate(ctx context.Context, to redirect) (node, address string, err error) {
+func (c *cluster) redirectTarget(ctx context.Context, to redirect) (node, address string, err error) {
 	for _, same := range []func(node, host, port string) bool{
 		func(_, host, port string) bool { return host == to.host && port == to.port },
 		func(node, _, _ string) bool {

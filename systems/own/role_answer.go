@@ -38,7 +38,7 @@ func parseRole(text string) (role systems.OwnRole, err error) {
 		term, err = strconv.ParseUint(words[1], 10, 63)
 	}
 	if !role.Known || len(words) > 2 || err != nil {
-		return systems.OwnRole{}, fmt.Errorf("expected leader or follower, perhaps followed by a term, found %q", excerpt(text))
+		return systems.OwnRole{}, fmt.Errorf("expected leader or follower, perhaps followed by a term, found %q", oneLineExcerpt(text))
 	}
 	if len(words) == 2 && role.Leads {
 		role.Epoch = histories.At(int64(term))
@@ -57,7 +57,7 @@ func roleText(v histories.Value) string {
 // textOf returns the role in a node's reply to the request, as parseRole takes it.
 func (q *roleQuestion) textOf(r *reply, node string) string {
 	succeeded := r.status/100 == 2
-	word := roleText(r.part(q.value))
+	word := roleText(r.valueAtOrBody(q.value))
 	switch {
 	case r.status == q.followerStatus:
 		word = followerWords[0]
@@ -75,7 +75,7 @@ func (q *roleQuestion) textOf(r *reply, node string) string {
 	if q.term == "" {
 		return word
 	}
-	return word + " " + roleText(r.at(q.term))
+	return word + " " + roleText(r.valueAt(q.term))
 }
 
 // takenAs says what was made of the answer.
@@ -89,7 +89,7 @@ func (a roleAnswer) takenAs() string {
 	case a.Known:
 		return "follower"
 	case a.failed != nil:
-		return "unknown: " + excerpt(a.failed.Error())
+		return "unknown: " + oneLineExcerpt(a.failed.Error())
 	}
 	return "unknown"
 }

@@ -47,7 +47,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 			a.misread = fmt.Errorf("%w; if a leader has a word of its own, name it, as in role: {request: GET /status, value: .state, leader: ACTIVE}", a.misread)
 		}
 	}
-	if !a.Leads && r.sleepers.after(asked)(node) { // the question may have taken its silence for a no
+	if !a.Leads && r.sleepers.wasPausedSince(asked)(node) { // the question may have taken its silence for a no
 		a.OwnRole = systems.OwnRole{}
 		a.misread = nil
 	}
@@ -55,7 +55,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 }
 
 func (r *registers) askRoleByCommand(ctx context.Context, node, key string) (string, said, error) {
-	t, err := r.execute(ctx, r.role.command, r.roleValues(node, key, r.address, r.proxy), commandTime)
+	t, err := r.runFileCommand(ctx, r.role.command, r.roleValues(node, key, r.address, r.proxy), commandTime)
 	return t.out, said{t.command, r.masks().hide(t.out)}, err
 }
 
@@ -102,20 +102,20 @@ func (r *registers) roleConn(node string) (conn, error) {
 	if r.http != nil {
 		own.headers = r.http.headers
 	}
-	return r.masks().guard(own.open(r.address(node), r.dial)), nil
+	return r.masks().wrapConn(own.open(r.address(node), r.dial)), nil
 }
 
 // askAllRoles asks the candidates at once, and returns the answers in their order.
 func (r *registers) askAllRoles(ctx context.Context, key string) []roleAnswer {
-	limit := scoutTime
+	limit := probeAttemptTimeout
 	if r.role.byClient() && r.runsPrograms() { // which may be slow to start
 		limit = beginTime
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	answers := make([]roleAnswer, len(r.candidates()))
+	answers := make([]roleAnswer, len(r.roleCandidates()))
 	var wait sync.WaitGroup
-	for i, node := range r.candidates() {
+	for i, node := range r.roleCandidates() {
 		wait.Go(func() { answers[i] = r.askRole(ctx, node, key) })
 	}
 	wait.Wait()

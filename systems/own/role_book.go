@@ -26,8 +26,8 @@ type roleEntry struct {
 	open  int       // questions
 }
 
-// begin records that a node is being asked, until end is called.
-func (b *roleBook) begin(node string) (end func()) {
+// beginQuery records that a node is being asked, until end is called.
+func (b *roleBook) beginQuery(node string) (end func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.entries == nil {
@@ -49,12 +49,12 @@ func (b *roleBook) isCurrent(node string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	e := b.entries[node]
-	return e != nil && !e.ended.IsZero() && (e.open > 0 || time.Since(e.ended) < askAgainAfter)
+	return e != nil && !e.ended.IsZero() && (e.open > 0 || time.Since(e.ended) < keyLeaderRefreshInterval)
 }
 
 // noteRole asks a node for its role, and enters the answer in a book.
 func (r *registers) noteRole(ctx context.Context, node, key string, book *roleBook) systems.OwnRole {
-	end := book.begin(node)
+	end := book.beginQuery(node)
 	a := r.askRole(ctx, node, key)
 	if term, isTold := a.Epoch.Get(); isTold {
 		a.Epoch = book.terms.Epoch(term)
@@ -69,11 +69,11 @@ func (r *registers) noteRole(ctx context.Context, node, key string, book *roleBo
 
 // leaderByRoles brings a book up to date, and returns its newest claimant.
 func (r *registers) leaderByRoles(ctx context.Context, key string, book *roleBook) (systems.Leader, error) {
-	ctx, cancel := context.WithTimeout(ctx, scoutTime)
+	ctx, cancel := context.WithTimeout(ctx, probeAttemptTimeout)
 	defer cancel()
 	var wait sync.WaitGroup
-	for _, node := range r.candidates() {
-		if !book.isCurrent(node) && !r.sleepers.after(time.Now())(node) {
+	for _, node := range r.roleCandidates() {
+		if !book.isCurrent(node) && !r.sleepers.wasPausedSince(time.Now())(node) {
 			wait.Go(func() { r.noteRole(ctx, node, key, book) })
 		}
 	}

@@ -19,7 +19,7 @@ func (r *registers) tryRouting(ctx context.Context, o Preflight) error {
 	if _, err := r.scoutOf(ctx, ""); err != nil { // which writes the key
 		return err
 	}
-	return r.tryRoles(ctx, &preflight.Checks[exchange]{Settle: o.Settle, ArriveTime: arriveTime}, firstKey)
+	return r.tryRoles(ctx, &preflight.Checks[exchange]{Settle: o.Settle, ArrivalTimeout: arrivalTimeout}, firstKey)
 }
 
 // tryRoles checks the setting role, if there is one.
@@ -29,7 +29,7 @@ func (r *registers) tryRoles(ctx context.Context, checks *preflight.Checks[excha
 	}
 	return checks.Repeat(ctx, 0, func() error {
 		if wrong := r.wrongRoles(r.currentRoles(ctx, key)); wrong != nil {
-			return wrong.again()
+			return wrong.asRetryable()
 		}
 		return nil
 	})
@@ -46,9 +46,9 @@ func (r *registers) currentRoles(ctx context.Context, key string) []roleAnswer {
 // showRoles returns what each candidate was asked, and what it answered.
 func (f *file) showRoles(answers []roleAnswer) string {
 	var text strings.Builder
-	for i, node := range f.candidates() {
+	for i, node := range f.roleCandidates() {
 		a := answers[i]
-		fmt.Fprintf(&text, "%s, role\n  asked     %s\n  answered  %s\n  taken as  %s\n", node, excerpt(a.asked), cmp.Or(excerpt(a.answered), "nothing"), a.takenAs())
+		fmt.Fprintf(&text, "%s, role\n  asked     %s\n  answered  %s\n  taken as  %s\n", node, oneLineExcerpt(a.asked), cmp.Or(oneLineExcerpt(a.answered), "nothing"), a.takenAs())
 	}
 	return text.String()
 }
@@ -63,7 +63,7 @@ func (r *registers) wrongRoles(answers []roleAnswer) *PreflightError {
 		misread = cmp.Or(misread, a.misread)
 		broken = broken || notFound(a.failed) || errors.As(a.failed, new(*endedError))
 		if a.Leads {
-			leaders = append(leaders, r.candidates()[i])
+			leaders = append(leaders, r.roleCandidates()[i])
 		} else if a.Known {
 			followers++
 		}
@@ -106,11 +106,11 @@ func hasTerm(a roleAnswer) bool {
 
 // onlyWriter returns the leader of all keys if it is fixed or alone accepts writes, and otherwise "".
 func (c *cluster) onlyWriter() string {
-	if !c.sharded() && slices.Contains(c.servers(), c.leader) {
+	if !c.isSharded() && slices.Contains(c.servingNodes(), c.leader) {
 		return c.leader
 	}
 	if s := c.writeScout.Load(); s != nil {
-		node, _ := s.newest()
+		node, _ := s.newestLeader()
 		return node
 	}
 	return ""

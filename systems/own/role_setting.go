@@ -133,14 +133,14 @@ func (f *file) asksKeyRoles() bool {
 // asksClusterRoles reports whether nodes are asked if they lead the cluster.
 func (f *file) asksClusterRoles() bool { return f.role != nil && !f.asksKeyRoles() }
 
-// sharded reports whether keys have leaders of their own.
-func (f *file) sharded() bool { return f.keyLeader != "" || f.asksKeyRoles() }
+// isSharded reports whether keys have leaders of their own.
+func (f *file) isSharded() bool { return f.keyLeader != "" || f.asksKeyRoles() }
 
-// candidates lists the nodes that are asked for their role.
-func (f *file) candidates() []string {
+// roleCandidates lists the nodes that are asked for their role.
+func (f *file) roleCandidates() []string {
 	controllers := f.NodesOf(systems.Controller)
 	if f.asksKeyRoles() || f.brokerLeads() || len(controllers) == 0 {
-		return f.servers()
+		return f.servingNodes()
 	}
 	return controllers
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// askAgainAfter is how old the knowledge of a key's leader must be for a refusal to renew it.
-const askAgainAfter = 200 * time.Millisecond
+// keyLeaderRefreshInterval is how old the knowledge of a key's leader must be for a refusal to renew it.
+const keyLeaderRefreshInterval = 200 * time.Millisecond
 
 // router is a conn that follows the leader of each key. No operation is repeated.
 //
@@ -42,11 +42,11 @@ func (r *registers) newRouter(home, path string, forwarded bool) *router {
 	return &router{of: r, home: home, path: path, forwarded: forwarded, clients: map[string]*client{}, routes: map[string]*route{}}
 }
 
-// leaves reports whether the route of a key is given up for one to its leader.
-func (r *router) leaves(key string, to *route, leader string) bool {
+// shouldReroute reports whether the route of a key is given up for one to its leader.
+func (r *router) shouldReroute(key string, to *route, leader string) bool {
 	writes := r.path == ""
 	switch {
-	case leader == to.leader, r.forwarded && !slices.Contains(r.of.writers(), leader):
+	case leader == to.leader, r.forwarded && !slices.Contains(r.of.writeNodes(), leader):
 		return false
 	case !to.served || to.node != r.home:
 		return true
@@ -57,11 +57,11 @@ func (r *router) leaves(key string, to *route, leader string) bool {
 // identity is where routes change. So a client of the history uses one node for each key.
 func (r *router) identity() string {
 	for key, to := range r.routes {
-		leader, _ := r.of.keyLeaders.known(key)
+		leader, _ := r.of.keyLeaders.lastKnownLeader(key)
 		if leader == to.node || (to.leader == "" && to.served) {
 			to.leader = leader
 		}
-		if r.leaves(key, to, leader) {
+		if r.shouldReroute(key, to, leader) {
 			*to = route{node: leader, leader: leader}
 			r.moves++
 		}
@@ -90,7 +90,7 @@ func (r *router) ask(ctx context.Context, op operation) (answer, error) {
 	a.Node = cmp.Or(a.Node, c.node)
 	served := err == nil && a.Type == "ok"
 	r.routes[key].served = served
-	if _, age := r.of.keyLeaders.known(key); !served && age > askAgainAfter {
+	if _, age := r.of.keyLeaders.lastKnownLeader(key); !served && age > keyLeaderRefreshInterval {
 		r.askAgain(ctx, key)
 	}
 	return a, err
@@ -103,7 +103,7 @@ func (r *router) askAgain(ctx context.Context, key string) {
 		return
 	}
 	r.asking.Go(func() { // the operation has no time left, or the next one can do without the answer
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), scoutTime)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeAttemptTimeout)
 		defer cancel()
 		_, _ = r.of.askForKey(ctx, key)
 	})
@@ -114,7 +114,7 @@ func (r *router) firstRoute(ctx context.Context, key string) (*route, error) {
 	if !r.creates && r.path == "" {
 		r.of.keyLeaders.noteWriter(key, r.home)
 	}
-	leader, _ := r.of.keyLeaders.known(key)
+	leader, _ := r.of.keyLeaders.lastKnownLeader(key)
 	if r.forwarded {
 		return &route{node: r.home, leader: leader}, nil
 	}

@@ -66,21 +66,21 @@ type hiddenError struct {
 func (e hiddenError) Error() string { return e.text }
 func (e hiddenError) Unwrap() error { return e.error }
 
-// discreet is a conn whose errors and transcripts have no secrets. Values stay as they are until they are understood, since a
+// maskedConn is a conn whose errors and transcripts have no secrets. Values stay as they are until they are understood, since a
 // role such as primary may be the value of a variable too.
-type discreet struct {
+type maskedConn struct {
 	conn
 	masks
 }
 
-func (s masks) guard(c conn) conn {
+func (s masks) wrapConn(c conn) conn {
 	if s.all.IsZero() {
 		return c
 	}
-	return discreet{c, s}
+	return maskedConn{c, s}
 }
 
-func (d discreet) ask(ctx context.Context, op operation) (answer, error) {
+func (d maskedConn) ask(ctx context.Context, op operation) (answer, error) {
 	a, err := d.conn.ask(ctx, op)
 	a.Error = hideIn(d.all, a.Error)
 	if err != nil {
@@ -89,7 +89,7 @@ func (d discreet) ask(ctx context.Context, op operation) (answer, error) {
 	return a, err
 }
 
-func (d discreet) last() (asked, answered string) {
+func (d maskedConn) last() (asked, answered string) {
 	asked, answered = d.conn.last()
 	return d.hide(asked), d.hide(answered)
 }

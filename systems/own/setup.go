@@ -14,23 +14,25 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// setupTime limits the command setup, readyTime one try of the command ready.
+// setupTimeout limits the command setup, readyTimeout one try of the command ready.
 const (
-	setupTime = 5 * time.Minute
-	readyTime = 10 * time.Second
+	setupTimeout = 5 * time.Minute
+	readyTimeout = 10 * time.Second
 )
 
 // setUp runs the file's setup if this run started the nodes, and waits until all are ready.
 // It ends as soon as a node dies.
-func (c *cluster) setUp(ctx context.Context) error { return crash.Interrupt(ctx, c.Died, c.form) }
+func (c *cluster) setUp(ctx context.Context) error {
+	return crash.Interrupt(ctx, c.Died, c.setUpAndAwaitReady)
+}
 
-func (c *cluster) form(ctx context.Context) error {
+func (c *cluster) setUpAndAwaitReady(ctx context.Context) error {
 	if started := !c.foreign && c.adopted == nil; c.created || (started && !c.isApplication()) { // see prepareHelpers
 		if err := c.runSetup(ctx); err != nil {
 			return err
 		}
 	}
-	c.stopSupervisor = c.supervise()
+	c.stopSupervisor = c.superviseInstances()
 	for _, node := range c.names() {
 		if err := c.awaitFirstStart(ctx, node, c.awaitReady); err != nil {
 			return err
@@ -46,7 +48,7 @@ func (c *cluster) runSetup(ctx context.Context) error {
 	if c.setup == "" {
 		return nil
 	}
-	if _, err := c.execute(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTime); err != nil {
+	if _, err := c.runFileCommand(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTimeout); err != nil {
 		return fmt.Errorf("%s:%d: setup: %w", c.path, c.line["setup"], err)
 	}
 	return nil
@@ -83,10 +85,10 @@ func (c *cluster) lastLines(node string) string {
 
 // tryReady runs the file's command ready once. Of an application, it concerns only the instances.
 func (c *cluster) tryReady(ctx context.Context, node string) error {
-	if c.ready == "" || (c.isApplication() && !slices.Contains(c.members(), node)) {
+	if c.ready == "" || (c.isApplication() && !slices.Contains(c.memberNodes(), node)) {
 		return nil
 	}
-	_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTime)
+	_, err := c.runFileCommand(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTimeout)
 	return err
 }
 
@@ -103,8 +105,8 @@ func (c *cluster) awaitReady(ctx context.Context, node string) error {
 	})
 }
 
-// execute runs a command of the file.
-func (c *cluster) execute(ctx context.Context, command string, values map[string]string, limit time.Duration) (transcript, error) {
+// runFileCommand runs a command of the file.
+func (c *cluster) runFileCommand(ctx context.Context, command string, values map[string]string, limit time.Duration) (transcript, error) {
 	command, err := fill(command, values)
 	if err != nil {
 		return transcript{}, err
@@ -115,5 +117,5 @@ func (c *cluster) execute(ctx context.Context, command string, values map[string
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return transcribe(ctx, local.Command{Dir: in, Log: c.log(), Starter: c.starter()}, command)
+	return transcribe(ctx, local.Command{Dir: in, Log: c.log(), Starter: c.commandStarter()}, command)
 }

@@ -95,7 +95,7 @@ func (f *file) completeStore() error {
 		s.title = "the API server"
 	case word == apiServerName:
 		return f.fail(f.line[storeName], "the store kubernetes is for pods; for processes, give the host:port of the API server")
-	case f.contained() || f.foreign:
+	case f.usesContainersOrPods() || f.foreign:
 		return nil
 	case isBuiltIn:
 		s.setKind(kind)
@@ -114,8 +114,8 @@ func (f *file) completeStore() error {
 // isStarted reports whether the run starts the store as a built-in system.
 func (s *store) isStarted() bool { return s.system != nil && s.nodes == nil }
 
-// servers lists all that the instances have links to.
-func (s *store) servers() []string {
+// serverNames lists all that the instances have links to.
+func (s *store) serverNames() []string {
 	switch {
 	case s.outside != "":
 		return []string{s.outside}
@@ -130,12 +130,12 @@ func (s *store) otherServers() []string {
 	if s.nodes != nil {
 		return nil
 	}
-	return s.servers()
+	return s.serverNames()
 }
 
 func (s *store) name() string { return cmp.Or(s.title, english.List(s.nodes)) }
 
-func (s *store) settings() (all []systems.Setting) {
+func (s *store) storeSettings() (all []systems.Setting) {
 	if !s.isStarted() {
 		return nil
 	}
@@ -147,10 +147,10 @@ func (s *store) settings() (all []systems.Setting) {
 	return all
 }
 
-// values returns the placeholders of the store, given where each server is reached.
-func (s *store) values(address func(server string) string) map[string]string {
+// placeholderValues returns the placeholders of the store, given where each server is reached.
+func (s *store) placeholderValues(address func(server string) string) map[string]string {
 	var addresses []string
-	for _, server := range s.servers() {
+	for _, server := range s.serverNames() {
 		addresses = append(addresses, address(server))
 	}
 	if addresses == nil {
@@ -164,7 +164,7 @@ func (s *store) values(address func(server string) string) map[string]string {
 
 // namesStore reports whether the command of some node has a placeholder of the store.
 func (f *file) namesStore() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(f.store.values(func(string) string { return "" }))), f.nodesUse)
+	return slices.ContainsFunc(slices.Collect(maps.Keys(f.store.placeholderValues(func(string) string { return "" }))), f.nodesUse)
 }
 
 func (f *file) checkStore() error {
@@ -175,9 +175,9 @@ func (f *file) checkStore() error {
 			return fmt.Errorf("the store %s: %w", s.title, err)
 		}
 	}
-	taken := f.where(func(node string) bool { return slices.Contains(s.otherServers(), node) })
+	taken := f.nodesWhere(func(node string) bool { return slices.Contains(s.otherServers(), node) })
 	switch {
-	case line == 0 || f.contained() || f.foreign:
+	case line == 0 || f.usesContainersOrPods() || f.foreign:
 	case len(taken) > 0:
 		return f.fail(line, "%s is the name of a server of the store, so no node can have it", taken[0])
 	case s.nodes == nil && f.ownAddresses():

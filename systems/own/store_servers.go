@@ -70,7 +70,7 @@ type storeHosts struct {
 	of *cluster
 }
 
-func (h storeHosts) Nodes() []string { return h.of.store.servers() }
+func (h storeHosts) Nodes() []string { return h.of.store.serverNames() }
 func (storeHosts) Close() error      { return nil }
 
 // ClientAddr returns "" for a container that cannot be reached, and the system then says that it does not serve.

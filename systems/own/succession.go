@@ -2,14 +2,14 @@ package own
 
 import "time"
 
-// succession tells elections from the writes that nodes accept and refuse.
+// electionDetector tells elections from the writes that nodes accept and refuse.
 //
 // A node that begins to accept writes has been elected, unless it led before. An old leader may wake
 // up, restart or be reconnected, and accept writes until it hears of its successor. So it counts again only if
 //
 //   - it has refused a write since, and the successor has ceased to serve or may be under a fault, or
 //   - there is no fault, and the successor has not served for claimGrace.
-type succession struct {
+type electionDetector struct {
 	leader  string
 	elected time.Time // when the first write was sent that it accepted
 	lapsed  time.Time // since when it does not serve; zero if it does
@@ -17,8 +17,8 @@ type succession struct {
 	refused map[string]bool
 }
 
-// attempt is an operation that only a leader serves.
-type attempt struct {
+// probeAttempt is an operation that only a leader serves.
+type probeAttempt struct {
 	node  string
 	asked time.Time
 	// Neither is set if the node gave no answer of its own.
@@ -26,7 +26,7 @@ type attempt struct {
 	duringFault     bool
 }
 
-func (s *succession) note(a attempt) {
+func (s *electionDetector) recordAttempt(a probeAttempt) {
 	_, former := s.refused[a.node]
 	switch {
 	case a.asked.Before(s.elected):
@@ -45,7 +45,7 @@ func (s *succession) note(a attempt) {
 	}
 }
 
-func (s *succession) isReelected(a attempt) bool {
+func (s *electionDetector) isReelected(a probeAttempt) bool {
 	vacant := !s.lapsed.IsZero()
 	if s.refused[a.node] {
 		return vacant || a.duringFault

@@ -17,7 +17,7 @@ func TestAWriteAtAnOldLeaderIsNoElection(t *testing.T) {
 		{"also without a fault", "+n2 -n1 -n2 +n1", "n1"},
 		{"nobody saw it follow", "cut +n2 heal -n2 +n1 +n1 +n1", "n1"},
 	} {
-		s := succession{leader: "n1", refused: map[string]bool{}}
+		s := electionDetector{leader: "n1", refused: map[string]bool{}}
 		now := time.Now()
 		cut := false
 		for step := range strings.FieldsSeq(test.story) {
@@ -26,7 +26,7 @@ func TestAWriteAtAnOldLeaderIsNoElection(t *testing.T) {
 				cut = step == "cut"
 				continue
 			}
-			s.note(attempt{node: step[1:], asked: now, served: step[0] == '+', refused: step[0] == '-', duringFault: cut})
+			s.recordAttempt(probeAttempt{node: step[1:], asked: now, served: step[0] == '+', refused: step[0] == '-', duringFault: cut})
 		}
 		if s.leader != test.want {
 			t.Errorf("%s: %s leads, expected %s", test.name, s.leader, test.want)

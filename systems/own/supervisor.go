@@ -20,8 +20,8 @@ import (
 // supervisor.
 
 const (
-	restartPause = time.Second
-	exitPoll     = 20 * time.Millisecond
+	restartDelay     = time.Second
+	exitPollInterval = 20 * time.Millisecond
 )
 
 // contender is an instance of an election, and its process.
@@ -65,14 +65,14 @@ func (in *contender) noteExit() {
 	}
 }
 
-// supervise restarts the instances that exit, until stop is called.
-func (c *cluster) supervise() (stop func()) {
+// superviseInstances restarts the instances that exit, until stop is called.
+func (c *cluster) superviseInstances() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var wait sync.WaitGroup
 	for _, in := range c.contenders {
 		wait.Go(func() {
-			for sleep.For(ctx, exitPoll) {
-				if c.isExited(in) && sleep.For(ctx, restartPause) {
+			for sleep.For(ctx, exitPollInterval) {
+				if c.isExited(in) && sleep.For(ctx, restartDelay) {
 					_ = c.whileRunning(ctx, in, func() error { return nil }) // it is tried again
 				}
 			}

@@ -55,7 +55,7 @@ func (s *System) Connect(addresses []string) error {
 	if err := systems.Foreign(addresses).Check(); err != nil {
 		return err
 	}
-	s.foreign, s.compose, s.containers = true, project{}, false
+	s.foreign, s.compose, s.containers = true, composeProject{}, false
 	for _, key := range []string{"processes", "compose", "services", "containers"} {
 		delete(s.line, key)
 	}
@@ -79,18 +79,18 @@ func (s *System) Describe() systems.Description {
 	switch {
 	case s.foreign || s.pods != nil:
 		place = systems.Connected
-	case s.contained():
+	case s.usesContainersOrPods():
 		place = systems.Containers
 	}
 	var workloads []systems.Workload
 	for _, w := range keyops.Workloads() {
-		followed := s.sharded() && w.Model != "list-append" // whose keys come and go
+		followed := s.isSharded() && w.Model != "list-append" // whose keys come and go
 		workloads = append(workloads, systems.Workload{
 			Name: w.Name, Model: w.Model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed,
 			LeaderOnly: histories.LeaderOnly{Paths: s.leaderOnly, Writes: s.leaderWrites},
 		})
 	}
-	leader, keyLeader := s.failovers(place)
+	leader, keyLeader := s.failoverFaults(place)
 	d := systems.Description{
 		Name:  s.name,
 		About: "Run the experiment that " + s.path + " describes",
@@ -113,7 +113,7 @@ commands that are executed, so only run files that you trust.`,
 
 // Settings lists the limit of a start, and the settings of a store that the run starts. All else is in the file.
 func (s *System) Settings() []systems.Setting {
-	return append(s.store.settings(), systems.Setting{
+	return append(s.store.storeSettings(), systems.Setting{
 		Name: "start-within", Group: systems.GroupCluster, To: &s.startWithin, Unsaid: true,
 		Usage: "how long a node may take at first to listen, and then to be ready or elected (default: " + startTime.String() + ")",
 	})
@@ -196,7 +196,7 @@ func (s *System) checkPlace() error {
 	if (last == "services") != (s.compose.files != nil) {
 		return s.fail(max(s.line["services"], s.line["compose"]), "expected compose, the Compose file, and services, those of it that are nodes; found one of the two")
 	}
-	if s.contained() && s.needsPort() && portNumber(s.ports[0]) == 0 {
+	if s.usesContainersOrPods() && s.needsPort() && portNumber(s.ports[0]) == 0 {
 		return s.fail(max(s.line["compose"], s.line["containers"], s.line["pods"]), "expected ports, the number of the port at which the services listen for clients")
 	}
 	return nil
@@ -220,15 +220,15 @@ func (s *System) Find(ctx context.Context, _ systems.Place) error {
 // Shape returns the shape of the cluster. Its links can be broken if a node is told
 // how to reach another one.
 func (s *System) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.members()), Foreign: s.foreign, Leaderless: s.leaderless(), Pods: s.pods != nil}
+	shape := systems.Shape{Nodes: len(s.memberNodes()), Foreign: s.foreign, Leaderless: s.leaderless(), Pods: s.pods != nil}
 	if s.pods != nil && s.foundPods == nil {
 		shape.Nodes = enoughNodes
 	}
-	shape.FixedLeader = !s.sharded() && slices.Contains(s.members(), s.leader)
+	shape.FixedLeader = !s.isSharded() && slices.Contains(s.memberNodes(), s.leader)
 	shape.Election = s.isElection()
 	s.addRoles(&shape)
 	switch {
-	case s.contained():
+	case s.usesContainersOrPods():
 		shape.Links = systems.CutAndSlowed
 	case s.ownAddresses() && len(s.nodes) > 1:
 		shape.Links = systems.CutAndSlowed
@@ -251,7 +251,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 // from a run may have fixed ones.
 func (s *System) SharesMachine() bool {
 	fixed := func(n node) bool { return !uses(n.command, "dir") }
-	return !s.foreign && !s.contained() && (s.ownAddresses() || s.nodesUse(s.ports[0])) && !slices.ContainsFunc(s.nodes, fixed)
+	return !s.foreign && !s.usesContainersOrPods() && (s.ownAddresses() || s.nodesUse(s.ports[0])) && !slices.ContainsFunc(s.nodes, fixed)
 }
 
 func (f *file) nodesNamePeers() bool {
@@ -267,7 +267,7 @@ func (f *file) namesPeer(command string) bool {
 
 // leaderless reports whether the file gives no way to find the leader of the cluster.
 func (f *file) leaderless() bool {
-	return !f.isElection() && f.leader == "" && !f.asksClusterRoles() && (!f.leaderWrites || f.sharded())
+	return !f.isElection() && f.leader == "" && !f.asksClusterRoles() && (!f.leaderWrites || f.isSharded())
 }
 
 // names lists the names of the nodes.

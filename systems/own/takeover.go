@@ -20,7 +20,7 @@ type faultPeriods struct {
 	changes []time.Time
 }
 
-func (f *faultPeriods) note(inForce bool, at time.Time) {
+func (f *faultPeriods) recordChange(inForce bool, at time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if wasInForce := len(f.changes)%2 == 1; inForce != wasInForce {
@@ -28,10 +28,10 @@ func (f *faultPeriods) note(inForce bool, at time.Time) {
 	}
 }
 
-// unaffected reports whether no fault has a bearing on an answer that was asked for between faults, and
+// isUnaffected reports whether no fault has a bearing on an answer that was asked for between faults, and
 // whose leader was first named at some time. Any fault since then may have deposed it unnoticed. A leader
 // that a fault has brought in counts once it has lasted until the next one.
-func (f *faultPeriods) unaffected(named, asked time.Time) bool {
+func (f *faultPeriods) isUnaffected(named, asked time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	first, _ := slices.BinarySearchFunc(f.changes, named, time.Time.Compare)
@@ -47,9 +47,9 @@ func (f *faultPeriods) inForceAt(at time.Time) bool {
 	return before%2 == 1
 }
 
-// takeovers finds how early each leader of the cluster, or of one key, may have taken over. All its times
+// takeoverTimes finds how early each leader of the cluster, or of one key, may have taken over. All its times
 // are times at which a question was asked.
-type takeovers struct {
+type takeoverTimes struct {
 	mu     sync.Mutex
 	leader string
 	named  time.Time // when it first was
@@ -64,10 +64,10 @@ func setTime(times *map[string]time.Time, node string, at time.Time) {
 	if *times == nil {
 		*times = map[string]time.Time{}
 	}
-	(*times)[node] = later((*times)[node], at)
+	(*times)[node] = laterTime((*times)[node], at)
 }
 
-func later(a, b time.Time) time.Time {
+func laterTime(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}
@@ -75,14 +75,14 @@ func later(a, b time.Time) time.Time {
 }
 
 // noteRefusal records that a node refused a write.
-func (t *takeovers) noteRefusal(node string, asked time.Time) {
+func (t *takeoverTimes) noteRefusal(node string, asked time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	setTime(&t.refused, node, asked)
 }
 
 // noteUnlisted records that a command did not print a node.
-func (t *takeovers) noteUnlisted(node string, asked time.Time) {
+func (t *takeoverTimes) noteUnlisted(node string, asked time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	setTime(&t.unlisted, node, asked)
@@ -90,16 +90,16 @@ func (t *takeovers) noteUnlisted(node string, asked time.Time) {
 
 // noteLeader records that an answer named a leader. listsAll is set if it came from a command that is known
 // to print all claimants.
-func (t *takeovers) noteLeader(node string, asked time.Time, listsAll bool, faults *faultPeriods) {
+func (t *takeoverTimes) noteLeader(node string, asked time.Time, listsAll bool, faults *faultPeriods) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if faults.unaffected(t.named, t.healthy) {
-		t.sure = later(t.sure, t.healthy)
+	if faults.isUnaffected(t.named, t.healthy) {
+		t.sure = laterTime(t.sure, t.healthy)
 	}
 	if node != t.leader {
 		followed := t.refused[node]
 		if listsAll {
-			followed = later(followed, t.unlisted[node])
+			followed = laterTime(followed, t.unlisted[node])
 		}
 		if followed.After(t.earliest[t.leader]) { // what the node itself did is the better evidence
 			t.sure = followed
@@ -110,19 +110,19 @@ func (t *takeovers) noteLeader(node string, asked time.Time, listsAll bool, faul
 		setTime(&t.earliest, node, t.sure)
 	}
 	if !faults.inForceAt(asked) {
-		t.healthy = later(t.healthy, asked)
+		t.healthy = laterTime(t.healthy, asked)
 	}
 }
 
 // earliestOf returns how early a node may have taken over; the zero time if nothing is known.
-func (t *takeovers) earliestOf(node string) time.Time {
+func (t *takeoverTimes) earliestOf(node string) time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.earliest[node]
 }
 
 // NoteFaults implements systems.Dating.
-func (c *cluster) NoteFaults(inForce bool) { c.faultPeriods.note(inForce, time.Now()) }
+func (c *cluster) NoteFaults(inForce bool) { c.faultPeriods.recordChange(inForce, time.Now()) }
 
 // LongestReign implements systems.Dating for the leader of the cluster.
 func (c *cluster) LongestReign(_ histories.Value, node string) time.Duration {
@@ -138,5 +138,5 @@ func (r *registers) LongestReign(key histories.Value, node string) time.Duration
 	l := &r.keyLeaders
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return time.Since(l.entry(r.prefix + name).takeovers.earliestOf(node))
+	return time.Since(l.entryFor(r.prefix + name).takeovers.earliestOf(node))
 }

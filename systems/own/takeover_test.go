@@ -41,7 +41,7 @@ func TestOnlyEvidenceDatesATakeover(t *testing.T) {
 			node, verb, _ := strings.Cut(step.what, " ")
 			switch {
 			case step.what == "cut" || step.what == "heal":
-				c.faultPeriods.note(step.what == "cut", at)
+				c.faultPeriods.recordChange(step.what == "cut", at)
 			case verb == "refuses":
 				known.takeovers.noteRefusal(node, at)
 			case verb == "is scouted":

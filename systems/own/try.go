@@ -53,7 +53,7 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 		}
 	}
 	run := "try"
-	if s.foreign || s.contained() { // they may have the keys of an earlier try
+	if s.foreign || s.usesContainersOrPods() { // they may have the keys of an earlier try
 		run += strconv.FormatInt(time.Now().UnixNano(), 36)
 	}
 	r := running.(*cluster).Registers(run, model).(*registers)
@@ -69,17 +69,17 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 // tour prints a write, a read along each path of each node, and the roles.
 func (r *registers) tour(ctx context.Context, w io.Writer, o Preflight) error {
 	const key = "k0"
-	if err := r.begin(ctx, r.writers()[0]); err != nil {
+	if err := r.begin(ctx, r.writeNodes()[0]); err != nil {
 		return err
 	}
-	checks := r.checks(o)
+	checks := r.preflightChecks(o)
 	write := func() error { return checks.Do(ctx, checks.Writer, r.Writing(key, preflight.Sample)).Err }
 	if err := systems.Patiently(ctx, write); err != nil {
 		return err
 	}
 	r.created(key)
 	r.first.show(w, r.Write)
-	for _, node := range r.readers() {
+	for _, node := range r.readNodes() {
 		for _, path := range r.reads {
 			c, err := r.open(ctx, node, path.Name)
 			if err != nil {
@@ -92,7 +92,7 @@ func (r *registers) tour(ctx context.Context, w io.Writer, o Preflight) error {
 			}
 			c.show(w, r.Read+" by "+path.Name)
 			if !arrived {
-				fmt.Fprintf(w, "  No read through %s returned the write within %v. Does the node receive the writes of other nodes, and does the client return what it read?\n", node, arriveTime)
+				fmt.Fprintf(w, "  No read through %s returned the write within %v. Does the node receive the writes of other nodes, and does the client return what it read?\n", node, arrivalTimeout)
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func (r *registers) tour(ctx context.Context, w io.Writer, o Preflight) error {
 // arrives repeats a read until it returns something, and reports whether it did. A queue may have
 // been emptied through another node.
 func arrives(ctx context.Context, checks *preflight.Checks[exchange], c *client, key string) bool {
-	for deadline := time.Now().Add(arriveTime); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(arrivalTimeout); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		e := checks.Do(ctx, c.invoke, checks.Reading(key, c.path))
 		if e.Type == histories.OK && (checks.Model == "queue" || checks.Content(e.Value) != checks.Nothing()) {
 			return true

@@ -23,8 +23,8 @@ var (
 	_ systems.Tidy        = (*Cluster)(nil)
 	_ systems.Transacting = (*Cluster)(nil)
 
-	_ systems.Claiming = (*adopted)(nil)
-	_ systems.Electing = (*adopted)(nil)
+	_ systems.Claiming = (*adoptedServers)(nil)
+	_ systems.Electing = (*adoptedServers)(nil)
 
 	_ systems.Claiming    = (*foreign)(nil)
 	_ systems.Electing    = (*foreign)(nil)

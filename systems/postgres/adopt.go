@@ -13,10 +13,10 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 5432, Serves: s.serves, Connect: s.adopt, Roster: s.roster}
+	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 5432, Serves: s.checkServes, Connect: s.adoptCluster, Roster: s.fetchRoster}
 }
 
-func (s *System) serves(ctx context.Context, address string) error {
+func (s *System) checkServes(ctx context.Context, address string) error {
 	if _, err := s.Access.Credentials(); err != nil {
 		return &systems.DeniedError{Err: err}
 	}
@@ -24,26 +24,26 @@ func (s *System) serves(ctx context.Context, address string) error {
 	return err
 }
 
-// adopted are servers in containers of the user.
-type adopted struct {
+// adoptedServers are servers in containers of the user.
+type adoptedServers struct {
 	*foreign
 	timeline int64 // the newest in which a server was the primary; guarded by directory.mu
-	askers   map[string]*asker
+	askers   map[string]*roleConnection
 }
 
-// asker is the connection of Claim to one server. A login for each question would slow the server down.
-type asker struct {
+// roleConnection is the connection of Claim to one server. A login for each question would slow the server down.
+type roleConnection struct {
 	mu sync.Mutex
 	connection
 }
 
-func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
+func (s *System) adoptCluster(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	f, err := connect(ctx, hosts, &s.Access)
 	if err != nil {
 		return nil, err
 	}
 	site := systems.SiteOf(hosts)
-	var primary view
+	var primary serverView
 	err = roster.Await(ctx, hosts, "one primary with its standbys", func(ctx context.Context) error {
 		views, err := f.askViews(ctx)
 		if err == nil {
@@ -55,35 +55,35 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 		return nil, err
 	}
 	f.lead(primary.node)
-	s.timeouts = timeouts{}
+	s.timeouts = failoverTimeouts{}
 	if len(hosts.Nodes()) > 1 {
 		s.timeouts = askTimeouts(ctx, site, primary)
 	}
-	a := &adopted{foreign: f, askers: map[string]*asker{}}
+	a := &adoptedServers{foreign: f, askers: map[string]*roleConnection{}}
 	for _, node := range hosts.Nodes() {
-		a.askers[node] = &asker{connection: connection{directory: f.directory, node: node, path: PathAny}}
+		a.askers[node] = &roleConnection{connection: connection{directory: f.directory, node: node, path: PathAny}}
 	}
 	return a, nil
 }
 
-func onlyPrimary(views []view) (view, error) {
-	primaries := slices.DeleteFunc(slices.Clone(views), func(v view) bool { return v.standby })
+func onlyPrimary(views []serverView) (serverView, error) {
+	primaries := slices.DeleteFunc(slices.Clone(views), func(v serverView) bool { return v.standby })
 	switch len(primaries) {
 	case 0:
-		return view{}, errors.New("all nodes are standbys: start their primary, or promote one")
+		return serverView{}, errors.New("all nodes are standbys: start their primary, or promote one")
 	case 1:
 		return primaries[0], nil
 	}
-	return view{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services, --containers or --pods", primaries[0].node, primaries[1].node)
+	return serverView{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services, --containers or --pods", primaries[0].node, primaries[1].node)
 }
 
 // Elects implements systems.Electing. The servers cannot tell whether something would promote a
 // standby, so a fault waits for that.
-func (a *adopted) Elects() bool { return true }
+func (a *adoptedServers) Elects() bool { return true }
 
 // Claim implements systems.Claiming. It also informs the clients of a promotion, which they would not
 // notice as long as the old primary serves.
-func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
+func (a *adoptedServers) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	c := a.askers[node]
 	if c == nil {
 		return a.foreign.Claim(ctx, node)
@@ -101,12 +101,12 @@ func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bo
 	if epoch, err = said.number(0, 0); err != nil {
 		return 0, false, err
 	}
-	a.heard(node, epoch)
+	a.recordTimeline(node, epoch)
 	return epoch, epoch > 0, nil
 }
 
 // Close ends the connections of Claim, and leaves the containers.
-func (a *adopted) Close() error {
+func (a *adoptedServers) Close() error {
 	for _, c := range a.askers {
 		c.mu.Lock()
 		_ = c.Close()
@@ -115,8 +115,8 @@ func (a *adopted) Close() error {
 	return a.foreign.Close()
 }
 
-// heard records the timeline in which a server is a primary, or 0 for a standby.
-func (a *adopted) heard(node string, timeline int64) {
+// recordTimeline records the timeline in which a server is a primary, or 0 for a standby.
+func (a *adoptedServers) recordTimeline(node string, timeline int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.deposed = slices.DeleteFunc(a.deposed, func(name string) bool { return name == node })

@@ -22,8 +22,8 @@ type connection struct {
 	node, path string
 
 	conn  *pgconn.PgConn
-	at    place  // the server that it is connected to
-	login *login // nil unless it is connecting
+	at    place         // the server that it is connected to
+	login *pendingLogin // nil unless it is connecting
 	// canceled reports that the last commit stopped waiting for the standbys too early.
 	canceled atomic.Bool
 }

@@ -10,9 +10,9 @@ import (
 // loginTimeout limits a login.
 const loginTimeout = 10 * time.Second
 
-// login is a connection that is being made. It outlasts the operation that needed it: after a failover
+// pendingLogin is a connection that is being made. It outlasts the operation that needed it: after a failover
 // all clients log in at once, and if each began anew after its timeout, a busy server would finish none.
-type login struct {
+type pendingLogin struct {
 	to     place
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -21,9 +21,9 @@ type login struct {
 	err  error
 }
 
-func beginLogin(to place, config *pgconn.Config) *login {
+func beginLogin(to place, config *pgconn.Config) *pendingLogin {
 	ctx, cancel := context.WithTimeout(context.Background(), loginTimeout)
-	l := &login{to: to, cancel: cancel, done: make(chan struct{})}
+	l := &pendingLogin{to: to, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(l.done)
 		defer cancel()
@@ -33,7 +33,7 @@ func beginLogin(to place, config *pgconn.Config) *login {
 }
 
 // abandon ends a login, and returns its connection if it has one.
-func (l *login) abandon() *pgconn.PgConn {
+func (l *pendingLogin) abandon() *pgconn.PgConn {
 	l.cancel()
 	<-l.done
 	return l.conn

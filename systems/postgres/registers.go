@@ -85,7 +85,7 @@ func (k *keys) Remove(ctx context.Context) error {
 	if k.created.Load() {
 		k.logErr = k.read(ctx)
 	}
-	_, err := k.drop(ctx, k.primaryNow(), k.schema)
+	_, err := k.dropSchema(ctx, k.primaryNow(), k.schema)
 	return err
 }
 

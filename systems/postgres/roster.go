@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
-// view is what the server that answers at a node tells of itself.
-type view struct {
+// serverView is what the server that answers at a node tells of itself.
+type serverView struct {
 	node    string
 	cluster string // the system identifier, which standbys share with their primary
 	address string // at which the server was reached; another than the node's if that is a proxy
@@ -41,8 +41,8 @@ const (
 	where pid not in (select pid from pg_stat_activity where datid is not null) order by pid`
 )
 
-// roster implements systems.Adoption.Roster.
-func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+// fetchRoster implements systems.Adoption.Roster.
+func (s *System) fetchRoster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	access, err := s.Access.Credentials()
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}
@@ -59,7 +59,7 @@ func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.Roste
 }
 
 // askViews asks all servers. It fails if they are not one cluster.
-func (d *directory) askViews(ctx context.Context) ([]view, error) {
+func (d *directory) askViews(ctx context.Context) ([]serverView, error) {
 	views, err := roster.Ask(ctx, d.names(), d.askView)
 	if err != nil {
 		return nil, err
@@ -72,14 +72,14 @@ func (d *directory) askViews(ctx context.Context) ([]view, error) {
 	return views, nil
 }
 
-func (d *directory) askView(ctx context.Context, node string) (view, error) {
+func (d *directory) askView(ctx context.Context, node string) (serverView, error) {
 	yes := func(value []byte) bool { return string(value) == "t" }
 	said, err := d.tell(ctx, node, selfQuery)
 	if err != nil {
-		return view{}, err
+		return serverView{}, err
 	}
 	self := said[0]
-	v := view{node: node, standby: yes(self[2]), repmgr: yes(self[3]), upstream: string(self[4])}
+	v := serverView{node: node, standby: yes(self[2]), repmgr: yes(self[3]), upstream: string(self[4])}
 	if self[0] != nil {
 		v.address = net.JoinHostPort(string(self[0]), string(self[1]))
 	}
@@ -94,19 +94,19 @@ func (d *directory) askView(ctx context.Context, node string) (view, error) {
 	return v, err
 }
 
-func (v view) role() string {
+func (v serverView) role() string {
 	if v.standby {
 		return "standby"
 	}
 	return "primary"
 }
 
-// proxied reports whether the server runs elsewhere than at the node.
-func (v view) proxied(site systems.Site) bool {
+// isProxied reports whether the server runs elsewhere than at the node.
+func (v serverView) isProxied(site systems.Site) bool {
 	return !roster.Local(v.address) && site.Locate(v.address) != v.node
 }
 
-func entriesOf(site systems.Site, views []view) ([]systems.RosterEntry, error) {
+func entriesOf(site systems.Site, views []serverView) ([]systems.RosterEntry, error) {
 	var entries []systems.RosterEntry
 	var receivers []receiver
 	var standbys int
@@ -119,7 +119,7 @@ func entriesOf(site systems.Site, views []view) ([]systems.RosterEntry, error) {
 				e = systems.RosterEntry{Name: "the server behind " + v.node, Role: v.role(), Container: site.Locate(v.address), Addresses: []string{v.address}, Node: true}
 			}
 			at := cmp.Or(e.Container, v.address)
-			if v.proxied(site) != proxied || listed[at] {
+			if v.isProxied(site) != proxied || listed[at] {
 				continue
 			}
 			listed[at] = true
@@ -131,7 +131,7 @@ func entriesOf(site systems.Site, views []view) ([]systems.RosterEntry, error) {
 		}
 	}
 	if standbys == len(entries) {
-		i := slices.IndexFunc(views, func(v view) bool { return v.upstream != "" && !listed[site.Locate(v.upstream)] })
+		i := slices.IndexFunc(views, func(v serverView) bool { return v.upstream != "" && !listed[site.Locate(v.upstream)] })
 		if i < 0 {
 			return nil, errors.New("all nodes are standbys, and none names its primary: start it, or promote one")
 		}

@@ -17,24 +17,24 @@ func TestTheRosterHasServersAndNoProxies(t *testing.T) {
 	site := &rostertest.Site{Containers: map[string]string{
 		"10.0.0.1:5432": "p", "10.0.0.2:5432": "s", "p": "p", "10.0.0.2": "s", "10.0.0.3": "late", "10.0.0.4": "barman",
 	}}
-	primary := func(node string, receivers ...receiver) view {
-		return view{node: node, address: "10.0.0.1:5432", receivers: receivers}
+	primary := func(node string, receivers ...receiver) serverView {
+		return serverView{node: node, address: "10.0.0.1:5432", receivers: receivers}
 	}
-	standby := view{node: "s", address: "127.0.0.1:5432", standby: true, upstream: "p"}
+	standby := serverView{node: "s", address: "127.0.0.1:5432", standby: true, upstream: "p"}
 	s, hidden := receiver{"s", "10.0.0.2", true, true}, receiver{name: "walreceiver"}
 	for _, c := range []struct {
-		views []view
+		views []serverView
 		want  string // the roles, or a part of the error
 	}{
-		{[]view{primary("haproxy", s), primary("p", s), standby}, "p primary, s standby"},
-		{[]view{primary("haproxy", s)}, "p primary, s standby"},
-		{[]view{{node: "pgbouncer", address: "192.0.2.1:5432"}}, "? primary"},
-		{[]view{standby}, "p primary, s standby"},
-		{[]view{primary("p", hidden), standby}, "p primary, s standby"},
-		{[]view{primary("p", s, receiver{"x", "10.0.0.3", true, true}, receiver{"x", "10.0.0.4", true, false}), standby},
+		{[]serverView{primary("haproxy", s), primary("p", s), standby}, "p primary, s standby"},
+		{[]serverView{primary("haproxy", s)}, "p primary, s standby"},
+		{[]serverView{{node: "pgbouncer", address: "192.0.2.1:5432"}}, "? primary"},
+		{[]serverView{standby}, "p primary, s standby"},
+		{[]serverView{primary("p", hidden), standby}, "p primary, s standby"},
+		{[]serverView{primary("p", s, receiver{"x", "10.0.0.3", true, true}, receiver{"x", "10.0.0.4", true, false}), standby},
 			"(barman archive of the log), late standby, p primary, s standby"},
-		{[]view{primary("p", hidden, hidden), standby}, "GRANT pg_read_all_stats"},
-		{[]view{primary("p", receiver{name: "pg_basebackup", address: "10.0.0.3"})}, "late is still copying"},
+		{[]serverView{primary("p", hidden, hidden), standby}, "GRANT pg_read_all_stats"},
+		{[]serverView{primary("p", receiver{name: "pg_basebackup", address: "10.0.0.3"})}, "late is still copying"},
 	} {
 		entries, err := entriesOf(site, c.views)
 		if got := site.Roles(entries); got != c.want && (err == nil || !strings.Contains(err.Error(), c.want)) {
@@ -44,7 +44,7 @@ func TestTheRosterHasServersAndNoProxies(t *testing.T) {
 }
 
 func TestClientsHearOfAPromotion(t *testing.T) {
-	a := &adopted{foreign: &foreign{directory: &directory{primary: "a"}}}
+	a := &adoptedServers{foreign: &foreign{directory: &directory{primary: "a"}}}
 	for i, c := range []struct {
 		node     string
 		timeline int64
@@ -53,7 +53,7 @@ func TestClientsHearOfAPromotion(t *testing.T) {
 	}{
 		{"a", 1, "a", nil}, {"b", 0, "a", nil}, {"b", 2, "b", []string{"a"}}, {"a", 1, "b", []string{"a"}}, {"a", 0, "b", nil},
 	} {
-		a.heard(c.node, c.timeline)
+		a.recordTimeline(c.node, c.timeline)
 		if a.primary != c.primary || !slices.Equal(a.deposed, c.deposed) {
 			t.Errorf("after answer %d, %s leads and %v are deposed", i, a.primary, a.deposed)
 		}
@@ -66,7 +66,7 @@ func TestPatroniTellsItsTimeouts(t *testing.T) {
 	}))
 	defer server.Close()
 	got, err := askPatroni(t.Context(), server.Listener.Addr().String())
-	if want := (timeouts{20 * time.Second, 35 * time.Second}); got != want {
+	if want := (failoverTimeouts{20 * time.Second, 35 * time.Second}); got != want {
 		t.Errorf("got %v, want %v; %v", got, want, err)
 	}
 }
@@ -81,22 +81,22 @@ func listServers(t *testing.T, theirs *Cluster, s *System) {
 	plain := NewSystem()
 	plain.Access.User = "plain"
 	site.Expect(t, plain, "p1 primary, p2 standby")
-	running, err := plain.adopt(t.Context(), site)
+	running, err := plain.adoptCluster(t.Context(), site)
 	if err != nil || plain.Describe().Usual.Takeover != usualTakeover {
 		t.Fatalf("a takeover lasts %v; %v", plain.Describe().Usual.Takeover, err)
 	}
 	defer running.Close()
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	c := running.(*adopted).askers["p1"]
+	c := running.(*adoptedServers).askers["p1"]
 	if _, err := c.open(over); err != nil && c.login == nil {
 		t.Errorf("a login has ended with its operation: %v", err)
 	}
-	if epoch, leads, err := running.(*adopted).Claim(t.Context(), "p1"); epoch != 1 || !leads {
+	if epoch, leads, err := running.(*adoptedServers).Claim(t.Context(), "p1"); epoch != 1 || !leads {
 		t.Errorf("p1 claims timeline %d; %v", epoch, err)
 	}
 	delete(site.Serving, "p2")
-	if _, err := plain.roster(t.Context(), site); err == nil || !strings.Contains(err.Error(), "pg_read_all_stats") {
+	if _, err := plain.fetchRoster(t.Context(), site); err == nil || !strings.Contains(err.Error(), "pg_read_all_stats") {
 		t.Errorf("with a standby that does not answer: %v", err)
 	}
 }

@@ -22,7 +22,7 @@ func (k *keys) createTables(ctx context.Context, node string, tables ...string) 
 	if err != nil {
 		return err
 	}
-	if err := k.unpublished(ctx, conn); err != nil {
+	if err := k.errIfPublished(ctx, conn); err != nil {
 		return err
 	}
 	statements := "begin; create schema if not exists " + k.schema
@@ -33,15 +33,15 @@ func (k *keys) createTables(ctx context.Context, node string, tables ...string) 
 		k.lost() // it may have become a standby
 		return c.at.permission(err)
 	}
-	if err := k.unpublished(ctx, conn); err != nil { // an event trigger may publish each new table
+	if err := k.errIfPublished(ctx, conn); err != nil { // an event trigger may publish each new table
 		return err
 	}
 	k.created.Store(true)
 	return conn.Exec(ctx, "commit").Close()
 }
 
-// unpublished returns a DeniedError if a publication includes the run's tables, or would.
-func (k *keys) unpublished(ctx context.Context, conn *pgconn.PgConn) error {
+// errIfPublished returns a DeniedError if a publication includes the run's tables, or would.
+func (k *keys) errIfPublished(ctx context.Context, conn *pgconn.PgConn) error {
 	found, err := query(ctx, conn, `select pubname, current_database(), quote_ident(current_user) from pg_publication
 		where puballtables or pubname in (select pubname from pg_publication_tables where schemaname = $1) order by 1`, k.schema)
 	if err != nil {
@@ -69,10 +69,10 @@ func (d *directory) RemoveData(ctx context.Context, run string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return d.drop(ctx, primary, schemaPrefix+run)
+	return d.dropSchema(ctx, primary, schemaPrefix+run)
 }
 
-func (d *directory) drop(ctx context.Context, primary, schema string) (found bool, err error) {
+func (d *directory) dropSchema(ctx context.Context, primary, schema string) (found bool, err error) {
 	n, err := d.ask(ctx, primary, "select count(*) from pg_namespace where nspname = lower("+quoted(schema)+")")
 	if err == nil && n > 0 {
 		_, err = d.tell(ctx, primary, "drop schema "+schema+" cascade")

@@ -27,7 +27,7 @@ type System struct {
 	Addresses []string
 	Access    systems.Access
 
-	timeouts timeouts // of servers in containers of the user, once they were found
+	timeouts failoverTimeouts // of servers in containers of the user, once they were found
 }
 
 var _ systems.System = (*System)(nil)

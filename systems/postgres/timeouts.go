@@ -13,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
-// timeouts say how soon something else than PostgreSQL replaces a silent primary.
-type timeouts struct {
+// failoverTimeouts say how soon something else than PostgreSQL replaces a silent primary.
+type failoverTimeouts struct {
 	silence  time.Duration // 0 if it is not known
 	takeover time.Duration
 }
@@ -27,12 +27,12 @@ const (
 	repmgrTakeover = 70 * time.Second
 	// promotionTime is how long a manager takes to choose a standby and to promote it.
 	promotionTime = 5 * time.Second
-	// patroniPort is the usual port of Patroni's REST API, and patroniTime limits a request to it.
-	patroniPort = "8008"
-	patroniTime = 2 * time.Second
+	// patroniPort is the usual port of Patroni's REST API, and patroniTimeout limits a request to it.
+	patroniPort    = "8008"
+	patroniTimeout = 2 * time.Second
 )
 
-func askTimeouts(ctx context.Context, site systems.Site, primary view) timeouts {
+func askTimeouts(ctx context.Context, site systems.Site, primary serverView) failoverTimeouts {
 	host, _, _ := net.SplitHostPort(primary.address)
 	if roster.Local(host) {
 		host = primary.node
@@ -43,35 +43,35 @@ func askTimeouts(ctx context.Context, site systems.Site, primary view) timeouts 
 		}
 	}
 	if primary.repmgr {
-		return timeouts{takeover: repmgrTakeover}
+		return failoverTimeouts{takeover: repmgrTakeover}
 	}
-	return timeouts{takeover: usualTakeover}
+	return failoverTimeouts{takeover: usualTakeover}
 }
 
 // askPatroni reads Patroni's configuration, which needs no login. The standbys notice that the
 // leader's key has expired within one turn of their loop.
-func askPatroni(ctx context.Context, address string) (timeouts, error) {
-	ctx, cancel := context.WithTimeout(ctx, patroniTime)
+func askPatroni(ctx context.Context, address string) (failoverTimeouts, error) {
+	ctx, cancel := context.WithTimeout(ctx, patroniTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/config", nil)
 	if err != nil {
-		return timeouts{}, err
+		return failoverTimeouts{}, err
 	}
 	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
-		return timeouts{}, err
+		return failoverTimeouts{}, err
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return timeouts{}, fmt.Errorf("the answer is %s", response.Status)
+		return failoverTimeouts{}, fmt.Errorf("the answer is %s", response.Status)
 	}
 	seconds := struct {
 		TTL  int `json:"ttl"`
 		Loop int `json:"loop_wait"`
 	}{30, 10} // the defaults
 	if err := json.NewDecoder(io.LimitReader(response.Body, 1<<20)).Decode(&seconds); err != nil {
-		return timeouts{}, err
+		return failoverTimeouts{}, err
 	}
 	silence := time.Duration(seconds.TTL) * time.Second
-	return timeouts{silence, silence + time.Duration(seconds.Loop)*time.Second + promotionTime}, nil
+	return failoverTimeouts{silence, silence + time.Duration(seconds.Loop)*time.Second + promotionTime}, nil
 }

@@ -11,10 +11,10 @@ var (
 	_ systems.Phrasing   = (*System)(nil)
 	_ systems.Logging    = (*System)(nil)
 
-	_ systems.Registering = (*adopted)(nil)
-	_ systems.Governed    = (*adopted)(nil)
-	_ systems.Tidy        = (*adopted)(nil)
-	_ systems.Warner      = (*adopted)(nil)
+	_ systems.Registering = (*adoptedServers)(nil)
+	_ systems.Governed    = (*adoptedServers)(nil)
+	_ systems.Tidy        = (*adoptedServers)(nil)
+	_ systems.Warner      = (*adoptedServers)(nil)
 
 	_ systems.Dependent   = (*cluster)(nil)
 	_ systems.Governed    = (*cluster)(nil)

@@ -16,10 +16,10 @@ import (
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 6379, Serves: s.serves, Connect: s.adopt, OtherPorts: []int{sentinelPort}, Roster: s.roster}
+	return systems.Adoption{CheckFiles: s.access.CheckFiles, Port: 6379, Serves: s.checkServes, Connect: s.adoptCluster, OtherPorts: []int{sentinelPort}, Roster: s.fetchRoster}
 }
 
-func (s *System) serves(ctx context.Context, address string) error {
+func (s *System) checkServes(ctx context.Context, address string) error {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return &systems.DeniedError{Err: err}
@@ -49,36 +49,36 @@ func (d *directory) explainLogin(ctx context.Context, address string, err error)
 	if d.access.Password == "" {
 		return err
 	}
-	if _, failed := d.anonymous().ask(ctx, address, "PING"); failed != nil {
+	if _, failed := d.withoutLogin().ask(ctx, address, "PING"); failed != nil {
 		return err
 	}
 	return &systems.DeniedError{Err: err, Advice: d.access.Login() + ", but this server needs no login: omit the password"}
 }
 
-// adopted are servers in containers of the user.
-type adopted struct {
+// adoptedServers are servers in containers of the user.
+type adoptedServers struct {
 	systems.Adopted
 	*directory
 	versions map[string]string
 	warnings []string
 }
 
-func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
+func (s *System) adoptCluster(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return nil, err
 	}
-	a := &adopted{Adopted: hosts, directory: &directory{names: hosts.Nodes(), address: hosts.ClientAddr, wait: s.wait, access: access}, versions: map[string]string{}}
+	a := &adoptedServers{Adopted: hosts, directory: &directory{names: hosts.Nodes(), address: hosts.ClientAddr, wait: s.wait, access: access}, versions: map[string]string{}}
 	if s.wait >= len(a.names) {
 		return nil, fmt.Errorf("--wait %d: expected 0 to %d, the number of replicas", s.wait, len(a.names)-1)
 	}
 	site := systems.SiteOf(hosts)
-	var found survey
+	var found clusterSurvey
 	err = roster.Await(ctx, hosts, "one master with its replicas", func(ctx context.Context) (err error) {
-		if found, err = a.survey(ctx, site); err != nil {
+		if found, err = a.surveyCluster(ctx, site); err != nil {
 			return err
 		}
-		return found.connected()
+		return found.checkReplicating()
 	})
 	if err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if err != nil {
 		return nil, err
 	}
-	s.timeouts = found.timeouts()
+	s.timeouts = found.readFailoverTimeouts()
 	if err := a.awaitFailover(ctx, site, found); err != nil {
 		a.warnings = append(a.warnings, "a master that fails may not be replaced: "+err.Error())
 	}
@@ -99,7 +99,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 }
 
 // Versions returns the version that the master reports.
-func (a *adopted) Versions() map[string]string { return a.versions }
+func (a *adoptedServers) Versions() map[string]string { return a.versions }
 
 // Warnings implements systems.Warner.
-func (a *adopted) Warnings() []string { return slices.Clone(a.warnings) }
+func (a *adoptedServers) Warnings() []string { return slices.Clone(a.warnings) }

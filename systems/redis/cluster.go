@@ -223,20 +223,20 @@ func (f *foreign) servers(ctx context.Context, address string) ([]string, error)
 	sentinel := f.directory
 	is, err := watches(sentinel)
 	if refused := redis.Error(""); errors.As(err, &refused) { // Sentinels have users of their own, or none
-		sentinel = f.anonymous()
+		sentinel = f.withoutLogin()
 		is, _ = watches(sentinel)
 	}
 	if !is {
 		return []string{address}, err
 	}
-	masters, err := sentinel.instances(ctx, address, "MASTERS")
+	masters, err := sentinel.listInstances(ctx, address, "MASTERS")
 	if err == nil && len(masters) != 1 {
 		err = &systems.DeniedError{Err: fmt.Errorf("this Sentinel watches %d masters", len(masters)), Advice: "use the addresses of one of them and of its replicas in --addr"}
 	}
 	if err != nil {
 		return nil, err
 	}
-	replicas, err := sentinel.instances(ctx, address, "REPLICAS", masters[0].fields["name"])
+	replicas, err := sentinel.listInstances(ctx, address, "REPLICAS", masters[0].fields["name"])
 	servers := []string{masters[0].address}
 	for _, r := range replicas {
 		servers = append(servers, r.address)

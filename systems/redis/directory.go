@@ -34,7 +34,7 @@ type directory struct {
 	sentinels  []string             // addresses; none where somebody else runs the servers
 	access     *systems.Credentials // nil for servers that we started
 	wait       int
-	promotions promotions // where there are no Sentinels to ask
+	promotions promotionOrder // where there are no Sentinels to ask
 	// What was written in the latest run.
 	log    *histories.Log
 	logErr error
@@ -159,7 +159,7 @@ func (d *directory) look(ctx context.Context) masters {
 	wait.Wait()
 	slices.Sort(m.believing)
 	if len(d.sentinels) == 0 {
-		m.named = d.promotions.newest(m.believing, replicas)
+		m.named = d.promotions.newestMaster(m.believing, replicas)
 	}
 	for name, n := range votes {
 		if n > len(d.sentinels)/2 {

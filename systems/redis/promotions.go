@@ -2,16 +2,16 @@ package redis
 
 import "sync"
 
-// promotions remembers in which order servers were first seen as masters.
-type promotions struct {
+// promotionOrder remembers in which order servers were first seen as masters.
+type promotionOrder struct {
 	mu    sync.Mutex
 	looks int
 	since map[string]int // the look at which each was first seen
 }
 
-// newest takes the servers that have answered a look, and returns the master that was promoted last;
+// newestMaster takes the servers that have answered a look, and returns the master that was promoted last;
 // "" if that is not known.
-func (p *promotions) newest(masters, replicas []string) (name string) {
+func (p *promotionOrder) newestMaster(masters, replicas []string) (name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.looks++

@@ -6,7 +6,7 @@ import (
 )
 
 func TestTheMasterThatWasPromotedLastLeads(t *testing.T) {
-	var p promotions
+	var p promotionOrder
 	for i, look := range []struct{ masters, replicas, want string }{
 		{"a b", "c", ""},
 		{"a", "b c", "a"},
@@ -16,7 +16,7 @@ func TestTheMasterThatWasPromotedLastLeads(t *testing.T) {
 		{"b c", "a", "c"},
 		{"a b c", "", "a"},
 	} {
-		if got := p.newest(strings.Fields(look.masters), strings.Fields(look.replicas)); got != look.want {
+		if got := p.newestMaster(strings.Fields(look.masters), strings.Fields(look.replicas)); got != look.want {
 			t.Errorf("look %d, %+v: got %q", i, look, got)
 		}
 	}

@@ -24,27 +24,27 @@ type server struct {
 	replicas  []string // the addresses of the replicas that are connected to it
 }
 
-// survey is a cluster as its servers and Sentinels describe it.
-type survey struct {
+// clusterSurvey is a cluster as its servers and Sentinels describe it.
+type clusterSurvey struct {
 	servers   []server // without proxies
 	sentinels []sentinel
 }
 
-// roster implements systems.Adoption.Roster.
-func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+// fetchRoster implements systems.Adoption.Roster.
+func (s *System) fetchRoster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}
 	}
-	found, err := (&directory{access: access}).survey(ctx, site)
+	found, err := (&directory{access: access}).surveyCluster(ctx, site)
 	if err != nil {
 		return nil, err
 	}
-	return found.entries(site), nil
+	return found.rosterEntries(site), nil
 }
 
-// survey asks the nodes, and the Sentinels that watch them. It fails if they are not one cluster.
-func (d *directory) survey(ctx context.Context, site systems.Site) (found survey, err error) {
+// surveyCluster asks the nodes, and the Sentinels that watch them. It fails if they are not one cluster.
+func (d *directory) surveyCluster(ctx context.Context, site systems.Site) (found clusterSurvey, err error) {
 	answering, err := roster.Ask(ctx, site.Nodes(), func(ctx context.Context, node string) (server, error) {
 		fields, err := d.fields(ctx, site.ClientAddr(node), "default")
 		if err != nil {
@@ -113,12 +113,12 @@ func withoutProxies(site systems.Site, answering []server, sentinels []sentinel)
 	return servers, nil
 }
 
-func (f survey) masters() []server {
+func (f clusterSurvey) masters() []server {
 	return slices.DeleteFunc(slices.Clone(f.servers), func(s server) bool { return s.master != "" })
 }
 
-// connected returns an error unless there is one master, and all other servers have begun to replicate.
-func (f survey) connected() error {
+// checkReplicating returns an error unless there is one master, and all other servers have begun to replicate.
+func (f clusterSurvey) checkReplicating() error {
 	var replicas int
 	var sources []string
 	for _, s := range f.servers {
@@ -138,7 +138,7 @@ func (f survey) connected() error {
 	return nil
 }
 
-func (f survey) entries(site systems.Site) (entries []systems.RosterEntry) {
+func (f clusterSurvey) rosterEntries(site systems.Site) (entries []systems.RosterEntry) {
 	listed := map[string]bool{}
 	var replicas []string
 	for _, s := range f.servers {
@@ -167,7 +167,7 @@ func (f survey) entries(site systems.Site) (entries []systems.RosterEntry) {
 		add("master", f.servers[i].master)
 	}
 	for _, s := range f.sentinels {
-		entries = append(entries, systems.RosterEntry{Name: "Sentinel " + s.id, Role: "Sentinel", Addresses: s.addresses()})
+		entries = append(entries, systems.RosterEntry{Name: "Sentinel " + s.id, Role: "Sentinel", Addresses: s.containerAddresses()})
 	}
 	return entries
 }

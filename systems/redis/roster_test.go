@@ -33,29 +33,29 @@ func TestTheRosterHasServersThatDoNotAnswer(t *testing.T) {
 		{[]server{replica}, "(s Sentinel), m master, r1 replica"},
 		{[]server{behindNAT, replica}, "(s Sentinel), m master, r1 replica"},
 	} {
-		found := survey{sentinels: []sentinel{{id: "1", from: "10.0.0.9", announced: "192.168.1.1:26379"}}}
+		found := clusterSurvey{sentinels: []sentinel{{id: "1", from: "10.0.0.9", announced: "192.168.1.1:26379"}}}
 		var err error
 		found.servers, err = withoutProxies(site, c.answering, found.sentinels)
-		if got := site.Roles(found.entries(site)); got != c.want {
+		if got := site.Roles(found.rosterEntries(site)); got != c.want {
 			t.Errorf("got %q, want %q; %v", got, c.want, err)
 		}
 	}
-	lonely := survey{servers: []server{told("m", "run_id:m role:master"), replica}}
-	if err := lonely.connected(); err == nil || !strings.Contains(err.Error(), "masterauth") {
+	lonely := clusterSurvey{servers: []server{told("m", "run_id:m role:master"), replica}}
+	if err := lonely.checkReplicating(); err == nil || !strings.Contains(err.Error(), "masterauth") {
 		t.Errorf("a replica that is not connected: %v", err)
 	}
 }
 
 func TestWhenASentinelCanReplaceTheMaster(t *testing.T) {
 	linked := instance{fields: map[string]string{"master-link-status": "ok"}}
-	w := watch{master: instance{fields: map[string]string{"quorum": "2"}}, replicas: []instance{linked, {}}}
-	for want, err := range map[string]error{"1 of 2 replicas": w.ready(0, 2), "0 of 1 other": w.ready(1, 1), "quorum is 2": w.ready(0, 1)} {
+	w := sentinelView{master: instance{fields: map[string]string{"quorum": "2"}}, replicas: []instance{linked, {}}}
+	for want, err := range map[string]error{"1 of 2 replicas": w.checkReady(0, 2), "0 of 1 other": w.checkReady(1, 1), "quorum is 2": w.checkReady(0, 1)} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 	w.peers = []instance{{}}
-	if err := w.ready(1, 1); err != nil {
+	if err := w.checkReady(1, 1); err != nil {
 		t.Error(err)
 	}
 }
@@ -69,11 +69,11 @@ func adoptCluster(ctx context.Context, t *testing.T, c *cluster, silence time.Du
 	}
 	s := NewSystem()
 	site.Expect(t, s, "(s1 Sentinel), (s2 Sentinel), (s3 Sentinel), r1 master, r2 replica, r3 replica")
-	running, err := s.adopt(ctx, site)
+	running, err := s.adoptCluster(ctx, site)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if warnings := running.(*adopted).Warnings(); warnings != nil || s.Describe().Usual.Session != silence {
+	if warnings := running.(*adoptedServers).Warnings(); warnings != nil || s.Describe().Usual.Session != silence {
 		t.Errorf("the Sentinels wait %v, want %v; %q", s.Describe().Usual.Session, silence, warnings)
 	}
 }
@@ -98,12 +98,12 @@ func TestServersThatCannotBeAdopted(t *testing.T) {
 	anonymous, known := NewSystem(), NewSystem()
 	known.access.PasswordFile = accesstest.File(t, "secret")
 
-	rostertest.Denied(t, anonymous.serves(t.Context(), locked), "REDISCLI_AUTH")
-	rostertest.Denied(t, known.serves(t.Context(), open), "omit the password")
-	rostertest.Denied(t, anonymous.serves(t.Context(), start("--cluster-enabled", "yes", "--cluster-port", accesstest.Port(addresses[1]))), "Redis Cluster")
-	if err := known.serves(t.Context(), sentinel); !errors.Is(err, systems.ErrOtherRole) {
+	rostertest.Denied(t, anonymous.checkServes(t.Context(), locked), "REDISCLI_AUTH")
+	rostertest.Denied(t, known.checkServes(t.Context(), open), "omit the password")
+	rostertest.Denied(t, anonymous.checkServes(t.Context(), start("--cluster-enabled", "yes", "--cluster-port", accesstest.Port(addresses[1]))), "Redis Cluster")
+	if err := known.checkServes(t.Context(), sentinel); !errors.Is(err, systems.ErrOtherRole) {
 		t.Errorf("a Sentinel with another password: %v", err)
 	}
-	_, err = anonymous.roster(t.Context(), &rostertest.Site{Serving: map[string]string{"a": open, "b": other}})
+	_, err = anonymous.fetchRoster(t.Context(), &rostertest.Site{Serving: map[string]string{"a": open, "b": other}})
 	rostertest.Denied(t, err, "a and b belong to different ones")
 }

@@ -37,11 +37,11 @@ type sentinel struct {
 	announced string // the address that it gives to other Sentinels, if known
 	// What it has told. at is the address at which it did, or "".
 	at    string
-	watch watch
+	watch sentinelView
 }
 
-// addresses returns the addresses that may lead to the Sentinel's container. A Sentinel may announce any address.
-func (s sentinel) addresses() (all []string) {
+// containerAddresses returns the addresses that may lead to the Sentinel's container. A Sentinel may announce any address.
+func (s sentinel) containerAddresses() (all []string) {
 	if s.from != "" && !roster.Local(s.from) {
 		all = append(all, s.from)
 	}
@@ -54,9 +54,9 @@ func (s sentinel) addresses() (all []string) {
 	return all
 }
 
-// search collects Sentinels by their ids. No single source has them all: they may be silent, need
+// sentinelSearch collects Sentinels by their ids. No single source has them all: they may be silent, need
 // another login, or be connected to only some servers yet.
-type search struct {
+type sentinelSearch struct {
 	*directory
 	site    systems.Site
 	servers []server
@@ -66,14 +66,14 @@ type search struct {
 
 // findSentinels returns the Sentinels that watch some servers.
 func (d *directory) findSentinels(ctx context.Context, site systems.Site, servers []server) ([]sentinel, error) {
-	s := &search{directory: d, site: site, servers: servers, found: map[string]sentinel{}, tried: map[string]bool{}}
+	s := &sentinelSearch{directory: d, site: site, servers: servers, found: map[string]sentinel{}, tried: map[string]bool{}}
 	// The server at which most Sentinels listen, and how many do.
 	var busiest string
 	var listening int
 	for _, server := range servers {
 		address := site.ClientAddr(server.node)
 		named, unlisted := s.readClients(ctx, address)
-		subscribed, uncounted := s.subscribers(ctx, address)
+		subscribed, uncounted := s.countSubscribers(ctx, address)
 		if refusal, told := errors.AsType[redis.Error](unlisted); told && uncounted != nil {
 			return nil, &systems.DeniedError{
 				Err:    fmt.Errorf("%s does not tell whether Sentinels watch it: %w", server.node, refusal),
@@ -89,7 +89,7 @@ func (d *directory) findSentinels(ctx context.Context, site systems.Site, server
 		}
 	}
 	s.askAll(ctx)
-	if s.addressed() < listening {
+	if s.countWithKnownPort() < listening {
 		err := s.readHellos(ctx, busiest, listening)
 		if len(s.found) < listening && err != nil {
 			return nil, fmt.Errorf("found %d of %d Sentinels: %w", len(s.found), listening, err)
@@ -102,8 +102,8 @@ func (d *directory) findSentinels(ctx context.Context, site systems.Site, server
 	return slices.SortedFunc(maps.Values(s.found), func(a, b sentinel) int { return strings.Compare(a.id, b.id) }), nil
 }
 
-// note changes what is known of a Sentinel.
-func (s *search) note(id string, change func(*sentinel)) {
+// updateSentinel changes what is known of a Sentinel.
+func (s *sentinelSearch) updateSentinel(id string, change func(*sentinel)) {
 	id = id[:min(len(id), idLength)]
 	known := s.found[id]
 	known.id = id
@@ -111,8 +111,8 @@ func (s *search) note(id string, change func(*sentinel)) {
 	s.found[id] = known
 }
 
-// addressed returns the number of Sentinels whose port is known.
-func (s *search) addressed() (n int) {
+// countWithKnownPort returns the number of Sentinels whose port is known.
+func (s *sentinelSearch) countWithKnownPort() (n int) {
 	for _, known := range s.found {
 		if known.at != "" || known.announced != "" {
 			n++
@@ -122,28 +122,28 @@ func (s *search) addressed() (n int) {
 }
 
 // readClients notes the Sentinels among the clients of a server, and returns their number.
-func (s *search) readClients(ctx context.Context, address string) (int, error) {
+func (s *sentinelSearch) readClients(ctx context.Context, address string) (int, error) {
 	list, err := redis.String(s.ask(ctx, address, "CLIENT", "LIST"))
 	ids := map[string]bool{}
 	for line := range strings.Lines(list) {
 		client := pairs(strings.Fields(line), "=")
 		if name := sentinelConnection.FindStringSubmatch(client["name"]); name != nil {
 			ids[name[1]] = true
-			s.note(name[1], func(known *sentinel) { known.from = host(client["addr"]) })
+			s.updateSentinel(name[1], func(known *sentinel) { known.from = host(client["addr"]) })
 		}
 	}
 	return len(ids), err
 }
 
-// subscribers returns how many clients of a server listen for Sentinels.
-func (s *search) subscribers(ctx context.Context, address string) (int, error) {
+// countSubscribers returns how many clients of a server listen for Sentinels.
+func (s *sentinelSearch) countSubscribers(ctx context.Context, address string) (int, error) {
 	counts, err := redis.IntMap(s.ask(ctx, address, "PUBSUB", "NUMSUB", helloChannel))
 	return counts[helloChannel], err
 }
 
 // readHellos notes the Sentinels that announce themselves at a server, until the ports of some are
 // known or all have had their turn.
-func (s *search) readHellos(ctx context.Context, address string, some int) error {
+func (s *sentinelSearch) readHellos(ctx context.Context, address string, some int) error {
 	turn, cancel := context.WithTimeout(ctx, helloTime)
 	defer cancel()
 	conn, err := s.dial(turn, address)
@@ -154,7 +154,7 @@ func (s *search) readHellos(ctx context.Context, address string, some int) error
 	if _, err := redis.DoContext(conn, turn, "SUBSCRIBE", helloChannel); err != nil {
 		return err
 	}
-	for s.addressed() < some {
+	for s.countWithKnownPort() < some {
 		message, err := redis.Strings(redis.ReceiveContext(conn, turn))
 		if end, _ := turn.Deadline(); err != nil && !time.Now().Before(end) {
 			return ctx.Err()
@@ -164,18 +164,18 @@ func (s *search) readHellos(ctx context.Context, address string, some int) error
 		}
 		// A hello begins with the Sentinel's host, port and id.
 		if hello := strings.Split(message[len(message)-1], ","); len(hello) > 2 {
-			s.note(hello[2], func(known *sentinel) { known.announced = net.JoinHostPort(hello[0], hello[1]) })
+			s.updateSentinel(hello[2], func(known *sentinel) { known.announced = net.JoinHostPort(hello[0], hello[1]) })
 		}
 	}
 	return nil
 }
 
 // askAll asks each Sentinel that can be reached what it watches, and then asks the Sentinels that these know.
-func (s *search) askAll(ctx context.Context) {
+func (s *sentinelSearch) askAll(ctx context.Context) {
 	for {
 		var addresses []string
 		for _, known := range s.found {
-			for _, address := range known.guesses() {
+			for _, address := range known.likelyAddresses() {
 				if known.at == "" && !s.tried[address] {
 					s.tried[address] = true
 					addresses = append(addresses, address)
@@ -185,26 +185,26 @@ func (s *search) askAll(ctx context.Context) {
 		if addresses == nil {
 			return
 		}
-		watches, _ := roster.Ask(ctx, addresses, func(ctx context.Context, address string) (watch, error) {
+		watches, _ := roster.Ask(ctx, addresses, func(ctx context.Context, address string) (sentinelView, error) {
 			return s.askWatch(ctx, s.site, address, s.servers)
 		})
 		for i, w := range watches {
 			if w.by == "" {
 				continue
 			}
-			s.note(w.by, func(known *sentinel) {
+			s.updateSentinel(w.by, func(known *sentinel) {
 				known.at = addresses[i]
 				known.watch = w
 			})
 			for _, peer := range w.peers {
-				s.note(peer.id, func(known *sentinel) { known.announced = peer.address })
+				s.updateSentinel(peer.id, func(known *sentinel) { known.announced = peer.address })
 			}
 		}
 	}
 }
 
-// guesses returns the addresses at which it may answer.
-func (s sentinel) guesses() (all []string) {
+// likelyAddresses returns the addresses at which it may answer.
+func (s sentinel) likelyAddresses() (all []string) {
 	if s.from != "" && !roster.Local(s.from) {
 		all = append(all, net.JoinHostPort(s.from, strconv.Itoa(sentinelPort)))
 	}
@@ -214,8 +214,8 @@ func (s sentinel) guesses() (all []string) {
 	return all
 }
 
-// anonymous returns a directory that does not log in.
-func (d *directory) anonymous() *directory {
+// withoutLogin returns a directory that does not log in.
+func (d *directory) withoutLogin() *directory {
 	return &directory{access: &systems.Credentials{TLS: d.access.TLS}}
 }
 
@@ -224,7 +224,7 @@ func (d *directory) anonymous() *directory {
 func (d *directory) forSentinel(ctx context.Context, address string) *directory {
 	_, err := d.ask(ctx, address, "PING")
 	if _, told := errors.AsType[redis.Error](err); told {
-		return d.anonymous()
+		return d.withoutLogin()
 	}
 	return d
 }
@@ -233,7 +233,7 @@ func (d *directory) forSentinel(ctx context.Context, address string) *directory 
 // unknown command is refused as such, before a login is demanded.
 func (d *directory) isSentinel(ctx context.Context, address string) bool {
 	knows := func(command string, args ...any) bool {
-		_, err := d.anonymous().ask(ctx, address, command, args...)
+		_, err := d.withoutLogin().ask(ctx, address, command, args...)
 		return err == nil || codeOf(err) == "NOAUTH"
 	}
 	return knows("SENTINEL", "MASTERS") && !knows("DBSIZE")

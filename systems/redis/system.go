@@ -26,7 +26,7 @@ type System struct {
 	foreign  []string // addresses of servers that somebody else runs
 	access   systems.Access
 	set      systems.Overrides
-	timeouts timeouts // of Sentinels in containers of the user, once they have told them
+	timeouts failoverTimeouts // of Sentinels in containers of the user, once they have told them
 }
 
 var _ systems.System = (*System)(nil)

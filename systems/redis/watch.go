@@ -24,15 +24,15 @@ type instance struct {
 	fields      map[string]string
 }
 
-// watch is what a Sentinel knows of the servers.
-type watch struct {
+// sentinelView is what a Sentinel knows of the servers.
+type sentinelView struct {
 	by              string // the Sentinel's id
 	master          instance
 	replicas, peers []instance // without instances that are down
 }
 
-// instances sends a Sentinel a command that returns a list.
-func (d *directory) instances(ctx context.Context, address string, args ...any) (all []instance, err error) {
+// listInstances sends a Sentinel a command that returns a list.
+func (d *directory) listInstances(ctx context.Context, address string, args ...any) (all []instance, err error) {
 	list, err := redis.Values(d.ask(ctx, address, "SENTINEL", args...))
 	if err != nil {
 		return nil, err
@@ -49,41 +49,41 @@ func (d *directory) instances(ctx context.Context, address string, args ...any) 
 }
 
 // askWatch asks the Sentinel at an advertised address about some servers. It may watch others too.
-func (d *directory) askWatch(ctx context.Context, site systems.Site, advertised string, servers []server) (watch, error) {
+func (d *directory) askWatch(ctx context.Context, site systems.Site, advertised string, servers []server) (sentinelView, error) {
 	address, err := site.Reach(advertised)
 	if err != nil {
-		return watch{}, err
+		return sentinelView{}, err
 	}
 	d = d.forSentinel(ctx, address)
 	id, err := d.info(ctx, address, "server", "run_id")
 	if err != nil {
-		return watch{}, err
+		return sentinelView{}, err
 	}
 	// Unlike its run_id, the id by which others know a Sentinel outlasts a restart.
 	if own, err := redis.String(d.ask(ctx, address, "SENTINEL", "MYID")); err == nil {
 		id = own
 	}
-	masters, err := d.instances(ctx, address, "MASTERS")
+	masters, err := d.listInstances(ctx, address, "MASTERS")
 	if err != nil {
-		return watch{}, err
+		return sentinelView{}, err
 	}
 	i := slices.IndexFunc(masters, func(m instance) bool {
 		return len(masters) == 1 || slices.ContainsFunc(servers, func(s server) bool { return s.id == m.id })
 	})
 	if i < 0 {
-		return watch{}, errors.New("it watches none of the nodes")
+		return sentinelView{}, errors.New("it watches none of the nodes")
 	}
 	name := masters[i].fields["name"]
-	replicas, err := d.instances(ctx, address, "SLAVES", name) // which all versions know
+	replicas, err := d.listInstances(ctx, address, "SLAVES", name) // which all versions know
 	if err != nil {
-		return watch{}, err
+		return sentinelView{}, err
 	}
-	peers, err := d.instances(ctx, address, "SENTINELS", name)
+	peers, err := d.listInstances(ctx, address, "SENTINELS", name)
 	if err != nil {
-		return watch{}, err
+		return sentinelView{}, err
 	}
 	down := func(i instance) bool { return i.down }
-	return watch{id, masters[i], slices.DeleteFunc(replicas, down), slices.DeleteFunc(peers, down)}, nil
+	return sentinelView{id, masters[i], slices.DeleteFunc(replicas, down), slices.DeleteFunc(peers, down)}, nil
 }
 
 // knowsAll reports whether the Sentinel watches all of some servers.
@@ -96,9 +96,9 @@ func (s sentinel) knowsAll(servers []server) bool {
 	return true
 }
 
-// ready returns an error unless the Sentinel knows that many others, and that many replicas that it
+// checkReady returns an error unless the Sentinel knows that many others, and that many replicas that it
 // could promote.
-func (w watch) ready(peers, replicas int) error {
+func (w sentinelView) checkReady(peers, replicas int) error {
 	linked := slices.DeleteFunc(slices.Clone(w.replicas), func(r instance) bool { return r.fields["master-link-status"] != "ok" })
 	quorum, _ := strconv.Atoi(w.master.fields["quorum"])
 	switch {
@@ -112,11 +112,11 @@ func (w watch) ready(peers, replicas int) error {
 	return nil
 }
 
-// learnTime is how long Sentinels may take to learn of a replica. They ask the master every 10 s.
-const learnTime = 13 * time.Second
+// replicaDiscoveryTimeout is how long Sentinels may take to learn of a replica. They ask the master every 10 s.
+const replicaDiscoveryTimeout = 13 * time.Second
 
 // awaitFailover waits until the Sentinels could replace the master, and otherwise returns why not.
-func (a *adopted) awaitFailover(ctx context.Context, site systems.Site, found survey) error {
+func (a *adoptedServers) awaitFailover(ctx context.Context, site systems.Site, found clusterSurvey) error {
 	if len(found.servers) == 1 {
 		return nil
 	}
@@ -128,11 +128,11 @@ func (a *adopted) awaitFailover(ctx context.Context, site systems.Site, found su
 	if len(asked) == 0 {
 		return errors.New("no Sentinel could be asked whether it is ready; they have to accept the login of the servers, or need none")
 	}
-	return roster.AwaitFor(ctx, learnTime, a, "the Sentinels to know the cluster", func(ctx context.Context) error {
+	return roster.AwaitFor(ctx, replicaDiscoveryTimeout, a, "the Sentinels to know the cluster", func(ctx context.Context) error {
 		for _, s := range asked {
 			w, err := a.askWatch(ctx, site, s.at, found.servers)
 			if err == nil {
-				err = w.ready(len(found.sentinels)-1, replicas)
+				err = w.checkReady(len(found.sentinels)-1, replicas)
 			}
 			if err != nil {
 				return fmt.Errorf("the Sentinel at %s: %w", s.at, err)
@@ -142,20 +142,20 @@ func (a *adopted) awaitFailover(ctx context.Context, site systems.Site, found su
 	})
 }
 
-// timeouts say how soon Sentinels replace a master. They are zero without Sentinels.
-type timeouts struct {
+// failoverTimeouts say how soon Sentinels replace a master. They are zero without Sentinels.
+type failoverTimeouts struct {
 	silence  time.Duration // down-after-milliseconds, if a Sentinel tells it
 	takeover time.Duration
 }
 
 const (
-	// usualSilence is the default of down-after-milliseconds.
-	usualSilence = 30 * time.Second
+	// defaultDownAfter is the default of down-after-milliseconds.
+	defaultDownAfter = 30 * time.Second
 	// promotionTime is how long Sentinels take to agree, to elect one of them, and to promote a replica.
 	promotionTime = 3 * time.Second
 )
 
-func (f survey) timeouts() (t timeouts) {
+func (f clusterSurvey) readFailoverTimeouts() (t failoverTimeouts) {
 	if len(f.sentinels) == 0 {
 		return t
 	}
@@ -163,6 +163,6 @@ func (f survey) timeouts() (t timeouts) {
 		ms, _ := strconv.Atoi(s.watch.master.fields["down-after-milliseconds"])
 		t.silence = max(t.silence, time.Duration(ms)*time.Millisecond)
 	}
-	t.takeover = cmp.Or(t.silence, usualSilence) + promotionTime
+	t.takeover = cmp.Or(t.silence, defaultDownAfter) + promotionTime
 	return t
 }

@@ -43,7 +43,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 		return nil, err
 	}
 	a := &adopted{Adopted: hosts, access: access}
-	patient, cancel := context.WithTimeout(ctx, roster.Patience)
+	patient, cancel := context.WithTimeout(ctx, roster.FormationTimeout)
 	defer cancel()
 	roles, err := awaitRoles(patient, "one leader", a.queryRoles, Roles.AllServe, hosts.Died)
 	if err != nil {

@@ -71,9 +71,9 @@ func (r Result) ifConfirmed(h *histories.History, spec *model.Spec) Result {
 }
 
 // findFlaw is CheckRegisters, except that a flaw which a search has found has no operations.
-func (r *registers) findFlaw(level Level, stop Stop, steps int) Result {
+func (r *registerHistory) findFlaw(level Level, stop Stop, steps int) Result {
 	r.stuckAt = none
-	d, unexplained := r.dependencies()
+	d, unexplained := r.buildDependencies()
 	if unexplained != nil {
 		return Result{Flaw: unexplained}
 	}

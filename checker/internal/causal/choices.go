@@ -14,7 +14,7 @@ const choiceSteps = 1 << 20
 
 // tryChoices decides a causal level for a history with ambiguous reads. It tries the combinations of their
 // sources, as many as it can, beginning with the most likely.
-func (r *registers) tryChoices(level Level, stop Stop) (best Result) {
+func (r *registerHistory) tryChoices(level Level, stop Stop) (best Result) {
 	reads, likely := r.likelyChoice()
 	turns := make([]int, len(reads))
 	for steps := 0; steps < choiceSteps && stop(0) == ""; steps += len(r.source) {
@@ -46,7 +46,7 @@ func (r *registers) tryChoices(level Level, stop Stop) (best Result) {
 
 // likelyChoice returns the ambiguous reads, and for each the place of its most likely source among its
 // candidates. That is the write with its version, or else the latest that began before the read had ended.
-func (r *registers) likelyChoice() (reads []int32, likely []int) {
+func (r *registerHistory) likelyChoice() (reads []int32, likely []int) {
 	type state struct {
 		key     int32
 		version int64
@@ -73,7 +73,7 @@ func (r *registers) likelyChoice() (reads []int32, likely []int) {
 
 // withChoice returns a copy in which the ambiguous reads have a source. turns says which: for each read, 0
 // chooses its likely candidate, 1 the candidate before that, and so on.
-func (r *registers) withChoice(reads []int32, likely, turns []int) *registers {
+func (r *registerHistory) withChoice(reads []int32, likely, turns []int) *registerHistory {
 	chosen := *r
 	chosen.source = slices.Clone(r.source)
 	chosen.version = slices.Clone(r.version)
@@ -88,8 +88,8 @@ func (r *registers) withChoice(reads []int32, likely, turns []int) *registers {
 	return &chosen
 }
 
-func (r *registers) checkChoice(stop Stop) Result {
-	d, unexplained := r.dependencies()
+func (r *registerHistory) checkChoice(stop Stop) Result {
+	d, unexplained := r.buildDependencies()
 	if unexplained != nil {
 		return Result{Flaw: unexplained}
 	}
@@ -98,10 +98,10 @@ func (r *registers) checkChoice(stop Stop) Result {
 }
 
 // isSequentialByVersions reports whether the order of the versions explains the history, with the likely sources.
-func (r *registers) isSequentialByVersions(d *dependencies) bool {
+func (r *registerHistory) isSequentialByVersions(d *dependencies) bool {
 	if reads, likely := r.likelyChoice(); len(reads) > 0 {
 		r = r.withChoice(reads, likely, make([]int, len(reads)))
-		d, _ = r.dependencies()
+		d, _ = r.buildDependencies()
 	}
 	g := d.withOverwrites(nil)
 	return !g.hasCycle() && confirmOrder(r.view, r.spec, slices.DeleteFunc(g.topologicalOrder(), func(i int32) bool {

@@ -90,12 +90,12 @@ func (w *topologicalWalk) run(nodes []int32, stop Stop) string {
 				return why
 			}
 		}
-		w.visit(n)
+		w.visitNode(n)
 	}
 	return ""
 }
 
-func (w *topologicalWalk) visit(n int32) {
+func (w *topologicalWalk) visitNode(n int32) {
 	slot := w.inheritClock(w.previous[n])
 	w.slotOf[n] = slot
 	for _, r := range w.readsOf(n) {

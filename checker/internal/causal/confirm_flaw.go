@@ -73,8 +73,8 @@ type proof struct {
 
 // confirmFlaw reports whether the operations of a flaw break its level by themselves.
 func confirmFlaw(h *histories.History, spec *model.Spec, f *Flaw) bool {
-	const mostOperations = 300
-	if len(f.Ops) > mostOperations {
+	const maxOperations = 300
+	if len(f.Ops) > maxOperations {
 		return true
 	}
 	p := &proof{h: h, spec: spec, ofTransactions: len(h.Data.StepKeys()) > 0, ops: f.Ops}
@@ -178,10 +178,10 @@ func (p *proof) mayRepeat(write access) bool {
 	return write.version == noVersion && !p.ofTransactions && (p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin))
 }
 
-// A relation says for each operation of a proof which ones come after it.
-type relation map[[2]int32]bool
+// A proofOrder says for each operation of a proof which ones come after it.
+type proofOrder map[[2]int32]bool
 
-func (p *proof) closeTransitively(r relation) {
+func (p *proof) closeTransitively(r proofOrder) {
 	for _, middle := range p.ops {
 		for _, first := range p.ops {
 			for i := 0; i < len(p.ops) && r[[2]int32{first, middle}]; i++ {
@@ -193,19 +193,19 @@ func (p *proof) closeTransitively(r relation) {
 	}
 }
 
-// A view is a read, and the operations of a proof whose writes it returned. There are none for the initial value.
-type view struct {
+// A readWithWriters is a read, and the operations of a proof whose writes it returned. There are none for the initial value.
+type readWithWriters struct {
 	access
 	writers []int32
 }
 
 // readsWithCertainWriters returns the reads whose writers are certain. One of a register is left out if its writer is not in the proof.
-func (p *proof) readsWithCertainWriters() (views []view) {
+func (p *proof) readsWithCertainWriters() (views []readWithWriters) {
 	for _, read := range p.own {
 		if read.isWrite {
 			continue
 		}
-		v := view{access: read}
+		v := readWithWriters{access: read}
 		if read.isList {
 			elements := p.elementsOf(read)
 			for _, a := range p.own {
@@ -217,7 +217,7 @@ func (p *proof) readsWithCertainWriters() (views []view) {
 		} else if sources := p.possibleWriters(read); slices.Equal(sources, []int32{none}) {
 			views = append(views, v)
 		} else if len(sources) == 1 && sources[0] != read.op && slices.Contains(p.ops, sources[0]) {
-			views = append(views, view{read, sources})
+			views = append(views, readWithWriters{read, sources})
 		}
 	}
 	return views
@@ -226,7 +226,7 @@ func (p *proof) readsWithCertainWriters() (views []view) {
 // hasBadPattern reports whether the order that a level demands has a cycle, or a read missed a write in its past.
 func (p *proof) hasBadPattern(level Level) bool {
 	views := p.readsWithCertainWriters()
-	past := relation{}
+	past := proofOrder{}
 	for n, first := range p.ops {
 		for _, later := range p.ops[n+1:] {
 			op := &p.h.Operations[first]
@@ -271,7 +271,7 @@ func (p *proof) hasBadPattern(level Level) bool {
 	return slices.ContainsFunc(p.ops, func(i int32) bool { return total[[2]int32{i, i}] })
 }
 
-func (p *proof) addVersions(r relation) {
+func (p *proof) addVersions(r proofOrder) {
 	writes := slices.DeleteFunc(slices.Clone(p.own), func(a access) bool { return !a.isWrite })
 	for n := range writes {
 		writes[n].version = p.versionOf(writes[n])
@@ -304,7 +304,7 @@ func (p *proof) hasOrder() bool {
 		}
 		keys[op.Key] = register{value: p.spec.Start(op.Key), newest: -1}
 	}
-	const mostStates = 1 << 16
+	const maxStates = 1 << 16
 	tried := map[string]bool{}
 	var completes func(left []histories.Operation, revision int64) bool
 	completes = func(left []histories.Operation, revision int64) bool {
@@ -312,7 +312,7 @@ func (p *proof) hasOrder() bool {
 		for _, op := range left {
 			state += fmt.Sprint(" ", op.Invoked)
 		}
-		if tried[state] || len(tried) == mostStates {
+		if tried[state] || len(tried) == maxStates {
 			return false
 		}
 		tried[state] = true

@@ -23,7 +23,7 @@ const noDeadlock = math.MaxInt
 
 // neededWrite returns the write that was known first if it is possible, or else a possible one that it waits
 // for. It returns none if it finds no such write, and sets deadlockAt if that is the reason.
-func (s *search) neededWrite() int32 {
+func (s *orderSearch) neededWrite() int32 {
 	if len(s.choices) == 0 {
 		return none
 	}
@@ -50,7 +50,7 @@ func (s *search) neededWrite() int32 {
 }
 
 // awaitedBy returns an operation that must come before a write which is ready and not possible, if some pairs are true.
-func (s *search) awaitedBy(write int32) (op int32, because []writeOrder) {
+func (s *orderSearch) awaitedBy(write int32) (op int32, because []writeOrder) {
 	if l, at := s.lessonAgainst(write); l != nil {
 		return l[at].second, slices.Concat(l[:at], l[at+1:])
 	}
@@ -62,7 +62,7 @@ func (s *search) awaitedBy(write int32) (op int32, because []writeOrder) {
 }
 
 // firstNotDone returns the start of an edge that is not done, and is not the one to pass over, or none.
-func (s *search) firstNotDone(edges []edge, passOver int32) int32 {
+func (s *orderSearch) firstNotDone(edges []edge, passOver int32) int32 {
 	for _, e := range edges {
 		if s.doneAt[e.from] == 0 && e.from != passOver {
 			return e.from
@@ -72,7 +72,7 @@ func (s *search) firstNotDone(edges []edge, passOver int32) int32 {
 }
 
 // lessonAgainst returns a lesson whose last open pair would become true with a write, and the place of that pair.
-func (s *search) lessonAgainst(write int32) (forbiddenOrders, int) {
+func (s *orderSearch) lessonAgainst(write int32) (forbiddenOrders, int) {
 	isOpen := func(p writeOrder) bool {
 		return s.doneAt[p.first] == 0 || (s.doneAt[p.second] != 0 && s.doneAt[p.second] < s.doneAt[p.first])
 	}
@@ -87,7 +87,7 @@ func (s *search) lessonAgainst(write int32) (forbiddenOrders, int) {
 }
 
 // learnFromDeadlock notes the pairs of a deadlock, which are all true now.
-func (s *search) learnFromDeadlock(pairs []writeOrder) {
+func (s *orderSearch) learnFromDeadlock(pairs []writeOrder) {
 	var l forbiddenOrders
 	s.deadlockAt = 0
 	for _, p := range pairs {

@@ -90,7 +90,7 @@ func inVersionOrder(edges []edge, writes []versionedWrite, isOneKey bool) []edge
 	slices.SortFunc(writes, func(a, b versionedWrite) int {
 		return cmp.Or(cmp.Compare(a.version, b.version), cmp.Compare(a.op, b.op))
 	})
-	const mostAlike = 8 // beyond that, the search or the replay finds what the edges lack
+	const maxAlike = 8 // beyond that, the search or the replay finds what the edges lack
 	older := writes[:0]
 	for len(writes) > 0 {
 		n := 1
@@ -101,7 +101,7 @@ func inVersionOrder(edges []edge, writes []versionedWrite, isOneKey bool) []edge
 		}
 		for i, w := range writes[:n] {
 			for j, before := range older {
-				if min(i, j) >= mostAlike {
+				if min(i, j) >= maxAlike {
 					break
 				}
 				edges = append(edges, plainEdge(before.op, w.op))

@@ -16,7 +16,7 @@ type graph struct {
 
 func newGraph(d *dependencies, further ...[]edge) *graph {
 	g := &graph{dependencies: d, furtherTo: indexEdges(d.nodeCount(), endOf, further...)}
-	g.parts = cycle.FindComponents(int(d.nodeCount()), nil, g.predecessor)
+	g.parts = cycle.FindComponents(int(d.nodeCount()), nil, g.nextPredecessor)
 	return g
 }
 
@@ -47,8 +47,8 @@ func indexEdges(nodes int32, end func(edge) int32, lists ...[]edge) func(n int32
 func startOf(e edge) int32 { return e.from }
 func endOf(e edge) int32   { return e.to }
 
-// predecessor returns the nodes directly before n, one at a time; see cycle.FindComponents.
-func (g *graph) predecessor(n int32, at uint32) (int32, uint32) {
+// nextPredecessor returns the nodes directly before n, one at a time; see cycle.FindComponents.
+func (g *graph) nextPredecessor(n int32, at uint32) (int32, uint32) {
 	if at == 0 && g.previous[n] != none {
 		return g.previous[n], 1
 	}
@@ -115,8 +115,8 @@ func (g *graph) shortestPath(from, to int32) (edges []edge) {
 // shortCycle returns the edges of a cycle, except for the steps within sessions.
 func (g *graph) shortCycle() (best []edge) {
 	part := slices.MinFunc(g.parts.Cycles, func(a, b []int32) int { return len(a) - len(b) })
-	const mostTries, mostNodes = 32, 1 << 21
-	tries := max(1, min(mostTries, mostNodes/len(part)))
+	const maxTries, maxNodes = 32, 1 << 21
+	tries := max(1, min(maxTries, maxNodes/len(part)))
 	for _, n := range slices.Sorted(slices.Values(part)) {
 		for _, e := range g.edgesTo(n) {
 			// Every cycle has an edge that points back in the history, and such edges are rare.

@@ -38,13 +38,13 @@ func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 	for n := range d.nodeCount() {
 		for _, r := range d.readsOf(n) {
 			if r.source == none {
-				for _, write := range firstWrites[r.key][:min(len(firstWrites[r.key]), mostOverwrites)] {
+				for _, write := range firstWrites[r.key][:min(len(firstWrites[r.key]), maxOverwriteEdges)] {
 					overwrites = appendUnlessLoop(overwrites, plainEdge(n, write))
 				}
 				continue
 			}
 			next := later(r.source)
-			for _, e := range next[:min(len(next), mostOverwrites)] {
+			for _, e := range next[:min(len(next), maxOverwriteEdges)] {
 				overwrites = appendUnlessLoop(overwrites, edge{n, e.to, r.source, e.via})
 			}
 		}
@@ -52,8 +52,8 @@ func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 	return newGraph(d, overwrites, d.ordered, d.acrossKeys, passedOver)
 }
 
-// mostOverwrites limits the edges of one read. The search finds what they lack.
-const mostOverwrites = 16
+// maxOverwriteEdges limits the edges of one read. The search finds what they lack.
+const maxOverwriteEdges = 16
 
 func appendUnlessLoop(edges []edge, e edge) []edge {
 	if e.from == e.to {

@@ -13,12 +13,12 @@ import (
 // the search got stuck, and makes it small.
 
 // partWithoutOrder returns a few operations that have no sequential order, or nil.
-func (r *registers) partWithoutOrder(stop Stop) []int32 {
-	const partSteps, mostTests = 1 << 18, 4000
+func (r *registerHistory) partWithoutOrder(stop Stop) []int32 {
+	const partSteps, maxTests = 1 << 18, 4000
 	tests := 0
 	hasNoOrder := func(ops []int32) bool {
 		tests++
-		return tests <= mostTests && stop(0) == "" && r.historyOf(ops).findFlaw(Sequential, stop, partSteps).Flaw != nil
+		return tests <= maxTests && stop(0) == "" && r.historyOf(ops).findFlaw(Sequential, stop, partSteps).Flaw != nil
 	}
 	for reach := int32(16); reach <= 4096; reach *= 4 {
 		if ops := r.operationsNear(r.stuckAt, reach); hasNoOrder(ops) {
@@ -29,14 +29,14 @@ func (r *registers) partWithoutOrder(stop Stop) []int32 {
 }
 
 // operationsNear returns the operations near one, and the writes that they may have read.
-func (r *registers) operationsNear(i, reach int32) []int32 {
-	const mostSources = 16
+func (r *registerHistory) operationsNear(i, reach int32) []int32 {
+	const maxSources = 16
 	ops := map[int32]bool{}
 	for n := max(0, i-reach); n < min(i+reach, int32(len(r.source))); n++ {
 		if r.source[n] != noRead || order.Writes(r.operation(n)) {
 			ops[n] = true
 		}
-		for _, source := range append([]int32{r.source[n]}, r.candidates[n][:min(len(r.candidates[n]), mostSources)]...) {
+		for _, source := range append([]int32{r.source[n]}, r.candidates[n][:min(len(r.candidates[n]), maxSources)]...) {
 			if source >= 0 {
 				ops[source] = true
 			}
@@ -46,7 +46,7 @@ func (r *registers) operationsNear(i, reach int32) []int32 {
 }
 
 // historyOf returns the history of some operations. One that may have read a write outside of it reads nothing.
-func (r *registers) historyOf(ops []int32) *registers {
+func (r *registerHistory) historyOf(ops []int32) *registerHistory {
 	h := *r.view.History
 	h.Operations = nil
 	isOutside := func(source int32) bool {

@@ -38,8 +38,8 @@ func checkReadAtomic(d *dependencies, stop Stop) Result {
 	return Result{Held: ReadAtomic}
 }
 
-// sight collects the writes that transactions saw and did not return.
-type sight struct {
+// overwriteCollector collects the writes that transactions saw and did not return.
+type overwriteCollector struct {
 	*dependencies
 	passedOver []edge
 	lastWrite  map[clientKey]int32
@@ -50,8 +50,8 @@ type sight struct {
 
 type clientKey struct{ client, key int32 }
 
-func newSight(d *dependencies) *sight {
-	s := &sight{dependencies: d, lastWrite: map[clientKey]int32{}, length: make([]int32, d.nodeCount()), appendedAt: map[read]int32{}}
+func newSight(d *dependencies) *overwriteCollector {
+	s := &overwriteCollector{dependencies: d, lastWrite: map[clientKey]int32{}, length: make([]int32, d.nodeCount()), appendedAt: map[read]int32{}}
 	for state := int32(len(d.history.Operations)); state < d.nodeCount(); state++ {
 		s.length[state] = 1
 		if shorter := d.previous[state]; shorter != none {
@@ -63,7 +63,7 @@ func newSight(d *dependencies) *sight {
 }
 
 // compare notes a write that a reader saw, unless its read of that key returned it.
-func (s *sight) compare(writer, reader int32, r read) {
+func (s *overwriteCollector) compare(writer, reader int32, r read) {
 	at, isListed := s.appendedAt[read{r.key, writer}]
 	if r.source != writer && (r.source == none || !isListed || at > s.length[r.source]) {
 		s.passedOver = append(s.passedOver, edge{writer, r.source, writer, reader})
@@ -71,7 +71,7 @@ func (s *sight) compare(writer, reader int32, r read) {
 }
 
 // followSession compares each read with the last write of its client to that key. Earlier ones come before that anyway.
-func (s *sight) followSession(n int32) {
+func (s *overwriteCollector) followSession(n int32) {
 	op := &s.history.Operations[n]
 	for _, r := range s.readsOf(n) {
 		if writer, ok := s.lastWrite[clientKey{op.Process, r.key}]; ok {
@@ -87,7 +87,7 @@ func (s *sight) followSession(n int32) {
 }
 
 // followSources compares the reads of registers with all writes of their sources. Lists show these orders themselves.
-func (s *sight) followSources(n int32) {
+func (s *overwriteCollector) followSources(n int32) {
 	reads := slices.SortedFunc(slices.Values(s.readsOf(n)), func(a, b read) int { return cmp.Compare(a.key, b.key) })
 	var sources []int32
 	for _, r := range reads {

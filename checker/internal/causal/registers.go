@@ -16,8 +16,8 @@ const (
 	ambiguous int32 = -4 // several do
 )
 
-// registers is a history of reads, writes and compare-and-sets, with the source of each read.
-type registers struct {
+// registerHistory is a history of reads, writes and compare-and-sets, with the source of each read.
+type registerHistory struct {
 	view *order.View
 	spec *model.Spec
 	// By operation. A write without a version has the one that a read returned for it.
@@ -41,11 +41,13 @@ func seenBy(op *histories.Operation) histories.Datum {
 	return op.Result
 }
 
-func (r *registers) operation(i int32) *histories.Operation { return &r.view.History.Operations[i] }
+func (r *registerHistory) operation(i int32) *histories.Operation {
+	return &r.view.History.Operations[i]
+}
 
-func joinRegisters(v *order.View, spec *model.Spec) *registers {
+func joinRegisters(v *order.View, spec *model.Spec) *registerHistory {
 	n := len(v.History.Operations)
-	r := &registers{
+	r := &registerHistory{
 		view: v, spec: spec, source: slices.Repeat([]int32{noRead}, n), candidates: map[int32][]int32{},
 		toldBy: map[int32]int32{}, initialToldBy: map[int32]int32{}, contradictedBy: map[int32]int32{},
 	}
@@ -61,7 +63,7 @@ func joinRegisters(v *order.View, spec *model.Spec) *registers {
 }
 
 // versionOf returns the version of a write, which may be unknown.
-func (r *registers) versionOf(i int32) int64 {
+func (r *registerHistory) versionOf(i int32) int64 {
 	if r.version == nil || i == none {
 		return histories.UnknownVersion
 	}
@@ -89,7 +91,7 @@ func (w *writersByValue) add(value histories.Datum, i int32) {
 	}
 }
 
-func (r *registers) joinKey(key int32, ops []int32, writers *writersByValue) {
+func (r *registerHistory) joinKey(key int32, ops []int32, writers *writersByValue) {
 	clear(writers.once)
 	writers.repeated = map[histories.Datum][]int32{}
 	writers.once[r.spec.Start(key)] = none
@@ -111,7 +113,7 @@ func (r *registers) joinKey(key int32, ops []int32, writers *writersByValue) {
 	}
 }
 
-func (r *registers) indexVersions(writers *writersByValue) {
+func (r *registerHistory) indexVersions(writers *writersByValue) {
 	if r.version == nil || len(writers.repeated) == 0 {
 		return
 	}
@@ -129,7 +131,7 @@ func (r *registers) indexVersions(writers *writersByValue) {
 }
 
 // findSource returns the source of a read or a compare-and-set.
-func (r *registers) findSource(i int32, writers *writersByValue) int32 {
+func (r *registerHistory) findSource(i int32, writers *writersByValue) int32 {
 	op := r.operation(i)
 	value := seenBy(op)
 	hasVersion := op.F == histories.Read && op.Version != histories.UnknownVersion
@@ -142,7 +144,7 @@ func (r *registers) findSource(i int32, writers *writersByValue) int32 {
 			all = writers.unversioned[value]
 			// A write without a version may have repeated the current value, and so have this version too.
 			if exact := writers.byVersion[versionedWrite{version: op.Version, value: value}]; exact != nil {
-				all = append(slices.Clip(exact), all[:min(len(all), mostCandidates)]...)
+				all = append(slices.Clip(exact), all[:min(len(all), maxSourceCandidates)]...)
 			}
 		}
 		if len(all) == 2 && slices.Contains(all, i) { // a compare-and-set that changed nothing
@@ -161,7 +163,7 @@ func (r *registers) findSource(i int32, writers *writersByValue) int32 {
 }
 
 // setSource lets a read have a source, unless their versions differ.
-func (r *registers) setSource(i, source int32) {
+func (r *registerHistory) setSource(i, source int32) {
 	op := r.operation(i)
 	r.source[i] = source
 	if source == i {
@@ -192,7 +194,7 @@ func (r *registers) setSource(i, source int32) {
 
 // checkInitialVersions finds the reads of an initial value whose version is not older than the version
 // of every write.
-func (r *registers) checkInitialVersions() {
+func (r *registerHistory) checkInitialVersions() {
 	for key, i := range r.initialToldBy {
 		read := r.operation(i)
 		for _, w := range r.view.Keys[key] {
@@ -207,12 +209,12 @@ func (r *registers) checkInitialVersions() {
 	}
 }
 
-// mostCandidates is far more sources of one read than can be tried.
-const mostCandidates = 1 << 12
+// maxSourceCandidates is far more sources of one read than can be tried.
+const maxSourceCandidates = 1 << 12
 
-// dependencies returns what follows from the sources. A write of unknown outcome counts only if it was read,
+// buildDependencies returns what follows from the sources. A write of unknown outcome counts only if it was read,
 // and an ambiguous read counts as reading nothing. The flaw is a read that no write explains, or nil.
-func (r *registers) dependencies() (*dependencies, *Flaw) {
+func (r *registerHistory) buildDependencies() (*dependencies, *Flaw) {
 	h := r.view.History
 	d := newDependencies(h, len(h.Keys))
 	unexplained := none
@@ -254,7 +256,7 @@ func (r *registers) dependencies() (*dependencies, *Flaw) {
 	return d, flaw
 }
 
-func (r *registers) orderByVersions(d *dependencies) {
+func (r *registerHistory) orderByVersions(d *dependencies) {
 	if r.version == nil {
 		return
 	}
@@ -280,7 +282,7 @@ func (r *registers) orderByVersions(d *dependencies) {
 }
 
 // repeatsVersion reports whether one of the sorted writes to a key has the version of the state before it.
-func (r *registers) repeatsVersion(key int32, writes []versionedWrite) bool {
+func (r *registerHistory) repeatsVersion(key int32, writes []versionedWrite) bool {
 	before := histories.UnknownVersion
 	if read, ok := r.initialToldBy[key]; ok {
 		before = r.operation(read).Version

@@ -20,8 +20,8 @@ import (
 // searchSteps limits the search of a short history.
 const searchSteps = 1 << 24
 
-type search struct {
-	*registers
+type orderSearch struct {
+	*registerHistory
 	stop  Stop
 	steps int
 
@@ -38,7 +38,7 @@ type search struct {
 	safe, choices []int32
 
 	current  []int32 // by key: the last write
-	done     []move
+	done     []placedOp
 	doneAt   []int32 // by operation: its number in done, from 1, or 0
 	required int     // operations that are not done
 	hash     uint64
@@ -49,11 +49,11 @@ type search struct {
 	lessons    map[int32][]forbiddenOrders // by the first writes of their pairs
 }
 
-// A move is an operation that is done, and the write that was current before it.
-type move struct{ op, replaced int32 }
+// A placedOp is an operation that is done, and the write that was current before it.
+type placedOp struct{ op, replaced int32 }
 
 // searchOrder returns a sequential order, or nil. isExhausted is set if there is none.
-func (r *registers) searchOrder(g *graph, steps int, stop Stop) (found []int32, isExhausted bool) {
+func (r *registerHistory) searchOrder(g *graph, steps int, stop Stop) (found []int32, isExhausted bool) {
 	s := r.newSearch(g)
 	s.steps = steps
 	s.stop = stop
@@ -68,10 +68,10 @@ func (r *registers) searchOrder(g *graph, steps int, stop Stop) (found []int32, 
 	return found, false
 }
 
-func (r *registers) newSearch(g *graph) *search {
+func (r *registerHistory) newSearch(g *graph) *orderSearch {
 	n := g.nodeCount()
-	s := &search{
-		registers: r, unmet: make([]int32, n), known: make([]int32, n), readers: make([]int32, int(n)+g.keys), isOptional: make([]bool, n),
+	s := &orderSearch{
+		registerHistory: r, unmet: make([]int32, n), known: make([]int32, n), readers: make([]int32, int(n)+g.keys), isOptional: make([]bool, n),
 		isAmbiguous: make([]bool, g.keys), current: slices.Repeat([]int32{none}, g.keys), failed: map[uint64]bool{},
 		doneAt: make([]int32, n), deadlockAt: noDeadlock, lessons: map[int32][]forbiddenOrders{},
 	}
@@ -124,7 +124,7 @@ func (r *registers) newSearch(g *graph) *search {
 }
 
 // stateOf numbers the writes, and after them the initial values.
-func (s *search) stateOf(key, write int32) int32 {
+func (s *orderSearch) stateOf(key, write int32) int32 {
 	if write == none {
 		return int32(len(s.unmet)) + key
 	}
@@ -132,7 +132,7 @@ func (s *search) stateOf(key, write int32) int32 {
 }
 
 // run reports whether the order can be completed. If not, it takes back its moves.
-func (s *search) run() bool {
+func (s *orderSearch) run() bool {
 	start := len(s.done)
 	s.takeSafeSteps()
 	if s.required == 0 {
@@ -160,7 +160,7 @@ func (s *search) run() bool {
 	return false
 }
 
-func (s *search) noteFailure(hash uint64) {
+func (s *orderSearch) noteFailure(hash uint64) {
 	const entryBytes = 40
 	s.failed[hash] = true
 	if len(s.done) >= s.deepest && len(s.safe)+len(s.choices) > 0 {
@@ -173,7 +173,7 @@ func (s *search) noteFailure(hash uint64) {
 }
 
 // isPossible reports whether an operation that is ready can be next.
-func (s *search) isPossible(i int32) bool {
+func (s *orderSearch) isPossible(i int32) bool {
 	op := s.operation(i)
 	current := s.current[op.Key]
 	readers := s.readers[s.stateOf(op.Key, current)]
@@ -194,9 +194,9 @@ func (s *search) isPossible(i int32) bool {
 }
 
 // hasOneSource reports whether an operation is among the readers of a state.
-func (s *search) hasOneSource(i int32) bool { return s.source[i] >= none && !s.isOptional[i] }
+func (s *orderSearch) hasOneSource(i int32) bool { return s.source[i] >= none && !s.isOptional[i] }
 
-func (s *search) takeSafeSteps() {
+func (s *orderSearch) takeSafeSteps() {
 	for before := -1; before < len(s.done); {
 		before = len(s.done)
 		for at := 0; at < len(s.safe); {
@@ -211,19 +211,19 @@ func (s *search) takeSafeSteps() {
 }
 
 // isSafe reports whether an operation that is not done can be taken as soon as it is possible.
-func (s *search) isSafe(i int32) bool {
+func (s *orderSearch) isSafe(i int32) bool {
 	op := s.operation(i)
 	return op.F == histories.Read || (!s.isAmbiguous[op.Key] && s.readers[i] == 0)
 }
 
 // placeAmongChoices returns where a write is in choices, or would be.
-func (s *search) placeAmongChoices(i int32) int {
+func (s *orderSearch) placeAmongChoices(i int32) int {
 	at, _ := slices.BinarySearchFunc(s.choices, i, func(a, b int32) int { return cmp.Or(cmp.Compare(s.known[b], s.known[a]), cmp.Compare(b, a)) })
 	return at
 }
 
 // eachChoice yields the possible writes, the needed one first. A lesson may make another one needed.
-func (s *search) eachChoice(yield func(int32) bool) {
+func (s *orderSearch) eachChoice(yield func(int32) bool) {
 	tried := none
 	for needed := s.neededWrite(); needed != none && needed != tried; needed = s.neededWrite() {
 		if s.steps <= 0 || !yield(needed) {
@@ -239,7 +239,7 @@ func (s *search) eachChoice(yield func(int32) bool) {
 }
 
 // nextChoice returns the possible write that follows another in the order in which they became known, or none.
-func (s *search) nextChoice(after int32) int32 {
+func (s *orderSearch) nextChoice(after int32) int32 {
 	left := s.choices
 	if after != none {
 		left = left[:s.placeAmongChoices(after)]
@@ -253,9 +253,9 @@ func (s *search) nextChoice(after int32) int32 {
 	return none
 }
 
-func (s *search) applyOperation(i int32) {
+func (s *orderSearch) applyOperation(i int32) {
 	op := s.operation(i)
-	m := move{i, s.current[op.Key]}
+	m := placedOp{i, s.current[op.Key]}
 	s.done = append(s.done, m)
 	s.doneAt[i] = int32(len(s.done))
 	s.dropReady(i)
@@ -271,7 +271,7 @@ func (s *search) applyOperation(i int32) {
 	}
 }
 
-func (s *search) undoTo(length int) {
+func (s *orderSearch) undoTo(length int) {
 	for _, m := range slices.Backward(s.done[length:]) {
 		for _, e := range s.after(m.op) {
 			if s.unmet[e.to] == 0 {
@@ -289,7 +289,7 @@ func (s *search) undoTo(length int) {
 
 // countRemaining adds a move to what is left to do, or takes it away, and changes the hash of the state. Which write
 // is current belongs to the state only if ambiguous reads may see it.
-func (s *search) countRemaining(m move, change int32) {
+func (s *orderSearch) countRemaining(m placedOp, change int32) {
 	op := s.operation(m.op)
 	if !s.isOptional[m.op] {
 		s.required += int(change)
@@ -303,7 +303,7 @@ func (s *search) countRemaining(m move, change int32) {
 	}
 }
 
-func (s *search) addReady(i int32) {
+func (s *orderSearch) addReady(i int32) {
 	if s.isSafe(i) {
 		s.safe = append(s.safe, i)
 	} else {
@@ -311,7 +311,7 @@ func (s *search) addReady(i int32) {
 	}
 }
 
-func (s *search) dropReady(i int32) {
+func (s *orderSearch) dropReady(i int32) {
 	if s.isSafe(i) {
 		last := len(s.safe) - 1
 		s.safe[slices.Index(s.safe, i)] = s.safe[last]

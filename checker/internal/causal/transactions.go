@@ -17,18 +17,18 @@ type keyedValue struct {
 	value histories.Datum
 }
 
-// transactions is a history of transactions, with the writer of each value.
-type transactions struct {
+// txnHistory is a history of transactions, with the writer of each value.
+type txnHistory struct {
 	*dependencies
 	initial map[int32]histories.Datum
 	writers map[keyedValue]int32
-	lists   map[uint32]*list
+	lists   map[uint32]*longestListRead
 	// toldVersions has the versions that reads returned.
 	toldVersions map[keyedValue]int64
 }
 
-// A list is the longest of some reads of a key, of which the others returned the beginning.
-type list struct {
+// A longestListRead is the longest of some reads of a key, of which the others returned the beginning.
+type longestListRead struct {
 	key       int32
 	length    uint32   // of the longest read, in bytes
 	lengths   []uint32 // by element: the length of a read which ends with it
@@ -47,17 +47,17 @@ func stepsOf(h *histories.History, i int32) (from, to uint32, isAnswered bool) {
 }
 
 func joinTransactions(h *histories.History, initial map[int32]histories.Datum) *dependencies {
-	t := &transactions{
+	t := &txnHistory{
 		initial:      initial,
 		dependencies: newDependencies(h, len(h.Data.StepKeys())),
-		writers:      map[keyedValue]int32{}, lists: map[uint32]*list{}, toldVersions: map[keyedValue]int64{},
+		writers:      map[keyedValue]int32{}, lists: map[uint32]*longestListRead{}, toldVersions: map[keyedValue]int64{},
 	}
 	t.eachStep(func(i int32, _ uint32, step histories.Step, isAnswered bool) {
 		switch {
 		case step.Changes():
 			t.writers[keyedValue{step.Key, step.Value}] = i
 		case step.Kind == histories.StepList && isAnswered:
-			l := cmp.Or(t.lists[step.List], &list{key: step.Key})
+			l := cmp.Or(t.lists[step.List], &longestListRead{key: step.Key})
 			l.length = max(l.length, step.Length)
 			t.lists[step.List] = l
 		}
@@ -81,7 +81,7 @@ func joinTransactions(h *histories.History, initial map[int32]histories.Datum) *
 	return t.dependencies
 }
 
-func (t *transactions) eachStep(visit func(i int32, number uint32, step histories.Step, isAnswered bool)) {
+func (t *txnHistory) eachStep(visit func(i int32, number uint32, step histories.Step, isAnswered bool)) {
 	for i := range int32(len(t.history.Operations)) {
 		from, to, isAnswered := stepsOf(t.history, i)
 		for s := from; s < to; s++ {
@@ -91,7 +91,7 @@ func (t *transactions) eachStep(visit func(i int32, number uint32, step historie
 }
 
 // findAppenders completes the lists, and returns them in the order of their nodes.
-func (t *transactions) findAppenders() (lists []*list) {
+func (t *txnHistory) findAppenders() (lists []*longestListRead) {
 	node := int32(len(t.history.Operations))
 	for _, number := range slices.Sorted(maps.Keys(t.lists)) {
 		l := t.lists[number]
@@ -109,7 +109,7 @@ func (t *transactions) findAppenders() (lists []*list) {
 }
 
 // noteWhatReadShows notes the versions that a read returned, and the writers of unknown outcome that it saw.
-func (t *transactions) noteWhatReadShows(i int32, number uint32, step histories.Step, isAnswered bool) {
+func (t *txnHistory) noteWhatReadShows(i int32, number uint32, step histories.Step, isAnswered bool) {
 	shown := func(writer int32) {
 		if _, ok := t.shownBy[writer]; !ok && t.history.Operations[writer].Outcome == histories.Unknown {
 			t.shownBy[writer] = i
@@ -133,13 +133,13 @@ func (t *transactions) noteWhatReadShows(i int32, number uint32, step histories.
 	}
 }
 
-func (t *transactions) tookEffect(i int32) bool {
+func (t *txnHistory) tookEffect(i int32) bool {
 	_, isShown := t.shownBy[i]
 	return isShown || t.history.Operations[i].Outcome == histories.Happened
 }
 
 // addTransaction adds the node of a transaction.
-func (t *transactions) addTransaction(i int32) {
+func (t *txnHistory) addTransaction(i int32) {
 	from, to, isAnswered := stepsOf(t.history, i)
 	firstWrite := len(t.writes)
 	for s := from; s < to && t.tookEffect(i); s++ {
@@ -163,7 +163,7 @@ func (t *transactions) addTransaction(i int32) {
 }
 
 // stateWithout returns the state that a read of some length returned, without the reader's own elements.
-func (l *list) stateWithout(reader int32, length uint32) int32 {
+func (l *longestListRead) stateWithout(reader int32, length uint32) int32 {
 	n, _ := slices.BinarySearch(l.lengths, length+1)
 	for n > 0 && l.appenders[n-1] == reader {
 		n--
@@ -175,7 +175,7 @@ func (l *list) stateWithout(reader int32, length uint32) int32 {
 }
 
 // orderWrites finds the order that versions and lists show. An element that nobody read follows all that were.
-func (t *transactions) orderWrites(lists []*list) {
+func (t *txnHistory) orderWrites(lists []*longestListRead) {
 	longest := make([][]int32, t.keys)
 	isListed := map[read]bool{}
 	for _, l := range lists {

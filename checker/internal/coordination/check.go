@@ -60,15 +60,15 @@ type Result struct {
 // Describe says what an operation did. key is the name of its key.
 func (r *Result) Describe(i int32, key string) string { return r.ops[i].describe(key) }
 
-// check is one history being checked.
-type check struct {
+// historyCheck is one history being checked.
+type historyCheck struct {
 	Result
 	final    int32
 	early    bool          // closed sessions may not have expired by then
 	answered answersByZxid // all answers that have a zxid
 	sessions map[string]*session
-	nodes    []*node      // that were seen and had been created
-	epochs   []begunEpoch // rising
+	nodes    []*folderEntry // that were seen and had been created
+	epochs   []begunEpoch   // rising
 	// unknownElections are the elections of unknown outcome, in order of invocation.
 	unknownElections []*op
 	// unfollowed shows a node before its creation, so that what became of the node was not checked.
@@ -79,7 +79,7 @@ type check struct {
 // event at the position final are final: the system has settled, and closed sessions have had time
 // to expire, unless the event's field expired is false.
 func Check(h *histories.History, final int32) (*Result, error) {
-	c := &check{final: final, sessions: map[string]*session{}}
+	c := &historyCheck{final: final, sessions: map[string]*session{}}
 	c.early = slices.ContainsFunc(h.Faults, func(e histories.Event) bool {
 		return e.Index == int(final) && slices.Contains(e.Extra, histories.Field{Name: "expired", Value: histories.Bool(false)})
 	})
@@ -136,7 +136,7 @@ func Check(h *histories.History, final int32) (*Result, error) {
 	return &c.Result, nil
 }
 
-func (c *check) reportAnomaly(kind Kind, why string, ops ...*op) {
+func (c *historyCheck) reportAnomaly(kind Kind, why string, ops ...*op) {
 	a := Anomaly{Kind: kind, Why: why}
 	if kind == DualLeader || kind == Unfenced { // a read alone shows no epoch
 		for _, o := range ops[:len(ops)-1] {

@@ -9,7 +9,7 @@ import (
 
 // checkElection checks the election for the node name. Its winner leads for as long as its
 // session lives.
-func (c *check) checkElection(name string, folder answersByZxid) {
+func (c *historyCheck) checkElection(name string, folder answersByZxid) {
 	var leader *op
 	for _, o := range folder.ops {
 		if leader != nil && (o.f == Elect || (o.f == Read && !o.listsChild(name))) {
@@ -47,7 +47,7 @@ func (c *check) checkElection(name string, folder answersByZxid) {
 
 // holderSearch is the state of the search for the sessions that held the node of the election.
 type holderSearch struct {
-	*check
+	*historyCheck
 	name  string
 	final *op // the first final read of the folder
 	// leader is the last acknowledged election. holder is the last that was taken to have made the
@@ -64,8 +64,8 @@ type holderSearch struct {
 }
 
 // followHolders checks that somebody can have held the node whenever it was listed.
-func (c *check) followHolders(name string, folder answersByZxid) {
-	s := holderSearch{check: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
+func (c *historyCheck) followHolders(name string, folder answersByZxid) {
+	s := holderSearch{historyCheck: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
 	vacates := func(o *op) bool { return o.f == Elect || (o.f == Read && !o.listsChild(name)) }
 	next, reported := 0, false // next is the next answer that vacates
 	for n, o := range folder.ops {
@@ -176,7 +176,7 @@ type begunEpoch struct {
 }
 
 // firstAnswerAfterEpoch returns the answer with the lowest zxid that shows the end of an epoch, or nil.
-func (c *check) firstAnswerAfterEpoch(epoch int64) *op {
+func (c *historyCheck) firstAnswerAfterEpoch(epoch int64) *op {
 	if n := sort.Search(len(c.epochs), func(n int) bool { return c.epochs[n].epoch > epoch }); epoch > 0 && n < len(c.epochs) {
 		return c.epochs[n].by
 	}
@@ -191,7 +191,7 @@ func (c *check) firstAnswerAfterEpoch(epoch int64) *op {
 //
 // The first change shows that epoch 2 had begun by zxid 1, even if no election is recorded. Epochs
 // only rise, so the service had to refuse the second.
-func (c *check) checkEpochs(hasElections bool) {
+func (c *historyCheck) checkEpochs(hasElections bool) {
 	var newest begunEpoch
 	for _, o := range c.answered.ops {
 		if o.f == Elect {

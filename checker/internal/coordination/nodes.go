@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// node is what a history says about one name in a folder.
-type node struct {
+// folderEntry is what a history says about one name in a folder.
+type folderEntry struct {
 	name   string
 	create *op
 	// deleted is the first acknowledged delete, and attempts are the deletes of unknown outcome.
@@ -26,16 +26,16 @@ type node struct {
 }
 
 // existsAt reports whether the node was seen at the zxid or later.
-func (n *node) existsAt(zxid int64) bool {
+func (n *folderEntry) existsAt(zxid int64) bool {
 	return n.last != nil && (n.last.zxid > zxid || (n.last.zxid == zxid && n.last.f != Delete))
 }
 
 // followNodes follows each node of a folder from its creation to its end.
-func (c *check) followNodes(ops []*op, folder answersByZxid) error {
-	nodes := map[string]*node{}
-	named := func(name string) *node {
+func (c *historyCheck) followNodes(ops []*op, folder answersByZxid) error {
+	nodes := map[string]*folderEntry{}
+	named := func(name string) *folderEntry {
 		if nodes[name] == nil {
-			nodes[name] = &node{name: name}
+			nodes[name] = &folderEntry{name: name}
 		}
 		return nodes[name]
 	}
@@ -53,9 +53,9 @@ func (c *check) followNodes(ops []*op, folder answersByZxid) error {
 			return fmt.Errorf("event %d: expected each name to be created once, found %s again", o.Invoked, o.name)
 		}
 	}
-	present := map[*node]bool{}
+	present := map[*folderEntry]bool{}
 	var lastRead *op
-	see := func(name string, o *op) *node {
+	see := func(name string, o *op) *folderEntry {
 		n := named(name)
 		if n.first == nil {
 			n.absent = lastRead
@@ -110,7 +110,7 @@ func (c *check) followNodes(ops []*op, folder answersByZxid) error {
 
 // checkCreation reports whether a node that was seen had been created by then. If not, it records
 // a phantom.
-func (c *check) checkCreation(n *node) bool {
+func (c *historyCheck) checkCreation(n *folderEntry) bool {
 	switch {
 	case n.create == nil:
 		c.reportAnomaly(Phantom, n.name+" exists, but nobody created it", n.first)
@@ -136,7 +136,7 @@ func (c *check) checkCreation(n *node) bool {
 // The node is lost: nobody deleted it, and s was alive at zxid 2, since it made a change at zxid 3.
 // Without the second line the history passes, because a session may end at any time. The read is
 // then the evidence that s has ended.
-func (c *check) checkRemoval(n *node) {
+func (c *historyCheck) checkRemoval(n *folderEntry) {
 	owner := &session{}
 	if n.create.ephemeral {
 		owner = c.sessionByID(n.create.session)
@@ -144,7 +144,7 @@ func (c *check) checkRemoval(n *node) {
 	}
 	s := c.sessionByID(n.create.session)
 	if !n.create.happened() {
-		s.shown = append(s.shown, effect{n.create, n.absent})
+		s.shown = append(s.shown, observedChange{n.create, n.absent})
 	}
 	if n.deleted != nil && n.existsAt(n.deleted.zxid) {
 		c.reportAnomaly(Undeleted, n.name+" exists after it was deleted", n.deleted, n.last)
@@ -166,13 +166,13 @@ func (c *check) checkRemoval(n *node) {
 	}
 }
 
-func (c *check) reportLost(n *node, why string, ops ...*op) {
+func (c *historyCheck) reportLost(n *folderEntry, why string, ops ...*op) {
 	n.lost = true
 	c.reportAnomaly(Lost, n.name+why, ops...)
 }
 
 // mayBeDeleted reports whether a delete of unknown outcome was requested in time to explain why a
 // node is missing.
-func (c *check) mayBeDeleted(n *node) bool {
+func (c *historyCheck) mayBeDeleted(n *folderEntry) bool {
 	return n.missing != nil && n.deleted == nil && len(n.attempts) > 0 && c.reachedBeforeRequest(n.attempts[0], n.missing) == nil
 }

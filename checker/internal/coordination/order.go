@@ -80,7 +80,7 @@ func (r *answersByZxid) reachedBefore(o *op) *op {
 // reachedBeforeRequest returns an answer that had reached the zxid of seen before a change was
 // requested. Zxids only rise, so the change then has a higher zxid, and seen cannot include it.
 // It returns nil if there is no such answer.
-func (c *check) reachedBeforeRequest(change, seen *op) *op {
+func (c *historyCheck) reachedBeforeRequest(change, seen *op) *op {
 	if first := c.answered.first[c.answered.firstIndexFrom(seen.zxid)]; first.Precedes(change.Operation) {
 		return first
 	}
@@ -94,7 +94,7 @@ func (c *check) reachedBeforeRequest(change, seen *op) *op {
 //
 // All folders share one order of zxids. The service had reached zxid 2 before the create was
 // requested, so the create must have a higher one.
-func (c *check) checkChanges() {
+func (c *historyCheck) checkChanges() {
 	var last *op
 	for _, o := range c.answered.ops {
 		if o.f == Read {
@@ -111,7 +111,7 @@ func (c *check) checkChanges() {
 }
 
 // compareReads checks that the reads of a folder with the same zxid returned the same.
-func (c *check) compareReads(folder answersByZxid) {
+func (c *historyCheck) compareReads(folder answersByZxid) {
 	var first, detailed *op
 	var reported int64 = -1
 	for _, o := range folder.ops {

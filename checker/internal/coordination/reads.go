@@ -21,36 +21,36 @@ import (
 // If no such change is known, the read says that there was none up to the zxid that had been
 // reached. The replay has to respect that when it places the changes that no answer tells.
 
-// snapshot is the state of a folder after the change with a zxid.
-type snapshot struct {
+// folderSnapshot is the state of a folder after the change with a zxid.
+type folderSnapshot struct {
 	key  int32
 	zxid int64
 }
 
-// lifetimes has the zxid up to which a snapshot must have lasted, where that is higher than its own.
-type lifetimes map[snapshot]int64
+// snapshotLifetimes has the zxid up to which a snapshot must have lasted, where that is higher than its own.
+type snapshotLifetimes map[folderSnapshot]int64
 
 // extendTo notes that what a read shows still held at the zxid of an answer, which may be nil.
-func (l lifetimes) extendTo(read, until *op) {
-	if at := (snapshot{read.Key, read.zxid}); until != nil && until.zxid > max(l[at], read.zxid) {
+func (l snapshotLifetimes) extendTo(read, until *op) {
+	if at := (folderSnapshot{read.Key, read.zxid}); until != nil && until.zxid > max(l[at], read.zxid) {
 		l[at] = until.zxid
 	}
 }
 
 // atLastZxid returns a read as if it had the last zxid of its lifetime. It leaves other answers and nil
 // as they are.
-func (l lifetimes) atLastZxid(o *op) *op {
-	if o == nil || o.f != Read || l[snapshot{o.Key, o.zxid}] == 0 {
+func (l snapshotLifetimes) atLastZxid(o *op) *op {
+	if o == nil || o.f != Read || l[folderSnapshot{o.Key, o.zxid}] == 0 {
 		return o
 	}
 	later := *o
-	later.zxid = l[snapshot{o.Key, o.zxid}]
+	later.zxid = l[folderSnapshot{o.Key, o.zxid}]
 	return &later
 }
 
 // followReads compares each read with what its session, and anybody, had seen before it began. It
 // returns how long snapshots lasted if reads may lag in order, and if they are all current.
-func (c *check) followReads(folders []answersByZxid) (ordered, current lifetimes) {
+func (c *historyCheck) followReads(folders []answersByZxid) (ordered, current snapshotLifetimes) {
 	type watch struct {
 		session string
 		key     int32
@@ -62,8 +62,8 @@ func (c *check) followReads(folders []answersByZxid) (ordered, current lifetimes
 	newest := c.seenBefore()
 	watches := map[watch]*op{}
 	unread := map[place]int32{}
-	ordered = lifetimes{}
-	current = lifetimes{}
+	ordered = snapshotLifetimes{}
+	current = snapshotLifetimes{}
 	for _, o := range c.ops {
 		if o.f == Read && o.Invoked > c.final {
 			unread[place{o.Node, o.Key}] = o.index
@@ -111,7 +111,7 @@ func (c *check) followReads(folders []answersByZxid) (ordered, current lifetimes
 
 // seenBefore returns, by operation, the answer with the highest zxid that its observer had
 // received before it began.
-func (c *check) seenBefore() []*op {
+func (c *historyCheck) seenBefore() []*op {
 	type observer struct {
 		session string
 		node    int16
@@ -149,7 +149,7 @@ func (c *check) seenBefore() []*op {
 
 // checkFreshness reports whether a read may be current. next shows the first change that it lacks,
 // or is nil.
-func (c *check) checkFreshness(read, next *op, folder *answersByZxid) bool {
+func (c *historyCheck) checkFreshness(read, next *op, folder *answersByZxid) bool {
 	newer := folder.first[folder.firstIndexFrom(read.zxid+1):]
 	behind, _ := slices.BinarySearchFunc(newer, read.Invoked, func(o *op, at int32) int { return cmp.Compare(o.Completed, at) })
 	var missed, known *op

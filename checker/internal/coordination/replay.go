@@ -35,13 +35,13 @@ import (
 // why a lost node went, why an orphan stayed, or why a change got past its fence. Other anomalies may
 // stop it, and then the history is not said to hold apart from them.
 
-// A demand is what an answer needs to have happened before its zxid.
-type demand struct {
+// A precondition is what an answer needs to have happened before its zxid.
+type precondition struct {
 	by   *op
 	kind demandKind
 	// For changePossible, change has an unknown outcome and may take effect from now on.
 	change *op
-	node   *node
+	node   *folderEntry
 }
 
 // demandKind also orders the demands of one zxid.
@@ -63,15 +63,15 @@ type serviceState struct {
 	epoch            int64
 	epochMayBeHigher bool // set after an election of unknown outcome, which does not tell its epoch
 	ended            map[*session]bool
-	waiting          []demand // possible changes whose epoch has not begun
-	changed          map[*node]bool
+	waiting          []precondition // possible changes whose epoch has not begun
+	changed          map[*folderEntry]bool
 }
 
-// replay is one search for an order that satisfies all demands.
-type replay struct {
-	*check
-	lifetimes
-	demands      []demand
+// orderSearch is one search for an order that satisfies all demands.
+type orderSearch struct {
+	*historyCheck
+	snapshotLifetimes
+	demands      []precondition
 	hasElections bool // the history has the elections, without which an epoch may begin at any time
 	steps        int  // that are left
 	reached      int  // the furthest demand
@@ -79,7 +79,7 @@ type replay struct {
 
 // explainAll replays the history with reads that are current, and if that fails with reads that lag
 // in order.
-func (c *check) explainAll(election *op, ordered, current lifetimes) {
+func (c *historyCheck) explainAll(election *op, ordered, current snapshotLifetimes) {
 	if !slices.ContainsFunc(c.Anomalies, func(a Anomaly) bool { return a.Kind == Stale }) {
 		o := c.firstUnexplainedAnswer(election, current)
 		if o == nil {
@@ -93,10 +93,10 @@ func (c *check) explainAll(election *op, ordered, current lifetimes) {
 }
 
 // firstUnexplainedAnswer returns the answer beyond which no replay was found, or nil if there is an order.
-func (c *check) firstUnexplainedAnswer(election *op, l lifetimes) *op {
-	r := replay{check: c, lifetimes: l, hasElections: election != nil, demands: c.collectDemands(election, l)}
+func (c *historyCheck) firstUnexplainedAnswer(election *op, l snapshotLifetimes) *op {
+	r := orderSearch{historyCheck: c, snapshotLifetimes: l, hasElections: election != nil, demands: c.collectDemands(election, l)}
 	r.steps = 1_000_000 + 100*len(r.demands)
-	if r.playFrom(&serviceState{ended: map[*session]bool{}, changed: map[*node]bool{}}, 0) {
+	if r.playFrom(&serviceState{ended: map[*session]bool{}, changed: map[*folderEntry]bool{}}, 0) {
 		return nil
 	}
 	return r.demands[r.reached].by
@@ -105,34 +105,34 @@ func (c *check) firstUnexplainedAnswer(election *op, l lifetimes) *op {
 // collectDemands returns what the answers need to have happened, sorted by zxid. For example, the
 // first read to list a node needs the node's creation, if that has an unknown outcome. The result
 // also marks the answer from which on each such change is possible.
-func (c *check) collectDemands(election *op, l lifetimes) (all []demand) {
+func (c *historyCheck) collectDemands(election *op, l snapshotLifetimes) (all []precondition) {
 	answers := c.answered.ops
-	allow := func(change *op, n *node, unchanged *op) {
+	allow := func(change *op, n *folderEntry, unchanged *op) {
 		unchanged = l.atLastZxid(unchanged)
 		if i := sort.Search(len(answers), func(i int) bool { return c.showsLater(change, unchanged, answers[i]) == nil }); i < len(answers) {
-			all = append(all, demand{answers[i], changePossible, change, n})
+			all = append(all, precondition{answers[i], changePossible, change, n})
 		}
 	}
 	for _, n := range c.nodes {
 		if !n.create.happened() {
 			allow(n.create, n, n.absent)
-			all = append(all, demand{by: n.first, kind: nodeCreated, node: n})
+			all = append(all, precondition{by: n.first, kind: nodeCreated, node: n})
 		}
 		if n.missing != nil && !n.lost {
 			for _, attempt := range n.attempts {
 				allow(attempt, n, n.last)
 			}
-			all = append(all, demand{by: n.missing, kind: nodeGone, node: n})
+			all = append(all, precondition{by: n.missing, kind: nodeGone, node: n})
 		}
 	}
 	var elected *op
 	for _, o := range answers {
 		switch {
 		case o.f == Elect:
-			all = append(all, demand{by: o, kind: leaderElected})
+			all = append(all, precondition{by: o, kind: leaderElected})
 			elected = o
 		case o.epoch > 0 && !o.unfenced:
-			all = append(all, demand{by: o, kind: epochValid})
+			all = append(all, precondition{by: o, kind: epochValid})
 		case o.f == Read && election != nil && o.Key == election.Key:
 			kind := leaderGone
 			if o.listsChild(election.name) {
@@ -140,17 +140,19 @@ func (c *check) collectDemands(election *op, l lifetimes) (all []demand) {
 			}
 			for _, by := range slices.Compact([]*op{o, l.atLastZxid(o)}) {
 				if by.zxid != zxidOf(elected) {
-					all = append(all, demand{by: by, kind: kind})
+					all = append(all, precondition{by: by, kind: kind})
 				}
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b demand) int { return cmp.Or(cmp.Compare(a.by.zxid, b.by.zxid), cmp.Compare(a.kind, b.kind)) })
+	slices.SortStableFunc(all, func(a, b precondition) int {
+		return cmp.Or(cmp.Compare(a.by.zxid, b.by.zxid), cmp.Compare(a.kind, b.kind))
+	})
 	return all
 }
 
 // playFrom reports whether the demands from the index from on can all be satisfied. It changes s.
-func (r *replay) playFrom(s *serviceState, from int) bool {
+func (r *orderSearch) playFrom(s *serviceState, from int) bool {
 	for i := from; i < len(r.demands); i++ {
 		r.reached = max(r.reached, i)
 		if r.steps--; r.steps < 0 {
@@ -165,14 +167,14 @@ func (r *replay) playFrom(s *serviceState, from int) bool {
 
 // satisfyDemand changes s so that a demand holds. If it cannot, it reports whether an election of unknown
 // outcome might help.
-func (r *replay) satisfyDemand(s *serviceState, d demand) (satisfied, needsElection bool) {
+func (r *orderSearch) satisfyDemand(s *serviceState, d precondition) (satisfied, needsElection bool) {
 	switch d.kind {
 	case changePossible:
 		s.waiting = append(s.waiting, d)
 		r.applyWaiting(s)
 	case nodeCreated, nodeGone:
 		if !s.changed[d.node] && (d.kind == nodeCreated || !d.node.create.ephemeral || !r.endSession(s, r.sessionByID(d.node.create.session), d.by)) {
-			i := slices.IndexFunc(s.waiting, func(w demand) bool { return w.node == d.node })
+			i := slices.IndexFunc(s.waiting, func(w precondition) bool { return w.node == d.node })
 			if i < 0 {
 				return false, false
 			}
@@ -202,13 +204,13 @@ func (r *replay) satisfyDemand(s *serviceState, d demand) (satisfied, needsElect
 // expiredBefore reports whether a session must have expired before a read began. That is so if the
 // session was closed before the system settled, and the read is a final one. An earlier read may
 // still list the session's nodes, since a closed session takes time to expire.
-func (r *replay) expiredBefore(s *session, read *op) bool {
+func (r *orderSearch) expiredBefore(s *session, read *op) bool {
 	return read.Invoked > r.final && r.mustHaveExpired(s)
 }
 
 // applyWaiting makes the changes that can be made now, and forgets the changes that can never be made.
-func (r *replay) applyWaiting(s *serviceState) {
-	s.waiting = slices.DeleteFunc(s.waiting, func(d demand) bool {
+func (r *orderSearch) applyWaiting(s *serviceState) {
+	s.waiting = slices.DeleteFunc(s.waiting, func(d precondition) bool {
 		switch epoch := d.change.epoch; {
 		case s.ended[r.sessionByID(d.change.session)], epoch > 0 && epoch < s.epoch:
 		case epoch > s.epoch:
@@ -223,7 +225,7 @@ func (r *replay) applyWaiting(s *serviceState) {
 
 // enterEpoch makes an epoch the current one. If it cannot, it reports whether an election of unknown
 // outcome might help. None helps for an epoch that is over, since epochs only rise.
-func (r *replay) enterEpoch(s *serviceState, epoch int64) (entered, needsElection bool) {
+func (r *orderSearch) enterEpoch(s *serviceState, epoch int64) (entered, needsElection bool) {
 	if epoch < s.epoch {
 		return false, false
 	}
@@ -245,11 +247,11 @@ func (r *replay) enterEpoch(s *serviceState, epoch int64) (entered, needsElectio
 // endSession ends a session before the zxid of the answer by, and reports whether that is possible.
 // It is not if a change or a node of the session shows that it was alive at that zxid. A nil session
 // needs no ending.
-func (r *replay) endSession(s *serviceState, who *session, by *op) bool {
+func (r *orderSearch) endSession(s *serviceState, who *session, by *op) bool {
 	if who == nil || s.ended[who] {
 		return true
 	}
-	if who.aliveAt(by.zxid) || slices.ContainsFunc(who.nodes, func(n *node) bool { return !n.orphan && r.atLastZxid(n.last).zxid >= by.zxid }) {
+	if who.aliveAt(by.zxid) || slices.ContainsFunc(who.nodes, func(n *folderEntry) bool { return !n.orphan && r.atLastZxid(n.last).zxid >= by.zxid }) {
 		return false
 	}
 	s.ended[who] = true
@@ -262,7 +264,7 @@ func (r *replay) endSession(s *serviceState, who *session, by *op) bool {
 // tryCandidates lets each possible candidate in turn win an election before the demand at the index
 // at, and reports whether the replay can be finished from there. It first tries the candidates whose
 // sessions must end first, and among these the one that asked last.
-func (r *replay) tryCandidates(s *serviceState, at int) bool {
+func (r *orderSearch) tryCandidates(s *serviceState, at int) bool {
 	by := r.demands[at].by
 	if !r.endSession(s, s.holder, by) {
 		return false

@@ -10,15 +10,15 @@ import (
 type session struct {
 	alive  *op // its acknowledged change with the highest zxid
 	closed *op
-	nodes  []*node  // the ephemeral ones
-	shown  []effect // its changes of unknown outcome that must have happened
+	nodes  []*folderEntry   // the ephemeral ones
+	shown  []observedChange // its changes of unknown outcome that must have happened
 	// ended is the answer with the lowest zxid that shows the end of the session, because it lacks
 	// the session's node named gone. had is the first answer that shows that node to exist.
 	gone       string
 	had, ended *op
 }
 
-func (c *check) sessionByID(id string) *session {
+func (c *historyCheck) sessionByID(id string) *session {
 	if c.sessions[id] == nil {
 		c.sessions[id] = &session{}
 	}
@@ -29,9 +29,9 @@ func (s *session) aliveAt(zxid int64) bool { return s.alive != nil && s.alive.zx
 
 // sessionLivedAt reports whether a change or a node shows that a session lived at the zxid of an answer,
 // or later.
-func (c *check) sessionLivedAt(s *session, o *op) bool {
-	return s.aliveAt(o.zxid) || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.last.zxid >= o.zxid }) ||
-		slices.ContainsFunc(s.shown, func(e effect) bool { return c.showsLater(e.change, e.unchanged, o) != nil })
+func (c *historyCheck) sessionLivedAt(s *session, o *op) bool {
+	return s.aliveAt(o.zxid) || slices.ContainsFunc(s.nodes, func(n *folderEntry) bool { return n.last.zxid >= o.zxid }) ||
+		slices.ContainsFunc(s.shown, func(e observedChange) bool { return c.showsLater(e.change, e.unchanged, o) != nil })
 }
 
 func (s *session) endedBy(gone string, had, ended *op) {
@@ -43,19 +43,19 @@ func (s *session) endedBy(gone string, had, ended *op) {
 }
 
 // mustHaveExpired reports whether the session must be over when a final read begins.
-func (c *check) mustHaveExpired(s *session) bool {
+func (c *historyCheck) mustHaveExpired(s *session) bool {
 	return !c.early && s.closed != nil && s.closed.Completed < c.final
 }
 
 // firstFinal returns the first final read among some answers, or nil.
-func (c *check) firstFinal(answers []*op) *op {
+func (c *historyCheck) firstFinal(answers []*op) *op {
 	if n := slices.IndexFunc(answers, func(o *op) bool { return o.f == Read && o.Invoked > c.final }); n >= 0 {
 		return answers[n]
 	}
 	return nil
 }
 
-func (c *check) findSessions() {
+func (c *historyCheck) findSessions() {
 	for _, o := range c.answered.ops {
 		if o.f != Read {
 			c.sessionByID(o.session).alive = o
@@ -77,7 +77,7 @@ func (c *check) findSessions() {
 //
 // Nobody deleted a, so s had ended by zxid 3. The end of a session is one change that removes all its
 // nodes, so b is an orphan. Had the last read returned zxid 2, it would only be stale.
-func (c *check) findOrphans(folders []answersByZxid) {
+func (c *historyCheck) findOrphans(folders []answersByZxid) {
 	for _, id := range slices.Sorted(maps.Keys(c.sessions)) {
 		s := c.sessions[id]
 		if s.ended != nil {

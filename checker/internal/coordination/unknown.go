@@ -18,11 +18,11 @@ import "slices"
 // they can miss a contradiction that arises only from the choices for several nodes together.
 // Such a history is undecided: see replay.go.
 
-// effect is a change that happened, and an answer that lacks it, or nil.
-type effect struct{ change, unchanged *op }
+// observedChange is a change that happened, and an answer that lacks it, or nil.
+type observedChange struct{ change, unchanged *op }
 
-// obstacle is the reason why a change cannot have taken effect.
-type obstacle struct {
+// rejectionReason is the reason why a change cannot have taken effect.
+type rejectionReason struct {
 	fenced bool // by its epoch, or else by its session
 	// The answer over shows the end of the epoch or session. The answer since shows that the change
 	// came after that end.
@@ -32,7 +32,7 @@ type obstacle struct {
 // showsLater returns an answer that proves that a change took effect after the zxid of the answer
 // other, or nil. There are two such proofs. The answer unchanged, which may be nil, still lacks the
 // change at that zxid or a higher one. Or that zxid had been reached before the change was requested.
-func (c *check) showsLater(change, unchanged, other *op) *op {
+func (c *historyCheck) showsLater(change, unchanged, other *op) *op {
 	if unchanged != nil && other.zxid <= unchanged.zxid {
 		return unchanged
 	}
@@ -40,8 +40,8 @@ func (c *check) showsLater(change, unchanged, other *op) *op {
 }
 
 // obstacleTo returns what forbids a change that took effect after the answer unchanged.
-func (c *check) obstacleTo(change, unchanged *op) (o obstacle, found bool) {
-	for _, o := range []obstacle{{fenced: true, over: c.firstAnswerAfterEpoch(change.epoch)}, {over: c.sessionByID(change.session).ended}} {
+func (c *historyCheck) obstacleTo(change, unchanged *op) (o rejectionReason, found bool) {
+	for _, o := range []rejectionReason{{fenced: true, over: c.firstAnswerAfterEpoch(change.epoch)}, {over: c.sessionByID(change.session).ended}} {
 		if o.over == nil {
 			continue
 		}
@@ -53,7 +53,7 @@ func (c *check) obstacleTo(change, unchanged *op) (o obstacle, found bool) {
 }
 
 // possibleDeletes returns the deletes of unknown outcome that can explain why a node is missing.
-func (c *check) possibleDeletes(n *node) []*op {
+func (c *historyCheck) possibleDeletes(n *folderEntry) []*op {
 	return slices.DeleteFunc(slices.Clone(n.attempts), func(attempt *op) bool {
 		_, found := c.obstacleTo(attempt, n.last)
 		return found || c.reachedBeforeRequest(attempt, n.missing) != nil
@@ -61,14 +61,14 @@ func (c *check) possibleDeletes(n *node) []*op {
 }
 
 // mayHaveExpired reports whether the end of its session can explain why a node is missing.
-func (c *check) mayHaveExpired(n *node) bool {
+func (c *historyCheck) mayHaveExpired(n *folderEntry) bool {
 	return n.create.ephemeral && !c.sessionLivedAt(c.sessionByID(n.create.session), n.missing)
 }
 
 // explainAbsence notes what follows for sessions if there is only one way in which a node can have
 // gone. If no delete can have removed it, its session has ended. If its session cannot have ended and
 // only one delete is possible, that delete took effect, so the session that sent it was alive then.
-func (c *check) explainAbsence(n *node) {
+func (c *historyCheck) explainAbsence(n *folderEntry) {
 	if !c.mayBeDeleted(n) || n.existsAt(n.missing.zxid) {
 		return
 	}
@@ -77,12 +77,12 @@ func (c *check) explainAbsence(n *node) {
 		c.sessionByID(n.create.session).endedBy(n.name, n.first, n.missing)
 	case len(deletes) == 1 && !expired:
 		s := c.sessionByID(deletes[0].session)
-		s.shown = append(s.shown, effect{deletes[0], n.last})
+		s.shown = append(s.shown, observedChange{deletes[0], n.last})
 	}
 }
 
 // checkUnknownChanges checks the changes of unknown outcome that a node needs.
-func (c *check) checkUnknownChanges(n *node) {
+func (c *historyCheck) checkUnknownChanges(n *folderEntry) {
 	if !n.create.happened() {
 		switch o, found := c.obstacleTo(n.create, n.absent); {
 		case o.fenced:

@@ -197,13 +197,13 @@ func (h *history) isInvented(r *access) bool {
 
 // isShort reports whether a counter is below its acknowledged additions, whatever became of the others.
 func (h *history) isShort(r *access) bool {
-	least := h.sumBy(r.key, math.MaxInt)
+	minSum := h.sumBy(r.key, math.MaxInt)
 	for _, w := range h.visible(r) {
 		if w.outcome == "info" {
-			least += min(0, number(w.value))
+			minSum += min(0, number(w.value))
 		}
 	}
-	return h.data == counters && number(r.value) < least
+	return h.data == counters && number(r.value) < minSum
 }
 
 // isStale reports whether a read lacks a change that was acknowledged or read before it began.

@@ -11,12 +11,12 @@ const (
 // answers were. A level that still holds then makes all weaker ones hold. It adds no level to the map.
 // implies must be transitive.
 func Apply[Level comparable, Answer ~string](answers map[Level]Answer, implies func(stronger, weaker Level) bool) {
-	spread(answers, violated, func(known, other Level) bool { return implies(other, known) })
-	spread(answers, holds, implies)
+	propagateAnswer(answers, violated, func(known, other Level) bool { return implies(other, known) })
+	propagateAnswer(answers, holds, implies)
 }
 
-// spread gives an answer to each level for which it follows from a level that has it.
-func spread[Level comparable, Answer ~string](answers map[Level]Answer, answer Answer, follows func(known, other Level) bool) {
+// propagateAnswer gives an answer to each level for which it follows from a level that has it.
+func propagateAnswer[Level comparable, Answer ~string](answers map[Level]Answer, answer Answer, follows func(known, other Level) bool) {
 	known := make([]Level, 0, len(answers))
 	for level, given := range answers {
 		if given == answer {

@@ -29,32 +29,32 @@ const (
 	pointEvery = 16
 )
 
-// beam controls how much the search keeps.
-type beam struct {
+// beamLimits controls how much the search keeps.
+type beamLimits struct {
 	base  int // width if there is no trouble
 	width int
 	// trouble is the last completion at which nothing was left, and level how often the
 	// search went back because of it.
 	trouble, level int
-	points         []checkpoint
+	points         []searchCheckpoint
 }
 
-// checkpoint is a moment to return to, with its lists of open calls.
-type checkpoint struct {
-	moment
+// searchCheckpoint is a moment to return to, with its lists of open calls.
+type searchCheckpoint struct {
+	searchPosition
 	lists [][]int32
 }
 
-// mostExpansions returns how many configurations may be expanded for one completion.
-func (b *beam) mostExpansions() int {
+// maxExpansions returns how many configurations may be expanded for one completion.
+func (b *beamLimits) maxExpansions() int {
 	if b.width == everything {
 		return math.MaxInt
 	}
 	return 8 * b.width
 }
 
-// longestCASChain returns how many open compare-and-sets may lead to a value that a call needs.
-func (b *beam) longestCASChain() int {
+// maxCASChain returns how many open compare-and-sets may lead to a value that a call needs.
+func (b *beamLimits) maxCASChain() int {
 	switch b.width {
 	case everything:
 		return math.MaxInt
@@ -65,12 +65,12 @@ func (b *beam) longestCASChain() int {
 }
 
 // windowedKey searches one key.
-func windowedKey(ctx context.Context, p *model.Program, b *budget) keyResult {
+func windowedKey(ctx context.Context, p *model.Program, b *searchBudget) keyResult {
 	return newWindow(p, b, allReductions, beamWidth).walkHistory(ctx)
 }
 
 // walkHistory walks through the history.
-func (w *window) walkHistory(ctx context.Context) keyResult {
+func (w *searchWindow) walkHistory(ctx context.Context) keyResult {
 	for w.completions < len(w.returns) {
 		if w.completions%pointEvery == 0 {
 			if why := w.reasonToStop(ctx); why != "" {
@@ -98,13 +98,13 @@ func (w *window) walkHistory(ctx context.Context) keyResult {
 }
 
 // giveUp ends a search without an answer, and reports how far it got.
-func (w *window) giveUp(why string) keyResult {
+func (w *searchWindow) giveUp(why string) keyResult {
 	return keyResult{answer: Undecided, reason: fmt.Sprintf("%s, at operation %d of %d", why, w.completions+1, len(w.returns))}
 }
 
 // keepBestConfigurations keeps as many configurations as the beam is wide: the best of each state in
 // turn, since a missing state is the likeliest reason to fail.
-func (w *window) keepBestConfigurations(all []configuration) []configuration {
+func (w *searchWindow) keepBestConfigurations(all []configuration) []configuration {
 	if w.beam.width == everything || len(all) <= w.beam.width {
 		return all
 	}
@@ -138,7 +138,7 @@ func (w *window) keepBestConfigurations(all []configuration) []configuration {
 // costOf returns how much a configuration has used up that it may need later: mainly open
 // calls, which cost more the fewer are left, and writes that could still be hidden.
 // Completed reads and compare-and-sets need nothing more.
-func (w *window) costOf(c *configuration) int {
+func (w *searchWindow) costOf(c *configuration) int {
 	cost := 4*bits.OnesCount64(c.done&w.blind) - 4*bits.OnesCount64(c.done&^w.blind) - 2*bits.OnesCount64(c.free)
 	for _, class := range w.open.lists.lists[c.open] {
 		cost += 8 + 32/int(1+w.supply[class])
@@ -147,13 +147,13 @@ func (w *window) costOf(c *configuration) int {
 }
 
 // recordCheckpoint records a point to return to.
-func (w *window) recordCheckpoint() {
+func (w *searchWindow) recordCheckpoint() {
 	w.subtractCommonUse()
 	w.open.left = slices.DeleteFunc(w.open.left, func(class int32) bool { return w.supply[class] == 0 })
 	if w.beam.base == everything {
 		return
 	}
-	p := checkpoint{w.moment, w.open.lists.lists}
+	p := searchCheckpoint{w.searchPosition, w.open.lists.lists}
 	p.now = slices.Clone(w.now)
 	p.supply = slices.Clone(w.supply)
 	w.beam.points = append(w.beam.points, p)
@@ -161,7 +161,7 @@ func (w *window) recordCheckpoint() {
 }
 
 // thinCheckpoints drops points, so that older ones are further apart.
-func (b *beam) thinCheckpoints() {
+func (b *beamLimits) thinCheckpoints() {
 	last := b.points[len(b.points)-1].completions
 	for i := len(b.points) - 2; i > 0; i-- {
 		before, after := b.points[i-1].completions, b.points[i+1].completions
@@ -173,7 +173,7 @@ func (b *beam) thinCheckpoints() {
 
 // retryWithWiderBeam goes back to a point before the trouble, with a wider beam. If that was not enough
 // before, it first checks whether anything can get through at all.
-func (w *window) retryWithWiderBeam(ctx context.Context) (failedAt int32, refuted bool) {
+func (w *searchWindow) retryWithWiderBeam(ctx context.Context) (failedAt int32, refuted bool) {
 	b := &w.beam
 	if w.completions > b.trouble+2*pointEvery {
 		b.level = 0
@@ -197,7 +197,7 @@ func (w *window) retryWithWiderBeam(ctx context.Context) (failedAt int32, refute
 		}
 	}
 	b.points = b.points[:len(b.points)-1] // rest records it again, and renumbers the lists
-	w.moment = from.moment
+	w.searchPosition = from.searchPosition
 	w.open.lists.lists = from.lists
 	w.listRemainingClasses()
 	b.width = width

@@ -15,7 +15,7 @@ import (
 )
 
 // certified runs a search, and checks the order that it found.
-func certified(t *testing.T, h *histories.History, ops []int32, s *model.Spec, w *window) Answer {
+func certified(t *testing.T, h *histories.History, ops []int32, s *model.Spec, w *searchWindow) Answer {
 	t.Helper()
 	r := w.walkHistory(context.Background())
 	if r.answer == Holds {
@@ -49,7 +49,7 @@ func TestOracleEachWidth(t *testing.T) {
 					t.Fatal(err)
 				}
 				search := func(width int) Answer {
-					w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, width)
+					w := newWindow(&p, &searchBudget{memory: DefaultMemory}, allReductions, width)
 					return certified(t, h, ops, &s, w)
 				}
 				want := search(everything)
@@ -186,7 +186,7 @@ func TestOracleRefuted(t *testing.T) {
 		}
 		want := Holds
 		if spoiled > 0 {
-			want = newWindow(&p, &budget{memory: 1 << 20}, allReductions, everything).walkHistory(context.Background()).answer
+			want = newWindow(&p, &searchBudget{memory: 1 << 20}, allReductions, everything).walkHistory(context.Background()).answer
 		}
 		if want == Undecided {
 			continue
@@ -196,7 +196,7 @@ func TestOracleRefuted(t *testing.T) {
 			illegal++
 		}
 		for _, width := range []int{1, 2, beamWidth} {
-			w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, width)
+			w := newWindow(&p, &searchBudget{memory: DefaultMemory}, allReductions, width)
 			if got := w.walkHistory(context.Background()); got.answer != want {
 				t.Fatalf("seed %d: %v (%s) with width %d, want %v", seed, got.answer, got.reason, width, want)
 			}
@@ -222,11 +222,11 @@ func TestRefuteLeavesOpenCallsToWhatWasLeftOut(t *testing.T) {
 		{"0s write 1 pending; " + rest, false},
 		{"0s write 3 pending; " + rest, true},
 	} {
-		w := newWindow(timedProgram(t, model.Register, c.history), &budget{memory: DefaultMemory}, allReductions, beamWidth)
+		w := newWindow(timedProgram(t, model.Register, c.history), &searchBudget{memory: DefaultMemory}, allReductions, beamWidth)
 		for range 2 {
 			w.passNextCompletion(context.Background())
 		}
-		from := checkpoint{moment: w.moment}
+		from := searchCheckpoint{searchPosition: w.searchPosition}
 		from.supply = make([]uint32, len(w.supply)) // all used
 		w.beam.trouble = len(w.returns)
 		if _, got := w.proveDeadEnd(context.Background(), &from); got != c.want {
@@ -253,7 +253,7 @@ func TestCrowdsAreDecided(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, beamWidth)
+					w := newWindow(&p, &searchBudget{memory: DefaultMemory}, allReductions, beamWidth)
 					if got := certified(t, h, ops, &s, w); got != Holds {
 						t.Error(got)
 					}

@@ -38,7 +38,7 @@ type Brief struct {
 
 // Abridge sets the brief of a failure if it needs one. ops are the operations of its key.
 func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32, spec *model.Spec, o Options) {
-	long := len(f.Witness) > model.MostShown
+	long := len(f.Witness) > model.MaxProofOpsShown
 	// A single operation says enough, unless others offered what it returned.
 	offers := func(i int32) bool {
 		op := &h.Operations[i]
@@ -55,7 +55,7 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 		return
 	}
 	if p, err := model.Compile(h, ops, spec, f.Key); err == nil && !f.Versions && ctx.Err() == nil {
-		b := &budget{memory: o.withDefaults().Memory, steps: witnessSteps}
+		b := &searchBudget{memory: o.withDefaults().Memory, steps: witnessSteps}
 		if f.Brief = lastWindow(ctx, h, spec.Model, &p, b); f.Brief != nil {
 			return
 		}
@@ -78,7 +78,7 @@ const (
 
 // lastWindow returns the window that ends where the search fails, or nil. It begins just before the
 // call that cannot take effect, so that it has all that ran at the same time.
-func lastWindow(ctx context.Context, h *histories.History, m *model.Model, p *model.Program, b *budget) *Brief {
+func lastWindow(ctx context.Context, h *histories.History, m *model.Model, p *model.Program, b *searchBudget) *Brief {
 	describe := m.Describer(h, p.Machine)
 	if describe == nil {
 		return nil

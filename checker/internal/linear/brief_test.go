@@ -63,7 +63,7 @@ func TestAWindowHasExactlyThePossibleStates(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b := lastWindow(t.Context(), h, m, &p, &budget{memory: DefaultMemory})
+			b := lastWindow(t.Context(), h, m, &p, &searchBudget{memory: DefaultMemory})
 			if b == nil {
 				continue
 			}
@@ -164,7 +164,7 @@ func TestAViolationOutlivesTheTimeForItsProof(t *testing.T) {
 		f := &out.failure
 		f.Abridge(ctx, h, ops, &s, Options{})
 		longest = max(longest, len(f.Witness))
-		if len(f.Witness) <= model.MostShown {
+		if len(f.Witness) <= model.MaxProofOpsShown {
 			continue
 		}
 		if b := f.Brief; b == nil || b.Shown[len(b.Shown)-1] != 90 || len(b.Shown)+b.Omitted != len(f.Witness) || f.Minimal || f.Kind != model.ViolationOrder {
@@ -185,22 +185,22 @@ type countedMachine struct {
 func (m *countedMachine) Start() uint64 { m.searches++; return m.Machine.Start() }
 
 func TestReducingEndsWhenItIsOfNoUse(t *testing.T) {
-	searches := func(b budget) int {
+	searches := func(b searchBudget) int {
 		p := timedProgram(t, model.Mutex, modeltest.InTurn(1, "acquire nil", "acquire nil"))
 		counted := &countedMachine{Machine: p.Machine}
 		p.Machine = counted
-		m := minimizer{ctx: t.Context(), p: p, budget: &b, anchor: noAnchor}
+		m := proofMinimizer{ctx: t.Context(), p: p, budget: &b, anchor: noAnchor}
 		m.dropNeedlessCalls(p.Calls)
 		return counted.searches
 	}
-	if with, without := searches(budget{memory: DefaultMemory}), searches(budget{memory: DefaultMemory, steps: 1, taken: 2}); with == 0 || without != 0 {
+	if with, without := searches(searchBudget{memory: DefaultMemory}), searches(searchBudget{memory: DefaultMemory, steps: 1, taken: 2}); with == 0 || without != 0 {
 		t.Errorf("%d searches with steps and %d without, want some and none", with, without)
 	}
 }
 
 func TestWhatIsForgottenOfAReadIsLeftOut(t *testing.T) {
 	p := timedProgram(t, model.CASRegister, "0s..5s read nil; 1s..2s write 1; 3s..4s read 2; 6s..7s write 3")
-	m := minimizer{ctx: t.Context(), p: p, budget: &budget{memory: DefaultMemory}}
+	m := proofMinimizer{ctx: t.Context(), p: p, budget: &searchBudget{memory: DefaultMemory}}
 	for name, calls := range map[string][]model.Call{"cut": m.cutAfterFailure(p.Calls, 4), "after": remainderAfter(p.Calls, &p.Calls[1])} {
 		if calls[0].Op != 1 {
 			t.Errorf("%s: %+v, want the first read to be gone", name, calls)
@@ -215,7 +215,7 @@ func TestShortcutsForRegistersLeaveOtherModelsAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := minimizer{ctx: t.Context(), p: &p, budget: &budget{memory: DefaultMemory}}
+	m := proofMinimizer{ctx: t.Context(), p: &p, budget: &searchBudget{memory: DefaultMemory}}
 	if _, anchor := m.fromLatestWrite(p.Calls); anchor != noAnchor {
 		t.Errorf("a legal history of a counter is illegal from %d on", anchor)
 	}
@@ -232,7 +232,7 @@ func TestShortcutsForRegistersLeaveOtherModelsAlone(t *testing.T) {
 }
 
 func TestOpenCallsAreTriedAfterGoingBack(t *testing.T) {
-	w := window{moment: moment{supply: []uint32{0, 2, 0, 1}}}
+	w := searchWindow{searchPosition: searchPosition{supply: []uint32{0, 2, 0, 1}}}
 	w.listRemainingClasses()
 	if !slices.Contains(w.open.left, 1) || !slices.Contains(w.open.left, 3) {
 		t.Errorf("classes %v, want 1 and 3 among them", w.open.left)
@@ -281,7 +281,7 @@ func TestFailuresOfARewrittenKeyNameItsOwnOperations(t *testing.T) {
 
 func TestWhichFailuresGetABrief(t *testing.T) {
 	twice := "enqueue 1; dequeue 1; dequeue 1; dequeue 5; dequeue nil"
-	wrong := modeltest.InTurn(model.MostShown, "add 1", "read 0")
+	wrong := modeltest.InTurn(model.MaxProofOpsShown, "add 1", "read 0")
 	crowd := func(calls int) string { // after one addition, all run at once
 		all := []string{"0s..1s add 1", fmt.Sprintf("2s..%ds read 0", 2+calls)}
 		for n := 1; n < calls; n++ {
@@ -299,11 +299,11 @@ func TestWhichFailuresGetABrief(t *testing.T) {
 		{model.Queue, twice, []int32{3}, "none"},
 		{model.Queue, twice, []int32{4}, "none"},
 		{model.Queue, twice, []int32{1, 2}, "none"},
-		{model.Counter, wrong, upTo(model.MostShown - 1), "none"},
-		{model.Counter, wrong, upTo(model.MostShown), "a window from 24, 0 omitted"},
-		{model.Counter, "read 7; " + wrong, upTo(model.MostShown), "the last from 19, 19 omitted"},
-		{model.Set, modeltest.InTurn(model.MostShown, "add 1", "read []"), upTo(model.MostShown), "the last from 19, 19 omitted"},
-		{model.Counter, crowd(windowSlots + 1), upTo(model.MostShown), "the last from 19, 19 omitted"},
+		{model.Counter, wrong, upTo(model.MaxProofOpsShown - 1), "none"},
+		{model.Counter, wrong, upTo(model.MaxProofOpsShown), "a window from 24, 0 omitted"},
+		{model.Counter, "read 7; " + wrong, upTo(model.MaxProofOpsShown), "the last from 19, 19 omitted"},
+		{model.Set, modeltest.InTurn(model.MaxProofOpsShown, "add 1", "read []"), upTo(model.MaxProofOpsShown), "the last from 19, 19 omitted"},
+		{model.Counter, crowd(windowSlots + 1), upTo(model.MaxProofOpsShown), "the last from 19, 19 omitted"},
 		{model.Counter, crowd(windowCalls + 1), slices.Repeat([]int32{1}, 25), "a window from 1, 1 omitted"},
 	} {
 		h, s := written(t, c.model, "nil", c.history)

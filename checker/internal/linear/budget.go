@@ -8,10 +8,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 )
 
-// budget limits the searches on one key. Steps and memory are the same on every machine,
+// searchBudget limits the searches on one key. Steps and memory are the same on every machine,
 // so that the verdict is too; the clock matters only for the time limit, which is in the
 // context.
-type budget struct {
+type searchBudget struct {
 	memory int64 // bytes
 	steps  int64 // for all searches together; 0 means no limit
 	taken  int64 // steps so far
@@ -34,7 +34,7 @@ const (
 
 // reasonToStop returns the reason to stop, or "" while a search that uses this many bytes may
 // continue. A quarter of the memory is left for garbage and for tables while they grow.
-func (b *budget) reasonToStop(ctx context.Context, held int64) string {
+func (b *searchBudget) reasonToStop(ctx context.Context, held int64) string {
 	if held > b.memory-b.memory/4 {
 		b.full = true
 		return fmt.Sprintf("the search needs more than its %d MB of memory", b.memory>>20)
@@ -49,10 +49,10 @@ func (b *budget) reasonToStop(ctx context.Context, held int64) string {
 }
 
 // wasExceeded reports whether a search needed more than its budget.
-func (b *budget) wasExceeded() bool { return b.full || b.noStepsLeft() }
+func (b *searchBudget) wasExceeded() bool { return b.full || b.noStepsLeft() }
 
 // noStepsLeft reports whether no steps are left.
-func (b *budget) noStepsLeft() bool { return b.steps > 0 && b.taken > b.steps }
+func (b *searchBudget) noStepsLeft() bool { return b.steps > 0 && b.taken > b.steps }
 
 // whyContextEnded explains why a context ended.
 func whyContextEnded(err error) string {

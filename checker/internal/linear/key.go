@@ -31,8 +31,8 @@ type keyCheck struct {
 }
 
 // newBudget returns a budget of the given steps, with this key's share of the memory.
-func (k *keyCheck) newBudget(steps int64) *budget {
-	return &budget{memory: k.memory / k.share, steps: steps}
+func (k *keyCheck) newBudget(steps int64) *searchBudget {
+	return &searchBudget{memory: k.memory / k.share, steps: steps}
 }
 
 // decideKey decides the key. With engine auto it tries zones first, if they support the model,
@@ -159,7 +159,7 @@ func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 // still are a violation. Treating a compare-and-set as a write allows more orders, which
 // can be too many; then it is kept as it is.
 func (k *keyCheck) reducedZoneViolation(v *model.ZoneViolation, p *model.Program) []model.Call {
-	m := minimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps)}
+	m := proofMinimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps)}
 	for {
 		calls := k.zones.Calls(v)
 		if len(v.AsWrite) == 0 || m.fitsNoOrder(calls) {

@@ -56,7 +56,7 @@ func byDefinition(t *testing.T, h *histories.History, s model.Spec) Answer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory, steps: 200_000}).answer
+	return porcupineKey(context.Background(), &p, &searchBudget{memory: DefaultMemory, steps: 200_000}).answer
 }
 
 // The proofs of two reads look only so far back, which short histories do not reach.
@@ -208,7 +208,7 @@ func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m := minimizer{ctx: context.Background(), p: p.FromAnywhere(), budget: &budget{memory: DefaultMemory}}
+			m := proofMinimizer{ctx: context.Background(), p: p.FromAnywhere(), budget: &searchBudget{memory: DefaultMemory}}
 			if _, anchor := m.fromLatestWrite(p.Calls); anchor != noAnchor {
 				t.Errorf("seed %d: what follows operation %d of a linearizable history is illegal", seed, anchor)
 			}

@@ -220,7 +220,7 @@ func (o Options) withDefaults() Options {
 
 // Exceeded returns the reason why a check that uses this many bytes has to stop, or "".
 func (o Options) Exceeded(ctx context.Context, held int64) string {
-	b := budget{memory: o.withDefaults().Memory}
+	b := searchBudget{memory: o.withDefaults().Memory}
 	return b.reasonToStop(ctx, held)
 }
 

@@ -65,7 +65,7 @@ func (o *openCalls) init(p *model.Program, use reductions) {
 func (o *openCalls) memoryUsed() int64 { return o.lists.held }
 
 // listRemainingClasses lists the classes with any call left, which are few in a long history.
-func (w *window) listRemainingClasses() {
+func (w *searchWindow) listRemainingClasses() {
 	w.open.left = w.open.left[:0]
 	for n, left := range w.supply {
 		if left > 0 {
@@ -75,12 +75,12 @@ func (w *window) listRemainingClasses() {
 }
 
 // canUse reports whether a configuration has a call of a class left.
-func (w *window) canUse(c *configuration, class int32) bool {
+func (w *searchWindow) canUse(c *configuration, class int32) bool {
 	return w.open.lists.callsUsed(c.open, class) < w.supply[class]
 }
 
 // useOpen records that a configuration has used a call of a class.
-func (w *window) useOpen(c *configuration, class int32) {
+func (w *searchWindow) useOpen(c *configuration, class int32) {
 	if !w.open.endless {
 		c.open = w.open.lists.withOneMoreCall(c.open, class)
 	}
@@ -90,7 +90,7 @@ func (w *window) useOpen(c *configuration, class int32) {
 // wait until a pending call needs its value: a read or cas, or an open cas that leads to
 // such a value. Any other update placed between the update and the first call that sees
 // it would hide it. The beam limits how many open cas may follow one another.
-func (w *window) listPromisingClasses() {
+func (w *searchWindow) listPromisingClasses() {
 	o := &w.open
 	o.awaited = o.awaited[:0]
 	o.wanted = o.wanted[:0]
@@ -101,7 +101,7 @@ func (w *window) listPromisingClasses() {
 	for left := w.pending &^ w.blind; left != 0; left &= left - 1 {
 		o.recordNeededValue(w.pendingCall(bits.TrailingZeros64(left)))
 	}
-	for from, chain := 0, w.beam.longestCASChain(); from < len(o.wanted); chain-- {
+	for from, chain := 0, w.beam.maxCASChain(); from < len(o.wanted); chain-- {
 		to := len(o.wanted)
 		for _, value := range o.wanted[from:to] {
 			for _, n := range o.leaving[value] {
@@ -132,18 +132,18 @@ func (o *openCalls) recordNeededValue(c *model.Call) {
 type openLists struct {
 	lists [][]int32
 	index map[string]uint32
-	after map[use]uint32 // the list after a use, for fast lookup
-	held  int64          // bytes
+	after map[classUse]uint32 // the list after a use, for fast lookup
+	held  int64               // bytes
 }
 
-// use means that a configuration with a list uses one more call of a class.
-type use struct {
+// classUse means that a configuration with a list uses one more call of a class.
+type classUse struct {
 	list  uint32
 	class int32
 }
 
 func (l *openLists) init() {
-	*l = openLists{lists: [][]int32{nil}, index: map[string]uint32{"": 0}, after: map[use]uint32{}}
+	*l = openLists{lists: [][]int32{nil}, index: map[string]uint32{"": 0}, after: map[classUse]uint32{}}
 }
 
 // callsUsed returns how many calls of a class a list has used.
@@ -158,7 +158,7 @@ func (l *openLists) callsUsed(list uint32, class int32) (n uint32) {
 
 // withOneMoreCall returns the list that has used one more call of a class.
 func (l *openLists) withOneMoreCall(list uint32, class int32) uint32 {
-	step := use{list, class}
+	step := classUse{list, class}
 	n, ok := l.after[step]
 	if !ok {
 		old := l.lists[list]
@@ -172,7 +172,7 @@ func (l *openLists) withOneMoreCall(list uint32, class int32) uint32 {
 
 // subtractCommonUse subtracts from the supply of a class what all configurations have used of it.
 // This keeps lists short, and drops the lists that are no longer needed.
-func (w *window) subtractCommonUse() {
+func (w *searchWindow) subtractCommonUse() {
 	if len(w.supply) == 0 {
 		return
 	}

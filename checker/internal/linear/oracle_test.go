@@ -96,7 +96,7 @@ func agree(t *testing.T, h *histories.History, ops []int32, s model.Spec) Answer
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
+	want := porcupineKey(context.Background(), &p, &searchBudget{memory: DefaultMemory}).answer
 	if len(p.Calls) <= 7 {
 		if everyOrder(&p) != (want == Holds) {
 			t.Errorf("all orders: %v, porcupine: %v", everyOrder(&p), want)
@@ -165,7 +165,7 @@ func checkWitness(t *testing.T, h *histories.History, s model.Spec, engine Engin
 	}
 	// Forgotten enqueues may have happened in any order, which can be more than
 	// porcupine can hold; then the witness stands by itself, see checkMinimal.
-	if got := porcupineKey(context.Background(), &p, &budget{memory: 64 << 20}).answer; got == Holds {
+	if got := porcupineKey(context.Background(), &p, &searchBudget{memory: 64 << 20}).answer; got == Holds {
 		t.Errorf("%s: witness %v, loose %v: with all else forgotten the history is legal", engine, f.Witness, f.Loose)
 	}
 }
@@ -203,10 +203,10 @@ func checkMinimal(t *testing.T, h *histories.History, s model.Spec, engine Engin
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := minimizer{p: &p}
+		m := proofMinimizer{p: &p}
 		loose := m.countUncertainCalls(p.Calls)
 		p.Calls = m.markCertainCAS(p.Calls)
-		answer := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
+		answer := porcupineKey(context.Background(), &p, &searchBudget{memory: DefaultMemory}).answer
 		if len(p.Calls) <= 7 && everyOrder(&p) != (answer == Holds) {
 			t.Errorf("%s: all orders and porcupine disagree on witness %+v", engine, f)
 		}

@@ -22,7 +22,7 @@ import (
 // and its answer is discarded.
 
 // porcupineKey searches one key.
-func porcupineKey(ctx context.Context, p *model.Program, b *budget) keyResult {
+func porcupineKey(ctx context.Context, p *model.Program, b *searchBudget) keyResult {
 	history := make([]porcupine.Operation, len(p.Calls))
 	for i := range p.Calls {
 		c := &p.Calls[i]
@@ -58,7 +58,7 @@ func porcupineKey(ctx context.Context, p *model.Program, b *budget) keyResult {
 // memoryGuard counts the memory that porcupine uses and ends its search.
 type memoryGuard struct {
 	ctx      context.Context
-	budget   *budget
+	budget   *searchBudget
 	machine  model.Machine
 	entry    int64 // bytes of one configuration in porcupine's memo
 	accepted int64 // configurations looked up in the memo: each hashes once

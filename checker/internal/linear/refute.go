@@ -28,15 +28,15 @@ const (
 
 // proveDeadEnd reports whether no configuration gets from a checkpoint past the failure, and returns
 // the completion that shows it.
-func (w *window) proveDeadEnd(ctx context.Context, from *checkpoint) (failedAt int32, refuted bool) {
+func (w *searchWindow) proveDeadEnd(ctx context.Context, from *searchCheckpoint) (failedAt int32, refuted bool) {
 	cas := from.pending &^ (from.reads | from.blind)
 	if _, register := w.p.Machine.(model.RegisterMachine); !register || bits.OnesCount64(cas) > refuteCAS {
 		return 0, false
 	}
 	until := min(w.beam.trouble+2*pointEvery, len(w.returns))
 	r := *w
-	r.moment = from.moment
-	r.beam = beam{width: refuteWidth, level: refuteWidth}
+	r.searchPosition = from.searchPosition
+	r.beam = beamLimits{width: refuteWidth, level: refuteWidth}
 	r.next = nil
 	r.queue = nil
 	r.met = map[configuration]struct{}{}
@@ -54,7 +54,7 @@ func (w *window) proveDeadEnd(ctx context.Context, from *checkpoint) (failedAt i
 			}
 		}
 	}
-	for most := w.budget.taken + refuteSteps<<min(w.beam.level, 20); r.completions < until && w.budget.taken < most && !r.cut; {
+	for maxSteps := w.budget.taken + refuteSteps<<min(w.beam.level, 20); r.completions < until && w.budget.taken < maxSteps && !r.cut; {
 		if r.passNextCompletion(ctx).answer != "" {
 			break
 		}
@@ -70,7 +70,7 @@ func (w *window) proveDeadEnd(ctx context.Context, from *checkpoint) (failedAt i
 // invokedBefore returns one call for each class with any call invoked before a point. The supply
 // at that point would be wrong: it lacks what the kept configurations had used, but
 // others may not have used it.
-func (o *openCalls) invokedBefore(from *checkpoint) []uint32 {
+func (o *openCalls) invokedBefore(from *searchCheckpoint) []uint32 {
 	supply := make([]uint32, len(o.classes))
 	for n := range o.classes {
 		if int(o.classes[n].first) < from.invocations {
@@ -82,7 +82,7 @@ func (o *openCalls) invokedBefore(from *checkpoint) []uint32 {
 
 // neededValues lists the values that some call has to find between a point and a completion,
 // plus one that none needs, which represents all others.
-func (w *window) neededValues(from *checkpoint, until int) []uint64 {
+func (w *searchWindow) neededValues(from *searchCheckpoint, until int) []uint64 {
 	var needs openCalls
 	for left := from.pending &^ from.blind; left != 0; left &= left - 1 {
 		needs.recordNeededValue(&w.p.Calls[from.slots[bits.TrailingZeros64(left)]])

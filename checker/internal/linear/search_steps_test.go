@@ -13,8 +13,8 @@ import (
 func TestTheSearchTakesFewSteps(t *testing.T) {
 	for _, c := range []struct {
 		crowd
-		spoiled int   // reads of random values, which make it violated
-		most    int64 // about a tenth more than it took
+		spoiled  int   // reads of random values, which make it violated
+		maxSteps int64 // about a tenth more than it took
 	}{
 		{crowd{5, 1000, 5, 20}, 0, 75_000},
 		{crowd{20, 1000, 5, 5}, 0, 192_000},
@@ -31,13 +31,13 @@ func TestTheSearchTakesFewSteps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b := budget{memory: DefaultMemory}
+		b := searchBudget{memory: DefaultMemory}
 		want := Holds
 		if c.spoiled > 0 {
 			want = Violated
 		}
-		if r := windowedKey(context.Background(), &p, &b); r.answer != want || b.taken > c.most {
-			t.Errorf("%+v: %s after %d steps, want %s after at most %d", c, r.answer, b.taken, want, c.most)
+		if r := windowedKey(context.Background(), &p, &b); r.answer != want || b.taken > c.maxSteps {
+			t.Errorf("%+v: %s after %d steps, want %s after at most %d", c, r.answer, b.taken, want, c.maxSteps)
 		}
 	}
 }

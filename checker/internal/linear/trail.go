@@ -9,9 +9,9 @@ import (
 // walks through the history again and adds what the search did not have to decide, which
 // are matching reads and hidden writes.
 
-// step is the last call that took effect on the way to a configuration.
-type step struct {
-	before *step
+// trailStep is the last call that took effect on the way to a configuration.
+type trailStep struct {
+	before *trailStep
 	// call is the number of the call; for an open call, the number of the first call in its class.
 	call       int32
 	completion int32 // at which it took effect
@@ -19,10 +19,10 @@ type step struct {
 
 // finalOrder returns the order that led to one of the final configurations, as indexes
 // into History.Operations.
-func (w *window) finalOrder() []int32 {
+func (w *searchWindow) finalOrder() []int32 {
 	calls := w.p.Calls
-	r := retrace{
-		window: w, order: make([]int32, 0, len(calls)), state: w.p.Machine.Start(),
+	r := trailReplay{
+		searchWindow: w, order: make([]int32, 0, len(calls)), state: w.p.Machine.Start(),
 		open: make([][]int32, len(w.open.classes)),
 	}
 	for i, class := range w.open.classOf {
@@ -30,7 +30,7 @@ func (w *window) finalOrder() []int32 {
 			r.open[class] = append(r.open[class], calls[i].Op)
 		}
 	}
-	var trail []*step
+	var trail []*trailStep
 	chosen := make([]bool, len(calls))
 	for s := w.now[0].trail; s != nil; s = s.before {
 		trail = append(trail, s)
@@ -51,9 +51,9 @@ func (w *window) finalOrder() []int32 {
 	return r.order
 }
 
-// retrace follows the trail of a search.
-type retrace struct {
-	*window
+// trailReplay follows the trail of a search.
+type trailReplay struct {
+	*searchWindow
 	order   []int32
 	state   uint64
 	pending []*model.Call // calls without their own step that have no place yet
@@ -61,10 +61,10 @@ type retrace struct {
 }
 
 // applyCall lets a call of the trail take effect, together with the writes that it hides.
-func (r *retrace) applyCall(number int32) {
+func (r *trailReplay) applyCall(number int32) {
 	c := &r.p.Calls[number]
 	op := r.p.Calls[number].Op
-	if class := r.window.open.classOf[number]; class != forgotten {
+	if class := r.searchWindow.open.classOf[number]; class != forgotten {
 		op = r.open[class][0]
 		r.open[class] = r.open[class][1:]
 	}
@@ -77,12 +77,12 @@ func (r *retrace) applyCall(number int32) {
 }
 
 // takeReads lets the pending reads that fit the state take effect.
-func (r *retrace) takeReads() {
+func (r *trailReplay) takeReads() {
 	r.placePending(func(c *model.Call) bool { return c.IsRead() && r.readFits(r.state, c) })
 }
 
 // placePending adds some of the pending calls to the order.
-func (r *retrace) placePending(some func(*model.Call) bool) {
+func (r *trailReplay) placePending(some func(*model.Call) bool) {
 	left := r.pending[:0]
 	for _, c := range r.pending {
 		if some(c) {

@@ -65,10 +65,10 @@ const windowSlots = 64
 // configuration is one possible state of the search.
 type configuration struct {
 	state uint64
-	done  uint64 // pending calls that have taken effect, by slot
-	free  uint64 // pending blind writes that could have been hidden, by slot
-	open  uint32 // the number of its list of used open calls
-	trail *step  // how the search got here; see trail.go
+	done  uint64     // pending calls that have taken effect, by slot
+	free  uint64     // pending blind writes that could have been hidden, by slot
+	open  uint32     // the number of its list of used open calls
+	trail *trailStep // how the search got here; see trail.go
 }
 
 // reductions selects among the reductions above, so that each can be compared with the
@@ -84,8 +84,8 @@ type reductions struct {
 // allReductions enables all reductions, as in every normal search.
 var allReductions = reductions{true, true, true, true, true, true, true}
 
-// moment is a position of the search, with everything needed to continue from there.
-type moment struct {
+// searchPosition is a position of the search, with everything needed to continue from there.
+type searchPosition struct {
 	completions, invocations int // already passed
 
 	now   []configuration
@@ -99,31 +99,31 @@ type moment struct {
 	cut    bool     // some configurations were left out
 }
 
-// window is the working memory of a search.
-type window struct {
-	moment
+// searchWindow is the working memory of a search.
+type searchWindow struct {
+	searchPosition
 	p   *model.Program
 	use reductions
 	// telling is set if reads can change a state, see readFits.
 	telling bool
 	returns []int32 // the calls that complete, in order of completion
 	open    openCalls
-	beam    beam
-	budget  *budget
+	beam    beamLimits
+	budget  *searchBudget
 
 	starves func(state uint64, c *model.Call, calls []int32) []int32 // may be nil
 	starved []int32
 
 	next, queue []configuration
 	met         map[configuration]struct{} // see isNew
-	mostMet     int                        // a table that is cleared keeps its size
+	peakMetSize int                        // a table that is cleared keeps its size
 }
 
-func newWindow(p *model.Program, b *budget, use reductions, width int) *window {
-	w := &window{
+func newWindow(p *model.Program, b *searchBudget, use reductions, width int) *searchWindow {
+	w := &searchWindow{
 		p: p, use: use, budget: b, starves: p.Starves(),
 		returns: model.ByCompletion(p.Calls),
-		beam:    beam{base: width, width: width, trouble: -2 * pointEvery},
+		beam:    beamLimits{base: width, width: width, trouble: -2 * pointEvery},
 		met:     map[configuration]struct{}{},
 	}
 	w.now = []configuration{{state: p.Machine.Start()}}
@@ -135,7 +135,7 @@ func newWindow(p *model.Program, b *budget, use reductions, width int) *window {
 
 // passNextCompletion moves the search past the next completion. A result with an answer ends the
 // search.
-func (w *window) passNextCompletion(ctx context.Context) keyResult {
+func (w *searchWindow) passNextCompletion(ctx context.Context) keyResult {
 	w.budget.taken++
 	last := w.returns[w.completions]
 	done := &w.p.Calls[last]
@@ -166,10 +166,10 @@ func (w *window) passNextCompletion(ctx context.Context) keyResult {
 }
 
 // pendingCall returns the pending call in a slot.
-func (w *window) pendingCall(slot int) *model.Call { return &w.p.Calls[w.slots[slot]] }
+func (w *searchWindow) pendingCall(slot int) *model.Call { return &w.p.Calls[w.slots[slot]] }
 
 // slotOf returns the slot of a pending call.
-func (w *window) slotOf(call int32) int {
+func (w *searchWindow) slotOf(call int32) int {
 	left := w.pending
 	for w.slots[bits.TrailingZeros64(left)] != call {
 		left &= left - 1
@@ -178,7 +178,7 @@ func (w *window) slotOf(call int32) int {
 }
 
 // admitCall puts a call into a slot, and lets it take effect if it is a matching read.
-func (w *window) admitCall(slot int, number int32) {
+func (w *searchWindow) admitCall(slot int, number int32) {
 	bit := uint64(1) << slot
 	c := &w.p.Calls[number]
 	w.slots[slot] = number
@@ -201,7 +201,7 @@ func (w *window) admitCall(slot int, number int32) {
 }
 
 // rankAmongEqualUpdates compares a new update with the pending ones that are equal to it.
-func (w *window) rankAmongEqualUpdates(slot int) {
+func (w *searchWindow) rankAmongEqualUpdates(slot int) {
 	c := w.pendingCall(slot)
 	for left := w.pending &^ w.reads; left != 0; left &= left - 1 {
 		n := bits.TrailingZeros64(left)
@@ -218,14 +218,14 @@ func (w *window) rankAmongEqualUpdates(slot int) {
 // readFits reports whether a read fits a state and leaves it unchanged. A read that
 // reveals the version of a state whose version was open changes the state, and is tried
 // like an update.
-func (w *window) readFits(state uint64, read *model.Call) bool {
+func (w *searchWindow) readFits(state uint64, read *model.Call) bool {
 	next, ok := w.p.Machine.Step(state, read)
 	return ok && next == state
 }
 
 // completeCall removes the call in a slot from the window: by now it must have taken effect
 // in every configuration.
-func (w *window) completeCall(ctx context.Context, slot int) (why string) {
+func (w *searchWindow) completeCall(ctx context.Context, slot int) (why string) {
 	x := uint64(1) << slot
 	w.next = w.next[:0]
 	w.queue = w.queue[:0]
@@ -254,14 +254,14 @@ func (w *window) completeCall(ctx context.Context, slot int) (why string) {
 }
 
 // searchUntilEffect follows the configurations in the queue until x has taken effect.
-func (w *window) searchUntilEffect(ctx context.Context, x uint64) (why string) {
+func (w *searchWindow) searchUntilEffect(ctx context.Context, x uint64) (why string) {
 	if len(w.met) > 0 {
 		clear(w.met)
 	}
 	w.listPromisingClasses()
-	most := w.beam.mostExpansions()
+	maxExpansions := w.beam.maxExpansions()
 	for i := 0; i < len(w.queue); i++ {
-		if i == most {
+		if i == maxExpansions {
 			w.cut = true
 			break
 		}
@@ -276,19 +276,19 @@ func (w *window) searchUntilEffect(ctx context.Context, x uint64) (why string) {
 }
 
 // reasonToStop returns the reason to stop, or "" while the search may continue.
-func (w *window) reasonToStop(ctx context.Context) string {
+func (w *searchWindow) reasonToStop(ctx context.Context) string {
 	const listed, inTable = 40 + 16, 88 // bytes of a configuration with its step, and in a table that has just grown
 	kept := cap(w.next) + cap(w.now) + cap(w.queue)
 	for i := range w.beam.points {
 		kept += len(w.beam.points[i].now)
 	}
-	w.mostMet = max(w.mostMet, len(w.met))
-	held := int64(kept)*listed + int64(w.mostMet)*inTable + w.p.Machine.Bytes() + w.open.memoryUsed()
+	w.peakMetSize = max(w.peakMetSize, len(w.met))
+	held := int64(kept)*listed + int64(w.peakMetSize)*inTable + w.p.Machine.Bytes() + w.open.memoryUsed()
 	return w.budget.reasonToStop(ctx, held)
 }
 
 // emptySlot empties a slot.
-func (w *window) emptySlot(slot int) {
+func (w *searchWindow) emptySlot(slot int) {
 	x := uint64(1) << slot
 	w.pending &^= x
 	w.reads &^= x
@@ -299,7 +299,7 @@ func (w *window) emptySlot(slot int) {
 }
 
 // tryNextCalls tries every call that may take effect next in c on the way to x.
-func (w *window) tryNextCalls(c configuration, x uint64) {
+func (w *searchWindow) tryNextCalls(c configuration, x uint64) {
 	alone := w.p.Pure && w.reads&^c.done == 0
 	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
 		bit := left & -left
@@ -353,7 +353,7 @@ func (w *window) tryNextCalls(c configuration, x uint64) {
 }
 
 // tooSoon reports whether a call would overwrite for good what another has yet to read.
-func (w *window) tooSoon(c *configuration, call int32) bool {
+func (w *searchWindow) tooSoon(c *configuration, call int32) bool {
 	w.starved = w.starves(c.state, &w.p.Calls[call], w.starved[:0])
 	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
 		if other := w.slots[bits.TrailingZeros64(left)]; other != call && slices.Contains(w.starved, other) {
@@ -365,7 +365,7 @@ func (w *window) tooSoon(c *configuration, call int32) bool {
 
 // recordConfiguration records a configuration that a call led to on the way to x. If that call was a
 // blind write other than x, it does so only if something could see the write.
-func (w *window) recordConfiguration(c configuration, by int32, x uint64, mustBeSeen bool) {
+func (w *searchWindow) recordConfiguration(c configuration, by int32, x uint64, mustBeSeen bool) {
 	w.budget.taken++
 	seen := false
 	for left := w.reads & w.pending &^ c.done; left != 0; left &= left - 1 {
@@ -386,7 +386,7 @@ func (w *window) recordConfiguration(c configuration, by int32, x uint64, mustBe
 	if !finished && !w.isNew(c) {
 		return
 	}
-	c.trail = &step{c.trail, by, int32(w.completions)}
+	c.trail = &trailStep{c.trail, by, int32(w.completions)}
 	if finished {
 		c.done &^= x
 		w.next = append(w.next, c) // undominated removes duplicates
@@ -397,7 +397,7 @@ func (w *window) recordConfiguration(c configuration, by int32, x uint64, mustBe
 
 // isNew reports whether a configuration is not in the queue yet. A few are compared one
 // by one; for more a table is used.
-func (w *window) isNew(c configuration) bool {
+func (w *searchWindow) isNew(c configuration) bool {
 	const few = 16
 	if len(w.queue) <= few {
 		return !slices.ContainsFunc(w.queue, func(other configuration) bool { return sameConfiguration(other, c) })
@@ -422,7 +422,7 @@ func sameConfiguration(a, b configuration) bool {
 }
 
 // canFollow reports whether an update that is not blind can take effect in c.
-func (w *window) canFollow(c configuration) bool {
+func (w *searchWindow) canFollow(c configuration) bool {
 	for left := w.pending &^ (c.done | w.blind | w.reads); left != 0; left &= left - 1 {
 		if _, ok := w.p.Machine.Step(c.state, w.pendingCall(bits.TrailingZeros64(left))); ok {
 			return true
@@ -441,7 +441,7 @@ func (w *window) canFollow(c configuration) bool {
 }
 
 // dropDominated sorts configurations and drops each configuration that another one dominates.
-func (w *window) dropDominated(all []configuration) []configuration {
+func (w *searchWindow) dropDominated(all []configuration) []configuration {
 	if len(all) < 2 {
 		return all
 	}
@@ -477,7 +477,7 @@ func (w *window) dropDominated(all []configuration) []configuration {
 
 // dominates reports whether a can do everything that b can, given that the state and the
 // updates in effect, other than blind writes, are the same.
-func (w *window) dominates(a, b *configuration) bool {
+func (w *searchWindow) dominates(a, b *configuration) bool {
 	if b.done&w.reads&^a.done != 0 {
 		return false
 	}

@@ -75,7 +75,7 @@ func TestTheWindowedSearchStaysSmall(t *testing.T) {
 			"0s..4s write 2; 1s write 1 pending; 2s..3s read 1; 5s..6s read 1", Holds},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := windowedKey(context.Background(), timedProgram(t, c.model, c.history), &budget{memory: 2 << 20})
+			got := windowedKey(context.Background(), timedProgram(t, c.model, c.history), &searchBudget{memory: 2 << 20})
 			if got.answer != c.want {
 				t.Errorf("%v (%s); want %v", got.answer, got.reason, c.want)
 			}
@@ -89,12 +89,12 @@ func TestTheWindowedSearchStopsWhenTold(t *testing.T) {
 	for _, c := range []struct {
 		name, history, reason string
 		context               context.Context
-		budget                budget
+		budget                searchBudget
 	}{
-		{"at the first completion, though it takes no search", "0s..1s read nil", "the search was cancelled, at operation 1 of 1", cancelled, budget{memory: DefaultMemory}},
-		{"before the first step", "0s..1s write 1", "the search needs more than its 0 MB of memory, at operation 1 of 1", context.Background(), budget{memory: 1}},
+		{"at the first completion, though it takes no search", "0s..1s read nil", "the search was cancelled, at operation 1 of 1", cancelled, searchBudget{memory: DefaultMemory}},
+		{"before the first step", "0s..1s write 1", "the search needs more than its 0 MB of memory, at operation 1 of 1", context.Background(), searchBudget{memory: 1}},
 		{"after its steps", atOnce(each(2*pointEvery, func(i int) string { return fmt.Sprint("write ", i) })...),
-			"the search gave up after 0 million steps, at operation 17 of 32", context.Background(), budget{memory: DefaultMemory, steps: 10}},
+			"the search gave up after 0 million steps, at operation 17 of 32", context.Background(), searchBudget{memory: DefaultMemory, steps: 10}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := windowedKey(c.context, timedProgram(t, model.Register, c.history), &c.budget)
@@ -108,7 +108,7 @@ func TestTheWindowedSearchStopsWhenTold(t *testing.T) {
 // A single completion can take more than all the steps there are.
 func TestTheWindowedSearchStopsBetweenCompletions(t *testing.T) {
 	p := timedProgram(t, model.Counter, atOnce(append([]string{"read 1000"}, each(24, func(i int) string { return fmt.Sprint("add ", i) })...)...))
-	got := newWindow(p, &budget{memory: DefaultMemory, steps: 100_000}, allReductions, everything).walkHistory(context.Background())
+	got := newWindow(p, &searchBudget{memory: DefaultMemory, steps: 100_000}, allReductions, everything).walkHistory(context.Background())
 	if got.answer != Undecided || got.reason != "the search gave up after 0 million steps, at operation 1 of 25" {
 		t.Errorf("%v (%s)", got.answer, got.reason)
 	}
@@ -142,7 +142,7 @@ func TestTheDominatedAreDropped(t *testing.T) {
 		read1, read2, blind1, blind2, fixed1, fixed2 = 1, 2, 4, 8, 16, 32
 		reads, blind                                 = read1 | read2, blind1 | blind2
 	)
-	w := window{use: reductions{dominated: true}, moment: moment{pending: reads | blind | fixed1 | fixed2, reads: reads, blind: blind}}
+	w := searchWindow{use: reductions{dominated: true}, searchPosition: searchPosition{pending: reads | blind | fixed1 | fixed2, reads: reads, blind: blind}}
 	w.open.lists.init()
 	one, other := w.open.lists.withOneMoreCall(0, 0), w.open.lists.withOneMoreCall(0, 1)
 	used := [][2]int{{0, 0}, {1, 0}, {0, 1}, {1, 1}}

@@ -45,7 +45,7 @@ func TestOracleEachReduction(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					got := certified(t, h, ops, &s, newWindow(&p, &budget{memory: DefaultMemory}, c.use, everything))
+					got := certified(t, h, ops, &s, newWindow(&p, &searchBudget{memory: DefaultMemory}, c.use, everything))
 					if i == 0 {
 						plain = got
 						if len(p.Calls) <= 7 && everyOrder(&p) != (plain == Holds) {

@@ -47,7 +47,7 @@ func Witness(ctx context.Context, h *histories.History, p *model.Program) []int3
 // buildConfirmedWitness builds the witness of a violation and has porcupine confirm it.
 func (k *keyCheck) buildConfirmedWitness(out *keyOutcome, p *model.Program) {
 	// The verdict is already certain. If time runs out, the witness stays as long as it is by then.
-	m := minimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps), anchor: noAnchor}
+	m := proofMinimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps), anchor: noAnchor}
 	calls := m.cutAfterFailure(out.fails, out.failedAt)
 	out.failure.Anchor = noAnchor
 	if open := p.FromAnywhere(); len(calls) > unanchored || (open != nil && len(calls) > model.MaxLoose) {
@@ -74,7 +74,7 @@ func (k *keyCheck) buildConfirmedWitness(out *keyOutcome, p *model.Program) {
 	_, out.failure.Versions = p.Machine.(*model.VersionedMachine)
 	if out.kind == "" || out.kind == model.ViolationOrder {
 		out.failure.Kind = model.ViolationOrder
-		if len(calls) <= model.MostShown { // among more, some read always follows another value
+		if len(calls) <= model.MaxProofOpsShown { // among more, some read always follows another value
 			out.failure.Kind = nameViolation(calls)
 		}
 	}
@@ -93,7 +93,7 @@ func (k *keyCheck) setWitness(out *keyOutcome, p *model.Program, calls []model.C
 			out.failure.AsWrite = append(out.failure.AsWrite, calls[i].Op)
 		}
 	}
-	if p.Machine == nil || (k.ctx.Err() != nil && len(calls) > model.MostShown) {
+	if p.Machine == nil || (k.ctx.Err() != nil && len(calls) > model.MaxProofOpsShown) {
 		return
 	}
 	switch porcupineKey(k.ctx, p, k.newBudget(witnessSteps)).answer {
@@ -108,11 +108,11 @@ func (k *keyCheck) setWitness(out *keyOutcome, p *model.Program, calls []model.C
 	}
 }
 
-// minimizer reduces a violation to few operations.
-type minimizer struct {
+// proofMinimizer reduces a violation to few operations.
+type proofMinimizer struct {
 	ctx    context.Context
 	p      *model.Program
-	budget *budget
+	budget *searchBudget
 	anchor int32 // operation that must not be forgotten, or noAnchor
 	// limited restricts the loose operations to MaxLoose.
 	limited bool
@@ -121,10 +121,10 @@ type minimizer struct {
 }
 
 // outOfBudget reports whether the steps or the time have run out.
-func (m *minimizer) outOfBudget() bool { return m.budget.noStepsLeft() || m.ctx.Err() != nil }
+func (m *proofMinimizer) outOfBudget() bool { return m.budget.noStepsLeft() || m.ctx.Err() != nil }
 
 // fitsNoOrder reports whether calls certainly fit no legal order.
-func (m *minimizer) fitsNoOrder(calls []model.Call) bool {
+func (m *proofMinimizer) fitsNoOrder(calls []model.Call) bool {
 	q := model.Program{Calls: calls, Machine: m.p.Machine, Pure: m.p.Pure}
 	width := beamWidth
 	if _, register := m.p.Machine.(model.RegisterMachine); !register {
@@ -138,7 +138,7 @@ func (m *minimizer) fitsNoOrder(calls []model.Call) bool {
 // cutAfterFailure leaves out what was invoked after the search failed at a completion, and
 // forgets what completed after it. The search knew what pending operations
 // would later return, so the cut may have to come after these operations as well.
-func (m *minimizer) cutAfterFailure(calls []model.Call, end int32) []model.Call {
+func (m *proofMinimizer) cutAfterFailure(calls []model.Call, end int32) []model.Call {
 	if end <= 0 {
 		return calls
 	}
@@ -181,7 +181,7 @@ const anchors = 128
 // completed before the write began are left out, and operations that overlap it are forgotten,
 // as they may have taken effect before or after it: reads among them could return values
 // that are left out. It returns noAnchor if there is no such write among the last few.
-func (m *minimizer) fromLatestWrite(calls []model.Call) ([]model.Call, int32) {
+func (m *proofMinimizer) fromLatestWrite(calls []model.Call) ([]model.Call, int32) {
 	if _, register := m.p.Machine.(model.RegisterMachine); !register && m.p.Resets == nil {
 		return nil, noAnchor
 	}
@@ -224,21 +224,21 @@ func remainderAfter(calls []model.Call, a *model.Call) []model.Call {
 // dropNeedlessCalls forgets operations until forgetting any one more makes the rest linearizable:
 // first in halves, quarters and so on, then one by one. It reports whether it finished
 // within its steps, with no doubt about the last round.
-func (m *minimizer) dropNeedlessCalls(calls []model.Call) ([]model.Call, bool) {
+func (m *proofMinimizer) dropNeedlessCalls(calls []model.Call) ([]model.Call, bool) {
 	m.doubtful = false
 	calls = model.Sweep(m.p.Machine, calls)
 	// Once more parts are needed than can be shown, a brief will replace the witness. But its reads
 	// are shown by themselves in some proofs, and so should be few.
-	most := model.MostShown
+	maxNeeded := model.MaxProofOpsShown
 	if slices.ContainsFunc(calls, func(c model.Call) bool { return c.IsRead() }) {
-		most = len(calls)
+		maxNeeded = len(calls)
 	}
 	for size := len(calls) / 2; size >= 1; size = (size + 1) / 2 {
 		changed := false
 		needed := 0
 		m.doubtful = false
 		for from := 0; from < len(calls); {
-			if m.outOfBudget() || needed > most {
+			if m.outOfBudget() || needed > maxNeeded {
 				return calls, false
 			}
 			trial, forgot := model.ForgetRange(calls, from, min(from+size, len(calls)), m.anchor)
@@ -272,7 +272,7 @@ func (m *minimizer) dropNeedlessCalls(calls []model.Call) ([]model.Call, bool) {
 // its value was returned or expected by a call that happened, and nothing else could have left that value.
 // They may still take effect at any time, so this changes no answer, but it saves the search the orders
 // in which they do not.
-func (m *minimizer) markCertainCAS(calls []model.Call) []model.Call {
+func (m *proofMinimizer) markCertainCAS(calls []model.Call) []model.Call {
 	machine, register := m.p.Machine.(model.RegisterMachine)
 	if !register {
 		return calls
@@ -311,7 +311,7 @@ func (m *minimizer) markCertainCAS(calls []model.Call) []model.Call {
 }
 
 // countUncertainCalls counts the calls that may or may not have happened.
-func (m *minimizer) countUncertainCalls(calls []model.Call) int {
+func (m *proofMinimizer) countUncertainCalls(calls []model.Call) int {
 	n := 0
 	for _, c := range m.markCertainCAS(calls) {
 		if !c.Known {

@@ -10,7 +10,7 @@ import (
 
 // AckQueue is a queue that removes a message once it is acknowledged.
 var AckQueue = completeDefinition(&ackQueueModel, Model{
-	Ignored: RepeatedAcks, rule: uninterruptible(ruleAckQueue),
+	Ignored: RepeatedAcks, rule: withoutContext(ruleAckQueue),
 	object: func(h *histories.History, initial histories.Datum) (object, error) {
 		first, _ := h.Data.Unpack(initial).Elements()
 		return newPlainAckQueue(&h.Data, first), nil

@@ -42,8 +42,8 @@ const (
 	violationWaiting     = "dequeue found nothing while a message was waiting"
 )
 
-// delivery holds the calls about one message. Call n begins at moment n.
-type delivery struct {
+// messageCalls holds the calls about one message. Call n begins at moment n.
+type messageCalls struct {
 	copies         int
 	enqueue        int32 // noCall if the message was there from the start
 	dequeues, acks []int32
@@ -53,22 +53,22 @@ type delivery struct {
 
 // neededDequeue is a message that a dequeue of unknown outcome must have taken by the end of a call.
 type neededDequeue struct {
-	message *delivery
+	message *messageCalls
 	by      int32 // the call
 	moment  int32
 }
 
 // ackRule is the working memory of the rule.
 type ackRule struct {
-	*subject
-	moments                moments
-	messages               []*delivery
+	*keyHistory
+	moments                invocationPositions
+	messages               []*messageCalls
 	empty, unknownDequeues []int32 // dequeues that found nothing, and dequeues of unknown outcome
 }
 
 // ruleAckQueue decides the calls of one queue in O(n log n) time, or returns why it cannot.
-func ruleAckQueue(o *subject) (Ruling, error) {
-	q := ackRule{subject: o, moments: momentsOf(o.calls)}
+func ruleAckQueue(o *keyHistory) (Ruling, error) {
+	q := ackRule{keyHistory: o, moments: momentsOf(o.calls)}
 	q.groupByMessage()
 	repeated := false
 	for _, m := range q.messages {
@@ -81,7 +81,7 @@ func ruleAckQueue(o *subject) (Ruling, error) {
 	if repeated {
 		return Ruling{}, BeyondError("the fast engine needs each message to be enqueued only once")
 	}
-	slices.SortStableFunc(q.messages, func(a, b *delivery) int { return cmp.Compare(a.enter, b.enter) })
+	slices.SortStableFunc(q.messages, func(a, b *messageCalls) int { return cmp.Compare(a.enter, b.enter) })
 	slices.SortStableFunc(q.empty, func(a, b int32) int { return cmp.Compare(q.lastMoment(a), q.lastMoment(b)) })
 	at, needs := q.placeEmpty()
 	short := q.unmetNeeds(needs)
@@ -117,11 +117,11 @@ func (q *ackRule) isEmpty(i int32) bool {
 
 // groupByMessage sorts the calls by message. An ack of unknown outcome never helps, and is left out.
 func (q *ackRule) groupByMessage() {
-	index := map[histories.Value]*delivery{}
-	about := func(v histories.Value) *delivery {
+	index := map[histories.Value]*messageCalls{}
+	about := func(v histories.Value) *messageCalls {
 		m := index[v]
 		if m == nil {
-			m = &delivery{enqueue: noCall}
+			m = &messageCalls{enqueue: noCall}
 			index[v] = m
 			q.messages = append(q.messages, m)
 		}
@@ -151,7 +151,7 @@ func (q *ackRule) groupByMessage() {
 }
 
 // checkMessage checks the calls about one message against each other, and finds when it waits.
-func (q *ackRule) checkMessage(m *delivery) Ruling {
+func (q *ackRule) checkMessage(m *messageCalls) Ruling {
 	end := int32(len(q.calls))
 	m.enter = end
 	m.leave = end
@@ -192,7 +192,7 @@ func (q *ackRule) checkMessage(m *delivery) Ruling {
 }
 
 // appendWaitProof appends the calls that show when a message waited.
-func (q *ackRule) appendWaitProof(proof []Call, m *delivery) []Call {
+func (q *ackRule) appendWaitProof(proof []Call, m *messageCalls) []Call {
 	for _, i := range []int32{m.enqueue, m.proof, m.leave} {
 		if i != noCall && int(i) < len(q.calls) {
 			proof = append(proof, q.calls[i])
@@ -212,8 +212,8 @@ func (q *ackRule) placeEmpty() (at []int32, needs []neededDequeue) {
 	moment := noPlace
 	next := 0
 	for _, e := range q.empty {
-		for most := int32(0); moment < e; most++ {
-			moment = waiting.lastAtMost(e, q.lastMoment(e)+1, most)
+		for maxWaiting := int32(0); moment < e; maxWaiting++ {
+			moment = waiting.lastAtMost(e, q.lastMoment(e)+1, maxWaiting)
 		}
 		at = append(at, moment)
 		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {

@@ -20,28 +20,28 @@ var Bank = completeDefinition(&bank, Model{
 	Lacking: "no two reads of the balances to compare; read them before the first transfer too, or set --initial",
 })
 
-// accounts holds the balances. Until they are known, it holds the least that each can be, given
+// accountBalances holds the balances. Until they are known, it holds the least that each can be, given
 // that no account was ever overdrawn.
-type accounts struct {
+type accountBalances struct {
 	ledger histories.Value
 	known  bool
 }
 
-func (a accounts) String() string { return a.ledger.String() }
+func (a accountBalances) String() string { return a.ledger.String() }
 
-var bank = Definition[accounts]{
+var bank = Definition[accountBalances]{
 	Name: "bank",
 	// A read is not listed in Reads, since it may set the balances.
 	Updates: functions.Names(functions.Read, functions.Transfer),
-	Start: func(v histories.Value) (accounts, error) {
+	Start: func(v histories.Value) (accountBalances, error) {
 		all, ok := Balances(v)
 		switch {
 		case v.IsNil():
-			return accounts{}, nil
+			return accountBalances{}, nil
 		case !ok:
-			return accounts{}, fmt.Errorf("expected a map of accounts and balances, found %v", v)
+			return accountBalances{}, fmt.Errorf("expected a map of accounts and balances, found %v", v)
 		}
-		return accounts{accountsOfBalances(all), true}, nil
+		return accountBalances{accountsOfBalances(all), true}, nil
 	},
 	Refuse: func(op Op) error {
 		if _, ok := newTransfer(op.Input); op.F == "transfer" && !ok {
@@ -52,18 +52,18 @@ var bank = Definition[accounts]{
 		}
 		return nil
 	},
-	Step: func(held accounts, op Op) (accounts, bool) {
+	Step: func(held accountBalances, op Op) (accountBalances, bool) {
 		if op.F == "read" {
 			if !op.Known {
 				return held, true
 			}
 			all, _ := Balances(op.Output)
-			found := accounts{accountsOfBalances(all), true}
+			found := accountBalances{accountsOfBalances(all), true}
 			if held.known || Overdrawn(all) {
 				return found, held == found && !Overdrawn(all)
 			}
-			least, _ := Balances(held.ledger)
-			for account, n := range least {
+			minBalances, _ := Balances(held.ledger)
+			for account, n := range minBalances {
 				if balance, listed := all[account]; !listed || balance < n {
 					return held, false
 				}
@@ -77,7 +77,7 @@ var bank = Definition[accounts]{
 		}
 		all[t.from] -= t.amount
 		all[t.to] += t.amount
-		return accounts{accountsOfBalances(all), held.known}, !Overdrawn(all) // also if a balance overflows
+		return accountBalances{accountsOfBalances(all), held.known}, !Overdrawn(all) // also if a balance overflows
 	},
 }
 

@@ -25,7 +25,7 @@ const (
 )
 
 // ruleBank checks the total of each read, and then looks for an order: see sum_search.go.
-func ruleBank(ctx context.Context, o *subject) (Ruling, error) {
+func ruleBank(ctx context.Context, o *keyHistory) (Ruling, error) {
 	const irregular BeyondError = "the fast engine needs the same accounts in every read, and none overdrawn at first"
 	o.calls = slices.DeleteFunc(o.calls, func(c Call) bool { return !c.Known && o.h.Operations[c.Op].F == histories.Read })
 	s := newSums(o)
@@ -95,7 +95,7 @@ func ruleBank(ctx context.Context, o *subject) (Ruling, error) {
 	if beyond != nil {
 		return Ruling{}, beyond
 	}
-	return s.decide(ctx)
+	return s.searchForOrder(ctx)
 }
 
 func byText(a, b histories.Value) int { return strings.Compare(a.EDN(), b.EDN()) }

@@ -42,7 +42,7 @@ func Certify(h *histories.History, ops []int32, s *Spec, key int32, order []int3
 		if op.Outcome == histories.Happened && op.Completed < latest {
 			return fmt.Errorf("place %d of the order: operation %d was over at %d, before one that stands no later was invoked at %d", place, i, op.Completed, latest)
 		}
-		if err := object.take(op); err != nil {
+		if err := object.execute(op); err != nil {
 			return fmt.Errorf("place %d of the order: operation %d %w", place, i, err)
 		}
 	}
@@ -62,7 +62,7 @@ func Replay(h *histories.History, s *Spec, key int32, order []int32) error {
 		return err
 	}
 	for _, i := range order {
-		if err := object.take(&h.Operations[i]); err != nil {
+		if err := object.execute(&h.Operations[i]); err != nil {
 			return fmt.Errorf("operation %d %w", i, err)
 		}
 	}
@@ -89,15 +89,15 @@ func placedOperations(ops []int32, key int32, order []int32) ([]bool, error) {
 
 // object is the content of a key. It executes operations one at a time.
 type object interface {
-	// take executes an operation, or returns an error if it cannot have returned what it
+	// execute executes an operation, or returns an error if it cannot have returned what it
 	// did.
-	take(op *histories.Operation) error
+	execute(op *histories.Operation) error
 }
 
 // newObject returns the object of a key before its first operation.
 func newObject(h *histories.History, s *Spec, key int32) (object, error) {
 	if s.Model.object == nil {
-		return s.Model.Own.object(h, s.Start(key))
+		return s.Model.Own.newObject(h, s.Start(key))
 	}
 	return s.Model.object(h, s.Start(key))
 }
@@ -111,13 +111,13 @@ func mismatchError(met, returned any) error {
 // exactly one if it counts; a version that no operation returned stays open between two
 // limits.
 type plainRegister struct {
-	data             *histories.Data
-	value            histories.Datum
-	versions, counts bool
-	least, most      int64
+	data                   *histories.Data
+	value                  histories.Datum
+	versions, counts       bool
+	minVersion, maxVersion int64
 }
 
-func (r *plainRegister) take(op *histories.Operation) error {
+func (r *plainRegister) execute(op *histories.Operation) error {
 	happened := op.Outcome == histories.Happened
 	left := op.Argument
 	switch op.F {
@@ -137,12 +137,12 @@ func (r *plainRegister) take(op *histories.Operation) error {
 	}
 	// A write of the current value may change nothing.
 	if left != r.value || op.F == histories.CAS {
-		r.least++
+		r.minVersion++
 	}
 	if !r.counts {
-		r.most = math.MaxInt64
-	} else if r.most != math.MaxInt64 {
-		r.most++
+		r.maxVersion = math.MaxInt64
+	} else if r.maxVersion != math.MaxInt64 {
+		r.maxVersion++
 	}
 	r.value = left
 	if happened {
@@ -157,21 +157,21 @@ func (r *plainRegister) checkVersion(op *histories.Operation) error {
 	if !r.versions || op.Version == histories.UnknownVersion {
 		return nil
 	}
-	if op.Version < r.least || op.Version > r.most {
-		met := fmt.Sprint("version ", r.least)
-		if r.least != r.most {
-			met = fmt.Sprintf("a version from %d to %d", r.least, r.most)
+	if op.Version < r.minVersion || op.Version > r.maxVersion {
+		met := fmt.Sprint("version ", r.minVersion)
+		if r.minVersion != r.maxVersion {
+			met = fmt.Sprintf("a version from %d to %d", r.minVersion, r.maxVersion)
 		}
 		return mismatchError(met, fmt.Sprint("version ", op.Version))
 	}
-	r.least, r.most = op.Version, op.Version
+	r.minVersion, r.maxVersion = op.Version, op.Version
 	return nil
 }
 
 // plainMutex is held or free.
 type plainMutex struct{ held bool }
 
-func (m *plainMutex) take(op *histories.Operation) error {
+func (m *plainMutex) execute(op *histories.Operation) error {
 	acquire := op.F == histories.Acquire
 	if op.Outcome == histories.Happened && m.held == acquire {
 		if acquire {
@@ -189,7 +189,7 @@ type plainCounter struct {
 	sum  int64
 }
 
-func (c *plainCounter) take(op *histories.Operation) error {
+func (c *plainCounter) execute(op *histories.Operation) error {
 	if op.F == histories.Add {
 		n, ok := c.data.Unpack(op.Argument).AsInt()
 		if !ok {
@@ -214,7 +214,7 @@ type plainSet struct {
 	reads int
 }
 
-func (s *plainSet) take(op *histories.Operation) error {
+func (s *plainSet) execute(op *histories.Operation) error {
 	if op.F == histories.Add {
 		s.seen[s.data.Unpack(op.Argument)] = s.reads
 		return nil

@@ -27,14 +27,14 @@ func newPlainAckQueue(data *histories.Data, first []histories.Value) *plainAckQu
 	return q
 }
 
-func (q *plainAckQueue) deliver(m histories.Value) {
+func (q *plainAckQueue) markDelivered(m histories.Value) {
 	q.delivered[m]++
 	if q.waiting[m]--; q.waiting[m] == 0 {
 		delete(q.waiting, m)
 	}
 }
 
-func (q *plainAckQueue) take(op *histories.Operation) error {
+func (q *plainAckQueue) execute(op *histories.Operation) error {
 	happened := op.Outcome == histories.Happened
 	switch m := q.data.Unpack(op.Argument); {
 	case op.F == histories.Enqueue:
@@ -42,7 +42,7 @@ func (q *plainAckQueue) take(op *histories.Operation) error {
 	case op.F != histories.Dequeue:
 		if q.delivered[m] == 0 && q.waiting[m] > 0 && q.unknown > 0 {
 			q.unknown--
-			q.deliver(m)
+			q.markDelivered(m)
 		}
 		if q.delivered[m] > 0 {
 			q.delivered[m]--
@@ -64,7 +64,7 @@ func (q *plainAckQueue) take(op *histories.Operation) error {
 		}
 	default:
 		if m = q.data.Unpack(op.Result); q.waiting[m] > 0 {
-			q.deliver(m)
+			q.markDelivered(m)
 		} else if q.delivered[m] == 0 {
 			return fmt.Errorf("returned %v, which was not in the queue", m)
 		}
@@ -81,7 +81,7 @@ type plainBank struct {
 	early    []transfer
 }
 
-func (b *plainBank) take(op *histories.Operation) error {
+func (b *plainBank) execute(op *histories.Operation) error {
 	happened := op.Outcome == histories.Happened
 	if op.F != histories.Read {
 		t, _ := newTransfer(b.data.Unpack(op.Argument))

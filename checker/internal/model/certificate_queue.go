@@ -10,7 +10,7 @@ import (
 // plainQueue is a queue of any kind, or a stack.
 type plainQueue struct {
 	data     *histories.Data
-	takes    discipline
+	takes    dequeueOrder
 	elements smallestFirst // a heap in a priority queue, else the oldest first
 
 	// For an unordered queue: the count of each element, and how many were taken that are
@@ -18,19 +18,19 @@ type plainQueue struct {
 	in, taken map[histories.Value]int
 }
 
-func newPlainQueue(data *histories.Data, m discipline, initial []histories.Value) (*plainQueue, error) {
+func newPlainQueue(data *histories.Data, m dequeueOrder, initial []histories.Value) (*plainQueue, error) {
 	q := &plainQueue{data: data, takes: m, in: map[histories.Value]int{}, taken: map[histories.Value]int{}}
 	for _, v := range initial {
-		if err := q.put(v); err != nil {
+		if err := q.addElement(v); err != nil {
 			return nil, fmt.Errorf("initial value of a %s %w", m, err)
 		}
 	}
 	return q, nil
 }
 
-func (q *plainQueue) take(op *histories.Operation) error {
+func (q *plainQueue) execute(op *histories.Operation) error {
 	if op.F == histories.Enqueue || op.F == histories.Push {
-		return q.put(q.data.Unpack(op.Argument))
+		return q.addElement(q.data.Unpack(op.Argument))
 	}
 	happened, returned := op.Outcome == histories.Happened, q.data.Unpack(op.Result)
 	next, some := q.next()
@@ -46,12 +46,12 @@ func (q *plainQueue) take(op *histories.Operation) error {
 	case happened && (returned.IsNil() || returned != next):
 		return mismatchError(next, returned)
 	}
-	q.drop()
+	q.removeNext()
 	return nil
 }
 
-// put adds an element.
-func (q *plainQueue) put(v histories.Value) error {
+// addElement adds an element.
+func (q *plainQueue) addElement(v histories.Value) error {
 	switch q.takes {
 	case leastFirst:
 		if _, ok := v.AsInt(); !ok {
@@ -82,8 +82,8 @@ func (q *plainQueue) next() (v histories.Value, some bool) {
 	return q.elements[0], true
 }
 
-// drop removes the next element.
-func (q *plainQueue) drop() {
+// removeNext removes the next element.
+func (q *plainQueue) removeNext() {
 	switch q.takes {
 	case leastFirst:
 		heap.Pop(&q.elements)

@@ -66,16 +66,16 @@ func newCounterMachine(h *histories.History, initial histories.Datum, calls []Ca
 // checkOverflow returns an error if some of the additions lead beyond 64 bits. The sum would wrap
 // around, and might then agree with a wrong read.
 func (m counterMachine) checkOverflow(h *histories.History, calls []Call) error {
-	least, most := int64(m.initial), int64(m.initial)
+	minSum, maxSum := int64(m.initial), int64(m.initial)
 	for i := range calls {
 		n := int64(calls[i].Arg)
 		if calls[i].IsRead() {
 			continue
 		}
-		if least+min(n, 0) > least || most+max(n, 0) < most {
+		if minSum+min(n, 0) > minSum || maxSum+max(n, 0) < maxSum {
 			return Malformed(h, calls[i].Op, "the sum may not fit into 64 bits; add smaller amounts")
 		}
-		least, most = least+min(n, 0), most+max(n, 0)
+		minSum, maxSum = minSum+min(n, 0), maxSum+max(n, 0)
 	}
 	return nil
 }

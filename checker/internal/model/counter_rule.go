@@ -29,19 +29,19 @@ const (
 type counterRule struct {
 	calls   []Call
 	initial uint64
-	step    uint64   // what is added every time
-	reads   []uint64 // how many additions each needs, and its call; in this order
-	stages  []stage  // by call
+	step    uint64       // what is added every time
+	reads   []uint64     // how many additions each needs, and its call; in this order
+	stages  []orderStage // by call
 }
 
 // ruleCounter decides the calls of one counter, or returns why it cannot.
-func ruleCounter(ctx context.Context, o *subject) (Ruling, error) {
+func ruleCounter(ctx context.Context, o *keyHistory) (Ruling, error) {
 	calls := o.calls
 	machine, err := newCounterMachine(o.h, o.initial, calls)
 	if err != nil {
 		return Ruling{}, err
 	}
-	c := counterRule{calls: calls, initial: machine.initial, stages: make([]stage, len(calls))}
+	c := counterRule{calls: calls, initial: machine.initial, stages: make([]orderStage, len(calls))}
 	if !c.findStep() {
 		return ruleSums(ctx, o, int64(c.initial))
 	}
@@ -87,8 +87,8 @@ func (c *counterRule) findStep() bool {
 		c.step = 1
 	}
 	step := int64(c.step)
-	most := 1 << 62 / (additions + 1)
-	return -most <= step && step <= most
+	maxStep := 1 << 62 / (additions + 1)
+	return -maxStep <= step && step <= maxStep
 }
 
 // changesCounter reports whether a call changes the counter.
@@ -103,7 +103,7 @@ func (c *counterRule) assignStages() Ruling {
 		// at any time.
 		c.stages[i].later = true
 		if c.changesCounter(i) {
-			c.stages[i] = stage{level: int32(2 * len(c.reads))}
+			c.stages[i] = orderStage{level: int32(2 * len(c.reads))}
 		}
 	}
 	first := c.firstToEnd()
@@ -132,7 +132,7 @@ func (c *counterRule) assignStages() Ruling {
 		if placed < int(word>>32) {
 			return c.inventedReadViolation(violationTooMuch, first[n])
 		}
-		c.stages[uint32(word)] = stage{level: int32(2*n + 1)}
+		c.stages[uint32(word)] = orderStage{level: int32(2*n + 1)}
 	}
 	return Ruling{}
 }

@@ -26,7 +26,7 @@ import (
 // an order, on which no answer rests: see sum_search.go.
 
 // ruleSums decides the calls of a counterMachine that starts with initial, or returns why it cannot.
-func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
+func ruleSums(ctx context.Context, o *keyHistory, initial int64) (Ruling, error) {
 	s := newSums(o)
 	s.size = 2
 	s.start = []int64{initial, -initial}
@@ -68,7 +68,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 		return r, nil
 	}
 	if !s.rising {
-		return s.decide(ctx)
+		return s.searchForOrder(ctx)
 	}
 
 	s.spare = make([]int64, len(o.calls))
@@ -86,5 +86,5 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 	for n := len(reads) - 2; n >= 0; n-- {
 		s.spare[reads[n]] = min(s.spare[reads[n]], s.spare[reads[n+1]])
 	}
-	return s.decide(ctx)
+	return s.searchForOrder(ctx)
 }

@@ -11,7 +11,7 @@ import (
 
 // FencedLock is a lock whose acquires return rising tokens.
 var FencedLock = completeDefinition(&fencedLockModel, Model{
-	rule: uninterruptible(ruleFencedLock),
+	rule: withoutContext(ruleFencedLock),
 	Evidence: func(_ *histories.History, op *histories.Operation, started bool) Evidence {
 		return evidenceOf(op.F == histories.Acquire || op.Argument != NilDatum, started)
 	},

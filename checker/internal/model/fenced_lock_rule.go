@@ -36,7 +36,7 @@ type lockUse struct {
 }
 
 // ruleFencedLock decides the calls of one lock in O(n log n) time.
-func ruleFencedLock(o *subject) (Ruling, error) {
+func ruleFencedLock(o *keyHistory) (Ruling, error) {
 	first, err := fencedLockModel.initialState(o.h, o.initial)
 	if err != nil {
 		return Ruling{}, err
@@ -97,10 +97,10 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 	}
 
 	slices.SortFunc(calls, byInvocation)
-	stages := make([]stage, len(calls))
+	stages := make([]orderStage, len(calls))
 	for i := range calls {
 		level, named := levels[calls[i].Op]
-		stages[i] = stage{level, !named}
+		stages[i] = orderStage{level, !named}
 	}
 	order, endedFirst, beganLater := inStages(calls, stages)
 	if endedFirst == noCall {

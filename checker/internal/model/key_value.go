@@ -15,48 +15,48 @@ var KeyValue = completeDefinition(&keyValue, Model{
 	},
 })
 
-var keyValue = Definition[stored]{
+var keyValue = Definition[storedValue]{
 	Name:  "key-value",
 	Reads: functions.Names(functions.Read), Updates: functions.Names(functions.Write, functions.CAS, functions.Append, functions.Delete),
-	Start: func(v histories.Value) (stored, error) { return stored{value: v}, nil },
-	Step: func(s stored, op Op) (stored, bool) {
+	Start: func(v histories.Value) (storedValue, error) { return storedValue{value: v}, nil },
+	Step: func(s storedValue, op Op) (storedValue, bool) {
 		switch op.F {
 		case "read":
-			return s, s.is(op.Output)
+			return s, s.holdsValue(op.Output)
 		case "cas":
 			expected, replacement, _ := op.Input.AsPair()
-			return stored{value: replacement}, s.is(expected)
+			return storedValue{value: replacement}, s.holdsValue(expected)
 		case "append":
-			return s.appended(op.Input), true
+			return s.withAppended(op.Input), true
 		case "delete":
-			return stored{}, true
+			return storedValue{}, true
 		}
-		return stored{value: op.Input}, true
+		return storedValue{value: op.Input}, true
 	},
 }
 
-// stored is the value of a key. Strings that were appended where there was nothing may be
+// storedValue is the value of a key. Strings that were appended where there was nothing may be
 // one string or a list of them, depending on the store: then other is that list.
-type stored struct {
+type storedValue struct {
 	value, other histories.Value
 	// garbled is set after an append that did not fit the type of the value. Whatever a store
 	// makes of that, the model cannot confirm it, so no read fits.
 	garbled bool
 }
 
-func (s stored) String() string {
+func (s storedValue) String() string {
 	if s.garbled {
 		return "an append of the wrong type"
 	}
 	return s.value.EDN()
 }
 
-func (s stored) is(v histories.Value) bool {
+func (s storedValue) holdsValue(v histories.Value) bool {
 	return !s.garbled && (v == s.value || (v == s.other && !v.IsNil()))
 }
 
-// appended returns a value with another one added at its end.
-func (s stored) appended(more histories.Value) stored {
+// withAppended returns a value with another one added at its end.
+func (s storedValue) withAppended(more histories.Value) storedValue {
 	if s.garbled {
 		return s
 	}
@@ -65,11 +65,11 @@ func (s stored) appended(more histories.Value) stored {
 	if !text || (!ofText && !s.value.IsNil()) {
 		elements, isList := cmp.Or(s.other, s.value).Elements()
 		if !isList && !s.value.IsNil() {
-			return stored{garbled: true}
+			return storedValue{garbled: true}
 		}
-		return stored{value: histories.List(append(elements, more)...)}
+		return storedValue{value: histories.List(append(elements, more)...)}
 	}
-	next := stored{value: histories.String(head + tail)}
+	next := storedValue{value: histories.String(head + tail)}
 	if elements, _ := s.other.Elements(); s.value.IsNil() || len(elements) > 0 {
 		next.other = histories.List(append(elements, more)...)
 	}

@@ -49,7 +49,7 @@ type Rewritten struct {
 
 // valueParser finds the ways to make values. Lists are spelled as texts too.
 type valueParser struct {
-	*subject
+	*keyHistory
 	lists    bool
 	elements map[histories.Value]uint32
 	numbers  map[histories.Value]histories.Datum // the register's value for each written one
@@ -92,7 +92,7 @@ func (l *textIndex) eachPrefixOf(text string, found func(length int, entries []i
 // AsRegister rewrites the calls of one key of the model KeyValue. If a value cannot have been
 // made, it returns a violation instead, and if that is ambiguous, a BeyondError.
 func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewritten, Ruling, error) {
-	sp := valueParser{subject: &subject{h, calls, s, s.Start(key)}}
+	sp := valueParser{keyHistory: &keyHistory{h, calls, s, s.Start(key)}}
 	ambiguous := BeyondError("the fast engine needs only one way to make each value")
 	if !sp.collectParts() {
 		return nil, Ruling{}, ambiguous

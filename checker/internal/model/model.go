@@ -45,7 +45,7 @@ type Model struct {
 
 	// A model has at most one of these exact rules. Zones is set if [Zones] decides it.
 	Zones bool
-	rule  func(context.Context, *subject) (Ruling, error)
+	rule  func(context.Context, *keyHistory) (Ruling, error)
 	// Rewrite turns a key into a register, or decides it.
 	Rewrite func(h *histories.History, calls []Call, s *Spec, key int32) (*Rewritten, Ruling, error)
 	// Narrow returns the only operations of a key that need a search, or nil if the key is linearizable.

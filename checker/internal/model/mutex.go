@@ -24,7 +24,7 @@ var Mutex = &Model{
 		}
 		return "free"
 	},
-	rule: uninterruptible(ruleMutex),
+	rule: withoutContext(ruleMutex),
 	part: func(h *histories.History, p Part, calls []Call) Machine {
 		m, _ := newMutexMachine(h, h.Data.Pack(p.Initial), calls)
 		return m

@@ -34,7 +34,7 @@ const (
 )
 
 // ruleMutex decides the calls of one mutex.
-func ruleMutex(o *subject) (Ruling, error) {
+func ruleMutex(o *keyHistory) (Ruling, error) {
 	calls := o.calls
 	machine, err := newMutexMachine(o.h, o.initial, calls)
 	if err != nil {
@@ -84,7 +84,7 @@ func ruleMutex(o *subject) (Ruling, error) {
 
 // outOfTurn proves that a call cannot take effect. It looks for the shortest time up to its end that
 // contains two more calls of its kind than there are of the other kind during that time.
-func outOfTurn(o *subject, machine RegisterMachine, last int32) Ruling {
+func outOfTurn(o *keyHistory, machine RegisterMachine, last int32) Ruling {
 	calls := o.calls
 	end := o.calls[last]
 	var same, others []Call

@@ -33,20 +33,20 @@ type Op struct {
 
 // Own is a Definition with any type of state.
 type Own interface {
-	machine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error)
-	object(h *histories.History, initial histories.Datum) (object, error)
+	newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error)
+	newObject(h *histories.History, initial histories.Datum) (object, error)
 	Actions(h *histories.History) *actionTable
 	Starts() bool
 	// Functions returns the names of the functions that change nothing, and the names of all other functions.
 	Functions() (reads, updates []string)
-	refuse(h *histories.History, op *histories.Operation) error
+	validateOp(h *histories.History, op *histories.Operation) error
 }
 
 func (d *Definition[S]) Starts() bool { return d.Start != nil }
 
 func (d *Definition[S]) Functions() (reads, updates []string) { return d.Reads, d.Updates }
 
-func (d *Definition[S]) refuse(h *histories.History, op *histories.Operation) error {
+func (d *Definition[S]) validateOp(h *histories.History, op *histories.Operation) error {
 	if d.Refuse == nil {
 		return nil
 	}
@@ -120,7 +120,7 @@ type ownStep struct {
 
 const refused = ^uint64(0)
 
-func (d *Definition[S]) machine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
+func (d *Definition[S]) newMachine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
 	first, err := d.initialState(h, initial)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
 	at := ownStep{state, c.Arg, c.Known}
 	after, ok := m.steps[at]
 	if !ok {
-		after = m.take(at, c.Action)
+		after = m.computeStep(at, c.Action)
 		m.steps[at] = after
 	}
 	if after == refused {
@@ -160,7 +160,7 @@ func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
 	return after, true
 }
 
-func (m *ownMachine[S]) take(at ownStep, a Action) uint64 {
+func (m *ownMachine[S]) computeStep(at ownStep, a Action) uint64 {
 	op := m.ops[at.op]
 	if !at.known {
 		op.Known = false
@@ -208,7 +208,7 @@ type ownObject[S comparable] struct {
 	state S
 }
 
-func (d *Definition[S]) object(h *histories.History, initial histories.Datum) (object, error) {
+func (d *Definition[S]) newObject(h *histories.History, initial histories.Datum) (object, error) {
 	first, err := d.initialState(h, initial)
 	if err != nil {
 		return nil, err
@@ -216,7 +216,7 @@ func (d *Definition[S]) object(h *histories.History, initial histories.Datum) (o
 	return &ownObject[S]{d, h, d.Actions(h), first}, nil
 }
 
-func (o *ownObject[S]) take(op *histories.Operation) error {
+func (o *ownObject[S]) execute(op *histories.Operation) error {
 	next, ok := o.d.guardedStep(o.state, newOp(o.h, op, op.Outcome == histories.Happened), o.acts[op.F])
 	if !ok {
 		return fmt.Errorf("cannot have returned %v in state %v", o.h.Data.Unpack(op.Result), o.state)

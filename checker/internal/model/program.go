@@ -184,7 +184,7 @@ func NewProgram(h *histories.History, calls []Call, spec *Spec, key int32) (Prog
 	}
 	machine := m.machine
 	if machine == nil {
-		machine = m.Own.machine
+		machine = m.Own.newMachine
 	}
 	var err error
 	p.Machine, err = machine(h, spec.Start(key), calls)

@@ -20,17 +20,17 @@ var (
 	Stack = newQueue(newestFirst)
 )
 
-// discipline says which element a dequeue takes. Its text is what such an object is called.
-type discipline string
+// dequeueOrder says which element a dequeue takes. Its text is what such an object is called.
+type dequeueOrder string
 
 const (
-	oldestFirst discipline = "queue"
-	anyFirst    discipline = "unordered-queue"
-	leastFirst  discipline = "priority-queue"
-	newestFirst discipline = "stack"
+	oldestFirst dequeueOrder = "queue"
+	anyFirst    dequeueOrder = "unordered-queue"
+	leastFirst  dequeueOrder = "priority-queue"
+	newestFirst dequeueOrder = "stack"
 )
 
-func newQueue(takes discipline) *Model {
+func newQueue(takes dequeueOrder) *Model {
 	m := &Model{
 		Name:    string(takes),
 		actions: &actionTable{histories.Enqueue: actEnqueue, histories.Dequeue: actDequeue},
@@ -48,7 +48,7 @@ func newQueue(takes discipline) *Model {
 			}
 			return newPlainQueue(&h.Data, takes, first)
 		},
-		rule:  uninterruptible(func(o *subject) (Ruling, error) { return ruleQueue(o.h, takes, o.initial, o.calls) }),
+		rule:  withoutContext(func(o *keyHistory) (Ruling, error) { return ruleQueue(o.h, takes, o.initial, o.calls) }),
 		Count: takes.refutingCount,
 		part: func(h *histories.History, p Part, calls []Call) Machine {
 			first, _ := p.Initial.Elements()
@@ -68,7 +68,7 @@ func newQueue(takes discipline) *Model {
 // queueMachine is a queue of any kind, or a stack. A state is the number of a sequence
 // of elements; equal sequences have one number.
 type queueMachine struct {
-	takes      discipline
+	takes      dequeueOrder
 	stateTexts                   // with four bytes for each element
 	priority   []int64           // by element; priority queues only
 	values     []histories.Value // by element
@@ -76,7 +76,7 @@ type queueMachine struct {
 
 // newQueueMachine numbers the elements that the queue starts with and the elements in the calls,
 // counting from 1; 0 is the nil of a dequeue that found nothing.
-func newQueueMachine(h *histories.History, kind discipline, initial []histories.Value, calls []Call) *queueMachine {
+func newQueueMachine(h *histories.History, kind dequeueOrder, initial []histories.Value, calls []Call) *queueMachine {
 	m := &queueMachine{takes: kind, priority: make([]int64, 1), values: make([]histories.Value, 1)}
 	element := map[histories.Value]uint64{}
 	number := func(v histories.Value) uint64 {
@@ -172,7 +172,7 @@ func (m *queueMachine) Step(state uint64, c *Call) (uint64, bool) {
 
 // queueElements lists the initial elements of a queue. It rejects elements that a
 // priority queue cannot compare.
-func queueElements(h *histories.History, initial histories.Datum, m discipline, calls []Call) ([]histories.Value, error) {
+func queueElements(h *histories.History, initial histories.Datum, m dequeueOrder, calls []Call) ([]histories.Value, error) {
 	first, err := initialElements(h, initial, string(m))
 	if err != nil || m != leastFirst {
 		return first, err

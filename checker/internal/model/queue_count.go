@@ -40,8 +40,8 @@ type Count struct {
 	Shown []int32
 }
 
-// tally holds the positions of the calls with one element, each list in ascending order.
-type tally struct {
+// elementCalls holds the positions of the calls with one element, each list in ascending order.
+type elementCalls struct {
 	element           histories.Value
 	initial           int
 	offered, entered  []int32 // enqueues began, and ended
@@ -54,21 +54,21 @@ func upTo(positions []int32, position int32) int {
 	return n
 }
 
-// mostCountSteps limits the comparisons of dequeues with elements that they may have passed over.
-const mostCountSteps = 1 << 22
+// maxCountSteps limits the comparisons of dequeues with elements that they may have passed over.
+const maxCountSteps = 1 << 22
 
 // refutingCount returns the count that refutes the earliest dequeue, or nil.
-func (takes discipline) refutingCount(h *histories.History, ops []int32, s *Spec, key int32) *Count {
+func (takes dequeueOrder) refutingCount(h *histories.History, ops []int32, s *Spec, key int32) *Count {
 	calls, err := CompileCalls(h, ops, s)
 	first, invalid := initialElements(h, s.Start(key), string(takes))
 	if err != nil || invalid != nil {
 		return nil
 	}
-	var all []*tally
-	byElement := map[histories.Value]*tally{}
-	of := func(v histories.Value) *tally {
+	var all []*elementCalls
+	byElement := map[histories.Value]*elementCalls{}
+	of := func(v histories.Value) *elementCalls {
 		if byElement[v] == nil {
-			byElement[v] = &tally{element: v}
+			byElement[v] = &elementCalls{element: v}
 			all = append(all, byElement[v])
 		}
 		return byElement[v]
@@ -102,7 +102,7 @@ func (takes discipline) refutingCount(h *histories.History, ops []int32, s *Spec
 		if offered := t.initial + upTo(t.offered, c.Completed); !t.element.IsNil() && len(t.delivered) > offered {
 			return (&Count{Element: t.element, Dequeue: c.Op, More: len(t.delivered), Fewer: offered}).withOperations(h, calls, c)
 		}
-		if steps > mostCountSteps || (takes != leastFirst && !t.element.IsNil()) {
+		if steps > maxCountSteps || (takes != leastFirst && !t.element.IsNil()) {
 			continue
 		}
 		steps += len(all)

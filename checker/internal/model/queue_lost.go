@@ -11,7 +11,7 @@ import (
 // the dequeues that began first.
 func (q *queueRule) giveLost() {
 	lost := q.findDeadlines()
-	slices.SortFunc(lost, func(a, b *lifetime) int {
+	slices.SortFunc(lost, func(a, b *elementLifetime) int {
 		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.enterBy, b.enterBy))
 	})
 	for n, i := range q.takers[:min(len(q.takers), len(lost))] {
@@ -23,13 +23,13 @@ func (q *queueRule) giveLost() {
 // findDeadlines finds when each lost element had to be gone, as far as the known dequeues
 // show it: before the end of each dequeue that began when the element was in, and that
 // requires it to be out.
-func (q *queueRule) findDeadlines() (lost []*lifetime) {
+func (q *queueRule) findDeadlines() (lost []*elementLifetime) {
 	m := momentsOf(q.calls)
 	ends := newSoonest(len(m))
 	for _, i := range q.empty {
 		ends.add(i, q.calls[i].Completed)
 	}
-	var others []*lifetime
+	var others []*elementLifetime
 	for n := range q.elements {
 		if e := &q.elements[n]; e.neverDequeued() {
 			lost = append(lost, e)
@@ -39,14 +39,14 @@ func (q *queueRule) findDeadlines() (lost []*lifetime) {
 	}
 	// An element of a stack has to be gone before the elements that entered before it. An element of a
 	// priority queue has to be gone before larger elements.
-	over := func(e *lifetime) int64 { return int64(e.enterFrom) }
-	under := func(e *lifetime) int64 { return int64(e.enterBy) }
+	over := func(e *elementLifetime) int64 { return int64(e.enterFrom) }
+	under := func(e *elementLifetime) int64 { return int64(e.enterBy) }
 	if q.takes == leastFirst {
-		over = func(e *lifetime) int64 { return -q.priorityOf(e) }
+		over = func(e *elementLifetime) int64 { return -q.priorityOf(e) }
 		under = over
 	}
-	slices.SortFunc(lost, func(a, b *lifetime) int { return cmp.Compare(over(a), over(b)) })
-	slices.SortFunc(others, func(a, b *lifetime) int { return cmp.Compare(under(a), under(b)) })
+	slices.SortFunc(lost, func(a, b *elementLifetime) int { return cmp.Compare(over(a), over(b)) })
+	slices.SortFunc(others, func(a, b *elementLifetime) int { return cmp.Compare(under(a), under(b)) })
 	for _, e := range lost {
 		for ; len(others) > 0 && under(others[0]) < over(e); others = others[1:] {
 			ends.add(m.firstFrom(others[0].leaveFrom), others[0].leaveBy)

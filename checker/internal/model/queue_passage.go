@@ -31,19 +31,19 @@ import (
 // found even when every lost element may be gone as soon as the first unknown dequeue has
 // begun. The cases in between are left to a search.
 
-// passage is the working memory of these rules.
-type passage struct {
+// passageScratch is the working memory of these rules.
+type passageScratch struct {
 	*queueRule
-	moments
-	inside *counts // elements that are certainly in, unless they were put aside
-	aside  []int32 // elements, in the order in which they were put aside
-	found  []int32 // by dequeue that found nothing, the moment when it did
-	enters []int32 // by element
-	leaves []int32 // by element, or noPlace if it stays
+	invocationPositions
+	inside *countTree // elements that are certainly in, unless they were put aside
+	aside  []int32    // elements, in the order in which they were put aside
+	found  []int32    // by dequeue that found nothing, the moment when it did
+	enters []int32    // by element
+	leaves []int32    // by element, or noPlace if it stays
 }
 
-func (q *queueRule) newPassage(m moments) *passage {
-	p := &passage{queueRule: q, moments: m, inside: newCounts(len(m))}
+func (q *queueRule) newPassage(m invocationPositions) *passageScratch {
+	p := &passageScratch{queueRule: q, invocationPositions: m, inside: newCounts(len(m))}
 	p.enters, p.leaves = make([]int32, len(q.elements)), make([]int32, len(q.elements))
 	for n := range q.elements {
 		p.addPresence(&q.elements[n], 1)
@@ -52,7 +52,7 @@ func (q *queueRule) newPassage(m moments) *passage {
 }
 
 // addPresence adds to the moments at which an element is certainly in.
-func (p *passage) addPresence(e *lifetime, change int32) (from, to int32) {
+func (p *passageScratch) addPresence(e *elementLifetime, change int32) (from, to int32) {
 	from, to = p.firstFrom(e.enterBy), p.firstFrom(e.leaveFrom)
 	p.inside.addToRange(from, to, change)
 	return from, to
@@ -104,7 +104,7 @@ func (q *queueRule) orderOrProof() (order []int32, violation func() Ruling) {
 // placeByPriority puts the elements of a priority queue aside, the largest first. The elements of an
 // unordered queue are all alike. It returns an element that could not leave, if there is
 // one.
-func (p *passage) placeByPriority() *lifetime {
+func (p *passageScratch) placeByPriority() *elementLifetime {
 	size := make([]int64, len(p.elements))
 	for n := range p.elements {
 		p.aside = append(p.aside, int32(n))
@@ -130,7 +130,7 @@ func (p *passage) placeByPriority() *lifetime {
 }
 
 // priorityOf returns the sort key of an element in a priority queue.
-func (q *queueRule) priorityOf(e *lifetime) int64 {
+func (q *queueRule) priorityOf(e *elementLifetime) int64 {
 	v := q.h.Data.Unpack(histories.Datum(q.calls[e.enqueue].Arg))
 	if q.calls[e.enqueue].Op == NoOp {
 		v = q.first[e.enqueue]
@@ -142,7 +142,7 @@ func (q *queueRule) priorityOf(e *lifetime) int64 {
 // findEntryAndExit finds the moments at which an element enters and leaves; ok is false if it did
 // leave but could not have. A lost element that cannot leave stays: whatever was put
 // aside earlier had left before it entered, or else it could have left then.
-func (p *passage) findEntryAndExit(n int32) (ok bool) {
+func (p *passageScratch) findEntryAndExit(n int32) (ok bool) {
 	e := &p.elements[n]
 	enter, leave := p.firstFrom(e.enterBy)-1, noPlace
 	if p.takes == newestFirst {
@@ -165,7 +165,7 @@ func (p *passage) findEntryAndExit(n int32) (ok bool) {
 }
 
 // effectOrder returns the order in which everything took effect.
-func (p *passage) effectOrder() []int32 {
+func (p *passageScratch) effectOrder() []int32 {
 	var words []uint64 // moments, and places in steps
 	var steps []int32  // elements; negative for dequeues that found nothing
 	add := func(at, step int32) {

@@ -76,7 +76,7 @@ func (q *queueRule) tooOften(extra int32) Ruling {
 
 // leftBehind proves that lost elements had to leave, since a later one did, and that
 // too few unknown dequeues had begun by then.
-func (q *queueRule) leftBehind(later lifetime) Ruling {
+func (q *queueRule) leftBehind(later elementLifetime) Ruling {
 	var lost []int32 // when they were in
 	for _, e := range q.elements {
 		if e.neverDequeued() {
@@ -107,21 +107,21 @@ func (q *queueRule) notEmpty(dequeue int32) Ruling {
 			}
 		}
 	}
-	inside := q.proveNeverEmpty(c.Invoked, c.Completed, func(*lifetime) bool { return true })
+	inside := q.proveNeverEmpty(c.Invoked, c.Completed, func(*elementLifetime) bool { return true })
 	return q.violationOf(violationNotEmpty, append(inside, c.Invoked)...)
 }
 
 // proveNeverEmpty proves that some element was in the queue all the time between two positions,
 // using the fewest elements one after another. It returns the positions at which they had
 // entered and could leave; an unknown dequeue that came too late proves nothing.
-func (q *queueRule) proveNeverEmpty(from, to int32, among func(*lifetime) bool) (positions []int32) {
-	var inside []lifetime
+func (q *queueRule) proveNeverEmpty(from, to int32, among func(*elementLifetime) bool) (positions []int32) {
+	var inside []elementLifetime
 	for _, e := range q.elements {
 		if e.enterBy < to && e.leaveFrom > from && e.certainlyQueued() && among(&e) {
 			inside = append(inside, e)
 		}
 	}
-	slices.SortFunc(inside, func(a, b lifetime) int { return cmp.Compare(a.enterBy, b.enterBy) })
+	slices.SortFunc(inside, func(a, b elementLifetime) int { return cmp.Compare(a.enterBy, b.enterBy) })
 	for until := from; until < to; {
 		longest := inside[0]
 		for ; len(inside) > 0 && inside[0].enterBy <= until; inside = inside[1:] {
@@ -139,8 +139,8 @@ func (q *queueRule) proveNeverEmpty(from, to int32, among func(*lifetime) bool) 
 
 // notSmallest proves that some smaller element was in a priority queue whenever an
 // element could leave it.
-func (q *queueRule) notSmallest(e *lifetime) Ruling {
+func (q *queueRule) notSmallest(e *elementLifetime) Ruling {
 	size := q.priorityOf(e)
-	smaller := q.proveNeverEmpty(e.leaveFrom, e.leaveBy, func(other *lifetime) bool { return q.priorityOf(other) < size })
+	smaller := q.proveNeverEmpty(e.leaveFrom, e.leaveBy, func(other *elementLifetime) bool { return q.priorityOf(other) < size })
 	return q.violationOf(violationNotSmallest, append(smaller, e.enterFrom, e.leaveBy)...)
 }

@@ -12,7 +12,7 @@ import "slices"
 // (An unknown dequeue may have taken one of them, so that the k-th dequeue returned a later one. Then
 // lifetimes decide nothing.) And if the queue is linearizable with the enqueues and dequeues of equal
 // elements paired in some order, it is linearizable.
-func (q *queueRule) squeeze(begins []int32) (Ruling, error) {
+func (q *queueRule) decideWithDuplicates(begins []int32) (Ruling, error) {
 	ends := ByCompletion(q.calls)
 	r := q.buildLifetimes(begins, ends)
 	if r.Kind == "" && len(q.takers) == 0 && q.takes != newestFirst {
@@ -29,7 +29,7 @@ func (q *queueRule) squeeze(begins []int32) (Ruling, error) {
 	middle := slices.Clone(ends)
 	slices.SortStableFunc(middle, func(a, b int32) int { return q.calls[a].twiceMidpoint() - q.calls[b].twiceMidpoint() })
 	for _, order := range [][]int32{ends, middle} {
-		if r, err := q.decide(order, order); err == nil && r.Kind == "" {
+		if r, err := q.decideByLifetimes(order, order); err == nil && r.Kind == "" {
 			return r, nil
 		}
 	}

@@ -41,9 +41,9 @@ import (
 //
 // Other queues and stacks also have lifetimes, but their own rules: see queue_passage.go.
 
-// lifetime is an element of a queue, with the positions between which it entered
+// elementLifetime is an element of a queue, with the positions between which it entered
 // and left.
-type lifetime struct {
+type elementLifetime struct {
 	enqueue, dequeue   int32 // calls, or noCall
 	enterFrom, enterBy int32
 	leaveFrom, leaveBy int32
@@ -51,30 +51,30 @@ type lifetime struct {
 }
 
 // neverDequeued reports whether no known dequeue returned the element.
-func (e *lifetime) neverDequeued() bool { return e.leaveBy == histories.Open }
+func (e *elementLifetime) neverDequeued() bool { return e.leaveBy == histories.Open }
 
 // certainlyQueued reports whether the element certainly was in the queue for some time.
-func (e *lifetime) certainlyQueued() bool { return e.enterBy < e.leaveFrom }
+func (e *elementLifetime) certainlyQueued() bool { return e.enterBy < e.leaveFrom }
 
 const noCall int32 = -1
 
 // queueRule is the working memory of the rule.
 type queueRule struct {
 	h        *histories.History
-	takes    discipline
+	takes    dequeueOrder
 	first    []histories.Value // the initial elements; their enqueues are the first calls
 	calls    []Call
-	value    []int32    // by call, the number of its value; noPlace if a dequeue has none
-	values   int        // how many numbers there are
-	repeated bool       // an element that was dequeued had been enqueued more than once
-	elements []lifetime // in order of enterFrom
-	takers   []int32    // unknown dequeues, in order of invocation
-	empty    []int32    // dequeues that found nothing
-	found    []int32    // and the positions before which they did
+	value    []int32           // by call, the number of its value; noPlace if a dequeue has none
+	values   int               // how many numbers there are
+	repeated bool              // an element that was dequeued had been enqueued more than once
+	elements []elementLifetime // in order of enterFrom
+	takers   []int32           // unknown dequeues, in order of invocation
+	empty    []int32           // dequeues that found nothing
+	found    []int32           // and the positions before which they did
 }
 
 // ruleQueue decides the calls of one queue, or returns why it cannot.
-func ruleQueue(h *histories.History, m discipline, initial histories.Datum, calls []Call) (Ruling, error) {
+func ruleQueue(h *histories.History, m dequeueOrder, initial histories.Datum, calls []Call) (Ruling, error) {
 	first, err := queueElements(h, initial, m, calls)
 	if err != nil {
 		return Ruling{}, err
@@ -87,10 +87,10 @@ func ruleQueue(h *histories.History, m discipline, initial histories.Datum, call
 	for i := range order {
 		order[i] = int32(i)
 	}
-	if r, err := q.decide(order, order); !q.repeated || (err == nil && r.Kind == "") {
+	if r, err := q.decideByLifetimes(order, order); !q.repeated || (err == nil && r.Kind == "") {
 		return r, err
 	}
-	return q.squeeze(order)
+	return q.decideWithDuplicates(order)
 }
 
 // enqueueFirst adds, before the calls, an artificial sequence of enqueues for the initial
@@ -147,8 +147,8 @@ func (q *queueRule) groupCalls() (r Ruling) {
 	return r
 }
 
-// decide builds the lifetimes and checks whether there is an order.
-func (q *queueRule) decide(begins, ends []int32) (Ruling, error) {
+// decideByLifetimes builds the lifetimes and checks whether there is an order.
+func (q *queueRule) decideByLifetimes(begins, ends []int32) (Ruling, error) {
 	if r := q.buildLifetimes(begins, ends); r.Kind != "" {
 		return r, nil
 	}
@@ -161,7 +161,7 @@ func (q *queueRule) checkLifetimes() (Ruling, error) {
 	if q.takes != oldestFirst {
 		return q.findOrderWithUnknowns()
 	}
-	r := q.sweep()
+	r := q.computeDeadlines()
 	if r.Kind == "" {
 		r.Order = q.effectOrder()
 	}
@@ -173,7 +173,7 @@ func (q *queueRule) checkLifetimes() (Ruling, error) {
 // and so on: their beginnings are counted in one order of the calls, and their ends in
 // another.
 func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
-	q.elements = make([]lifetime, 0, q.values)
+	q.elements = make([]elementLifetime, 0, q.values)
 	first, last := make([]int32, q.values), make([]int32, q.values) // element of a value
 	next := make([]int32, q.values)                                 // after each element, the next of its value
 	for v := range first {
@@ -194,16 +194,16 @@ func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
 			next[last[v]] = n
 		}
 		last[v] = n
-		q.elements = append(q.elements, lifetime{i, noCall, c.Invoked, histories.Open, histories.Open, histories.Open, histories.Open})
+		q.elements = append(q.elements, elementLifetime{i, noCall, c.Invoked, histories.Open, histories.Open, histories.Open, histories.Open})
 	}
 	// each visits the calls of one kind that have a value, with the element of each.
-	each := func(order []int32, a Action, visit func(c *Call, i int32, e *lifetime)) {
+	each := func(order []int32, a Action, visit func(c *Call, i int32, e *elementLifetime)) {
 		at := slices.Clone(first)
 		for _, i := range order {
 			if q.calls[i].Action != a || q.value[i] == noPlace {
 				continue
 			}
-			var e *lifetime
+			var e *elementLifetime
 			if n := at[q.value[i]]; n != noPlace {
 				e = &q.elements[n]
 				at[q.value[i]] = next[n]
@@ -211,10 +211,10 @@ func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
 			visit(&q.calls[i], i, e)
 		}
 	}
-	extra := noCall     // a dequeue without an element
-	var early *lifetime // an element that had left before it entered
-	each(ends, actEnqueue, func(c *Call, _ int32, e *lifetime) { e.enterBy = c.Completed })
-	each(begins, actDequeue, func(c *Call, i int32, e *lifetime) {
+	extra := noCall            // a dequeue without an element
+	var early *elementLifetime // an element that had left before it entered
+	each(ends, actEnqueue, func(c *Call, _ int32, e *elementLifetime) { e.enterBy = c.Completed })
+	each(begins, actDequeue, func(c *Call, i int32, e *elementLifetime) {
 		q.repeated = q.repeated || first[q.value[i]] != last[q.value[i]]
 		if e == nil {
 			extra = i
@@ -223,7 +223,7 @@ func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
 		e.dequeue = i
 		e.leaveFrom = max(c.Invoked, e.enterFrom)
 	})
-	each(ends, actDequeue, func(c *Call, _ int32, e *lifetime) {
+	each(ends, actDequeue, func(c *Call, _ int32, e *elementLifetime) {
 		if e == nil {
 			return
 		}
@@ -238,7 +238,7 @@ func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
 		return q.violationOf(violationEarly, early.leaveBy, early.enterFrom)
 	}
 	// Unknown enqueues whose elements were never returned have no end.
-	q.elements = slices.DeleteFunc(q.elements, func(e lifetime) bool { return e.enterBy == histories.Open })
-	slices.SortFunc(q.elements, func(a, b lifetime) int { return cmp.Compare(a.enterFrom, b.enterFrom) })
+	q.elements = slices.DeleteFunc(q.elements, func(e elementLifetime) bool { return e.enterBy == histories.Open })
+	slices.SortFunc(q.elements, func(a, b elementLifetime) int { return cmp.Compare(a.enterFrom, b.enterFrom) })
 	return r
 }

@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// span is the range of moments at which an element can enter a stack, or leave it.
-type span struct{ from, to, element int32 }
+// stackInterval is the range of moments at which an element can enter a stack, or leave it.
+type stackInterval struct{ from, to, element int32 }
 
 // placeInStack puts the elements of a stack aside, each when it can lie below all remaining
 // ones: at some moment when it can enter, and at some moment when it can leave, no other
 // element has to be in. It returns the elements that remain in the end.
-func (p *passage) placeInStack() (stuck []int32) {
-	var spans []span
+func (p *passageScratch) placeInStack() (stuck []int32) {
+	var spans []stackInterval
 	open := make([]int32, len(p.elements)) // by element, its spans without such a moment
 	for n := range p.elements {
 		e := &p.elements[n]
-		spans = append(spans, span{p.firstFrom(e.enterFrom), p.firstFrom(e.enterBy), int32(n)})
+		spans = append(spans, stackInterval{p.firstFrom(e.enterFrom), p.firstFrom(e.enterBy), int32(n)})
 		open[n] = 1
 		if !e.neverDequeued() {
-			spans = append(spans, span{p.firstFrom(e.leaveFrom), p.firstFrom(e.leaveBy), int32(n)})
+			spans = append(spans, stackInterval{p.firstFrom(e.leaveFrom), p.firstFrom(e.leaveBy), int32(n)})
 			open[n] = 2
 		}
 	}
-	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	slices.SortFunc(spans, func(a, b stackInterval) int { return cmp.Compare(a.from, b.from) })
 	waiting := newCounts(len(spans)) // the ends of the open spans, below 0
 	for n, s := range spans {
 		waiting.addToRange(int32(n), int32(n)+1, -s.to)
@@ -45,7 +45,7 @@ func (p *passage) placeInStack() (stuck []int32) {
 			}
 		}
 	}
-	free(0, int32(len(p.moments)))
+	free(0, int32(len(p.invocationPositions)))
 	for len(ready) > 0 {
 		n := ready[len(ready)-1]
 		ready = ready[:len(ready)-1]
@@ -68,7 +68,7 @@ func (q *queueRule) proveNoStackOrder(stuck []int32) Ruling {
 	for size := len(left) / 2; size > 0; size /= 2 {
 		for from := 0; from < len(left); {
 			rest := queueRule{takes: q.takes, elements: slices.Concat(left[:from], left[min(from+size, len(left)):])}
-			var m moments
+			var m invocationPositions
 			for _, e := range rest.elements {
 				m = append(m, e.enterFrom, e.leaveFrom)
 			}
@@ -98,7 +98,7 @@ func (q *queueRule) proveNoStackOrder(stuck []int32) Ruling {
 }
 
 // selectElements returns some of the elements.
-func selectElements(elements []lifetime, numbers []int32) (picked []lifetime) {
+func selectElements(elements []elementLifetime, numbers []int32) (picked []elementLifetime) {
 	for _, n := range numbers {
 		picked = append(picked, elements[n])
 	}

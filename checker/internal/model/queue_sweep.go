@@ -40,9 +40,9 @@ func (q *queueRule) sweepEvents() []uint64 {
 	return events
 }
 
-// sweep finds the deadline of every element, the unknown dequeues that took lost ones,
+// computeDeadlines finds the deadline of every element, the unknown dequeues that took lost ones,
 // and the moments at which dequeues found nothing.
-func (q *queueRule) sweep() Ruling {
+func (q *queueRule) computeDeadlines() Ruling {
 	next := noCall          // the first to have left among the elements that enter later
 	certain := 0            // elements certainly in the queue
 	lost := 0               // lost elements that are in

@@ -65,7 +65,7 @@ func versionedModel(name string, actions *actionTable, counts bool, byValue *Mod
 			return NewVersionedMachine(uint64(initial), counts), nil
 		},
 		object: func(h *histories.History, initial histories.Datum) (object, error) {
-			return &plainRegister{data: &h.Data, value: initial, versions: true, counts: counts, least: BeforeVersions, most: math.MaxInt64}, nil
+			return &plainRegister{data: &h.Data, value: initial, versions: true, counts: counts, minVersion: BeforeVersions, maxVersion: math.MaxInt64}, nil
 		},
 	}
 }
@@ -98,12 +98,12 @@ type VersionedMachine struct {
 	// counted is set if each change raises the version by exactly one, rather than by any
 	// amount.
 	counted bool
-	states  []versioned
-	index   map[versioned]uint64
+	states  []versionedValue
+	index   map[versionedValue]uint64
 }
 
-// versioned is a value and the range of versions that it may have.
-type versioned struct {
+// versionedValue is a value and the range of versions that it may have.
+type versionedValue struct {
 	value     uint64
 	low, high int64
 }
@@ -117,8 +117,8 @@ const (
 
 // NewVersionedMachine starts with a value whose version is not known yet.
 func NewVersionedMachine(initial uint64, counted bool) *VersionedMachine {
-	m := &VersionedMachine{counted: counted, index: map[versioned]uint64{}}
-	m.numberOfState(versioned{initial, BeforeVersions, anyHigh})
+	m := &VersionedMachine{counted: counted, index: map[versionedValue]uint64{}}
+	m.numberOfState(versionedValue{initial, BeforeVersions, anyHigh})
 	return m
 }
 
@@ -128,7 +128,7 @@ func (m *VersionedMachine) Bytes() int64  { return int64(len(m.states)) * 80 }
 // Value returns the value that the register has in a state.
 func (m *VersionedMachine) Value(state uint64) uint64 { return m.states[state].value }
 
-func (m *VersionedMachine) numberOfState(s versioned) uint64 {
+func (m *VersionedMachine) numberOfState(s versionedValue) uint64 {
 	n, ok := m.index[s]
 	if !ok {
 		n = uint64(len(m.states))
@@ -161,7 +161,7 @@ func (m *VersionedMachine) Step(state uint64, c *Call) (uint64, bool) {
 // afterWrite returns the state after a write of value. Writing the value that is already
 // there may have changed nothing, as when a system recognizes a repeated request. A
 // compare-and-set that succeeds is always a change.
-func (m *VersionedMachine) afterWrite(at versioned, value uint64, cas bool) versioned {
+func (m *VersionedMachine) afterWrite(at versionedValue, value uint64, cas bool) versionedValue {
 	if cas || value != at.value {
 		at.low++
 	}
@@ -177,7 +177,7 @@ func (m *VersionedMachine) afterWrite(at versioned, value uint64, cas bool) vers
 
 // withReturnedVersion returns the state next with the version that was returned, if any; ok is false if
 // it cannot have that version.
-func (m *VersionedMachine) withReturnedVersion(state uint64, next versioned, version int64) (uint64, bool) {
+func (m *VersionedMachine) withReturnedVersion(state uint64, next versionedValue, version int64) (uint64, bool) {
 	if version != histories.UnknownVersion {
 		if version < next.low || version > next.high {
 			return state, false

@@ -28,7 +28,7 @@ import (
 
 const noOrderByVersions = BeyondError("the fast engine finds no order that agrees with the versions")
 
-func ruleVersions(ctx context.Context, o *subject) (Ruling, error) {
+func ruleVersions(ctx context.Context, o *keyHistory) (Ruling, error) {
 	ops := make([]int32, len(o.calls))
 	for i := range o.calls {
 		ops[i] = o.calls[i].Op
@@ -133,8 +133,8 @@ func newSpares(calls []Call) *unknownChanges {
 	return s
 }
 
-// take uses up the first call of a list, if it began before the deadline.
-func (s *unknownChanges) take(list *[]Call, deadline int32) (Call, bool) {
+// takeFirstBefore uses up the first call of a list, if it began before the deadline.
+func (s *unknownChanges) takeFirstBefore(list *[]Call, deadline int32) (Call, bool) {
 	for len(*list) > 0 && (*list)[0].Invoked < deadline {
 		c := (*list)[0]
 		*list = (*list)[1:]
@@ -149,7 +149,7 @@ func (s *unknownChanges) take(list *[]Call, deadline int32) (Call, bool) {
 // takeExpecting is take for the compare-and-sets that expect a value.
 func (s *unknownChanges) takeExpecting(value uint64, deadline int32) (Call, bool) {
 	list := s.expecting[value]
-	c, ok := s.take(&list, deadline)
+	c, ok := s.takeFirstBefore(&list, deadline)
 	s.expecting[value] = list
 	return c, ok
 }
@@ -160,13 +160,13 @@ func (s *unknownChanges) changesAfter(value uint64, n int64, deadline int32) (ch
 	for ; n > 0; n-- {
 		c, ok := s.takeExpecting(value, deadline)
 		if !ok && n > 1 {
-			c, ok = s.take(&s.expected, deadline)
+			c, ok = s.takeFirstBefore(&s.expected, deadline)
 		}
 		if !ok {
-			c, ok = s.take(&s.lone, deadline)
+			c, ok = s.takeFirstBefore(&s.lone, deadline)
 		}
 		if !ok {
-			c, ok = s.take(&s.expected, deadline)
+			c, ok = s.takeFirstBefore(&s.expected, deadline)
 		}
 		if !ok {
 			break

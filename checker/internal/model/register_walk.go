@@ -72,8 +72,8 @@ const (
 	// The walk gives up after walkSteps, and walkCallSteps for each call.
 	walkSteps     = 200_000
 	walkCallSteps = 40
-	// mostNeeded limits the values that are followed back through compare-and-sets of unknown outcome.
-	mostNeeded = 64
+	// maxNeededValues limits the values that are followed back through compare-and-sets of unknown outcome.
+	maxNeededValues = 64
 )
 
 func newVersionWalk(calls []Call, initial uint64, counts bool) *versionWalk {
@@ -294,10 +294,10 @@ func (w *versionWalk) neededChanges(moves []int32, versioned int32) []int32 {
 	if len(w.leaving) == 0 {
 		return moves
 	}
-	needed := make([]uint64, 0, mostNeeded)
+	needed := make([]uint64, 0, maxNeededValues)
 	note := func(c *Call) {
 		value, needs := c.Needs()
-		if needs && len(needed) < mostNeeded && !slices.Contains(needed, value) {
+		if needs && len(needed) < maxNeededValues && !slices.Contains(needed, value) {
 			needed = append(needed, value)
 		}
 	}

@@ -53,21 +53,21 @@ type Zones struct {
 	spec    *Spec
 	initial histories.Datum
 
-	clusters  []cluster
+	clusters  []valueCluster
 	written   []histories.Datum // the value of each cluster
 	values    valueIndex
 	zones     []uint64 // forward zones, first<<32 | last
 	spare     []uint64
-	chain     chains
+	chain     casChains
 	Counted   int     // operations that constrain something
 	read      []int32 // the cluster whose value each operation returned, or noCluster
 	hasChains bool    // which may have been merged into their clusters
 	sequence  []int32 // the result of order
 }
 
-// cluster is a value's write and, once gathered, the extent of all operations
+// valueCluster is a value's write and, once gathered, the extent of all operations
 // on that value. Cluster 0 is the initial value.
-type cluster struct {
+type valueCluster struct {
 	source int32 // the write or cas, as an index into History.Operations; -1 for the initial value
 	first  int32 // earliest completion
 	last   int32 // latest invocation
@@ -140,7 +140,7 @@ func isNoop(op *histories.Operation) bool {
 // validates the operations.
 func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 	z.Counted = 0
-	z.clusters = append(slices.Grow(z.clusters[:0], len(z.ops)/2), cluster{source: initialSource, first: beforeAll, last: beforeAll})
+	z.clusters = append(slices.Grow(z.clusters[:0], len(z.ops)/2), valueCluster{source: initialSource, first: beforeAll, last: beforeAll})
 	z.written = append(slices.Grow(z.written[:0], len(z.ops)/2), z.initial)
 	last := int32(-1)
 	for _, i := range z.ops {
@@ -170,7 +170,7 @@ func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 			return false, &UnsupportedError{z.spec.Model, FunctionName(z.h, op.F)}
 		}
 		z.Counted++
-		z.clusters = append(z.clusters, cluster{source: i, first: completed, last: op.Invoked})
+		z.clusters = append(z.clusters, valueCluster{source: i, first: completed, last: op.Invoked})
 		z.written = append(z.written, Written(op))
 	}
 	return hasCAS, nil
@@ -255,6 +255,6 @@ func (z *Zones) compareZones() *ZoneViolation {
 }
 
 // zoneOf unpacks a forward zone.
-func zoneOf(word uint64) cluster {
-	return cluster{first: int32(uint32(word>>32)) - 1, last: int32(uint32(word)) - 1}
+func zoneOf(word uint64) valueCluster {
+	return valueCluster{first: int32(uint32(word>>32)) - 1, last: int32(uint32(word)) - 1}
 }

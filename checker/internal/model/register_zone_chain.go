@@ -2,8 +2,8 @@ package model
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// chains is the working memory of mergeChains.
-type chains struct {
+// casChains is the working memory of mergeChains.
+type casChains struct {
 	parent []int32 // cluster whose value a cas expected, or noCluster
 	next   []int32 // cluster made by the cas of this cluster's value, or noCluster
 	seen   []bool  // the value was returned by a read or changed by a cas that happened
@@ -11,7 +11,7 @@ type chains struct {
 }
 
 // reset prepares the chains for n clusters.
-func (c *chains) reset(n int) {
+func (c *casChains) reset(n int) {
 	if cap(c.parent) < n {
 		c.parent = make([]int32, n)
 		c.next = make([]int32, n)
@@ -31,7 +31,7 @@ func (c *chains) reset(n int) {
 }
 
 // clusterAfterCAS returns the cluster that a cas made from the value of this one, or noCluster.
-func (c *chains) clusterAfterCAS(n int32) int32 {
+func (c *casChains) clusterAfterCAS(n int32) int32 {
 	if len(c.next) == 0 {
 		return noCluster
 	}

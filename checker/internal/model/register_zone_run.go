@@ -11,7 +11,7 @@ import "slices"
 
 // mutualOrderViolation returns the violation of two clusters that each have to come before the other,
 // given the ends of their zones.
-func (z *Zones) mutualOrderViolation(a, b cluster) *ZoneViolation {
+func (z *Zones) mutualOrderViolation(a, b valueCluster) *ZoneViolation {
 	extents := z.unmergedZones()
 	first := z.shortestRun(z.clustersOfChain(a), extents, b)
 	second := z.shortestRun(z.clustersOfChain(b), extents, extentOf(first, extents))
@@ -38,23 +38,23 @@ func (z *Zones) chainViolation(stage int32) *ZoneViolation {
 
 // runViolation returns the violation of a run in which some operation of the last stage
 // completed before some operation of the first one began.
-func (z *Zones) runViolation(kind string, run []int32, extents []cluster) *ZoneViolation {
+func (z *Zones) runViolation(kind string, run []int32, extents []valueCluster) *ZoneViolation {
 	v := &ZoneViolation{Kind: kind}
 	first, last := run[0], run[len(run)-1]
-	z.addRun(v, run, cluster{first: extents[last].first, last: extents[first].last})
+	z.addRun(v, run, valueCluster{first: extents[last].first, last: extents[first].last})
 	return v
 }
 
 // unmergedZones returns the zone of every cluster separately, without merging chains.
-func (z *Zones) unmergedZones() []cluster {
+func (z *Zones) unmergedZones() []valueCluster {
 	if !z.hasChains {
 		return z.clusters
 	}
-	extents := make([]cluster, len(z.clusters))
-	extents[0] = cluster{source: initialSource, first: beforeAll, last: beforeAll}
+	extents := make([]valueCluster, len(z.clusters))
+	extents[0] = valueCluster{source: initialSource, first: beforeAll, last: beforeAll}
 	for i := 1; i < len(extents); i++ {
 		c := NewCall(&z.h.Operations[z.clusters[i].source], 0, ActWrite)
-		extents[i] = cluster{source: z.clusters[i].source, first: c.Completed, last: c.Invoked}
+		extents[i] = valueCluster{source: z.clusters[i].source, first: c.Completed, last: c.Invoked}
 	}
 	for k, n := range z.read {
 		if n != noCluster {
@@ -67,7 +67,7 @@ func (z *Zones) unmergedZones() []cluster {
 }
 
 // extentOf returns the merged zone of some clusters.
-func extentOf(stages []int32, extents []cluster) cluster {
+func extentOf(stages []int32, extents []valueCluster) valueCluster {
 	whole := extents[stages[0]]
 	for _, n := range stages[1:] {
 		whole.first, whole.last = min(whole.first, extents[n].first), max(whole.last, extents[n].last)
@@ -76,7 +76,7 @@ func extentOf(stages []int32, extents []cluster) cluster {
 }
 
 // clustersOfChain lists the clusters of the chain that has a zone, from its root on.
-func (z *Zones) clustersOfChain(zone cluster) []int32 {
+func (z *Zones) clustersOfChain(zone valueCluster) []int32 {
 	n := z.clusterAt(zone)
 	if len(z.chain.parent) == 0 {
 		return []int32{n}
@@ -94,7 +94,7 @@ func (z *Zones) clustersOfChain(zone cluster) []int32 {
 // clusterAt returns the cluster of the operation that ends a zone. The initial value has
 // no operation of its own, but if its zone is in a conflict, it ends with one that read
 // or changed it.
-func (z *Zones) clusterAt(zone cluster) int32 {
+func (z *Zones) clusterAt(zone valueCluster) int32 {
 	for _, i := range z.ops {
 		if op := &z.h.Operations[i]; op.Invoked == zone.last && z.hasCluster(i) {
 			return z.clusterOf(op)
@@ -106,7 +106,7 @@ func (z *Zones) clusterAt(zone cluster) int32 {
 // shortestRun returns the shortest run of stages that conflicts with a zone: one of its
 // operations completed before the zone's last began, and one began after the zone's first
 // completed.
-func (z *Zones) shortestRun(stages []int32, extents []cluster, zone cluster) []int32 {
+func (z *Zones) shortestRun(stages []int32, extents []valueCluster, zone valueCluster) []int32 {
 	best := stages
 	before, after := -1, -1 // the latest stages that have such an operation
 	for i, n := range stages {
@@ -125,7 +125,7 @@ func (z *Zones) shortestRun(stages []int32, extents []cluster, zone cluster) []i
 
 // addRun adds a run's updates, the two of its operations that ended and began at the ends
 // of zone, and what shows that the last update happened.
-func (z *Zones) addRun(v *ZoneViolation, run []int32, zone cluster) {
+func (z *Zones) addRun(v *ZoneViolation, run []int32, zone valueCluster) {
 	for _, i := range z.ops {
 		op := &z.h.Operations[i]
 		if (op.Completed == zone.first || op.Invoked == zone.last) && z.hasCluster(i) {

@@ -60,12 +60,12 @@ func TestShortestRunIsShortest(t *testing.T) {
 	r := rand.New(rand.NewPCG(2, 9))
 	for range 3000 {
 		n := 1 + r.IntN(8)
-		stages, extents := make([]int32, n), make([]cluster, n)
+		stages, extents := make([]int32, n), make([]valueCluster, n)
 		for i := range stages {
 			stages[i] = int32(i)
-			extents[i] = cluster{first: 2 * r.Int32N(50), last: 2*r.Int32N(50) + 1}
+			extents[i] = valueCluster{first: 2 * r.Int32N(50), last: 2*r.Int32N(50) + 1}
 		}
-		zone := cluster{first: 2*r.Int32N(25) + 100, last: 2 * r.Int32N(50)}
+		zone := valueCluster{first: 2*r.Int32N(25) + 100, last: 2 * r.Int32N(50)}
 		zone.first -= 80
 		conflicts := func(run []int32) bool {
 			before, after := false, false

@@ -10,7 +10,7 @@ import (
 
 // Registers is all keys of a store together, which transactions read and write.
 var Registers = completeDefinition(&registers, Model{
-	HiddenReads: true, rule: uninterruptible(ruleRegisters),
+	HiddenReads: true, rule: withoutContext(ruleRegisters),
 	machine: func(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
 		return newRegistersMachine(h, initial, calls)
 	},

@@ -15,7 +15,7 @@ type registersMachine struct {
 	txns [][]cellStep // by the arg of a call
 	stateTexts
 
-	keys, values numbering[histories.Value]
+	keys, values valueNumbering[histories.Value]
 }
 
 // cellStep is a read or write of the value at a place in a state.
@@ -31,10 +31,10 @@ const (
 	anyValue    = math.MaxUint32 - 1 // fits every read
 )
 
-// numbering gives values the numbers from 0.
-type numbering[T comparable] map[T]uint32
+// valueNumbering gives values the numbers from 0.
+type valueNumbering[T comparable] map[T]uint32
 
-func (n numbering[T]) numberOf(v T) uint32 {
+func (n valueNumbering[T]) numberOf(v T) uint32 {
 	i, ok := n[v]
 	if !ok {
 		i = uint32(len(n))
@@ -50,9 +50,9 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 		return nil, err
 	}
 	m := &registersMachine{}
-	keys := numbering[histories.Value]{}
-	values := numbering[histories.Value]{histories.Nil: 0}
-	txns := numbering[Op]{}
+	keys := valueNumbering[histories.Value]{}
+	values := valueNumbering[histories.Value]{histories.Nil: 0}
+	txns := valueNumbering[Op]{}
 	for i := range calls {
 		c := &calls[i]
 		op := newOp(h, &h.Operations[c.Op], c.Known)

@@ -10,7 +10,7 @@ const violationUnwritten = "value that had not been written"
 
 // ruleRegisters finds a read of a value that nobody had written, or else one that was overwritten
 // before the read began. All else needs a search.
-func ruleRegisters(o *subject) (Ruling, error) {
+func ruleRegisters(o *keyHistory) (Ruling, error) {
 	calls := slices.Clone(o.calls)
 	m, err := newRegistersMachine(o.h, o.initial, calls)
 	if err != nil {

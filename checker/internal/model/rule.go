@@ -59,16 +59,16 @@ func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key 
 	if s.Model.rule == nil {
 		return Ruling{}, BeyondError(fmt.Sprintf("the fast engine does not know the model %s", s.Model))
 	}
-	return s.Model.rule(ctx, &subject{h, calls, s, s.Start(key)})
+	return s.Model.rule(ctx, &keyHistory{h, calls, s, s.Start(key)})
 }
 
-// uninterruptible adapts a rule that searches nothing, and so cannot be interrupted.
-func uninterruptible(rule func(*subject) (Ruling, error)) func(context.Context, *subject) (Ruling, error) {
-	return func(_ context.Context, o *subject) (Ruling, error) { return rule(o) }
+// withoutContext adapts a rule that searches nothing, and so cannot be interrupted.
+func withoutContext(rule func(*keyHistory) (Ruling, error)) func(context.Context, *keyHistory) (Ruling, error) {
+	return func(_ context.Context, o *keyHistory) (Ruling, error) { return rule(o) }
 }
 
-// subject is the key that a rule examines.
-type subject struct {
+// keyHistory is the key that a rule examines.
+type keyHistory struct {
 	h       *histories.History
 	calls   []Call
 	spec    *Spec
@@ -78,8 +78,8 @@ type subject struct {
 // FewCalls is the number of calls up to which searches are quick enough to need no shortcut.
 const FewCalls = 256
 
-// A proof of more than MostShown operations shows only its last few.
-const MostShown, LastShown = 24, 6
+// A proof of more than MaxProofOpsShown operations shows only its last few.
+const MaxProofOpsShown, LastShown = 24, 6
 
 // provenViolation returns a violation with a proof that has no machine yet. The last of the calls is
 // always shown.
@@ -87,7 +87,7 @@ func provenViolation(kind string, calls []Call) Ruling {
 	last := calls[len(calls)-1]
 	calls = slices.Compact(slices.SortedFunc(slices.Values(calls), byInvocation))
 	r := Ruling{Kind: kind, Anchor: NoOp}
-	if len(calls) > MostShown {
+	if len(calls) > MaxProofOpsShown {
 		r.Omitted = len(calls) - LastShown
 		if !slices.Contains(calls[r.Omitted:], last) {
 			calls[r.Omitted] = last
@@ -98,7 +98,7 @@ func provenViolation(kind string, calls []Call) Ruling {
 }
 
 // violationOf returns the violation that some calls form by themselves.
-func (o *subject) violationOf(kind string, calls ...Call) Ruling {
+func (o *keyHistory) violationOf(kind string, calls ...Call) Ruling {
 	r := provenViolation(kind, calls)
 	if r.Omitted == 0 {
 		s := Spec{Model: o.spec.Model, Fallback: o.initial}

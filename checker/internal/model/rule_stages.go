@@ -1,8 +1,8 @@
 package model
 
-// stage is the place of a call in an order that is only partly fixed: levels one after
+// orderStage is the place of a call in an order that is only partly fixed: levels one after
 // another, and within each level any order.
-type stage struct {
+type orderStage struct {
 	level int32
 	later bool // it may take effect at a higher level too
 }
@@ -10,7 +10,7 @@ type stage struct {
 // inStages sorts the calls in an order that respects their stages and real time. If there
 // is none it returns two calls instead: one that completed before another of a lower
 // level began.
-func inStages(calls []Call, stages []stage) (order []int32, over, began int32) {
+func inStages(calls []Call, stages []orderStage) (order []int32, over, began int32) {
 	ends := ByCompletion(calls)
 	words := make([]uint64, 0, len(calls))
 	highest, over := int32(0), noCall // among completed calls

@@ -14,14 +14,14 @@ import (
 )
 
 // subjectOf reads the story of one key.
-func subjectOf(t *testing.T, m *Model, initial, events string) *subject {
+func subjectOf(t *testing.T, m *Model, initial, events string) *keyHistory {
 	t.Helper()
 	h := script.History(t, script.Untimed, "default process=99", events)
 	start, err := histories.ParseEDN(initial)
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := &subject{h: h, initial: h.Data.Pack(start)}
+	o := &keyHistory{h: h, initial: h.Data.Pack(start)}
 	o.spec = &Spec{Model: m, Fallback: o.initial, NilReads: NilAbsent}
 	ops := make([]int32, len(h.Operations))
 	for i := range ops {
@@ -33,7 +33,7 @@ func subjectOf(t *testing.T, m *Model, initial, events string) *subject {
 	return o
 }
 
-func (o *subject) ruling() (Ruling, error) {
+func (o *keyHistory) ruling() (Ruling, error) {
 	return Rule(context.Background(), o.h, o.calls, o.spec, 0)
 }
 
@@ -139,7 +139,7 @@ func TestAProofOfSumsKeepsToItsSteps(t *testing.T) {
 }
 
 func TestALongProofShowsItsEndAndTheCallThatItIsAbout(t *testing.T) {
-	for _, c := range []struct{ calls, about, shown int }{{MostShown, 0, MostShown}, {MostShown + 1, 0, LastShown}, {MostShown + 1, MostShown, LastShown}} {
+	for _, c := range []struct{ calls, about, shown int }{{MaxProofOpsShown, 0, MaxProofOpsShown}, {MaxProofOpsShown + 1, 0, LastShown}, {MaxProofOpsShown + 1, MaxProofOpsShown, LastShown}} {
 		var calls []Call
 		for i := range int32(c.calls) {
 			calls = append(calls, Call{Op: i, Invoked: i})

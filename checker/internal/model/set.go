@@ -34,7 +34,7 @@ var Set = &Model{
 		return set, err
 	},
 	pure: true,
-	rule: uninterruptible(func(o *subject) (Ruling, error) { return ruleSet(o.h, o.initial, o.calls) }),
+	rule: withoutContext(func(o *keyHistory) (Ruling, error) { return ruleSet(o.h, o.initial, o.calls) }),
 	part: func(h *histories.History, p Part, calls []Call) Machine {
 		first, _ := p.Initial.Elements()
 		m, _ := newSetMachine(h, first, calls, p.Elements...)

@@ -24,15 +24,15 @@ type setRule struct {
 	h       *histories.History
 	calls   []Call
 	index   *ElementIndex
-	members []member          // by number
+	members []setMember       // by number
 	first   []histories.Value // the initial elements
 	reads   []int32           // calls
 	sizes   []int32           // of the reads, smallest first
 	place   []int32           // by call: the member that it adds, or the size of what it read
 }
 
-// member is an element that was in the set initially or was added.
-type member struct {
+// setMember is an element that was in the set initially or was added.
+type setMember struct {
 	add      int32 // the first to begin, or noCall for an initial element
 	reads    int32 // how many contain it
 	smallest int32 // the size of the smallest of them
@@ -68,7 +68,7 @@ func (s *setRule) buildMembers() {
 		} else {
 			s.place[i] = int32(len(added))
 			added = append(added, histories.Datum(c.Arg))
-			s.members = append(s.members, member{add: int32(i), met: noCall})
+			s.members = append(s.members, setMember{add: int32(i), met: noCall})
 		}
 	}
 	var repeated bool
@@ -82,7 +82,7 @@ func (s *setRule) buildMembers() {
 	for _, v := range s.first {
 		n := s.index.Number(v)
 		if int(n) == len(s.members) {
-			s.members = append(s.members, member{met: noCall})
+			s.members = append(s.members, setMember{met: noCall})
 		}
 		s.members[n].add = noCall
 	}
@@ -95,7 +95,7 @@ func (s *setRule) eachElementOf(read int32, visit func(v histories.Value, n int3
 
 // measureReads finds the size of every read, and for every member the reads that contain it.
 func (s *setRule) measureReads() (r Ruling, err error) {
-	var in []*member
+	var in []*setMember
 	for _, i := range s.reads {
 		in = in[:0]
 		err := s.eachElementOf(i, func(v histories.Value, n int32) {
@@ -132,14 +132,14 @@ func (s *setRule) countSmallerReads(size int32) int {
 
 // sortByLevel sorts everything by level, or finds two calls in the opposite order in real time.
 func (s *setRule) sortByLevel() Ruling {
-	stages := make([]stage, len(s.calls))
+	stages := make([]orderStage, len(s.calls))
 	for i := range s.calls {
 		if s.calls[i].Action == ActRead {
 			stages[i].level = int32(2*s.countSmallerReads(s.place[i]) + 1)
 			continue
 		}
 		m := &s.members[s.place[i]]
-		stages[i] = stage{level: int32(2 * len(s.reads)), later: m.add != int32(i)}
+		stages[i] = orderStage{level: int32(2 * len(s.reads)), later: m.add != int32(i)}
 		if m.reads > 0 {
 			stages[i].level = int32(2 * s.countSmallerReads(m.smallest))
 		}

@@ -28,9 +28,9 @@ import (
 // A write of unknown outcome never completes, so its value is never certainly overwritten. A
 // compare-and-set that succeeded is a read of what it expected, and a write.
 
-// sources follows the writes to some registers through a history. V is a value of one register.
+// writeTracker follows the writes to some registers through a history. V is a value of one register.
 // Writes and reads are indexes into calls.
-type sources[V comparable] struct {
+type writeTracker[V comparable] struct {
 	calls []Call
 	// last has, for each value, the write that completes last among the writes that have begun. It has
 	// noCall for an initial value.
@@ -40,12 +40,12 @@ type sources[V comparable] struct {
 	newest [][]int32
 }
 
-func newSources[V comparable](calls []Call, registers int) *sources[V] {
-	return &sources[V]{calls: calls, last: map[V]int32{}, newest: make([][]int32, registers)}
+func newSources[V comparable](calls []Call, registers int) *writeTracker[V] {
+	return &writeTracker[V]{calls: calls, last: map[V]int32{}, newest: make([][]int32, registers)}
 }
 
 // noteInvoked notes that a write of a value was invoked.
-func (s *sources[V]) noteInvoked(write int32, value V) {
+func (s *writeTracker[V]) noteInvoked(write int32, value V) {
 	other, some := s.last[value]
 	if !some || other == noCall || s.calls[other].Completed < s.calls[write].Completed {
 		s.last[value] = write
@@ -53,7 +53,7 @@ func (s *sources[V]) noteInvoked(write int32, value V) {
 }
 
 // noteCompleted notes that a write to a register has completed.
-func (s *sources[V]) noteCompleted(write int32, register int) {
+func (s *writeTracker[V]) noteCompleted(write int32, register int) {
 	writes := s.newest[register]
 	if len(writes) == 0 || writes[len(writes)-1] < write {
 		s.newest[register] = append(writes, write)
@@ -61,7 +61,7 @@ func (s *sources[V]) noteCompleted(write int32, register int) {
 }
 
 // writeBetween returns a write that came after a source and before a read, or noCall.
-func (s *sources[V]) writeBetween(source, read int32, register int) int32 {
+func (s *writeTracker[V]) writeBetween(source, read int32, register int) int32 {
 	if source != noCall && s.calls[source].Completed > s.calls[read].Invoked {
 		return noCall
 	}

@@ -46,7 +46,7 @@ func (s *Spec) Start(key int32) histories.Datum {
 func (s *Spec) Refuse(h *histories.History, i int32, act Action) error {
 	op := &h.Operations[i]
 	if s.Model.Own != nil {
-		return s.Model.Own.refuse(h, op)
+		return s.Model.Own.validateOp(h, op)
 	}
 	if s.Model.refuse == nil {
 		return nil

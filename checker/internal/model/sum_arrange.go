@@ -6,8 +6,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// arrangement is a search for an order of some updates that overdraws no account.
-type arrangement struct {
+// updateOrderSearch is a search for an order of some updates that overdraws no account.
+type updateOrderSearch struct {
 	*sumSearch
 	at    []int64
 	order []int32
@@ -22,14 +22,14 @@ func (s *sumSearch) orderWithoutOverdraft(from []int64, updates []int32, all boo
 	if !s.floor || len(updates) == 0 {
 		return updates, true
 	}
-	a := arrangement{s, slices.Clone(from), make([]int32, 0, len(updates)+1), all, s.steps + len(updates) + s.effort()/16}
+	a := updateOrderSearch{s, slices.Clone(from), make([]int32, 0, len(updates)+1), all, s.steps + len(updates) + s.maxSteps()/16}
 	found = a.orderRest(make([]int32, 0, len(updates)), updates)
 	return a.order, found
 }
 
 // orderRest orders the updates that can come next, and the updates that begin later. It tries the first
 // to complete, then the updates that pay into the account from which that one takes, then the others.
-func (a *arrangement) orderRest(ready, later []int32) bool {
+func (a *updateOrderSearch) orderRest(ready, later []int32) bool {
 	first := noCall
 	end := histories.Open
 	for n := 0; n < len(ready) || (len(later) > 0 && a.calls[later[0]].Invoked < end); n++ {

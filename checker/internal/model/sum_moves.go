@@ -18,8 +18,8 @@ import (
 // unknownCost is the cost of an update of unknown outcome in a move. Others cost 1.
 const unknownCost = 3
 
-// class holds equal updates of unknown outcome. The first invoked are used first.
-type class struct {
+// updateClass holds equal updates of unknown outcome. The first invoked are used first.
+type updateClass struct {
 	calls  []int32
 	used   int
 	barred bool
@@ -32,35 +32,35 @@ const (
 	barred
 )
 
-// mover is the working memory for listing moves.
-type mover struct {
-	classes []class
+// moveLister is the working memory for listing moves.
+type moveLister struct {
+	classes []updateClass
 	classOf map[int32]int
 	paying  [][]int // classes, by 2*account for updates that pay into it, and +1 out of it
 	gone    []bool  // by call: it is on the path
 
-	from        *searchNode
-	read        int32
-	missing     []int64 // by account
-	marks       []uint8 // by place in waiting
-	chosen      []int32 // updates of unknown outcome
-	unknown     int64   // their amounts, plus the amounts of the earlier moves
-	least, most int     // the costs of the moves to list
-	until       int     // the last step
-	more        bool    // there may be moves that cost more
+	from             *searchNode
+	read             int32
+	missing          []int64 // by account
+	marks            []uint8 // by place in waiting
+	chosen           []int32 // updates of unknown outcome
+	unknown          int64   // their amounts, plus the amounts of the earlier moves
+	minCost, maxCost int     // the costs of the moves to list
+	until            int     // the last step
+	more             bool    // there may be moves that cost more
 	// anyMove is set to ask only whether some set of the waiting updates fits, in any order.
 	anyMove, fits bool
 	ways          []int   // like paying: how many waiting updates do so
 	amounts       []int64 // and how much
 }
 
-func (s *sumSearch) prepare() {
+func (s *sumSearch) groupUpdatesIntoClasses() {
 	s.gone = make([]bool, len(s.calls))
 	s.classOf = map[int32]int{}
 	s.paying = make([][]int, 2*s.size)
 	s.ways = make([]int, 2*s.size)
 	s.amounts = make([]int64, 2*s.size)
-	numbers := map[change]int{}
+	numbers := map[balanceChange]int{}
 	for i, c := range s.changes {
 		if s.calls[i].Known || c.amount == 0 {
 			continue
@@ -69,7 +69,7 @@ func (s *sumSearch) prepare() {
 		if !ok {
 			n = len(s.classes)
 			numbers[c] = n
-			s.classes = append(s.classes, class{})
+			s.classes = append(s.classes, updateClass{})
 			s.paying[2*c.to], s.paying[2*c.from+1] = append(s.paying[2*c.to], n), append(s.paying[2*c.from+1], n)
 		}
 		s.classes[n].calls = append(s.classes[n].calls, int32(i))
@@ -81,9 +81,9 @@ func (s *sumSearch) prepare() {
 func (s *sumSearch) addCostlierMoves(t *searchNode) {
 	began := s.steps
 	s.from = t
-	s.least = t.cost
-	s.most = t.cost + t.cost/3
-	s.more, s.until = false, s.steps+s.effort()
+	s.minCost = t.cost
+	s.maxCost = t.cost + t.cost/3
+	s.more, s.until = false, s.steps+s.maxSteps()
 	lowest := noCall
 	for _, i := range t.waiting {
 		if s.rising && s.seen[i] != nil && (lowest == noCall || s.seen[i][0] < s.seen[lowest][0]) {
@@ -95,7 +95,7 @@ func (s *sumSearch) addCostlierMoves(t *searchNode) {
 			continue
 		}
 		if t.at == nil {
-			t.moves = append(t.moves, move{[]int32{i}, t.waiting[:s.completedBefore(0, i)]})
+			t.moves = append(t.moves, moveToRead{[]int32{i}, t.waiting[:s.completedBefore(0, i)]})
 			continue
 		}
 		s.beginMoveTo(t, i)
@@ -107,7 +107,7 @@ func (s *sumSearch) addCostlierMoves(t *searchNode) {
 			break
 		}
 	}
-	t.cost = s.most + 1
+	t.cost = s.maxCost + 1
 	t.steps += s.steps - began
 	t.exhausted = !s.more
 }
@@ -155,7 +155,7 @@ func (s *sumSearch) canBeChosen(n, due int) bool {
 
 // listMoves lists the moves that have the first due waiting updates and the chosen ones.
 func (s *sumSearch) listMoves(due, cost int) {
-	if s.steps++; s.steps > s.until || cost > s.most || s.fits {
+	if s.steps++; s.steps > s.until || cost > s.maxCost || s.fits {
 		s.more = true
 		return
 	}
@@ -170,14 +170,14 @@ func (s *sumSearch) listMoves(due, cost int) {
 	side := -1 // any
 	switch {
 	case short == 0:
-		if cost >= s.least {
+		if cost >= s.minCost {
 			s.recordMove(due)
 		}
 		// Updates that cancel out can wait until after the read, unless that overdraws an account.
 		if !s.floor || s.level == 0 || s.anyMove {
 			return
 		}
-	case cost+max(short, over) > s.most:
+	case cost+max(short, over) > s.maxCost:
 		s.more = true
 		return
 	default:
@@ -221,7 +221,7 @@ func (s *sumSearch) listMoves(due, cost int) {
 }
 
 // canUseClass reports whether the next update of a class can be in the move.
-func (s *sumSearch) canUseClass(c *class) bool {
+func (s *sumSearch) canUseClass(c *updateClass) bool {
 	if c.barred || c.used == len(c.calls) {
 		return false
 	}
@@ -257,7 +257,7 @@ func (s *sumSearch) mostConstrainedSide(due, cost int) int {
 			if !slices.ContainsFunc(s.paying[side], func(n int) bool { return s.canUseClass(&s.classes[n]) }) {
 				return -1
 			}
-			if cost+unknownCost > s.most {
+			if cost+unknownCost > s.maxCost {
 				s.more = true
 				return -1
 			}
@@ -294,7 +294,7 @@ func (s *sumSearch) recordMove(due int) {
 	if s.fits = s.anyMove; s.fits {
 		return
 	}
-	m := move{calls: append(make([]int32, 0, due+len(s.chosen)+4), s.chosen...)}
+	m := moveToRead{calls: append(make([]int32, 0, due+len(s.chosen)+4), s.chosen...)}
 	early := t.early
 	for n, i := range t.waiting {
 		if s.marks[n] == taken || (n < due && !s.mayBeEarly(i)) {
@@ -317,6 +317,6 @@ func (s *sumSearch) recordMove(due int) {
 		}
 	}
 	if order, found := s.orderWithoutOverdraft(t.at, m.calls, true); found {
-		t.moves = append(t.moves, move{append(order, s.read), m.before})
+		t.moves = append(t.moves, moveToRead{append(order, s.read), m.before})
 	}
 }

@@ -54,12 +54,12 @@ func (s *sumSearch) suspectReads(t *searchNode) (reads []int32) {
 		}
 	}
 	if s.rising && len(reads) > 0 { // and the last read that leaves as little to spare
-		least := s.spare[reads[0]]
+		minSpare := s.spare[reads[0]]
 		for _, i := range reads {
-			least = min(least, s.spare[i])
+			minSpare = min(minSpare, s.spare[i])
 		}
 		for i := int32(len(s.calls) - 1); i >= 0; i-- {
-			if s.seen[i] != nil && s.spare[i] == least {
+			if s.seen[i] != nil && s.spare[i] == minSpare {
 				return append(reads, i)
 			}
 		}
@@ -68,7 +68,7 @@ func (s *sumSearch) suspectReads(t *searchNode) (reads []int32) {
 }
 
 // refuteByEarlierReads compares reads with earlier reads: first each account by itself, then all together.
-func (s *sums) refuteByEarlierReads(reads []int32, steps int) Ruling {
+func (s *sumHistory) refuteByEarlierReads(reads []int32, steps int) Ruling {
 	var pairs []updatesBetweenReads
 	for _, read := range reads[:min(len(reads), sumAnchors)] {
 		pairs = append(pairs, s.pairsWithEarlierReads(read)...)
@@ -83,10 +83,10 @@ func (s *sums) refuteByEarlierReads(reads []int32, steps int) Ruling {
 			}
 		}
 	}
-	p := sumSearch{sums: s}
-	p.prepare()
+	p := sumSearch{sumHistory: s}
+	p.groupUpdatesIntoClasses()
 	p.anyMove = true
-	p.most = math.MaxInt
+	p.maxCost = math.MaxInt
 	for _, b := range pairs {
 		if p.steps >= steps {
 			break
@@ -101,7 +101,7 @@ func (s *sums) refuteByEarlierReads(reads []int32, steps int) Ruling {
 		p.until = p.steps + steps/16
 		p.listMoves(0, 0)
 		if !p.fits && p.steps <= p.until {
-			o := *s.subject
+			o := *s.keyHistory
 			if b.anchor != noCall {
 				o.initial = s.h.Operations[s.calls[b.anchor].Op].Result
 			}
@@ -112,7 +112,7 @@ func (s *sums) refuteByEarlierReads(reads []int32, steps int) Ruling {
 }
 
 // pairsWithEarlierReads pairs a read with each of the last reads before it, and with the start.
-func (s *sums) pairsWithEarlierReads(read int32) (pairs []updatesBetweenReads) {
+func (s *sumHistory) pairsWithEarlierReads(read int32) (pairs []updatesBetweenReads) {
 	r := &s.calls[read]
 	var anchors []int32
 	for i := read - 1; i >= 0 && len(anchors) < sumAnchors; i-- {
@@ -139,7 +139,7 @@ func (s *sums) pairsWithEarlierReads(read int32) (pairs []updatesBetweenReads) {
 }
 
 // updatesBetween returns the updates that complete after a position and begin before the end of a read.
-func (s *sums) updatesBetween(read, after int32) (all []int32) {
+func (s *sumHistory) updatesBetween(read, after int32) (all []int32) {
 	for i := 0; i < len(s.calls) && s.calls[i].Invoked < s.calls[read].Completed; i++ {
 		if s.calls[i].Completed > after && s.changes[i].amount > 0 {
 			all = append(all, int32(i))
@@ -151,7 +151,7 @@ func (s *sums) updatesBetween(read, after int32) (all []int32) {
 // anchorAhead looks for an earlier state of a rising counter that is already too high for a read: with
 // the additions that certainly came in between, it exceeds what the read returned. It returns the last
 // read of such a state, or else noCall for the start.
-func (s *sums) anchorAhead(read int32) (anchor int32, found bool) {
+func (s *sumHistory) anchorAhead(read int32) (anchor int32, found bool) {
 	since := make([]int64, read+1) // by call: the additions from it on that the read must have
 	for i := read - 1; i >= 0; i-- {
 		since[i] = since[i+1]
@@ -173,7 +173,7 @@ func (s *sums) anchorAhead(read int32) (anchor int32, found bool) {
 }
 
 // sortUpdatesBefore sorts some updates that began before the end of a read.
-func (s *sums) sortUpdatesBefore(anchor, read int32, updates []int32) updatesBetweenReads {
+func (s *sumHistory) sortUpdatesBefore(anchor, read int32, updates []int32) updatesBetweenReads {
 	b := updatesBetweenReads{anchor: anchor, read: read, from: s.start}
 	a := Call{Invoked: -1, Completed: -1}
 	if anchor != noCall {
@@ -193,7 +193,7 @@ func (s *sums) sortUpdatesBefore(anchor, read int32, updates []int32) updatesBet
 // outOfRange returns a violation if a read shows less in an account than it must have, or more
 // than it can have. Its proof treats the account as a counter, and has only the updates that
 // matter.
-func (s *sums) outOfRange(b *updatesBetweenReads, account int) Ruling {
+func (s *sumHistory) outOfRange(b *updatesBetweenReads, account int) Ruling {
 	for _, sign := range []int64{1, -1} {
 		adds := func(i int32) int64 {
 			switch c := s.changes[i]; account {
@@ -253,7 +253,7 @@ func (s *sums) outOfRange(b *updatesBetweenReads, account int) Ruling {
 }
 
 // proofOf returns the certain updates, the possible ones without their outcomes, and the read.
-func (s *sums) proofOf(b *updatesBetweenReads) (calls []Call) {
+func (s *sumHistory) proofOf(b *updatesBetweenReads) (calls []Call) {
 	for n, i := range slices.Concat(b.certain, b.possible, []int32{b.read}) {
 		c := s.calls[i]
 		op := &s.h.Operations[c.Op]
@@ -267,7 +267,7 @@ func (s *sums) proofOf(b *updatesBetweenReads) (calls []Call) {
 }
 
 // fromEarlierRead makes a proof begin with the earlier read.
-func (s *sums) fromEarlierRead(r Ruling, b *updatesBetweenReads) Ruling {
+func (s *sumHistory) fromEarlierRead(r Ruling, b *updatesBetweenReads) Ruling {
 	r.Part.Initial = s.h.Data.Unpack(s.initial)
 	if b.anchor != noCall {
 		r.Anchor = s.calls[b.anchor].Op
@@ -277,25 +277,25 @@ func (s *sums) fromEarlierRead(r Ruling, b *updatesBetweenReads) Ruling {
 }
 
 // cannotOverflow reports whether sums of a number for each call cannot overflow.
-func (s *sums) cannotOverflow(n int64) bool {
-	most := math.MaxInt64 / int64(len(s.calls)+4)
-	return -most < n && n < most
+func (s *sumHistory) cannotOverflow(n int64) bool {
+	maxAmount := math.MaxInt64 / int64(len(s.calls)+4)
+	return -maxAmount < n && n < maxAmount
 }
 
 const tooLarge BeyondError = "the fast engine needs sums that fit into 63 bits"
 
 // newSums returns the history of an object, still without changes and balances.
-func newSums(o *subject) *sums {
-	return &sums{subject: o, changes: make([]change, len(o.calls)), seen: make([][]int64, len(o.calls))}
+func newSums(o *keyHistory) *sumHistory {
+	return &sumHistory{keyHistory: o, changes: make([]balanceChange, len(o.calls)), seen: make([][]int64, len(o.calls))}
 }
 
 // newChange returns the change that moves an amount, which may be negative.
-func newChange(from, to int, amount int64) change {
+func newChange(from, to int, amount int64) balanceChange {
 	switch {
 	case from == to:
-		return change{}
+		return balanceChange{}
 	case amount < 0:
-		return change{to, from, -amount}
+		return balanceChange{to, from, -amount}
 	}
-	return change{from, to, amount}
+	return balanceChange{from, to, amount}
 }

@@ -20,20 +20,20 @@ import (
 // No answer rests on the search. An order that it finds is replayed by certificate.go, a violation
 // comes only from sum_proof.go, and anything else is left to another engine.
 
-// change is what an update does. Its amount is not negative.
-type change struct {
+// balanceChange is what an update does. Its amount is not negative.
+type balanceChange struct {
 	from, to int
 	amount   int64
 }
 
-// sums is the history of a bank or a counter.
-type sums struct {
-	*subject
-	changes []change  // by call
-	seen    [][]int64 // by call: the balances that a read returned, else nil
-	start   []int64   // nil if they are not known
-	size    int       // the number of accounts
-	floor   bool      // no balance may be negative
+// sumHistory is the history of a bank or a counter.
+type sumHistory struct {
+	*keyHistory
+	changes []balanceChange // by call
+	seen    [][]int64       // by call: the balances that a read returned, else nil
+	start   []int64         // nil if they are not known
+	size    int             // the number of accounts
+	floor   bool            // no balance may be negative
 	// rising is set if every update goes to the first account. Then spare holds, by read, how
 	// much the updates of unknown outcome can have added before it.
 	rising bool
@@ -62,32 +62,32 @@ type searchNode struct {
 	unknown int64  // the amounts of the updates of unknown outcome so far
 	hash    uint64 // of the calls so far
 
-	moves       []move
+	moves       []moveToRead
 	tried, cost int // moves, and the cost up to which they were listed
 	steps       int
 	exhausted   bool
 }
 
-// move leads to a read.
-type move struct {
+// moveToRead leads to a read.
+type moveToRead struct {
 	calls  []int32 // in order, with the read at the end
 	before []int32 // updates that are put before the first read
 }
 
 // sumSearch is the working memory of the search.
 type sumSearch struct {
-	*sums
-	mover
+	*sumHistory
+	moveLister
 	path   []searchNode
 	failed map[uint64]bool
 	level  int
 	steps  int
 }
 
-// decide returns an order or a violation, or why it found neither.
-func (o *sums) decide(ctx context.Context) (Ruling, error) {
-	s := &sumSearch{sums: o, failed: map[uint64]bool{}}
-	s.prepare()
+// searchForOrder returns an order or a violation, or why it found neither.
+func (o *sumHistory) searchForOrder(ctx context.Context) (Ruling, error) {
+	s := &sumSearch{sumHistory: o, failed: map[uint64]bool{}}
+	s.groupUpdatesIntoClasses()
 	root := searchNode{at: o.start, early: -1}
 	s.admitCalls(&root)
 	s.path = append(s.path, root)
@@ -108,7 +108,7 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 				clear(s.failed)
 			}
 		}
-		patience := sumPatience * s.effort()
+		patience := sumPatience * s.maxSteps()
 		if len(s.path) > 0 && len(s.path) >= depth-s.backtrackLimit() && s.steps-since < patience {
 			continue
 		}
@@ -140,7 +140,7 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 	return Ruling{}, BeyondError("the fast engine found neither an order of the updates nor two reads that contradict them")
 }
 
-func (s *sumSearch) effort() int         { return sumEffort << (2 * s.level) }
+func (s *sumSearch) maxSteps() int       { return sumEffort << (2 * s.level) }
 func (s *sumSearch) backtrackLimit() int { return sumBack << (2 * s.level) }
 
 // stepOrBacktrack makes one move, or takes one back.
@@ -153,7 +153,7 @@ func (s *sumSearch) stepOrBacktrack() (order []int32, found bool) {
 		}
 		top.exhausted = true
 	}
-	for top.tried == len(top.moves) && !top.exhausted && top.steps < s.effort() {
+	for top.tried == len(top.moves) && !top.exhausted && top.steps < s.maxSteps() {
 		s.addCostlierMoves(top)
 	}
 	if top.tried == len(top.moves) {
@@ -259,7 +259,7 @@ func (s *sumSearch) finishOrder(last *searchNode) (order []int32, found bool) {
 }
 
 // apply makes a change, or reverts it if sign is -1.
-func (c change) apply(balances []int64, sign int64) {
+func (c balanceChange) apply(balances []int64, sign int64) {
 	balances[c.from] -= sign * c.amount
 	balances[c.to] += sign * c.amount
 }

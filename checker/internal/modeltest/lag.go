@@ -69,11 +69,11 @@ func (s *Sequence) Exists() bool {
 				if s.Versions && fits && op.Version != histories.UnknownVersion {
 					switch {
 					case old.hidden > 0: // the unknown write gets the version that was read
-						fits = op.Version >= old.version+old.hidden && !s.taken(op.Key, op.Version)
+						fits = op.Version >= old.version+old.hidden && !s.isVersionTaken(op.Key, op.Version)
 						now.version = op.Version
 						now.hidden = 0
 					case old.last == model.NoOp && old.version == untold:
-						fits = !s.taken(op.Key, op.Version)
+						fits = !s.isVersionTaken(op.Key, op.Version)
 						now.version = op.Version
 					default:
 						fits = op.Version == old.version
@@ -112,8 +112,8 @@ func (s *Sequence) Exists() bool {
 	return try(len(ops))
 }
 
-// taken reports whether an acknowledged write has a version.
-func (s *Sequence) taken(key int32, version int64) bool {
+// isVersionTaken reports whether an acknowledged write has a version.
+func (s *Sequence) isVersionTaken(key int32, version int64) bool {
 	return slices.ContainsFunc(s.History.Operations, func(op histories.Operation) bool {
 		return op.Key == key && op.F != histories.Read && op.Outcome == histories.Happened && op.Version == version
 	})

@@ -30,8 +30,8 @@ type Game struct {
 	Lose float64
 }
 
-// game is the state of the object, written apart from the models.
-type game struct {
+// simulatedObject is the state of the object, written apart from the models.
+type simulatedObject struct {
 	Game
 	r        *rand.Rand
 	count    int
@@ -46,27 +46,27 @@ type game struct {
 // Play returns a history, and the value that its object had at first.
 func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Value) {
 	t.Helper()
-	o := game{Game: g, r: r, cells: [2][]histories.Value{{histories.Nil}, {histories.Nil}}}
+	o := simulatedObject{Game: g, r: r, cells: [2][]histories.Value{{histories.Nil}, {histories.Nil}}}
 	initial := histories.Nil
 	if g.Model == model.Bank {
 		o.balances = slices.Repeat([]int64{100}, 8)
 		if g.Variant {
 			o.balances = []int64{3, 0, 2}
 		}
-		initial = o.ledger()
+		initial = o.balancesValue()
 	}
 	var events, late []*histories.Event
 	pending := make([]*histories.Event, g.Clients)
 	applied := make([]bool, g.Clients)
 	for begun, busy := 0, 0; begun < g.Operations || busy > 0; {
 		if len(late) > 0 && r.IntN(4) == 0 {
-			o.apply(late[0])
+			o.applyRequest(late[0])
 			late = late[1:]
 		}
 		switch c := r.IntN(g.Clients); {
 		case pending[c] == nil && begun < g.Operations:
 			e := histories.Event{Type: histories.Invoke, Process: histories.Process{Client: begun}, Time: histories.UnknownTime}
-			e.F, e.Value = o.ask()
+			e.F, e.Value = o.randomRequest()
 			answer := e
 			events = append(events, &e)
 			pending[c] = &answer
@@ -86,11 +86,11 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 			pending[c].Type = histories.Info
 			applied[c] = true
 		default:
-			o.apply(pending[c])
+			o.applyRequest(pending[c])
 			applied[c] = true
 		}
 	}
-	o.spoil(events)
+	o.corruptResults(events)
 	var b histories.Builder
 	for _, e := range events {
 		if err := b.Add(e); err != nil {
@@ -104,7 +104,7 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 	return h, initial
 }
 
-func (o *game) fresh() int {
+func (o *simulatedObject) nextValue() int {
 	o.count++
 	if o.Values > 0 {
 		return 1 + o.r.IntN(o.Values)
@@ -112,7 +112,7 @@ func (o *game) fresh() int {
 	return o.count
 }
 
-func (o *game) ask() (f string, v histories.Value) {
+func (o *simulatedObject) randomRequest() (f string, v histories.Value) {
 	number := func(n int) histories.Value { return histories.Int(int64(n)) }
 	n := o.r.IntN(12)
 	switch o.Model {
@@ -130,13 +130,13 @@ func (o *game) ask() (f string, v histories.Value) {
 			if o.r.IntN(2) == 0 {
 				steps = append(steps, histories.List(histories.Keyword("r"), key, v))
 			} else {
-				steps = append(steps, histories.List(histories.Keyword("w"), key, number(o.fresh())))
+				steps = append(steps, histories.List(histories.Keyword("w"), key, number(o.nextValue())))
 			}
 		}
 		return "txn", histories.List(steps...)
 	case model.AckQueue:
 		if n < 3 {
-			return "enqueue", number(o.fresh())
+			return "enqueue", number(o.nextValue())
 		} else if n < 6 && len(o.taken) > 0 {
 			return "ack", o.taken[o.r.IntN(len(o.taken))]
 		}
@@ -150,35 +150,35 @@ func (o *game) ask() (f string, v histories.Value) {
 		field := func(name string, n int) histories.Pair {
 			return histories.Pair{Key: histories.Keyword(name), Value: number(n)}
 		}
-		return "transfer", histories.Map(field("from", o.r.IntN(len(o.balances))), field("to", o.r.IntN(len(o.balances))), field("amount", o.fresh()))
+		return "transfer", histories.Map(field("from", o.r.IntN(len(o.balances))), field("to", o.r.IntN(len(o.balances))), field("amount", o.nextValue()))
 	case model.Counter:
 		if o.Variant && n < 8 {
-			return "add", number(-o.fresh())
+			return "add", number(-o.nextValue())
 		}
-		return "add", number(o.fresh())
+		return "add", number(o.nextValue())
 	}
 	switch {
 	case n == 6:
 		return "delete", v
 	case n == 7:
-		return "write", o.whole()
+		return "write", o.nextWholeValue()
 	case n == 8:
-		return "cas", histories.List(o.value(), o.whole())
+		return "cas", histories.List(o.currentValue(), o.nextWholeValue())
 	case o.Variant:
-		return "append", number(o.fresh())
+		return "append", number(o.nextValue())
 	}
-	return "append", histories.String(fmt.Sprint("x", o.fresh()))
+	return "append", histories.String(fmt.Sprint("x", o.nextValue()))
 }
 
-// whole returns a value to write to a key.
-func (o *game) whole() histories.Value {
+// nextWholeValue returns a value to write to a key.
+func (o *simulatedObject) nextWholeValue() histories.Value {
 	if o.Variant {
-		return histories.List(histories.Int(int64(o.fresh())))
+		return histories.List(histories.Int(int64(o.nextValue())))
 	}
-	return histories.String(fmt.Sprint(o.fresh()))
+	return histories.String(fmt.Sprint(o.nextValue()))
 }
 
-func (o *game) value() histories.Value {
+func (o *simulatedObject) currentValue() histories.Value {
 	switch {
 	case o.text != nil:
 		return histories.String(*o.text)
@@ -188,7 +188,7 @@ func (o *game) value() histories.Value {
 	return histories.Nil
 }
 
-func (o *game) set(v histories.Value) {
+func (o *simulatedObject) set(v histories.Value) {
 	o.text = nil
 	o.list, _ = v.Elements()
 	if !o.Variant && !v.IsNil() {
@@ -197,7 +197,7 @@ func (o *game) set(v histories.Value) {
 	}
 }
 
-func (o *game) ledger() histories.Value {
+func (o *simulatedObject) balancesValue() histories.Value {
 	var pairs []histories.Pair
 	for n, balance := range o.balances {
 		pairs = append(pairs, histories.Pair{Key: histories.Int(int64(n)), Value: histories.Int(balance)})
@@ -205,8 +205,8 @@ func (o *game) ledger() histories.Value {
 	return histories.Map(pairs...)
 }
 
-// apply lets an operation take effect, and makes the event its answer.
-func (o *game) apply(e *histories.Event) {
+// applyRequest lets an operation take effect, and makes the event its answer.
+func (o *simulatedObject) applyRequest(e *histories.Event) {
 	if o.Lose > 0 && slices.Contains([]string{"add", "transfer", "enqueue", "append"}, e.F) && o.r.Float64() < o.Lose {
 		e.Type = histories.OK
 		return
@@ -261,20 +261,20 @@ func (o *game) apply(e *histories.Event) {
 		o.set(e.Value)
 	case "cas":
 		expected, replacement, _ := e.Value.AsPair()
-		if ok = expected == o.value(); ok {
+		if ok = expected == o.currentValue(); ok {
 			o.set(replacement)
 		}
 	case "append":
 		if tail, text := e.Value.AsString(); text {
-			head, _ := o.value().AsString()
+			head, _ := o.currentValue().AsString()
 			o.set(histories.String(head + tail))
 		} else {
 			o.list = append(o.list, e.Value)
 		}
 	case "read":
-		e.Value = o.value()
+		e.Value = o.currentValue()
 		if o.Model == model.Bank {
-			e.Value = o.ledger()
+			e.Value = o.balancesValue()
 		} else if o.Model == model.Counter {
 			e.Value = histories.Int(o.sum)
 		}
@@ -297,8 +297,8 @@ func eachStep(txn histories.Value, visit func(reads bool, key int64, v *historie
 	return histories.List(steps...)
 }
 
-// spoil makes some results wrong, or likely so.
-func (o *game) spoil(events []*histories.Event) {
+// corruptResults makes some results wrong, or likely so.
+func (o *simulatedObject) corruptResults(events []*histories.Event) {
 	var answers, failed []*histories.Event
 	for _, e := range events {
 		if e.Type == histories.OK && slices.Contains([]string{"read", "acquire", "dequeue", "txn"}, e.F) {
@@ -328,7 +328,7 @@ func (o *game) spoil(events []*histories.Event) {
 			e.Value = histories.String(fmt.Sprint(text, "x", 1+o.r.IntN(o.count)))
 		case how == 1 && o.Model == model.Bank:
 			o.balances[o.r.IntN(len(o.balances))] += int64(o.r.IntN(3) - 1)
-			e.Value = o.ledger()
+			e.Value = o.balancesValue()
 		default:
 			reach := 2 * o.Clients
 			e.Value = answers[min(max(at+o.r.IntN(2*reach+1)-reach, 0), len(answers)-1)].Value

@@ -9,17 +9,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
 
-// player makes legal histories of a queue, a set or a counter. Operations take effect
+// historyGenerator makes legal histories of a queue, a set or a counter. Operations take effect
 // at some instant while they are under way, or with an unknown outcome at any later one
 // or never.
-type player struct {
-	toy
+type historyGenerator struct {
+	referenceObject
 	clients, operations int
 	sees, unknown       float64                // shares: of dequeues or reads, and of the unknown among the others
 	value               func() histories.Value // what is added next
 }
 
-func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
+func (p *historyGenerator) generateHistory(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	h := &histories.History{
 		Functions:  []string{"read", "write", "cas", "acquire", "release", "add", "enqueue", "dequeue", "txn"},
 		Operations: make([]histories.Operation, 0, p.operations),
@@ -45,7 +45,7 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	for position, busy := int32(0), 0; len(h.Operations) < p.operations || busy > 0; {
 		if n := len(late); n > 0 && r.IntN(3) == 0 {
 			k := r.IntN(n)
-			p.apply(h, &h.Operations[late[k]])
+			p.applyOperation(h, &h.Operations[late[k]])
 			late[k] = late[n-1]
 			late = late[:n-1]
 		}
@@ -69,7 +69,7 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 			}
 			busy--
 		case c.state == begun:
-			p.apply(h, &h.Operations[c.op])
+			p.applyOperation(h, &h.Operations[c.op])
 			c.state = done
 		case c.state == done:
 			h.Operations[c.op].Outcome = histories.Happened
@@ -82,18 +82,18 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	return h, hideUnknownResults(h), s
 }
 
-// different returns a different element for each number. For a priority queue the elements are
+// distinctElement returns a different element for each number. For a priority queue the elements are
 // shuffled, so that they do not arrive in order of priority.
-func different(m *model.Model, n int) histories.Value {
+func distinctElement(m *model.Model, n int) histories.Value {
 	if m == model.PriorityQueue {
 		n = n * 0x9e3779b1 & (1<<31 - 1)
 	}
 	return histories.Int(int64(n))
 }
 
-// dequeued is the place of the element that a dequeue takes. Where it may take several, a
+// dequeueIndex is the place of the element that a dequeue takes. Where it may take several, a
 // number is taken for a choice.
-func dequeued(m *model.Model, elements []histories.Value, choice int) int {
+func dequeueIndex(m *model.Model, elements []histories.Value, choice int) int {
 	places := reference.Takes(m.Name, elements)
 	return places[choice%len(places)]
 }
@@ -103,10 +103,10 @@ func dequeued(m *model.Model, elements []histories.Value, choice int) int {
 // the percentage of operations with an unknown outcome.
 func BusyObject(m *model.Model, clients, operations, sees, unknown int) (*histories.History, []int32, model.Spec) {
 	n := int64(0)
-	p := player{toy: newToy(m), clients: clients, operations: operations, sees: float64(sees) / float64(operations), unknown: float64(unknown) / 100}
+	p := historyGenerator{referenceObject: newToy(m), clients: clients, operations: operations, sees: float64(sees) / float64(operations), unknown: float64(unknown) / 100}
 	p.value = func() histories.Value {
 		n++
-		return different(m, int(n))
+		return distinctElement(m, int(n))
 	}
 	switch {
 	case IsQueue(m):
@@ -114,21 +114,21 @@ func BusyObject(m *model.Model, clients, operations, sees, unknown int) (*histor
 	case m == model.Counter:
 		p.value = func() histories.Value { return histories.Int(1) }
 	}
-	return p.play(rand.New(rand.NewPCG(5, uint64(operations))))
+	return p.generateHistory(rand.New(rand.NewPCG(5, uint64(operations))))
 }
 
 // ObjectHistory is a short random history of a queue, a set or a counter, and what the
 // object holds at the beginning. In most of them a few results are changed. What is
 // added is different each time where values is 0, else drawn from so many.
 func ObjectHistory(r *rand.Rand, m *model.Model, clients, operations, values int) (*histories.History, []int32, model.Spec) {
-	p := player{toy: newToy(m), clients: clients, operations: operations, sees: 0.5, unknown: 0.12}
+	p := historyGenerator{referenceObject: newToy(m), clients: clients, operations: operations, sees: 0.5, unknown: 0.12}
 	fresh := 0
 	p.value = func() histories.Value {
 		fresh++
 		if values > 0 {
 			return histories.Int(int64(1 + r.IntN(values)))
 		}
-		return different(m, fresh)
+		return distinctElement(m, fresh)
 	}
 	if m == model.Counter {
 		step := []int64{1, 3, -2}[r.IntN(3)]
@@ -145,7 +145,7 @@ func ObjectHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 	if IsQueue(m) && r.IntN(4) == 0 {
 		p.model = []*model.Model{model.Queue, model.UnorderedQueue, model.PriorityQueue, model.Stack}[r.IntN(4)]
 	}
-	h, ops, s := p.play(r)
+	h, ops, s := p.generateHistory(r)
 	s.Model = m
 	for changes := r.IntN(4); changes > 0 && len(h.Operations) > 1; changes-- {
 		ChangeResult(r, h, m)

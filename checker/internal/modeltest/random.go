@@ -41,14 +41,14 @@ func RandomHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 		for _, p := range open {
 			if !p.applied && r.IntN(4) == 0 {
 				p.applied = true
-				state.apply(h, &h.Operations[p.op])
+				state.applyOperation(h, &h.Operations[p.op])
 			}
 		}
 		c := r.IntN(clients)
 		p := busy[c]
 		switch {
 		case p == nil && len(h.Operations) < operations:
-			op := state.invent(r, value)
+			op := state.randomOperation(r, value)
 			op.Invoked = position
 			op.Completed = histories.Open
 			op.Version = histories.UnknownVersion
@@ -72,7 +72,7 @@ func RandomHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 	}
 	ops := hideUnknownResults(h)
 	if r.IntN(2) == 0 {
-		corrupt(r, h)
+		corruptOneResult(r, h)
 	}
 	return h, ops
 }
@@ -93,9 +93,9 @@ func hideUnknownResults(h *histories.History) []int32 {
 	return ops
 }
 
-// corrupt gives one known operation the result of another of its kind, or
+// corruptOneResult gives one known operation the result of another of its kind, or
 // shifts what it was told.
-func corrupt(r *rand.Rand, h *histories.History) {
+func corruptOneResult(r *rand.Rand, h *histories.History) {
 	for range 8 {
 		a, b := &h.Operations[r.IntN(len(h.Operations))], &h.Operations[r.IntN(len(h.Operations))]
 		if a.Outcome != histories.Happened || b.Outcome == histories.Failed {
@@ -125,8 +125,8 @@ func corrupt(r *rand.Rand, h *histories.History) {
 	}
 }
 
-// toy is an implementation of a model, written apart from the machines.
-type toy struct {
+// referenceObject is an implementation of a model, written apart from the machines.
+type referenceObject struct {
 	model    *model.Model
 	register histories.Datum
 	version  int64
@@ -136,9 +136,11 @@ type toy struct {
 	member   map[histories.Value]bool // the elements of a set
 }
 
-func newToy(m *model.Model) toy { return toy{model: m, member: map[histories.Value]bool{}} }
+func newToy(m *model.Model) referenceObject {
+	return referenceObject{model: m, member: map[histories.Value]bool{}}
+}
 
-func (t *toy) invent(r *rand.Rand, value func() histories.Datum) histories.Operation {
+func (t *referenceObject) randomOperation(r *rand.Rand, value func() histories.Datum) histories.Operation {
 	switch t.model {
 	case model.Mutex:
 		return histories.Operation{F: []histories.Func{histories.Acquire, histories.Release}[r.IntN(2)]}
@@ -162,8 +164,8 @@ func (t *toy) invent(r *rand.Rand, value func() histories.Datum) histories.Opera
 	return histories.Operation{F: histories.Write, Argument: value()}
 }
 
-// apply lets an operation take effect now; a refused one fails.
-func (t *toy) apply(h *histories.History, op *histories.Operation) {
+// applyOperation lets an operation take effect now; a refused one fails.
+func (t *referenceObject) applyOperation(h *histories.History, op *histories.Operation) {
 	refuse := func(refused bool) bool {
 		if refused {
 			op.Outcome = histories.Failed
@@ -173,11 +175,11 @@ func (t *toy) apply(h *histories.History, op *histories.Operation) {
 	switch op.F {
 	case histories.Write:
 		t.register = op.Argument
-		t.bump(op)
+		t.incrementVersion(op)
 	case histories.CAS:
 		if !refuse(t.register != op.Argument) {
 			t.register = op.Result
-			t.bump(op)
+			t.incrementVersion(op)
 		}
 	case histories.Acquire:
 		if !refuse(t.held) {
@@ -201,7 +203,7 @@ func (t *toy) apply(h *histories.History, op *histories.Operation) {
 	case histories.Dequeue:
 		op.Result = model.NilDatum
 		if len(t.elements) > 0 {
-			at := dequeued(t.model, t.elements, int(op.Invoked))
+			at := dequeueIndex(t.model, t.elements, int(op.Invoked))
 			op.Result = h.Data.Pack(t.elements[at])
 			t.elements = slices.Delete(t.elements, at, at+1)
 		}
@@ -220,7 +222,7 @@ func (t *toy) apply(h *histories.History, op *histories.Operation) {
 	}
 }
 
-func (t *toy) bump(op *histories.Operation) {
+func (t *referenceObject) incrementVersion(op *histories.Operation) {
 	t.version++
 	if t.model == model.VersionedRegister {
 		op.Version = t.version

@@ -93,7 +93,7 @@ func flawOfSearch(h *histories.History, found CommonOrder) Flaw {
 		f.Kind = kindFork
 		f.Key = NoKey
 	}
-	if found.OmitsUpdates && len(f.Ops) <= model.MostShown {
+	if found.OmitsUpdates && len(f.Ops) <= model.MaxProofOpsShown {
 		f.Why = "no order of the writes so far agrees with these reads"
 	}
 	return f

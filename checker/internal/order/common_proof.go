@@ -14,7 +14,7 @@ import (
 func (f *commonFinder) findProof(failed *commonSearch, answer linear.Answer) CommonOrder {
 	calls := f.calls
 	for _, distance := range []int{8, 128} {
-		if near := f.refute(failed.callsNearDeadEnd(distance), failed.final); near != nil {
+		if near := f.tryRefute(failed.callsNearDeadEnd(distance), failed.final); near != nil {
 			calls = near
 			answer = linear.Violated
 			break
@@ -23,25 +23,25 @@ func (f *commonFinder) findProof(failed *commonSearch, answer linear.Answer) Com
 	if answer != linear.Violated {
 		return CommonOrder{Answer: linear.Undecided}
 	}
-	calls = f.shrink(calls, isRead, failed.final)
-	calls = f.shrink(calls, isKnownUpdate, failed.final)
+	calls = f.shrinkProof(calls, isRead, failed.final)
+	calls = f.shrinkProof(calls, isKnownUpdate, failed.final)
 	result := CommonOrder{Answer: linear.Violated}
 	reads := operationsOf(calls, isRead)
 	result.Proof = append(operationsOf(calls, isKnownUpdate), reads...)
-	if len(result.Proof) <= model.MostShown {
+	if len(result.Proof) <= model.MaxProofOpsShown {
 		result.Proof = append(result.Proof, f.updatesSeenBy(calls, failed.final)...)
 	}
 	slices.Sort(result.Proof)
 	result.Proof = slices.Compact(result.Proof)
-	if len(result.Proof) > model.MostShown && len(reads) > 0 {
+	if len(result.Proof) > model.MaxProofOpsShown && len(reads) > 0 {
 		result.Proof = reads
 		result.OmitsUpdates = true
 	}
 	return result
 }
 
-// refute returns nil unless a search shows that some calls have no order. Then it returns them without the useless ones.
-func (f *commonFinder) refute(calls []keyedCall, final int32) (refuted []keyedCall) {
+// tryRefute returns nil unless a search shows that some calls have no order. Then it returns them without the useless ones.
+func (f *commonFinder) tryRefute(calls []keyedCall, final int32) (refuted []keyedCall) {
 	s := f.newSearch(calls, final)
 	answer := s.run(f.steps)
 	f.steps = s.steps - setupStepsPerCall*len(calls)
@@ -112,18 +112,18 @@ func withoutUnreadUpdates(calls []keyedCall) []keyedCall {
 	return calls
 }
 
-// shrink forgets as many of the selected calls as it can while the rest has no order. It tries all of them, then each
+// shrinkProof forgets as many of the selected calls as it can while the rest has no order. It tries all of them, then each
 // half, each quarter and so on, and stops when it has had to keep more parts than a report can show.
-func (f *commonFinder) shrink(calls []keyedCall, isSelected func(*keyedCall) bool, final int32) []keyedCall {
+func (f *commonFinder) shrinkProof(calls []keyedCall, isSelected func(*keyedCall) bool, final int32) []keyedCall {
 	kept := 0
-	for size := len(operationsOf(calls, isSelected)); size >= 1 && kept <= model.MostShown; size /= 2 {
+	for size := len(operationsOf(calls, isSelected)); size >= 1 && kept <= model.MaxProofOpsShown; size /= 2 {
 		kept = 0
 		for part := range slices.Chunk(operationsOf(calls, isSelected), size) {
 			if f.steps <= 0 {
 				return calls
 			}
-			rest := forget(calls, func(c *keyedCall) bool { return isSelected(c) && part[0] <= c.Op && c.Op <= part[len(part)-1] })
-			if refuted := f.refute(rest, final); refuted != nil {
+			rest := forgetCalls(calls, func(c *keyedCall) bool { return isSelected(c) && part[0] <= c.Op && c.Op <= part[len(part)-1] })
+			if refuted := f.tryRefute(rest, final); refuted != nil {
 				calls = refuted
 			} else {
 				kept++
@@ -133,8 +133,8 @@ func (f *commonFinder) shrink(calls []keyedCall, isSelected func(*keyedCall) boo
 	return calls
 }
 
-// forget returns a copy of calls without some reads, and without the outcomes of some updates.
-func forget(calls []keyedCall, isForgotten func(*keyedCall) bool) []keyedCall {
+// forgetCalls returns a copy of calls without some reads, and without the outcomes of some updates.
+func forgetCalls(calls []keyedCall, isForgotten func(*keyedCall) bool) []keyedCall {
 	rest := make([]keyedCall, 0, len(calls))
 	for i := range calls {
 		c := calls[i]
@@ -153,7 +153,7 @@ func forget(calls []keyedCall, isForgotten func(*keyedCall) bool) []keyedCall {
 // only the invocation of such an update, but nobody could follow it without.
 func (f *commonFinder) updatesSeenBy(proof []keyedCall, final int32) (updates []int32) {
 	for _, read := range operationsOf(proof, isRead) {
-		s := f.newSearch(forget(proof, func(c *keyedCall) bool { return c.IsRead() && c.Op != read }), final)
+		s := f.newSearch(forgetCalls(proof, func(c *keyedCall) bool { return c.IsRead() && c.Op != read }), final)
 		if s.run(commonSteps) != linear.Holds {
 			continue
 		}

@@ -232,7 +232,7 @@ func (s *commonSearch) extendOrder() bool {
 			s.noteDeadEnd()
 			return false
 		case 1:
-			s.move(moves[0])
+			s.placeWithReads(moves[0])
 		default:
 			return s.tryEach(moves)
 		}
@@ -246,7 +246,7 @@ func (s *commonSearch) tryEach(moves []int32) bool {
 	}
 	count := len(s.placements)
 	for _, call := range moves {
-		s.move(call)
+		s.placeWithReads(call)
 		if s.extendOrder() {
 			return true
 		}
@@ -274,8 +274,8 @@ func (s *commonSearch) isOverLimit() bool {
 	return s.steps < s.giveUpAt
 }
 
-// horizon returns the position at which the first unplaced call completes. An update is ready if it began before that.
-func (s *commonSearch) horizon() int32 {
+// firstUnplacedCompletion returns the position at which the first unplaced call completes. An update is ready if it began before that.
+func (s *commonSearch) firstUnplacedCompletion() int32 {
 	if first := s.byCompletion.first(); first != noCall {
 		return s.calls[first].Completed
 	}
@@ -302,7 +302,7 @@ func (s *commonSearch) firstCalls(list callList) iter.Seq[int32] {
 func (s *commonSearch) isReady(call int32) bool {
 	c := &s.calls[call]
 	if !c.IsRead() || c.Invoked > s.final {
-		return c.Invoked < s.horizon()
+		return c.Invoked < s.firstUnplacedCompletion()
 	}
 	for i := range s.firstCalls(s.observers[s.observerOf[call]]) {
 		if i == call {
@@ -446,11 +446,11 @@ type callShape struct {
 
 func shapeOf(c *model.Call) callShape { return callShape{c.Shape(), c.Version} }
 
-// move places a call, and then the reads that can follow without another move.
-func (s *commonSearch) move(call int32) {
+// placeWithReads places a call, and then the reads that can follow without another move.
+func (s *commonSearch) placeWithReads(call int32) {
 	k := &s.keys[s.calls[call].key]
 	after, _ := k.rules.step(k.state, call)
-	s.place(call, after)
+	s.placeCall(call, after)
 	if s.calls[call].IsRead() {
 		s.placeFittingReads(s.observers[s.observerOf[call]])
 	}
@@ -471,7 +471,7 @@ func (s *commonSearch) placeAllFittingReads() {
 
 // placeFinalReads places the final reads that fit. Only they wait for the calls of other keys and observers.
 func (s *commonSearch) placeFinalReads() {
-	for count := -1; count < len(s.placements) && s.horizon() > s.final; {
+	for count := -1; count < len(s.placements) && s.firstUnplacedCompletion() > s.final; {
 		count = len(s.placements)
 		for _, reads := range s.observers {
 			s.placeFittingReads(reads)
@@ -488,15 +488,15 @@ func (s *commonSearch) placeFittingReads(reads callList) {
 		}
 		k := &s.keys[c.key]
 		if after, fits := k.rules.step(k.state, i); fits && after == k.state {
-			s.place(i, after)
+			s.placeCall(i, after)
 		}
 	}
 }
 
-func (s *commonSearch) place(call int32, state uint64) {
+func (s *commonSearch) placeCall(call int32, state uint64) {
 	s.steps--
 	s.placements = append(s.placements, placement{call, s.keys[s.calls[call].key].state})
-	s.flip(call, state)
+	s.togglePlaced(call, state)
 	for _, family := range s.families {
 		family.remove(call)
 	}
@@ -505,7 +505,7 @@ func (s *commonSearch) place(call int32, state uint64) {
 // undoUntil takes calls back until a number of them remain placed.
 func (s *commonSearch) undoUntil(count int) {
 	for _, p := range slices.Backward(s.placements[count:]) {
-		s.flip(p.call, p.before)
+		s.togglePlaced(p.call, p.before)
 		for _, family := range s.families {
 			family.restore(p.call)
 		}
@@ -513,8 +513,8 @@ func (s *commonSearch) undoUntil(count int) {
 	s.placements = s.placements[:count]
 }
 
-// flip changes whether a call is placed, and sets the state of its key.
-func (s *commonSearch) flip(call int32, state uint64) {
+// togglePlaced changes whether a call is placed, and sets the state of its key.
+func (s *commonSearch) togglePlaced(call int32, state uint64) {
 	key := s.calls[call].key
 	s.isPlaced[call] = !s.isPlaced[call]
 	s.position.toggle(0, uint64(call))

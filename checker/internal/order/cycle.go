@@ -12,7 +12,7 @@ import (
 // be some), in the order in which each has to come before the next. It is the shortest of
 // the cycles through maxCycleStarts operations that are known to lie on one, where every
 // chain of states of one key and every chain in time counts as a single step.
-func (g *graph) shortCycle() []int32 {
+func (g *oneOrderGraph) shortCycle() []int32 {
 	starts, last := g.onOneCycle()
 	s := newCycleSearch(g, last+cycleMargin)
 	search := cycle.NewSearch(len(g.sorted), s.unvisitedFollowers, func(i int32) int32 { return i })
@@ -36,16 +36,16 @@ const cycleMargin = 4096
 // reads of an observer, the writes invoked later), so each list is visited only once: a
 // search takes linear time even though the number of edges is not linear.
 type cycleSearch struct {
-	g         *graph
-	byKey     map[int32][]int32    // in order of state, a write before its reads
-	byWatcher map[Observer][]int32 // reads in order of invocation
-	byTime    []int32              // writes in order of invocation
-	low       map[suffix]int       // how much of each list has not been reached
-	found     []int32              // reused by unvisitedFollowers
+	g         *oneOrderGraph
+	byKey     map[int32][]int32      // in order of state, a write before its reads
+	byWatcher map[Observer][]int32   // reads in order of invocation
+	byTime    []int32                // writes in order of invocation
+	low       map[followerListID]int // how much of each list has not been reached
+	found     []int32                // reused by unvisitedFollowers
 }
 
-// suffix identifies a list of followers.
-type suffix struct {
+// followerListID identifies a list of followers.
+type followerListID struct {
 	kind uint8
 	id   int64
 }
@@ -57,11 +57,11 @@ const (
 )
 
 // newCycleSearch prepares a search among the operations up to an index.
-func newCycleSearch(g *graph, last int32) *cycleSearch {
+func newCycleSearch(g *oneOrderGraph, last int32) *cycleSearch {
 	h := g.r.v.History
 	s := &cycleSearch{
 		g: g, byKey: map[int32][]int32{}, byWatcher: map[Observer][]int32{},
-		low: map[suffix]int{},
+		low: map[followerListID]int{},
 	}
 	for k := range g.registers {
 		for _, i := range g.r.v.Keys[k] {
@@ -100,7 +100,7 @@ func (s *cycleSearch) rankInKey(i int32) int32 {
 }
 
 // eachFollowerList calls do for each list suffix that has to come after operation i.
-func (s *cycleSearch) eachFollowerList(i int32, do func(suffix, []int32, int)) {
+func (s *cycleSearch) eachFollowerList(i int32, do func(followerListID, []int32, int)) {
 	op := &s.g.r.v.History.Operations[i]
 	ops := s.g.r.v.History.Operations
 	// A write is followed by the reads of its state and all newer states, a read by the
@@ -108,7 +108,7 @@ func (s *cycleSearch) eachFollowerList(i int32, do func(suffix, []int32, int)) {
 	list := s.byKey[op.Key]
 	from := s.rankInKey(i) + 1
 	at, _ := slices.BinarySearchFunc(list, from, func(j, r int32) int { return cmp.Compare(s.rankInKey(j), r) })
-	do(suffix{keyList, int64(op.Key)}, list, at)
+	do(followerListID{keyList, int64(op.Key)}, list, at)
 	after := func(list []int32) int {
 		at, _ := slices.BinarySearchFunc(list, op.Completed, func(j, p int32) int { return cmp.Compare(ops[j].Invoked, p) })
 		return at
@@ -116,15 +116,15 @@ func (s *cycleSearch) eachFollowerList(i int32, do func(suffix, []int32, int)) {
 	if s.g.followsObserver(op) {
 		id := ObserverOf(s.g.r.v.History, op)
 		list := s.byWatcher[id]
-		do(suffix{watcherList, int64(id)}, list, after(list))
+		do(followerListID{watcherList, int64(id)}, list, after(list))
 	}
-	do(suffix{timeList, 0}, s.byTime, after(s.byTime))
+	do(followerListID{timeList, 0}, s.byTime, after(s.byTime))
 }
 
 // onOneCycle returns some operations that lie on one cycle, and the last operation of that cycle.
 // Each operation that could not be sorted waits for another such one: following these links back ends
 // in a cycle.
-func (g *graph) onOneCycle() (some []int32, last int32) {
+func (g *oneOrderGraph) onOneCycle() (some []int32, last int32) {
 	var unsorted []int32
 	for i := range g.r.v.Operations {
 		if g.takesPart(i) && !g.sorted[i] {
@@ -152,12 +152,12 @@ func (g *graph) onOneCycle() (some []int32, last int32) {
 type node struct{ key, state, op int32 }
 
 // stateNode returns the node of a state.
-func (g *graph) stateNode(key, state int32) node {
+func (g *oneOrderGraph) stateNode(key, state int32) node {
 	return node{key, state, g.registers[key].states[state].Op}
 }
 
 // nodeOf returns the node of an operation that takes part.
-func (g *graph) nodeOf(i int32) node {
+func (g *oneOrderGraph) nodeOf(i int32) node {
 	if g.r.isRead(i) {
 		return node{noState, noState, i}
 	}
@@ -165,7 +165,7 @@ func (g *graph) nodeOf(i int32) node {
 }
 
 // waitsFor returns something unsorted that an unsorted node has to come after.
-func (g *graph) waitsFor(n node) node {
+func (g *oneOrderGraph) waitsFor(n node) node {
 	if n.state == noState {
 		op := &g.r.v.History.Operations[n.op]
 		if s := g.r.seen[n.op]; !g.stateDone[g.base[op.Key]+s] {
@@ -187,13 +187,13 @@ func (g *graph) waitsFor(n node) node {
 }
 
 // awaitedOperation returns the operation that a walker waits for.
-func (w *walker) awaitedOperation() int32 { return ^w.events[w.at] }
+func (w *eventCursor) awaitedOperation() int32 { return ^w.events[w.at] }
 
 // unvisitedFollowers returns the followers of an operation, without the ends of lists that this
 // search has already visited.
 func (s *cycleSearch) unvisitedFollowers(i int32) []int32 {
 	s.found = s.found[:0]
-	s.eachFollowerList(i, func(name suffix, list []int32, at int) {
+	s.eachFollowerList(i, func(name followerListID, list []int32, at int) {
 		end, ok := s.low[name]
 		if !ok {
 			end = len(list)

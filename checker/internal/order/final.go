@@ -24,7 +24,7 @@ import (
 
 // orderWithFreshFinalReads returns an order of a key in which no final read is stale. If it finds none, it returns
 // the given order, with the proof or with the reason why there is no proof.
-func (r *resolver) orderWithFreshFinalReads(reg *keyOrder, final int32) *keyOrder {
+func (r *keyOrderBuilder) orderWithFreshFinalReads(reg *keyOrder, final int32) *keyOrder {
 	isFinal := func(s StaleRead) bool { return r.v.History.Operations[s.Op].Invoked > final }
 	if final == histories.Open || !reg.chosen || reg.Undecided != "" || len(reg.Flaws) > 0 || slices.ContainsFunc(reg.byRules().stale, isFinal) {
 		return reg
@@ -69,7 +69,7 @@ type Stuck struct {
 
 // stuckIn returns the last final read of a proof, with the last other value that was known before it.
 // If there is none, it returns the given read.
-func (r *resolver) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stuck {
+func (r *keyOrderBuilder) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stuck {
 	h := r.v.History
 	slices.Sort(proof)
 	for _, read := range slices.Backward(proof) {
@@ -82,13 +82,13 @@ func (r *resolver) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stu
 	return &Stuck{otherwise, proof}
 }
 
-// mostFinalEdges limits the work of relateFinal.
-const mostFinalEdges = 1 << 22
+// maxFinalEdges limits the work of relateFinal.
+const maxFinalEdges = 1 << 22
 
 // relateFinal adds the edges that follow from final reads. A final read is not stale, so the state
 // that it returned comes after every other state that was known when it began. Of the final reads
 // of one state only the last to begin is used, since its edges include the edges of the other reads.
-func (r *resolver) relateFinal(reg *keyOrder, rel *relation) {
+func (r *keyOrderBuilder) relateFinal(reg *keyOrder, rel *statePartialOrder) {
 	if r.final == histories.Open {
 		return
 	}
@@ -99,7 +99,7 @@ func (r *resolver) relateFinal(reg *keyOrder, rel *relation) {
 			last[r.seen[i]] = i
 		}
 	}
-	if len(last)*len(reg.states) > mostFinalEdges {
+	if len(last)*len(reg.states) > maxFinalEdges {
 		reg.doubt = "too many values were written after the final reads began" + OnKey(r.v.History, reg.key)
 		return
 	}

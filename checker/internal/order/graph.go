@@ -2,7 +2,7 @@ package order
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// graph is the one-order check over all keys: can all writes and reads be put
+// oneOrderGraph is the one-order check over all keys: can all writes and reads be put
 // in one order in which
 //
 //   - the states of each key follow in the order of that key,
@@ -17,8 +17,8 @@ import "github.com/stalemate-io/stalemate/histories"
 // them. Edges are never stored: numbers give the order of a key, and the positions of
 // events give time; one pointer for all observers and one for each move forward over
 // these. So time and memory are linear in the history.
-type graph struct {
-	r         *resolver
+type oneOrderGraph struct {
+	r         *keyOrderBuilder
 	registers []*keyOrder
 	base      []int32 // number of a key's first state
 	waiting   []int32 // for each state, what it still waits for
@@ -27,33 +27,33 @@ type graph struct {
 	ready     []bool  // by operation: a read that its observer has reached
 	sorted    []bool  // by operation
 	stateDone []bool
-	unsorted  int                  // states and operations that are left to sort
-	everyone  walker               // everything that completed, for writes
-	observers map[Observer]*walker // each one's reads
-	todo      []int32              // states and operations that were just sorted, see push
+	unsorted  int                       // states and operations that are left to sort
+	everyone  eventCursor               // everything that completed, for writes
+	observers map[Observer]*eventCursor // each one's reads
+	todo      []int32                   // states and operations that were just sorted, see push
 	// isPerKey marks the paths whose reads do not wait for their observer. It may be nil. The order
 	// of each key already keeps an observer's reads of that key in order.
 	isPerKey []bool
 }
 
-// walker moves through the events of some operations. It stops at the completion of an
+// eventCursor moves through the events of some operations. It stops at the completion of an
 // operation that is not sorted yet, so that later invocations wait for it.
-type walker struct {
+type eventCursor struct {
 	events []int32 // operation, or ^operation for its completion
 	at     int
 }
 
 // newGraph prepares the sort; registers is nil for keys that the one-order check does not
 // apply to.
-func newGraph(r *resolver, registers []*keyOrder, isPerKey []bool) *graph {
+func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOrderGraph {
 	h := r.v.History
-	g := &graph{
+	g := &oneOrderGraph{
 		r: r, registers: registers, isPerKey: isPerKey,
 		base:      make([]int32, len(registers)+1),
 		next:      make([]int32, len(h.Operations)),
 		ready:     make([]bool, len(h.Operations)),
 		sorted:    make([]bool, len(h.Operations)),
-		observers: make(map[Observer]*walker),
+		observers: make(map[Observer]*eventCursor),
 	}
 	for k, reg := range registers {
 		g.base[k+1] = g.base[k]
@@ -73,7 +73,7 @@ func newGraph(r *resolver, registers []*keyOrder, isPerKey []bool) *graph {
 }
 
 // countDependencies counts what each state waits for and lists the events.
-func (g *graph) countDependencies() {
+func (g *oneOrderGraph) countDependencies() {
 	h := g.r.v.History
 	at := make([]int32, h.Events)
 	for p := range at {
@@ -133,7 +133,7 @@ func (g *graph) countDependencies() {
 			id := ObserverOf(h, op)
 			w := g.observers[id]
 			if w == nil {
-				w = &walker{}
+				w = &eventCursor{}
 				g.observers[id] = w
 			}
 			w.events = append(w.events, e)
@@ -148,7 +148,7 @@ func (g *graph) countDependencies() {
 const noEvent int32 = -1 << 31
 
 // sortTopologically sorts as much as it can and reports whether that is everything.
-func (g *graph) sortTopologically() bool {
+func (g *oneOrderGraph) sortTopologically() bool {
 	for k, reg := range g.registers {
 		if reg != nil {
 			g.releaseState(int32(k), 0, 0)
@@ -174,13 +174,13 @@ func (g *graph) sortTopologically() bool {
 }
 
 // followsObserver reports whether an operation is a read that has to come after the earlier reads of its observer.
-func (g *graph) followsObserver(op *histories.Operation) bool {
+func (g *oneOrderGraph) followsObserver(op *histories.Operation) bool {
 	return op.F == histories.Read && (g.isPerKey == nil || !g.isPerKey[op.Path])
 }
 
 // takesPart reports whether an operation is a node of the graph. A write that was
 // acknowledged with another write's version is not.
-func (g *graph) takesPart(i int32) bool {
+func (g *oneOrderGraph) takesPart(i int32) bool {
 	op := &g.r.v.History.Operations[i]
 	reg := g.registers[op.Key]
 	s := g.r.seen[i]
@@ -189,7 +189,7 @@ func (g *graph) takesPart(i int32) bool {
 
 // releaseState removes a number of reasons to wait from a state of a key. Once the state waits
 // for nothing, it is sorted, and so are its reads that are ready and the states that follow.
-func (g *graph) releaseState(key, s, reasons int32) {
+func (g *oneOrderGraph) releaseState(key, s, reasons int32) {
 	reg := g.registers[key]
 	for ; int(s) < len(reg.states); s++ {
 		id := g.base[key] + s
@@ -211,7 +211,7 @@ func (g *graph) releaseState(key, s, reasons int32) {
 }
 
 // markSorted marks an operation as sorted and leaves its consequences for later.
-func (g *graph) markSorted(i int32) {
+func (g *oneOrderGraph) markSorted(i int32) {
 	if !g.sorted[i] {
 		g.sorted[i] = true
 		g.unsorted--
@@ -220,7 +220,7 @@ func (g *graph) markSorted(i int32) {
 }
 
 // advanceWalker moves a walker forward while the completed operations are sorted.
-func (g *graph) advanceWalker(w *walker, everyone bool) {
+func (g *oneOrderGraph) advanceWalker(w *eventCursor, everyone bool) {
 	for ; w.at < len(w.events); w.at++ {
 		e := w.events[w.at]
 		if e < 0 {

@@ -11,7 +11,7 @@ import (
 // keys.
 
 // checkKey applies every rule to one key whose order is known.
-func (r *resolver) checkKey(reg *keyOrder) {
+func (r *keyOrderBuilder) checkKey(reg *keyOrder) {
 	if reg.Undecided != "" {
 		return
 	}
@@ -23,7 +23,7 @@ func (r *resolver) checkKey(reg *keyOrder) {
 // What was acknowledged or read by then cannot be a later state, nor the one that the
 // write made. This covers writes ordered against real time, and reads of values not yet
 // written.
-func (r *resolver) checkRealTime(reg *keyOrder) {
+func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 	h := r.v.History
 	for _, i := range r.v.Keys[reg.key] {
 		op := &h.Operations[i]
@@ -54,7 +54,7 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 
 // checkForward: no observer sees an older state after a newer one. Overlapping reads of
 // one observer do not constrain each other.
-func (r *resolver) checkForward(reg *keyOrder) {
+func (r *keyOrderBuilder) checkForward(reg *keyOrder) {
 	h := r.v.History
 	observers := make(map[Observer]*observerOfKey)
 	for i, op := range r.v.onKey(reg.key) {
@@ -82,7 +82,7 @@ type observerOfKey struct {
 }
 
 // dropCompletedReads removes from pending the reads that completed before a position.
-func (w *observerOfKey) dropCompletedReads(r *resolver, position int32) {
+func (w *observerOfKey) dropCompletedReads(r *keyOrderBuilder, position int32) {
 	kept := w.pending[:0]
 	for _, i := range w.pending {
 		if r.v.History.Operations[i].Completed >= position {

@@ -40,14 +40,14 @@ type Leap struct {
 	Last int32
 }
 
-// floor is how far the reads of an observer have pushed it. write and read are nil at first.
-type floor struct {
+// observerFloor is how far the reads of an observer have pushed it. write and read are nil at first.
+type observerFloor struct {
 	write, read *model.Call
 	reads       int
 }
 
 // startPosition returns the position at which the floor began. Before the first one, even the initial value is in reach.
-func (f floor) startPosition() int32 {
+func (f observerFloor) startPosition() int32 {
 	if f.write == nil {
 		return -1
 	}
@@ -69,8 +69,8 @@ func findLeap(calls []model.Call, initial uint64, observerOf func(*model.Call) O
 			writes[v], lastToEnd[v] = append(writes[v], c), append(lastToEnd[v], last)
 		}
 	}
-	floors := map[Observer]floor{}
-	floorAfter := make([]floor, len(calls))
+	floors := map[Observer]observerFloor{}
+	floorAfter := make([]observerFloor, len(calls))
 	returns := model.ByCompletion(calls)
 	for i := range calls {
 		c := &calls[i]
@@ -86,7 +86,7 @@ func findLeap(calls []model.Call, initial uint64, observerOf func(*model.Call) O
 		begun := sort.Search(len(writes[c.Res]), func(n int) bool { return writes[c.Res][n].Invoked > c.Completed })
 		ends := lastToEnd[c.Res][:begun]
 		if n := sort.Search(begun, func(n int) bool { return ends[n].Completed > f.startPosition() }); n < begun {
-			floorAfter[i] = floor{ends[n], c, f.reads + 1}
+			floorAfter[i] = observerFloor{ends[n], c, f.reads + 1}
 		} else if f.write != nil {
 			leap := &Leap{Observer: observerOf(c), Read: c.Op, Floor: f.write.Op, Earlier: f.read.Op, Reads: f.reads, Last: noOp}
 			if begun > 0 {

@@ -45,7 +45,7 @@ func (res *Result) ProofOfOrder(older, newer int32) []int32 {
 }
 
 // proofOfState returns what shows the version of the state that an operation wrote or saw.
-func (r *resolver) proofOfState(reg *keyOrder, i int32) []int32 {
+func (r *keyOrderBuilder) proofOfState(reg *keyOrder, i int32) []int32 {
 	op := &r.v.History.Operations[i]
 	state := slices.IndexFunc(reg.states, func(s State) bool {
 		if hasVersion(op) {
@@ -61,7 +61,7 @@ func (r *resolver) proofOfState(reg *keyOrder, i int32) []int32 {
 
 // proofOfMaker returns what shows that a write made a state although its value repeats: the other
 // writes of that value made earlier states, and the initial state was over.
-func (r *resolver) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
+func (r *keyOrderBuilder) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
 	made := reg.states[s]
 	if reg.relation != nil || reg.before != nil || made.Op == noOp || made.Version == histories.UnknownVersion {
 		return nil
@@ -72,7 +72,7 @@ func (r *resolver) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
 	if hasVersion(&r.v.History.Operations[made.Op]) {
 		return proof
 	}
-	for earlier := s - 1; earlier >= 0 && len(proof) < 2*mostPossibleWrites; earlier-- {
+	for earlier := s - 1; earlier >= 0 && len(proof) < 2*maxPossibleWrites; earlier-- {
 		if reg.states[earlier].Value == made.Value {
 			proof = append(proof, r.proofOfVersion(reg, earlier)...)
 		}
@@ -82,7 +82,7 @@ func (r *resolver) proofOfMaker(reg *keyOrder, s int32) (proof []int32) {
 
 // writesOfExpected returns the last few writes of the value that a compare-and-set expected, with what
 // shows their places.
-func (r *resolver) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
+func (r *keyOrderBuilder) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
 	var writes []int32
 	cas := &r.v.History.Operations[i]
 	for write, op := range r.v.onKey(cas.Key) {
@@ -93,7 +93,7 @@ func (r *resolver) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
 			writes = append(writes, write)
 		}
 	}
-	for _, write := range writes[max(0, len(writes)-mostPossibleWrites):] {
+	for _, write := range writes[max(0, len(writes)-maxPossibleWrites):] {
 		proof = append(proof, write)
 		if s := r.seen[write]; s != noState {
 			proof = append(proof, r.proofOfVersion(reg, s)...)
@@ -104,7 +104,7 @@ func (r *resolver) writesOfExpected(reg *keyOrder, i int32) (proof []int32) {
 
 // withProofOfEffect adds to a proof what shows that a write of unknown outcome took effect: a read of its value, or
 // else a compare-and-set that expected it and took effect.
-func (r *resolver) withProofOfEffect(proof []int32, i int32) []int32 {
+func (r *keyOrderBuilder) withProofOfEffect(proof []int32, i int32) []int32 {
 	ops := r.v.History.Operations
 	isReader := func(j int32) bool {
 		return r.isSeen(&ops[j]) && ops[j].Key == ops[i].Key && ops[j].Result == model.Written(&ops[i])
@@ -124,11 +124,11 @@ func (r *resolver) withProofOfEffect(proof []int32, i int32) []int32 {
 	return proof
 }
 
-// mostPossibleWrites is how many writes of a repeated value a proof shows.
-const mostPossibleWrites = 3
+// maxPossibleWrites is how many writes of a repeated value a proof shows.
+const maxPossibleWrites = 3
 
 // possibleWrites returns the last few writes that a read may have seen. For a write, it returns that one.
-func (r *resolver) possibleWrites(reg *keyOrder, i int32) (writes []int32) {
+func (r *keyOrderBuilder) possibleWrites(reg *keyOrder, i int32) (writes []int32) {
 	if !r.isRead(i) {
 		return []int32{i}
 	}
@@ -150,11 +150,11 @@ func (r *resolver) possibleWrites(reg *keyOrder, i int32) (writes []int32) {
 		}
 		writes = append(writes, write)
 	}
-	return writes[max(0, len(writes)-mostPossibleWrites):]
+	return writes[max(0, len(writes)-maxPossibleWrites):]
 }
 
 // readBetween returns a read that can only have seen one write, and was over before another began, or noOp.
-func (r *resolver) readBetween(reg *keyOrder, write, later int32) int32 {
+func (r *keyOrderBuilder) readBetween(reg *keyOrder, write, later int32) int32 {
 	ops := r.v.History.Operations
 	for i, op := range r.v.onKey(reg.key) {
 		if i >= later {
@@ -174,7 +174,7 @@ func (reg *keyOrder) stateMadeBy(write int32) int32 {
 }
 
 // path returns the edges of a shortest way from one state to another, or nil.
-func (rel *relation) path(from, to int32) (edges []edge) {
+func (rel *statePartialOrder) path(from, to int32) (edges []edge) {
 	if from == noState || to == noState {
 		return nil
 	}

@@ -26,7 +26,7 @@ type Result struct {
 	// Registers are the keys with their states, by index into History.Keys; nil for keys
 	// without operations.
 	Registers []*keyOrder
-	resolver  *resolver
+	resolver  *keyOrderBuilder
 }
 
 // Find reports whether one order of all writes explains what every observer saw; see
@@ -49,7 +49,7 @@ func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Resu
 }
 
 // findOrder applies the rules to each key, lets complete add to what they found, and then sorts the graph of all keys.
-func (r *resolver) findOrder(complete func(*keyOrder) *keyOrder) *Result {
+func (r *keyOrderBuilder) findOrder(complete func(*keyOrder) *keyOrder) *Result {
 	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*keyOrder, len(r.v.Keys))}
 	r.v.eachKey(func(key int32) {
 		reg := r.resolveKey(key)
@@ -119,7 +119,7 @@ func (res *Result) acrossKeys() {
 
 // unsortableGraph returns the graph of some keys if it has a cycle that counts, and otherwise nil. If all cycles pass
 // through a path that is ordered only per key, it sets Skew.
-func (res *Result) unsortableGraph(registers []*keyOrder) *graph {
+func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
 	if allFresh(registers) {
 		return nil
 	}
@@ -200,7 +200,7 @@ func (res *Result) whoShowedUnacknowledged(reg *keyOrder, state int32) string {
 }
 
 // isRead reports whether an operation, by index, is a read.
-func (r *resolver) isRead(i int32) bool { return r.v.History.Operations[i].F == histories.Read }
+func (r *keyOrderBuilder) isRead(i int32) bool { return r.v.History.Operations[i].F == histories.Read }
 
 // Writer returns the write of the state that an operation wrote or saw, or noOp.
 func (res *Result) Writer(i int32) int32 {

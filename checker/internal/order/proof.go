@@ -19,17 +19,17 @@ import (
 const noOrderOfThese = "no order of these operations agrees with what each observer saw"
 
 // noOrder returns the flaw of a key for which a search has found no order.
-func (r *resolver) noOrder(reg *keyOrder, failed *Search) Flaw {
+func (r *keyOrderBuilder) noOrder(reg *keyOrder, failed *Search) Flaw {
 	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: noOrderOfThese}
 	calls := failed.calls
-	if len(calls) > model.MostShown {
+	if len(calls) > model.MaxProofOpsShown {
 		calls = r.failingPrefix(reg, failed)
 		if f.Ops = r.proofFromUpdates(reg, calls); f.Ops != nil {
 			return f
 		}
 	}
 	proof := r.shrinkProof(reg, calls)
-	if len(proof) > model.MostShown {
+	if len(proof) > model.MaxProofOpsShown {
 		if f.Leap = findLeap(failed.calls, uint64(r.spec.Start(reg.key)), r.observerOf); f.Leap != nil {
 			f.Ops = f.Leap.namedOperations()
 			return f
@@ -42,7 +42,7 @@ func (r *resolver) noOrder(reg *keyOrder, failed *Search) Flaw {
 }
 
 // observerOf returns the observer of a call.
-func (r *resolver) observerOf(c *model.Call) Observer {
+func (r *keyOrderBuilder) observerOf(c *model.Call) Observer {
 	return ObserverOf(r.v.History, &r.v.History.Operations[c.Op])
 }
 
@@ -58,7 +58,7 @@ func (r *resolver) observerOf(c *model.Call) Observer {
 //
 // The prefix is returned only if a second search shows that it has no order either. Otherwise
 // failingPrefix returns all calls.
-func (r *resolver) failingPrefix(reg *keyOrder, failed *Search) []model.Call {
+func (r *keyOrderBuilder) failingPrefix(reg *keyOrder, failed *Search) []model.Call {
 	stuck, _ := failed.StuckAt()
 	var calls []model.Call
 	for _, c := range failed.calls {
@@ -84,7 +84,7 @@ func (r *resolver) failingPrefix(reg *keyOrder, failed *Search) []model.Call {
 //
 // Ordered lag lets only reads be old. The updates must still agree with real time, so no read can
 // give such a history an order.
-func (r *resolver) proofFromUpdates(reg *keyOrder, calls []model.Call) []int32 {
+func (r *keyOrderBuilder) proofFromUpdates(reg *keyOrder, calls []model.Call) []int32 {
 	if !slices.ContainsFunc(calls, func(c model.Call) bool { return c.Action == model.ActCAS }) {
 		return nil // writes alone fit any order
 	}
@@ -92,7 +92,7 @@ func (r *resolver) proofFromUpdates(reg *keyOrder, calls []model.Call) []int32 {
 		Calls:   slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() }),
 		Machine: model.RegisterMachine{Initial: uint64(r.spec.Start(reg.key))},
 	}
-	if proof := linear.Witness(r.ctx, r.v.History, &updates); len(proof) <= model.MostShown {
+	if proof := linear.Witness(r.ctx, r.v.History, &updates); len(proof) <= model.MaxProofOpsShown {
 		return proof
 	}
 	return nil
@@ -101,10 +101,10 @@ func (r *resolver) proofFromUpdates(reg *keyOrder, calls []model.Call) []int32 {
 // shrinkProof returns a small part of calls that still has no order. It tries to forget each half of
 // the calls, then each quarter, and so on, and keeps a part if the violation goes away without it.
 // It stops when it has had to keep more parts than a report can show.
-func (r *resolver) shrinkProof(reg *keyOrder, calls []model.Call) []model.Call {
+func (r *keyOrderBuilder) shrinkProof(reg *keyOrder, calls []model.Call) []model.Call {
 	steps := ProofSteps
 	needed := 0
-	for size := len(calls) / 2; size >= 1 && needed <= model.MostShown; size /= 2 {
+	for size := len(calls) / 2; size >= 1 && needed <= model.MaxProofOpsShown; size /= 2 {
 		needed = 0
 		for from := 0; from < len(calls) && steps > 0 && r.ctx.Err() == nil; {
 			rest, forgot := model.ForgetRange(calls, from, min(from+size, len(calls)), noOp)
@@ -113,14 +113,14 @@ func (r *resolver) shrinkProof(reg *keyOrder, calls []model.Call) []model.Call {
 				continue
 			}
 			s := r.orderSearch(reg, rest)
-			most := min(steps, Steps)
-			if s.Run(most) == linear.Violated {
+			maxSteps := min(steps, Steps)
+			if s.Run(maxSteps) == linear.Violated {
 				from -= len(calls) - len(rest) // forgotten reads are gone
 				calls = rest
 			} else {
 				needed++
 			}
-			steps -= most - s.Steps
+			steps -= maxSteps - s.Steps
 		}
 	}
 	return model.Sweep(r.orderSearch(reg, nil).machine, calls)

@@ -11,11 +11,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
-// relation is what is certain about the order of a key's states if the system gave no
+// statePartialOrder is what is certain about the order of a key's states if the system gave no
 // versions, or not for every write, but every value was written once. Each edge is
 // necessary, so a cycle is a violation. If there is no cycle, and an order that agrees
 // with all edges meets every rule, one order exists.
-type relation struct {
+type statePartialOrder struct {
 	// nodes: first the states, then the moments at which writes are invoked,
 	// in order, which carry real time from completions to later writes
 	// without an edge for each pair.
@@ -33,14 +33,14 @@ type edge struct {
 
 // byRelation identifies states by value and chooses an order that agrees with everything
 // known.
-func (r *resolver) byRelation(reg *keyOrder) {
+func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
 	expected, ok := r.statesByValue(reg)
 	if !ok {
 		reg.Flaws = nil // these were only the phantoms up to the value that repeats
 		r.findPhantoms(reg)
 		return
 	}
-	rel := &relation{states: len(reg.states), nodes: len(reg.states)}
+	rel := &statePartialOrder{states: len(reg.states), nodes: len(reg.states)}
 	rel.edges = make([]edge, 0, 3*len(reg.states)+2*len(r.v.Keys[reg.key]))
 	reg.relation = rel
 	r.relateInitial(reg, rel)
@@ -71,7 +71,7 @@ func (r *resolver) byRelation(reg *keyOrder) {
 // acknowledged writes, and the states that were read. For each state made by a compare-and-set, it
 // returns the state before it. It fails if several writes can explain a read, since it is then unknown
 // which write was seen.
-func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
+func (r *keyOrderBuilder) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
 	ops := r.v.History.Operations
 	reg.values = r.valuesOf(reg.key)
 	reg.states = make([]State, 1, len(reg.values.writes))
@@ -89,7 +89,7 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 				values.stateOf(n, model.Written(op))
 			}
 		case r.isSeen(op):
-			if w, ok := told[change{op.Result, op.Version}]; ok && ops[w].Invoked < op.Completed {
+			if w, ok := told[versionedValue{op.Result, op.Version}]; ok && ops[w].Invoked < op.Completed {
 				r.seen[i] = values.leftBy(w, op.Result)
 				continue
 			}
@@ -179,8 +179,8 @@ func (w *valueStates) add(v histories.Datum, op int32) int32 {
 	return int32(len(w.reg.states) - 1)
 }
 
-// change is a value and the version that its write made.
-type change struct {
+// versionedValue is a value and the version that its write made.
+type versionedValue struct {
 	value   histories.Datum
 	version int64
 }
@@ -188,26 +188,26 @@ type change struct {
 // toldTwice returns the writes of values that were written twice, by the version returned. It leaves
 // out a value if one of its writes returned no version, or the same version as another write: then a
 // read's version does not show which write it saw.
-func (r *resolver) toldTwice(reg *keyOrder) map[change]int32 {
-	told := make(map[change]int32)
+func (r *keyOrderBuilder) toldTwice(reg *keyOrder) map[versionedValue]int32 {
+	told := make(map[versionedValue]int32)
 	vague := make(map[histories.Datum]bool)
 	for place, i := range reg.values.writes {
 		if i == noOp || !reg.told || !reg.values.isRepeated(reg.values.numbers[place]) {
 			continue
 		}
 		op := &r.v.History.Operations[i]
-		c := change{model.Written(op), op.Version}
+		c := versionedValue{model.Written(op), op.Version}
 		if _, again := told[c]; again || !isVersionedWrite(op) {
 			vague[c.value] = true
 		}
 		told[c] = i
 	}
-	maps.DeleteFunc(told, func(c change, _ int32) bool { return vague[c.value] })
+	maps.DeleteFunc(told, func(c versionedValue, _ int32) bool { return vague[c.value] })
 	return told
 }
 
 // whyRelated explains why versions do not give the order of a key.
-func (r *resolver) whyRelated(key int32) string {
+func (r *keyOrderBuilder) whyRelated(key int32) string {
 	some := false
 	without := noOp
 	for _, i := range r.v.Keys[key] {
@@ -229,7 +229,7 @@ func (r *resolver) whyRelated(key int32) string {
 	return fmt.Sprintf("not every write has a version (the one of event %d has none)", r.v.History.Operations[without].Invoked)
 }
 
-func (r *resolver) writtenTwice(reg *keyOrder, v histories.Datum) string {
+func (r *keyOrderBuilder) writtenTwice(reg *keyOrder, v histories.Datum) string {
 	h := r.v.History
 	n := reg.values.number(v)
 	first, last := reg.values.writes[n], reg.values.last[n]
@@ -246,7 +246,7 @@ func (r *resolver) writtenTwice(reg *keyOrder, v histories.Datum) string {
 }
 
 // relateInitial: the initial value is older than everything.
-func (r *resolver) relateInitial(reg *keyOrder, rel *relation) {
+func (r *keyOrderBuilder) relateInitial(reg *keyOrder, rel *statePartialOrder) {
 	for s := 1; s < len(reg.states); s++ {
 		rel.edges = append(rel.edges, edge{0, int32(s), [2]int32{noOp, reg.states[s].Op}})
 	}
@@ -255,7 +255,7 @@ func (r *resolver) relateInitial(reg *keyOrder, rel *relation) {
 // relateCAS: a compare-and-set directly follows the value it expected, so two cannot
 // succeed on one value. It returns, for each expected state, the state that was made from
 // it.
-func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]int32) (next map[int32]int32) {
+func (r *keyOrderBuilder) relateCAS(reg *keyOrder, rel *statePartialOrder, expected map[int32]int32) (next map[int32]int32) {
 	next = make(map[int32]int32, len(expected))
 	for _, s := range sortedKeys(expected) {
 		i := reg.states[s].Op
@@ -276,7 +276,7 @@ func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]in
 
 // relateRealTime: what was acknowledged or seen before a write was invoked is
 // older than what it wrote. It returns when each state was first known; moments are placed at once.
-func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) (firstKnown []int32) {
+func (r *keyOrderBuilder) relateRealTime(reg *keyOrder, rel *statePartialOrder) (firstKnown []int32) {
 	later, invoked := r.byInvocation(reg)
 	moment := func(j int) int32 { return int32(rel.states + j) }
 	rel.nodes += len(later)
@@ -305,7 +305,7 @@ func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) (firstKnown []in
 }
 
 // byInvocation returns the states that writes made, in order of the invocations, and the positions of these.
-func (r *resolver) byInvocation(reg *keyOrder) (states, invoked []int32) {
+func (r *keyOrderBuilder) byInvocation(reg *keyOrder) (states, invoked []int32) {
 	states = make([]int32, 0, len(reg.states))
 	invoked = make([]int32, 0, len(reg.states))
 	for n, i := range reg.values.writes[1:] {
@@ -320,7 +320,7 @@ func (r *resolver) byInvocation(reg *keyOrder) (states, invoked []int32) {
 // relateReads: a read returns nothing older than what its observer saw before. Of the reads that
 // completed before a read began, a read matters only if it did not complete before another of them
 // began; there are no more of these than concurrent reads.
-func (r *resolver) relateReads(reg *keyOrder, rel *relation) {
+func (r *keyOrderBuilder) relateReads(reg *keyOrder, rel *statePartialOrder) {
 	h := r.v.History
 	recent := make(map[Observer][]int32)
 	for i, op := range r.v.onKey(reg.key) {
@@ -349,7 +349,7 @@ func (r *resolver) relateReads(reg *keyOrder, rel *relation) {
 }
 
 // sortEdges sorts the edges by source.
-func (rel *relation) sortEdges() {
+func (rel *statePartialOrder) sortEdges() {
 	rel.index = make([]int32, rel.nodes+1)
 	for i := range rel.edges {
 		rel.index[rel.edges[i].from+1]++
@@ -367,13 +367,15 @@ func (rel *relation) sortEdges() {
 }
 
 // edgesFrom returns the edges that leave a node.
-func (rel *relation) edgesFrom(n int32) []edge { return rel.edges[rel.index[n]:rel.index[n+1]] }
+func (rel *statePartialOrder) edgesFrom(n int32) []edge {
+	return rel.edges[rel.index[n]:rel.index[n+1]]
+}
 
 // orderNodes returns an order of the nodes that agrees with the relation, and how many
 // reasons to wait remain for each node: more than 0 if it is on a cycle or depends on
 // one. If the relation leaves a choice, a compare-and-set directly follows what it
 // expected, and otherwise the state that was known sooner is older.
-func (rel *relation) orderNodes(next map[int32]int32, firstKnown []int32) (nodes, waiting []int32) {
+func (rel *statePartialOrder) orderNodes(next map[int32]int32, firstKnown []int32) (nodes, waiting []int32) {
 	waiting = make([]int32, rel.nodes)
 	for i := range rel.edges {
 		waiting[rel.edges[i].to]++
@@ -386,7 +388,7 @@ func (rel *relation) orderNodes(next map[int32]int32, firstKnown []int32) (nodes
 	}
 	nodes = make([]int32, 0, rel.nodes)
 	for ready.Len() > 0 {
-		n := ready.take()
+		n := ready.popFirst()
 		nodes = append(nodes, n)
 		if made, ok := next[n]; ok {
 			// As soon as nothing else blocks it.
@@ -426,7 +428,7 @@ func (q *readyStates) add(n int32) {
 	heap.Fix(q, len(q.nodes)-1)
 }
 
-func (q *readyStates) take() int32 {
+func (q *readyStates) popFirst() int32 {
 	n := q.nodes[0]
 	last := len(q.nodes) - 1
 	q.nodes[0] = q.nodes[last]
@@ -439,7 +441,7 @@ func (q *readyStates) take() int32 {
 
 // adoptOrder renumbers the states in the chosen order. The relation expresses everything
 // except that compare-and-sets directly follow what they expected.
-func (r *resolver) adoptOrder(reg *keyOrder, order []int32) {
+func (r *keyOrderBuilder) adoptOrder(reg *keyOrder, order []int32) {
 	if !slices.IsSorted(order) {
 		r.renumberStates(reg, order)
 	}
@@ -455,7 +457,7 @@ func (r *resolver) adoptOrder(reg *keyOrder, order []int32) {
 	}
 }
 
-func (r *resolver) renumberStates(reg *keyOrder, order []int32) {
+func (r *keyOrderBuilder) renumberStates(reg *keyOrder, order []int32) {
 	rank := make([]int32, len(order))
 	states := make([]State, len(order))
 	for at, s := range order {
@@ -468,11 +470,11 @@ func (r *resolver) renumberStates(reg *keyOrder, order []int32) {
 			r.seen[i] = rank[s]
 		}
 	}
-	reg.relation.renumber(rank)
+	reg.relation.renumberStates(rank)
 }
 
-// renumber assigns new numbers to states.
-func (rel *relation) renumber(rank []int32) {
+// renumberStates assigns new numbers to states.
+func (rel *statePartialOrder) renumberStates(rank []int32) {
 	for i := range rel.edges {
 		e := &rel.edges[i]
 		if int(e.from) < rel.states {
@@ -487,7 +489,7 @@ func (rel *relation) renumber(rank []int32) {
 
 // isTotal reports whether every state certainly comes before the next one, so
 // that no other order is possible.
-func (rel *relation) isTotal() bool {
+func (rel *statePartialOrder) isTotal() bool {
 	for s := 0; s+1 < rel.states; s++ {
 		if !rel.certainlyBefore(int32(s), int32(s+1)) {
 			return false
@@ -498,7 +500,7 @@ func (rel *relation) isTotal() bool {
 
 // certainlyBefore reports whether state a certainly comes before state b, which comes
 // later in the order.
-func (rel *relation) certainlyBefore(a, b int32) bool {
+func (rel *statePartialOrder) certainlyBefore(a, b int32) bool {
 	if a == 0 {
 		return true // see relateInitial
 	}
@@ -524,7 +526,7 @@ const maxForced = 256
 // shortCycle returns a short cycle among the nodes that are still waiting, of which there must be some.
 // Each waits for another waiting one: following these links back ends in a cycle. The
 // result is the shortest cycle through the states on it.
-func (rel *relation) shortCycle(waiting []int32) []edge {
+func (rel *statePartialOrder) shortCycle(waiting []int32) []edge {
 	before := make([]int32, rel.nodes)
 	var last int32
 	for i := range rel.edges {
@@ -548,7 +550,7 @@ func (rel *relation) shortCycle(waiting []int32) []edge {
 }
 
 // describeCycle converts a cycle into a flaw.
-func (r *resolver) describeCycle(reg *keyOrder, cycle []edge) Flaw {
+func (r *keyOrderBuilder) describeCycle(reg *keyOrder, cycle []edge) Flaw {
 	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Why: "the writes cannot be put in one order"}
 	h := r.v.History
 	note := func(i int32) {

@@ -103,7 +103,7 @@ func NewSearch(m model.Machine, calls []model.Call, of func(*model.Call) Observe
 func (s *Search) Run(steps int) linear.Answer {
 	s.Steps = steps
 	switch {
-	case len(s.calls) > MostCalls:
+	case len(s.calls) > MaxCalls:
 		return linear.Undecided
 	case s.extendOrder(s.machine.Start(), 0, 0, false):
 		return linear.Holds
@@ -147,7 +147,7 @@ func (s *Search) extendOrder(state uint64, over, next int, unseen bool) bool {
 				continue
 			}
 			here := len(s.order)
-			s.place(i)
+			s.placeCall(i)
 			if s.extendOrder(after, over, next, !c.Known && s.register) {
 				return true
 			}
@@ -170,7 +170,7 @@ func (s *Search) placeFittingReads(state uint64) (some bool) {
 			changed = false
 			for _, i := range s.readyReads(&s.reads[n]) {
 				if after, ok := s.machine.Step(state, &s.calls[i]); ok && after == state {
-					s.place(i)
+					s.placeCall(i)
 					changed = true
 					some = true
 				}
@@ -268,7 +268,7 @@ func (s *Search) nextCalls(until int32, next int) []int32 {
 
 func (s *Search) isPlaced(i int32) bool { return s.placed[i/64]>>(i%64)&1 == 1 }
 
-func (s *Search) place(i int32) {
+func (s *Search) placeCall(i int32) {
 	s.placed[i/64] |= 1 << (i % 64)
 	s.order = append(s.order, i)
 	if s.calls[i].Known {
@@ -307,18 +307,18 @@ func (s *Search) memoKey(state uint64) string {
 }
 
 // Steps limits the states of the search for one order, ProofSteps the reduction of
-// the proof of a violation, and MostCalls the operations of a key that is searched.
+// the proof of a violation, and MaxCalls the operations of a key that is searched.
 // orderMemo limits the bytes of the positions that it remembers.
 const (
 	Steps      = 100_000
 	ProofSteps = 400_000
-	MostCalls  = 20_000
+	MaxCalls   = 20_000
 	orderMemo  = 16 << 20
 )
 
 // searchOrder looks for an order of a key if the rules left something open. It returns what is
 // known afterwards.
-func (r *resolver) searchOrder(reg *keyOrder) *keyOrder {
+func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 	if len(reg.Flaws) > 0 || (reg.Undecided == "" && reg.unplaced == "" && reg.doubt == "") {
 		return reg
 	}
@@ -328,7 +328,7 @@ func (r *resolver) searchOrder(reg *keyOrder) *keyOrder {
 		r.adoptFound(found, order)
 		return found
 	}
-	if len(reg.states) > MostCalls+1 { // each but the first needs a call
+	if len(reg.states) > MaxCalls+1 { // each but the first needs a call
 		return reg
 	}
 	s := r.orderSearch(reg, r.callsOf(reg))
@@ -349,14 +349,14 @@ func (r *resolver) searchOrder(reg *keyOrder) *keyOrder {
 // quickLinearization returns an order in which a key is linearizable, if a rule finds one much sooner than
 // the search would. Otherwise it returns nil. Such an order keeps real time among all operations, and so
 // all that ordered lag asks for: among writes, and among the reads of each observer.
-func (r *resolver) quickLinearization(reg *keyOrder) []int32 {
+func (r *keyOrderBuilder) quickLinearization(reg *keyOrder) []int32 {
 	h := r.v.History
 	ops := r.v.Keys[reg.key]
 	if reg.told {
 		return model.OrderByVersions(r.ctx, h, r.callsOf(reg), r.spec, reg.key)
 	}
 	// Zones need unique values. A longer key is not searched at all.
-	if reg.relation == nil || len(ops) <= model.FewCalls || len(ops) > MostCalls {
+	if reg.relation == nil || len(ops) <= model.FewCalls || len(ops) > MaxCalls {
 		return nil
 	}
 	byValue := *r.spec
@@ -382,7 +382,7 @@ func (reg *keyOrder) byRules() *keyOrder {
 }
 
 // callsOf prepares the operations of a key for a model.
-func (r *resolver) callsOf(reg *keyOrder) []model.Call {
+func (r *keyOrderBuilder) callsOf(reg *keyOrder) []model.Call {
 	var calls []model.Call
 	for _, i := range r.v.Keys[reg.key] {
 		op := &r.v.History.Operations[i]
@@ -393,7 +393,7 @@ func (r *resolver) callsOf(reg *keyOrder) []model.Call {
 	return calls
 }
 
-func (r *resolver) orderSearch(reg *keyOrder, calls []model.Call) *Search {
+func (r *keyOrderBuilder) orderSearch(reg *keyOrder, calls []model.Call) *Search {
 	initial := uint64(r.spec.Start(reg.key))
 	var m model.Machine = model.RegisterMachine{Initial: initial}
 	if reg.told {
@@ -407,7 +407,7 @@ func (r *resolver) orderSearch(reg *keyOrder, calls []model.Call) *Search {
 
 // adoptFound uses the order that a search found as the order of the key's states. It is
 // one of several possible ones.
-func (r *resolver) adoptFound(reg *keyOrder, order []int32) {
+func (r *keyOrderBuilder) adoptFound(reg *keyOrder, order []int32) {
 	reg.states = []State{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
 	for _, i := range order {
 		if op := &r.v.History.Operations[i]; op.F != histories.Read {
@@ -419,14 +419,14 @@ func (r *resolver) adoptFound(reg *keyOrder, order []int32) {
 		}
 		r.seen[i] = int32(len(reg.states) - 1)
 	}
-	reg.relation = &relation{states: len(reg.states), nodes: len(reg.states)}
+	reg.relation = &statePartialOrder{states: len(reg.states), nodes: len(reg.states)}
 	r.relateInitial(reg, reg.relation)
 	reg.relation.sortEdges()
 	r.findKnown(reg)
 }
 
 // forgetStates forgets which state each operation of a key wrote or saw.
-func (r *resolver) forgetStates(key int32) {
+func (r *keyOrderBuilder) forgetStates(key int32) {
 	for _, i := range r.v.Keys[key] {
 		r.seen[i] = noState
 	}

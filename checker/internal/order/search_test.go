@@ -69,8 +69,8 @@ func TestTheOrderSearchGivesUp(t *testing.T) {
 			t.Errorf("%d steps: %s, want %s", steps, got, want)
 		}
 	}
-	if got := search(modeltest.InTurn(MostCalls+1, "write 1")).Run(Steps); got != linear.Undecided {
-		t.Errorf("%d operations: %s, want undecided", MostCalls+1, got)
+	if got := search(modeltest.InTurn(MaxCalls+1, "write 1")).Run(Steps); got != linear.Undecided {
+		t.Errorf("%d operations: %s, want undecided", MaxCalls+1, got)
 	}
 }
 

@@ -61,26 +61,26 @@ type keySessions struct {
 	open  []Guarantee
 }
 
-// client is what a client has done to a key so far: the operations that
+// clientProgress is what a client has done to a key so far: the operations that
 // reached the newest states.
-type client struct{ read, write int32 }
+type clientProgress struct{ read, write int32 }
 
 // sessionsOnKey checks the guarantees on a key whose order of writes is known. If that
 // order was chosen among several, an apparent violation may be due to the choice, so an
 // inversion counts only if the order of the two states is certain.
-func (r *resolver) sessionsOnKey(reg *keyOrder) keySessions {
+func (r *keyOrderBuilder) sessionsOnKey(reg *keyOrder) keySessions {
 	if reg.Undecided != "" {
 		return keySessions{open: sessionLevels}
 	}
 	var out keySessions
-	clients := make(map[int32]*client)
+	clients := make(map[int32]*clientProgress)
 	for i, op := range r.v.onKey(reg.key) {
 		if r.seen[i] == noState || op.Outcome != histories.Happened {
 			continue
 		}
 		c := clients[op.Process]
 		if c == nil {
-			c = &client{noOp, noOp}
+			c = &clientProgress{noOp, noOp}
 			clients[op.Process] = c
 		}
 		if op.F == histories.Read {
@@ -100,7 +100,7 @@ func (r *resolver) sessionsOnKey(reg *keyOrder) keySessions {
 }
 
 // checkSessionOrder checks that a client's operation is not older than an earlier one.
-func (r *resolver) checkSessionOrder(reg *keyOrder, out *keySessions, l Guarantee, first, second int32) {
+func (r *keyOrderBuilder) checkSessionOrder(reg *keyOrder, out *keySessions, l Guarantee, first, second int32) {
 	if first == noOp || r.seen[first] <= r.seen[second] {
 		return
 	}
@@ -112,7 +112,7 @@ func (r *resolver) checkSessionOrder(reg *keyOrder, out *keySessions, l Guarante
 }
 
 // newerOperation returns the operation of the two that reached the newer state.
-func (r *resolver) newerOperation(a, b int32) int32 {
+func (r *keyOrderBuilder) newerOperation(a, b int32) int32 {
 	if a == noOp || r.seen[b] >= r.seen[a] {
 		return b
 	}

@@ -29,9 +29,9 @@ type Staleness struct {
 	Reason   string // why not
 	Unplaced string // which read, if any, could not be measured, and why
 	Stale    []StaleRead
-	// Most lists the reads that are stale in the order that was found. That is an upper bound: some of
+	// StaleInFoundOrder lists the reads that are stale in the order that was found. That is an upper bound: some of
 	// them may not be stale in every order.
-	Most []StaleRead
+	StaleInFoundOrder []StaleRead
 	// Exact is false if the order was open in places or none fits: then each lag and
 	// number of versions is a lower bound.
 	Exact bool
@@ -61,25 +61,25 @@ func MeasureStaleness(res *Result) Staleness {
 		}
 	}
 	slices.SortFunc(s.Stale, func(a, b StaleRead) int { return int(a.Op) - int(b.Op) })
-	s.Most = s.Stale
+	s.StaleInFoundOrder = s.Stale
 	if !slices.ContainsFunc(res.Registers, func(reg *keyOrder) bool { return reg != nil && reg.chosen }) {
 		return s
 	}
-	s.Most = nil
+	s.StaleInFoundOrder = nil
 	for _, reg := range res.Registers {
 		switch {
 		case reg == nil:
 		case reg.chosen && reg.Undecided == "":
-			s.Most = append(s.Most, res.resolver.staleOnKey(reg)...)
+			s.StaleInFoundOrder = append(s.StaleInFoundOrder, res.resolver.staleOnKey(reg)...)
 		default:
-			s.Most = append(s.Most, reg.stale...)
+			s.StaleInFoundOrder = append(s.StaleInFoundOrder, reg.stale...)
 		}
 	}
 	return s
 }
 
 // staleReads checks every read of a key, if it is known which write each saw.
-func (r *resolver) staleReads(reg *keyOrder) []StaleRead {
+func (r *keyOrderBuilder) staleReads(reg *keyOrder) []StaleRead {
 	switch {
 	case reg.Undecided != "" && reg.relation == nil:
 		return nil
@@ -91,7 +91,7 @@ func (r *resolver) staleReads(reg *keyOrder) []StaleRead {
 
 // staleOnKey compares each read with what was known when it began. A known state stays
 // known, so binary search finds the newest one.
-func (r *resolver) staleOnKey(reg *keyOrder) []StaleRead {
+func (r *keyOrderBuilder) staleOnKey(reg *keyOrder) []StaleRead {
 	h := r.v.History
 	var stale []StaleRead
 	for i, op := range r.v.onKey(reg.key) {
@@ -122,7 +122,7 @@ func Lag(h *histories.History, from, to int32) int64 {
 // write counts as newer only if it was invoked after the value read was already known.
 // This needs no known order, and if it finds a stale read, no linearizable register
 // explains the operations on these two values.
-func (r *resolver) staleAtLeast(reg *keyOrder) []StaleRead {
+func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
 	h := r.v.History
 	first := r.firstKnown(reg)
 	// Writes in order of invocation; for each, which of it and all later ones was known
@@ -183,7 +183,7 @@ const maxBehind = 1000
 // firstKnown returns, for each state separately, which of its write and its reads
 // completed first, ignoring reads that completed before the write began; noOp if none
 // did.
-func (r *resolver) firstKnown(reg *keyOrder) []int32 {
+func (r *keyOrderBuilder) firstKnown(reg *keyOrder) []int32 {
 	first := make([]int32, len(reg.states))
 	for s := range first {
 		first[s] = noOp

@@ -22,7 +22,7 @@ func (res *Result) MeasureByValue(index *written.Index, key int32) bool {
 	for _, s := range reg.stale {
 		isFound[s.Op] = true
 	}
-	for _, s := range StaleByValue(h, index, key, reg.successors(h, index.Register(written.Key(key)))) {
+	for _, s := range StaleByValue(h, index, key, reg.findSuccessors(h, index.Register(written.Key(key)))) {
 		if !isFound[s.Op] {
 			reg.stale = append(reg.stale, s)
 		}
@@ -59,9 +59,9 @@ func NewStaleRead(h *histories.History, read, missed *histories.Operation) Stale
 	return s
 }
 
-// successors finds the writes that were replaced by a compare-and-set, or before the eyes of one observer. That shows
+// findSuccessors finds the writes that were replaced by a compare-and-set, or before the eyes of one observer. That shows
 // the order even of writes that overlap.
-func (reg *keyOrder) successors(h *histories.History, values *written.Register) Successors {
+func (reg *keyOrder) findSuccessors(h *histories.History, values *written.Register) Successors {
 	if reg.relation == nil || reg.Undecided != "" {
 		return nil
 	}

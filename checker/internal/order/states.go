@@ -64,7 +64,7 @@ type keyOrder struct {
 	// values is set if versions do not give the order.
 	values *keyValues
 	// relation is what is known of the order if versions do not give it; nil if they do.
-	relation *relation
+	relation *statePartialOrder
 	// stale and sessions are the results for staleness and the session guarantees on this
 	// key; see measureStaleness and sessions for all keys.
 	stale    []StaleRead
@@ -91,8 +91,8 @@ type Flaw struct {
 	foundIn *Result
 }
 
-// resolver builds the orders of the keys of a view.
-type resolver struct {
+// keyOrderBuilder builds the orders of the keys of a view.
+type keyOrderBuilder struct {
 	v    *View
 	spec *model.Spec
 	// seen holds the state that each operation wrote or saw, by index into
@@ -108,8 +108,8 @@ type resolver struct {
 	ctx context.Context
 }
 
-func newResolver(v *View, s *model.Spec) *resolver {
-	r := &resolver{ctx: context.Background(), v: v, spec: s, final: histories.Open, seen: make([]int32, len(v.History.Operations))}
+func newResolver(v *View, s *model.Spec) *keyOrderBuilder {
+	r := &keyOrderBuilder{ctx: context.Background(), v: v, spec: s, final: histories.Open, seen: make([]int32, len(v.History.Operations))}
 	for i := range r.seen {
 		r.seen[i] = noState
 	}
@@ -118,7 +118,7 @@ func newResolver(v *View, s *model.Spec) *resolver {
 
 // resolveKey finds the states of a key and their order: by version if the system gave
 // versions, else from real time, compare-and-sets and reads.
-func (r *resolver) resolveKey(key int32) *keyOrder {
+func (r *keyOrderBuilder) resolveKey(key int32) *keyOrder {
 	reg := &keyOrder{key: key}
 	ordered := false
 	if reg.told, ordered = r.hasVersions(key); ordered {
@@ -141,7 +141,7 @@ func (r *resolver) resolveKey(key int32) *keyOrder {
 
 // findRetries returns the writes that cannot have made the version that they received,
 // since it was read before they began, if another write can have made it.
-func (r *resolver) findRetries(reg *keyOrder) map[int32]bool {
+func (r *keyOrderBuilder) findRetries(reg *keyOrder) map[int32]bool {
 	h := r.v.History
 	var retries map[int32]bool
 	for s := int32(1); int(s) < len(reg.states); s++ {
@@ -164,7 +164,7 @@ func (r *resolver) findRetries(reg *keyOrder) map[int32]bool {
 // otherMaker reports whether a state may have been made by something other than the write
 // that was acknowledged with its version: then the write found its value already there
 // and changed nothing.
-func (r *resolver) otherMaker(reg *keyOrder, s int32) bool {
+func (r *keyOrderBuilder) otherMaker(reg *keyOrder, s int32) bool {
 	h := r.v.History
 	st := &reg.states[s]
 	if st.Op == noOp || !isVersionedWrite(&h.Operations[st.Op]) || isCAS(h, st.Op) {
@@ -191,7 +191,7 @@ func WroteOrSaw(op *histories.Operation) histories.Datum {
 }
 
 // isSeen reports whether an operation is a read with an informative result.
-func (r *resolver) isSeen(op *histories.Operation) bool {
+func (r *keyOrderBuilder) isSeen(op *histories.Operation) bool {
 	return op.F == histories.Read && !model.SkipsRead(r.spec, op, model.ActRead)
 }
 
@@ -213,7 +213,7 @@ func (reg *keyOrder) isExact(m *model.Model) bool {
 // hasVersions reports whether some operation on a key returned a version, and whether
 // versions give the key's order: every acknowledged write has one, or is the only write
 // of its value and was read with one.
-func (r *resolver) hasVersions(key int32) (some, ordered bool) {
+func (r *keyOrderBuilder) hasVersions(key int32) (some, ordered bool) {
 	ops := r.v.History.Operations
 	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return hasVersion(&ops[i]) }) {
 		return false, false
@@ -267,7 +267,7 @@ func hasVersion(op *histories.Operation) bool {
 // byVersion sorts the states by the versions that the system gave them. A write that
 // returned no version gets a place once its version was read; until then, one of unknown
 // outcome may never have happened and constrains nothing.
-func (r *resolver) byVersion(reg *keyOrder) {
+func (r *keyOrderBuilder) byVersion(reg *keyOrder) {
 	ops := r.v.History.Operations
 	list := r.v.Keys[reg.key]
 	reg.states = make([]State, 1, len(list)/2+1)
@@ -330,7 +330,7 @@ func (r *resolver) byVersion(reg *keyOrder) {
 
 // recordWrongValue records a read that returned a value that does not belong to its version,
 // given the write that was acknowledged with it or else the first read that returned it.
-func (r *resolver) recordWrongValue(reg *keyOrder, writer, read int32) {
+func (r *keyOrderBuilder) recordWrongValue(reg *keyOrder, writer, read int32) {
 	ops := r.v.History.Operations
 	if writer != noOp && isVersionedWrite(&ops[writer]) {
 		reg.addFlaw(kindConflict, "the read returned the version of the write, but another value", writer, read)
@@ -340,7 +340,7 @@ func (r *resolver) recordWrongValue(reg *keyOrder, writer, read int32) {
 }
 
 // firstWithVersion returns the first operation that returned a version, or noOp.
-func (r *resolver) firstWithVersion(key int32, version int64) int32 {
+func (r *keyOrderBuilder) firstWithVersion(key int32, version int64) int32 {
 	for _, i := range r.v.Keys[key] {
 		if op := &r.v.History.Operations[i]; op.Outcome == histories.Happened && op.Version == version {
 			return i
@@ -352,7 +352,7 @@ func (r *resolver) firstWithVersion(key int32, version int64) int32 {
 // proofOfVersion returns what shows that a state has its version: its write or, if that
 // returned none, the first read that did. The initial state needs no evidence if it has
 // no version.
-func (r *resolver) proofOfVersion(reg *keyOrder, s int32) []int32 {
+func (r *keyOrderBuilder) proofOfVersion(reg *keyOrder, s int32) []int32 {
 	st := &reg.states[s]
 	var proof []int32
 	if st.Op != noOp {
@@ -419,7 +419,7 @@ func (reg *keyOrder) stateWithVersion(version int64, hint int) (int, bool) {
 // statesWithoutAcknowledgedWrite returns states for the versions that were read but not made by any acknowledged
 // write: the initial value with its version, writes of unknown outcome that took effect,
 // and values that no client wrote.
-func (r *resolver) statesWithoutAcknowledgedWrite(reg *keyOrder) []State {
+func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State {
 	ops := r.v.History.Operations
 	readers := make(map[int64]int32) // the first read of each such version
 	hint := 0
@@ -471,7 +471,7 @@ func (r *resolver) statesWithoutAcknowledgedWrite(reg *keyOrder) []State {
 // recordUnwrittenVersion records a read of a version that no remaining write can have made: the writes
 // of its value, if any, made the versions that they were acknowledged with and that
 // others read.
-func (r *resolver) recordUnwrittenVersion(reg *keyOrder, found []State, readers map[int64]int32, read int32) {
+func (r *keyOrderBuilder) recordUnwrittenVersion(reg *keyOrder, found []State, readers map[int64]int32, read int32) {
 	ops := r.v.History.Operations
 	value := ops[read].Result
 	var proof []int32
@@ -505,13 +505,13 @@ func withOldestVersion(reg *keyOrder, readers map[int64]int32) int32 {
 	return readers[oldest]
 }
 
-func (r *resolver) someCAS(ops []int32) bool {
+func (r *keyOrderBuilder) someCAS(ops []int32) bool {
 	return slices.ContainsFunc(ops, func(i int32) bool { return r.v.History.Operations[i].F == histories.CAS })
 }
 
 // unknownWrites returns the writes of each value that returned no version, in order of
 // invocation: mostly writes of unknown outcome.
-func (r *resolver) unknownWrites(key int32) map[histories.Datum][]int32 {
+func (r *keyOrderBuilder) unknownWrites(key int32) map[histories.Datum][]int32 {
 	m := make(map[histories.Datum][]int32)
 	for _, i := range r.v.Keys[key] {
 		op := &r.v.History.Operations[i]
@@ -523,7 +523,7 @@ func (r *resolver) unknownWrites(key int32) map[histories.Datum][]int32 {
 }
 
 // assignUnknownWrites assigns to unknown writes that were seen the state that they made.
-func (r *resolver) assignUnknownWrites(reg *keyOrder) {
+func (r *keyOrderBuilder) assignUnknownWrites(reg *keyOrder) {
 	for s := range reg.states {
 		if op := reg.states[s].Op; op != noOp {
 			r.seen[op] = int32(s)
@@ -533,7 +533,7 @@ func (r *resolver) assignUnknownWrites(reg *keyOrder) {
 
 // byValue maps values to states; noState marks a value that several states have, or that
 // an unknown write may have made without a version showing it.
-func (r *resolver) byValue(reg *keyOrder) map[histories.Datum]int32 {
+func (r *keyOrderBuilder) byValue(reg *keyOrder) map[histories.Datum]int32 {
 	m := make(map[histories.Datum]int32, len(reg.states))
 	placed := make(map[int32]bool)
 	for s := range reg.states {
@@ -556,7 +556,7 @@ func (r *resolver) byValue(reg *keyOrder) map[histories.Datum]int32 {
 
 // displacedWrites returns the first write of each value that has no state, because another write was acknowledged with
 // the same version. A read of such a value is no phantom, and need not have seen an older write of it.
-func (r *resolver) displacedWrites(reg *keyOrder) map[histories.Datum]int32 {
+func (r *keyOrderBuilder) displacedWrites(reg *keyOrder) map[histories.Datum]int32 {
 	writes := make(map[histories.Datum]int32)
 	s := 0
 	for i, op := range r.v.onKey(reg.key) {
@@ -574,7 +574,7 @@ func (r *resolver) displacedWrites(reg *keyOrder) map[histories.Datum]int32 {
 // checkExpected records the compare-and-sets that succeeded on a value other than the one
 // before theirs. Between versions that are not adjacent, an unseen write may have set the
 // expected value; then nothing is decided.
-func (r *resolver) checkExpected(reg *keyOrder) {
+func (r *keyOrderBuilder) checkExpected(reg *keyOrder) {
 	ops := r.v.History.Operations
 	var unknown map[histories.Datum][]int32
 	for s := 1; s < len(reg.states); s++ {
@@ -612,7 +612,7 @@ func (reg *keyOrder) addFlaw(kind Kind, why string, ops ...int32) {
 
 // findKnown fills known in one pass over the operations and one over the states, from
 // newest to oldest.
-func (r *resolver) findKnown(reg *keyOrder) {
+func (r *keyOrderBuilder) findKnown(reg *keyOrder) {
 	ops := r.v.History.Operations
 	reg.known = make([]int32, len(reg.states))
 	for s := range reg.known {

@@ -130,7 +130,7 @@ func TestVersionsAreExactWhereNothingIsOpen(t *testing.T) {
 		{keyOrder{states: states(4, 5, 6)}, true, true},
 		{keyOrder{states: states(3, 5, 6)}, true, false},
 		{keyOrder{states: states(4, 5, 7)}, true, false},
-		{keyOrder{relation: &relation{}}, false, false},
+		{keyOrder{relation: &statePartialOrder{}}, false, false},
 		{keyOrder{Undecided: "which"}, false, false},
 		{keyOrder{unplaced: "which"}, false, false},
 		{keyOrder{doubt: "which"}, false, false},

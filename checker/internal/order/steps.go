@@ -33,7 +33,7 @@ func isObservedInOrder(h *histories.History, a, b *histories.Operation) bool {
 }
 
 // stepsAcrossKeys returns the steps of a cycle of the graph, from its earliest operation on.
-func (r *resolver) stepsAcrossKeys(cycle []int32) []Step {
+func (r *keyOrderBuilder) stepsAcrossKeys(cycle []int32) []Step {
 	h := r.v.History
 	var steps []Step
 	for n, i := range cycle {
@@ -53,7 +53,7 @@ func (r *resolver) stepsAcrossKeys(cycle []int32) []Step {
 }
 
 // stepsOnKey returns the steps of a cycle of a relation, which begins at a state.
-func (r *resolver) stepsOnKey(rel *relation, cycle []edge) []Step {
+func (r *keyOrderBuilder) stepsOnKey(rel *statePartialOrder, cycle []edge) []Step {
 	var steps []Step
 	for _, e := range cycle {
 		if int(e.from) >= rel.states { // a moment passes on the step that led to it
@@ -71,7 +71,7 @@ func (r *resolver) stepsOnKey(rel *relation, cycle []edge) []Step {
 }
 
 // reasonOf returns the reason for an edge that leaves a state.
-func (r *resolver) reasonOf(rel *relation, e edge) Reason {
+func (r *keyOrderBuilder) reasonOf(rel *statePartialOrder, e edge) Reason {
 	if int(e.to) >= rel.states {
 		return ByTime
 	}

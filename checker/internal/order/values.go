@@ -21,7 +21,7 @@ type keyValues struct {
 
 const noValue int32 = -1
 
-func (r *resolver) valuesOf(key int32) *keyValues {
+func (r *keyOrderBuilder) valuesOf(key int32) *keyValues {
 	list := r.v.Keys[key]
 	v := &keyValues{writes: append(make([]int32, 0, len(list)/2+1), noOp), invoked: make([]int32, 0, len(list)/2)}
 	written := append(make([]histories.Datum, 0, len(list)/2+1), r.spec.Start(key))
@@ -74,7 +74,7 @@ func (v *keyValues) isAmbiguous(h *histories.History, op *histories.Operation, n
 // A read may be old, but it follows a write of its value. And in ordered lag too, a write follows all
 // that was over before it began. So no order has a place for this read. The same is true of a
 // compare-and-set that succeeded, and the value that it expected.
-func (r *resolver) findPhantoms(reg *keyOrder) {
+func (r *keyOrderBuilder) findPhantoms(reg *keyOrder) {
 	ops := r.v.History.Operations
 	for _, i := range r.v.Keys[reg.key] {
 		op := &ops[i]

@@ -15,7 +15,7 @@ import (
 
 // relateVersions: of two states with versions, the one with the larger version is
 // newer.
-func (r *resolver) relateVersions(reg *keyOrder, rel *relation) {
+func (r *keyOrderBuilder) relateVersions(reg *keyOrder, rel *statePartialOrder) {
 	h := r.v.History
 	teller := make(map[int32]int32) // by state
 	for _, i := range r.v.Keys[reg.key] {
@@ -50,7 +50,7 @@ func (r *resolver) relateVersions(reg *keyOrder, rel *relation) {
 // of them its own version. It keeps the given order if that one does. Otherwise it finds
 // one, if there is any: states are unit jobs, each with a release date and a deadline,
 // and of the available ones, the most urgent goes first.
-func (r *resolver) fitVersions(reg *keyOrder, rel *relation, nodes []int32) []int32 {
+func (r *keyOrderBuilder) fitVersions(reg *keyOrder, rel *statePartialOrder, nodes []int32) []int32 {
 	order := rel.statesOf(nodes)
 	if reg.roomFor(order) {
 		return order
@@ -80,7 +80,7 @@ func (r *resolver) fitVersions(reg *keyOrder, rel *relation, nodes []int32) []in
 		for ; len(waiting) > 0 && room.low[waiting[0]] <= at; waiting = waiting[1:] {
 			ready.add(waiting[0])
 		}
-		s := ready.take()
+		s := ready.popFirst()
 		done = append(done, s)
 		crowd = append(crowd, s)
 		if room.high[s] < at {
@@ -105,21 +105,21 @@ func (reg *keyOrder) stateWithRepeatedValue() int32 {
 }
 
 // statesOf returns the nodes that are states.
-func (rel *relation) statesOf(nodes []int32) []int32 {
+func (rel *statePartialOrder) statesOf(nodes []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n int32) bool { return int(n) >= rel.states })
 }
 
 // roomFor reports whether an order leaves every state its own version.
 func (reg *keyOrder) roomFor(order []int32) bool {
-	least := model.BeforeVersions
+	minVersion := model.BeforeVersions
 	for _, s := range order {
 		if version := reg.states[s].Version; version != histories.UnknownVersion {
-			if version < least {
+			if version < minVersion {
 				return false
 			}
-			least = version
+			minVersion = version
 		}
-		least++
+		minVersion++
 	}
 	return true
 }
@@ -134,7 +134,7 @@ type versionRanges struct {
 
 // possibleVersions follows the edges forward and back. The nodes are in an order that agrees with the
 // relation.
-func (rel *relation) possibleVersions(states []State, nodes []int32) versionRanges {
+func (rel *statePartialOrder) possibleVersions(states []State, nodes []int32) versionRanges {
 	r := versionRanges{make([]int64, rel.nodes), make([]int64, rel.nodes), make([]int32, rel.nodes), make([]int32, rel.nodes)}
 	first, last := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, s := range states {
@@ -170,7 +170,7 @@ func (rel *relation) possibleVersions(states []State, nodes []int32) versionRang
 // noRoom records that the last of some states came too late, since the states before it took
 // every version that it could have. The proof consists of these states, and of what limits the
 // versions of each.
-func (r *resolver) noRoom(reg *keyOrder, rel *relation, room versionRanges, crowd []int32) {
+func (r *keyOrderBuilder) noRoom(reg *keyOrder, rel *statePartialOrder, room versionRanges, crowd []int32) {
 	last := len(crowd) - 1
 	from := last
 	for from > 0 && room.high[crowd[from-1]] <= room.high[crowd[last]] {

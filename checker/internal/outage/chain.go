@@ -4,11 +4,11 @@ package outage
 type silenceChain struct {
 	// pause is the longest one that a silence goes on over, and listed the shortest silence in found.
 	pause, listed int64
-	found         []silence
+	found         []unavailablePeriod
 	longest       int64
 
 	open    bool
-	current silence
+	current unavailablePeriod
 	// failing is set if an attempt of the open silence does not succeed. failingUntil is the last end
 	// of such attempts.
 	failing      bool
@@ -28,7 +28,7 @@ func (c *silenceChain) addAttempt(from, until int64, ok bool) {
 	}
 	if !c.open {
 		c.open = true
-		c.current = silence{from: from, to: until}
+		c.current = unavailablePeriod{from: from, to: until}
 		c.failing = false
 	}
 	c.current.to = max(c.current.to, until)
@@ -48,7 +48,7 @@ func (c *silenceChain) addSuccess(at int64) {
 	c.closeSilence()
 	if until > at {
 		c.open = true
-		c.current = silence{from: at, to: until}
+		c.current = unavailablePeriod{from: at, to: until}
 		c.failing = c.failingUntil > at
 	}
 }

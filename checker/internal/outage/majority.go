@@ -18,8 +18,8 @@ const (
 	MajorityUnknown Majority = "unknown"
 )
 
-// and returns the answer for two periods together.
-func (m Majority) and(other Majority) Majority {
+// combinedWith returns the answer for two periods together.
+func (m Majority) combinedWith(other Majority) Majority {
 	switch {
 	case m == MajorityNo || other == MajorityNo:
 		return MajorityNo
@@ -152,12 +152,12 @@ func (c *membership) majorityDuring(faults []*faultInForce, from, to int64) Majo
 	for _, f := range faults {
 		for _, at := range []int64{f.From, f.inForce} { // only then can the answer get worse
 			if from < at && at < to {
-				answer = answer.and(c.majorityAt(faults, at))
+				answer = answer.combinedWith(c.majorityAt(faults, at))
 			}
 		}
 	}
 	if to > c.settled || (len(faults) == 0 && !c.listed) {
-		return answer.and(MajorityUnknown) // in the second case, the history may just not record faults
+		return answer.combinedWith(MajorityUnknown) // in the second case, the history may just not record faults
 	}
 	return answer
 }

@@ -20,8 +20,8 @@ const (
 )
 
 const (
-	// shortestOutage is the length from which an outage is listed.
-	shortestOutage = int64(time.Second)
+	// minListedOutage is the length from which an outage is listed.
+	minListedOutage = int64(time.Second)
 	// maxOutageFaults keeps a history whose faults never end from taking quadratic time.
 	maxOutageFaults = 32
 )
@@ -92,7 +92,7 @@ func (c Cluster) LongestPossibleOfWrites(lost map[int32]bool) int64 {
 }
 
 // explainSilences turns the silences of a service, which are in order, into outages.
-func (a *attempts) explainSilences(m *meter, members *membership, lost map[int32]bool) (periods []Period) {
+func (a *attemptLog) explainSilences(m *serviceMeter, members *membership, lost map[int32]bool) (periods []Period) {
 	var live []*faultInForce
 	later := members.impacts
 	for _, s := range m.shown.found {
@@ -120,7 +120,7 @@ func (a *attempts) explainSilences(m *meter, members *membership, lost map[int32
 }
 
 // countLost counts the lost writes that were called during a silence.
-func (a *attempts) countLost(lost map[int32]bool, s silence) (n int) {
+func (a *attemptLog) countLost(lost map[int32]bool, s unavailablePeriod) (n int) {
 	if len(lost) == 0 {
 		return 0
 	}

@@ -21,7 +21,7 @@ import (
 //	9 s  write 3  ok   nobody tried between 1 s and 9 s
 //
 // A silence is a chain of attempts without a success inside it. It goes on over a pause only after
-// a failure, and only if the pause is at most retryPause. If the attempt after the pause succeeds, it
+// a failure, and only if the pause is at most maxRetryPause. If the attempt after the pause succeeds, it
 // must also have waited for as long as the pause, or else the system may have been back all the time:
 //
 //	0 s  write 1  fail
@@ -43,14 +43,14 @@ import (
 // The last rules can hide an outage. So a second measurement, which does without them, says
 // how long a silence may have been.
 
-// retryPause is the longest time for which clients that failed may rest, and still count as trying.
-const retryPause = int64(5 * time.Second)
+// maxRetryPause is the longest time for which clients that failed may rest, and still count as trying.
+const maxRetryPause = int64(5 * time.Second)
 
-// silence is a period in which attempts did not succeed.
-type silence struct{ from, to int64 }
+// unavailablePeriod is a period in which attempts did not succeed.
+type unavailablePeriod struct{ from, to int64 }
 
-// attempts are the operations of a history, in the order of their calls.
-type attempts struct {
+// attemptLog are the operations of a history, in the order of their calls.
+type attemptLog struct {
 	h     *histories.History
 	ops   []histories.Operation
 	roles *recorded.Roles
@@ -69,9 +69,9 @@ type attempts struct {
 }
 
 // newAttempts returns the attempts of a history, and whether all of them have times. lost is as in Measure.
-func (c Cluster) newAttempts(lost map[int32]bool) (_ *attempts, timed bool) {
+func (c Cluster) newAttempts(lost map[int32]bool) (_ *attemptLog, timed bool) {
 	h := withUnknownOutcomes(c.History, lost)
-	a := &attempts{h: h, ops: h.Operations, roles: c.Roles, hasSystemWrites: c.ValuesAreLeaders}
+	a := &attemptLog{h: h, ops: h.Operations, roles: c.Roles, hasSystemWrites: c.ValuesAreLeaders}
 	for f, name := range h.Functions {
 		// A request for another leader is recorded as failed, even if it is granted.
 		movesLeader := a.hasSystemWrites && a.roles.IsWrite(f)
@@ -98,7 +98,7 @@ func (c Cluster) newAttempts(lost map[int32]bool) (_ *attempts, timed bool) {
 
 // lookAhead sets end and overtaken. It reports whether all operations have times, and whether they
 // are in the order of these. All is done in one pass, since reading the operations takes most of the time.
-func (a *attempts) lookAhead() (timed, sorted bool) {
+func (a *attemptLog) lookAhead() (timed, sorted bool) {
 	final := recorded.FinalReads(a.h)
 	firstWrite := histories.OpenTime
 	firstRead := histories.OpenTime
@@ -138,14 +138,14 @@ func (a *attempts) lookAhead() (timed, sorted bool) {
 	return true, sorted
 }
 
-func (a *attempts) isSystemWrite(op *histories.Operation) bool {
+func (a *attemptLog) isSystemWrite(op *histories.Operation) bool {
 	return a.hasSystemWrites && op.Node == 0 && a.roles.Writes(op) && recorded.Acknowledged(op)
 }
 
 // stoppedWhileServed looks for a node that served when clients stopped: its last attempt succeeded, within
-// shortestOutage of the last call before the final reads. It returns the later of that call and that
+// minListedOutage of the last call before the final reads. It returns the later of that call and that
 // success, or OpenTime if there is no such node.
-func (a *attempts) stoppedWhileServed(service Service) int64 {
+func (a *attemptLog) stoppedWhileServed(service Service) int64 {
 	final := recorded.FinalReads(a.h)
 	lastCall := histories.OpenTime
 	askedLater := map[int16]bool{}
@@ -157,10 +157,10 @@ func (a *attempts) stoppedWhileServed(service Service) int64 {
 		if lastCall == histories.OpenTime {
 			lastCall = op.Call
 		}
-		if op.Node == 0 || lastCall-op.Call >= shortestOutage { // without a name, it may be any node
+		if op.Node == 0 || lastCall-op.Call >= minListedOutage { // without a name, it may be any node
 			break
 		}
-		if !askedLater[op.Node] && recorded.Acknowledged(op) && op.Return-lastCall < shortestOutage {
+		if !askedLater[op.Node] && recorded.Acknowledged(op) && op.Return-lastCall < minListedOutage {
 			return max(lastCall, op.Return)
 		}
 		askedLater[op.Node] = true
@@ -168,7 +168,7 @@ func (a *attempts) stoppedWhileServed(service Service) int64 {
 	return histories.OpenTime
 }
 
-func (a *attempts) usesService(service Service, op *histories.Operation) bool {
+func (a *attemptLog) usesService(service Service, op *histories.Operation) bool {
 	if service == Writes {
 		return a.roles.Writes(op)
 	}
@@ -176,12 +176,12 @@ func (a *attempts) usesService(service Service, op *histories.Operation) bool {
 }
 
 // failedAsItMay reports whether an operation failed as it may in a healthy system.
-func (a *attempts) failedAsItMay(op *histories.Operation) bool {
+func (a *attemptLog) failedAsItMay(op *histories.Operation) bool {
 	return op.Outcome == histories.Failed && a.mayDecline[op.F]
 }
 
 // calledBetween returns the operations that were called at or after one time, and before another.
-func (a *attempts) calledBetween(from, to int64) []histories.Operation {
+func (a *attemptLog) calledBetween(from, to int64) []histories.Operation {
 	calledBefore := func(at int64) int {
 		return sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= at })
 	}
@@ -189,7 +189,7 @@ func (a *attempts) calledBetween(from, to int64) []histories.Operation {
 }
 
 // waitedUntil returns when the client of an operation ceased to wait.
-func (a *attempts) waitedUntil(op *histories.Operation) int64 {
+func (a *attemptLog) waitedUntil(op *histories.Operation) int64 {
 	until := a.h.WaitedUntil(op)
 	switch {
 	case until != histories.OpenTime:
@@ -201,8 +201,8 @@ func (a *attempts) waitedUntil(op *histories.Operation) int64 {
 	return max(op.Call, until)
 }
 
-// meter measures a service twice: for what the history shows, and for what it allows.
-type meter struct {
+// serviceMeter measures a service twice: for what the history shows, and for what it allows.
+type serviceMeter struct {
 	service         Service
 	shown, possible silenceChain
 	// due has the times at which the attempts so far will succeed.
@@ -213,17 +213,17 @@ type meter struct {
 	inFinalReads bool
 }
 
-func (a *attempts) newMeter(service Service) *meter {
-	return &meter{
+func (a *attemptLog) newMeter(service Service) *serviceMeter {
+	return &serviceMeter{
 		service:  service,
 		stopped:  a.stoppedWhileServed(service),
-		shown:    silenceChain{pause: retryPause, listed: shortestOutage},
+		shown:    silenceChain{pause: maxRetryPause, listed: minListedOutage},
 		possible: silenceChain{pause: math.MaxInt64, listed: math.MaxInt64},
 	}
 }
 
 // takeSuccessesUntil takes the successes until a time.
-func (m *meter) takeSuccessesUntil(now int64) {
+func (m *serviceMeter) takeSuccessesUntil(now int64) {
 	for len(m.due) > 0 && m.due[0] <= now {
 		at := m.due.pop()
 		m.shown.addSuccess(at)
@@ -232,7 +232,7 @@ func (m *meter) takeSuccessesUntil(now int64) {
 }
 
 // measureServices returns the finished meters of the writes and of the reads.
-func (a *attempts) measureServices() []*meter {
+func (a *attemptLog) measureServices() []*serviceMeter {
 	writes := a.newMeter(Writes)
 	reads := a.newMeter(Reads)
 	final := recorded.FinalReads(a.h)
@@ -263,7 +263,7 @@ func (a *attempts) measureServices() []*meter {
 			m.shown.addAttempt(op.Call, until, ok)
 		}
 	}
-	meters := []*meter{writes, reads}
+	meters := []*serviceMeter{writes, reads}
 	for _, m := range meters {
 		m.takeSuccessesUntil(histories.OpenTime)
 		m.shown.closeSilence()
@@ -276,7 +276,7 @@ func (a *attempts) measureServices() []*meter {
 // acknowledge writes until it notices, and clients do not try at every moment. So the silence may
 // begin a little late: by a second or a tenth of the fault, but never by more than a quarter. It may
 // end as much too early, if nothing succeeds before the fault heals.
-func (a *attempts) failedThroughout(service Service, s silence, f *faultInForce) bool {
+func (a *attemptLog) failedThroughout(service Service, s unavailablePeriod, f *faultInForce) bool {
 	from := f.inForce
 	to := min(f.healing, max(a.end, s.to))
 	slack := min(max(int64(time.Second), (to-from)/10), (to-from)/4)
@@ -289,7 +289,7 @@ func (a *attempts) failedThroughout(service Service, s silence, f *faultInForce)
 }
 
 // triedOnly reports whether clients began attempts between two times, and all of them at some nodes.
-func (a *attempts) triedOnly(nodes []string, service Service, from, to int64) (tried bool) {
+func (a *attemptLog) triedOnly(nodes []string, service Service, from, to int64) (tried bool) {
 	for _, op := range a.calledBetween(from, to) {
 		if a.usesService(service, &op) {
 			if !slices.Contains(nodes, a.h.Nodes[op.Node]) {

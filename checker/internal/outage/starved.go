@@ -18,10 +18,10 @@ import (
 // answers them, and it refuses at once.
 
 const (
-	// recoveryTime is how long a cluster may take to serve again after a fault.
-	recoveryTime = int64(5 * time.Second)
-	// slowFailure is the time after which a failure is not taken for a refusal.
-	slowFailure = int64(500 * time.Millisecond)
+	// maxRecoveryTime is how long a cluster may take to serve again after a fault.
+	maxRecoveryTime = int64(5 * time.Second)
+	// maxRefusalLatency is the time after which a failure is not taken for a refusal.
+	maxRefusalLatency = int64(500 * time.Millisecond)
 	// A starved cluster has answered fewer than one attempt in starvedShare, and starvedAttempts have failed.
 	starvedShare    = 10
 	starvedAttempts = 20
@@ -29,10 +29,10 @@ const (
 	workingAnswers = 10
 )
 
-// tally counts attempts.
-type tally struct{ tried, answered, waited int }
+// attemptCounts counts attempts.
+type attemptCounts struct{ tried, answered, waited int }
 
-func (t *tally) add(other tally) {
+func (t *attemptCounts) add(other attemptCounts) {
 	t.tried += other.tried
 	t.answered += other.answered
 	t.waited += other.waited
@@ -40,7 +40,7 @@ func (t *tally) add(other tally) {
 
 // describeStarvation says how few attempts succeeded without faults. It is empty unless the cluster was starved. If reads
 // work, they also show what became of the writes.
-func (a *attempts) describeStarvation(writes, reads *meter) string {
+func (a *attemptLog) describeStarvation(writes, reads *serviceMeter) string {
 	text, works := a.starvationOf(reads)
 	if text == "" && !works {
 		text, _ = a.starvationOf(writes)
@@ -49,8 +49,8 @@ func (a *attempts) describeStarvation(writes, reads *meter) string {
 }
 
 // starvationOf is like describeStarvation for one service, and reports whether that worked in some calm period.
-func (a *attempts) starvationOf(m *meter) (text string, works bool) {
-	var all tally
+func (a *attemptLog) starvationOf(m *serviceMeter) (text string, works bool) {
+	var all attemptCounts
 	var length, silent int64
 	for _, calm := range a.calmPeriods() {
 		counted, works := a.tallyOf(m.service, calm)
@@ -75,7 +75,7 @@ func (a *attempts) starvationOf(m *meter) (text string, works bool) {
 
 // calmPeriods returns the times between the first call and the end of the clients in which no fault had
 // an effect.
-func (a *attempts) calmPeriods() (all []silence) {
+func (a *attemptLog) calmPeriods() (all []unavailablePeriod) {
 	from := a.ops[0].Call
 	for _, f := range recorded.Faults(a.h) {
 		switch {
@@ -84,29 +84,29 @@ func (a *attempts) calmPeriods() (all []silence) {
 		case f.From == histories.UnknownTime || f.To == histories.UnknownTime:
 			return nil
 		}
-		all = append(all, silence{from, min(f.From, a.end)})
-		from = max(from, min(f.To, a.end)+recoveryTime)
+		all = append(all, unavailablePeriod{from, min(f.From, a.end)})
+		from = max(from, min(f.To, a.end)+maxRecoveryTime)
 	}
-	return slices.DeleteFunc(append(all, silence{from, a.end}), func(s silence) bool { return s.to <= s.from })
+	return slices.DeleteFunc(append(all, unavailablePeriod{from, a.end}), func(s unavailablePeriod) bool { return s.to <= s.from })
 }
 
 // tallyOf counts the attempts of a period, and reports whether the cluster worked then: it answered half of
 // them, or at some moment one node had answered half of its own on some path.
-func (a *attempts) tallyOf(service Service, calm silence) (all tally, works bool) {
-	byNodeAndPath := map[recorded.NodeAndPath]tally{}
+func (a *attemptLog) tallyOf(service Service, calm unavailablePeriod) (all attemptCounts, works bool) {
+	byNodeAndPath := map[recorded.NodeAndPath]attemptCounts{}
 	ops := a.calledBetween(calm.from, calm.to)
 	for i := range ops {
 		op := &ops[i]
 		until := a.waitedUntil(op)
-		one := tally{tried: 1}
+		one := attemptCounts{tried: 1}
 		switch {
 		case !a.usesService(service, op) || a.failedAsItMay(op) || a.isSystemWrite(op):
 			continue
 		case recorded.Acknowledged(op):
 			one.answered = 1
-		case until > calm.to && calm.to < a.end && calm.to-op.Call < slowFailure: // the next fault may be to blame
+		case until > calm.to && calm.to < a.end && calm.to-op.Call < maxRefusalLatency: // the next fault may be to blame
 			continue
-		case until-op.Call >= slowFailure:
+		case until-op.Call >= maxRefusalLatency:
 			one.waited = 1
 		}
 		all.add(one)

@@ -76,7 +76,7 @@ func (db *database) plan(calls []call) [][]plannedStep {
 	lateCommit, oldSnapshot := oneOf(db.dice, 0, 0, 8.0), oneOf(db.dice, 0, 4.0, 12)
 	scatter := oneOf(db.dice, 0, 0, 6.0)
 	wrong := db.rarely()
-	mostSteps := 2 + db.IntN(3)
+	maxSteps := 2 + db.IntN(3)
 	plans := make([][]plannedStep, len(calls))
 	written := 0
 	for n, c := range calls {
@@ -90,7 +90,7 @@ func (db *database) plan(calls []call) [][]plannedStep {
 		}
 		takesEffect := db.takesEffect(c, wrong)
 		writeShare := oneOf(db.dice, 0, 0.5, 0.5, 1)
-		for range 1 + db.IntN(mostSteps) {
+		for range 1 + db.IntN(maxSteps) {
 			s := plannedStep{call: n, key: db.IntN(len(db.writes)), moment: snapshot}
 			if db.chance(writeShare) {
 				written++

@@ -176,18 +176,18 @@ func tellerOfReplicas(m checker.Model, dialect replicaDialect) storyteller {
 			applied = applied[:2]
 		}
 		const changes = 5
-		most := slices.Repeat([]int{changes}, len(applied))
+		maxApplied := slices.Repeat([]int{changes}, len(applied))
 		switch r.IntN(3) {
 		case 0:
-			most[r.IntN(len(most))] = 2
+			maxApplied[r.IntN(len(maxApplied))] = 2
 		case 1:
-			most = slices.Repeat([]int{changes - 2}, len(applied))
+			maxApplied = slices.Repeat([]int{changes - 2}, len(applied))
 		}
 		goesBack := r.IntN(3) == 0
 		for n := 1; n <= changes; n++ {
 			r.operate(dialect.change, n, "n0", "")
 			for replica := range applied {
-				applied[replica] = min(most[replica], max(applied[replica], n-r.IntN(2)))
+				applied[replica] = min(maxApplied[replica], max(applied[replica], n-r.IntN(2)))
 				if goesBack && r.IntN(8) == 0 {
 					applied[replica] = 1
 				}
@@ -196,7 +196,7 @@ func tellerOfReplicas(m checker.Model, dialect replicaDialect) storyteller {
 		}
 		r.record(histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads"})
 		for replica := range applied {
-			r.readAt(dialect.read, replica, most[replica])
+			r.readAt(dialect.read, replica, maxApplied[replica])
 		}
 		return fullStory{model: m, events: r.events}
 	}

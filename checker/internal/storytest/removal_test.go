@@ -100,8 +100,8 @@ type removalTrial struct {
 // try draws a story that breaks something, and applies the removals to it.
 func (t removalTrial) try(seed int, tell storyteller) {
 	random := rand.New(rand.NewPCG(uint64(seed), 87))
-	const mostStories = 100
-	for range mostStories {
+	const maxStories = 100
+	for range maxStories {
 		s := tell(t.T, random)
 		file := saveEvents(t.T, s.events)
 		d, full := t.brokenDemand(s, file, random)

@@ -71,7 +71,7 @@ func TestEveryStoryIsTrue(t *testing.T) {
 		checkLossesAtMost(t, seed, v, lost)
 		checkProof(t, seed, v.Incident)
 	}
-	if least := scale.Floor(t, 300); told[checker.EpisodeDeposedLeader] < least || told[checker.EpisodeRolledBack] < least {
+	if minCount := scale.Floor(t, 300); told[checker.EpisodeDeposedLeader] < minCount || told[checker.EpisodeRolledBack] < minCount {
 		t.Errorf("too few episodes of some kind: %v", told)
 	}
 }

@@ -45,7 +45,7 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 		}
 	}
 	t.Logf("answers about partial histories: %v", answers)
-	if least := scale.Floor(t, 1000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < least {
+	if minCount := scale.Floor(t, 1000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < minCount {
 		t.Errorf("too few answers of some kind: %v", answers)
 	}
 }

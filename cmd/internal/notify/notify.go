@@ -48,8 +48,8 @@ const (
 	shell = "/bin/sh"
 	// timeout limits how long one command may run, and how long Close waits for all.
 	timeout = 10 * time.Second
-	// mostNotices is how many notices may wait for earlier ones.
-	mostNotices = 100
+	// maxQueuedNotices is how many notices may wait for earlier ones.
+	maxQueuedNotices = 100
 )
 
 var errSlow = errors.New("the command took too long and was killed")
@@ -75,8 +75,8 @@ func New(command string, complain func(text string)) (*Notifier, error) {
 	}
 	// It must outlive an interrupt for a moment, to send what is waiting.
 	ctx, stop := context.WithCancelCause(context.Background())
-	n := &Notifier{command, timeout, complain, make(chan Notice, mostNotices), stop, make(chan struct{})}
-	go n.work(ctx)
+	n := &Notifier{command, timeout, complain, make(chan Notice, maxQueuedNotices), stop, make(chan struct{})}
+	go n.deliverQueued(ctx)
 	return n, nil
 }
 
@@ -88,7 +88,7 @@ func (n *Notifier) Send(x Notice) {
 	select {
 	case n.queue <- x:
 	default:
-		n.failed(x, fmt.Errorf("%d others are waiting", mostNotices))
+		n.reportFailure(x, fmt.Errorf("%d others are waiting", maxQueuedNotices))
 	}
 }
 
@@ -103,16 +103,16 @@ func (n *Notifier) Close() {
 	n.stop(nil)
 }
 
-func (n *Notifier) work(ctx context.Context) {
+func (n *Notifier) deliverQueued(ctx context.Context) {
 	defer close(n.done)
 	for x := range n.queue {
 		if err := n.run(ctx, x); err != nil {
-			n.failed(x, err)
+			n.reportFailure(x, err)
 		}
 	}
 }
 
-func (n *Notifier) failed(x Notice, err error) {
+func (n *Notifier) reportFailure(x Notice, err error) {
 	n.complain(fmt.Sprintf("--notify failed for %q: %v", x.Text, err))
 }
 
@@ -135,7 +135,7 @@ func (n *Notifier) run(ctx context.Context, x Notice) error {
 		_, _ = w.Write(append(text, '\n')) // the command need not read it
 		w.Close()
 	}()
-	var out beginning
+	var out prefixBuffer
 	err = local.Run(ctx, local.Command{Path: shell, Args: []string{"-c", n.command}, Env: append(os.Environ(), x.environment()...), In: in}, &out)
 	if said, _, _ := strings.Cut(strings.TrimSpace(string(out.text)), "\n"); err != nil && said != "" {
 		err = fmt.Errorf("%w: %s", err, said)
@@ -151,10 +151,10 @@ func (x *Notice) environment() []string {
 	}
 }
 
-// beginning keeps the first bytes that are written to it.
-type beginning struct{ text []byte }
+// prefixBuffer keeps the first bytes that are written to it.
+type prefixBuffer struct{ text []byte }
 
-func (b *beginning) Write(p []byte) (int, error) {
+func (b *prefixBuffer) Write(p []byte) (int, error) {
 	b.text = append(b.text, p[:min(len(p), 1000-len(b.text))]...)
 	return len(p), nil
 }

@@ -35,8 +35,8 @@ type Session interface {
 	Close() error
 }
 
-// status returns a server's answer to srvr.
-func (e Ensemble) status(ctx context.Context, server string) (fourletter.Status, error) {
+// fetchStatus returns a server's answer to srvr.
+func (e Ensemble) fetchStatus(ctx context.Context, server string) (fourletter.Status, error) {
 	answer, err := e.Send(ctx, server, "srvr")
 	if err != nil {
 		return fourletter.Status{}, err

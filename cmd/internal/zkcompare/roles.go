@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
 
-// roles asks each server what it takes itself for. The mode is empty if its answer does not say.
-func (e Ensemble) roles(ctx context.Context) (roles []fourletter.Role) {
+// fetchRoles asks each server what it takes itself for. The mode is empty if its answer does not say.
+func (e Ensemble) fetchRoles(ctx context.Context) (roles []fourletter.Role) {
 	servers := e.Servers
 	if e.QuietLeader != "" {
 		servers = append(slices.Clip(servers), e.QuietLeader)
@@ -54,7 +54,7 @@ type roleFindings struct {
 // judgeRoles reports only trouble that is still there when the servers are asked again. They do not answer at the
 // same instant, so one set of answers may have a leader from before an election and one from after it.
 func (e Ensemble) judgeRoles(ctx context.Context) roleFindings {
-	roles := e.roles(ctx)
+	roles := e.fetchRoles(ctx)
 	found := roleFindings{untold: map[string]bool{}}
 	for _, r := range roles {
 		found.untold[r.Server] = r.Mode == ""
@@ -63,7 +63,7 @@ func (e Ensemble) judgeRoles(ctx context.Context) roleFindings {
 	if first == nil || (e.QuietLeader != "" && fourletter.QuietLeader(roles) == e.QuietLeader) {
 		return found
 	}
-	for _, t := range fourletter.Troubles(e.roles(ctx)) {
+	for _, t := range fourletter.Troubles(e.fetchRoles(ctx)) {
 		splits := t.Kind == fourletter.StaleLeader || t.Kind == fourletter.TwoLeaders || t.Kind == fourletter.Apart
 		confirmed := slices.ContainsFunc(first, func(earlier fourletter.Trouble) bool {
 			return earlier.Kind == t.Kind && slices.Equal(fourletter.Servers(earlier.Roles), fourletter.Servers(t.Roles))
@@ -82,7 +82,7 @@ func (w *Watch) compareRoles(ctx context.Context) {
 	if ctx.Err() != nil {
 		return // the servers are not to blame for their silence
 	}
-	w.update(func() {
+	w.updateState(func() {
 		w.roles = found
 		if w.everSplit == nil {
 			w.everSplit = found.split

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// mostDifferences is the number of znodes after which a walk stops.
-	mostDifferences = 10
+	// maxDifferences is the number of znodes after which a walk stops.
+	maxDifferences = 10
 	// batchSize is how many znodes are read before the znodes that seem to differ are checked again, and inFlight
 	// how many are read at the same time.
 	batchSize = 1000
@@ -30,11 +30,11 @@ const (
 	systemZnodes = "/zookeeper"
 )
 
-// patience is how long a server may take to open a session, to answer, or to catch up with the others.
-var patience = 10 * time.Second
+// serverTimeout is how long a server may take to open a session, to answer, or to catch up with the others.
+var serverTimeout = 10 * time.Second
 
-// walked is the result of one walk through a subtree.
-type walked struct {
+// walkResult is the result of one walk through a subtree.
+type walkResult struct {
 	// compared is the number of znodes that were compared. hidden and changing count the znodes that
 	// were skipped because an ACL hides them, or because they kept changing.
 	compared, hidden, changing int
@@ -50,11 +50,11 @@ type znode struct {
 	missing, hidden bool
 	// czxid and mzxid are the transactions that created it and last changed it.
 	czxid, mzxid int64
-	content      content
+	content      znodeContent
 }
 
-// content is the part of a znode that is compared.
-type content struct {
+// znodeContent is the part of a znode that is compared.
+type znodeContent struct {
 	size    int
 	hash    [sha256.Size]byte
 	version int32
@@ -62,7 +62,7 @@ type content struct {
 }
 
 // String describes a content without showing the data, which may be secret.
-func (c content) String() string {
+func (c znodeContent) String() string {
 	text := fmt.Sprintf("version %d (%d bytes, SHA-256 %x…", c.version, c.size, c.hash[:4])
 	if c.owner != 0 {
 		text += fmt.Sprintf(", session %#x", uint64(c.owner))
@@ -70,18 +70,18 @@ func (c content) String() string {
 	return text + ")"
 }
 
-// reading is what each server has at a path, and the children that any of them has.
-type reading struct {
+// pathSnapshot is what each server has at a path, and the children that any of them has.
+type pathSnapshot struct {
 	path     string
 	of       map[string]znode
 	children []string
 }
 
-func (r reading) onAny(test func(znode) bool) bool {
+func (r pathSnapshot) onAny(test func(znode) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.of)), test)
 }
 
-func (r reading) agrees() bool {
+func (r pathSnapshot) serversAgree() bool {
 	for _, one := range r.of {
 		return !r.onAny(func(other znode) bool { return one.missing != other.missing || one.content != other.content })
 	}
@@ -92,23 +92,23 @@ func (r reading) agrees() bool {
 type walker struct {
 	Ensemble
 	sessions map[string]Session
-	// pause is the time from one znode to the next, and next is when the next one may be read.
-	pause time.Duration
-	next  time.Time
-	walked
+	// readInterval is the time from one znode to the next, and next is when the next one may be read.
+	readInterval time.Duration
+	next         time.Time
+	walkResult
 }
 
-// walk compares the znodes at and below root on all servers, at most rate of them per second.
-func (e Ensemble) walk(ctx context.Context, root string, rate float64) walked {
-	w := &walker{Ensemble: e, pause: time.Duration(float64(time.Second) / rate)}
-	w.open(ctx)
+// compareSubtree compares the znodes at and below root on all servers, at most rate of them per second.
+func (e Ensemble) compareSubtree(ctx context.Context, root string, rate float64) walkResult {
+	w := &walker{Ensemble: e, readInterval: time.Duration(float64(time.Second) / rate)}
+	w.openSessions(ctx)
 	defer w.close()
 	if len(w.sessions) < 2 {
 		w.failures = append(w.failures, "it takes two servers to compare "+root)
-		return w.walked
+		return w.walkResult
 	}
 	for paths := []string{root}; len(paths) > 0; {
-		if w.stopped = len(w.differences) >= mostDifferences; w.stopped {
+		if w.stopped = len(w.differences) >= maxDifferences; w.stopped {
 			break
 		}
 		n := min(len(paths), batchSize)
@@ -122,11 +122,11 @@ func (e Ensemble) walk(ctx context.Context, root string, rate float64) walked {
 	if w.compared == 0 && w.failures == nil {
 		w.failures = append(w.failures, root+" does not exist, or may not be read")
 	}
-	return w.walked
+	return w.walkResult
 }
 
-func (w *walker) open(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (w *walker) openSessions(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	type opened struct {
 		session Session
@@ -159,13 +159,13 @@ func (w *walker) compare(ctx context.Context, paths []string) (children []string
 		return nil, err
 	}
 	for attempt := 0; len(readings) > 0; attempt++ {
-		var suspects []reading
+		var suspects []pathSnapshot
 		for _, r := range readings {
 			switch {
 			case r.onAny(func(z znode) bool { return z.hidden }):
 				w.hidden++
 			case !r.onAny(func(z znode) bool { return !z.missing }): // it was deleted meanwhile
-			case r.agrees():
+			case r.serversAgree():
 				w.compared++
 				children = append(children, r.children...)
 			case attempt == rechecks:
@@ -176,7 +176,7 @@ func (w *walker) compare(ctx context.Context, paths []string) (children []string
 			}
 		}
 		var below []string
-		if readings, below, err = w.recheck(ctx, suspects); err != nil {
+		if readings, below, err = w.recheckZnodes(ctx, suspects); err != nil {
 			return nil, err
 		}
 		children = append(children, below...)
@@ -184,13 +184,13 @@ func (w *walker) compare(ctx context.Context, paths []string) (children []string
 	return children, nil
 }
 
-// recheck reads some znodes twice more, each time after all servers have caught up with the newest. It
+// recheckZnodes reads some znodes twice more, each time after all servers have caught up with the newest. It
 // records the znodes that differ, and returns their children, and the last readings of all others.
 //
 // Say server A has the same znode in all three readings, and so has B. At the second, both have applied every change
 // that either had at the first. Had either applied a newer one by then, the other would show it at the third. So
 // both show the same changes, and lag cannot explain a difference.
-func (w *walker) recheck(ctx context.Context, first []reading) (open []reading, children []string, err error) {
+func (w *walker) recheckZnodes(ctx context.Context, first []pathSnapshot) (open []pathSnapshot, children []string, err error) {
 	if len(first) == 0 {
 		return nil, nil, nil
 	}
@@ -198,7 +198,7 @@ func (w *walker) recheck(ctx context.Context, first []reading) (open []reading, 
 	for i, r := range first {
 		paths[i] = r.path
 	}
-	var later [2][]reading
+	var later [2][]pathSnapshot
 	for i := range later {
 		if err = w.catchUp(ctx); err != nil {
 			return nil, nil, err
@@ -224,10 +224,10 @@ func (w *walker) recheck(ctx context.Context, first []reading) (open []reading, 
 
 // lastingDifference describes how the servers differ whose znode stayed the same in three readings, or returns "".
 // missing is set if some lack the znode.
-func lastingDifference(first, second, third reading) (text string, missing bool) {
+func lastingDifference(first, second, third pathSnapshot) (text string, missing bool) {
 	exists, contents := map[string]string{}, map[string]string{}
 	for server, z := range first.of {
-		stays := func(r reading) bool {
+		stays := func(r pathSnapshot) bool {
 			return !r.of[server].hidden && r.of[server].missing == z.missing && r.of[server].czxid == z.czxid
 		}
 		switch {
@@ -253,11 +253,11 @@ func lastingDifference(first, second, third reading) (text string, missing bool)
 // catchUp waits until every server has applied what any of them has now. It asks for zxids, because a server that is
 // cut off may answer a sync without catching up.
 func (w *walker) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	await := func(server string, zxid int64) (reached int64, err error) {
-		err = retry(ctx, func() error {
-			s, err := w.status(ctx, server)
+		err = retryUntilDone(ctx, func() error {
+			s, err := w.fetchStatus(ctx, server)
 			reached = s.Zxid
 			if err == nil && reached < zxid {
 				err = fmt.Errorf("%s is behind: it stays at zxid %#x, and another server has %#x", server, reached, zxid)
@@ -282,8 +282,8 @@ func (w *walker) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// retry calls try until it succeeds. When ctx is over, it returns the last error from before that.
-func retry(ctx context.Context, try func() error) error {
+// retryUntilDone calls try until it succeeds. When ctx is over, it returns the last error from before that.
+func retryUntilDone(ctx context.Context, try func() error) error {
 	err := try()
 	for pause := 5 * time.Millisecond; err != nil; pause = min(2*pause, 500*time.Millisecond) {
 		if !sleep.For(ctx, pause) {
@@ -297,8 +297,8 @@ func retry(ctx context.Context, try func() error) error {
 }
 
 // readAll reads some paths on all servers, within the rate.
-func (w *walker) readAll(ctx context.Context, paths []string) ([]reading, error) {
-	readings := make([]reading, len(paths))
+func (w *walker) readAll(ctx context.Context, paths []string) ([]pathSnapshot, error) {
+	readings := make([]pathSnapshot, len(paths))
 	group, failed := errgroup.WithContext(ctx)
 	group.SetLimit(inFlight)
 	for i, p := range paths {
@@ -309,7 +309,7 @@ func (w *walker) readAll(ctx context.Context, paths []string) ([]reading, error)
 		if !sleep.For(failed, time.Until(w.next)) || failed.Err() != nil {
 			break
 		}
-		w.next = w.next.Add(w.pause)
+		w.next = w.next.Add(w.readInterval)
 		group.Go(func() (err error) {
 			readings[i], err = w.read(ctx, p)
 			return err
@@ -322,14 +322,14 @@ func (w *walker) readAll(ctx context.Context, paths []string) ([]reading, error)
 }
 
 // read reads one path on all servers. A server that does not answer in time ends the walk.
-func (w *walker) read(ctx context.Context, p string) (reading, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (w *walker) read(ctx context.Context, p string) (pathSnapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, w.close)()
-	r := reading{path: p, of: map[string]znode{}}
+	r := pathSnapshot{path: p, of: map[string]znode{}}
 	for server, session := range w.sessions {
 		var names []string
-		err := retry(ctx, func() (err error) {
+		err := retryUntilDone(ctx, func() (err error) {
 			r.of[server], names, err = readZnode(session, p)
 			return err
 		})
@@ -360,5 +360,5 @@ func readZnode(s Session, p string) (z znode, children []string, err error) {
 	case err != nil:
 		return znode{}, nil, err
 	}
-	return znode{czxid: stat.Czxid, mzxid: stat.Mzxid, content: content{len(data), sha256.Sum256(data), stat.Version, stat.EphemeralOwner}}, children, nil
+	return znode{czxid: stat.Czxid, mzxid: stat.Mzxid, content: znodeContent{len(data), sha256.Sum256(data), stat.Version, stat.EphemeralOwner}}, children, nil
 }

@@ -35,11 +35,11 @@ func askEach[T any](servers []string, ask func(server string) (T, bool)) map[str
 // moment after it reads its zxid, so a single answer may mix two states.
 func (e Ensemble) steadyStatuses(ctx context.Context) map[string]fourletter.Status {
 	steady := askEach(e.Servers, func(server string) (fourletter.Status, bool) {
-		first, err := e.status(ctx, server)
+		first, err := e.fetchStatus(ctx, server)
 		if err != nil {
 			return first, false
 		}
-		second, err := e.status(ctx, server)
+		second, err := e.fetchStatus(ctx, server)
 		return first, err == nil && first.Zxid == second.Zxid && first.Znodes == second.Znodes
 	})
 	markObservers(steady)
@@ -47,9 +47,9 @@ func (e Ensemble) steadyStatuses(ctx context.Context) map[string]fourletter.Stat
 	return steady
 }
 
-// digests returns the digests of each server by zxid. ZooKeeper keeps one for every 128th zxid from version
+// fetchDigests returns the digests of each server by zxid. ZooKeeper keeps one for every 128th zxid from version
 // 3.6 on, and tells them if it allows the word hash.
-func (e Ensemble) digests(ctx context.Context) map[string]map[int64]string {
+func (e Ensemble) fetchDigests(ctx context.Context) map[string]map[int64]string {
 	return askEach(e.Servers, func(server string) (map[int64]string, bool) {
 		answer, err := e.Send(ctx, server, "hash")
 		digests := map[int64]string{}
@@ -64,55 +64,55 @@ func (e Ensemble) digests(ctx context.Context) map[string]map[int64]string {
 	})
 }
 
-// mismatches is a server's count of mismatched digests, which was read between two zxids.
-type mismatches struct {
+// mismatchCount is a server's count of mismatched digests, which was read between two zxids.
+type mismatchCount struct {
 	count, zxidBefore, zxidAfter int64
 	// unparsed is set instead if an answer was damaged.
 	unparsed error
 }
 
-func (e Ensemble) mismatches(ctx context.Context) map[string]mismatches {
-	return askEach(e.Servers, func(server string) (mismatches, bool) {
-		before, err := e.status(ctx, server)
+func (e Ensemble) fetchMismatchCounts(ctx context.Context) map[string]mismatchCount {
+	return askEach(e.Servers, func(server string) (mismatchCount, bool) {
+		before, err := e.fetchStatus(ctx, server)
 		if err != nil {
-			return mismatches{unparsed: err}, errors.Is(err, fourletter.ErrNoNumber)
+			return mismatchCount{unparsed: err}, errors.Is(err, fourletter.ErrNoNumber)
 		}
 		answer, _ := e.Send(ctx, server, "mntr")
 		monitored, err := fourletter.Parse(answer)
 		if err != nil {
-			return mismatches{unparsed: err}, true
+			return mismatchCount{unparsed: err}, true
 		}
-		after, err := e.status(ctx, server)
-		return mismatches{monitored.DigestMismatches, before.Zxid, after.Zxid, nil}, err == nil && monitored.DigestMismatches != fourletter.Unknown
+		after, err := e.fetchStatus(ctx, server)
+		return mismatchCount{monitored.DigestMismatches, before.Zxid, after.Zxid, nil}, err == nil && monitored.DigestMismatches != fourletter.Unknown
 	})
 }
 
 // confirmations is how many comparisons in a row must show that two servers have different numbers of znodes.
 const confirmations = 3
 
-// pair is two servers, in the order of their names.
-type pair [2]string
+// serverPair is two servers, in the order of their names.
+type serverPair [2]string
 
-func pairsOf[T any](byServer map[string]T) (all []pair) {
+func pairsOf[T any](byServer map[string]T) (all []serverPair) {
 	servers := slices.Sorted(maps.Keys(byServer))
 	for i, first := range servers {
 		for _, second := range servers[i+1:] {
-			all = append(all, pair{first, second})
+			all = append(all, serverPair{first, second})
 		}
 	}
 	return all
 }
 
-// summaries judges what the servers report about their data. It sends nothing.
-type summaries struct {
+// summaryComparison judges what the servers report about their data. It sends nothing.
+type summaryComparison struct {
 	// countsDiffered is how many of the last comparisons of a pair differed in a row, and countsText how.
-	countsDiffered map[pair]int
+	countsDiffered map[serverPair]int
 	countsText     string
 	// digestsText says how the digests of a pair differ, if they do.
-	digestsText map[pair]string
+	digestsText map[serverPair]string
 	// lastMismatches has each server's last count. It is growing if the server's data differ now, and
 	// unexplained if it was above 0 at first, and no transaction has shown since whether they still do.
-	lastMismatches       map[string]mismatches
+	lastMismatches       map[string]mismatchCount
 	growing, unexplained map[string]bool
 	// unparsed holds the servers whose last answers were damaged.
 	unparsed map[string]error
@@ -120,16 +120,16 @@ type summaries struct {
 	byCount, byDigest map[string]bool
 }
 
-func newSummaries() *summaries {
-	return &summaries{
-		countsDiffered: map[pair]int{}, digestsText: map[pair]string{}, lastMismatches: map[string]mismatches{}, unparsed: map[string]error{},
+func newSummaries() *summaryComparison {
+	return &summaryComparison{
+		countsDiffered: map[serverPair]int{}, digestsText: map[serverPair]string{}, lastMismatches: map[string]mismatchCount{}, unparsed: map[string]error{},
 		growing: map[string]bool{}, unexplained: map[string]bool{}, byCount: map[string]bool{}, byDigest: map[string]bool{},
 	}
 }
 
 // compareCounts compares the servers with the same zxid, and reports whether that were all pairs. Their
 // versions must be equal too, since each version has its own system znodes.
-func (s *summaries) compareCounts(statuses map[string]fourletter.Status) (all bool) {
+func (s *summaryComparison) compareCounts(statuses map[string]fourletter.Status) (all bool) {
 	alike := func(a, b fourletter.Status) bool { return a.Zxid == b.Zxid && a.Version == b.Version }
 	all = true
 	for _, p := range pairsOf(statuses) {
@@ -159,7 +159,7 @@ func (s *summaries) compareCounts(statuses map[string]fourletter.Status) (all bo
 }
 
 // compareDigests compares each pair at the newest zxid for which both have a digest.
-func (s *summaries) compareDigests(digests map[string]map[int64]string) {
+func (s *summaryComparison) compareDigests(digests map[string]map[int64]string) {
 	for _, p := range pairsOf(digests) {
 		newest := int64(fourletter.Unknown)
 		for zxid := range digests[p[0]] {
@@ -188,7 +188,7 @@ func (s *summaries) compareDigests(digests map[string]map[int64]string) {
 
 // compareMismatches follows the servers' own comparisons. With each transaction, a server compares the digest
 // of its data with the one that the leader computed.
-func (s *summaries) compareMismatches(counts map[string]mismatches) {
+func (s *summaryComparison) compareMismatches(counts map[string]mismatchCount) {
 	for server, now := range counts {
 		if now.unparsed != nil {
 			s.unparsed[server] = now.unparsed
@@ -212,22 +212,22 @@ func (s *summaries) compareMismatches(counts map[string]mismatches) {
 	}
 }
 
-// differences says how the servers differ now.
-func (s *summaries) differences() (all []string) {
+// describeDifferences says how the servers differ now.
+func (s *summaryComparison) describeDifferences() (all []string) {
 	if slices.ContainsFunc(slices.Collect(maps.Values(s.countsDiffered)), func(n int) bool { return n >= confirmations }) {
 		all = append(all, s.countsText)
 	}
 	if len(s.digestsText) > 0 {
 		all = append(all, slices.Max(slices.Collect(maps.Values(s.digestsText))))
 	}
-	if servers := marked(s.growing); servers != "" {
+	if servers := joinMarkedServers(s.growing); servers != "" {
 		all = append(all, "on "+servers+", the digest does not match the one that the leader sends")
 	}
 	return all
 }
 
-// unconfirmed returns the pairs whose numbers of znodes differed, but not often enough yet.
-func (s *summaries) unconfirmed() (all []pair) {
+// unconfirmedPairs returns the pairs whose numbers of znodes differed, but not often enough yet.
+func (s *summaryComparison) unconfirmedPairs() (all []serverPair) {
 	for p, n := range s.countsDiffered {
 		if n < confirmations {
 			all = append(all, p)
@@ -236,23 +236,23 @@ func (s *summaries) unconfirmed() (all []pair) {
 	return all
 }
 
-// doubts says what may be a difference, but is not confirmed yet.
-func (s *summaries) doubts() (all []string) {
-	for _, p := range s.unconfirmed() {
+// describeUnconfirmed says what may be a difference, but is not confirmed yet.
+func (s *summaryComparison) describeUnconfirmed() (all []string) {
+	for _, p := range s.unconfirmedPairs() {
 		all = append(all, fmt.Sprintf("%s and %s had different numbers of znodes at one zxid, but too briefly to be sure", p[0], p[1]))
 	}
 	for server, err := range s.unparsed {
 		all = append(all, fmt.Sprintf("an answer of %s was not understood: %v", server, err))
 	}
 	slices.Sort(all)
-	if servers := marked(s.unexplained); servers != "" {
+	if servers := joinMarkedServers(s.unexplained); servers != "" {
 		all = append(all, "digests did not match on "+servers+" before the watch began, and there was no transaction since")
 	}
 	return all
 }
 
-// marked lists the servers for which a map is true.
-func marked(servers map[string]bool) string {
+// joinMarkedServers lists the servers for which a map is true.
+func joinMarkedServers(servers map[string]bool) string {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(servers)), func(server string) bool { return !servers[server] })
 	return strings.Join(names, " and ")
 }

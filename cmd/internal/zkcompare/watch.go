@@ -17,13 +17,13 @@ import (
 const (
 	// Servers log each four letter word. So after the first rounds they are asked for more than their role only
 	// in every few, unless a difference is to be confirmed.
-	round       = time.Second
-	firstRounds = 3
-	askEvery    = 5
+	roundInterval = time.Second
+	firstRounds   = 3
+	askEvery      = 5
 	// attempts is how often a round tries to find all servers at one zxid.
 	attempts = 3
-	// betweenWalks is the pause after a walk through the subtree.
-	betweenWalks = time.Minute
+	// walkInterval is the pause after a walk through the subtree.
+	walkInterval = time.Minute
 )
 
 // Watch compares the servers until it is stopped. Its methods may be called while it runs.
@@ -33,11 +33,11 @@ type Watch struct {
 	rate     float64
 
 	mu        sync.Mutex
-	summaries *summaries
+	summaries *summaryComparison
 	rounds    int
 	roles     roleFindings
-	everSplit []string // the first split of roles, which stays for the verdict
-	last      *walked  // nil until a walk has ended
+	everSplit []string    // the first split of roles, which stays for the verdict
+	last      *walkResult // nil until a walk has ended
 	// ofZnodes is what the last walk that came to a result found. The other two stay for the verdict
 	// after the servers agree again.
 	ofZnodes                      []string
@@ -60,13 +60,13 @@ func (w *Watch) Run(ctx context.Context, stop <-chan struct{}) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for w.compareSummaries(ctx); sleep.For(ctx, round); {
+		for w.compareSummaries(ctx); sleep.For(ctx, roundInterval); {
 			w.compareSummaries(ctx)
 		}
 	})
 	if w.subtree != "" {
 		wg.Go(func() {
-			for w.compareSubtree(ctx); sleep.For(ctx, betweenWalks); {
+			for w.compareSubtree(ctx); sleep.For(ctx, walkInterval); {
 				w.compareSubtree(ctx)
 			}
 		})
@@ -79,12 +79,12 @@ func (w *Watch) Run(ctx context.Context, stop <-chan struct{}) {
 	wg.Wait()
 }
 
-// update changes the state, and remembers the differences.
-func (w *Watch) update(change func()) {
+// updateState changes the state, and remembers the differences.
+func (w *Watch) updateState(change func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	change()
-	if now := w.summaries.differences(); len(now) > len(w.everOfSummaries) {
+	if now := w.summaries.describeDifferences(); len(now) > len(w.everOfSummaries) {
 		w.everOfSummaries = now
 	}
 	if w.everOfZnodes == nil {
@@ -94,15 +94,15 @@ func (w *Watch) update(change func()) {
 
 // compareSummaries does one round. Only its goroutine changes the summaries, so it may read them without the lock.
 func (w *Watch) compareSummaries(ctx context.Context) {
-	defer w.update(func() { w.rounds++ })
+	defer w.updateState(func() { w.rounds++ })
 	w.compareRoles(ctx)
 	due := w.rounds < firstRounds || w.rounds%askEvery == 0
-	if due || w.summaries.unconfirmed() != nil {
+	if due || w.summaries.unconfirmedPairs() != nil {
 		w.compareCounts(ctx)
 	}
 	if due {
-		digests, mismatches := w.ensemble.digests(ctx), w.ensemble.mismatches(ctx)
-		w.update(func() {
+		digests, mismatches := w.ensemble.fetchDigests(ctx), w.ensemble.fetchMismatchCounts(ctx)
+		w.updateState(func() {
 			w.summaries.compareDigests(digests)
 			w.summaries.compareMismatches(mismatches)
 		})
@@ -113,7 +113,7 @@ func (w *Watch) compareCounts(ctx context.Context) {
 	for range attempts {
 		statuses := w.ensemble.steadyStatuses(ctx)
 		complete := false
-		w.update(func() { complete = w.summaries.compareCounts(statuses) && len(statuses) == len(w.ensemble.Servers) })
+		w.updateState(func() { complete = w.summaries.compareCounts(statuses) && len(statuses) == len(w.ensemble.Servers) })
 		if complete {
 			return
 		}
@@ -121,15 +121,15 @@ func (w *Watch) compareCounts(ctx context.Context) {
 }
 
 func (w *Watch) compareSubtree(ctx context.Context) {
-	result := w.ensemble.walk(ctx, w.subtree, w.rate)
+	result := w.ensemble.compareSubtree(ctx, w.subtree, w.rate)
 	if ctx.Err() != nil && len(result.differences) == 0 {
 		return // an interrupted walk counts only for what it found
 	}
-	found := slices.Clone(result.differences[:min(len(result.differences), mostDifferences)])
-	if result.stopped || len(result.differences) > mostDifferences {
-		found = append(found, fmt.Sprintf("the comparison stopped after %d such znodes", mostDifferences))
+	found := slices.Clone(result.differences[:min(len(result.differences), maxDifferences)])
+	if result.stopped || len(result.differences) > maxDifferences {
+		found = append(found, fmt.Sprintf("the comparison stopped after %d such znodes", maxDifferences))
 	}
-	w.update(func() {
+	w.updateState(func() {
 		w.last = &result
 		if len(found) > 0 || result.failures == nil {
 			w.ofZnodes = found
@@ -141,14 +141,14 @@ func (w *Watch) compareSubtree(ctx context.Context) {
 func (w *Watch) Ready() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	settled := w.rounds > 3*firstRounds || (w.rounds >= firstRounds && w.summaries.unconfirmed() == nil)
+	settled := w.rounds > 3*firstRounds || (w.rounds >= firstRounds && w.summaries.unconfirmedPairs() == nil)
 	return settled && (w.subtree == "" || w.last != nil)
 }
 
 const divergent = "divergent: the servers hold different data: "
 
-// hint says how to find the znodes that differ, unless the watch is doing so.
-func (w *Watch) hint() string {
+// subtreeHint says how to find the znodes that differ, unless the watch is doing so.
+func (w *Watch) subtreeHint() string {
 	if w.subtree != "" {
 		return ""
 	}
@@ -171,7 +171,7 @@ func (w *Watch) Changes() (changes []canary.Change) {
 	}
 	alarm("roles", "", w.roles.split, "", "no two servers say that they lead any more")
 	changes = append(changes, w.changeOfOpenRoles()...)
-	alarm("data", divergent, w.summaries.differences(), w.hint(), "the servers agree again at equal zxids")
+	alarm("data", divergent, w.summaries.describeDifferences(), w.subtreeHint(), "the servers agree again at equal zxids")
 	alarm("znodes", divergent, w.ofZnodes, "", "the znodes below "+w.subtree+" are the same again")
 	if w.last == nil {
 		return changes
@@ -197,15 +197,15 @@ func (w *Watch) Verdict() (wrong, open []string) {
 	defer w.mu.Unlock()
 	wrong = slices.Clone(w.everSplit)
 	if w.everOfSummaries != nil {
-		wrong = append(wrong, divergent+strings.Join(w.everOfSummaries, "; ")+w.hint())
+		wrong = append(wrong, divergent+strings.Join(w.everOfSummaries, "; ")+w.subtreeHint())
 	}
 	for i, text := range w.everOfZnodes {
-		if i < mostDifferences {
+		if i < maxDifferences {
 			text = "divergent: " + text
 		}
 		wrong = append(wrong, text)
 	}
-	open = slices.Concat(w.roles.open, w.summaries.doubts())
+	open = slices.Concat(w.roles.open, w.summaries.describeUnconfirmed())
 	switch {
 	case w.subtree == "":
 	case w.last == nil:
@@ -245,14 +245,14 @@ func (w *Watch) NotChecked() (all []string) {
 	if leader := w.ensemble.QuietLeader; leader != "" {
 		all = append(all, leader+", which is taken for a leader with leaderServes=no")
 	}
-	if servers := marked(w.roles.untold); servers != "" {
+	if servers := joinMarkedServers(w.roles.untold); servers != "" {
 		all = append(all, "the role of "+servers+"; allow srvr in 4lw.commands.whitelist")
 	}
 	apart := map[string]bool{}
 	for _, server := range w.ensemble.Servers {
 		apart[server] = !w.summaries.byCount[server] && !w.summaries.byDigest[server]
 	}
-	if servers := marked(apart); servers != "" && w.subtree == "" {
+	if servers := joinMarkedServers(apart); servers != "" && w.subtree == "" {
 		all = append(all, "the data of "+servers+", which srvr never showed at the same zxid and version as another server")
 	}
 	switch {
@@ -278,7 +278,7 @@ func (w *Watch) Screen() string {
 }
 
 func (w *Watch) screenOfData() string {
-	if found := slices.Concat(w.summaries.differences(), w.ofZnodes); len(found) > 0 {
+	if found := slices.Concat(w.summaries.describeDifferences(), w.ofZnodes); len(found) > 0 {
 		return divergent + "\n  " + strings.Join(found, "\n  ")
 	}
 	if text := w.headline(); text != "" {
@@ -292,7 +292,7 @@ func (w *Watch) WriteMetrics(to io.Writer, system string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	m := prometheus.NewWriter(to, "stalemate_zookeeper_", "system", system)
-	differ := len(w.summaries.differences()) + len(w.ofZnodes)
+	differ := len(w.summaries.describeDifferences()) + len(w.ofZnodes)
 	m.Begin("data_differ", "gauge", "Whether the servers hold different data.").Put(float64(min(differ, 1)))
 	m.Begin("leaders_split", "gauge", "Whether a server leads or is standalone beside the leader of the ensemble.").Put(float64(min(len(w.roles.split), 1)))
 	return m.Flush()

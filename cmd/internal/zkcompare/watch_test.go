@@ -255,19 +255,19 @@ func TestAnInterruptedWalkKeepsWhatItFound(t *testing.T) {
 func TestMismatchesCountOnlyWhileTheyGrow(t *testing.T) {
 	s := newSummaries()
 	for i, step := range []struct {
-		mismatches
+		mismatchCount
 		differences, doubts int
 	}{
-		{mismatches{4, 10, 10, nil}, 0, 1},
-		{mismatches{4, 10, 11, nil}, 0, 1},
-		{mismatches{4, 12, 12, nil}, 0, 0},
-		{mismatches{5, 13, 13, nil}, 1, 0},
-		{mismatches{5, 13, 13, nil}, 1, 0},
-		{mismatches{0, 13, 13, nil}, 0, 0},
+		{mismatchCount{4, 10, 10, nil}, 0, 1},
+		{mismatchCount{4, 10, 11, nil}, 0, 1},
+		{mismatchCount{4, 12, 12, nil}, 0, 0},
+		{mismatchCount{5, 13, 13, nil}, 1, 0},
+		{mismatchCount{5, 13, 13, nil}, 1, 0},
+		{mismatchCount{0, 13, 13, nil}, 0, 0},
 	} {
-		s.compareMismatches(map[string]mismatches{"a": step.mismatches})
-		if len(s.differences()) != step.differences || len(s.doubts()) != step.doubts {
-			t.Errorf("step %d: %q, doubts %q", i, s.differences(), s.doubts())
+		s.compareMismatches(map[string]mismatchCount{"a": step.mismatchCount})
+		if len(s.describeDifferences()) != step.differences || len(s.describeUnconfirmed()) != step.doubts {
+			t.Errorf("step %d: %q, doubts %q", i, s.describeDifferences(), s.describeUnconfirmed())
 		}
 	}
 }

@@ -41,7 +41,7 @@ func main() {
 		RenewDeadline: 10 * time.Second,
 		RetryPeriod:   2 * time.Second,
 		Callbacks: leaderelection.LeaderCallbacks{
-			OnStartedLeading: work,
+			OnStartedLeading: runJobs,
 			OnStoppedLeading: func() { log.Fatal("lost leadership") },
 		},
 	}
@@ -49,7 +49,7 @@ func main() {
 	leaderelection.RunOrDie(context.Background(), election)
 }
 
-func work(ctx context.Context) {
+func runJobs(ctx context.Context) {
 	log.Print("became leader")
 	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		log.Print("ran a job")

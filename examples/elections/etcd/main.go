@@ -26,15 +26,15 @@ func main() {
 		log.Fatal(err)
 	}
 	for {
-		if err := campaign(client); err != nil {
+		if err := campaignAndWork(client); err != nil {
 			log.Print(err)
 			time.Sleep(time.Second)
 		}
 	}
 }
 
-// campaign waits for the lead, and works until that is lost.
-func campaign(client *clientv3.Client) error {
+// campaignAndWork waits for the lead, and works until that is lost.
+func campaignAndWork(client *clientv3.Client) error {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(*ttl))
 	if err != nil {
 		return err

@@ -16,11 +16,11 @@ type (
 
 func newNode(c *raft.Config) (*raft.RawNode, error) { return raft.NewRawNode(c) }
 
-func members(ids []uint64) *raftpb.ConfState { return &raftpb.ConfState{Voters: ids} }
+func confStateOf(ids []uint64) *raftpb.ConfState { return &raftpb.ConfState{Voters: ids} }
 
 func firstSnapshot(ids []uint64) snapshot {
 	one := uint64(1)
-	return &raftpb.Snapshot{Data: []byte("{}"), Metadata: &raftpb.SnapshotMetadata{Index: &one, Term: &one, ConfState: members(ids)}}
+	return &raftpb.Snapshot{Data: []byte("{}"), Metadata: &raftpb.SnapshotMetadata{Index: &one, Term: &one, ConfState: confStateOf(ids)}}
 }
 
 func addressOf(m message) (to uint64, isSnapshot bool) {

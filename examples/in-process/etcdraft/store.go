@@ -31,7 +31,7 @@ type Config struct {
 }
 
 const (
-	tickEvery     = 100 * time.Millisecond
+	tickInterval  = 100 * time.Millisecond
 	electionTicks = 10
 	snapshotEvery = 50  // entries
 	commandLife   = 100 // entries
@@ -75,13 +75,13 @@ type record struct {
 type request struct {
 	ctx  context.Context
 	key  string
-	done chan answer
+	done chan response
 	// A read is answered once index is applied. That is 0 until the leader has named it.
 	isRead bool
 	index  uint64
 }
 
-type answer struct {
+type response struct {
 	value string
 	err   error
 }
@@ -104,10 +104,10 @@ func Open(ctx context.Context, c Config) (s *Store, err error) {
 	for i := range s.names {
 		s.ids = append(s.ids, uint64(i+1))
 	}
-	if err := s.load(record{Snapshot: new(firstSnapshot(s.ids))}); err != nil {
+	if err := s.loadRecord(record{Snapshot: new(firstSnapshot(s.ids))}); err != nil {
 		return nil, err
 	}
-	if s.journal, err = journal.Open(c.Files, "journal", s.load); err != nil {
+	if s.journal, err = journal.Open(c.Files, "journal", s.loadRecord); err != nil {
 		return nil, err
 	}
 	s.node, err = newNode(&raft.Config{
@@ -122,8 +122,8 @@ func Open(ctx context.Context, c Config) (s *Store, err error) {
 	return s, nil
 }
 
-// load puts a record that is durable into memory.
-func (s *Store) load(r record) (err error) {
+// loadRecord puts a record that is durable into memory.
+func (s *Store) loadRecord(r record) (err error) {
 	if r.Snapshot != nil {
 		s.data = state{Values: map[string]string{}, Done: map[string]uint64{}}
 		s.applied = indexOf(*r.Snapshot)
@@ -153,7 +153,7 @@ func (s *Store) receive(ctx context.Context) {
 }
 
 func (s *Store) run(ctx context.Context) {
-	ticks := time.NewTicker(tickEvery)
+	ticks := time.NewTicker(tickInterval)
 	defer ticks.Stop()
 	for {
 		select {
@@ -166,7 +166,7 @@ func (s *Store) run(ctx context.Context) {
 			s.askAgain()
 		}
 		for s.node.HasReady() {
-			s.handle(s.node.Ready())
+			s.handleReady(s.node.Ready())
 		}
 	}
 }
@@ -182,8 +182,8 @@ func (s *Store) askAgain() {
 	}
 }
 
-func (s *Store) handle(ready raft.Ready) {
-	s.save(ready)
+func (s *Store) handleReady(ready raft.Ready) {
+	s.persistReady(ready)
 	if ready.SoftState != nil {
 		s.leads = ready.RaftState == raft.StateLeader
 	}
@@ -193,7 +193,7 @@ func (s *Store) handle(ready raft.Ready) {
 		s.leading.Store(0)
 	}
 	for _, e := range ready.CommittedEntries {
-		s.apply(e)
+		s.applyEntry(e)
 	}
 	for _, state := range ready.ReadStates {
 		if r := s.waiting[string(state.RequestCtx)]; r != nil && r.index == 0 {
@@ -202,17 +202,17 @@ func (s *Store) handle(ready raft.Ready) {
 	}
 	for id, r := range s.waiting {
 		if r.index != 0 && r.index <= s.applied {
-			s.answer(id)
+			s.completeRequest(id)
 		}
 	}
 	s.node.Advance(ready)
 	for _, m := range ready.Messages {
 		s.send(m)
 	}
-	s.compact()
+	s.compactLog()
 }
 
-func (s *Store) save(ready raft.Ready) {
+func (s *Store) persistReady(ready raft.Ready) {
 	r := record{Entries: ready.Entries}
 	if !raft.IsEmptySnap(ready.Snapshot) {
 		r.Snapshot = &ready.Snapshot
@@ -222,7 +222,7 @@ func (s *Store) save(ready raft.Ready) {
 	}
 	if r.Snapshot != nil || r.HardState != nil || len(r.Entries) > 0 {
 		must(s.journal.Add(r))
-		must(s.load(r))
+		must(s.loadRecord(r))
 	}
 }
 
@@ -236,7 +236,7 @@ func (s *Store) send(m message) {
 	}
 }
 
-func (s *Store) apply(e entry) {
+func (s *Store) applyEntry(e entry) {
 	s.applied, s.appliedTerm = positionOf(e)
 	if len(e.Data) == 0 { // a new leader's first entry
 		return
@@ -249,24 +249,24 @@ func (s *Store) apply(e entry) {
 	maps.DeleteFunc(s.data.Done, func(_ string, expires uint64) bool { return expires < s.applied })
 	s.data.Done[c.ID] = c.Expires
 	s.data.Values[c.Key] = c.Value
-	s.answer(c.ID)
+	s.completeRequest(c.ID)
 }
 
-func (s *Store) answer(id string) {
+func (s *Store) completeRequest(id string) {
 	if r := s.waiting[id]; r != nil {
-		r.done <- answer{value: s.data.Values[r.key]}
+		r.done <- response{value: s.data.Values[r.key]}
 		delete(s.waiting, id)
 	}
 }
 
-// compact shortens the log in memory, so that followers that are far behind get a snapshot.
-func (s *Store) compact() {
+// compactLog shortens the log in memory, so that followers that are far behind get a snapshot.
+func (s *Store) compactLog() {
 	if s.applied < s.snapshotted+snapshotEvery {
 		return
 	}
 	text, err := json.Marshal(s.data)
 	must(err)
-	_, err = s.storage.CreateSnapshot(s.applied, members(s.ids), text)
+	_, err = s.storage.CreateSnapshot(s.applied, confStateOf(s.ids), text)
 	must(errors.Join(err, s.storage.Compact(s.applied)))
 	s.snapshotted = s.applied
 }
@@ -277,14 +277,14 @@ func must(err error) {
 	}
 }
 
-// do has the goroutine of run begin a request, and waits for its answer.
-func (s *Store) do(r *request, begin func(id string) error) (string, error) {
-	r.done = make(chan answer, 1)
+// submitAndWait has the goroutine of run begin a request, and waits for its answer.
+func (s *Store) submitAndWait(r *request, begin func(id string) error) (string, error) {
+	r.done = make(chan response, 1)
 	call := func() {
 		id := fmt.Sprint(rand.Uint64())
 		s.waiting[id] = r
 		if err := begin(id); err != nil {
-			r.done <- answer{err: fmt.Errorf("%w: %w", ErrNotServed, err)}
+			r.done <- response{err: fmt.Errorf("%w: %w", ErrNotServed, err)}
 			delete(s.waiting, id)
 		}
 	}
@@ -309,7 +309,7 @@ func (s *Store) Leads() (term uint64, leads bool) {
 
 // Put writes a value. A follower passes that on to its leader.
 func (s *Store) Put(ctx context.Context, key, value string) error {
-	_, err := s.do(&request{ctx: ctx, key: key}, func(id string) error {
+	_, err := s.submitAndWait(&request{ctx: ctx, key: key}, func(id string) error {
 		text, err := json.Marshal(command{ID: id, Key: key, Value: value, Expires: s.applied + commandLife})
 		must(err)
 		return s.node.Propose(text)
@@ -320,7 +320,7 @@ func (s *Store) Put(ctx context.Context, key, value string) error {
 // Get reads once a majority has confirmed the leader, and this node has applied what that had committed. That
 // is linearizable at every node.
 func (s *Store) Get(ctx context.Context, key string) (string, error) {
-	return s.do(&request{ctx: ctx, key: key, isRead: true}, func(id string) error {
+	return s.submitAndWait(&request{ctx: ctx, key: key, isRead: true}, func(id string) error {
 		s.node.ReadIndex([]byte(id))
 		return nil
 	})
@@ -329,11 +329,11 @@ func (s *Store) Get(ctx context.Context, key string) (string, error) {
 // GetIfLeader reads at a leader that has applied an entry of its term, and asks nobody. That is tempting, since
 // CheckQuorum makes a leader step down without a majority. But it is wrong: the others may elect a successor sooner.
 func (s *Store) GetIfLeader(ctx context.Context, key string) (string, error) {
-	return s.do(&request{ctx: ctx, key: key}, func(id string) error {
+	return s.submitAndWait(&request{ctx: ctx, key: key}, func(id string) error {
 		if !s.leads || s.appliedTerm != s.term {
 			return errors.New("it does not lead")
 		}
-		s.answer(id)
+		s.completeRequest(id)
 		return nil
 	})
 }

@@ -44,20 +44,20 @@ type snapshot struct {
 
 func openStorage(files afero.Fs) (s *storage, err error) {
 	s = &storage{StableStore: raft.NewInmemStore()}
-	s.journal, err = journal.Open(files, "journal", s.apply)
+	s.journal, err = journal.Open(files, "journal", s.applyChange)
 	return s, err
 }
 
-func (s *storage) apply(c change) error {
+func (s *storage) applyChange(c change) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case c.Logs != nil:
 		for _, entry := range c.Logs {
-			s.log = append(s.log[:s.position(entry.Index)], *entry)
+			s.log = append(s.log[:s.logPosition(entry.Index)], *entry)
 		}
 	case c.Delete != nil:
-		s.log = slices.Delete(s.log, s.position(c.Delete[0]), s.position(c.Delete[1]+1))
+		s.log = slices.Delete(s.log, s.logPosition(c.Delete[0]), s.logPosition(c.Delete[1]+1))
 	case c.Number != nil:
 		return s.StableStore.SetUint64(c.Key, *c.Number)
 	case c.Key != nil:
@@ -70,15 +70,15 @@ func (s *storage) apply(c change) error {
 	return nil
 }
 
-// position returns where in the log an index is, or would be.
-func (s *storage) position(index uint64) int {
+// logPosition returns where in the log an index is, or would be.
+func (s *storage) logPosition(index uint64) int {
 	return sort.Search(len(s.log), func(i int) bool { return s.log[i].Index >= index })
 }
 
 func (s *storage) GetLog(index uint64, entry *raft.Log) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	i := s.position(index)
+	i := s.logPosition(index)
 	if i == len(s.log) || s.log[i].Index != index {
 		return raft.ErrLogNotFound
 	}
@@ -87,16 +87,16 @@ func (s *storage) GetLog(index uint64, entry *raft.Log) error {
 }
 
 func (s *storage) FirstIndex() (uint64, error) {
-	first, _ := s.ends()
+	first, _ := s.indexRange()
 	return first, nil
 }
 
 func (s *storage) LastIndex() (uint64, error) {
-	_, last := s.ends()
+	_, last := s.indexRange()
 	return last, nil
 }
 
-func (s *storage) ends() (first, last uint64) {
+func (s *storage) indexRange() (first, last uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.log) == 0 {
@@ -105,22 +105,26 @@ func (s *storage) ends() (first, last uint64) {
 	return s.log[0].Index, s.log[len(s.log)-1].Index
 }
 
-// store ends the process if the disk fails.
-func (s *storage) store(c change) error {
+// persistAndApply ends the process if the disk fails.
+func (s *storage) persistAndApply(c change) error {
 	if err := s.journal.Add(c); err != nil {
 		panic(err)
 	}
-	return s.apply(c)
+	return s.applyChange(c)
 }
 
 func (s *storage) StoreLog(log *raft.Log) error     { return s.StoreLogs([]*raft.Log{log}) }
-func (s *storage) StoreLogs(logs []*raft.Log) error { return s.store(change{Logs: logs}) }
+func (s *storage) StoreLogs(logs []*raft.Log) error { return s.persistAndApply(change{Logs: logs}) }
 func (s *storage) DeleteRange(from, to uint64) error {
-	return s.store(change{Delete: &[2]uint64{from, to}})
+	return s.persistAndApply(change{Delete: &[2]uint64{from, to}})
 }
-func (s *storage) Set(key, value []byte) error { return s.store(change{Key: key, Value: value}) }
+func (s *storage) Set(key, value []byte) error {
+	return s.persistAndApply(change{Key: key, Value: value})
+}
 
-func (s *storage) SetUint64(key []byte, n uint64) error { return s.store(change{Key: key, Number: &n}) }
+func (s *storage) SetUint64(key []byte, n uint64) error {
+	return s.persistAndApply(change{Key: key, Number: &n})
+}
 
 // IsMonotonic is asked when the library installs a snapshot. If it is true, the whole log is dropped. Raft wants that
 // only if the log does not continue the snapshot, and a constant answer goes wrong in the other case. See
@@ -136,7 +140,7 @@ func (s *storage) logContinuesSnapshot() bool {
 	if s.GetLog(last.Meta.Index, &entry) == nil {
 		return entry.Term == last.Meta.Term
 	}
-	first, _ := s.ends()
+	first, _ := s.indexRange()
 	return first == last.Meta.Index+1
 }
 
@@ -172,5 +176,5 @@ func (s *sink) Cancel() error { return nil }
 
 func (s *sink) Close() error {
 	s.meta.Size = int64(s.Len())
-	return s.storage.store(change{Snapshot: &snapshot{s.meta, s.Bytes()}})
+	return s.storage.persistAndApply(change{Snapshot: &snapshot{s.meta, s.Bytes()}})
 }

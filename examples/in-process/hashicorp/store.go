@@ -138,7 +138,7 @@ func (s *state) Snapshot() (raft.FSMSnapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	text, err := json.Marshal(s.data)
-	return frozen(text), err
+	return fsmSnapshot(text), err
 }
 
 func (s *state) Restore(from io.ReadCloser) error {
@@ -152,12 +152,12 @@ func (s *state) Restore(from io.ReadCloser) error {
 	return nil
 }
 
-// frozen implements raft.FSMSnapshot.
-type frozen []byte
+// fsmSnapshot implements raft.FSMSnapshot.
+type fsmSnapshot []byte
 
-func (f frozen) Release() {}
+func (f fsmSnapshot) Release() {}
 
-func (f frozen) Persist(to raft.SnapshotSink) error {
+func (f fsmSnapshot) Persist(to raft.SnapshotSink) error {
 	_, err := io.Copy(to, bytes.NewReader(f))
 	return err
 }

@@ -27,7 +27,7 @@ const (
 // Serve runs the member on a host, until it fails. members found the cluster. Without any, it waits to be added to one.
 func Serve(host string, members []string, dir string) error {
 	s := &server{values: map[string]string{}}
-	if err := s.join(host, members, dir); err != nil {
+	if err := s.joinCluster(host, members, dir); err != nil {
 		return err
 	}
 	routes := http.NewServeMux()
@@ -45,7 +45,7 @@ type server struct {
 	values map[string]string
 }
 
-func (s *server) join(host string, members []string, dir string) error {
+func (s *server) joinCluster(host string, members []string, dir string) error {
 	own, err := net.ResolveTCPAddr("tcp", host+raftPort)
 	if err != nil {
 		return err

@@ -73,7 +73,7 @@ func (n *callNamer) nameFrames(data []byte, fromDialer bool) string {
 	var names []string
 	control := "HTTP/2 flow control"
 	for len(data) > 0 {
-		data = r.advance(data)
+		data = r.consumeFrame(data)
 		if r.path != "" {
 			n.paths[r.stream] = r.path
 		}
@@ -119,8 +119,8 @@ func newFrameReader() *frameReader {
 	return r
 }
 
-// advance reads up to the end of a frame, and returns the rest of the data.
-func (r *frameReader) advance(data []byte) []byte {
+// consumeFrame reads up to the end of a frame, and returns the rest of the data.
+func (r *frameReader) consumeFrame(data []byte) []byte {
 	const headerSize, unknownKind = 9, -1
 	growTo := func(size int) bool {
 		count := min(len(data), max(0, size-len(r.frame)))

@@ -33,8 +33,8 @@ const nodeVariable = "STALEMATE_DEBUGGED_NODE"
 
 var isDebugged = os.Getenv(playVariable) != ""
 
-// play is a request with the content of its schedule, so that it can be done again elsewhere.
-type play struct {
+// replayableRequest is a request with the content of its schedule, so that it can be done again elsewhere.
+type replayableRequest struct {
 	Request  request
 	Schedule string
 }
@@ -46,11 +46,11 @@ func (l *Lab) rememberPlay(r request, schedule string) {
 	text, _ := os.ReadFile(schedule) // a run without faults has none
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lastPlay = play{r, string(text)}
+	l.lastPlay = replayableRequest{r, string(text)}
 }
 
 // requestIn returns the request, with its files in a directory.
-func (p play) requestIn(dir string) (request, error) {
+func (p replayableRequest) requestIn(dir string) (request, error) {
 	r := p.Request
 	r.Store = dir
 	if p.Schedule == "" {
@@ -63,7 +63,7 @@ func (p play) requestIn(dir string) (request, error) {
 
 // forwardRequestOfDebugger first empties the worker's directory, since a debugger can restart its program.
 func forwardRequestOfDebugger(requests chan<- request) {
-	var p play
+	var p replayableRequest
 	err := errors.Join(json.Unmarshal([]byte(os.Getenv(playVariable)), &p), os.RemoveAll(nodesDir))
 	r, unwritten := p.requestIn(ownDir)
 	if err := errors.Join(err, unwritten); err != nil {

@@ -19,8 +19,8 @@ import (
 
 // This file explains why a worker has ended during a run.
 
-// death is the end of a worker that a node has caused.
-type death struct {
+// workerCrash is the end of a worker that a node has caused.
+type workerCrash struct {
 	// start is zero if it is not known which node did.
 	start virtual.Start
 	// line says why in one line, and text has the stack too.
@@ -30,28 +30,28 @@ type death struct {
 // fatalStart matches the first line of what the runtime prints when it ends a program.
 var fatalStart = regexp.MustCompile(`(?m)^(panic: |fatal error: |WARNING: DATA RACE)`)
 
-func (a *attempt) causeOfDeath() death {
+func (a *requestOutcome) causeOfDeath() workerCrash {
 	printed := string(a.printed)
 	if found := fatalStart.FindAllStringIndex(printed, -1); found != nil {
 		text := printed[found[len(found)-1][0]:]
 		line, _, _ := strings.Cut(text, "\n")
-		const mostLines = 80
-		lines := strings.SplitAfterN(strings.TrimSpace(text), "\n", mostLines+1)
-		return death{parseGoroutine(text).start, line, strings.Join(lines[:min(len(lines), mostLines)], "")}
+		const maxLines = 80
+		lines := strings.SplitAfterN(strings.TrimSpace(text), "\n", maxLines+1)
+		return workerCrash{parseGoroutine(text).start, line, strings.Join(lines[:min(len(lines), maxLines)], "")}
 	}
 	if a.exiting != nil {
-		return death{a.exiting.Start, a.exiting.Line, a.exiting.Text}
+		return workerCrash{a.exiting.Start, a.exiting.Line, a.exiting.Text}
 	}
-	return death{line: crash.Line(printed, crash.Status(a.exit)), text: a.outputTail()}
+	return workerCrash{line: crash.Line(printed, crash.Status(a.exit)), text: a.outputTail()}
 }
 
-func (a *attempt) outputTail() string {
-	const mostLines = 40
-	return crash.Tail(string(a.printed), mostLines)
+func (a *requestOutcome) outputTail() string {
+	const maxLines = 40
+	return crash.Tail(string(a.printed), maxLines)
 }
 
 // fatalCall returns the call whose injected error may have led to a death, or "".
-func (a *attempt) fatalCall(d death) string {
+func (a *requestOutcome) fatalCall(d workerCrash) string {
 	for _, e := range slices.Backward(a.erred) {
 		if e.Start == d.start || (d.start == virtual.Start{} && !a.crashed[e.Start]) {
 			return e.Call
@@ -61,11 +61,11 @@ func (a *attempt) fatalCall(d death) string {
 }
 
 // endedAfterEarlyCrash reports whether a worker that has died did so between an early crash and the load.
-func (a *attempt) endedAfterEarlyCrash() bool { return a.earlyCrash != nil && !a.loadBegan }
+func (a *requestOutcome) endedAfterEarlyCrash() bool { return a.earlyCrash != nil && !a.loadBegan }
 
 // gaveUpOnCrashedPeer reports whether a node has exited while another was down from an early crash, as one does that
 // cannot join it.
-func (a *attempt) gaveUpOnCrashedPeer() bool {
+func (a *requestOutcome) gaveUpOnCrashedPeer() bool {
 	return a.endedAfterEarlyCrash() && a.exiting != nil && !a.exiting.IsCrash && a.exiting.Node != a.earlyCrash.Node
 }
 
@@ -74,7 +74,7 @@ const unknownNode = "a node"
 
 // completeRunFolder completes the folder of a run that a worker's crash has cut off, so that it looks
 // like the folder of any run in which a node ended by itself. It returns the run and its failure.
-func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error) {
+func (a *requestOutcome) completeRunFolder(d workerCrash, schedule string) (*runs.Run, error) {
 	run, err := runs.Open(a.dir)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error)
 }
 
 // appendLog adds the stack of a death to its node's log and to the merged one.
-func appendLog(run *runs.Run, d death) error {
+func appendLog(run *runs.Run, d workerCrash) error {
 	var last time.Duration
 	if h, err := run.History(); err == nil && len(h.Operations) > 0 { // without one, the load had not begun
 		last = time.Duration(h.Operations[len(h.Operations)-1].Call)

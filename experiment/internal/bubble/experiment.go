@@ -29,8 +29,8 @@ type experiment struct {
 	// failOnFirstStart is only accepted here. The hunt acts on it.
 	failOnFirstStart bool
 	// moves is after how many recoveries a schedule ends, or 0.
-	moves                      int
-	invariantEvery, leadsEvery time.Duration
+	moves                            int
+	invariantInterval, leadsInterval time.Duration
 }
 
 // newExperiment returns the default experiment on a copy of a store, changed by flags.
@@ -38,7 +38,7 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 	d := store.Describe()
 	usual := d.Usual
 	x := &experiment{
-		store: &store, date: usualDate.Value, invariantEvery: 10 * time.Millisecond,
+		store: &store, date: usualDate.Value, invariantInterval: 10 * time.Millisecond,
 		Settings: plan.Settings{
 			Options: load.Options{
 				Workload: d.Workloads[0].Name, Clients: usual.Clients, SpareClients: 2, Read: "all", Rate: usual.Rate,
@@ -51,7 +51,7 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 			SyncTime:   time.Millisecond, PreemptFor: 100 * time.Millisecond,
 		},
 	}
-	settings := x.settings()
+	settings := x.allSettings()
 	for _, f := range flags {
 		if _, ok := lab.Find(settings, f.Name); !ok {
 			var names []string
@@ -64,7 +64,7 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 	if err := lab.Apply(settings, flags); err != nil {
 		return nil, err
 	}
-	_, err := x.day()
+	_, err := x.parseDate()
 	return x, err
 }
 
@@ -76,7 +76,7 @@ var FormerHandshakes = lab.Flag{Name: "quick-handshakes", Value: "true"}
 
 var usualHandshakes = lab.Flag{Name: FormerHandshakes.Name, Value: "false"}
 
-func (x *experiment) day() (time.Time, error) {
+func (x *experiment) parseDate() (time.Time, error) {
 	day, err := time.Parse(time.DateOnly, x.date)
 	if err != nil || day.Year() < 2000 || day.Year() > 2099 {
 		return day, fmt.Errorf("the date %q: expected one of this century, such as 2030-01-31", x.date)
@@ -84,15 +84,15 @@ func (x *experiment) day() (time.Time, error) {
 	return day, nil
 }
 
-// settings returns the settings that every place has, followed by the settings of virtual time.
-func (x *experiment) settings() []systems.Setting {
+// allSettings returns the settings that every place has, followed by the settings of virtual time.
+func (x *experiment) allSettings() []systems.Setting {
 	c := &x.conditions
 	return append(x.Named(), []systems.Setting{
 		{Name: "date", To: &x.date},
 		{Name: "skip-preflight", To: &x.skipPreflight},
-		{Name: "invariant-every", To: &x.invariantEvery},
+		{Name: "invariant-every", To: &x.invariantInterval},
 
-		{Name: "leads-every", To: &x.leadsEvery},
+		{Name: "leads-every", To: &x.leadsInterval},
 		{Name: lab.MovesSetting, To: &x.moves},
 		{Name: lab.FirstStartSetting, To: &x.earlyCrash},
 		{Name: lab.FailOnFirstStartSetting, To: &x.failOnFirstStart},
@@ -167,7 +167,7 @@ func roundToOneDigit(d time.Duration) time.Duration {
 func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
 	in := virtual.Place{
 		Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor,
-		InvariantEvery: x.invariantEvery, LeadsEvery: x.leadsEvery, EarlyCrash: x.earlyCrash,
+		InvariantInterval: x.invariantInterval, LeadsInterval: x.leadsInterval, EarlyCrash: x.earlyCrash,
 	}
 	settings := x.Settings
 	if x.Load == x.store.Describe().Usual.Load {
@@ -181,7 +181,7 @@ func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, vir
 func (x experiment) runInfo(name string, p *plan.Plan) runs.Info {
 	x.Settings = p.Recorded()
 	values := map[string]string{}
-	for _, s := range x.settings() {
+	for _, s := range x.allSettings() {
 		if s.To != &x.Seed {
 			values[s.Name] = s.String()
 		}

@@ -95,7 +95,7 @@ const guestPackage = "internal/seeded"
 
 // isCourier reports whether the goroutine only connects a program with the kernel. One that is stuck in a real call does more.
 func (g goroutine) isCourier() bool {
-	creator := seeded.PackageOf(g.creator())
+	creator := seeded.PackageOf(g.creatorFrame())
 	return creator == guestPackage || (creator == reflect.TypeFor[kernel.Kernel]().PkgPath() && g.letsTimePass())
 }
 
@@ -112,8 +112,8 @@ func (g goroutine) letsTimePass() bool {
 	return strings.HasSuffix(g.state, "(durable)")
 }
 
-// creator returns the frame that has started the goroutine, or "".
-func (g goroutine) creator() string {
+// creatorFrame returns the frame that has started the goroutine, or "".
+func (g goroutine) creatorFrame() string {
 	if len(g.frames) == 0 {
 		return ""
 	}
@@ -130,10 +130,10 @@ func (g goroutine) ownFrames() []string {
 }
 
 func (g goroutine) String() string {
-	const mostFrames = 8
+	const maxFrames = 8
 	frames := g.ownFrames()
-	if len(frames) > mostFrames {
-		frames = slices.Concat(frames[:mostFrames-1], frames[len(frames)-1:])
+	if len(frames) > maxFrames {
+		frames = slices.Concat(frames[:maxFrames-1], frames[len(frames)-1:])
 	}
 	title := "a goroutine"
 	if g.start.Node != "" {
@@ -145,10 +145,10 @@ func (g goroutine) String() string {
 
 // distinctGoroutines describes the first few goroutines that differ in their frames.
 func distinctGoroutines(all []goroutine) string {
-	const most = 3
+	const maxStacks = 3
 	var texts, seen []string
 	for _, g := range all {
-		if stack := strings.Join(g.frames, "\n"); !slices.Contains(seen, stack) && len(texts) < most {
+		if stack := strings.Join(g.frames, "\n"); !slices.Contains(seen, stack) && len(texts) < maxStacks {
 			seen = append(seen, stack)
 			texts = append(texts, "  "+g.String())
 		}
@@ -165,7 +165,7 @@ func whatDidNotStop(all []goroutine) string {
 		if g.start.Node == "" || len(g.frames) == 0 {
 			continue
 		}
-		creator := g.creator()
+		creator := g.creatorFrame()
 		if first, seen := firstStart[creator]; !seen {
 			firstStart[creator] = g.start
 		} else if first != g.start {
@@ -176,5 +176,5 @@ func whatDidNotStop(all []goroutine) string {
 		return ""
 	}
 	return fmt.Sprintf("%s did not stop: goroutines were left %v of virtual time after the context of Start was over.\n%s",
-		left[0].start.Node, stopTime, distinctGoroutines(left))
+		left[0].start.Node, nodeStopTimeout, distinctGoroutines(left))
 }

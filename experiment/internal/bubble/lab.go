@@ -38,10 +38,10 @@ type Lab struct {
 	Ready time.Time
 
 	mu    sync.Mutex
-	idle  []*process
-	known knowledge
+	idle  []*workerProcess
+	known learnedFacts
 	// lastPlay is the latest run with the seeded runtime that was no trial of a search.
-	lastPlay play
+	lastPlay replayableRequest
 	// failover is the shortest that a hunt has measured. The settings that follow from it slow a cluster
 	// down, so the latest measurement would grow without end.
 	failover time.Duration
@@ -71,7 +71,7 @@ func (l *Lab) Survey(ctx context.Context) error {
 	})
 	ended := l.Record(ctx, l.dir, flags)
 	if ended.Failure != nil && ended.Invariant == "" && l.currentKnowledge().awaitedInput { // a server may read all of its input before it serves
-		l.updateKnowledge(func(k *knowledge) { k.Facts = virtual.Facts{ClosedInput: true} })
+		l.updateKnowledge(func(k *learnedFacts) { k.Facts = virtual.Facts{ClosedInput: true} })
 		if again := l.Record(ctx, l.dir, flags); again.Failure == nil {
 			ended = again
 		}
@@ -109,13 +109,13 @@ func (l *Lab) Remarks() (all []string) {
 	return append(all, l.Caveats()...)
 }
 
-func (l *Lab) currentKnowledge() knowledge {
+func (l *Lab) currentKnowledge() learnedFacts {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.known
 }
 
-func (l *Lab) updateKnowledge(change func(*knowledge)) {
+func (l *Lab) updateKnowledge(change func(*learnedFacts)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.known)
@@ -140,10 +140,10 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 			return systems.OneOf(lab.FirstStartSetting, store.EarlyCrashes(actions)...)
 		},
 		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
-		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
+		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.allSettings(),
 		Open: func(string) bool { return true },
 		Choices: func(failover time.Duration, overwrites bool) []systems.Choice {
-			return x.huntChoices(l.shortest(failover), overwrites)
+			return x.huntChoices(l.updateShortestFailover(failover), overwrites)
 		},
 		Check: func() error {
 			_, _, err := x.checkedPlan(nil)
@@ -155,7 +155,7 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 	}, nil
 }
 
-func (l *Lab) shortest(failover time.Duration) time.Duration {
+func (l *Lab) updateShortestFailover(failover time.Duration) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.failover = min(cmp.Or(l.failover, failover), failover)
@@ -206,16 +206,16 @@ func (l *Lab) Record(ctx context.Context, store string, flags []lab.Flag) lab.En
 	return l.recordWithRetries(ctx, request{Store: store, Flags: flags}, "", nil)
 }
 
-// mostTriesToStop is how often a run is tried if a node panics or hangs after it was told to stop. Libraries
+// maxStopAttempts is how often a run is tried if a node panics or hangs after it was told to stop. Libraries
 // have rare races there, which a process that is killed never meets.
-const mostTriesToStop = 3
+const maxStopAttempts = 3
 
 // recordWithRetries sends a request, and again if the worker's end has only taught something about the store.
 func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
 	r.Flags = slices.Concat([]lab.Flag{usualDate}, r.Flags) // the clock of a worker is not real
 	r.Mains = l.mains
 	for tries := 1; ; {
-		r.knowledge = l.currentKnowledge()
+		r.learnedFacts = l.currentKnowledge()
 		r.Now = time.Now()
 		l.rememberPlay(r, schedule)
 		a, err := l.attemptOnWorker(ctx, r, enough)
@@ -223,7 +223,7 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 			return lab.Ended{Failure: err}
 		}
 		for _, remark := range a.remarks {
-			l.updateKnowledge(func(k *knowledge) { k.remarks = withRemark(k.remarks, remark) })
+			l.updateKnowledge(func(k *learnedFacts) { k.remarks = withRemark(k.remarks, remark) })
 		}
 		if a.done != nil {
 			return l.finishedRun(a)
@@ -234,17 +234,17 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 		case !a.ready:
 			return endedByMistake("the test ended before it reached this call again. It is run from its beginning in further processes, so it must do the same each time. It printed:\n" + a.outputTail())
 		case a.stalled != nil && a.stalled.OnDisk:
-			l.updateKnowledge(func(k *knowledge) { k.LocksDisk = true })
-		case a.stalled != nil && a.crashed[a.stalled.Start] && tries < mostTriesToStop:
+			l.updateKnowledge(func(k *learnedFacts) { k.LocksDisk = true })
+		case a.stalled != nil && a.crashed[a.stalled.Start] && tries < maxStopAttempts:
 			tries++
 		case a.stalled != nil:
 			return endedByMistake(a.stalled.Why + l.endsOfLogs(a))
 		case a.dir == "":
 			return endedByMistake("a worker ended between two runs:\n" + d.text)
 		case !r.Surveyed && !r.Ports && a.exiting != nil && a.exiting.WrongType: // as in Listener.Addr().(*net.TCPAddr)
-			l.updateKnowledge(func(k *knowledge) { k.Ports = true })
+			l.updateKnowledge(func(k *learnedFacts) { k.Ports = true })
 		case call != "":
-			l.updateKnowledge(func(k *knowledge) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
+			l.updateKnowledge(func(k *learnedFacts) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
 		case !a.crashed[d.start]:
 			run, failure := a.completeRunFolder(d, schedule)
 			failure = errors.Join(failure, a.addRemarksTo(run))
@@ -255,7 +255,7 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 				Run: run, Failure: failure, Unformed: a.endedAfterEarlyCrash(), GaveUpOnPeer: a.gaveUpOnCrashedPeer(),
 				Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true},
 			}
-		case tries == mostTriesToStop:
+		case tries == maxStopAttempts:
 			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
 		default:
 			tries++
@@ -281,15 +281,15 @@ func (l *Lab) adviceOnFirstExit(e *virtual.Exit) error {
 func endedByMistake(text string) lab.Ended { return lab.Ended{Failure: &Mistake{Text: text}} }
 
 // finishedRun returns a run that its worker has ended in order.
-func (l *Lab) finishedRun(a *attempt) lab.Ended {
-	l.updateKnowledge(func(k *knowledge) { k.awaitedInput = a.done.AwaitedInput })
+func (l *Lab) finishedRun(a *requestOutcome) lab.Ended {
+	l.updateKnowledge(func(k *learnedFacts) { k.awaitedInput = a.done.AwaitedInput })
 	if a.done.TestFailed && a.done.Invariant == "" && a.done.IgnoredInvariant == "" {
 		return endedByMistake("a node has failed the test:\n" + a.outputTail() + l.endsOfLogs(a))
 	}
 	if a.done.Mistake != "" {
 		return endedByMistake(a.done.Mistake + l.endsOfLogs(a))
 	}
-	l.updateKnowledge(func(k *knowledge) {
+	l.updateKnowledge(func(k *learnedFacts) {
 		k.Surveyed = a.done.Facts.Surveyed
 		k.LeaderOnly = a.done.Facts.LeaderOnly
 		k.VagueFollowers = a.done.Facts.VagueFollowers
@@ -312,10 +312,10 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 }
 
 // endsOfLogs returns the last lines that the nodes have logged in a run which is not kept.
-func (l *Lab) endsOfLogs(a *attempt) (text string) {
-	const mostLines = 8
+func (l *Lab) endsOfLogs(a *requestOutcome) (text string) {
+	const maxLines = 8
 	for _, node := range slices.Concat(l.store.Nodes, l.store.Controllers) {
-		if tail := local.Tail(virtual.LogPath(filepath.Join(a.dir, runs.NodesDir), node), mostLines); tail != "" {
+		if tail := local.Tail(virtual.LogPath(filepath.Join(a.dir, runs.NodesDir), node), maxLines); tail != "" {
 			text += fmt.Sprintf("\n\nThe log of %s ends with:\n%s", node, tail)
 		}
 	}
@@ -323,7 +323,7 @@ func (l *Lab) endsOfLogs(a *attempt) (text string) {
 }
 
 // chosenSettings returns the flags that make a replay end where this run did.
-func (a *attempt) chosenSettings() []lab.Flag {
+func (a *requestOutcome) chosenSettings() []lab.Flag {
 	if a.cutAfter == 0 {
 		return nil
 	}

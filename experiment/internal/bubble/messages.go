@@ -46,19 +46,19 @@ type recordedMessage struct {
 	data []byte
 }
 
-// mostLabelled is how many bytes of the latest messages are kept for their labels.
-const mostLabelled = 256 << 20
+// maxLabelledBytes is how many bytes of the latest messages are kept for their labels.
+const maxLabelledBytes = 256 << 20
 
 // recordMessages begins the file of the run in a folder.
 func recordMessages(dir string, label func([]byte) string, ticks *atomic.Int64) *messageRecorder {
 	r := &messageRecorder{dir: dir, label: label, ticks: ticks, began: seeded.Now(), namers: map[int]*callNamer{}}
-	r.outsideOfNodes(r.rewrite)
+	r.outsideOfNodes(r.compactFile)
 	return r
 }
 
-// observe is a memnet.Observer.
-func (r *messageRecorder) observe(m messagelog.Message, flow memnet.Flow, data []byte) {
-	r.outsideOfNodes(func() error { return r.record(m, flow, data) })
+// observeMessage is a memnet.Observer.
+func (r *messageRecorder) observeMessage(m messagelog.Message, flow memnet.Flow, data []byte) {
+	r.outsideOfNodes(func() error { return r.recordMessage(m, flow, data) })
 }
 
 // beginHistory makes all times count from now. Like save, it does nothing if r is nil.
@@ -68,16 +68,16 @@ func (r *messageRecorder) beginHistory() {
 	}
 	r.outsideOfNodes(func() error {
 		r.zero = seeded.Now().Sub(r.began)
-		return r.rewrite()
+		return r.compactFile()
 	})
 }
 
-// save is called when the run ends.
-func (r *messageRecorder) save() error {
+// saveMessages is called when the run ends.
+func (r *messageRecorder) saveMessages() error {
 	if r == nil {
 		return nil
 	}
-	r.outsideOfNodes(r.finish)
+	r.outsideOfNodes(r.finishFile)
 	return r.err
 }
 
@@ -91,7 +91,7 @@ func (r *messageRecorder) outsideOfNodes(f func() error) {
 	})
 }
 
-func (r *messageRecorder) record(m messagelog.Message, flow memnet.Flow, data []byte) error {
+func (r *messageRecorder) recordMessage(m messagelog.Message, flow memnet.Flow, data []byte) error {
 	if r.file == nil {
 		return nil
 	}
@@ -123,15 +123,15 @@ func (r *messageRecorder) add(data []byte, text string) {
 		return
 	}
 	m.data = data
-	for r.dataSize += len(data); r.dataSize > mostLabelled; r.firstWithData++ {
+	for r.dataSize += len(data); r.dataSize > maxLabelledBytes; r.firstWithData++ {
 		oldest := r.messages[r.firstWithData]
 		r.dataSize -= len(oldest.data)
 		oldest.data = nil
 	}
 }
 
-// rewrite replaces the file by one with a line for each message, and leaves it open.
-func (r *messageRecorder) rewrite() error {
+// compactFile replaces the file by one with a line for each message, and leaves it open.
+func (r *messageRecorder) compactFile() error {
 	name := filepath.Join(r.dir, messagelog.File)
 	file, err := os.Create(name + ".new")
 	if err != nil {
@@ -152,7 +152,7 @@ func (r *messageRecorder) rewrite() error {
 	return os.Rename(file.Name(), name)
 }
 
-func (r *messageRecorder) finish() error {
+func (r *messageRecorder) finishFile() error {
 	if r.file == nil {
 		return nil
 	}
@@ -167,7 +167,7 @@ func (r *messageRecorder) finish() error {
 			m.Text = cmp.Or(messagelog.OneLine(r.labelOf(m)), m.Text)
 		}
 	}
-	err := r.rewrite()
+	err := r.compactFile()
 	err = errors.Join(err, r.file.Close())
 	r.file = nil
 	return err

@@ -22,16 +22,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
-// process is a worker, as the test's own process sees it.
-type process struct {
+// workerProcess is a worker, as the test's own process sees it.
+type workerProcess struct {
 	cmd    *exec.Cmd
 	input  io.WriteCloser
 	output *bufio.Reader
 	pipe   *os.File // from which output reads
 }
 
-// assign makes a worker of a command that starts the test. Its temporary files go to a folder.
-func assign(cmd *exec.Cmd, a assignment, dir string) {
+// configureAsWorker makes a worker of a command that starts the test. Its temporary files go to a folder.
+func configureAsWorker(cmd *exec.Cmd, a assignment, dir string) {
 	assigned, _ := json.Marshal(a) // strings can be encoded
 	cmd.Args = append(cmd.Args, "-test.run="+testreports.Pattern(a.Test), "-test.v=true")
 	cmd.Args = append(cmd.Args, workerArguments(flag.CommandLine, testArguments)...)
@@ -43,7 +43,7 @@ func assign(cmd *exec.Cmd, a assignment, dir string) {
 		testreports.Variable+"="+dir, "GOTMPDIR="+dir)
 }
 
-func startWorker(cmd *exec.Cmd) (*process, error) {
+func startWorker(cmd *exec.Cmd) (*workerProcess, error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -58,11 +58,11 @@ func startWorker(cmd *exec.Cmd) (*process, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("starting the test as a worker: %w", err), reader.Close())
 	}
-	return &process{cmd: cmd, input: input, output: bufio.NewReader(reader), pipe: reader}, nil
+	return &workerProcess{cmd: cmd, input: input, output: bufio.NewReader(reader), pipe: reader}, nil
 }
 
-// attempt is what became of a request.
-type attempt struct {
+// requestOutcome is what became of a request.
+type requestOutcome struct {
 	// ready is set if the worker has reached its call, and dir if the run has begun.
 	ready   bool
 	dir     string
@@ -70,8 +70,8 @@ type attempt struct {
 	// erred has the calls that got an injected error, in their order.
 	erred      []erredCall
 	exiting    *virtual.Exit
-	stalled    *stalled
-	done       *done
+	stalled    *clockStall
+	done       *runEnd
 	cutAfter   int
 	earlyCrash *earlyCrash
 	loadBegan  bool
@@ -82,11 +82,11 @@ type attempt struct {
 	exit error
 }
 
-// askEvery is how often the test asks whether a run should end early.
-const askEvery = 100 * time.Millisecond
+// earlyEndPollInterval is how often the test asks whether a run should end early.
+const earlyEndPollInterval = 100 * time.Millisecond
 
 // serveRequest sends a request, and reads until it is done or the worker has ended. enough may be nil.
-func (p *process) serveRequest(ctx context.Context, r request, enough func() bool) *attempt {
+func (p *workerProcess) serveRequest(ctx context.Context, r request, enough func() bool) *requestOutcome {
 	defer context.AfterFunc(ctx, p.kill)()
 	p.send(r)
 	var asking sync.WaitGroup
@@ -96,7 +96,7 @@ func (p *process) serveRequest(ctx context.Context, r request, enough func() boo
 	if enough != nil {
 		asking.Go(func() { p.endEarly(enough, ended) })
 	}
-	a := &attempt{crashed: map[virtual.Start]bool{}}
+	a := &requestOutcome{crashed: map[virtual.Start]bool{}}
 	for a.done == nil {
 		line, err := p.output.ReadBytes('\n')
 		a.takeLine(line)
@@ -108,14 +108,14 @@ func (p *process) serveRequest(ctx context.Context, r request, enough func() boo
 	return a
 }
 
-func (p *process) send(r request) {
+func (p *workerProcess) send(r request) {
 	_ = json.NewEncoder(p.input).Encode(r) // if the worker is gone, its output says why
 }
 
-func (p *process) endEarly(enough func() bool, ended <-chan struct{}) {
+func (p *workerProcess) endEarly(enough func() bool, ended <-chan struct{}) {
 	for !enough() {
 		select {
-		case <-time.After(askEvery):
+		case <-time.After(earlyEndPollInterval):
 		case <-ended:
 			return
 		}
@@ -123,16 +123,16 @@ func (p *process) endEarly(enough func() bool, ended <-chan struct{}) {
 	p.send(request{Enough: true})
 }
 
-// mostPrinted is how many bytes of a worker's output are kept at least.
-const mostPrinted = 256 << 10
+// minKeptOutput is how many bytes of a worker's output are kept at least.
+const minKeptOutput = 256 << 10
 
-func (a *attempt) takeLine(line []byte) {
+func (a *requestOutcome) takeLine(line []byte) {
 	printed, text, isNote := bytes.Cut(line, []byte(noteMark))
-	if len(a.printed) > 2*mostPrinted {
-		a.printed = slices.Delete(a.printed, 0, mostPrinted)
+	if len(a.printed) > 2*minKeptOutput {
+		a.printed = slices.Delete(a.printed, 0, minKeptOutput)
 	}
 	a.printed = append(a.printed, printed...)
-	var n note
+	var n workerMessage
 	if !isNote || json.Unmarshal(text, &n) != nil { // the worker may have ended within a note
 		return
 	}
@@ -158,17 +158,17 @@ func (a *attempt) takeLine(line []byte) {
 	}
 }
 
-func (p *process) kill() {
+func (p *workerProcess) kill() {
 	_ = p.cmd.Process.Kill() // it may have ended
 	_ = p.pipe.Close()       // a process that the worker has started may hold it open
 }
 
-// endTime is how long a worker has for the rest of its test, such as writing its coverage.
-const endTime = 5 * time.Second
+// workerExitTimeout is how long a worker has for the rest of its test, such as writing its coverage.
+const workerExitTimeout = 5 * time.Second
 
 // stop ends the worker, and returns how it ended.
-func (p *process) stop() error {
-	defer time.AfterFunc(endTime, p.kill).Stop()
+func (p *workerProcess) stop() error {
+	defer time.AfterFunc(workerExitTimeout, p.kill).Stop()
 	_ = p.input.Close()                  // it may have ended
 	_, _ = io.Copy(io.Discard, p.output) // so that it does not wait to print
 	_ = p.pipe.Close()

@@ -38,11 +38,11 @@ type request struct {
 	Mains []seeded.Main
 	// Now is the real time.
 	Now time.Time
-	knowledge
+	learnedFacts
 }
 
-// knowledge is what earlier runs have shown.
-type knowledge struct {
+// learnedFacts is what earlier runs have shown.
+type learnedFacts struct {
 	virtual.Facts
 	// FatalCalls are the places in the source at which an injected error has ended the process.
 	FatalCalls []string
@@ -54,8 +54,8 @@ type knowledge struct {
 	remarks      []kernel.Remark
 }
 
-// note has one of its fields set.
-type note struct {
+// workerMessage has one of its fields set.
+type workerMessage struct {
 	// Ready says that the worker has reached its call.
 	Ready bool `json:",omitempty"`
 	// CutAfter is the number of moves after which a seeded run ends, since it was told that it is enough.
@@ -70,8 +70,8 @@ type note struct {
 	// LoadBegan tells that the cluster has formed.
 	LoadBegan bool           `json:",omitempty"`
 	Remark    *kernel.Remark `json:",omitempty"`
-	Stalled   *stalled       `json:",omitempty"`
-	Done      *done          `json:",omitempty"`
+	Stalled   *clockStall    `json:",omitempty"`
+	Done      *runEnd        `json:",omitempty"`
 }
 
 type earlyCrash struct{ Node, Story string }
@@ -82,8 +82,8 @@ type erredCall struct {
 	Call string
 }
 
-// stalled says that the clock has stopped. The worker then exits.
-type stalled struct {
+// clockStall says that the clock has stopped. The worker then exits.
+type clockStall struct {
 	Why string
 	// Start identifies the node start to which the blamed goroutine belongs, if it is known.
 	Start virtual.Start
@@ -91,8 +91,8 @@ type stalled struct {
 	OnDisk bool
 }
 
-// done is the end of a run.
-type done struct {
+// runEnd is the end of a run.
+type runEnd struct {
 	lab.Progress
 	Facts virtual.Facts
 	// Failure is why the run failed, if it did. Mistake is what is wrong with the test, if anything is.

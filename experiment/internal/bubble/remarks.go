@@ -16,8 +16,8 @@ import (
 
 // This file tells the user what the nodes have done beyond the reach of faults.
 
-// mostAlikeRemarks is how many callers are named for one text.
-const mostAlikeRemarks = 3
+// maxCallersPerRemark is how many callers are named for one text.
+const maxCallersPerRemark = 3
 
 // withRemark adds a remark to a list, unless that says as much already.
 func withRemark(all []kernel.Remark, r kernel.Remark) []kernel.Remark {
@@ -30,16 +30,16 @@ func withRemark(all []kernel.Remark, r kernel.Remark) []kernel.Remark {
 			alike++
 		}
 	}
-	if alike >= mostAlikeRemarks {
+	if alike >= maxCallersPerRemark {
 		return all
 	}
 	return append(slices.Clip(all), r)
 }
 
-func sendRemark(r kernel.Remark) { sendNote(note{Remark: &r}) }
+func sendRemark(r kernel.Remark) { sendNote(workerMessage{Remark: &r}) }
 
 // addRemarksTo adds them to the warnings of a run, which may be nil.
-func (a *attempt) addRemarksTo(run *runs.Run) error {
+func (a *requestOutcome) addRemarksTo(run *runs.Run) error {
 	if run == nil {
 		return nil
 	}

@@ -23,7 +23,9 @@ func (w *worker) Crashed(s virtual.Start) {
 	w.noteCrash(s)
 }
 
-func (*worker) CrashedEarly(node, story string) { sendNote(note{EarlyCrash: &earlyCrash{node, story}}) }
+func (*worker) CrashedEarly(node, story string) {
+	sendNote(workerMessage{EarlyCrash: &earlyCrash{node, story}})
+}
 
 func (w *worker) HasLoadBegun() bool {
 	w.mu.Lock()
@@ -33,9 +35,9 @@ func (w *worker) HasLoadBegun() bool {
 
 func (w *worker) Exited(e virtual.Exit) {
 	stopDebugger(e.Node + " ends: " + e.Line)
-	_ = w.messages.save() // the exit matters more
+	_ = w.messages.saveMessages() // the exit matters more
 	w.kernel.KillPrograms()
-	sendNote(note{Exiting: &e})
+	sendNote(workerMessage{Exiting: &e})
 	os.Exit(e.Status)
 }
 
@@ -44,7 +46,7 @@ func (*worker) StackOfStart(s virtual.Start) string {
 	place := reflect.TypeFor[virtual.Place]().PkgPath()
 	for _, g := range allGoroutines() {
 		ours := slices.IndexFunc(g.frames, func(frame string) bool { return seeded.PackageOf(frame) == place })
-		if g.start == s && seeded.PackageOf(g.creator()) == starter && ours > 1 {
+		if g.start == s && seeded.PackageOf(g.creatorFrame()) == starter && ours > 1 {
 			g.frames = g.frames[:ours-1] // the one before is Store.StartNode
 			return "  " + g.String()
 		}

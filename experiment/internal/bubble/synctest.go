@@ -60,10 +60,10 @@ func (v *synctestTime) outputOf(s virtual.Start, log io.Writer) io.Writer {
 	return v.outputs[s]
 }
 
-func (*synctestTime) noteCrash(s virtual.Start) { sendNote(note{Crashed: &s}) }
+func (*synctestTime) noteCrash(s virtual.Start) { sendNote(workerMessage{Crashed: &s}) }
 func (*synctestTime) repeatsRuns() bool         { return false }
 func (*synctestTime) stopsForLocks() bool       { return true }
-func (*synctestTime) leastLooks() int           { return diskLooks }
+func (*synctestTime) minStalledChecks() int     { return diskLooks }
 
 func (*synctestTime) awaitNodes(goroutines int) string {
 	if awaitGoroutines(goroutines) {
@@ -79,14 +79,14 @@ func (v *synctestTime) MayFail(s virtual.Start) bool {
 	if slices.Contains(v.fatalCalls, call) {
 		return false
 	}
-	sendNote(note{Erred: &erredCall{s, call}})
+	sendNote(workerMessage{Erred: &erredCall{s, call}})
 	return true
 }
 
 // callerOfDisk returns the lines that lead to a call of the disk. The innermost may be in a library, such as
 // bufio, whose other callers treat an error differently.
 func callerOfDisk() string {
-	const mostLines = 3
+	const maxLines = 3
 	diskPackage := reflect.TypeFor[memdisk.Disk]().PkgPath()
 	var lines []string
 	for frame := range seeded.CallerFrames(20) {
@@ -96,7 +96,7 @@ func callerOfDisk() string {
 			lines = append(lines, fmt.Sprintf("%s:%d", frame.File, frame.Line))
 		}
 	}
-	return strings.Join(lines[:min(len(lines), mostLines)], " ")
+	return strings.Join(lines[:min(len(lines), maxLines)], " ")
 }
 
 // nodeOutput is what a node logs to. It notices a line after which package log exits.
@@ -113,7 +113,7 @@ func (o nodeOutput) Write(b []byte) (int, error) {
 	for frame := range seeded.CallerFrames(5) {
 		if slices.Contains(exitsAfterLogging, frame.Function) {
 			line := strings.TrimSpace(string(b))
-			sendNote(note{Exiting: &virtual.Exit{Start: o.start, Line: line, Text: line}})
+			sendNote(workerMessage{Exiting: &virtual.Exit{Start: o.start, Line: line, Text: line}})
 		}
 	}
 	return o.log.Write(b)

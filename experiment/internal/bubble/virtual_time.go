@@ -30,8 +30,8 @@ type virtualTime interface {
 	repeatsRuns() bool
 	// stopsForLocks reports whether the clock stands while a goroutine waits for a mutex.
 	stopsForLocks() bool
-	// leastLooks is how often the watchdog finds the clock stopped before it looks at the goroutines.
-	leastLooks() int
+	// minStalledChecks is how often the watchdog finds the clock stopped before it looks at the goroutines.
+	minStalledChecks() int
 }
 
 func newVirtualTime() virtualTime {
@@ -62,4 +62,4 @@ func (seededTime) remarkOnRealResources()                            {}
 func (seededTime) awaitNodes(int) string                             { return "" }
 func (seededTime) repeatsRuns() bool                                 { return true }
 func (seededTime) stopsForLocks() bool                               { return false }
-func (seededTime) leastLooks() int                                   { return seededLooks }
+func (seededTime) minStalledChecks() int                             { return seededLooks }

@@ -61,7 +61,7 @@ type lock struct {
 
 // addHolders says who has taken some locks.
 func addHolders(texts []string, locks []lock, all []goroutine, running map[virtual.Start]bool) []string {
-	const most = 4
+	const maxTexts = 4
 	for _, l := range locks {
 		text := "\nThe holder has locked it at " + l.place
 		switch i := slices.IndexFunc(all, func(g goroutine) bool { return g.id == l.goroutine }); {
@@ -72,7 +72,7 @@ func addHolders(texts []string, locks []lock, all []goroutine, running map[virtu
 		default:
 			text += ":\n  " + all[i].String()
 		}
-		if len(texts) < most && !slices.Contains(texts, text) {
+		if len(texts) < maxTexts && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
 	}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// tickEvery is in virtual time, and all other times here are real.
-	tickEvery = 200 * time.Millisecond
-	lookEvery = 20 * time.Millisecond
+	// heartbeatInterval is in virtual time, and all other times here are real.
+	heartbeatInterval = 200 * time.Millisecond
+	watchdogInterval  = 20 * time.Millisecond
 	// A goroutine outside the bubble may still end a wait. So all in it must have waited for stuckLooks, or
 	// for diskLooks if the disk is the likely cause. Goroutines that run get busyLooks.
 	diskLooks  = 2
@@ -31,7 +31,7 @@ func (w *worker) signalClockAdvances() (stop func()) {
 	stopped := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
-		ticker := time.NewTicker(tickEvery)
+		ticker := time.NewTicker(heartbeatInterval)
 		defer ticker.Stop()
 		for {
 			w.ticks.Add(1)
@@ -54,20 +54,20 @@ func (w *worker) watchForStoppedClock() {
 	var ticks int64
 	looks := 0 // since the last tick
 	for {
-		time.Sleep(lookEvery)
+		time.Sleep(watchdogInterval)
 		looks++
 		// On an overloaded machine, each turn of a program waits for a processor, and ticks alone would be too rare.
 		if now := w.ticks.Load() + seeded.LastTurn(); now != ticks || !w.busy.Load() {
 			ticks = now
 			looks = 0
 		}
-		if looks < w.leastLooks() || bits.OnesCount(uint(looks)) > 1 { // a dump stops the program, so they get rarer
+		if looks < w.minStalledChecks() || bits.OnesCount(uint(looks)) > 1 { // a dump stops the program, so they get rarer
 			continue
 		}
 
 		if looks == busyLooks && len(w.store.Programs) > 0 { // if one of them is to blame, its stacks come to ProgramEnded
 			seeded.QuitBusyGuest()
-			time.Sleep(seededLooks * lookEvery)
+			time.Sleep(seededLooks * watchdogInterval)
 		}
 		all := allGoroutines()
 		waits := !slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() && waitOf(g) == noWait })
@@ -81,7 +81,7 @@ func (w *worker) watchForStoppedClock() {
 
 func exitAsStalled(all []goroutine, onDisk bool) {
 	why, blamed := whyStalled(all)
-	sendNote(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
+	sendNote(workerMessage{Stalled: &clockStall{Why: why, Start: blamed, OnDisk: onDisk}})
 	os.Exit(1)
 }
 
@@ -100,18 +100,18 @@ func (w *worker) ProgramEnded(s virtual.Start, lastWords string) {
 	exitAsStalled(all, false)
 }
 
-// wait is something that a goroutine may wait for, and that keeps the clock from moving.
-type wait int
+// waitKind is something that a goroutine may wait for, and that keeps the clock from moving.
+type waitKind int
 
 // The waits, in the order in which they are blamed.
 const (
-	onSocket wait = iota
+	onSocket waitKind = iota
 	onForeignChannel
 	onMutex
 	noWait
 )
 
-func waitOf(g goroutine) wait {
+func waitOf(g goroutine) waitKind {
 	switch g.state {
 	case "IO wait":
 		return onSocket
@@ -123,7 +123,7 @@ func waitOf(g goroutine) wait {
 	return noWait
 }
 
-var stallTexts = map[wait]string{
+var stallTexts = map[waitKind]string{
 	onSocket:         "waits for a real socket.\nUse Node.Listener, Node.Dial and Node.Packets. An http.Client needs a Transport whose DialContext is Node.Dial.",
 	onForeignChannel: "waits for a channel or a WaitGroup that was made outside of Start.\nMake all that nodes wait for inside of Start.",
 	onMutex: "waits for a mutex. Its holder is asleep, waits for the network, or will never unlock it.\n" +

@@ -68,7 +68,7 @@ func serveRequests(t *testing.T, store virtual.Store) {
 		go w.forwardRequests(requests)
 		go w.watchForStoppedClock()
 	}
-	sendNote(note{Ready: true})
+	sendNote(workerMessage{Ready: true})
 	w.serveAll(w, requests)
 }
 
@@ -76,7 +76,7 @@ func (w *worker) serve(r request) {
 	w.busy.Store(true)
 	result := w.recordAndAwaitNodes(r)
 	w.busy.Store(false)
-	sendNote(note{Done: &result})
+	sendNote(workerMessage{Done: &result})
 }
 
 // forwardRequests passes on the requests. A run in progress is abandoned if the test's own process is gone.
@@ -101,7 +101,7 @@ func (w *worker) forwardRequests(requests chan<- request) {
 // notes is the standard output before any test has replaced it.
 var notes = os.Stdout
 
-func sendNote(n note) {
+func sendNote(n workerMessage) {
 	if isDebugged {
 		return
 	}
@@ -110,7 +110,7 @@ func sendNote(n note) {
 }
 
 // recordAndAwaitNodes records a run, and waits until its nodes have stopped.
-func (w *worker) recordAndAwaitNodes(r request) (result done) {
+func (w *worker) recordAndAwaitNodes(r request) (result runEnd) {
 	ctx, endRun := context.WithCancel(context.Background())
 	defer endRun()
 	w.beginRun(r)
@@ -142,7 +142,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	return result
 }
 
-func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
+func (w *worker) recordRun(ctx context.Context, r request, result *runEnd) error {
 	if err := checkDumps(); err != nil {
 		return &plan.RefusedError{Err: err}
 	}
@@ -186,7 +186,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	}
 	ahead := time.Since(r.Now)
 	recorded, err := run.Record(ctx, job)
-	err = errors.Join(err, w.messages.save())
+	err = errors.Join(err, w.messages.saveMessages())
 	result.LoadBegan = recorded.LoadBegan
 	result.Facts = x.store.Facts
 	if recorded.Run == nil {
@@ -218,7 +218,7 @@ func (w *worker) beginHistory() {
 	seeded.BeginHistory()
 	w.messages.beginHistory()
 	w.remarkOnRealResources()
-	sendNote(note{LoadBegan: true})
+	sendNote(workerMessage{LoadBegan: true})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.historyBegan = time.Now()
@@ -242,15 +242,15 @@ func (w *worker) watchOf(r request, x *experiment, progress *lab.Progress) run.W
 }
 
 // enoughAfter returns a run.Watch.Enough that also ends a schedule after some moves, unless that is 0.
-func (w *worker) enoughAfter(most int) func() bool {
+func (w *worker) enoughAfter(maxMoves int) func() bool {
 	moves := 0
 	return func() bool {
 		moves++
 		told := w.enough.Load()
 		if told && w.repeatsRuns() {
-			sendNote(note{CutAfter: moves})
+			sendNote(workerMessage{CutAfter: moves})
 		}
-		return told || moves == most
+		return told || moves == maxMoves
 	}
 }
 
@@ -273,21 +273,21 @@ type announcingPlace struct {
 
 func (a announcingPlace) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	dir := filepath.Dir(needs.Dir)
-	sendNote(note{Dir: dir})
+	sendNote(workerMessage{Dir: dir})
 	if a.listsMessages {
 		a.worker.messages = recordMessages(dir, a.Store.Label, &a.worker.ticks)
-		a.Observer = a.worker.messages.observe
+		a.Observer = a.worker.messages.observeMessage
 	}
 	return a.Place.Start(ctx, needs)
 }
 
-// stopTime is how long a node may take to stop, in virtual time.
-const stopTime = 5 * time.Minute
+// nodeStopTimeout is how long a node may take to stop, in virtual time.
+const nodeStopTimeout = 5 * time.Minute
 
 // awaitGoroutines reports whether the number of goroutines has fallen to what it was.
 func awaitGoroutines(before int) bool {
 	for pause := time.Millisecond; runtime.NumGoroutine() > before; pause *= 2 {
-		if pause > stopTime {
+		if pause > nodeStopTimeout {
 			return false
 		}
 		time.Sleep(pause)

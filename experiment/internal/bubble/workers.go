@@ -12,7 +12,7 @@ import (
 // of an earlier one, not even in a package variable. The others do many.
 
 // attemptOnWorker has a worker do a request.
-func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*attempt, error) {
+func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*requestOutcome, error) {
 	if l.IsSeeded() {
 		return l.attemptSeeded(ctx, l.program, r, enough)
 	}
@@ -42,7 +42,7 @@ func (l *Lab) seededWorker(program seeded.Program, r request) (*exec.Cmd, error)
 	if err != nil {
 		return nil, err
 	}
-	day, err := x.day()
+	day, err := x.parseDate()
 	if err != nil {
 		return nil, err
 	}
@@ -51,11 +51,11 @@ func (l *Lab) seededWorker(program seeded.Program, r request) (*exec.Cmd, error)
 	}
 	cmd := program.Command(x.Seed, day)
 	cmd.Env = append(cmd.Env, "TMPDIR="+ownDir)
-	assign(cmd, l.assignment, ownDir)
+	configureAsWorker(cmd, l.assignment, ownDir)
 	return cmd, nil
 }
 
-func (l *Lab) attemptSeeded(ctx context.Context, program seeded.Program, r request, enough func() bool) (*attempt, error) {
+func (l *Lab) attemptSeeded(ctx context.Context, program seeded.Program, r request, enough func() bool) (*requestOutcome, error) {
 	cmd, err := l.seededWorker(program, r)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (l *Lab) attemptSeeded(ctx context.Context, program seeded.Program, r reque
 	return a, ctx.Err()
 }
 
-func (l *Lab) idleOrNewWorker() (p *process, isNew bool, err error) {
+func (l *Lab) idleOrNewWorker() (p *workerProcess, isNew bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if last := len(l.idle) - 1; last >= 0 {
@@ -101,7 +101,7 @@ func (l *Lab) idleOrNewWorker() (p *process, isNew bool, err error) {
 		return nil, true, err
 	}
 	cmd := exec.Command(self)
-	assign(cmd, l.assignment, l.dir)
+	configureAsWorker(cmd, l.assignment, l.dir)
 	p, err = startWorker(cmd)
 	return p, true, err
 }

@@ -140,17 +140,17 @@ func (c *client) closeOperation(orderly bool) systems.Op {
 
 func (c *client) changeOperation(f string, change tree.Change) systems.Op {
 	c.change = change
-	request := append(c.inSession(), field("name", histories.String(change.Name)))
+	request := append(c.inSession(), namedField("name", histories.String(change.Name)))
 	if change.Ephemeral && !change.Elect {
-		request = append(request, field("ephemeral", histories.Bool(true)))
+		request = append(request, namedField("ephemeral", histories.Bool(true)))
 	}
 	if change.Epoch > 0 {
-		request = append(request, field("epoch", histories.Int(change.Epoch)))
+		request = append(request, namedField("epoch", histories.Int(change.Epoch)))
 	}
 	return systems.Op{F: f, Key: change.Folder, Value: histories.Map(request...)}
 }
 
-func field(name string, v histories.Value) histories.Pair {
+func namedField(name string, v histories.Value) histories.Pair {
 	return histories.Pair{Key: histories.String(name), Value: v}
 }
 
@@ -158,7 +158,7 @@ func (c *client) inSession() []histories.Pair {
 	if c.id == "" {
 		return nil
 	}
-	return []histories.Pair{field("session", histories.String(c.id))}
+	return []histories.Pair{namedField("session", histories.String(c.id))}
 }
 
 // Invoke does the operation that was chosen last.
@@ -176,9 +176,9 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	o := systems.Outcome{Type: histories.Info, Node: c.session.Server(), Err: err}
 	switch {
 	case err == nil:
-		answer := []histories.Pair{field("zxid", histories.Int(zxid))}
+		answer := []histories.Pair{namedField("zxid", histories.Int(zxid))}
 		if c.change.Elect {
-			c.epoch, answer = epoch, append(answer, field("epoch", histories.Int(epoch)))
+			c.epoch, answer = epoch, append(answer, namedField("epoch", histories.Int(epoch)))
 		}
 		o.Type = histories.OK
 		o.Value = histories.Map(answer...)
@@ -213,16 +213,16 @@ func (c *client) readFolder(ctx context.Context, folder string) systems.Outcome 
 	for _, name := range slices.Sorted(slices.Values(l.Children)) {
 		children = append(children, histories.String(name))
 	}
-	answer := append(c.inSession(), field("zxid", histories.Int(l.Zxid)), field("children", histories.List(children...)))
+	answer := append(c.inSession(), namedField("zxid", histories.Int(l.Zxid)), namedField("children", histories.List(children...)))
 	if l.Watched {
-		answer = append(answer, field("notified", histories.Bool(l.Notified)))
+		answer = append(answer, namedField("notified", histories.Bool(l.Notified)))
 	}
 	var stats []histories.Pair
 	for name, stat := range l.Stats {
-		stats = append(stats, field(name, histories.String(stat)))
+		stats = append(stats, namedField(name, histories.String(stat)))
 	}
 	if stats != nil {
-		answer = append(answer, field("stats", histories.Map(stats...)))
+		answer = append(answer, namedField("stats", histories.Map(stats...)))
 	}
 	return systems.Outcome{Type: histories.OK, Node: server, Value: histories.Map(answer...)}
 }

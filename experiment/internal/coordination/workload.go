@@ -21,8 +21,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// fewestMembers is the minimum number of members, for each client requested: an election needs rivals.
-const fewestMembers = 3
+// minMembersPerClient is the minimum number of members, for each client requested: an election needs rivals.
+const minMembersPerClient = 3
 
 // Workload is one run on one tree. Its methods are the phases of a run: Setup, Load, Settle,
 // Final, Close.
@@ -63,7 +63,7 @@ func (w *Workload) Counts() workloads.Counts { return w.tally.Counts() }
 func (w *Workload) Setup(ctx context.Context) error {
 	o := w.options
 	nodes := w.tree.Nodes()
-	for _, a := range o.WritingAgents(max(len(nodes), fewestMembers)*o.Clients, nodes, func(int) func(*rand.Rand) systems.Op { return undrawnOperation }) {
+	for _, a := range o.WritingAgents(max(len(nodes), minMembersPerClient)*o.Clients, nodes, func(int) func(*rand.Rand) systems.Op { return undrawnOperation }) {
 		w.clients = append(w.clients, w.newClient(a, tree.Member))
 	}
 	for _, a := range o.ReadingAgents(nodes, func(string) func(*rand.Rand) systems.Op { return undrawnOperation }) {

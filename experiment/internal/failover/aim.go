@@ -27,38 +27,38 @@ type Probe func(ctx context.Context, node string) bool
 
 const (
 	// A node that refuses reads is asked after a pause of one part in candidateParts of the time
-	// that the election has taken, but at least after shortestPause. That hits a window of a
+	// that the election has taken, but at least after minReadPause. That hits a window of a
 	// millisecond after a quick election, and takes a few thousand reads in a slow one.
 	candidateParts = 500
-	shortestPause  = 300 * time.Microsecond
+	minReadPause   = 300 * time.Microsecond
 	// An old leader is asked after one part in leaderParts of the time since it was replaced.
 	leaderParts = 20
-	// easyPause is the pause between reads at a node that answers them anyway, and between two
-	// probes. longestPause limits all pauses between reads.
-	easyPause    = 20 * time.Millisecond
-	longestPause = 100 * time.Millisecond
-	// hedge is how long a write may be unanswered before the next spare writer tries. After a
+	// relaxedReadPause is the pause between reads at a node that answers them anyway, and between two
+	// probes. maxReadPause limits all pauses between reads.
+	relaxedReadPause = 20 * time.Millisecond
+	maxReadPause     = 100 * time.Millisecond
+	// hedgeDelay is how long a write may be unanswered before the next spare writer tries. After a
 	// write that failed, its client pauses for retryPause, and after one of unknown outcome for hedge.
 	// The pause doubles each time.
-	hedge        = 20 * time.Millisecond
-	retryPause   = time.Millisecond
-	longestRetry = time.Second
+	hedgeDelay    = 20 * time.Millisecond
+	retryPause    = time.Millisecond
+	maxRetryPause = time.Second
 	// Spare writers stand in for the others if no write succeeded for reliefGaps times their mean
 	// distance.
 	reliefGaps = 2
 
-	idle = time.Duration(1<<63 - 1)
+	idleForever = time.Duration(1<<63 - 1)
 )
 
-// aim is the spare clients that follow one leadership. The lock of the Watch guards it.
-type aim struct {
-	*scope
+// spareGroup is the spare clients that follow one leadership. The lock of the Watch guards it.
+type spareGroup struct {
+	*leadershipScope
 	writers map[string]int // by node
 	tried   time.Time      // when the last spare write was sent
 }
 
-// spare is a Client at work.
-type spare struct {
+// spareClient is a Client at work.
+type spareClient struct {
 	Client
 	// rank is its number among the clients of the same node and path, and of is how many they are.
 	rank int
@@ -81,13 +81,13 @@ func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client,
 	aims := w.aimsOfKeys(clients)
 	type kind struct{ key, node, path string }
 	alike := map[kind]*int{}
-	spares := make([]spare, len(clients))
+	spares := make([]spareClient, len(clients))
 	for i, c := range clients {
 		at := kind{c.Key, c.Node, c.Path}
 		if alike[at] == nil {
 			alike[at] = new(int)
 		}
-		spares[i] = spare{Client: c, rank: *alike[at], of: alike[at]}
+		spares[i] = spareClient{Client: c, rank: *alike[at], of: alike[at]}
 		*alike[at]++
 	}
 	var wait sync.WaitGroup
@@ -101,13 +101,13 @@ func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client,
 }
 
 // aimsOfKeys returns an aim for each key that clients follow.
-func (w *Watch) aimsOfKeys(clients []Client) map[string]*aim {
+func (w *Watch) aimsOfKeys(clients []Client) map[string]*spareGroup {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	aims := map[string]*aim{}
+	aims := map[string]*spareGroup{}
 	for _, c := range clients {
 		if aims[c.Key] == nil {
-			aims[c.Key] = &aim{scope: w.scopeOf(c.Key), writers: map[string]int{}}
+			aims[c.Key] = &spareGroup{leadershipScope: w.scopeOf(c.Key), writers: map[string]int{}}
 		}
 		if c.Path == "" {
 			aims[c.Key].writers[c.Node]++
@@ -118,7 +118,7 @@ func (w *Watch) aimsOfKeys(clients []Client) map[string]*aim {
 }
 
 // driveClient sends the operations of one client.
-func (a *aim) driveClient(ctx context.Context, stop <-chan struct{}, s *spare) {
+func (a *spareGroup) driveClient(ctx context.Context, stop <-chan struct{}, s *spareClient) {
 	for {
 		key, pause, changed := a.nextKey(s)
 		if !awaitPauseOrChange(ctx, stop, changed, pause) {
@@ -147,7 +147,7 @@ func (a *aim) driveClient(ctx context.Context, stop <-chan struct{}, s *spare) {
 func awaitPauseOrChange(ctx context.Context, stop, changed <-chan struct{}, pause time.Duration) bool {
 	if pause > 0 {
 		var over <-chan time.Time
-		if pause != idle {
+		if pause != idleForever {
 			over = time.After(pause)
 		}
 		select {
@@ -167,7 +167,7 @@ func awaitPauseOrChange(ctx context.Context, stop, changed <-chan struct{}, paus
 
 // nextKey returns the key of a client's next operation, or for how long it has none unless the
 // channel is closed.
-func (a *aim) nextKey(s *spare) (key string, pause time.Duration, changed <-chan struct{}) {
+func (a *spareGroup) nextKey(s *spareClient) (key string, pause time.Duration, changed <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	now := time.Now()
@@ -178,10 +178,10 @@ func (a *aim) nextKey(s *spare) (key string, pause time.Duration, changed <-chan
 	}
 	if s.Path != "" {
 		key, pause = a.nextRead(s, now)
-		if s.outcome != histories.OK && s.took > easyPause && pause > 0 {
-			pause = max(pause, min(s.took, longestPause)) // such as a program that has to be restarted
+		if s.outcome != histories.OK && s.took > relaxedReadPause && pause > 0 {
+			pause = max(pause, min(s.took, maxReadPause)) // such as a program that has to be restarted
 		}
-		if pause != idle && pause > 0 {
+		if pause != idleForever && pause > 0 {
 			pause -= now.Sub(s.done)
 		}
 		return key, pause, a.changed.next()
@@ -196,8 +196,8 @@ func (a *aim) nextKey(s *spare) (key string, pause time.Duration, changed <-chan
 }
 
 // inheritedKeys returns the keys that a new leader must have from its predecessor.
-func (a *aim) inheritedKeys() recent {
-	var last *departure
+func (a *spareGroup) inheritedKeys() recent {
+	var last *departedLeader
 	for _, d := range a.leaving {
 		if last == nil || d.began.After(last.began) {
 			last = d
@@ -210,15 +210,15 @@ func (a *aim) inheritedKeys() recent {
 }
 
 // nextRead returns what a reader reads next, and how long after its last read.
-func (a *aim) nextRead(s *spare, now time.Time) (key string, pause time.Duration) {
+func (a *spareGroup) nextRead(s *spareClient, now time.Time) (key string, pause time.Duration) {
 	if d := a.leaving[s.Node]; d != nil && !d.replaced.IsZero() {
 		if s.done.Before(d.replaced) {
 			return d.missed.keyForRead(s.rank), 0
 		}
-		return d.missed.keyForRead(s.sent + s.rank), clamp(now.Sub(d.replaced)/leaderParts, time.Millisecond, longestPause) * time.Duration(*s.of)
+		return d.missed.keyForRead(s.sent + s.rank), clamp(now.Sub(d.replaced)/leaderParts, time.Millisecond, maxReadPause) * time.Duration(*s.of)
 	}
 	if slices.Contains(a.hit, s.Node) {
-		return "", idle
+		return "", idleForever
 	}
 	keys := a.inheritedKeys()
 	last := s.rank == *s.of-1
@@ -229,59 +229,59 @@ func (a *aim) nextRead(s *spare, now time.Time) (key string, pause time.Duration
 	case a.vacant && s.rank == 0 && s.succeeded > 0 && s.succeeded < keys.readsPerRound():
 		return keys.keyForRead(s.sent), 0 // it may just have won
 	case a.vacant && s.rank == 0 && (s.succeeded > 0 || a.leaderServes(now)):
-		return keys.keyForRead(s.sent), easyPause
+		return keys.keyForRead(s.sent), relaxedReadPause
 	case a.vacant && s.rank == 0:
-		return keys.keyForRead(s.sent), clamp(now.Sub(a.since)/candidateParts, shortestPause, easyPause)
+		return keys.keyForRead(s.sent), clamp(now.Sub(a.since)/candidateParts, minReadPause, relaxedReadPause)
 	case s.Node == a.heir && last && len(a.leaving) > 0:
-		return a.keys.keyForRead(s.sent), easyPause // the ordinary readers may all wait for the old leader
+		return a.keys.keyForRead(s.sent), relaxedReadPause // the ordinary readers may all wait for the old leader
 	case s.Node == a.leader && a.led && !a.vacant && (s.done.Before(a.elected) || s.done.Before(a.since)):
 		return a.keys.keyForRead(s.rank), 0 // this opens the connection, which a paused node would not accept
 	}
-	return "", idle
+	return "", idleForever
 }
 
 // leaderServes reports whether writes succeed although the leader is under a fault.
-func (a *aim) leaderServes(now time.Time) bool {
+func (a *spareGroup) leaderServes(now time.Time) bool {
 	return a.acked.After(a.since) && !a.writesStalled(now)
 }
 
 // nextWrite returns how long a writer waits.
-func (a *aim) nextWrite(s *spare, now time.Time) time.Duration {
+func (a *spareGroup) nextWrite(s *spareClient, now time.Time) time.Duration {
 	// If clients cannot write at the heir, the other nodes pass writes on to it.
 	reaches := s.Node == a.heir || (a.writers[a.heir] == 0 && a.leaving[s.Node] == nil)
 	if !reaches || a.heir == "" || slices.Contains(a.hit, a.heir) || slices.Contains(a.hit, s.Node) || (!a.faultStillFelt(now) && len(a.leaving) == 0) {
-		return idle
+		return idleForever
 	}
 	var retry time.Duration
 	if s.failed > 0 {
 		retry = retryPause
 		if s.outcome != histories.Fail {
-			retry = hedge
+			retry = hedgeDelay
 		}
-		retry = min(retry<<min(s.failed-1, 16), longestRetry) - now.Sub(s.done)
+		retry = min(retry<<min(s.failed-1, 16), maxRetryPause) - now.Sub(s.done)
 	}
 	if !a.served || (!a.led && a.heir == a.leader) {
 		if a.tried.Before(a.inherited) || !s.done.Before(a.tried) {
 			return retry
 		}
-		return max(retry, hedge-now.Sub(a.tried))
+		return max(retry, hedgeDelay-now.Sub(a.tried))
 	}
-	return max(retry, max(hedge, reliefGaps*a.meanWriteGap())-min(now.Sub(a.acked), now.Sub(a.tried)))
+	return max(retry, max(hedgeDelay, reliefGaps*a.meanWriteGap())-min(now.Sub(a.acked), now.Sub(a.tried)))
 }
 
 // probeCandidates tries the nodes that could be elected, until one accepts writes.
-func (a *aim) probeCandidates(ctx context.Context, stop <-chan struct{}, probe Probe) {
+func (a *spareGroup) probeCandidates(ctx context.Context, stop <-chan struct{}, probe Probe) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for {
 		a.mu.Lock()
-		pause := idle
+		pause := idleForever
 		changed := a.changed.next()
 		for node := range a.writers {
 			if a.vacant && !slices.Contains(a.hit, node) {
-				pause = easyPause
+				pause = relaxedReadPause
 				changed = nil
 				wait.Go(func() {
 					if probe(ctx, node) {
@@ -297,4 +297,4 @@ func (a *aim) probeCandidates(ctx context.Context, stop <-chan struct{}, probe P
 	}
 }
 
-func clamp(d, least, most time.Duration) time.Duration { return min(max(d, least), most) }
+func clamp(d, low, high time.Duration) time.Duration { return min(max(d, low), high) }

@@ -21,7 +21,7 @@ func (w *Watch) WriteAtEveryNode(ctx context.Context) bool {
 	round := w.beginRound()
 	defer w.endRound()
 	// A spare client may first have to wait for an earlier write.
-	expired := time.After(2 * max(w.timeout, shortestDefaultTimeout))
+	expired := time.After(2 * max(w.timeout, minDefaultTimeout))
 	for range cap(round.outcomes) {
 		select {
 		case outcome := <-round.outcomes:
@@ -42,7 +42,7 @@ func (w *Watch) beginRound() *writeRound {
 	defer w.mu.Unlock()
 	w.round = &writeRound{unsent: maps.Clone(w.writingNodes), outcomes: make(chan histories.Type, len(w.writingNodes))}
 	for _, s := range w.scopes {
-		s.changed.fire()
+		s.changed.wakeAll()
 	}
 	return w.round
 }
@@ -54,7 +54,7 @@ func (w *Watch) endRound() {
 }
 
 // joinRound reports whether a spare writer has to send its node's write now. The caller holds the lock.
-func (w *Watch) joinRound(s *spare) bool {
+func (w *Watch) joinRound(s *spareClient) bool {
 	if w.round == nil || !w.round.unsent[s.Node] {
 		return false
 	}
@@ -64,7 +64,7 @@ func (w *Watch) joinRound(s *spare) bool {
 }
 
 // finishRound reports the outcome of a client's operation, if that belonged to a round.
-func (s *spare) finishRound() {
+func (s *spareClient) finishRound() {
 	if s.round != nil {
 		s.round.outcomes <- s.outcome
 		s.round = nil

@@ -194,7 +194,7 @@ func TestConnectionsToTheLeaderAreOpenedAndNothingElseIsSentBeforeAFault(t *test
 	if len(early) != spares || slices.ContainsFunc(early, func(op sent) bool { return op.node != "a" || op.write }) {
 		t.Errorf("got %+v, want one read by each reader of a", early)
 	}
-	if late := where(all, func(op sent) bool { return !op.write && op.from > faultAt+400*ms+2*linger }); len(late) > 0 {
+	if late := where(all, func(op sent) bool { return !op.write && op.from > faultAt+400*ms+2*oldLeaderProbePeriod }); len(late) > 0 {
 		t.Errorf("reads go on after the failover: %+v", late)
 	}
 }

@@ -7,21 +7,21 @@ import (
 )
 
 const (
-	// linger is for how long an old leader is still asked after its fault has ended.
-	linger = 150 * time.Millisecond
+	// oldLeaderProbePeriod is for how long an old leader is still asked after its fault has ended.
+	oldLeaderProbePeriod = 150 * time.Millisecond
 	// Writes have stalled if none succeeded for stallGaps times their mean distance, and at least
-	// for shortestStall. usualGap stands for that distance until it is measured.
-	stallGaps     = 8
-	shortestStall = 50 * time.Millisecond
-	usualGap      = 50 * time.Millisecond
+	// for minStall. usualGap stands for that distance until it is measured.
+	stallGaps = 8
+	minStall  = 50 * time.Millisecond
+	usualGap  = 50 * time.Millisecond
 	// recentKeys is how many keys are remembered as written last.
 	recentKeys = 3
 )
 
-// scope is the leadership of one thing: of the cluster, or of a key. The lock of the Watch guards it.
-type scope struct {
+// leadershipScope is the leadership of one thing: of the cluster, or of a key. The lock of the Watch guards it.
+type leadershipScope struct {
 	*Watch
-	changed signal // when clients may have something else to do
+	changed broadcaster // when clients may have something else to do
 
 	leader, former string
 	elected        time.Time // when the leader was noticed
@@ -40,14 +40,14 @@ type scope struct {
 	keys    recent
 	writes  int // that were acknowledged while the Watch was quiet
 
-	leaving map[string]*departure
+	leaving map[string]*departedLeader
 	// vacant is set while a leader may be elected at any moment, and since is when it last changed.
 	vacant bool
 	since  time.Time
 }
 
-// departure is a leader that was hit by a fault, or replaced without one.
-type departure struct {
+// departedLeader is a leader that was hit by a fault, or replaced without one.
+type departedLeader struct {
 	// began is when the fault was in force, healed when it ended, and replaced when another node
 	// first acknowledged a write that was sent after it began. The last two are zero until then.
 	began, healed, replaced time.Time
@@ -79,15 +79,15 @@ func (r recent) keyForRead(n int) string {
 // readsPerRound returns how many reads in a row include every key.
 func (r recent) readsPerRound() int { return 2 * len(r) }
 
-func newScope(w *Watch) *scope {
+func newScope(w *Watch) *leadershipScope {
 	now := time.Now()
-	return &scope{Watch: w, acked: now, since: now, leaving: map[string]*departure{}}
+	return &leadershipScope{Watch: w, acked: now, since: now, leaving: map[string]*departedLeader{}}
 }
 
 // setLeader takes a new leader.
-func (s *scope) setLeader(node string, now time.Time) {
+func (s *leadershipScope) setLeader(node string, now time.Time) {
 	if s.leader != "" && s.leaving[s.leader] == nil {
-		s.leaving[s.leader] = &departure{began: now, healed: now, own: s.keys}
+		s.leaving[s.leader] = &departedLeader{began: now, healed: now, own: s.keys}
 	}
 	if s.leader != "" && !s.written {
 		s.leaving[s.leader].replaced = now
@@ -104,9 +104,9 @@ func (s *scope) setLeader(node string, now time.Time) {
 }
 
 // inOffice reports whether the leader has shown that it serves, as far as clients can show that.
-func (s *scope) inOffice() bool { return s.led || !s.written }
+func (s *leadershipScope) inOffice() bool { return s.led || !s.written }
 
-func (s *scope) nameHeir(heir string, now time.Time) {
+func (s *leadershipScope) nameHeir(heir string, now time.Time) {
 	s.heir = heir
 	s.heirs++
 	s.inherited = now
@@ -114,7 +114,7 @@ func (s *scope) nameHeir(heir string, now time.Time) {
 }
 
 // noteAcceptedProbe records that a node has accepted a probe.
-func (s *scope) noteAcceptedProbe(node string) {
+func (s *leadershipScope) noteAcceptedProbe(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// If nodes pass writes on, all accept them, and the first one is as good as any.
@@ -126,11 +126,11 @@ func (s *scope) noteAcceptedProbe(node string) {
 }
 
 // faultsChanged takes a change of the faults. before are the nodes that were hit until now.
-func (s *scope) faultsChanged(before []string, now time.Time) {
+func (s *leadershipScope) faultsChanged(before []string, now time.Time) {
 	d := s.leaving[s.leader]
 	switch {
 	case slices.Contains(s.hit, s.leader) && !slices.Contains(before, s.leader):
-		s.leaving[s.leader] = &departure{began: now, own: s.keys}
+		s.leaving[s.leader] = &departedLeader{began: now, own: s.keys}
 	case d != nil && d.healed.IsZero() && d.replaced.IsZero() && len(s.hit) == len(before):
 		d.began = now // the second event of a fault says that it is in force
 	}
@@ -143,7 +143,7 @@ func (s *scope) faultsChanged(before []string, now time.Time) {
 }
 
 // noteAcknowledgedWrite takes a write of a key that a node has acknowledged. The node may be unknown.
-func (s *scope) noteAcknowledgedWrite(by, key string, sent, now time.Time) {
+func (s *leadershipScope) noteAcknowledgedWrite(by, key string, sent, now time.Time) {
 	s.acked = now
 	s.keys = s.keys.withWritten(key)
 	if !s.faultStillFelt(now) {
@@ -172,7 +172,7 @@ func (s *scope) noteAcknowledgedWrite(by, key string, sent, now time.Time) {
 }
 
 // meanWriteGap returns the mean time between two acknowledged writes of a healthy cluster.
-func (s *scope) meanWriteGap() time.Duration {
+func (s *leadershipScope) meanWriteGap() time.Duration {
 	if s.writes < recentKeys {
 		return usualGap
 	}
@@ -180,13 +180,13 @@ func (s *scope) meanWriteGap() time.Duration {
 }
 
 // writesStalled reports whether writes have ceased to succeed.
-func (s *scope) writesStalled(now time.Time) bool {
-	return s.written && now.Sub(s.acked) > max(shortestStall, stallGaps*s.meanWriteGap())
+func (s *leadershipScope) writesStalled(now time.Time) bool {
+	return s.written && now.Sub(s.acked) > max(minStall, stallGaps*s.meanWriteGap())
 }
 
 // departureEnded reports whether a departure has come to its end: the leader was replaced, or writes have
 // succeeded since it was healed.
-func (s *scope) departureEnded(d *departure) bool {
+func (s *leadershipScope) departureEnded(d *departedLeader) bool {
 	if !d.replaced.IsZero() {
 		return true
 	}
@@ -194,7 +194,7 @@ func (s *scope) departureEnded(d *departure) bool {
 }
 
 // isVacant reports whether a leader may be elected at any moment.
-func (s *scope) isVacant(now time.Time) bool {
+func (s *leadershipScope) isVacant(now time.Time) bool {
 	for _, d := range s.leaving {
 		if !s.departureEnded(d) {
 			return true
@@ -204,19 +204,19 @@ func (s *scope) isVacant(now time.Time) bool {
 }
 
 // wakeClients wakes the clients.
-func (s *scope) wakeClients(now time.Time) {
+func (s *leadershipScope) wakeClients(now time.Time) {
 	if vacant := s.isVacant(now); vacant != s.vacant {
 		s.vacant = vacant
 		s.since = now
 	}
-	s.changed.fire()
+	s.changed.wakeAll()
 }
 
 // applyPassedTime takes what has changed with time alone.
-func (s *scope) applyPassedTime(now time.Time) {
+func (s *leadershipScope) applyPassedTime(now time.Time) {
 	leaving := len(s.leaving)
-	maps.DeleteFunc(s.leaving, func(_ string, d *departure) bool {
-		return !d.healed.IsZero() && now.Sub(d.healed) > linger && s.departureEnded(d)
+	maps.DeleteFunc(s.leaving, func(_ string, d *departedLeader) bool {
+		return !d.healed.IsZero() && now.Sub(d.healed) > oldLeaderProbePeriod && s.departureEnded(d)
 	})
 	if len(s.leaving) != leaving || s.isVacant(now) != s.vacant {
 		s.wakeClients(now)

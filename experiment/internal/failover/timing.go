@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	// lullWait is for how long AwaitWrite looks for a write that is the only operation in flight.
-	lullWait = 100 * time.Millisecond
+	// loneWriteTimeout is for how long AwaitWrite looks for a write that is the only operation in flight.
+	loneWriteTimeout = 100 * time.Millisecond
 	// timedWrites is how many writes the usual time of a write is taken from.
 	timedWrites = 31
-	// timerError is how late a timer may fire.
-	timerError = 2 * time.Millisecond
+	// maxTimerLateness is how late a timer may fire.
+	maxTimerLateness = 2 * time.Millisecond
 )
 
 // writeTiming is what a Watch knows of the course of writes.
 type writeTiming struct {
-	writing, written signal
+	writing, written broadcaster
 	awaited          time.Time       // since when written is waited for
 	took             []time.Duration // the last acknowledged writes
 }
@@ -26,8 +26,8 @@ type writeTiming struct {
 // noteAcknowledgedWrite takes a write that ended while so many other operations were in flight.
 func (t *writeTiming) noteAcknowledgedWrite(sent, now time.Time, others int) {
 	t.took = append(t.took[max(0, len(t.took)+1-timedWrites):], now.Sub(sent))
-	if others == 0 || now.Sub(t.awaited) > lullWait {
-		t.written.fire()
+	if others == 0 || now.Sub(t.awaited) > loneWriteTimeout {
+		t.written.wakeAll()
 	}
 }
 
@@ -61,7 +61,7 @@ func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	}
 	// A write on one machine may take less time than a timer is late.
 	at := time.Now().Add(delay)
-	if awaitPauseOrChange(ctx, nil, nil, delay-timerError) {
+	if awaitPauseOrChange(ctx, nil, nil, delay-maxTimerLateness) {
 		spinUntil(at)
 	}
 }

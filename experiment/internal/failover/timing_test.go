@@ -24,7 +24,7 @@ func TestTheUsualTimeOfAWriteIgnoresOldAndSlowOnes(t *testing.T) {
 }
 
 func TestAFaultPrefersAWriteThatNothingFollows(t *testing.T) {
-	for _, test := range []struct{ readLasts, want time.Duration }{{35 * ms, 40 * ms}, {time.Hour, lullWait + 10*ms}} {
+	for _, test := range []struct{ readLasts, want time.Duration }{{35 * ms, 40 * ms}, {time.Hour, loneWriteTimeout + 10*ms}} {
 		synctest.Test(t, func(t *testing.T) {
 			start, w, rec := time.Now(), NewWatch(time.Second), histories.NewRecorder(nil)
 			rec.Observe(w.Observe)

@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-// tick is how often a Watch looks for what changes with time alone.
-const tick = 10 * time.Millisecond
+// watchInterval is how often a Watch looks for what changes with time alone.
+const watchInterval = 10 * time.Millisecond
 
 // Watch knows who leads, which nodes are under a fault, and which writes were acknowledged last.
 // Its methods may be called from any goroutine.
@@ -31,7 +31,7 @@ type Watch struct {
 
 	// scopes has the leadership of each key that has a leader of its own, and under wholeCluster
 	// the leadership of the cluster.
-	scopes map[string]*scope
+	scopes map[string]*leadershipScope
 
 	writingNodes map[string]bool // have spare writers
 	round        *writeRound     // nil unless WriteAtEveryNode is waiting
@@ -42,13 +42,13 @@ const wholeCluster = ""
 
 // NewWatch returns a Watch for clients that wait for an answer for at most timeout.
 func NewWatch(timeout time.Duration) *Watch {
-	w := &Watch{timeout: timeout, sent: map[histories.Process]time.Time{}, scopes: map[string]*scope{}, writingNodes: map[string]bool{}}
+	w := &Watch{timeout: timeout, sent: map[histories.Process]time.Time{}, scopes: map[string]*leadershipScope{}, writingNodes: map[string]bool{}}
 	w.scopeOf(wholeCluster)
 	return w
 }
 
 // scopeOf returns the leadership of a key, and begins to follow it if it is new.
-func (w *Watch) scopeOf(key string) *scope {
+func (w *Watch) scopeOf(key string) *leadershipScope {
 	if w.scopes[key] == nil {
 		w.scopes[key] = newScope(w)
 	}
@@ -70,8 +70,8 @@ func (w *Watch) Observe(e histories.Event) {
 	case e.Type == histories.Invoke:
 		w.sent[e.Process] = now
 		if isWrite(&e) {
-			w.timing.writing.fire()
-			w.eachWritten(&e, func(s *scope, _ string) { s.written = true })
+			w.timing.writing.wakeAll()
+			w.eachWritten(&e, func(s *leadershipScope, _ string) { s.written = true })
 		}
 	default:
 		sent := w.sent[e.Process]
@@ -81,7 +81,7 @@ func (w *Watch) Observe(e histories.Event) {
 		}
 		if acknowledgesWrite(&e) {
 			w.timing.noteAcknowledgedWrite(sent, now, len(w.sent))
-			w.eachWritten(&e, func(s *scope, key string) { s.noteAcknowledgedWrite(e.Node, key, sent, now) })
+			w.eachWritten(&e, func(s *leadershipScope, key string) { s.noteAcknowledgedWrite(e.Node, key, sent, now) })
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (w *Watch) noteTerm(key, node string, now time.Time) {
 
 // eachWritten calls do with each key that an operation writes, and the leadership that the write
 // goes through. That is the cluster's, unless the key has its own.
-func (w *Watch) eachWritten(e *histories.Event, do func(s *scope, key string)) {
+func (w *Watch) eachWritten(e *histories.Event, do func(s *leadershipScope, key string)) {
 	var keys []string
 	if len(w.scopes) > 1 {
 		keys = logsSentTo(e)
@@ -145,7 +145,7 @@ func (w *Watch) faultStillFelt(now time.Time) bool { return w.faults != nil || n
 
 // Follow keeps the Watch up to date between events, until ctx is over.
 func (w *Watch) Follow(ctx context.Context) {
-	ticker := time.NewTicker(tick)
+	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
 	for last := time.Now(); ; {
 		select {
@@ -231,17 +231,17 @@ func (w *Watch) Steady() time.Duration {
 	return time.Since(latest)
 }
 
-// signal wakes all who wait for something to happen again. Its owner's lock guards it.
-type signal struct{ c chan struct{} }
+// broadcaster wakes all who wait for something to happen again. Its owner's lock guards it.
+type broadcaster struct{ c chan struct{} }
 
-func (s *signal) next() <-chan struct{} {
+func (s *broadcaster) next() <-chan struct{} {
 	if s.c == nil {
 		s.c = make(chan struct{})
 	}
 	return s.c
 }
 
-func (s *signal) fire() {
+func (s *broadcaster) wakeAll() {
 	if s.c != nil {
 		close(s.c)
 		s.c = nil

@@ -14,13 +14,13 @@ type WriteCounts struct {
 	LastTimeout time.Duration
 }
 
-// shortestDefaultTimeout is the least time for which the clients of any workload wait, unless the user chose less.
-const shortestDefaultTimeout = time.Second
+// minDefaultTimeout is the least time for which the clients of any workload wait, unless the user chose less.
+const minDefaultTimeout = time.Second
 
 // add takes the completion of a write. A write of unknown outcome that ended sooner than a timeout has lost its connection.
 func (c *WriteCounts) add(outcome histories.Type, took, timeout time.Duration) {
 	c.Ended++
-	if outcome == histories.Info && took >= min(timeout, shortestDefaultTimeout)*9/10 {
+	if outcome == histories.Info && took >= min(timeout, minDefaultTimeout)*9/10 {
 		c.TimedOut++
 		c.LastTimeout = took
 	}

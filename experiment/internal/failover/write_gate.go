@@ -28,7 +28,7 @@ const (
 type WriteGate struct {
 	mu        sync.Mutex
 	inFlight  int
-	drained   signal
+	drained   broadcaster
 	failovers int
 	// closedUntil has a context for each node, or for allNodes. The gate is closed until that is over.
 	closedUntil map[string]context.Context
@@ -58,7 +58,7 @@ func (g *WriteGate) endWrite() {
 	defer g.mu.Unlock()
 	g.inFlight--
 	if g.inFlight == 0 {
-		g.drained.fire()
+		g.drained.wakeAll()
 	}
 }
 

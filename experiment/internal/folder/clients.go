@@ -38,7 +38,7 @@ func CompleteHistory(run *runs.Run, truth []protocol.Change) (events []histories
 	}
 	defer func() { err = errors.Join(err, saw.Close()) }()
 	err = run.WriteWith(runs.HistoryFile, func(w io.Writer) error {
-		events, err = complete(saw, truth, w)
+		events, err = writeMergedHistory(saw, truth, w)
 		return err
 	})
 	return events, err
@@ -87,14 +87,14 @@ func HistorySoFar(run *runs.Run) (*histories.History, error) {
 // KeepBeginning writes the moment at which a history began into the folder of its
 // run.
 func KeepBeginning(run *runs.Run, start clock.Moment) error {
-	text, err := json.Marshal(beginning{start})
+	text, err := json.Marshal(startRecord{start})
 	if err != nil {
 		return err
 	}
 	return run.WriteFile(BeginningFile, append(text, '\n'))
 }
 
-type beginning struct {
+type startRecord struct {
 	Start clock.Moment `json:"start"`
 }
 
@@ -104,7 +104,7 @@ func BeginningOf(run *runs.Run) (clock.Moment, error) {
 	if err != nil {
 		return clock.Moment{}, err
 	}
-	var b beginning
+	var b startRecord
 	if err = json.Unmarshal(text, &b); err == nil && b.Start.Mono == 0 {
 		err = errors.New("there is no start")
 	}
@@ -114,10 +114,10 @@ func BeginningOf(run *runs.Run) (clock.Moment, error) {
 	return b.Start, err
 }
 
-// complete reads what clients saw, merges what the system committed into it, and
+// writeMergedHistory reads what clients saw, merges what the system committed into it, and
 // writes the whole history. If what the clients saw ends early, the history is
 // written without the events that end one.
-func complete(saw io.Reader, truth []protocol.Change, history io.Writer) ([]histories.Event, error) {
+func writeMergedHistory(saw io.Reader, truth []protocol.Change, history io.Writer) ([]histories.Event, error) {
 	events, summary, err := readClients(saw)
 	if err != nil {
 		return nil, err

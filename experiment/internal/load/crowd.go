@@ -38,8 +38,8 @@ func checkMixed(s *Spec) error {
 	return err
 }
 
-// crowd is the workload of clients of brokers.
-type crowd struct {
+// brokerWorkload is the workload of clients of brokers.
+type brokerWorkload struct {
 	*Env
 	options leadership.Options
 	// loadTimeout takes the place of options.Timeout during the load. It may be shorter.
@@ -63,7 +63,7 @@ type crowd struct {
 	moves               harmlessMoves
 }
 
-func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
+func newCrowd(ctx context.Context, e *Env, moving bool) (*brokerWorkload, error) {
 	if e.Cluster.Can.Topic == nil {
 		return nil, errors.New("the system has no brokers")
 	}
@@ -72,7 +72,7 @@ func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
 	if err := folder.KeepBeginning(e.Run, clock.ThisMoment()); err != nil {
 		return nil, err
 	}
-	name, err := e.announce()
+	name, err := e.recordKeysAsLeftover()
 	if err != nil {
 		return nil, err
 	}
@@ -94,24 +94,26 @@ func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
 		err = errors.Join(fmt.Errorf("--read %s: these brokers answer only on the path %s", e.Read, protocol.ReadBroker), e.remove(e.Cluster.Running, true))
 	}
 	var produced atomic.Int64
-	return &crowd{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{
+	return &brokerWorkload{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: e.Clients, Think: e.Think,
 		Timeout:   max(time.Second, e.readTimeout(t)),
 		NextValue: func() int64 { return produced.Add(1) },
 	}}, err
 }
 
-func (c *crowd) record() leadership.Recording { return c.recordTo(func(histories.Type) {}) }
+func (c *brokerWorkload) newRecording() leadership.Recording {
+	return c.recordTo(func(histories.Type) {})
+}
 
 // recordTo returns the recording of a client, which is counted. ended is told each outcome.
-func (c *crowd) recordTo(ended func(histories.Type)) leadership.Recording {
+func (c *brokerWorkload) recordTo(ended func(histories.Type)) leadership.Recording {
 	return &countingMoves{moves: &c.moves, Recording: leadership.Record(c.Recorder.Client(), func(end histories.Type) {
-		c.count(end)
+		c.countOutcome(end)
 		ended(end)
 	})}
 }
 
-func (c *crowd) count(end histories.Type) {
+func (c *brokerWorkload) countOutcome(end histories.Type) {
 	switch end {
 	case histories.OK:
 		c.ok.Add(1)
@@ -123,7 +125,7 @@ func (c *crowd) count(end histories.Type) {
 }
 
 // loadOptions returns the options of the clients that work during the load.
-func (c *crowd) loadOptions() leadership.Options {
+func (c *brokerWorkload) loadOptions() leadership.Options {
 	o := c.options
 	o.Timeout = c.loadTimeout
 	return o
@@ -138,7 +140,7 @@ func (o *Options) readTimeout(t systems.Topic) time.Duration {
 	return max(min(o.Timeout, time.Second), t.ReadTimeout)
 }
 
-func (c *crowd) Counts() workloads.Counts {
+func (c *brokerWorkload) Counts() workloads.Counts {
 	accepted := c.moves.accepted.Load()
 	return workloads.Counts{
 		OK: c.ok.Load() + accepted, Failed: c.failed.Load() - accepted, Unknown: c.unknown.Load(),
@@ -147,22 +149,22 @@ func (c *crowd) Counts() workloads.Counts {
 }
 
 // Setup has nothing to do: the cluster has its topic.
-func (c *crowd) Setup(context.Context) error { return nil }
+func (c *brokerWorkload) Setup(context.Context) error { return nil }
 
-func (c *crowd) Load(ctx context.Context, length time.Duration) error {
+func (c *brokerWorkload) Load(ctx context.Context, length time.Duration) error {
 	o := c.loadOptions()
 	o.Until = length
-	clients, err := c.working(o, c.record)
+	clients, err := c.working(o, c.newRecording)
 	if err != nil {
 		return err
 	}
 	c.unfollow = c.followPartitions()
-	return c.visit(ctx, clients)
+	return c.runClients(ctx, clients)
 }
 
 // Final asks every node once more. The history shows which ones did not answer or never agreed, so its
 // event only has to say if they agreed too late. That does not concern fetches, which leaders serve.
-func (c *crowd) Final(ctx context.Context, settled bool) (err error) {
+func (c *brokerWorkload) Final(ctx context.Context, settled bool) (err error) {
 	defer c.openObservers()()
 	c.agreement.ReadFinally(ctx, settled, c.awaitAgreement, func(settled bool, fields ...histories.Field) {
 		err = errors.Join(err, c.readFinally(ctx, settled, fields))
@@ -170,7 +172,7 @@ func (c *crowd) Final(ctx context.Context, settled bool) (err error) {
 	return err
 }
 
-func (c *crowd) readFinally(ctx context.Context, settled bool, fields []histories.Field) error {
+func (c *brokerWorkload) readFinally(ctx context.Context, settled bool, fields []histories.Field) error {
 	note := func(event histories.Event) {
 		event.Extra = append(event.Extra, fields...)
 		c.Recorder.Note(event)
@@ -185,18 +187,18 @@ func (c *crowd) readFinally(ctx context.Context, settled bool, fields []historie
 		return nil
 	}
 	note(event)
-	clients := c.last(c.options, c.record)
+	clients := c.last(c.options, c.newRecording)
 	ofControllers, err := leadership.Script(c.finalReadsOfControllers(), func(int) leadership.Performer {
-		return leadership.NewPerformer(c.options, c.record())
+		return leadership.NewPerformer(c.options, c.newRecording())
 	})
 	if err != nil {
 		return err
 	}
-	return c.visit(ctx, append(clients, ofControllers...))
+	return c.runClients(ctx, append(clients, ofControllers...))
 }
 
 // finalReadsOfControllers returns the reads on the paths that leadership.NewFinalClients leaves out.
-func (c *crowd) finalReadsOfControllers() (reads []leadership.Op) {
+func (c *brokerWorkload) finalReadsOfControllers() (reads []leadership.Op) {
 	for _, path := range c.options.Paths {
 		if path.OfBroker() {
 			continue
@@ -213,7 +215,7 @@ func (c *crowd) finalReadsOfControllers() (reads []leadership.Op) {
 
 // Close ends the spare clients and removes what was created. The other clients end with the phase
 // that they work in.
-func (c *crowd) Close() (err error) {
+func (c *brokerWorkload) Close() (err error) {
 	if c.unfollow != nil {
 		c.unfollow()
 	}
@@ -224,11 +226,11 @@ func (c *crowd) Close() (err error) {
 }
 
 // Committed merges what the system committed into what the clients saw.
-func (c *crowd) Committed(ctx context.Context) (map[string]int64, error) {
+func (c *brokerWorkload) Committed(ctx context.Context) (map[string]int64, error) {
 	if !c.Connected {
 		c.Say("reading what the nodes committed")
 	}
-	truth, err := c.truth(ctx)
+	truth, err := c.committedChanges(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -239,7 +241,7 @@ func (c *crowd) Committed(ctx context.Context) (map[string]int64, error) {
 	return leadership.OffsetsBehind(events, truth), err
 }
 
-func (c *crowd) truth(ctx context.Context) ([]protocol.Change, error) {
+func (c *brokerWorkload) committedChanges(ctx context.Context) ([]protocol.Change, error) {
 	if c.Connected {
 		return folder.ObservedChanges(c.Run) // since there is no other source
 	}
@@ -247,12 +249,12 @@ func (c *crowd) truth(ctx context.Context) ([]protocol.Change, error) {
 	return protocol.Since(changes, c.began.Mono), err
 }
 
-// visit runs clients until each has nothing more to do, or ctx is over.
-func (c *crowd) visit(ctx context.Context, clients []protocol.Client) error {
+// runClients runs clients until each has nothing more to do, or ctx is over.
+func (c *brokerWorkload) runClients(ctx context.Context, clients []protocol.Client) error {
 	errs := make([]error, len(clients))
 	var wait sync.WaitGroup
 	for i, client := range clients {
-		v := c.visitor(client.ID)
+		v := c.newClientEnv(client.ID)
 		v.ctx = ctx
 		wait.Go(func() {
 			client.Start(v)
@@ -264,9 +266,9 @@ func (c *crowd) visit(ctx context.Context, clients []protocol.Client) error {
 	return errors.Join(errs...)
 }
 
-// visitor is the Env of a client of a running cluster. A client asks for one thing at a
+// clientEnv is the Env of a client of a running cluster. A client asks for one thing at a
 // time, so everything it does happens in sequence.
-type visitor struct {
+type clientEnv struct {
 	ctx    context.Context
 	id     protocol.ID
 	caller protocol.Caller
@@ -276,11 +278,11 @@ type visitor struct {
 	abort func()
 }
 
-func (c *crowd) visitor(id protocol.ID) *visitor {
-	return &visitor{id: id, caller: c.Cluster.Can.Client(id), rand: workloads.Rand(uint64(c.Seed), string(id))}
+func (c *brokerWorkload) newClientEnv(id protocol.ID) *clientEnv {
+	return &clientEnv{id: id, caller: c.Cluster.Can.Client(id), rand: workloads.Rand(uint64(c.Seed), string(id))}
 }
 
-func (v *visitor) run() {
+func (v *clientEnv) run() {
 	for v.next != nil && v.ctx.Err() == nil {
 		step := v.next
 		v.next = nil
@@ -293,15 +295,15 @@ func (v *visitor) run() {
 	}
 }
 
-func (v *visitor) Self() protocol.ID  { return v.id }
-func (v *visitor) Now() time.Duration { return clock.Now() }
-func (v *visitor) Rand() *rand.Rand   { return v.rand }
+func (v *clientEnv) Self() protocol.ID  { return v.id }
+func (v *clientEnv) Now() time.Duration { return clock.Now() }
+func (v *clientEnv) Rand() *rand.Rand   { return v.rand }
 
 // errClientStopped ends the requests that are in flight when the load is cut short. If these stayed open in the
 // history, they would seem to have waited until the last fault had healed, which looks like an outage.
 var errClientStopped = errors.New("the client was stopped")
 
-func (v *visitor) Call(to protocol.ID, m protocol.Message, timeout time.Duration, done func(protocol.Message, error)) {
+func (v *clientEnv) Call(to protocol.ID, m protocol.Message, timeout time.Duration, done func(protocol.Message, error)) {
 	v.abort = func() { done(nil, errClientStopped) }
 	v.next = func() {
 		a, err := v.caller.Call(v.ctx, to, m, timeout)
@@ -312,7 +314,7 @@ func (v *visitor) Call(to protocol.ID, m protocol.Message, timeout time.Duration
 	}
 }
 
-func (v *visitor) After(d time.Duration, f func()) {
+func (v *clientEnv) After(d time.Duration, f func()) {
 	v.next = func() {
 		select {
 		case <-time.After(d):

@@ -25,7 +25,7 @@ func beginLeadership(ctx context.Context, e *Env) (Work, error) {
 
 // producerCrowd is a crowd whose clients do all the writing: there is nothing to add to
 // what they saw.
-type producerCrowd struct{ *crowd }
+type producerCrowd struct{ *brokerWorkload }
 
 func (producerCrowd) Committed(context.Context) (map[string]int64, error) { return nil, nil }
 
@@ -49,7 +49,7 @@ func beginMixed(ctx context.Context, e *Env) (Work, error) {
 
 // dividePartitions gives the first moved partitions to the clients that move leaders, and the rest to
 // the clients that produce.
-func (c *crowd) dividePartitions(moved int) {
+func (c *brokerWorkload) dividePartitions(moved int) {
 	c.moved = c.options.Partitions[:moved]
 	c.produced = c.options.Partitions[moved:]
 	// Each part names its working clients, and then its final readers.
@@ -90,14 +90,14 @@ func (c *crowd) dividePartitions(moved int) {
 }
 
 // newName returns a name that no other client has.
-func (c *crowd) newName() protocol.ID {
+func (c *brokerWorkload) newName() protocol.ID {
 	c.named++
 	return c.options.Name(c.named - 1)
 }
 
 // followPartitions records who leads the partitions that clients produce to, until end is called. The
 // leaders of the others are what their clients write.
-func (c *crowd) followPartitions() (end func()) {
+func (c *brokerWorkload) followPartitions() (end func()) {
 	if len(c.produced) == 0 {
 		return func() {}
 	}

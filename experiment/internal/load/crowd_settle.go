@@ -16,12 +16,12 @@ var errNoController = errors.New("no controller answers")
 
 // Settle waits until all nodes name the same leader and epoch for each partition. Its questions are
 // not recorded. If the time is up, the final reads show who differs.
-func (c *crowd) Settle(ctx context.Context) error {
+func (c *brokerWorkload) Settle(ctx context.Context) error {
 	defer c.openObservers()()
 	return c.awaitAgreement(ctx)
 }
 
-func (c *crowd) awaitAgreement(ctx context.Context) error {
+func (c *brokerWorkload) awaitAgreement(ctx context.Context) error {
 	err := c.agreement.Await(ctx)
 	if err == nil || ctx.Err() == nil { // a wait that was cut short may have got no answers
 		c.difference = err
@@ -30,7 +30,7 @@ func (c *crowd) awaitAgreement(ctx context.Context) error {
 }
 
 // openObservers lets the agreement look at the nodes, until end is called.
-func (c *crowd) openObservers() (end func()) {
+func (c *brokerWorkload) openObservers() (end func()) {
 	observers := c.newObservers()
 	c.agreement.Limit = c.Env.Settle
 	c.agreement.Look = func(ctx context.Context) (string, error) {
@@ -59,11 +59,11 @@ type observer struct {
 	timeout time.Duration
 }
 
-// answer is the leader of a partition with its epoch, as in leadership.Text.
-type answer string
+// leaderAnswer is the leader of a partition with its epoch, as in leadership.Text.
+type leaderAnswer string
 
 // newObservers returns one for each path and each node that may answer on it.
-func (c *crowd) newObservers() (all []observer) {
+func (c *brokerWorkload) newObservers() (all []observer) {
 	for _, path := range c.options.Paths {
 		nodes := c.options.Controllers
 		if path.OfBroker() {
@@ -78,8 +78,8 @@ func (c *crowd) newObservers() (all []observer) {
 
 // askLeaders returns what the node says of each partition. Only on the path broker must it know them all: it
 // may have no replica of a partition, or not be the controller.
-func (o observer) askLeaders(ctx context.Context, partitions []protocol.Partition) (map[protocol.Partition]answer, error) {
-	answers := map[protocol.Partition]answer{}
+func (o observer) askLeaders(ctx context.Context, partitions []protocol.Partition) (map[protocol.Partition]leaderAnswer, error) {
+	answers := map[protocol.Partition]leaderAnswer{}
 	for _, p := range partitions {
 		m, err := o.caller.Call(ctx, o.node, &protocol.MetadataRequest{Partition: p, Path: o.path}, o.timeout)
 		if err != nil {
@@ -87,7 +87,7 @@ func (o observer) askLeaders(ctx context.Context, partitions []protocol.Partitio
 		}
 		switch a := m.(*protocol.MetadataResponse); {
 		case a.Error == protocol.None:
-			answers[p] = answer(leadership.Text(a.Leader, a.LeaderEpoch))
+			answers[p] = leaderAnswer(leadership.Text(a.Leader, a.LeaderEpoch))
 		case o.path == protocol.ReadBroker:
 			return nil, fmt.Errorf("%s answers %s for %s", o.node, a.Error, p)
 		}
@@ -96,8 +96,8 @@ func (o observer) askLeaders(ctx context.Context, partitions []protocol.Partitio
 }
 
 // agreedLeaders returns the leaders of the partitions, or the first difference between two observers.
-func agreedLeaders(ctx context.Context, observers []observer, partitions []protocol.Partition) (map[protocol.Partition]answer, error) {
-	answers := make([]map[protocol.Partition]answer, len(observers))
+func agreedLeaders(ctx context.Context, observers []observer, partitions []protocol.Partition) (map[protocol.Partition]leaderAnswer, error) {
+	answers := make([]map[protocol.Partition]leaderAnswer, len(observers))
 	errs := make([]error, len(observers))
 	var wait sync.WaitGroup
 	for i, o := range observers {
@@ -117,7 +117,7 @@ func agreedLeaders(ctx context.Context, observers []observer, partitions []proto
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	agreed := map[protocol.Partition]answer{}
+	agreed := map[protocol.Partition]leaderAnswer{}
 	for _, p := range partitions {
 		var first observer
 		for i, o := range observers {

@@ -24,7 +24,7 @@ func (e epochs) Call(_ context.Context, to protocol.ID, _ protocol.Message, _ ti
 func TestSettlingEndsWithAgreementOrNamesTheDifference(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		brokers := epochs{"b1": 2, "b2": 2}
-		c := &crowd{Env: &Env{}}
+		c := &brokerWorkload{Env: &Env{}}
 		c.Cluster.Can.Client = func(protocol.ID) protocol.Caller { return brokers }
 		c.options.Brokers = protocol.IDs(protocol.Broker, 2)
 		c.options.Partitions = protocol.Partitions("t", 1)

@@ -38,10 +38,10 @@ func (a *answering) Call(ctx context.Context, _ protocol.ID, _ protocol.Message,
 
 // recorded returns a crowd of clients who each ask once, and its history once that is
 // over.
-func recorded(brokers *answering, clients int, patience time.Duration) (*crowd, func() (*histories.History, error)) {
+func recorded(brokers *answering, clients int, patience time.Duration) (*brokerWorkload, func() (*histories.History, error)) {
 	var file bytes.Buffer
 	rec := histories.NewRecorder(&file)
-	c := &crowd{Env: &Env{Recorder: rec, Cluster: systems.WithAbilities(brokers)}}
+	c := &brokerWorkload{Env: &Env{Recorder: rec, Cluster: systems.WithAbilities(brokers)}}
 	asking := func(path string, record func() leadership.Recording) (all []protocol.Client) {
 		for i := range clients {
 			r := record()

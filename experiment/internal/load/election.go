@@ -11,13 +11,13 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// election is the workload without clients. The run has Env.Election follow the instances, so all that is left to
+// electionWorkload is the workload without clients. The run has Env.Election follow the instances, so all that is left to
 // do here is to wait.
-type election struct{ *Env }
+type electionWorkload struct{ *Env }
 
-// steadyTime is for how long the last leader must have led at the end. An old one that has just woken shows itself
+// minFinalLeadTime is for how long the last leader must have led at the end. An old one that has just woken shows itself
 // in that time.
-const steadyTime = time.Second
+const minFinalLeadTime = time.Second
 
 func checkElection(*Spec) error { return nil }
 
@@ -26,10 +26,10 @@ func beginElection(_ context.Context, e *Env) (Work, error) {
 		return nil, errors.New("the nodes show no roles")
 	}
 	e.Election = &roles.Election{Instances: e.Cluster.Nodes(), Look: e.Cluster.Can.RoleSigns, Now: e.Recorder.Now}
-	return election{e}, nil
+	return electionWorkload{e}, nil
 }
 
-func (e election) Setup(ctx context.Context) error {
+func (e electionWorkload) Setup(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, e.System.Describe().Usual.Settle)
 	defer cancel()
 	return systems.Await(ctx, e.Cluster, "an instance to lead", func() error {
@@ -38,16 +38,16 @@ func (e election) Setup(ctx context.Context) error {
 	})
 }
 
-func (election) Load(ctx context.Context, length time.Duration) error {
+func (electionWorkload) Load(ctx context.Context, length time.Duration) error {
 	sleep.For(ctx, length)
 	return nil
 }
 
-func (e election) Settle(ctx context.Context) error {
-	until := e.Recorder.Now() + int64(steadyTime)
+func (e electionWorkload) Settle(ctx context.Context) error {
+	until := e.Recorder.Now() + int64(minFinalLeadTime)
 	ctx, cancel := context.WithTimeout(ctx, e.Options.Settle)
 	defer cancel()
-	for (e.Election.Steady() < steadyTime || !e.Election.HasLeaderAt(until)) && sleep.For(ctx, steadyTime/20) {
+	for (e.Election.Steady() < minFinalLeadTime || !e.Election.HasLeaderAt(until)) && sleep.For(ctx, minFinalLeadTime/20) {
 	}
 	if !e.Election.HasLeader() {
 		return errors.New("no instance leads")
@@ -55,15 +55,15 @@ func (e election) Settle(ctx context.Context) error {
 	return nil
 }
 
-func (e election) Final(_ context.Context, settled bool) error {
+func (e electionWorkload) Final(_ context.Context, settled bool) error {
 	e.Recorder.Note(workloads.FinalReads(settled))
 	return nil
 }
 
-func (election) Counts() workloads.Counts { return workloads.Counts{} }
-func (election) Close() error             { return nil }
+func (electionWorkload) Counts() workloads.Counts { return workloads.Counts{} }
+func (electionWorkload) Close() error             { return nil }
 
 // Committed notes in run.json if the signs of the instances cannot be trusted, so that every check of the run knows it.
-func (e election) Committed(context.Context) (map[string]int64, error) {
+func (e electionWorkload) Committed(context.Context) (map[string]int64, error) {
 	return nil, e.keepDoubtfulAnswers(e.Cluster.Can.DoubtfulSigns)
 }

@@ -97,8 +97,8 @@ func checkPaths(s *Spec) (err error) {
 	return nil
 }
 
-// clients are the phases of a workload on keys.
-type clients interface {
+// workloadPhases are the phases of a workload on keys.
+type workloadPhases interface {
 	Setup(context.Context) error
 	Load(ctx context.Context, stop <-chan struct{})
 	Settle(context.Context) error
@@ -109,7 +109,7 @@ type clients interface {
 
 // onKeys is the workload of such clients.
 type onKeys struct {
-	clients
+	workloadPhases
 	*Env
 	keys Data
 }
@@ -118,7 +118,7 @@ func beginRegisters(_ context.Context, e *Env) (Work, error) {
 	if e.Cluster.Can.Registers == nil {
 		return nil, errors.New("the system has no registers")
 	}
-	name, err := e.announce()
+	name, err := e.recordKeysAsLeftover()
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func beginTransactions(_ context.Context, e *Env) (Work, error) {
 	if e.Cluster.Can.Lists == nil {
 		return nil, errors.New("the system has no transactions")
 	}
-	name, err := e.announce()
+	name, err := e.recordKeysAsLeftover()
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (k *onKeys) Setup(ctx context.Context) error {
 }
 
 func (k *onKeys) connect(ctx context.Context) error {
-	if err := k.clients.Setup(ctx); err != nil {
+	if err := k.workloadPhases.Setup(ctx); err != nil {
 		return err
 	}
 	return k.openSpares(ctx)
@@ -171,17 +171,17 @@ func (k *onKeys) connect(ctx context.Context) error {
 func (k *onKeys) Load(ctx context.Context, length time.Duration) error {
 	stop := make(chan struct{})
 	defer time.AfterFunc(length, func() { close(stop) }).Stop()
-	k.clients.Load(ctx, stop)
+	k.workloadPhases.Load(ctx, stop)
 	return nil
 }
 
 func (k *onKeys) Final(ctx context.Context, settled bool) error {
-	k.clients.Final(ctx, settled)
+	k.workloadPhases.Final(ctx, settled)
 	return nil
 }
 
 func (k *onKeys) Close() error {
-	err := k.clients.Close()
+	err := k.workloadPhases.Close()
 	return errors.Join(err, k.keepDoubtfulAnswers(systems.DataAbilitiesOf(k.keys).DoubtfulAnswers), k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
 }
 

@@ -38,15 +38,15 @@ type Hosts struct {
 // LeftoverFile is that file.
 const LeftoverFile = "to-remove.json"
 
-// readAndRemoveTime is how long a run has to read back all that it wrote and to remove it, and
-// RemoveTime how long removing alone is tried.
+// readAndRemoveTimeout is how long a run has to read back all that it wrote and to remove it, and
+// RemoveTimeout how long removing alone is tried.
 const (
-	readAndRemoveTime = time.Minute
-	RemoveTime        = 10 * time.Second
+	readAndRemoveTimeout = time.Minute
+	RemoveTimeout        = 10 * time.Second
 )
 
-// announce returns the name of the run's keys, after it has recorded them as a leftover.
-func (e *Env) announce() (name string, err error) {
+// recordKeysAsLeftover returns the name of the run's keys, after it has recorded them as a leftover.
+func (e *Env) recordKeysAsLeftover() (name string, err error) {
 	name = KeysName(e.Run)
 	dataOf := e.Cluster.Can.DataOf
 	if dataOf == nil || !e.Connected {
@@ -78,7 +78,7 @@ func (e *Env) remove(created Data, used bool) (err error) {
 	var left error
 	goesWithHosts := e.Hosts != nil && e.Hosts.AreTemporary
 	if !goesWithHosts && ((can.Remove != nil && e.Connected) || e.leftover != nil) {
-		left = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTime, used)
+		left = RemoveKeys(e.Cluster, can.Remove, KeysName(e.Run), readAndRemoveTimeout, used)
 	}
 	if e.leftover != nil {
 		if left == nil {
@@ -109,7 +109,7 @@ func RemoveKeys(from systems.ClusterWithAbilities, remove func(context.Context) 
 	}
 	data := "the keys with " + name + " in their names"
 	if from.Can.RemoveData != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), RemoveTime)
+		ctx, cancel := context.WithTimeout(context.Background(), RemoveTimeout)
 		defer cancel()
 		data = from.Can.DataOf(name)
 		_ = systems.Await(ctx, from, "", func() error { // the system's own error says more

@@ -25,7 +25,7 @@ func beginLogs(ctx context.Context, e *Env) (Work, error) {
 	if e.Cluster.Can.Logs == nil {
 		return nil, errors.New("the system has no logs")
 	}
-	name, err := e.announce()
+	name, err := e.recordKeysAsLeftover()
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ type workloadWithSpares interface {
 // openSpares opens the spare clients of a workload on keys. A cache has none, since its reads do not
 // reach a node.
 func (k *onKeys) openSpares(ctx context.Context) error {
-	w, ok := k.clients.(workloadWithSpares)
+	w, ok := k.workloadPhases.(workloadWithSpares)
 	if !ok || !k.NeedsSpares {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 
 // addSpares adds the spare clients of the workload. Clients that follow the cluster's leader wait at each node
 // that clients take for a controller. Clients that follow the leader of a partition wait at each broker.
-func (c *crowd) addSpares() {
+func (c *brokerWorkload) addSpares() {
 	if !c.NeedsSpares {
 		return
 	}
@@ -114,8 +114,8 @@ func (c *crowd) addSpares() {
 }
 
 // sparePerformer returns a function that has a spare client do an operation, and the client's source of chance.
-func (c *crowd) sparePerformer(newClient func(leadership.Recording) leadership.Performer) (func(context.Context, leadership.Op) histories.Type, *rand.Rand) {
-	v := c.visitor(c.newName())
+func (c *brokerWorkload) sparePerformer(newClient func(leadership.Recording) leadership.Performer) (func(context.Context, leadership.Op) histories.Type, *rand.Rand) {
+	v := c.newClientEnv(c.newName())
 	c.callers = append(c.callers, v.caller)
 	var outcome histories.Type
 	client := newClient(c.recordTo(func(end histories.Type) { outcome = end }))
@@ -130,7 +130,7 @@ func (c *crowd) sparePerformer(newClient func(leadership.Recording) leadership.P
 
 // spareClient returns a client that asks a node who leads a partition, or moves leaders there if path is
 // empty.
-func (c *crowd) spareClient(node protocol.ID, path protocol.ReadPath) failover.Client {
+func (c *brokerWorkload) spareClient(node protocol.ID, path protocol.ReadPath) failover.Client {
 	o := c.loadOptions()
 	do, rng := c.sparePerformer(func(r leadership.Recording) leadership.Performer { return leadership.NewPerformer(o, r) })
 	return failover.Client{Node: c.nodeNamed(string(node)), Path: string(path), Do: func(ctx context.Context, key string) histories.Type {
@@ -147,7 +147,7 @@ func (c *crowd) spareClient(node protocol.ID, path protocol.ReadPath) failover.C
 }
 
 // dataSpare returns a client that produces to a partition, or fetches from it, at one broker.
-func (c *crowd) dataSpare(node protocol.ID, p protocol.Partition, action leadership.Action) failover.Client {
+func (c *brokerWorkload) dataSpare(node protocol.ID, p protocol.Partition, action leadership.Action) failover.Client {
 	do, _ := c.sparePerformer(func(r leadership.Recording) leadership.Performer {
 		return data.NewDirectPerformer(c.loadOptions(), r, c.named)
 	})
@@ -161,7 +161,7 @@ func (c *crowd) dataSpare(node protocol.ID, p protocol.Partition, action leaders
 }
 
 // nodeNamed returns the node that clients know by a name.
-func (c *crowd) nodeNamed(name string) string {
+func (c *brokerWorkload) nodeNamed(name string) string {
 	if aliases := c.Cluster.Can.Aliases; aliases != nil {
 		return cmp.Or(aliases()[name], name)
 	}

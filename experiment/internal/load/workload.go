@@ -66,8 +66,8 @@ type Kind struct {
 // Registers is the name of the workload of registers.
 const Registers = "register"
 
-// kinds is a function because they refer to code that refers to it.
-func kinds() []Kind {
+// allKinds is a function because they refer to code that refers to it.
+func allKinds() []Kind {
 	history := (*runs.Run).CreateHistory
 	return []Kind{
 		{Registers, "write and read registers", Keys, checkRegisters, history, beginRegisters},
@@ -87,7 +87,7 @@ func kinds() []Kind {
 
 // Named returns the kind of a workload that a system describes.
 func Named(name string) Kind {
-	for _, k := range kinds() {
+	for _, k := range allKinds() {
 		if k.Name == name {
 			return k
 		}

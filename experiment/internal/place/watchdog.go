@@ -39,7 +39,7 @@ func StartWatchdog(site plan.Site, dir string) (stop func(), err error) {
 	}
 	defer log.Close()
 	cmd := exec.Command(program, WatchdogFlag, dir)
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, detached()
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, detachedProcAttr()
 	if _, err = cmd.StdinPipe(); err == nil {
 		err = cmd.Start()
 	}

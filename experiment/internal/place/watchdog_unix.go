@@ -4,5 +4,5 @@ package place
 
 import "syscall"
 
-// detached keeps the signals of a terminal or a process group from reaching a child.
-func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
+// detachedProcAttr keeps the signals of a terminal or a process group from reaching a child.
+func detachedProcAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

@@ -2,7 +2,7 @@ package place
 
 import "syscall"
 
-// detached keeps an interrupt typed at the console from reaching a child.
-func detached() *syscall.SysProcAttr {
+// detachedProcAttr keeps an interrupt typed at the console from reaching a child.
+func detachedProcAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

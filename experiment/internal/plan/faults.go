@@ -15,8 +15,8 @@ import (
 
 // The limits of FaultsAtOnce and SpareClients.
 const (
-	mostAtOnce = 10
-	mostSpares = 100
+	maxFaultsAtOnce = 10
+	maxSpareClients = 100
 )
 
 // DrawFaults fills in the default times of faults and draws their windows, or reads the schedule. It
@@ -32,8 +32,8 @@ func (p *Plan) DrawFaults() error {
 	if p.RestartWithin < 0 {
 		return fmt.Errorf("--restart-within %v: expected a positive duration", p.RestartWithin)
 	}
-	if p.SpareClients < 0 || p.SpareClients > mostSpares {
-		return fmt.Errorf("--spare-clients %d: expected 0 to %d", p.SpareClients, mostSpares)
+	if p.SpareClients < 0 || p.SpareClients > maxSpareClients {
+		return fmt.Errorf("--spare-clients %d: expected 0 to %d", p.SpareClients, maxSpareClients)
 	}
 	given := p.Settings
 	if p.FaultFor == 0 {
@@ -143,8 +143,8 @@ func (p *Plan) keepPace(given Settings, faults []nemesis.Fault) {
 // addOverlappingFaults adds faults to each window, if several are to be in force at once.
 func (p *Plan) addOverlappingFaults(faults []nemesis.Fault) (err error) {
 	switch {
-	case p.FaultsAtOnce < 0 || p.FaultsAtOnce > mostAtOnce:
-		err = fmt.Errorf("expected 1 to %d", mostAtOnce)
+	case p.FaultsAtOnce < 0 || p.FaultsAtOnce > maxFaultsAtOnce:
+		err = fmt.Errorf("expected 1 to %d", maxFaultsAtOnce)
 	case p.FaultsAtOnce > 1:
 		p.DeposeWithin = 0
 		p.Script, err = nemesis.Overlapping(p.Windows, faults, p.FaultsAtOnce-1, p.Site.Shape, workloads.Rand(uint64(p.Seed), "overlapping faults"))

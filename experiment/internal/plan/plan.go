@@ -80,8 +80,8 @@ type Site struct {
 	Remote bool
 	// HandsOverLines is true if the nodes give what they print to Needs.Print, so that their files need not be followed.
 	HandsOverLines bool
-	// RolesEvery and HurriedEvery set how often nodes are asked for their roles. See roles.Options.
-	RolesEvery, HurriedEvery time.Duration
+	// RolesInterval and HurriedInterval set how often nodes are asked for their roles. See roles.Options.
+	RolesInterval, HurriedInterval time.Duration
 }
 
 // SiteOf describes a system in one of the places that it names itself.

@@ -14,8 +14,8 @@ import (
 // scheduleSlack is how late a schedule may become if no length of the run is given.
 const scheduleSlack = time.Minute
 
-// rollingRestartLimit is how much time a run leaves for a rolling restart. The run ends when that is done.
-const rollingRestartLimit = 10 * time.Minute
+// rollingRestartTimeout is how much time a run leaves for a rolling restart. The run ends when that is done.
+const rollingRestartTimeout = 10 * time.Minute
 
 // Fit lengthens Load until each requested fault has room once, if the system takes long to replace its
 // leader. A run with a schedule lasts as long as that needs.
@@ -51,7 +51,7 @@ func fitRollingRestart(s Settings, in Place, site Site) Settings {
 		return s
 	}
 	others := time.Duration(len(faults)-1) * (p.DeposeWithin + p.FaultEvery)
-	s.Load = max(s.Load, rollingRestartLimit+others)
+	s.Load = max(s.Load, rollingRestartTimeout+others)
 	s.UntilPlayed = true
 	return s
 }
@@ -106,7 +106,7 @@ func fitSchedule(s Settings, in Place, site Site) Settings {
 		s.Load = (p.Script.Length() + p.Script.Patience() + 2*p.Healthy + scheduleSlack).Round(time.Second)
 		for _, step := range p.Script {
 			if step.Fault().Rolls() {
-				s.Load += rollingRestartLimit
+				s.Load += rollingRestartTimeout
 			}
 		}
 		s.UntilPlayed = true

@@ -20,12 +20,12 @@ var awaitedStates = map[nemesis.State]string{
 
 // followAwait is nemesis.Nemesis.Await. It shows what the schedule is waiting for, and notes a wait that failed
 // because writes timed out. On a busy machine, such a run would otherwise do nothing for minutes without a reason.
-func (r *recording) followAwait(state nemesis.State, limit time.Duration) (done func(expired bool)) {
-	r.watch.awaiting(fmt.Sprintf("%s (at most %v)", awaitedStates[state], limit))
+func (r *activeRun) followAwait(state nemesis.State, limit time.Duration) (done func(expired bool)) {
+	r.watch.reportAwaiting(fmt.Sprintf("%s (at most %v)", awaitedStates[state], limit))
 	began := time.Now()
 	before := r.failovers.WriteCounts()
 	return func(expired bool) {
-		r.watch.awaiting("")
+		r.watch.reportAwaiting("")
 		if !expired || state.OfLeader() || r.writesTimedOut != "" {
 			return
 		}
@@ -41,13 +41,13 @@ func (r *recording) followAwait(state nemesis.State, limit time.Duration) (done 
 		}
 		r.writesTimedOut = fmt.Sprintf("the schedule waited %v for a write in vain, while %d of %d %s timed out; if the cluster is only slow, raise --op-timeout, for example to %v",
 			time.Since(began).Round(time.Second), timedOut, ended, writes, max(time.Second, (2*after.LastTimeout).Round(time.Second)))
-		r.watch.say("%s", r.writesTimedOut)
+		r.watch.printProgress("%s", r.writesTimedOut)
 	}
 }
 
 // warnOfTimedOutWrites adds to the run what followAwait has noted. It does so even if the run is interrupted, since
 // that is what users do when nothing happens.
-func (r *recording) warnOfTimedOutWrites() error {
+func (r *activeRun) warnOfTimedOutWrites() error {
 	if r.writesTimedOut == "" {
 		return nil
 	}

@@ -28,7 +28,7 @@ func TestAWaitForAWriteSaysIfTheWritesTimedOut(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var shown []string
-			r := &recording{Plan: &plan.Plan{}, failovers: failover.NewWatch(time.Second)}
+			r := &activeRun{Plan: &plan.Plan{}, failovers: failover.NewWatch(time.Second)}
 			r.watch.Awaiting = func(what string) { shown = append(shown, what) }
 			done := r.followAwait(nemesis.Written, time.Minute)
 			for range 4 {

@@ -23,7 +23,7 @@ func faultRequiringAgreement(faults []nemesis.Fault) string {
 
 // compareMetadata compares all metadata of a Kafka cluster, and keeps the result in run.json. It does nothing for other
 // systems. healed is when the last fault had ended.
-func (r *recording) compareMetadata(ctx context.Context, healed time.Time) error {
+func (r *activeRun) compareMetadata(ctx context.Context, healed time.Time) error {
 	cluster, isKafka := r.cluster.Running.(kafkameta.Cluster)
 	if !isKafka {
 		return nil
@@ -36,8 +36,8 @@ func (r *recording) compareMetadata(ctx context.Context, healed time.Time) error
 		Run: load.KeysName(r.run), MaxDelay: maxDelay, HealedFor: began.Sub(healed),
 		Waiting: func(what string) {
 			if time.Now().After(nextMessage) {
-				r.watch.say("comparing all metadata (%v): %s", time.Since(began).Round(time.Second), what)
-				nextMessage = time.Now().Add(2 * stillEvery)
+				r.watch.printProgress("comparing all metadata (%v): %s", time.Since(began).Round(time.Second), what)
+				nextMessage = time.Now().Add(2 * stillWaitingInterval)
 			}
 		},
 	})

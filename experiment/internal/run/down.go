@@ -12,11 +12,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/driving/roles"
 )
 
-// A node is down if a sign of life is missing so many times. Each is waited for for at most signLimit.
+// A node is down if a sign of life is missing so many times. Each is waited for for at most livenessTimeout.
 const (
-	signTries = 3
-	signPause = 500 * time.Millisecond
-	signLimit = 2 * time.Second
+	signTries        = 3
+	livenessInterval = 500 * time.Millisecond
+	livenessTimeout  = 2 * time.Second
 )
 
 // A signOfLife is something that a node does in any role. That its process runs is none, since that
@@ -27,7 +27,7 @@ type signOfLife struct {
 }
 
 // signsOfLife returns the signs of life that the nodes give now: they accept connections, and tell their roles.
-func (r *recording) signsOfLife(ctx context.Context) []signOfLife {
+func (r *activeRun) signsOfLife(ctx context.Context) []signOfLife {
 	if r.Site.Remote || r.IsElection() { // an instance may listen only while it leads
 		return nil
 	}
@@ -50,7 +50,7 @@ func (r *recording) signsOfLife(ctx context.Context) []signOfLife {
 }
 
 func lookFor(ctx context.Context, signs []signOfLife) (given, missing []signOfLife) {
-	ctx, cancel := context.WithTimeout(ctx, signLimit)
+	ctx, cancel := context.WithTimeout(ctx, livenessTimeout)
 	defer cancel()
 	errs := make([]error, len(signs))
 	var wait sync.WaitGroup
@@ -72,7 +72,7 @@ func lookFor(ctx context.Context, signs []signOfLife) (given, missing []signOfLi
 func nodesDown(ctx context.Context, signs []signOfLife) []checker.Note {
 	for try := range signTries {
 		if try > 0 {
-			time.Sleep(signPause)
+			time.Sleep(livenessInterval)
 		}
 		_, signs = lookFor(ctx, signs)
 		if len(signs) == 0 || ctx.Err() != nil {

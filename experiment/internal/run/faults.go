@@ -19,7 +19,7 @@ import (
 
 // loadUnderFaults lets clients and nemesis work until the time is up, ctx is over or the history
 // can no longer be written. It returns what did not happen as requested.
-func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []checker.Note, err error) {
+func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []checker.Note, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	// A disruption that began late must not outlast the clients.
@@ -27,13 +27,13 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	defer heal()
 	seen := newObserved(w.Counts)
 	schedule := &playedSchedule{r: r}
-	hit := &victims{recording: r}
+	hit := &victimTracker{activeRun: r}
 	shutdowns := &shutdownLog{}
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.enough(),
-		RestartWithin: r.restartLimit(), AwaitVictims: hit.await, ShutdownTimedOut: shutdowns.noteTimeout,
+		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(),
+		RestartWithin: r.restartLimit(), AwaitVictims: hit.awaitRecovery, ShutdownTimedOut: shutdowns.noteTimeout,
 		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
 		Rolled: func(result nemesis.RollingRestartResult) {
 			seen.noteRoll()
@@ -52,11 +52,11 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 			missed = append(missed, folder.Notes(checker.CodeScheduleUnplayed, "the schedule was not carried out in full: "+why)...)
 		},
 		Note: func(e histories.Event) {
-			seen.event(e)
+			seen.recordEvent(e)
 			r.rec.Note(e)
 		},
 		Watch: func(what string) {
-			seen.fault(what)
+			seen.recordFault(what)
 			_ = r.batches.flush() // the next write returns the error too
 			if r.cluster.Can.NoteFaults != nil {
 				r.cluster.Can.NoteFaults(what != "")
@@ -103,28 +103,28 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		})
 	}
 	err = w.Load(ctx, length)
-	seen.end()
+	seen.recordLoadEnd()
 	heal()
 	close(done)
 	wait.Wait()
 	if broken != nil {
 		err = errors.Join(err, fmt.Errorf("injecting faults: %w", broken))
 	}
-	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.missed(r.Plan))
+	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.unmetRequests(r.Plan))
 	if errors.Is(context.Cause(ctx), errStopped) {
-		missed = folder.Notes(checker.CodeStoppedEarly, r.stopped(time.Since(start)))
+		missed = folder.Notes(checker.CodeStoppedEarly, r.describeEarlyStop(time.Since(start)))
 	}
 	return missed, errors.Join(err, schedule.close(), r.warnOfTimedOutWrites(), r.rec.Err())
 }
 
 // restartLimit returns how long a node may take to serve again. One that was slow to start is slow to restart.
-func (r *recording) restartLimit() time.Duration {
+func (r *activeRun) restartLimit() time.Duration {
 	return cmp.Or(r.RestartWithin, max(nemesis.DefaultRestartWithin, (2*r.startTook).Round(time.Second)))
 }
 
 // reportProgress reports the progress of the load once a second, and cancels the load if the
 // history can no longer be written.
-func (r *recording) reportProgress(done <-chan struct{}, w load.Work, cancel context.CancelCauseFunc) {
+func (r *activeRun) reportProgress(done <-chan struct{}, w load.Work, cancel context.CancelCauseFunc) {
 	start, ticker := time.Now(), time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {

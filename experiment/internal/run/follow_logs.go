@@ -14,7 +14,7 @@ import (
 
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // in somebody else's cluster, is left without the file.
-func (r *recording) followLogs() (end func() error, err error) {
+func (r *activeRun) followLogs() (end func() error, err error) {
 	o := serverlog.Options{Mask: r.secretMasker(), Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
 	if known := systems.SystemAbilitiesOf(r.Site.System).Phrases; known != nil {
 		phrases := known()

@@ -13,12 +13,12 @@ import (
 
 // How often a cluster is asked for its leader, and how often anything is asked if somebody else runs it.
 const (
-	reignEvery   = 200 * time.Millisecond
-	foreignEvery = time.Second
+	leaderPollInterval  = 200 * time.Millisecond
+	foreignPollInterval = time.Second
 )
 
 // followLeaders records who leads the cluster, until end is called.
-func (r *recording) followLeaders() (end func()) {
+func (r *activeRun) followLeaders() (end func()) {
 	note := func(e histories.Event) {
 		r.rec.Note(e)
 		r.elections.Observe(e)
@@ -34,12 +34,12 @@ func (r *recording) followLeaders() (end func()) {
 	}
 	o := roles.Options{
 		Leadership: roles.OfCluster(r.cluster.ClusterWithAbilities), Keys: []histories.Value{histories.Nil},
-		Now: r.historyTime, LeadersEvery: reignEvery, Electing: r.failovers.Electing, Note: note,
-		RolesEvery: r.Site.RolesEvery, HurriedEvery: r.Site.HurriedEvery,
+		Now: r.historyTime, LeadersInterval: leaderPollInterval, Electing: r.failovers.Electing, Note: note,
+		RolesInterval: r.Site.RolesInterval, HurriedInterval: r.Site.HurriedInterval,
 	}
 	if r.Site.Remote {
-		o.LeadersEvery = foreignEvery
-		o.RolesEvery = foreignEvery
+		o.LeadersInterval = foreignPollInterval
+		o.RolesInterval = foreignPollInterval
 	}
 	follower := roles.NewFollower(o)
 	r.whyAwayByRole = follower.WhyAway
@@ -47,7 +47,7 @@ func (r *recording) followLeaders() (end func()) {
 }
 
 // noteLeaderOnly records what only leaders serve, if there is any such thing.
-func (r *recording) noteLeaderOnly(l histories.LeaderOnly) {
+func (r *activeRun) noteLeaderOnly(l histories.LeaderOnly) {
 	if l.Writes || len(l.Paths) > 0 {
 		r.rec.Note(l.Event())
 	}
@@ -55,7 +55,7 @@ func (r *recording) noteLeaderOnly(l histories.LeaderOnly) {
 
 // noteMembers records the nodes of each role, so that the checks can tell what a majority is. Of a
 // cluster that somebody else runs, only some may be known.
-func (r *recording) noteMembers() {
+func (r *activeRun) noteMembers() {
 	if r.Site.Remote && !r.IsElection() {
 		return
 	}

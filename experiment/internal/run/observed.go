@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// observed is what happened under load, to be compared with what was asked for.
-type observed struct {
+// loadObservations is what happened under load, to be compared with what was asked for.
+type loadObservations struct {
 	counts     func() workloads.Counts
 	processors cputime.Ticks // at the beginning
 
@@ -34,27 +34,27 @@ type observed struct {
 	recovery *time.Timer
 }
 
-func newObserved(counts func() workloads.Counts) *observed {
+func newObserved(counts func() workloads.Counts) *loadObservations {
 	processors, _ := cputime.Read() // unknown ones are never busy
-	return &observed{counts: counts, processors: processors, since: time.Now(), first: counts()}
+	return &loadObservations{counts: counts, processors: processors, since: time.Now(), first: counts()}
 }
 
-// event records an event of the nemesis.
-func (o *observed) event(e histories.Event) {
+// recordEvent records an event of the nemesis.
+func (o *loadObservations) recordEvent(e histories.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.events = append(o.events, e)
 }
 
 // noteRoll records that there was a rolling restart.
-func (o *observed) noteRoll() {
+func (o *loadObservations) noteRoll() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.rollBegan = true
 }
 
-// fault records that something is broken, or with "" that it is healed.
-func (o *observed) fault(what string) {
+// recordFault records that something is broken, or with "" that it is healed.
+func (o *loadObservations) recordFault(what string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.counts()
@@ -71,7 +71,7 @@ func (o *observed) fault(what string) {
 		return
 	}
 	var recovery *time.Timer
-	recovery = time.AfterFunc(recoveryTime, func() {
+	recovery = time.AfterFunc(recoveryPeriod, func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if o.recovery == recovery {
@@ -81,23 +81,23 @@ func (o *observed) fault(what string) {
 	o.recovery = recovery
 }
 
-// end records the end of the load.
-func (o *observed) end() { o.fault("the end") }
+// recordLoadEnd records the end of the load.
+func (o *loadObservations) recordLoadEnd() { o.recordFault("the end") }
 
 const (
 	// enoughRate is the fraction of the requested rate below which the rate counts as
-	// missed, and enoughCalm how long nothing must be broken for that to be judged.
-	enoughRate = 0.8
-	enoughCalm = 2 * time.Second
-	// recoveryTime is for how long after a heal the rate is not judged.
-	recoveryTime = time.Second
+	// missed, and minCalmPeriod how long nothing must be broken for that to be judged.
+	enoughRate    = 0.8
+	minCalmPeriod = 2 * time.Second
+	// recoveryPeriod is for how long after a heal the rate is not judged.
+	recoveryPeriod = time.Second
 	// manyUnsent is the fraction of operations that could not be sent from which on
 	// it is reported.
 	manyUnsent = 0.05
 )
 
-// missed returns what was asked for and did not happen.
-func (o *observed) missed(p *plan.Plan) (missed []checker.Note) {
+// unmetRequests returns what was asked for and did not happen.
+func (o *loadObservations) unmetRequests(p *plan.Plan) (missed []checker.Note) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	struck := histories.FaultSpans(o.events)
@@ -108,9 +108,9 @@ func (o *observed) missed(p *plan.Plan) (missed []checker.Note) {
 		switch {
 		case meant == nil, meant[0].Rolls() && o.rollBegan:
 			continue
-		case !did(struck, meant):
+		case !anyWasInForce(struck, meant):
 			what = "was never injected"
-		case meant[0].Name() == asked && meant[0].Available(p.Site.Shape) == nil && !did(struck, meant[:1]):
+		case meant[0].Name() == asked && meant[0].Available(p.Site.Shape) == nil && !anyWasInForce(struck, meant[:1]):
 			what = "was injected only as " + meant[1].Name()
 		default:
 			continue
@@ -123,7 +123,7 @@ func (o *observed) missed(p *plan.Plan) (missed []checker.Note) {
 	}
 	// A client skips what is due while it waits for an answer, so even a healthy cluster stays below
 	// the rate, by a share that grows with its latency. The default rate is thus only an upper limit.
-	if rate := float64(o.done) / o.calm.Seconds(); p.RateChosen && o.calm >= enoughCalm && rate < enoughRate*p.Rate {
+	if rate := float64(o.done) / o.calm.Seconds(); p.RateChosen && o.calm >= minCalmPeriod && rate < enoughRate*p.Rate {
 		missed = append(missed, checker.Note{Code: checker.CodeRateMissed, Text: fmt.Sprintf("the rate of %.0f operations per second was not reached. Without faults, %.0f per second completed. Clients skipped %d operations while they waited for answers",
 			p.Rate, rate, c.Shed)})
 		advice := "to reach the rate, use more --clients"
@@ -138,8 +138,8 @@ func (o *observed) missed(p *plan.Plan) (missed []checker.Note) {
 	return missed
 }
 
-// did reports whether one of the faults was in force.
-func did(struck []histories.FaultSpan, faults []nemesis.Fault) bool {
+// anyWasInForce reports whether one of the faults was in force.
+func anyWasInForce(struck []histories.FaultSpan, faults []nemesis.Fault) bool {
 	return slices.ContainsFunc(struck, func(s histories.FaultSpan) bool {
 		return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() == s.Name })
 	})

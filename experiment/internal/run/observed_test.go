@@ -11,7 +11,7 @@ import (
 func TestAFamilyOfFaultsHappenedWithOneOfThem(t *testing.T) {
 	struck := []histories.FaultSpan{{Fault: histories.Fault{Name: "kill-node"}}}
 	for asked, want := range map[string]bool{"kill": true, "kill-node": true, "kill-leader": false, "pause": false} {
-		if meant, _ := nemesis.Parse(asked, nemesis.Settings{}); did(struck, meant) != want {
+		if meant, _ := nemesis.Parse(asked, nemesis.Settings{}); anyWasInForce(struck, meant) != want {
 			t.Errorf("%s: %v", asked, !want)
 		}
 	}

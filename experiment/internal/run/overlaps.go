@@ -15,7 +15,7 @@ import (
 const untilCancelled = time.Duration(1 << 61)
 
 // observeHistory passes each further event to the watches of failovers and of overlapping leaders.
-func (r *recording) observeHistory() {
+func (r *activeRun) observeHistory() {
 	if !r.Overlaps.IsSet() {
 		r.rec.Observe(r.failovers.Observe)
 		return
@@ -29,7 +29,7 @@ func (r *recording) observeHistory() {
 
 // awaitOverlaps returns once each old leader has stopped or has exceeded the limit. It returns at once if the
 // requirements do not ask about overlaps.
-func (r *recording) awaitOverlaps(ctx context.Context) {
+func (r *activeRun) awaitOverlaps(ctx context.Context) {
 	if r.overlaps == nil {
 		return
 	}
@@ -43,8 +43,8 @@ func (r *recording) awaitOverlaps(ctx context.Context) {
 	if r.Overlaps.Limit == 0 {
 		event = "to stop or to do its next job"
 	}
-	r.watch.awaiting(fmt.Sprintf("the old leader %s %s (at most %v)", old, event, r.Overlaps.MaxWait()))
-	defer r.watch.awaiting("")
+	r.watch.reportAwaiting(fmt.Sprintf("the old leader %s %s (at most %v)", old, event, r.Overlaps.MaxWait()))
+	defer r.watch.reportAwaiting("")
 	for sleep.For(ctx, overlap.PollInterval) && wait.Pending(now()) != "" {
 	}
 }
@@ -52,7 +52,7 @@ func (r *recording) awaitOverlaps(ctx context.Context) {
 // awaitEndOfLoad returns when the time of the load is up and no overlap is left to measure. If the nemesis holds its
 // faults, the last of them may end after that time, and the cluster then still gets its rest. played is closed when the
 // nemesis has finished.
-func (r *recording) awaitEndOfLoad(ctx context.Context, n *nemesis.Nemesis, played <-chan struct{}) {
+func (r *activeRun) awaitEndOfLoad(ctx context.Context, n *nemesis.Nemesis, played <-chan struct{}) {
 	end := time.Now().Add(r.Load)
 	rest := time.Duration(0)
 	if n.Succession != nil && n.Succession.AwaitOverlaps != nil {

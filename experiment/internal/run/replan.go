@@ -12,29 +12,29 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// leaderTime is how long the leader is looked for, to say who it is.
-const leaderTime = 5 * time.Second
+// findLeaderTimeout is how long the leader is looked for, to say who it is.
+const findLeaderTimeout = 5 * time.Second
 
 // sayLeader says who leads the cluster that was found.
-func (r *recording) sayLeader(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+func (r *activeRun) sayLeader(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, findLeaderTimeout)
 	defer cancel()
 	leader, epoch, err := currentLeader(ctx, r.cluster.ClusterWithAbilities)
 	switch n, known := epoch.Get(); {
 	case err != nil:
-		r.watch.say("the leader is not known: %v", err)
+		r.watch.printProgress("the leader is not known: %v", err)
 	case known:
-		r.watch.say("%s leads, in epoch %d", leader, n)
+		r.watch.printProgress("%s leads, in epoch %d", leader, n)
 	default:
-		r.watch.say("%s leads", leader)
+		r.watch.printProgress("%s leads", leader)
 	}
 }
 
 // fitToCluster fits the plan and run.json to the cluster that has started.
-func (r *recording) fitToCluster(ctx context.Context) error {
+func (r *activeRun) fitToCluster(ctx context.Context) error {
 	if remarks := systems.DataAbilitiesOf(r.cluster.Running).Remarks; remarks != nil {
 		for _, text := range remarks() { // such as what will stay behind
-			r.watch.say("%s", text)
+			r.watch.printProgress("%s", text)
 		}
 	}
 	if r.cluster.Shape != nil {
@@ -59,7 +59,7 @@ func (r *recording) fitToCluster(ctx context.Context) error {
 }
 
 // planAgain draws the faults again, now that the shape and the timeouts of the cluster are known.
-func (r *recording) planAgain(ctx context.Context) error {
+func (r *activeRun) planAgain(ctx context.Context) error {
 	r.sayLeader(ctx)
 	again, err := r.Again(*r.cluster.Shape)
 	if err != nil {
@@ -73,14 +73,14 @@ func (r *recording) planAgain(ctx context.Context) error {
 	return nil
 }
 
-func (r *recording) sayLeftOut() {
+func (r *activeRun) sayLeftOut() {
 	for _, left := range r.LeftOut {
-		r.watch.say("%s", left.Text)
+		r.watch.printProgress("%s", left.Text)
 	}
 }
 
 // sayTimes says how long the run and its faults will take, which follows from the cluster's timeouts.
-func (r *recording) sayTimes(usual systems.Usual) {
+func (r *activeRun) sayTimes(usual systems.Usual) {
 	if len(r.Windows) == 0 {
 		return
 	}
@@ -91,10 +91,10 @@ func (r *recording) sayTimes(usual systems.Usual) {
 		length = fmt.Sprintf("a fault at a leader lasts until that is replaced, at most %v", longest)
 	}
 	if usual.Session > 0 {
-		r.watch.say("the cluster gives up a node after %v of silence", usual.Session)
+		r.watch.printProgress("the cluster gives up a node after %v of silence", usual.Session)
 	}
-	r.watch.say("%s, and clients run for %v", length, r.Load)
+	r.watch.printProgress("%s, and clients run for %v", length, r.Load)
 	if longest <= usual.Session {
-		r.watch.say("that is too short for a failover: leave out --time and --fault-for, or raise them")
+		r.watch.printProgress("that is too short for a failover: leave out --time and --fault-for, or raise them")
 	}
 }

@@ -72,8 +72,8 @@ type Result struct {
 	LoadBegan bool
 }
 
-// recording is a run in progress.
-type recording struct {
+// activeRun is a run in progress.
+type activeRun struct {
 	*plan.Plan
 	job     Job
 	watch   Watch
@@ -113,8 +113,8 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	r := &recording{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, secrets: secretsOf(job.Plan.Site.System)}
-	r.watch.say("run %s, seed %d", created.Dir, r.Seed)
+	r := &activeRun{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, secrets: secretsOf(job.Plan.Site.System)}
+	r.watch.printProgress("run %s, seed %d", created.Dir, r.Seed)
 	if r.Schedule != "" {
 		r.sayLeftOut()
 	}
@@ -143,7 +143,7 @@ func isOnlyRefusal(err error) bool {
 
 // startAndRun starts the system, does the experiment on it and ends it. The outcome counts only
 // without an error.
-func (r *recording) startAndRun(ctx context.Context, needs place.Needs) (outcome runs.Outcome, err error) {
+func (r *activeRun) startAndRun(ctx context.Context, needs place.Needs) (outcome runs.Outcome, err error) {
 	stopWatchdog, err := place.StartWatchdog(r.Site, r.run.Dir)
 	if err != nil {
 		return outcome, err
@@ -172,7 +172,7 @@ func (r *recording) startAndRun(ctx context.Context, needs place.Needs) (outcome
 	return r.recordHistory(ctx)
 }
 
-func (r *recording) startCluster(ctx context.Context, needs place.Needs) (err error) {
+func (r *activeRun) startCluster(ctx context.Context, needs place.Needs) (err error) {
 	if r.Site.Starting != "" {
 		done := r.watch.sayWhileBusy(r.Site.Starting + " " + r.Site.System.Describe().Name)
 		defer done()
@@ -184,7 +184,7 @@ func (r *recording) startCluster(ctx context.Context, needs place.Needs) (err er
 }
 
 // recordHistory lets the clients work in all phases, and then adds what the system committed.
-func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, err error) {
+func (r *activeRun) recordHistory(ctx context.Context) (outcome runs.Outcome, err error) {
 	file, err := load.Named(r.Workload).CreateFile(r.run)
 	if err != nil {
 		return outcome, err
@@ -201,7 +201,7 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 	r.clients = &load.Env{
 		Spec: r.Work, Cluster: r.cluster.ClusterWithAbilities, Connected: r.Site.Kind == systems.Connected, Hosts: r.cluster.Hosts,
 		NeedsSpares: r.needsSpares(), Preflight: r.job.Preflight,
-		Store: r.job.Store, Run: r.run, Recorder: r.rec, Say: r.watch.say,
+		Store: r.job.Store, Run: r.run, Recorder: r.rec, Say: r.watch.printProgress,
 	}
 	unobserve := r.observePlace()
 	w, err := r.clients.Begin(ctx)
@@ -235,14 +235,14 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 }
 
 // needsSpares reports whether a fault may make the leader change.
-func (r *recording) needsSpares() bool {
+func (r *activeRun) needsSpares() bool {
 	hasLeaders := !r.Site.Shape.Leaderless || r.Work.Offer.KeyLeaders
 	return r.SpareClients > 0 && r.HasFaults() && len(r.cluster.Nodes()) > 1 && hasLeaders
 }
 
 // observePlace records in the history what the place does to the nodes, until stop is called. That adds
 // the place's warnings to the run.
-func (r *recording) observePlace() (stop func() error) {
+func (r *activeRun) observePlace() (stop func() error) {
 	if r.cluster.Observe != nil {
 		r.cluster.Observe(func(f histories.Fault) { f.Instant(r.rec.Note) })
 	}
@@ -263,7 +263,7 @@ func remarksOf(list func() []string) []checker.Note {
 }
 
 // startClock makes this moment 0 s of the history and of the servers' logs.
-func (r *recording) startClock() error {
+func (r *activeRun) startClock() error {
 	start := clock.ThisMoment()
 	r.start.Store(&start)
 	r.logs.Begin(start.Mono)
@@ -280,7 +280,7 @@ func (r *recording) startClock() error {
 
 // historyTime returns the time of the history. It is 0 until the load begins, so that it agrees with the times of
 // schedules and of the progress. What happens before then is ordered by its position alone.
-func (r *recording) historyTime() int64 {
+func (r *activeRun) historyTime() int64 {
 	start := r.start.Load()
 	if start == nil {
 		return 0
@@ -293,7 +293,7 @@ var errNothingSucceeded = errors.New("no operation succeeded, so there is nothin
 
 // runPhases does the experiment. When ctx is over it heals, and returns without an error
 // if something was recorded.
-func (r *recording) runPhases(ctx context.Context, w load.Work) error {
+func (r *activeRun) runPhases(ctx context.Context, w load.Work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.cluster.Died(), err)
 	}
@@ -322,7 +322,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	before := w.Counts().OK
 	missed, err := r.loadUnderFaults(ctx, w)
 	if r.notRestarted != nil { // final reads would only show that it is missing
-		r.watch.say("%s did not restart; the history ends here", r.notRestarted[0].Node)
+		r.watch.printProgress("%s did not restart; the history ends here", r.notRestarted[0].Node)
 		return err
 	}
 	// A node that ended by itself is often why the rest failed.
@@ -333,18 +333,18 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 		return errNothingSucceeded
 	}
 	if ctx.Err() != nil {
-		r.watch.say("all faults are healed; the history ends here")
-		return r.warn(nil) // what was missed for lack of time goes without saying
+		r.watch.printProgress("all faults are healed; the history ends here")
+		return r.recordWarnings(nil) // what was missed for lack of time goes without saying
 	}
-	if err := r.warn(missed); err != nil {
+	if err := r.recordWarnings(missed); err != nil {
 		return err
 	}
 	if r.stalled { // the schedule has waited already
-		r.watch.say("%v; the history ends here", nemesis.ErrNotRecovered)
+		r.watch.printProgress("%v; the history ends here", nemesis.ErrNotRecovered)
 		return nil
 	}
 	healed := time.Now()
-	settled, err := r.settle(ctx, w)
+	settled, err := r.awaitAgreement(ctx, w)
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
@@ -356,7 +356,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	return errors.Join(err, folder.Warn(r.run, nodesDown(ctx, signs)), r.cluster.Died(), r.rec.Err())
 }
 
-// warn records in the run what was asked for and not done. The verdict shows it.
-func (r *recording) warn(missed []checker.Note) error {
+// recordWarnings records in the run what was asked for and not done. The verdict shows it.
+func (r *activeRun) recordWarnings(missed []checker.Note) error {
 	return folder.Warn(r.run, slices.Concat(missed, remarksOf(r.cluster.Can.ListWarnings), r.LeftOut))
 }

@@ -30,7 +30,7 @@ func awaitService(ctx context.Context, counts func() workloads.Counts, period ti
 // playedSchedule is the schedule that a run carries out. Its file grows with each fault that ends, so
 // that a killed run has one too.
 type playedSchedule struct {
-	r     *recording
+	r     *activeRun
 	steps nemesis.Script
 	file  *os.File
 }

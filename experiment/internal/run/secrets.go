@@ -24,7 +24,7 @@ func secretsOf(s systems.System) secrets.Mask {
 }
 
 // secretMasker returns the function that hides the system's secrets in a text.
-func (r *recording) secretMasker() func(string) string {
+func (r *activeRun) secretMasker() func(string) string {
 	if masker := systems.SystemAbilitiesOf(r.Site.System).Masker; masker != nil {
 		own := masker()
 		return func(text string) string { return own(r.secrets.Hide(text)) }
@@ -34,7 +34,7 @@ func (r *recording) secretMasker() func(string) string {
 
 // hideSecretsInNodes takes the secrets out of the settings and logs of nodes that have ended. The journals beside
 // them stay as they are, since stalemate clean may need every word.
-func (r *recording) hideSecretsInNodes() error {
+func (r *activeRun) hideSecretsInNodes() error {
 	dir := r.run.Path(folder.NodesDir)
 	entries, _ := os.ReadDir(dir) // a run may have none
 	var failures error

@@ -18,7 +18,7 @@ import (
 const logLines = 30
 
 // logOf returns the path of a node's output.
-func (r *recording) logOf(node string) string {
+func (r *activeRun) logOf(node string) string {
 	if r.cluster.Can.LogFile != nil {
 		return r.cluster.Can.LogFile(node)
 	}
@@ -27,7 +27,7 @@ func (r *recording) logOf(node string) string {
 
 // readServerLogs adds to run.json the crashes, including the crashes in failure, and the counts of logged events.
 // Call it after the nodes have stopped, or the last lines of containers may be missing.
-func (r *recording) readServerLogs(failure error) error {
+func (r *activeRun) readServerLogs(failure error) error {
 	info := r.run.Info
 	info.Crashes = crashedNodes(errors.Join(r.died, failure), r.notRestarted)
 	mask := r.secretMasker()

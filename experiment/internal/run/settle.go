@@ -15,24 +15,24 @@ import (
 // default. If they agree then, the final reads are fresh, and the run is undecided since it did not settle in
 // time. A node that is stuck is still stale.
 const (
-	mostOvertime  = 10 * time.Second
-	overtimePause = 50 * time.Millisecond
+	maxOvertime          = 10 * time.Second
+	overtimePollInterval = 50 * time.Millisecond
 )
 
-// settle waits until the final reads may begin, and reports whether the nodes agreed within Settle.
-func (r *recording) settle(ctx context.Context, w load.Work) (inTime bool, _ error) {
-	r.watch.say("waiting until all nodes agree, for at most %s", r.Settle)
+// awaitAgreement waits until the final reads may begin, and reports whether the nodes agreed within Settle.
+func (r *activeRun) awaitAgreement(ctx context.Context, w load.Work) (inTime bool, _ error) {
+	r.watch.printProgress("waiting until all nodes agree, for at most %s", r.Settle)
 	began := time.Now()
 	difference := w.Settle(ctx)
 	if difference == nil || ctx.Err() != nil {
 		return difference == nil, nil
 	}
-	r.watch.say("%v", difference)
-	overtime := min(mostOvertime, r.Site.System.Describe().Usual.Settle-r.Settle)
+	r.watch.printProgress("%v", difference)
+	overtime := min(maxOvertime, r.Site.System.Describe().Usual.Settle-r.Settle)
 	if overtime <= 0 {
 		return false, nil
 	}
-	r.watch.say("waiting for at most %s more, to tell a slow node from a stuck one", overtime)
+	r.watch.printProgress("waiting for at most %s more, to tell a slow node from a stuck one", overtime)
 	if !settlesWithin(ctx, w, overtime) {
 		return false, nil
 	}
@@ -47,7 +47,7 @@ func settlesWithin(ctx context.Context, w load.Work, limit time.Duration) bool {
 		if ctx.Err() != nil {
 			return false
 		}
-		time.Sleep(overtimePause)
+		time.Sleep(overtimePollInterval)
 	}
 	return true
 }

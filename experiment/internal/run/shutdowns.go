@@ -72,7 +72,7 @@ func unfinishedRolls(rolls []nemesis.RollingRestartResult) (warnings []checker.N
 }
 
 // showSyncWait is nemesis.Nemesis.AwaitingSync.
-func (r *recording) showSyncWait(nodes []string, limit time.Duration) (done func()) {
-	r.watch.awaiting(fmt.Sprintf("%s to catch up (at most %v)", english.List(nodes), limit))
-	return func() { r.watch.awaiting("") }
+func (r *activeRun) showSyncWait(nodes []string, limit time.Duration) (done func()) {
+	r.watch.reportAwaiting(fmt.Sprintf("%s to catch up (at most %v)", english.List(nodes), limit))
+	return func() { r.watch.reportAwaiting("") }
 }

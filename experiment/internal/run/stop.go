@@ -16,40 +16,40 @@ import (
 var errStopped = errors.New("a promise was broken")
 
 const (
-	// checkAgain is the shortest pause between two checks of a growing history, and checkShare the
+	// minCheckInterval is the shortest pause between two checks of a growing history, and checkShare the
 	// fraction of the time that checks may take.
-	checkAgain = time.Second
-	checkShare = 0.1
-	// checkLimit limits each check.
-	checkLimit = 5 * time.Second
+	minCheckInterval = time.Second
+	checkShare       = 0.1
+	// checkTimeout limits each check.
+	checkTimeout = 5 * time.Second
 )
 
 // stopEarly checks the history from time to time while it is recorded, and calls stop once a
 // promise is broken for certain.
-func (r *recording) stopEarly(ctx context.Context, stop func()) {
-	for pause := checkAgain; ; {
+func (r *activeRun) stopEarly(ctx context.Context, stop func()) {
+	for pause := minCheckInterval; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(pause):
 		}
 		start := time.Now()
-		if r.broken(ctx) {
+		if r.isPromiseBroken(ctx) {
 			stop()
 			return
 		}
-		pause = max(checkAgain, time.Duration(float64(time.Since(start))/checkShare))
+		pause = max(minCheckInterval, time.Duration(float64(time.Since(start))/checkShare))
 	}
 }
 
-// broken reports whether the history so far breaks a promise. If it cannot be checked yet,
+// isPromiseBroken reports whether the history so far breaks a promise. If it cannot be checked yet,
 // nothing is broken.
-func (r *recording) broken(ctx context.Context) bool {
+func (r *activeRun) isPromiseBroken(ctx context.Context) bool {
 	h, err := folder.HistorySoFar(r.run)
 	if err != nil {
 		return false
 	}
-	v, err := r.job.Judge(ctx, &r.run.Info, h, nil, checker.Options{Timeout: checkLimit})
+	v, err := r.job.Judge(ctx, &r.run.Info, h, nil, checker.Options{Timeout: checkTimeout})
 	if err != nil {
 		return false
 	}
@@ -76,7 +76,7 @@ func isFinal(v *checker.Verdict) bool {
 	return false
 }
 
-// stopped says how long a run lasted that was stopped early.
-func (r *recording) stopped(after time.Duration) string {
+// describeEarlyStop says how long a run lasted that was stopped early.
+func (r *activeRun) describeEarlyStop(after time.Duration) string {
 	return fmt.Sprintf("the run was stopped after %s of %s, because %v", after.Round(time.Second/10), r.Load, errStopped)
 }

@@ -9,33 +9,33 @@ import (
 
 // awaitSuccession returns what makes a fault last until it has deposed the leader, or nil if faults
 // have a fixed length.
-func (r *recording) awaitSuccession(ctx context.Context) *nemesis.Succession {
+func (r *activeRun) awaitSuccession(ctx context.Context) *nemesis.Succession {
 	can := r.cluster.Can
 	if r.DeposeWithin == 0 || (can.Elects != nil && !can.Elects()) || len(r.cluster.Nodes()) < 2 {
 		return nil
 	}
 	if r.Pace != nil {
-		r.Pace.Steady = r.service().Steady
-		r.Pace.AwaitWrite = r.service().AwaitWrite
+		r.Pace.Steady = r.currentServiceMonitor().Steady
+		r.Pace.AwaitWrite = r.currentServiceMonitor().AwaitWrite
 		if can.Tick != nil {
 			tick := can.Tick(ctx)
 			r.Pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick) }
 		}
 	}
-	s := &nemesis.Succession{Replaced: r.service().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
+	s := &nemesis.Succession{Replaced: r.currentServiceMonitor().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
 	if r.HoldsFaults() {
 		s.AwaitOverlaps = r.awaitOverlaps
 	}
 	return s
 }
 
-// service tells the nemesis when a leader is replaced, and when the cluster works.
-type service interface {
+// serviceMonitor tells the nemesis when a leader is replaced, and when the cluster works.
+type serviceMonitor interface {
 	nemesis.Writes
 	Steady() time.Duration
 }
 
-func (r *recording) service() service {
+func (r *activeRun) currentServiceMonitor() serviceMonitor {
 	if r.clients.Election != nil {
 		return r.clients.Election
 	}

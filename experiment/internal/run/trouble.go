@@ -7,7 +7,7 @@ import (
 )
 
 // confirmTrouble records whether the moment of the run's trouble came, if it has one. The history must be complete.
-func (r *recording) confirmTrouble() error {
+func (r *activeRun) confirmTrouble() error {
 	trouble, ok := r.RealTrouble()
 	if !ok {
 		return nil
@@ -23,9 +23,9 @@ func (r *recording) confirmTrouble() error {
 	return folder.KeepTrouble(r.run, &result)
 }
 
-// enough returns what tells the nemesis to leave out the rest of a schedule. A trouble needs no further round once its
+// earlyEndCondition returns what tells the nemesis to leave out the rest of a schedule. A trouble needs no further round once its
 // moment has come. What the system committed is read only at the end, so until then the changes that clients saw count.
-func (r *recording) enough() func() bool {
+func (r *activeRun) earlyEndCondition() func() bool {
 	if !r.PlaysTrouble() {
 		return r.watch.Enough
 	}
@@ -37,7 +37,7 @@ func (r *recording) enough() func() bool {
 		}
 		came := trouble.Confirm(leadership.SoFar(seen), troubles.FaultsIn(seen), "").MomentCame
 		if !came {
-			r.watch.say("the faults have missed the moment of %s; trying again", trouble.Name)
+			r.watch.printProgress("the faults have missed the moment of %s; trying again", trouble.Name)
 		}
 		return came
 	}

@@ -12,26 +12,26 @@ import (
 )
 
 const (
-	// comebackLimit is how long the next fault waits for the victims of the last.
-	comebackLimit = 15 * time.Second
-	comebackPoll  = 50 * time.Millisecond
-	// briefComeback is a wait that is not worth a word.
-	briefComeback = 2 * time.Second
+	// recoveryTimeout is how long the next fault waits for the victims of the last.
+	recoveryTimeout      = 15 * time.Second
+	recoveryPollInterval = 50 * time.Millisecond
+	// maxUnreportedRecovery is a wait that is not worth a word.
+	maxUnreportedRecovery = 2 * time.Second
 )
 
-// victims keeps a fault from beginning before the victims of the last fault are back. A member of MySQL
+// victimTracker keeps a fault from beginning before the victims of the last fault are back. A member of MySQL
 // rejoins some seconds after its partition has healed. If another is cut off meanwhile, no majority is
 // left, and nothing is tested.
-type victims struct {
-	*recording
+type victimTracker struct {
+	*activeRun
 	// lost are the nodes that did not come back, and are not waited for again.
 	lost     []string
 	warnings []checker.Note
 }
 
-// await is nemesis.Nemesis.AwaitVictims.
-func (v *victims) await(ctx context.Context, fault histories.Fault) (goOn bool) {
-	limit := comebackLimit
+// awaitRecovery is nemesis.Nemesis.AwaitVictims.
+func (v *victimTracker) awaitRecovery(ctx context.Context, fault histories.Fault) (goOn bool) {
+	limit := recoveryTimeout
 	election := v.clients.Election
 	if election != nil { // a lease may have to run out
 		limit = max(limit, v.Settle)
@@ -44,18 +44,18 @@ func (v *victims) await(ctx context.Context, fault histories.Fault) (goOn bool) 
 			continue
 		}
 		why := v.whyAway(limited, node, healed)
-		for why != "" && sleep.For(limited, comebackPoll) {
+		for why != "" && sleep.For(limited, recoveryPollInterval) {
 			why = v.whyAway(limited, node, healed)
 		}
-		if waited := time.Since(healed); why != "" && waited > briefComeback {
+		if waited := time.Since(healed); why != "" && waited > maxUnreportedRecovery {
 			v.lost = append(v.lost, node)
-			v.warn(node, fault.Name, why, waited, ctx.Err() != nil)
+			v.warnNotRecovered(node, fault.Name, why, waited, ctx.Err() != nil)
 		}
 	}
 	return election == nil || election.HasLeader()
 }
 
-func (v *victims) whyAway(ctx context.Context, node string, healed time.Time) string {
+func (v *victimTracker) whyAway(ctx context.Context, node string, healed time.Time) string {
 	if why := v.whyAwayByRole(node, healed); why != "" {
 		return why
 	}
@@ -65,7 +65,7 @@ func (v *victims) whyAway(ctx context.Context, node string, healed time.Time) st
 	return ""
 }
 
-func (v *victims) warn(node, fault, why string, waited time.Duration, runEnded bool) {
+func (v *victimTracker) warnNotRecovered(node, fault, why string, waited time.Duration, runEnded bool) {
 	effect := "Later faults may have met a weakened cluster; give it more time with --fault-rest"
 	if runEnded {
 		effect = "The run ended before another fault could begin; give it more time with --time and --fault-rest"

@@ -22,23 +22,23 @@ type Watch struct {
 	Awaiting func(what string)
 }
 
-func (w *Watch) say(format string, a ...any) {
+func (w *Watch) printProgress(format string, a ...any) {
 	if w.Say != nil {
 		w.Say(fmt.Sprintf(format, a...))
 	}
 }
 
-func (w *Watch) awaiting(what string) {
+func (w *Watch) reportAwaiting(what string) {
 	if w.Awaiting != nil {
 		w.Awaiting(what)
 	}
 }
 
-// stillEvery is how often a slow step says that it goes on.
-const stillEvery = 5 * time.Second
+// stillWaitingInterval is how often a slow step says that it goes on.
+const stillWaitingInterval = 5 * time.Second
 
 // sayWhileBusy says what is being done, and repeats that until done is called.
 func (w *Watch) sayWhileBusy(what string) (done func()) {
-	w.say("%s", what)
-	return sleep.Every(stillEvery, func(elapsed time.Duration) { w.say("still %s (%v)", what, elapsed) })
+	w.printProgress("%s", what)
+	return sleep.Every(stillWaitingInterval, func(elapsed time.Duration) { w.printProgress("still %s (%v)", what, elapsed) })
 }

@@ -10,7 +10,7 @@ import (
 
 // keepWritesFromLeader is nemesis.Nemesis.BeforeFault. If the run has a failover.WriteGate and the fault cuts off or
 // pauses the leader, it closes the gate for as long as that node may serve stale reads.
-func (r *recording) keepWritesFromLeader(ctx context.Context, f histories.Fault, healed <-chan struct{}) (inForce func()) {
+func (r *activeRun) keepWritesFromLeader(ctx context.Context, f histories.Fault, healed <-chan struct{}) (inForce func()) {
 	gate := r.clients.WriteGate
 	leader := r.leaderAmongTargets(f)
 	if gate == nil || leader == "" || !f.Traits.Any(histories.Cuts|histories.Pauses) {
@@ -29,7 +29,7 @@ func (r *recording) keepWritesFromLeader(ctx context.Context, f histories.Fault,
 }
 
 // roleOutlastsFault returns for how long an old leader may keep its role after its fault has healed.
-func (r *recording) roleOutlastsFault(ctx context.Context) time.Duration {
+func (r *activeRun) roleOutlastsFault(ctx context.Context) time.Duration {
 	if r.cluster.Can.Tick == nil {
 		return 0
 	}
@@ -37,7 +37,7 @@ func (r *recording) roleOutlastsFault(ctx context.Context) time.Duration {
 }
 
 // leaderAmongTargets returns the leader of the cluster if the fault hits it, also by chance. Otherwise it returns "".
-func (r *recording) leaderAmongTargets(f histories.Fault) string {
+func (r *activeRun) leaderAmongTargets(f histories.Fault) string {
 	if f.Deposes && len(f.Targets) > 0 {
 		return f.Targets[0]
 	}

@@ -52,39 +52,39 @@ const (
 
 // Size returns how much memory Pack needs.
 func (s *Signature) Size(c *SystemCall) uintptr {
-	var m copier
-	m.arguments(s, c)
+	var m argumentCopier
+	m.copyArguments(s, c)
 	return m.used
 }
 
 // Pack copies the data of a call to memory that the host sees at an address. It returns the arguments for the host.
 func (s *Signature) Pack(c *SystemCall, memory unsafe.Pointer, address uintptr) [6]uintptr {
-	return (&copier{phase: packing, memory: memory, address: address}).arguments(s, c)
+	return (&argumentCopier{phase: packing, memory: memory, address: address}).copyArguments(s, c)
 }
 
 // Unpack copies the results back, after the call has succeeded.
 func (s *Signature) Unpack(c *SystemCall, memory unsafe.Pointer, result uintptr) {
-	(&copier{phase: unpacking, memory: memory, left: result}).arguments(s, c)
+	(&argumentCopier{phase: unpacking, memory: memory, left: result}).copyArguments(s, c)
 }
 
-// copier goes through the arguments once in each phase. So each part has the same place each time.
-type copier struct {
-	phase         phase
+// argumentCopier goes through the arguments once in each phase. So each part has the same place each time.
+type argumentCopier struct {
+	phase         copyPhase
 	memory        unsafe.Pointer
 	address, used uintptr
 	// left is how many more elements have come Out.
 	left uintptr
 }
 
-type phase uint8
+type copyPhase uint8
 
 const (
-	measuring phase = iota
+	measuring copyPhase = iota
 	packing
 	unpacking
 )
 
-func (m *copier) arguments(s *Signature, c *SystemCall) [6]uintptr {
+func (m *argumentCopier) copyArguments(s *Signature, c *SystemCall) [6]uintptr {
 	args := c.Args
 	for i, p := range s.Parameters {
 		if p.Shape == OfCommand {
@@ -92,7 +92,7 @@ func (m *copier) arguments(s *Signature, c *SystemCall) [6]uintptr {
 		}
 		if p.Shape != Number && p.Shape != Descriptor && c.Pointer(i) != nil {
 			args[i] = m.address + m.used
-			m.argument(p, c, i)
+			m.copyArgument(p, c, i)
 		}
 	}
 	return args
@@ -117,26 +117,26 @@ func parameterOfCommand(command uintptr) Parameter {
 	return Parameter{}
 }
 
-func (m *copier) argument(p Parameter, c *SystemCall, i int) {
+func (m *argumentCopier) copyArgument(p Parameter, c *SystemCall, i int) {
 	own := c.Pointer(i)
 	count := uintptr(uint32(c.Args[min(i+1, len(c.Args)-1)]))
 	switch p.Shape {
 	case Text:
-		m.array(own, lengthOfText(own)+1, 1, In)
+		m.copyArray(own, lengthOfText(own)+1, 1, In)
 	case Value:
-		m.array(own, 1, uintptr(p.Size), p.Flow)
+		m.copyArray(own, 1, uintptr(p.Size), p.Flow)
 	case Array:
-		m.array(own, count, uintptr(p.Size), p.Flow)
+		m.copyArray(own, count, uintptr(p.Size), p.Flow)
 	case Sized:
 		if size := (*uint32)(c.Pointer(i + 1)); size != nil {
-			m.array(own, uintptr(*size), 1, InAndOut)
+			m.copyArray(own, uintptr(*size), 1, InAndOut)
 		}
 	case Vector:
-		m.vector(own, count, p.Flow)
+		m.copyVector(own, count, p.Flow)
 	case Message:
-		m.message((*header[unsafe.Pointer])(own), &reserve[header[uintptr]](m, 1)[0], p.Flow)
+		m.copyMessage((*header[unsafe.Pointer])(own), &reserveStructs[header[uintptr]](m, 1)[0], p.Flow)
 	case Messages:
-		m.messages(unsafe.Slice((*batchEntry[unsafe.Pointer])(own), count), p.Flow)
+		m.copyMessages(unsafe.Slice((*batchEntry[unsafe.Pointer])(own), count), p.Flow)
 	}
 }
 
@@ -147,13 +147,13 @@ func lengthOfText(text unsafe.Pointer) (n uintptr) {
 	return n
 }
 
-// array returns the address of its copy.
-func (m *copier) array(own unsafe.Pointer, count, size uintptr, flow Flow) uintptr {
+// copyArray returns the address of its copy.
+func (m *argumentCopier) copyArray(own unsafe.Pointer, count, size uintptr, flow Flow) uintptr {
 	if own == nil {
 		return 0
 	}
 	at := m.used
-	m.used += aligned(count * size)
+	m.used += alignTo8(count * size)
 	if flow == Out {
 		count = min(count, m.left)
 		m.left -= count
@@ -168,8 +168,8 @@ func (m *copier) array(own unsafe.Pointer, count, size uintptr, flow Flow) uintp
 	return m.address + at
 }
 
-// reserve returns room for structs that hold addresses.
-func reserve[T iovec[uintptr] | header[uintptr] | batchEntry[uintptr]](m *copier, count uintptr) []T {
+// reserveStructs returns room for structs that hold addresses.
+func reserveStructs[T iovec[uintptr] | header[uintptr] | batchEntry[uintptr]](m *argumentCopier, count uintptr) []T {
 	var one T
 	at := m.used
 	m.used += count * unsafe.Sizeof(one)
@@ -197,24 +197,24 @@ type (
 	}
 )
 
-func (m *copier) vector(own unsafe.Pointer, count uintptr, flow Flow) (address uintptr) {
+func (m *argumentCopier) copyVector(own unsafe.Pointer, count uintptr, flow Flow) (address uintptr) {
 	address = m.address + m.used
-	copies := reserve[iovec[uintptr]](m, count)
+	copies := reserveStructs[iovec[uintptr]](m, count)
 	for i, part := range unsafe.Slice((*iovec[unsafe.Pointer])(own), count) {
-		copies[i] = iovec[uintptr]{m.array(part.base, part.length, 1, flow), part.length}
+		copies[i] = iovec[uintptr]{m.copyArray(part.base, part.length, 1, flow), part.length}
 	}
 	return address
 }
 
-func (m *copier) message(own *header[unsafe.Pointer], copied *header[uintptr], flow Flow) {
+func (m *argumentCopier) copyMessage(own *header[unsafe.Pointer], copied *header[uintptr], flow Flow) {
 	ofRest := In
 	if flow == Out {
 		ofRest = InAndOut
 	}
 	h := header[uintptr]{nameLength: own.nameLength, flags: own.flags}
-	h.name = m.array(own.name, uintptr(own.nameLength), 1, ofRest)
-	h.vector = iovec[uintptr]{m.vector(own.vector.base, own.vector.length, flow), own.vector.length}
-	h.control = iovec[uintptr]{m.array(own.control.base, own.control.length, 1, ofRest), own.control.length}
+	h.name = m.copyArray(own.name, uintptr(own.nameLength), 1, ofRest)
+	h.vector = iovec[uintptr]{m.copyVector(own.vector.base, own.vector.length, flow), own.vector.length}
+	h.control = iovec[uintptr]{m.copyArray(own.control.base, own.control.length, 1, ofRest), own.control.length}
 	if m.phase == unpacking && flow == Out {
 		own.nameLength = copied.nameLength
 		own.control.length = copied.control.length
@@ -223,8 +223,8 @@ func (m *copier) message(own *header[unsafe.Pointer], copied *header[uintptr], f
 	*copied = h
 }
 
-func (m *copier) messages(own []batchEntry[unsafe.Pointer], flow Flow) {
-	copies := reserve[batchEntry[uintptr]](m, uintptr(len(own)))
+func (m *argumentCopier) copyMessages(own []batchEntry[unsafe.Pointer], flow Flow) {
+	copies := reserveStructs[batchEntry[uintptr]](m, uintptr(len(own)))
 	if m.phase == unpacking {
 		own = own[:m.left]
 	}
@@ -233,6 +233,6 @@ func (m *copier) messages(own []batchEntry[unsafe.Pointer], flow Flow) {
 			own[i].length = copies[i].length
 			m.left = uintptr(own[i].length)
 		}
-		m.message(&own[i].header, &copies[i].header, flow)
+		m.copyMessage(&own[i].header, &copies[i].header, flow)
 	}
 }

@@ -32,17 +32,17 @@ func (p Program) Command(seed int64, day time.Time) *exec.Cmd {
 // Build returns the running test with the seeded runtime. dir is the directory of the test's
 // package. It calls announce if the program is not in the cache. The error says why there can be none.
 func Build(ctx context.Context, dir string, announce func()) (Program, error) {
-	return build(ctx, dir, "", announce)
+	return buildProgram(ctx, dir, "", announce)
 }
 
 // BuildForDebugger is like Build, but the packages of the test's own module are not optimized.
 func BuildForDebugger(ctx context.Context, dir string) (Program, error) {
-	return build(ctx, dir, "-debug", func() {}, withoutOptimizations(mainModule))
+	return buildProgram(ctx, dir, "-debug", func() {}, withoutOptimizations(mainModule))
 }
 
-// build builds the seeded program with the test's build flags and some more. variant tells such
+// buildProgram builds the seeded program with the test's build flags and some more. variant tells such
 // programs apart in the cache.
-func build(ctx context.Context, dir, variant string, announce func(), flags ...string) (program Program, err error) {
+func buildProgram(ctx context.Context, dir, variant string, announce func(), flags ...string) (program Program, err error) {
 	if err := checkSupported(runtime.Version()); err != nil {
 		return "", err
 	}
@@ -128,14 +128,14 @@ func sumOfFile(name string) (string, error) {
 // markUsed reports whether a program is in the cache.
 func markUsed(p Program) bool { return os.Chtimes(string(p), time.Time{}, time.Now()) == nil }
 
-// keepFor is how long a program stays in the cache after its last use. Each change of the source
+// cacheRetention is how long a program stays in the cache after its last use. Each change of the source
 // makes a new one, and the go command keeps what it has compiled for much longer.
-const keepFor = time.Hour
+const cacheRetention = time.Hour
 
 func removeUnused(cache string) {
 	entries, _ := os.ReadDir(cache) // the build reports a directory that cannot be used
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && filepath.Ext(e.Name()) == programSuffix && time.Since(info.ModTime()) > keepFor {
+		if info, err := e.Info(); err == nil && filepath.Ext(e.Name()) == programSuffix && time.Since(info.ModTime()) > cacheRetention {
 			_ = os.Remove(filepath.Join(cache, e.Name())) // the next build tries again
 		}
 	}

@@ -61,10 +61,10 @@ const deepestStack = 64
 func OwnStack() Stack { return ownStack(deepestStack) }
 
 // CallerFrames yields the frames of the calling goroutine, from the caller's caller on.
-func CallerFrames(most int) iter.Seq[runtime.Frame] { return ownStack(most).frames() }
+func CallerFrames(maxFrames int) iter.Seq[runtime.Frame] { return ownStack(maxFrames).frames() }
 
-func ownStack(most int) Stack {
-	addresses := make(Stack, most)
+func ownStack(maxFrames int) Stack {
+	addresses := make(Stack, maxFrames)
 	return addresses[:runtime.Callers(4, addresses)]
 }
 

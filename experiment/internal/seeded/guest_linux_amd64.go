@@ -17,8 +17,8 @@ type Guest struct {
 	forecasts uintptr
 }
 
-// give has the guest carry out an order.
-func (g *Guest) give(o order) {
+// giveOrder has the guest carry out an order.
+func (g *Guest) giveOrder(o guestOrder) {
 	if g.ended { // its pid may be 0, and a signal to that would go to the whole group of this process
 		return
 	}
@@ -65,7 +65,7 @@ func (g *Guest) TakeTurn(c Clock) Turn {
 	g.box.preemption, g.box.historyBegan = settingsOfRuntime()
 	g.box.length = g.forecasts
 	g.forecasts = 0
-	g.give(takeTurn)
+	g.giveOrder(takeTurn)
 	SeededHooks.setInstant(g.box.instant)
 	t := Turn{IsBusy: g.box.isBusy, Printed: g.newOutput()}
 	if g.box.nextTimer != 0 {
@@ -89,25 +89,25 @@ func (g *Guest) Answer(r *Request) { g.box.push(&g.box.answers, r) }
 // Foretell adds a forecast for the next turn, which has to follow without a question in between. forecast gets the room
 // for the unread bytes.
 func (g *Guest) Foretell(forecast func(input []byte) Forecast) {
-	const longestInput = 32 << 10
+	const maxInput = 32 << 10
 	f, input := g.box.forecastAt(g.forecasts)
 	if len(input) < len(g.box.data)/2 {
 		input = nil
 	}
-	*f = forecast(input[:min(len(input), longestInput)])
+	*f = forecast(input[:min(len(input), maxInput)])
 	g.forecasts += f.size()
 }
 
-func (g *Guest) ask(o order, question Request, text string) (answer string, yes bool) {
+func (g *Guest) askQuestion(o guestOrder, question Request, text string) (answer string, yes bool) {
 	g.box.question = question
 	g.box.setText(text)
-	g.give(o)
+	g.giveOrder(o)
 	return g.box.text(), g.box.question.Result != 0
 }
 
 // Signal hands a signal to the guest, and reports whether the guest catches or ignores it. See [Process.Signal].
 func (g *Guest) Signal(number int) bool {
-	_, handled := g.ask(deliverSignal, Request{Number: uintptr(number)}, "")
+	_, handled := g.askQuestion(deliverSignal, Request{Number: uintptr(number)}, "")
 	return handled
 }
 
@@ -116,7 +116,7 @@ func (g *Guest) MakeCall(number uintptr, path string, args [6]uintptr) (int, err
 	if path != "" {
 		path += "\x00"
 	}
-	g.ask(makeCall, Request{Number: number, Args: args, Errno: uintptr(syscall.ESRCH)}, path)
+	g.askQuestion(makeCall, Request{Number: number, Args: args, Errno: uintptr(syscall.ESRCH)}, path)
 	if errno := g.box.question.Errno; errno != 0 {
 		return 0, syscall.Errno(errno)
 	}
@@ -136,12 +136,12 @@ func (g *Guest) DescribeCaller(r *Request) (programCaller string, preparesChild 
 	if r.Posted {
 		return "", false
 	}
-	return g.ask(describeCaller, Request{ID: r.ID}, "")
+	return g.askQuestion(describeCaller, Request{ID: r.ID}, "")
 }
 
 // Goroutines returns what [AllStacks] and [Locks] return in the guest.
 func (g *Guest) Goroutines() (stacks, locks string) {
-	stacks, _ = g.ask(listStacks, Request{}, "")
-	locks, _ = g.ask(listLocks, Request{}, "")
+	stacks, _ = g.askQuestion(listStacks, Request{}, "")
+	locks, _ = g.askQuestion(listLocks, Request{}, "")
 	return stacks, locks
 }

@@ -8,7 +8,7 @@ func TestAKilledGuestGetsNoOrder(t *testing.T) {
 	g.orders = -1
 	g.done = -1
 	g.Kill()
-	g.give(listStacks)
+	g.giveOrder(listStacks)
 	if g.box.order == listStacks {
 		t.Error("it has got one")
 	}

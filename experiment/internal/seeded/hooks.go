@@ -19,8 +19,8 @@ var SeededHooks struct {
 	noteLocks   func(more int)
 	locks       func() []Lock
 	monotonic   func() int64
-	instant     func() instant
-	setInstant  func(instant)
+	instant     func() clockState
+	setInstant  func(clockState)
 
 	// It sets these only in a guest.
 	enterAsGuest func()
@@ -52,8 +52,8 @@ var SeededHooks struct {
 	kindOf     func(pc uintptr) callerKind
 }
 
-// instant is the state of the true clock: the time of its last jump, and its latest reading.
-type instant struct{ now, lastReading int64 }
+// clockState is the state of the true clock: the time of its last jump, and its latest reading.
+type clockState struct{ now, lastReading int64 }
 
 // callerKind says whose code a return address is in.
 type callerKind uint8

@@ -28,14 +28,14 @@ const FirstHostFile = 512
 // sharedSize is the size of the shared memory, of which only the used pages exist.
 const sharedSize = 16 << 30
 
-// offset is a place in the shared memory, which each process has at another address. 0 stands for none.
-type offset uintptr
+// sharedOffset is a place in the shared memory, which each process has at another address. 0 stands for none.
+type sharedOffset uintptr
 
 // mailbox begins the shared memory. The rest holds requests.
 type mailbox struct {
-	order order
+	order guestOrder
 	// instant is set by both. The next three are set by the host, and nextTimer by the guest.
-	instant      instant
+	instant      clockState
 	clock        Clock
 	preemption   Preemption
 	historyBegan int64
@@ -43,7 +43,7 @@ type mailbox struct {
 	// isBusy is set if the guest has ended its turn early, and needs another at the same instant.
 	isBusy bool
 
-	requests, answers queue
+	requests, answers requestQueue
 	// question has the arguments and the result of an order other than takeTurn.
 	question Request
 	// length is how much of data is used. In a turn that has forecasts, and otherwise a text.
@@ -60,10 +60,10 @@ type mailbox struct {
 	data [256 << 20]byte
 }
 
-type order uintptr
+type guestOrder uintptr
 
 const (
-	takeTurn order = iota
+	takeTurn guestOrder = iota
 	deliverSignal
 	makeCall
 	describeCaller
@@ -78,7 +78,7 @@ type Request struct {
 	Result, Errno uintptr
 	// Posted is set if the guest knew the result from a forecast. It then waits for no answer.
 	Posted bool
-	next   offset
+	next   sharedOffset
 	// ID is the guest's number for it.
 	ID int
 }
@@ -98,13 +98,15 @@ const (
 // Signatures has the signature of each call, by its number.
 type Signatures [callCount]Signature
 
-// queue is a list of requests. It is whole at any time, so what a guest has posted counts even if it then dies.
-type queue struct{ first, last offset }
+// requestQueue is a list of requests. It is whole at any time, so what a guest has posted counts even if it then dies.
+type requestQueue struct{ first, last sharedOffset }
 
-func (m *mailbox) requestAt(o offset) *Request { return (*Request)(unsafe.Add(unsafe.Pointer(m), o)) }
+func (m *mailbox) requestAt(o sharedOffset) *Request {
+	return (*Request)(unsafe.Add(unsafe.Pointer(m), o))
+}
 
-func (m *mailbox) push(q *queue, r *Request) {
-	o := offset(uintptr(unsafe.Pointer(r)) - uintptr(unsafe.Pointer(m)))
+func (m *mailbox) push(q *requestQueue, r *Request) {
+	o := sharedOffset(uintptr(unsafe.Pointer(r)) - uintptr(unsafe.Pointer(m)))
 	r.next = 0
 	if q.first == 0 {
 		q.first = o
@@ -115,7 +117,7 @@ func (m *mailbox) push(q *queue, r *Request) {
 }
 
 // pop returns nil if the queue is empty.
-func (m *mailbox) pop(q *queue) *Request {
+func (m *mailbox) pop(q *requestQueue) *Request {
 	if q.first == 0 {
 		return nil
 	}
@@ -146,6 +148,6 @@ func (m *mailbox) forecastAt(at uintptr) (*Forecast, []byte) {
 	return (*Forecast)(unsafe.Pointer(&m.data[at])), m.data[at+unsafe.Sizeof(Forecast{}):]
 }
 
-func (f *Forecast) size() uintptr { return unsafe.Sizeof(*f) + aligned(f.Unread) }
+func (f *Forecast) size() uintptr { return unsafe.Sizeof(*f) + alignTo8(f.Unread) }
 
-func aligned(size uintptr) uintptr { return (size + 7) &^ 7 }
+func alignTo8(size uintptr) uintptr { return (size + 7) &^ 7 }

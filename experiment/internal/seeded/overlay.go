@@ -72,7 +72,7 @@ func overlayFiles(source fs.FS) (map[string][]byte, error) {
 	var failures error
 	for _, c := range changes {
 		for _, p := range c.places {
-			if err := p.apply(source, files); err != nil {
+			if err := p.applyToFile(source, files); err != nil {
 				failures = errors.Join(failures, fmt.Errorf("%s: %w (%s)", p.file, err, c.reason))
 			}
 		}
@@ -93,7 +93,7 @@ func addFiles(files map[string][]byte, dir string, added fs.FS) error {
 	})
 }
 
-func (p place) apply(source fs.FS, files map[string][]byte) (err error) {
+func (p insertionPoint) applyToFile(source fs.FS, files map[string][]byte) (err error) {
 	if files[p.file] == nil {
 		if files[p.file], err = readWithImport(source, p.file); err != nil {
 			return err
@@ -127,7 +127,7 @@ func insertAt(text []byte, at token.Pos, code string) []byte {
 	return slices.Concat(text[:at-1], []byte(code), text[at-1:])
 }
 
-func (p place) insertInto(text []byte) ([]byte, error) {
+func (p insertionPoint) insertInto(text []byte) ([]byte, error) {
 	if p.in == "" {
 		if count := bytes.Count(text, []byte(p.after)); count != 1 {
 			return nil, fmt.Errorf("expected %q once, found it %d times", p.after, count)
@@ -145,7 +145,7 @@ func (p place) insertInto(text []byte) ([]byte, error) {
 }
 
 // declarationIn returns the function or the type that the place is in.
-func (p place) declarationIn(text []byte) (ast.Node, error) {
+func (p insertionPoint) declarationIn(text []byte) (ast.Node, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), p.file, text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
@@ -170,7 +170,7 @@ func nameOfFunction(text []byte, f *ast.FuncDecl) string {
 	return strings.TrimPrefix(sourceOf(text, f.Recv.List[0].Type), "*") + "." + f.Name.Name
 }
 
-func (p place) insertIntoBody(text []byte, body *ast.BlockStmt) ([]byte, error) {
+func (p insertionPoint) insertIntoBody(text []byte, body *ast.BlockStmt) ([]byte, error) {
 	wanted := cmp.Or(p.before, p.after)
 	if wanted == "" {
 		return insertAt(text, body.Lbrace+1, p.code+";"), nil

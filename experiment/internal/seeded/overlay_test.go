@@ -7,7 +7,7 @@ import (
 
 func TestCodeIsInsertedWithoutAFurtherLine(t *testing.T) {
 	const source = "package p\ntype t struct {\n\ta int\n}\nfunc f() {}\nfunc (x *t) f() {\n\tg(1)\n\tg(2) // g(3)\n}\n"
-	for want, p := range map[string]place{
+	for want, p := range map[string]insertionPoint{
 		"a int\nX}":                          {in: "t"},
 		"func f() {X;}":                      {in: "f"},
 		"(x *t) f() {X;\n":                   {in: "t.f"},

@@ -25,7 +25,7 @@ var (
 const digestsFile = "testdata/digests.txt"
 
 // digestOf ignores comments and layout, except for a place that is in no declaration.
-func digestOf(p place, text []byte) (string, error) {
+func digestOf(p insertionPoint, text []byte) (string, error) {
 	if p.in != "" {
 		declaration, err := p.declarationIn(text)
 		if err != nil {

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// margin is added to every wait. Roles are polled, and clients ask an old leader only from time to time, so the
+	// waitMargin is added to every wait. Roles are polled, and clients ask an old leader only from time to time, so the
 	// history shows a little less of an overlap than there was.
-	margin = 2 * time.Second
+	waitMargin = 2 * time.Second
 	// MaxJobWait is how long a run waits for the next job of an application's old leader. It is enough to see that a
 	// leader with a job for each minute has stopped.
 	MaxJobWait = 3 * time.Minute
@@ -56,9 +56,9 @@ func (g Goal) IsSet() bool { return g.Limit > 0 || (g.ByWork && g.IsElection) }
 // MaxWait returns how long one Wait lasts at most.
 func (g Goal) MaxWait() time.Duration {
 	if g.IsElection {
-		return g.Limit + margin + MaxJobWait
+		return g.Limit + waitMargin + MaxJobWait
 	}
-	return g.Limit + margin
+	return g.Limit + waitMargin
 }
 
 type requiredKey struct{}

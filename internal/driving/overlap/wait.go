@@ -46,10 +46,10 @@ func (wait Wait) Pending(now time.Duration) (node string) {
 }
 
 // mayStillOverlap reports whether a leader that was replaced has yet to show that it has stopped.
-func (w *Watch) mayStillOverlap(l *leader, now time.Duration) bool {
+func (w *Watch) mayStillOverlap(l *leaderTerm, now time.Duration) bool {
 	if !w.goal.IsElection {
 		// A paused node has not stopped. It may answer as leader when it wakes, however late that is.
-		refusesClients := l.hasFailed && now-l.lastAct >= margin && !w.isPaused(l)
+		refusesClients := l.hasFailed && now-l.lastAct >= waitMargin && !w.isPaused(l)
 		return l.hasRole && !refusesClients
 	}
 	switch {
@@ -62,8 +62,8 @@ func (w *Watch) mayStillOverlap(l *leader, now time.Duration) bool {
 }
 
 // hasExceededLimit reports whether the overlap of a leader that has not stopped is longer than the limit.
-func (w *Watch) hasExceededLimit(l *leader, now time.Duration) bool {
-	end := l.overlapFrom + w.goal.Limit + margin
+func (w *Watch) hasExceededLimit(l *leaderTerm, now time.Duration) bool {
+	end := l.overlapFrom + w.goal.Limit + waitMargin
 	if !w.goal.IsElection || (l.hasRole && !w.goal.ByWork) {
 		return now >= end
 	}
@@ -71,23 +71,23 @@ func (w *Watch) hasExceededLimit(l *leader, now time.Duration) bool {
 }
 
 // isActing reports whether an instance has the role, or works without it.
-func (w *Watch) isActing(l *leader) bool {
+func (w *Watch) isActing(l *leaderTerm) bool {
 	return (l.hasRole || l.worksWithoutRole) && !w.isPaused(l)
 }
 
-func (w *Watch) hasRival(l *leader, fits func(*leader) bool) bool {
-	return slices.ContainsFunc(w.leaders, func(other *leader) bool { return other != l && fits(other) })
+func (w *Watch) hasRival(l *leaderTerm, fits func(*leaderTerm) bool) bool {
+	return slices.ContainsFunc(w.leaders, func(other *leaderTerm) bool { return other != l && fits(other) })
 }
 
 // hasWorkingRival reports whether another instance has done a job. Double work cannot be judged before that.
-func (w *Watch) hasWorkingRival(l *leader) bool {
-	return w.hasRival(l, func(other *leader) bool { return w.isActing(other) && other.hasWorked })
+func (w *Watch) hasWorkingRival(l *leaderTerm) bool {
+	return w.hasRival(l, func(other *leaderTerm) bool { return w.isActing(other) && other.hasWorked })
 }
 
 // hasSkippedJob reports whether an instance has been idle for so long that its next job is overdue.
-func (w *Watch) hasSkippedJob(l *leader, now time.Duration) bool {
+func (w *Watch) hasSkippedJob(l *leaderTerm, now time.Duration) bool {
 	jobs := w.jobs
 	w.addIdleTime(&jobs, now)
 	quiet, isKnown := jobs.QuietTime()
-	return isKnown && now-l.lastAct >= quiet+margin
+	return isKnown && now-l.lastAct >= quiet+waitMargin
 }

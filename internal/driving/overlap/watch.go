@@ -28,15 +28,15 @@ type Watch struct {
 	goal Goal
 
 	mu      sync.Mutex
-	leaders []*leader
+	leaders []*leaderTerm
 	jobs    jobinterval.Estimator
 	// faultEvents are the events of the nemesis since the last moment without a fault. faults are in force.
 	faultEvents []histories.Event
 	faults      []histories.FaultSpan
 }
 
-// leader is the latest term of one node, as the leader of the cluster or of one key.
-type leader struct {
+// leaderTerm is the latest term of one node, as the leader of the cluster or of one key.
+type leaderTerm struct {
 	node    string
 	key     histories.Value
 	hasRole bool
@@ -91,19 +91,19 @@ func (w *Watch) noteClusterEvent(e histories.Event, now time.Duration) {
 }
 
 // findOrAddLeader adds a node that acts without an election as if it had just been replaced.
-func (w *Watch) findOrAddLeader(node string, key histories.Value, now time.Duration) *leader {
+func (w *Watch) findOrAddLeader(node string, key histories.Value, now time.Duration) *leaderTerm {
 	for _, l := range w.leaders {
 		if l.node == node && l.key == key {
 			return l
 		}
 	}
-	l := &leader{node: node, key: key, isReplaced: true, overlapFrom: now, lastAct: now}
+	l := &leaderTerm{node: node, key: key, isReplaced: true, overlapFrom: now, lastAct: now}
 	w.leaders = append(w.leaders, l)
 	return l
 }
 
-func (w *Watch) noteElection(elected *leader, now time.Duration) {
-	*elected = leader{node: elected.node, key: elected.key, hasRole: true, lastAct: now}
+func (w *Watch) noteElection(elected *leaderTerm, now time.Duration) {
+	*elected = leaderTerm{node: elected.node, key: elected.key, hasRole: true, lastAct: now}
 	for _, l := range w.leaders {
 		// An instance may outlast one successor, and then overlap anew with the next.
 		if l != elected && l.key == elected.key && (!l.isReplaced || w.goal.IsElection) {
@@ -114,7 +114,7 @@ func (w *Watch) noteElection(elected *leader, now time.Duration) {
 	}
 }
 
-func (w *Watch) noteJob(l *leader, now time.Duration) {
+func (w *Watch) noteJob(l *leaderTerm, now time.Duration) {
 	if l.hasWorked {
 		w.jobs.AddGap(now - l.lastAct)
 	} else {
@@ -171,7 +171,7 @@ func (w *Watch) addIdleTime(jobs *jobinterval.Estimator, now time.Duration) {
 	}
 }
 
-func (w *Watch) isPaused(l *leader) bool { return isHit(w.faults, l.node, histories.Pauses) }
+func (w *Watch) isPaused(l *leaderTerm) bool { return isHit(w.faults, l.node, histories.Pauses) }
 
 // isHit reports whether one of the faults does any of the given things to a node.
 func isHit(faults []histories.FaultSpan, node string, traits histories.Traits) bool {

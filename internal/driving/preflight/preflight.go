@@ -62,8 +62,8 @@ type Checks[E Exchange] struct {
 	FinalPath string
 	// Timeout limits an operation, and Settle the wait for a write on a path that may lag.
 	Timeout, Settle time.Duration
-	// ArriveTime is how long a write may take to reach a node, and how long a check may get wrong answers.
-	ArriveTime time.Duration
+	// ArrivalTimeout is how long a write may take to reach a node, and how long a check may get wrong answers.
+	ArrivalTimeout time.Duration
 
 	Writer Sender[E]
 	// Readers are the nodes that get reads. OpenReader returns a client of one, which is about to read key.
@@ -77,11 +77,11 @@ type Checks[E Exchange] struct {
 }
 
 const (
-	// electionTime is how long a check may get refusals or no answers.
-	electionTime = 20 * time.Second
+	// electionTimeout is how long a check may get refusals or no answers.
+	electionTimeout = 20 * time.Second
 	// The pause between two rounds of a check doubles from the first of these to the second.
-	shortestPause = 2 * time.Millisecond
-	longestPause  = 250 * time.Millisecond
+	minRetryPause = 2 * time.Millisecond
+	maxRetryPause = 250 * time.Millisecond
 )
 
 // Run checks the writes and some read paths. A check that fails returns a *Mistake.
@@ -109,9 +109,9 @@ func (c *Checks[E]) WrittenKey() string { return c.shown }
 
 // Repeat does rounds of a check until one returns no *Mistake. Stale answers may go on for lag.
 func (c *Checks[E]) Repeat(ctx context.Context, lag time.Duration, round func() error) error {
-	const fewestRounds = 4 // even if each is slow
+	const minRounds = 4 // even if each is slow
 	var served, unserved time.Duration
-	pause := shortestPause
+	pause := minRetryPause
 	last := time.Now()
 	for rounds := 1; ; rounds++ {
 		err := round()
@@ -123,20 +123,20 @@ func (c *Checks[E]) Repeat(ctx context.Context, lag time.Duration, round func() 
 			return err
 		}
 		spent := &served
-		patience := c.ArriveTime
+		timeout := c.ArrivalTimeout
 		if m.Unserved {
 			spent = &unserved
-			patience = max(electionTime, c.Settle)
+			timeout = max(electionTimeout, c.Settle)
 		} else if m.Stale {
-			patience = max(c.ArriveTime, lag)
+			timeout = max(c.ArrivalTimeout, lag)
 		}
 		*spent += time.Since(last)
 		last = time.Now()
-		if *spent >= patience && rounds >= fewestRounds {
+		if *spent >= timeout && rounds >= minRounds {
 			return m
 		}
 		time.Sleep(pause)
-		pause = min(2*pause, longestPause)
+		pause = min(2*pause, maxRetryPause)
 	}
 }
 
@@ -150,8 +150,8 @@ func (c *Checks[E]) newKey() string {
 func (c *Checks[E]) Do(ctx context.Context, send Sender[E], op systems.Op) (best E) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	const mostTries = 3
-	for try := range mostTries {
+	const maxTries = 3
+	for try := range maxTries {
 		e := send(ctx, op)
 		if try == 0 || e.Result().Type != histories.Info || best.Result().Type != histories.Fail {
 			best = e
@@ -163,7 +163,7 @@ func (c *Checks[E]) Do(ctx context.Context, send Sender[E], op systems.Op) (best
 	return best
 }
 
-func (c *Checks[E]) refused(e E, f string) error {
+func (c *Checks[E]) refusalError(e E, f string) error {
 	return c.Explain(Refused, e, fmt.Errorf("no %s through %s succeeds", f, e.AskedNode()))
 }
 
@@ -177,25 +177,25 @@ func (c *Checks[E]) readBack(ctx context.Context, path systems.Path, s script) e
 	}
 	// FinalPath has to show writes, whatever it promises.
 	mayMiss := path.Promise == string(checker.None) && path.Name != c.FinalPath
-	const mostKeys = 16
+	const maxKeys = 16
 	var written []string
 	rounds := 0
 	return c.Repeat(ctx, lag, func() error {
-		if len(written) < mostKeys {
+		if len(written) < maxKeys {
 			key := c.newKey()
-			if err := c.play(ctx, s, key); err != nil {
+			if err := c.runScript(ctx, s, key); err != nil {
 				return err
 			}
 			written = append(written, key)
 		}
-		c.shown = written[rounds/2%mostKeys]
+		c.shown = written[rounds/2%maxKeys]
 		rounds++
 		return c.onAnyNode(ctx, path.Name, func(send Sender[E]) error {
 			e := c.Do(ctx, send, c.Reading(c.shown, path.Name))
 			switch o := e.Result(); {
 			case o.Type != histories.OK:
-				return c.refused(e, c.Read)
-			case shows(c.Words, o.Value, s.want), mayMiss && c.Impossible(o.Value) == nil:
+				return c.refusalError(e, c.Read)
+			case hasWantedContent(c.Words, o.Value, s.want), mayMiss && c.Impossible(o.Value) == nil:
 				return nil
 			}
 			m := c.Explain(s.otherwise, e, fmt.Errorf("after %s, no %s by %s returns %s", s.about, c.Read, path.Name, keyops.AsJSON(s.want)))
@@ -205,11 +205,11 @@ func (c *Checks[E]) readBack(ctx context.Context, path systems.Path, s script) e
 	})
 }
 
-// play does the operations of a script on a key.
-func (c *Checks[E]) play(ctx context.Context, s script, key string) error {
+// runScript does the operations of a script on a key.
+func (c *Checks[E]) runScript(ctx context.Context, s script, key string) error {
 	var undecided error
 	for _, step := range s.steps {
-		op := step.on(c.Words, key)
+		op := step.toOp(c.Words, key)
 		e := c.Do(ctx, c.Writer, op)
 		switch outcome := e.Result().Type; {
 		case step.fails && outcome != histories.Fail:
@@ -221,7 +221,7 @@ func (c *Checks[E]) play(ctx context.Context, s script, key string) error {
 		case op.F == "cas" && outcome == histories.Fail:
 			return c.Explain(NotSwapped, e, errors.New("a cas that expects the value of its key fails"))
 		default:
-			return c.refused(e, op.F)
+			return c.refusalError(e, op.F)
 		}
 	}
 	return undecided

@@ -26,7 +26,7 @@ type step struct {
 	fails           bool
 }
 
-func (s step) on(w keyops.Words, key string) systems.Op {
+func (s step) toOp(w keyops.Words, key string) systems.Op {
 	if s.expected.IsNil() {
 		return w.Writing(key, s.value)
 	}
@@ -58,8 +58,8 @@ func scriptsOf(w keyops.Words) []script {
 	return []script{single(Sample, Sample), single(zero, zero)}
 }
 
-// shows reports whether a read has the wanted content. Order and repetitions are for the run to judge.
-func shows(w keyops.Words, read, want histories.Value) bool {
+// hasWantedContent reports whether a read has the wanted content. Order and repetitions are for the run to judge.
+func hasWantedContent(w keyops.Words, read, want histories.Value) bool {
 	wanted, several := want.Elements()
 	if !several {
 		return w.Content(read) == want
@@ -70,5 +70,5 @@ func shows(w keyops.Words, read, want histories.Value) bool {
 
 // ShowsSample reports whether a part of an answer is what the first check wrote.
 func ShowsSample(w keyops.Words, v histories.Value) bool {
-	return shows(w, w.Normal(v), scriptsOf(w)[0].want)
+	return hasWantedContent(w, w.Normal(v), scriptsOf(w)[0].want)
 }

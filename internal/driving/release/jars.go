@@ -40,8 +40,8 @@ type pinnedJar struct {
 
 func (j pinnedJar) fileName() string { return j.Name + "-" + j.Version + ".jar" }
 
-// pinned parses Pins. They are a part of this program, so a malformed line is a bug.
-func (j Jars) pinned() (jars []pinnedJar) {
+// parsePins parses Pins. They are a part of this program, so a malformed line is a bug.
+func (j Jars) parsePins() (jars []pinnedJar) {
 	for line := range strings.Lines(j.Pins) {
 		f := strings.Fields(strings.ReplaceAll(line, ":", " "))
 		jars = append(jars, pinnedJar{packages.Artifact{Group: f[1], Name: f[2], Version: f[3], Alone: true}, f[0]})
@@ -51,7 +51,7 @@ func (j Jars) pinned() (jars []pinnedJar) {
 
 // Verify returns an error if a pinned jar in Folder is missing or damaged.
 func (j Jars) Verify() error {
-	for _, jar := range j.pinned() {
+	for _, jar := range j.parsePins() {
 		if err := jar.verifyIn(j.Folder); err != nil {
 			return fmt.Errorf("in %s, %w", j.Folder, err)
 		}
@@ -81,13 +81,13 @@ func (j pinnedJar) verifyIn(folder string) error {
 // Download gets the jars. Folder appears only when it is complete, so several processes may download at once.
 // If Folder exists, its jars are replaced.
 func (j Jars) Download(ctx context.Context, say func(string)) error {
-	if err := j.download(ctx, say); err != nil {
+	if err := j.downloadAll(ctx, say); err != nil {
 		return fmt.Errorf("getting %s: %w", j.Title, err)
 	}
 	return nil
 }
 
-func (j Jars) download(ctx context.Context, say func(string)) error {
+func (j Jars) downloadAll(ctx context.Context, say func(string)) error {
 	parent := filepath.Dir(j.Folder)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return err
@@ -102,17 +102,17 @@ func (j Jars) download(ctx context.Context, say func(string)) error {
 	if err := j.fetchInto(ctx, work, say); err != nil {
 		return err
 	}
-	for _, jar := range j.pinned() {
+	for _, jar := range j.parsePins() {
 		if err := jar.verifyIn(work); err != nil {
 			return fmt.Errorf("the downloaded %w; nothing was kept. Try again, and check your mirror, your proxy and the copy in ~/.m2/repository", err)
 		}
 	}
-	return publish(work, j.Folder)
+	return moveIntoPlace(work, j.Folder)
 }
 
 // fetchInto downloads the jars into a folder, with or without Maven.
 func (j Jars) fetchInto(ctx context.Context, folder string, say func(string)) error {
-	pinned := j.pinned()
+	pinned := j.parsePins()
 	if _, err := exec.LookPath("mvn"); err == nil || len(pinned) == 0 {
 		return j.fetchWithMaven(ctx, folder, say)
 	}
@@ -137,16 +137,16 @@ func (j Jars) fetchWithMaven(ctx context.Context, folder string, say func(string
 	artifacts := j.Roots
 	if j.Pins != "" {
 		artifacts = nil
-		for _, jar := range j.pinned() {
+		for _, jar := range j.parsePins() {
 			artifacts = append(artifacts, jar.Artifact)
 		}
 	}
 	return packages.GetJars(ctx, java.Path, folder, artifacts, say)
 }
 
-// publish renames the folder work. If the target exists, because another process was faster or a jar in it is damaged,
+// moveIntoPlace renames the folder work. If the target exists, because another process was faster or a jar in it is damaged,
 // each file is replaced by itself. A server that is just starting then never misses one.
-func publish(work, folder string) error {
+func moveIntoPlace(work, folder string) error {
 	if err := os.Chmod(work, 0o755); err != nil {
 		return err
 	}

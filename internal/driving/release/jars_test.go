@@ -209,14 +209,14 @@ func TestTheProxyIsChosenAsConfigured(t *testing.T) {
 }
 
 func TestTheMirrorIsChosenAsMavenDoes(t *testing.T) {
-	for mirrorsOf, want := range map[string]setting{
+	for mirrorsOf, want := range map[string]expandedText{
 		"* central": "central", "snapshots external:*": "external:*", "*,!central": "", "external:http:*": "", "a,central *": "a,central",
 	} {
 		var settings mavenSettings
 		for _, of := range strings.Fields(mirrorsOf) {
-			settings.Mirrors = append(settings.Mirrors, mavenMirror{MirrorOf: setting(of)})
+			settings.Mirrors = append(settings.Mirrors, mavenMirror{MirrorOf: expandedText(of)})
 		}
-		var got setting
+		var got expandedText
 		if mirror := settings.mirrorOfCentral(); mirror != nil {
 			got = mirror.MirrorOf
 		}

@@ -34,43 +34,43 @@ type mavenSettings struct {
 }
 
 type mavenMirror struct {
-	ID       setting `xml:"id"`
-	MirrorOf setting `xml:"mirrorOf"`
-	URL      setting `xml:"url"`
-	Blocked  setting `xml:"blocked"`
+	ID       expandedText `xml:"id"`
+	MirrorOf expandedText `xml:"mirrorOf"`
+	URL      expandedText `xml:"url"`
+	Blocked  expandedText `xml:"blocked"`
 }
 
 type mavenServer struct {
-	ID       setting `xml:"id"`
-	Username setting `xml:"username"`
-	Password setting `xml:"password"`
+	ID       expandedText `xml:"id"`
+	Username expandedText `xml:"username"`
+	Password expandedText `xml:"password"`
 	Headers  []struct {
-		Name  setting `xml:"name"`
-		Value setting `xml:"value"`
+		Name  expandedText `xml:"name"`
+		Value expandedText `xml:"value"`
 	} `xml:"configuration>httpHeaders>property"`
 }
 
 type mavenProxy struct {
-	Active        setting `xml:"active"`
-	Protocol      setting `xml:"protocol"`
-	Host          setting `xml:"host"`
-	Port          setting `xml:"port"`
-	Username      setting `xml:"username"`
-	Password      setting `xml:"password"`
-	NonProxyHosts setting `xml:"nonProxyHosts"`
+	Active        expandedText `xml:"active"`
+	Protocol      expandedText `xml:"protocol"`
+	Host          expandedText `xml:"host"`
+	Port          expandedText `xml:"port"`
+	Username      expandedText `xml:"username"`
+	Password      expandedText `xml:"password"`
+	NonProxyHosts expandedText `xml:"nonProxyHosts"`
 }
 
-// setting is the text of an element, in which ${env.NAME} has been replaced by that environment variable.
-type setting string
+// expandedText is the text of an element, in which ${env.NAME} has been replaced by that environment variable.
+type expandedText string
 
 var environmentReference = regexp.MustCompile(`\$\{env\.([^}]+)\}`)
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (s *setting) UnmarshalText(text []byte) error {
+func (s *expandedText) UnmarshalText(text []byte) error {
 	expanded := environmentReference.ReplaceAllStringFunc(string(text), func(reference string) string {
 		return os.Getenv(environmentReference.FindStringSubmatch(reference)[1])
 	})
-	*s = setting(strings.TrimSpace(expanded))
+	*s = expandedText(strings.TrimSpace(expanded))
 	return nil
 }
 
@@ -93,7 +93,7 @@ func configuredRepository() (*repository, error) {
 	case mirror.Blocked == "true":
 		return nil, fmt.Errorf("the mirror %s in %s blocks Maven Central", mirror.ID, file)
 	}
-	return settings.newRepository(string(mirror.URL), fmt.Sprintf("the mirror %s in %s", mirror.ID, file), settings.server(mirror.ID))
+	return settings.newRepository(string(mirror.URL), fmt.Sprintf("the mirror %s in %s", mirror.ID, file), settings.credentialsFor(mirror.ID))
 }
 
 func readMavenSettings(file string) (*mavenSettings, error) {
@@ -142,8 +142,8 @@ func (m mavenMirror) matchesCentral() bool {
 	return matches
 }
 
-// server returns the credentials with an id. They are empty if there are none.
-func (s *mavenSettings) server(id setting) mavenServer {
+// credentialsFor returns the credentials with an id. They are empty if there are none.
+func (s *mavenSettings) credentialsFor(id expandedText) mavenServer {
 	for _, server := range s.Servers {
 		if server.ID == id {
 			return server

@@ -49,7 +49,7 @@ func (r *repository) fetchAll(ctx context.Context, jars []pinnedJar, folder stri
 	for _, jar := range jars {
 		group.Go(func() (err error) {
 			for range downloadAttempts {
-				err = r.fetch(ctx, client, jar, folder)
+				err = r.downloadJar(ctx, client, jar, folder)
 				if err == nil || ctx.Err() != nil || errors.As(err, new(permanentError)) {
 					break
 				}
@@ -84,7 +84,7 @@ func (r *repository) newClient() *http.Client {
 	}
 }
 
-func (r *repository) fetch(ctx context.Context, client *http.Client, jar pinnedJar, folder string) error {
+func (r *repository) downloadJar(ctx context.Context, client *http.Client, jar pinnedJar, folder string) error {
 	address := r.address.JoinPath(strings.ReplaceAll(jar.Group, ".", "/"), jar.Name, jar.Version, jar.fileName())
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
 	if err != nil {

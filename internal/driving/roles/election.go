@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// lookEvery is the shortest time between two looks at an instance.
-	lookEvery = 5 * time.Millisecond
-	// claimEvery is how often the history says that a leader goes on, so that a run which is killed loses little.
-	claimEvery = int64(time.Second)
-	// longestLinger is for how long a run waits for a replaced leader to give up.
-	longestLinger = 15 * time.Second
+	// minPollInterval is the shortest time between two looks at an instance.
+	minPollInterval = 5 * time.Millisecond
+	// claimRecordInterval is how often the history says that a leader goes on, so that a run which is killed loses little.
+	claimRecordInterval = int64(time.Second)
+	// oldLeaderTimeout is for how long a run waits for a replaced leader to give up.
+	oldLeaderTimeout = 15 * time.Second
 )
 
 // Election records when the instances of an application act as leader. An office has to find out which claimant is
@@ -69,7 +69,7 @@ func (e *Election) Follow() (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var wait sync.WaitGroup
 	for _, name := range e.Instances {
-		wait.Go(func() { e.poll(ctx, name) })
+		wait.Go(func() { e.pollInstance(ctx, name) })
 	}
 	return func() {
 		cancel()
@@ -80,18 +80,18 @@ func (e *Election) Follow() (end func()) {
 	}
 }
 
-func (e *Election) poll(ctx context.Context, name string) {
+func (e *Election) pollInstance(ctx context.Context, name string) {
 	for ctx.Err() == nil {
 		asked := time.Now()
-		limited, cancel := context.WithTimeout(ctx, askLimit)
-		e.take(name, e.Look(limited, name))
+		limited, cancel := context.WithTimeout(ctx, requestTimeout)
+		e.applyRoleSigns(name, e.Look(limited, name))
 		cancel()
 		// A look may be a command that keeps a processor busy.
-		sleep.For(ctx, min(usualEvery, max(lookEvery, 3*time.Since(asked))))
+		sleep.For(ctx, min(usualPollInterval, max(minPollInterval, 3*time.Since(asked))))
 	}
 }
 
-func (e *Election) take(name string, signs []systems.RoleSign) {
+func (e *Election) applyRoleSigns(name string, signs []systems.RoleSign) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	c := e.contenders[name]
@@ -110,14 +110,14 @@ func (e *Election) take(name string, signs []systems.RoleSign) {
 		}
 		c.heard = time.Now()
 	}
-	if slices.Contains(e.leaders, name) && (len(signs) == 0 || c.led-c.recorded >= claimEvery) {
+	if slices.Contains(e.leaders, name) && (len(signs) == 0 || c.led-c.recorded >= claimRecordInterval) {
 		e.recordClaim(name)
 	}
 }
 
-// note records an event of an instance, with how late it is.
-func (e *Election) note(event histories.Event) {
-	e.Note(histories.NoticedLate(event, int64(time.Since(e.contenders[event.Node].until).Truncate(lookEvery))))
+// recordEvent records an event of an instance, with how late it is.
+func (e *Election) recordEvent(event histories.Event) {
+	e.Note(histories.NoticedLate(event, int64(time.Since(e.contenders[event.Node].until).Truncate(minPollInterval))))
 }
 
 func (e *Election) takeWork(name string, token histories.Version, since int64) {
@@ -129,7 +129,7 @@ func (e *Election) takeWork(name string, token histories.Version, since int64) {
 	c.hasWorked = true
 	c.isStray = !slices.Contains(e.leaders, name)
 	e.showsWork = true
-	e.note(histories.Works(name, token, since))
+	e.recordEvent(histories.Works(name, token, since))
 }
 
 func (e *Election) takeLeading(name string, since int64) {
@@ -141,7 +141,7 @@ func (e *Election) takeLeading(name string, since int64) {
 		c.recorded = c.led
 		c.hasWorked = false
 		c.isStray = false
-		e.note(histories.Leads(name, histories.Version{}, c.followed))
+		e.recordEvent(histories.Leads(name, histories.Version{}, c.followed))
 	}
 }
 
@@ -155,19 +155,21 @@ func (e *Election) takeFollowing(name string, since int64, hasExited bool) {
 		if hasExited {
 			resigns = histories.Exits
 		}
-		e.note(resigns(name, c.led))
+		e.recordEvent(resigns(name, c.led))
 	}
 }
 
 func (e *Election) recordClaim(name string) {
 	if c := e.contenders[name]; c.led > c.recorded {
 		c.recorded = c.led
-		e.note(histories.Claims(name, c.led))
+		e.recordEvent(histories.Claims(name, c.led))
 	}
 }
 
 // isSilent reports whether an instance no longer shows its role, as a paused one does not.
-func (e *Election) isSilent(name string) bool { return time.Since(e.contenders[name].heard) > askLimit }
+func (e *Election) isSilent(name string) bool {
+	return time.Since(e.contenders[name].heard) > requestTimeout
+}
 
 // HasLeader reports whether some instance shows that it leads.
 func (e *Election) HasLeader() bool { return e.HasLeaderAt(0) }
@@ -188,16 +190,16 @@ func (e *Election) Replaced(old string) bool {
 		return false
 	}
 	goesOn := slices.Contains(e.leaders, old) || (e.contenders[old] != nil && e.contenders[old].worksOn())
-	return !goesOn || e.isSilent(old) || time.Since(e.changed) > longestLinger
+	return !goesOn || e.isSilent(old) || time.Since(e.changed) > oldLeaderTimeout
 }
 
 // Steady returns for how long the same instances have led. It is 0 while there is none, and for up to
-// longestLinger while the last change of leader has yet to show its outcome.
+// oldLeaderTimeout while the last change of leader has yet to show its outcome.
 func (e *Election) Steady() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	steady := time.Since(e.changed)
-	if len(e.leaders) == 0 || (e.isUnresolved() && steady < longestLinger) {
+	if len(e.leaders) == 0 || (e.isUnresolved() && steady < oldLeaderTimeout) {
 		return 0
 	}
 	return steady
@@ -212,7 +214,7 @@ func (e *Election) isUnresolved() bool {
 // AwaitWrite implements nemesis.Writes. A store has recovered when it acknowledges a write, and an application when
 // it has a leader.
 func (e *Election) AwaitWrite(ctx context.Context, _ float64) {
-	for !e.HasLeader() && sleep.For(ctx, lookEvery) {
+	for !e.HasLeader() && sleep.For(ctx, minPollInterval) {
 	}
 }
 

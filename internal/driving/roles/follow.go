@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	usualEvery = 100 * time.Millisecond
-	// hurriedEvery is the time between questions whose answer is about to change.
-	hurriedEvery = 15 * time.Millisecond
-	askLimit     = 2 * time.Second
+	usualPollInterval = 100 * time.Millisecond
+	// hurriedPollInterval is the time between questions whose answer is about to change.
+	hurriedPollInterval = 15 * time.Millisecond
+	requestTimeout      = 2 * time.Second
 )
 
 // Options say what to follow, and where to record it.
@@ -30,10 +30,10 @@ type Options struct {
 	Keys []histories.Value
 	Note func(histories.Event)
 	Now  func() int64 // the history's time
-	// LeadersEvery and RolesEvery are the usual times between two questions, if longer than 100 ms.
-	LeadersEvery, RolesEvery time.Duration
-	// HurriedEvery is the time between two questions whose answer is about to change, if longer than 15 ms.
-	HurriedEvery time.Duration
+	// LeadersInterval and RolesInterval are the usual times between two questions, if longer than 100 ms.
+	LeadersInterval, RolesInterval time.Duration
+	// HurriedInterval is the time between two questions whose answer is about to change, if longer than 15 ms.
+	HurriedInterval time.Duration
 	// AskFirst makes Follow ask for the leaders once before it returns.
 	AskFirst bool
 	// Electing, if not nil, reports whether a new leader is expected. The channel is closed when that may have changed.
@@ -43,18 +43,18 @@ type Options struct {
 // Follower asks the questions, and records the answers.
 type Follower struct {
 	Options
-	questions []*question
+	questions []*periodicQuery
 
 	mu      sync.Mutex
-	offices []*office
+	offices []*leadershipTracker
 }
 
-// A question is asked again and again, by a goroutine of its own.
-type question struct {
-	ask   func(context.Context) error
-	every time.Duration
+// A periodicQuery is asked again and again, by a goroutine of its own.
+type periodicQuery struct {
+	ask      func(context.Context) error
+	interval time.Duration
 	// urgent reports whether an office expects the answer to change soon.
-	urgent func(*office) bool
+	urgent func(*leadershipTracker) bool
 	// hurried is set while any does, under the follower's lock. wake tells of a change.
 	hurried bool
 	wake    chan struct{}
@@ -78,7 +78,7 @@ func (f *Follower) Follow() (end func()) {
 	}
 	var wait sync.WaitGroup
 	for _, q := range f.questions {
-		wait.Go(func() { f.poll(ctx, q) })
+		wait.Go(func() { f.pollUntilDone(ctx, q) })
 	}
 	return func() {
 		cancel()
@@ -91,10 +91,10 @@ func (f *Follower) Follow() (end func()) {
 func NewFollower(o Options) *Follower {
 	f := &Follower{Options: o}
 	for _, key := range o.Keys {
-		f.offices = append(f.offices, &office{key: key, note: o.Note, named: o.Leaders != nil})
+		f.offices = append(f.offices, &leadershipTracker{key: key, note: o.Note, named: o.Leaders != nil})
 	}
 	if o.Leaders != nil {
-		f.addQuestion(f.askLeaders, o.LeadersEvery, (*office).awaitsName)
+		f.addQuestion(f.askLeaders, o.LeadersInterval, (*leadershipTracker).awaitsName)
 		f.questions[0].outdated = o.Changed
 	}
 	if o.Roles == nil {
@@ -102,16 +102,16 @@ func NewFollower(o Options) *Follower {
 	}
 	for _, node := range o.Nodes {
 		ask := func(ctx context.Context) error { return f.askNode(ctx, node) }
-		f.addQuestion(ask, o.RolesEvery, func(o *office) bool { return o.lingers(node) })
+		f.addQuestion(ask, o.RolesInterval, func(o *leadershipTracker) bool { return o.isReplacedButActive(node) })
 	}
 	return f
 }
 
-func (f *Follower) addQuestion(ask func(context.Context) error, every time.Duration, urgent func(*office) bool) {
-	f.questions = append(f.questions, &question{ask: ask, every: max(every, usualEvery), urgent: urgent, wake: make(chan struct{}, 1)})
+func (f *Follower) addQuestion(ask func(context.Context) error, every time.Duration, urgent func(*leadershipTracker) bool) {
+	f.questions = append(f.questions, &periodicQuery{ask: ask, interval: max(every, usualPollInterval), urgent: urgent, wake: make(chan struct{}, 1)})
 }
 
-func (f *Follower) poll(ctx context.Context, q *question) {
+func (f *Follower) pollUntilDone(ctx context.Context, q *periodicQuery) {
 	for ctx.Err() == nil {
 		asked := time.Now()
 		if !askOnce(ctx, q.ask) {
@@ -123,7 +123,7 @@ func (f *Follower) poll(ctx context.Context, q *question) {
 
 // askOnce reports whether it is of any use to ask again.
 func askOnce(ctx context.Context, ask func(context.Context) error) bool {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return !isFinal(ask(ctx))
 }
@@ -134,11 +134,11 @@ func isFinal(err error) bool {
 }
 
 // awaitTurn waits until a question that has just been answered is due again.
-func (f *Follower) awaitTurn(ctx context.Context, q *question, asked time.Time) {
+func (f *Follower) awaitTurn(ctx context.Context, q *periodicQuery, asked time.Time) {
 	// A question may be a command that keeps a processor busy.
-	short := min(q.every, max(hurriedEvery, f.HurriedEvery, 2*time.Since(asked)))
+	short := min(q.interval, max(hurriedPollInterval, f.HurriedInterval, 2*time.Since(asked)))
 	for {
-		pause := q.every
+		pause := q.interval
 		hurried, changed := f.isHurried(q)
 		if hurried {
 			pause = short
@@ -156,7 +156,7 @@ func (f *Follower) awaitTurn(ctx context.Context, q *question, asked time.Time) 
 	}
 }
 
-func (f *Follower) isHurried(q *question) (hurried bool, changed <-chan struct{}) {
+func (f *Follower) isHurried(q *periodicQuery) (hurried bool, changed <-chan struct{}) {
 	if f.Electing != nil {
 		hurried, changed = f.Electing()
 	}
@@ -194,7 +194,7 @@ func (f *Follower) askLeaders(ctx context.Context) error {
 }
 
 // earliestTakeover returns a time before which a node that has just been named did not lead, if it is new.
-func (f *Follower) earliestTakeover(o *office, node string) int64 {
+func (f *Follower) earliestTakeover(o *leadershipTracker, node string) int64 {
 	if f.LongestReign == nil {
 		return o.confirmed
 	}
@@ -235,11 +235,11 @@ func (f *Follower) WhyAway(node string, healed time.Time) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, o := range f.offices {
-		switch m := o.member(node); {
+		switch m := o.memberNamed(node); {
 		case m.answered == 0:
 		case m.answered < since || m.silent:
 			return toldNoRole
-		case o.lingers(node):
+		case o.isReplacedButActive(node):
 			return "it still took itself for the leader"
 		}
 	}

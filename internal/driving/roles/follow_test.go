@@ -115,7 +115,7 @@ func TestAReplacedLeaderIsAskedOften(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		end()
 		old := histories.Terms(events)[0]
-		if old.Key != key || old.Resigned == nil || old.Resigned.Latest-old.Resigned.Earliest > int64(hurriedEvery) {
+		if old.Key != key || old.Resigned == nil || old.Resigned.Latest-old.Resigned.Earliest > int64(hurriedPollInterval) {
 			t.Errorf("the first term is %+v, resigned %+v", old, old.Resigned)
 		}
 		if unsupported != 1 {

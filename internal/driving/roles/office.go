@@ -7,26 +7,26 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// office turns the answers about one leadership into events. Times are on the history's clock. An answer
+// leadershipTracker turns the answers about one leadership into events. Times are on the history's clock. An answer
 // shows how things were at some moment after its question was sent, which is the time called asked.
-type office struct {
+type leadershipTracker struct {
 	key  histories.Value
 	note func(histories.Event)
 
 	// named is set while the system can be asked to name its leader, and numbered once a node has told an epoch.
 	named, numbered bool
 
-	leader    *member
+	leader    *memberState
 	term      int               // how many have begun
 	epoch     histories.Version // of this term
 	shared    bool              // the term before had that epoch too
 	highest   histories.Version // of all terms
 	confirmed int64             // when the last question was sent that named the leader
-	members   []*member
+	members   []*memberState
 }
 
-// member is what one node has said about an office.
-type member struct {
+// memberState is what one node has said about an office.
+type memberState struct {
 	name string
 	// holds is set if the history says that it has the role, and heard if it has said so itself since its election.
 	holds, heard bool
@@ -40,32 +40,32 @@ type member struct {
 	// announced is set if the history has a claim since it was replaced, and unrecorded if it lacks the last one.
 	announced, unrecorded bool
 	// pending is its first claim, while the system may yet name it as the winner of an election.
-	pending *claim
+	pending *claimTimes
 }
 
-type claim struct{ asked, answered int64 }
+type claimTimes struct{ asked, answered int64 }
 
-// namingTime is for how long a system may go on naming the old leader after the new one has claimed the role.
-const namingTime = int64(500 * time.Millisecond)
+// maxNamingLag is for how long a system may go on naming the old leader after the new one has claimed the role.
+const maxNamingLag = int64(500 * time.Millisecond)
 
-func (o *office) member(name string) *member {
+func (o *leadershipTracker) memberNamed(name string) *memberState {
 	for _, m := range o.members {
 		if m.name == name {
 			return m
 		}
 	}
-	m := &member{name: name}
+	m := &memberState{name: name}
 	o.members = append(o.members, m)
 	return m
 }
 
-func (o *office) record(e histories.Event) {
+func (o *leadershipTracker) recordEvent(e histories.Event) {
 	e.Key = o.key
 	o.note(e)
 }
 
 // isNewest reports whether an epoch is known, and higher than all before.
-func (o *office) isNewest(epoch histories.Version) bool {
+func (o *leadershipTracker) isNewest(epoch histories.Version) bool {
 	n, known := epoch.Get()
 	highest, compared := o.highest.Get()
 	return known && (!compared || n > highest)
@@ -76,7 +76,7 @@ func isKnown(epoch histories.Version) bool {
 	return known
 }
 
-func (o *office) setEpoch(epoch histories.Version) {
+func (o *leadershipTracker) setEpoch(epoch histories.Version) {
 	o.shared = epoch == o.epoch
 	o.epoch = epoch
 	if isKnown(epoch) {
@@ -86,14 +86,14 @@ func (o *office) setEpoch(epoch histories.Version) {
 
 // learnEpoch gives a term that began without an epoch of its own the one that its leader turns out to have.
 // A new leader of etcd tells the old one until it has applied an entry.
-func (o *office) learnEpoch(m *member, epoch histories.Version) {
+func (o *leadershipTracker) learnEpoch(m *memberState, epoch histories.Version) {
 	unsure := !isKnown(o.epoch) || (o.shared && !m.silent)
 	if m == o.leader && m.holds && unsure && o.isNewest(epoch) {
 		o.setEpoch(epoch)
 	}
 }
 
-func (o *office) elect(m *member, epoch histories.Version, earliest int64) {
+func (o *leadershipTracker) recordElection(m *memberState, epoch histories.Version, earliest int64) {
 	if m.unelected { // its first claim may have been about this term
 		earliest = m.followed
 	}
@@ -111,12 +111,12 @@ func (o *office) elect(m *member, epoch histories.Version, earliest int64) {
 	m.announced = false
 	m.unrecorded = false
 	m.claimed = max(m.claimed, earliest)
-	o.record(histories.Leads(m.name, epoch, earliest))
+	o.recordEvent(histories.Leads(m.name, epoch, earliest))
 }
 
 // takeLeader takes the leader that the system has named. If it is new, it took over after earliest.
-func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
-	m := o.member(l.Node)
+func (o *leadershipTracker) takeLeader(l systems.Leader, asked, earliest int64) {
+	m := o.memberNamed(l.Node)
 	o.learnEpoch(m, l.Epoch)
 	// A name alone may be older than what the nodes have said with epochs.
 	if o.isNewest(l.Epoch) || (m != o.leader && !isKnown(l.Epoch) && !o.numbered) {
@@ -125,7 +125,7 @@ func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
 		if claimedFirst || justFollowed { // the node knows better than the nodes that name it
 			earliest = 0
 		}
-		o.elect(m, l.Epoch, max(earliest, m.followed))
+		o.recordElection(m, l.Epoch, max(earliest, m.followed))
 		m.heard = claimedFirst
 	}
 	if m != o.leader {
@@ -133,22 +133,22 @@ func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
 	}
 	o.confirmed = asked
 	for _, other := range o.members {
-		if other.pending != nil && asked-other.pending.answered > namingTime {
+		if other.pending != nil && asked-other.pending.answered > maxNamingLag {
 			o.recordPending(other)
 		}
 	}
 }
 
 // takeRole takes what a node has said about itself.
-func (o *office) takeRole(node string, role systems.OwnRole, asked, now int64) {
-	m := o.member(node)
+func (o *leadershipTracker) takeRole(node string, role systems.OwnRole, asked, now int64) {
+	m := o.memberNamed(node)
 	switch {
 	case !role.Known:
 		o.recordLastClaim(m)
 		m.silent = true
 		return
 	case role.Leads:
-		o.takeClaim(m, role, claim{asked, now})
+		o.takeClaim(m, role, claimTimes{asked, now})
 	default:
 		o.takeDenial(m, asked)
 	}
@@ -156,14 +156,14 @@ func (o *office) takeRole(node string, role systems.OwnRole, asked, now int64) {
 	m.answered = asked
 }
 
-func (o *office) takeClaim(m *member, role systems.OwnRole, c claim) {
+func (o *leadershipTracker) takeClaim(m *memberState, role systems.OwnRole, c claimTimes) {
 	epoch := role.Epoch
 	o.numbered = o.numbered || isKnown(epoch)
 	o.learnEpoch(m, epoch)
 	replaced := m != o.leader
 	switch {
 	case o.showsElection(m, epoch) && (!role.Unelected || o.leader == nil):
-		o.elect(m, epoch, m.answered)
+		o.recordElection(m, epoch, m.answered)
 	case m.pending != nil:
 		m.unrecorded = true
 	case !m.holds && o.named && !isKnown(epoch):
@@ -181,7 +181,7 @@ func (o *office) takeClaim(m *member, role systems.OwnRole, c claim) {
 //
 // Two terms can have one epoch. A standby of PostgreSQL that never heard of timeline 2 also takes
 // that number when it is promoted. So a follower that begins to lead in the present epoch counts too.
-func (o *office) showsElection(m *member, epoch histories.Version) bool {
+func (o *leadershipTracker) showsElection(m *memberState, epoch histories.Version) bool {
 	switch {
 	case !isKnown(epoch):
 		return !o.named && !m.holds
@@ -191,7 +191,7 @@ func (o *office) showsElection(m *member, epoch histories.Version) bool {
 	return epoch == o.epoch && m != o.leader && m.followedIn == o.term
 }
 
-func (o *office) takeDenial(m *member, asked int64) {
+func (o *leadershipTracker) takeDenial(m *memberState, asked int64) {
 	o.recordPending(m)
 	m.followed = asked
 	m.followedIn = o.term
@@ -200,40 +200,40 @@ func (o *office) takeDenial(m *member, asked int64) {
 		m.holds = false
 		m.unelected = false
 		m.unrecorded = false
-		o.record(histories.Resigns(m.name, m.claimed))
+		o.recordEvent(histories.Resigns(m.name, m.claimed))
 	}
 }
 
-func (o *office) recordClaim(m *member, asked int64) {
+func (o *leadershipTracker) recordClaim(m *memberState, asked int64) {
 	m.unelected = m.unelected || !m.holds
 	m.holds = true
 	m.announced = m != o.leader
 	m.unrecorded = m.announced && asked < m.claimed
-	o.record(histories.Claims(m.name, asked))
+	o.recordEvent(histories.Claims(m.name, asked))
 }
 
-func (o *office) recordPending(m *member) {
+func (o *leadershipTracker) recordPending(m *memberState) {
 	if m.pending != nil {
 		o.recordClaim(m, m.pending.asked)
 		m.pending = nil
 	}
 }
 
-func (o *office) recordLastClaim(m *member) {
+func (o *leadershipTracker) recordLastClaim(m *memberState) {
 	o.recordPending(m)
 	if m.unrecorded {
 		o.recordClaim(m, m.claimed)
 	}
 }
 
-// lingers reports whether a node has been replaced, still answers, and has not resigned.
-func (o *office) lingers(node string) bool {
-	m := o.member(node)
+// isReplacedButActive reports whether a node has been replaced, still answers, and has not resigned.
+func (o *leadershipTracker) isReplacedButActive(node string) bool {
+	m := o.memberNamed(node)
 	return m.holds && m != o.leader && !m.silent
 }
 
 // awaitsName reports whether a node may have won an election that the system has not told of.
-func (o *office) awaitsName() bool {
+func (o *leadershipTracker) awaitsName() bool {
 	for _, m := range o.members {
 		if m.pending != nil {
 			return true

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// stillFor is for how long the nodes must agree without a change, or half of the limit if that is shorter.
-	stillFor = time.Second
-	// askAgain is the pause between two rounds of questions while they differ.
-	askAgain    = 50 * time.Millisecond
-	mostRepeats = 2
+	// stablePeriod is for how long the nodes must agree without a change, or half of the limit if that is shorter.
+	stablePeriod = time.Second
+	// pollInterval is the pause between two rounds of questions while they differ.
+	pollInterval = 50 * time.Millisecond
+	maxRepeats   = 2
 )
 
 var errJustChanged = errors.New("their state keeps changing")
@@ -49,16 +49,16 @@ func (a *Agreement) Await(ctx context.Context) error {
 		if a.state, err = a.Look(limited); err != nil {
 			return err
 		}
-		if !sleep.For(ctx, min(stillFor, a.Limit/2)) {
+		if !sleep.For(ctx, min(stablePeriod, a.Limit/2)) {
 			return ctx.Err()
 		}
-		return a.confirm(ctx)
+		return a.confirmUnchanged(ctx)
 	})
 	a.isAgreed = err == nil
 	return err
 }
 
-func (a *Agreement) confirm(ctx context.Context) error {
+func (a *Agreement) confirmUnchanged(ctx context.Context) error {
 	state, err := a.Look(ctx)
 	if err == nil && state != a.state {
 		return errJustChanged
@@ -70,8 +70,8 @@ func (a *Agreement) confirm(ctx context.Context) error {
 // longer agree on the same state afterwards, it calls wait, which must use Await, and then read again.
 func (a *Agreement) ReadFinally(ctx context.Context, settled bool, wait func(context.Context) error, read func(settled bool, fields ...histories.Field)) {
 	read(settled)
-	for range mostRepeats {
-		if !settled || !a.isAgreed || a.confirm(ctx) == nil {
+	for range maxRepeats {
+		if !settled || !a.isAgreed || a.confirmUnchanged(ctx) == nil {
 			return
 		}
 		settled = wait(ctx) == nil
@@ -97,7 +97,7 @@ func FirstAgreement(ctx context.Context, limit time.Duration, agree func(context
 			err = now
 		}
 		select {
-		case <-time.After(askAgain):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
 				return fmt.Errorf("interrupted before all nodes agreed: %w", err)

@@ -15,11 +15,13 @@ import (
 // Digest returns the SHA-256 of what clients and the nemesis did, as JSONL with indexes from 0.
 // Other processes only observe a run, and a release may record more of them. The traits of faults
 // are left out too: in the simulator they follow from the name, and earlier releases had none.
-func Digest(events []histories.Event) (string, error) { return digest(each(events), nil) }
+func Digest(events []histories.Event) (string, error) {
+	return digestEvents(sourceFromSlice(events), nil)
+}
 
 // ReadDigest is like Digest for a history in JSONL.
 func ReadDigest(r io.Reader) (string, error) {
-	return digest(func(take func(*histories.Event) error) error {
+	return digestEvents(func(take func(*histories.Event) error) error {
 		_, err := histories.ReadEvents(r, histories.ReadOptions{Format: histories.JSONL}, take)
 		return err
 	}, nil)
@@ -29,7 +31,7 @@ func ReadDigest(r io.Reader) (string, error) {
 func Matches(events []histories.Event, stored string) (bool, error) {
 	for _, merged := range [][]histories.Event{events, withCommitsOfTimedOutRequests(events)} {
 		for _, form := range []func(*histories.Event){nil, requestAsValue} {
-			if sum, err := digest(each(merged), form); err != nil || sum == stored {
+			if sum, err := digestEvents(sourceFromSlice(merged), form); err != nil || sum == stored {
 				return err == nil, err
 			}
 		}
@@ -50,10 +52,10 @@ func requestAsValue(e *histories.Event) {
 	e.Extra = slices.Concat(e.Extra[:i], e.Extra[i+1:])
 }
 
-// A source passes events to take until it fails.
-type source func(take func(*histories.Event) error) error
+// A eventSource passes events to take until it fails.
+type eventSource func(take func(*histories.Event) error) error
 
-func each(events []histories.Event) source {
+func sourceFromSlice(events []histories.Event) eventSource {
 	return func(take func(*histories.Event) error) (err error) {
 		for i := 0; i < len(events) && err == nil; i++ {
 			err = take(&events[i])
@@ -62,8 +64,8 @@ func each(events []histories.Event) source {
 	}
 }
 
-// digest applies form, unless it is nil, to a copy of each event.
-func digest(events source, form func(*histories.Event)) (string, error) {
+// digestEvents applies form, unless it is nil, to a copy of each event.
+func digestEvents(events eventSource, form func(*histories.Event)) (string, error) {
 	sum := sha256.New()
 	w, err := histories.NewWriter(sum, histories.JSONL)
 	if err != nil {

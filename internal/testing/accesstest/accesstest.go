@@ -48,20 +48,20 @@ func NewCertificates(t *testing.T, client string) (c Certificates) {
 	}
 	c.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
-	c.CA, _, _ = c.sign(t, "ca", c.authority, c.key)
-	c.Server, c.ServerKey, c.ServerBoth = c.issue(t, "server", "localhost", net.IPv4(127, 0, 0, 1))
-	c.Client, c.ClientKey, c.ClientPEM = c.issue(t, "client", client)
+	c.CA, _, _ = c.signAndWrite(t, "ca", c.authority, c.key)
+	c.Server, c.ServerKey, c.ServerBoth = c.issueCertificate(t, "server", "localhost", net.IPv4(127, 0, 0, 1))
+	c.Client, c.ClientKey, c.ClientPEM = c.issueCertificate(t, "client", client)
 	return c
 }
 
 // Signed returns a file with the certificate and the key of another client.
 func (c *Certificates) Signed(t *testing.T, client string) string {
 	t.Helper()
-	_, _, both := c.issue(t, "client-"+client, client)
+	_, _, both := c.issueCertificate(t, "client-"+client, client)
 	return both
 }
 
-func (c *Certificates) issue(t *testing.T, file, name string, at ...net.IP) (certificate, key, both string) {
+func (c *Certificates) issueCertificate(t *testing.T, file, name string, at ...net.IP) (certificate, key, both string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -73,11 +73,11 @@ func (c *Certificates) issue(t *testing.T, file, name string, at ...net.IP) (cer
 	if name != "" {
 		of.DNSNames = []string{name}
 	}
-	return c.sign(t, file, of, private)
+	return c.signAndWrite(t, file, of, private)
 }
 
-// sign writes three files: the certificate, its key, and both.
-func (c *Certificates) sign(t *testing.T, name string, of *x509.Certificate, private *ecdsa.PrivateKey) (certificate, key, both string) {
+// signAndWrite writes three files: the certificate, its key, and both.
+func (c *Certificates) signAndWrite(t *testing.T, name string, of *x509.Certificate, private *ecdsa.PrivateKey) (certificate, key, both string) {
 	t.Helper()
 	der, err := x509.CreateCertificate(rand.Reader, of, c.authority, &private.PublicKey, c.key)
 	must(t, err)

@@ -45,7 +45,7 @@ func serveObjects(port string) error {
 			in, out := json.NewDecoder(conn), json.NewEncoder(conn)
 			for {
 				var op operation
-				if in.Decode(&op) != nil || out.Encode(o.do(op)) != nil {
+				if in.Decode(&op) != nil || out.Encode(o.applyOperation(op)) != nil {
 					return
 				}
 			}
@@ -53,8 +53,8 @@ func serveObjects(port string) error {
 	}
 }
 
-// carry is a client that leaves everything to the server.
-func carry(address string) error {
+// runRelayClient is a client that leaves everything to the server.
+func runRelayClient(address string) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func carry(address string) error {
 	return err
 }
 
-func (o *objects) do(op operation) operation {
+func (o *objects) applyOperation(op operation) operation {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.ops[op.F]++

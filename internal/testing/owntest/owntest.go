@@ -30,11 +30,11 @@ const Program = "${STALEMATE_OWNTEST}"
 // Without that it returns, and the commands of files can call this binary.
 func Main() {
 	if len(os.Args) > 2 && os.Args[1] == "node" {
-		fmt.Println(serve(os.Args[2], os.Args[3:]))
+		fmt.Println(runServer(os.Args[2], os.Args[3:]))
 		os.Exit(1)
 	}
 	if len(os.Args) > 3 && os.Args[1] == "client" {
-		answer(os.Args[2], os.Args[3])
+		runClient(os.Args[2], os.Args[3])
 		os.Exit(0)
 	}
 	if len(os.Args) > 2 && os.Args[1] == "objects" {
@@ -42,14 +42,14 @@ func Main() {
 		os.Exit(1)
 	}
 	if len(os.Args) > 2 && os.Args[1] == "objects-client" {
-		fmt.Println(carry(os.Args[2]))
+		fmt.Println(runRelayClient(os.Args[2]))
 		os.Exit(1)
 	}
 	os.Setenv("STALEMATE_OWNTEST", os.Args[0])
 }
 
-// serve is a node of a keyvalue store. With the environment BUG=reorder it has that bug.
-func serve(port string, followers []string) error {
+// runServer is a node of a keyvalue store. With the environment BUG=reorder it has that bug.
+func runServer(port string, followers []string) error {
 	o := keyvalue.Options{Host: "127.0.0.1", Reorder: os.Getenv("BUG") == "reorder"}
 	for _, f := range followers {
 		o.Followers = append(o.Followers, "127.0.0.1:"+f)
@@ -61,9 +61,9 @@ func serve(port string, followers []string) error {
 	return keyvalue.Serve(context.Background(), o)
 }
 
-// answer is the client: how says what is wrong with it, "well" for nothing. One that is "echo" has no
+// runClient is the client: how says what is wrong with it, "well" for nothing. One that is "echo" has no
 // node, and answers at once.
-func answer(how, address string) {
+func runClient(how, address string) {
 	if how == "echo" {
 		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 			fmt.Println(strings.Replace(lines.Text(), `"invoke"`, `"ok"`, 1))
@@ -79,7 +79,7 @@ func answer(how, address string) {
 		if op["f"] == "write" {
 			method, body = http.MethodPut, fmt.Sprint(op["value"])
 		}
-		text, version, err := ask(method, fmt.Sprintf("http://%s/%s", address, op["key"]), body)
+		text, version, err := sendRequest(method, fmt.Sprintf("http://%s/%s", address, op["key"]), body)
 		if err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -115,8 +115,8 @@ func answer(how, address string) {
 	}
 }
 
-// ask returns the body and the version of an answer; the body is "" if there is no such key.
-func ask(method, url, body string) (text, version string, err error) {
+// sendRequest returns the body and the version of an answer; the body is "" if there is no such key.
+func sendRequest(method, url, body string) (text, version string, err error) {
 	request, err := http.NewRequest(method, url, strings.NewReader(body))
 	if err != nil {
 		return "", "", err

@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// limit is far more than any such wait takes on an idle machine, so that tests also pass on an overloaded one.
-const limit = 2 * time.Minute
+// waitTimeout is far more than any such wait takes on an idle machine, so that tests also pass on an overloaded one.
+const waitTimeout = 2 * time.Minute
 
 // pollInterval is how long Until sleeps between two calls of its condition.
 const pollInterval = 5 * time.Millisecond
 
 // Context returns the test's context with a deadline.
 func Context(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -26,7 +26,7 @@ func Context(t testing.TB) context.Context {
 // Until waits until condition returns true. what completes the sentence "timed out waiting for".
 func Until(t testing.TB, what string, condition func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(limit)
+	deadline := time.Now().Add(waitTimeout)
 	for !condition() {
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out waiting for %s", what)
@@ -40,7 +40,7 @@ func Receive[T any](t testing.TB, channel <-chan T) (value T) {
 	t.Helper()
 	select {
 	case value = <-channel:
-	case <-time.After(limit):
+	case <-time.After(waitTimeout):
 		t.Fatal("timed out waiting for a value from a channel")
 	}
 	return value

@@ -11,7 +11,7 @@ import (
 // For CCv they also rise along the order.
 func IsCausal(h *histories.History, convergent bool) bool {
 	s, start := newSearch(h, Question{Sequential: true, Path: -1})
-	c := &causes{search: s, start: start, convergent: convergent, source: make([]int, len(s.ops))}
+	c := &causalGuess{search: s, start: start, convergent: convergent, source: make([]int, len(s.ops))}
 	for happened := range uint64(1) << len(s.ops) {
 		c.happened = happened
 		if c.hasAllThatHappened() && c.chooseSources(0) {
@@ -21,8 +21,8 @@ func IsCausal(h *histories.History, convergent bool) bool {
 	return false
 }
 
-// causes are one guess at which operations happened, and at the write that each read saw.
-type causes struct {
+// causalGuess are one guess at which operations happened, and at the write that each read saw.
+type causalGuess struct {
 	*search
 	start      []register
 	convergent bool
@@ -33,11 +33,11 @@ type causes struct {
 
 const initialValue = -1
 
-func has(set uint64, i int) bool { return set>>i&1 == 1 }
+func hasBit(set uint64, i int) bool { return set>>i&1 == 1 }
 
-func (c *causes) hasAllThatHappened() bool {
+func (c *causalGuess) hasAllThatHappened() bool {
 	for i, op := range c.ops {
-		if op.Outcome == histories.Happened && !has(c.happened, i) {
+		if op.Outcome == histories.Happened && !hasBit(c.happened, i) {
 			return false
 		}
 	}
@@ -51,12 +51,12 @@ func valuesOf(op *histories.Operation) (seen, written histories.Datum) {
 	return op.Result, op.Argument
 }
 
-func (c *causes) chooseSources(i int) bool {
+func (c *causalGuess) chooseSources(i int) bool {
 	if i == len(c.ops) {
-		return c.explains()
+		return c.explainsHistory()
 	}
 	op := c.ops[i]
-	if op.F == histories.Write || !has(c.happened, i) {
+	if op.F == histories.Write || !hasBit(c.happened, i) {
 		c.source[i] = i
 		return c.chooseSources(i + 1)
 	}
@@ -68,25 +68,25 @@ func (c *causes) chooseSources(i int) bool {
 	for w, write := range c.ops {
 		_, written := valuesOf(write)
 		c.source[i] = w
-		if w != i && c.writes(w, op.Key) && written == seen && c.chooseSources(i+1) {
+		if w != i && c.writesKey(w, op.Key) && written == seen && c.chooseSources(i+1) {
 			return true
 		}
 	}
 	return false
 }
 
-func (c *causes) writes(i int, key int32) bool {
-	return has(c.happened, i) && c.ops[i].F != histories.Read && c.ops[i].Key == key
+func (c *causalGuess) writesKey(i int, key int32) bool {
+	return hasBit(c.happened, i) && c.ops[i].F != histories.Read && c.ops[i].Key == key
 }
 
-func (c *causes) findPasts() {
-	c.past = closure(len(c.ops), func(first, second int) bool {
+func (c *causalGuess) findPasts() {
+	c.past = transitiveClosure(len(c.ops), func(first, second int) bool {
 		isSession := first < second && c.ops[first].Process == c.ops[second].Process
-		return has(c.happened, first) && has(c.happened, second) && first != second && (isSession || c.source[second] == first)
+		return hasBit(c.happened, first) && hasBit(c.happened, second) && first != second && (isSession || c.source[second] == first)
 	})
 }
 
-func (c *causes) explains() bool {
+func (c *causalGuess) explainsHistory() bool {
 	c.findPasts()
 	if !c.agreeOnVersions() {
 		return false
@@ -97,7 +97,7 @@ func (c *causes) explains() bool {
 		})
 	}
 	for i := range c.ops {
-		if has(c.past[i], i) || !someOrder(c.past[i], c.past, func(order []int) bool { return c.sawLast(i, order) }) {
+		if hasBit(c.past[i], i) || !someOrder(c.past[i], c.past, func(order []int) bool { return c.sawLast(i, order) }) {
 			return false
 		}
 	}
@@ -105,10 +105,10 @@ func (c *causes) explains() bool {
 }
 
 // sawLast reports whether an operation saw the last write to its key that is in its past.
-func (c *causes) sawLast(i int, order []int) bool {
+func (c *causalGuess) sawLast(i int, order []int) bool {
 	last := initialValue
 	for _, w := range order {
-		if has(c.past[i], w) && c.writes(w, c.ops[i].Key) {
+		if hasBit(c.past[i], w) && c.writesKey(w, c.ops[i].Key) {
 			last = w
 		}
 	}
@@ -116,7 +116,7 @@ func (c *causes) sawLast(i int, order []int) bool {
 }
 
 // toldVersions returns the versions that a write and its readers were told, each once.
-func (c *causes) toldVersions(write int, key int32) (versions []int64) {
+func (c *causalGuess) toldVersions(write int, key int32) (versions []int64) {
 	for i, op := range c.ops {
 		isReader := op.F == histories.Read && c.source[i] == write && op.Key == key
 		if (i == write || isReader) && op.Version != untold && !slices.Contains(versions, op.Version) {
@@ -127,13 +127,13 @@ func (c *causes) toldVersions(write int, key int32) (versions []int64) {
 }
 
 // agreeOnVersions reports whether each write has one version, and the initial value one that is older.
-func (c *causes) agreeOnVersions() bool {
+func (c *causalGuess) agreeOnVersions() bool {
 	for i, op := range c.ops {
 		initial := c.toldVersions(initialValue, op.Key)
 		if len(initial) > 1 {
 			return false
 		}
-		if !c.writes(i, op.Key) {
+		if !c.writesKey(i, op.Key) {
 			continue
 		}
 		own := c.toldVersions(i, op.Key)
@@ -150,10 +150,10 @@ func (c *causes) agreeOnVersions() bool {
 }
 
 // versionsRise reports whether the writes can have their versions in an order.
-func (c *causes) versionsRise(order []int) bool {
+func (c *causalGuess) versionsRise(order []int) bool {
 	states := make([][]register, len(c.start))
 	for key, start := range c.start {
-		states[key] = start.tell(append(c.toldVersions(initialValue, int32(key)), untold)[0])
+		states[key] = start.withReportedVersion(append(c.toldVersions(initialValue, int32(key)), untold)[0])
 	}
 	for n, i := range order {
 		write := *c.ops[i]
@@ -169,7 +169,7 @@ func (c *causes) versionsRise(order []int) bool {
 		write.Version = append(c.toldVersions(i, write.Key), untold)[0]
 		var next []register
 		for _, state := range states[write.Key] {
-			next = append(next, c.after(state, &write)...)
+			next = append(next, c.statesAfter(state, &write)...)
 		}
 		if len(next) == 0 {
 			return false
@@ -179,8 +179,8 @@ func (c *causes) versionsRise(order []int) bool {
 	return true
 }
 
-// closure returns for each of n things the set of the things that come before it, directly or through others.
-func closure(n int, isDirectlyBefore func(first, second int) bool) []uint64 {
+// transitiveClosure returns for each of n things the set of the things that come before it, directly or through others.
+func transitiveClosure(n int, isDirectlyBefore func(first, second int) bool) []uint64 {
 	past := make([]uint64, n)
 	for first := range n {
 		for second := range n {
@@ -191,7 +191,7 @@ func closure(n int, isDirectlyBefore func(first, second int) bool) []uint64 {
 	}
 	for middle := range n {
 		for last := range n {
-			if has(past[last], middle) {
+			if hasBit(past[last], middle) {
 				past[last] |= past[middle]
 			}
 		}
@@ -204,7 +204,7 @@ func someOrder(set uint64, past []uint64, passes func(order []int) bool) bool {
 	var extend func(order []int, left uint64) bool
 	extend = func(order []int, left uint64) bool {
 		for i := range past {
-			if has(left, i) && past[i]&left == 0 && extend(append(order, i), left&^(1<<i)) {
+			if hasBit(left, i) && past[i]&left == 0 && extend(append(order, i), left&^(1<<i)) {
 				return true
 			}
 		}
@@ -217,7 +217,7 @@ func someOrder(set uint64, past []uint64, passes func(order []int) bool) bool {
 // version. It looks for the bad patterns of the same paper.
 func HasNoBadPattern(h *histories.History, convergent bool) bool {
 	s, start := newSearch(h, Question{Sequential: true, Path: -1})
-	c := &causes{search: s, start: start, source: make([]int, len(s.ops))}
+	c := &causalGuess{search: s, start: start, source: make([]int, len(s.ops))}
 	for i, op := range slices.Backward(c.ops) {
 		c.source[i] = i
 		if op.Outcome == histories.Happened {
@@ -235,19 +235,19 @@ func HasNoBadPattern(h *histories.History, convergent bool) bool {
 	older := make([]uint64, len(c.ops)) // by write: the writes that its readers passed over
 	for i, op := range c.ops {
 		for w := range c.ops {
-			if source := c.source[i]; source != i && source != w && has(c.past[i], w) && c.writes(w, op.Key) {
-				if source == initialValue || has(c.past[w], source) {
+			if source := c.source[i]; source != i && source != w && hasBit(c.past[i], w) && c.writesKey(w, op.Key) {
+				if source == initialValue || hasBit(c.past[w], source) {
 					return false
 				}
 				older[source] |= 1 << w
 			}
 		}
 	}
-	order := closure(len(c.ops), func(first, second int) bool {
-		return has(c.past[second], first) || (convergent && has(older[second], first))
+	order := transitiveClosure(len(c.ops), func(first, second int) bool {
+		return hasBit(c.past[second], first) || (convergent && hasBit(older[second], first))
 	})
 	for i := range order {
-		if has(order[i], i) {
+		if hasBit(order[i], i) {
 			return false
 		}
 	}

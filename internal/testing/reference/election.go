@@ -18,23 +18,23 @@ const (
 	instanceCount = 3
 )
 
-// deed is what an instance does, or what is done to it. It is also the function of the event.
-type deed string
+// action is what an instance does, or what is done to it. It is also the function of the event.
+type action string
 
 const (
-	leads   deed = "leads"
-	claims  deed = "claims"
-	works   deed = "works"
-	resigns deed = "resigns"
-	sleeps  deed = "start-pause"
-	wakes   deed = "stop-pause"
-	dies    deed = "start-kill"
-	returns deed = "stop-kill"
+	leads   action = "leads"
+	claims  action = "claims"
+	works   action = "works"
+	resigns action = "resigns"
+	sleeps  action = "start-pause"
+	wakes   action = "stop-pause"
+	dies    action = "start-kill"
+	returns action = "stop-kill"
 )
 
-// happening is a deed that was done in one of the steps from earliest to latest, by the instance's own clock.
-type happening struct {
-	deed             deed
+// timedAction is a deed that was done in one of the steps from earliest to latest, by the instance's own clock.
+type timedAction struct {
+	deed             action
 	earliest, latest int
 	token            int // 0 for none
 	// isMissing is set if the record has no line for it.
@@ -53,7 +53,7 @@ const unnamed = -1
 // Election is the record of an election.
 type Election struct {
 	// happenings has the actions of each instance, in their true order.
-	happenings [instanceCount][]happening
+	happenings [instanceCount][]timedAction
 	cuts       []cut
 	end        int
 	isPolled   bool
@@ -82,7 +82,7 @@ func (e Election) countCourses() int {
 }
 
 // livesOf returns the reigns of an instance, for each choice of its clock and of the steps of its happenings.
-func (e Election) livesOf(instance int) (lives [][]reign) {
+func (e Election) livesOf(instance int) (lives [][]leaderTerm) {
 	all := e.happenings[instance]
 	var choose func(steps []int, behind int)
 	choose = func(steps []int, behind int) {
@@ -104,16 +104,16 @@ func (e Election) livesOf(instance int) (lives [][]reign) {
 }
 
 // reignsOf plays the happenings of an instance at some steps.
-func (e Election) reignsOf(instance int, steps []int) (all []reign) {
+func (e Election) reignsOf(instance int, steps []int) (all []leaderTerm) {
 	var asleep, attacked stepSet
 	isNewProcess := true
 	for i, h := range e.happenings[instance] {
 		step := steps[i]
 		if h.deed == leads || (h.deed == works && isNewProcess) {
-			all = append(all, reign{instance: instance, began: step, noticed: e.firstNoticed(instance, i)})
+			all = append(all, leaderTerm{instance: instance, began: step, noticed: e.firstNoticed(instance, i)})
 			isNewProcess = false
 		}
-		present := new(reign)
+		present := new(leaderTerm)
 		if !isNewProcess {
 			present = &all[len(all)-1]
 		}
@@ -121,7 +121,7 @@ func (e Election) reignsOf(instance int, steps []int) (all []reign) {
 		case leads:
 			present.role = stepsFrom(step)
 		case works:
-			present.work = append(present.work, piece{step, h.token})
+			present.work = append(present.work, workItem{step, h.token})
 		case resigns:
 			present.endsUnseen = h.isMissing
 			present.role &^= stepsFrom(step)

@@ -18,24 +18,24 @@ func (s stepSet) has(step int) bool { return s&oneStep(step) != 0 }
 
 func (s stepSet) count() int { return bits.OnesCount64(uint64(s)) }
 
-// reign is what an instance does from an election to its next one, or to its death.
-type reign struct {
+// leaderTerm is what an instance does from an election to its next one, or to its death.
+type leaderTerm struct {
 	instance       int
 	began, noticed int
 	// attacked has the steps in which the instance was killed or paused.
 	role, asleep, attacked stepSet
-	work                   []piece
+	work                   []workItem
 	wasKilled, endsUnseen  bool
 	// lasts has the steps of the role, and the steps up to its last work that disturbed another instance.
 	lasts stepSet
 }
 
-// piece is a piece of work.
-type piece struct{ step, token int }
+// workItem is a piece of work.
+type workItem struct{ step, token int }
 
-func (r reign) acts() stepSet { return r.lasts &^ r.asleep }
+func (r leaderTerm) activeSteps() stepSet { return r.lasts &^ r.asleep }
 
-func (r reign) workSteps() (steps stepSet) {
+func (r leaderTerm) workSteps() (steps stepSet) {
 	for _, p := range r.work {
 		steps |= oneStep(p.step)
 	}
@@ -63,17 +63,17 @@ type ElectionTruth struct {
 	LongestHealed int
 }
 
-func truthOfCourse(reigns []reign, cuts []cut, end int) (truth ElectionTruth) {
-	slices.SortStableFunc(reigns, func(a, b reign) int { return a.noticed - b.noticed })
+func truthOfCourse(reigns []leaderTerm, cuts []cut, end int) (truth ElectionTruth) {
+	slices.SortStableFunc(reigns, func(a, b leaderTerm) int { return a.noticed - b.noticed })
 	for i := range reigns {
-		reigns[i].lasts = lasting(reigns[i], reigns) &^ stepsFrom(end)
+		reigns[i].lasts = lastingSteps(reigns[i], reigns) &^ stepsFrom(end)
 	}
 	contested := contestedSteps(reigns)
 	for i, next := range reigns {
 		for _, old := range reigns[:i] {
 			truth.addPair(old, next, contested)
 			if slices.ContainsFunc(cuts, func(c cut) bool { return c.isHealedBetween(old, next) }) {
-				truth.LongestHealed = max(truth.LongestHealed, (old.acts() & next.acts()).count())
+				truth.LongestHealed = max(truth.LongestHealed, (old.activeSteps() & next.activeSteps()).count())
 			}
 		}
 	}
@@ -81,14 +81,14 @@ func truthOfCourse(reigns []reign, cuts []cut, end int) (truth ElectionTruth) {
 	return truth
 }
 
-func (c cut) isHealedBetween(old, next reign) bool {
+func (c cut) isHealedBetween(old, next leaderTerm) bool {
 	hitsOne := c.instance == unnamed || c.instance == old.instance || c.instance == next.instance
-	return hitsOne && (old.acts() & next.acts()).has(c.healed)
+	return hitsOne && (old.activeSteps() & next.activeSteps()).has(c.healed)
 }
 
-// lasting returns reign.lasts. Work without the role disturbs an instance that has the role. Where none has, it
+// lastingSteps returns reign.lasts. Work without the role disturbs an instance that has the role. Where none has, it
 // disturbs one that has worked since the piece before it.
-func lasting(r reign, all []reign) stepSet {
+func lastingSteps(r leaderTerm, all []leaderTerm) stepSet {
 	var othersLead, othersWork stepSet
 	for _, other := range all {
 		if other.instance != r.instance {
@@ -109,13 +109,13 @@ func lasting(r reign, all []reign) stepSet {
 	return lasts
 }
 
-func (t *ElectionTruth) addPair(old, next reign, contested stepSet) {
-	together := old.acts() & next.acts()
-	if together|old.workSteps()&next.acts()|next.workSteps()&old.acts() == 0 {
+func (t *ElectionTruth) addPair(old, next leaderTerm, contested stepSet) {
+	together := old.activeSteps() & next.activeSteps()
+	if together|old.workSteps()&next.activeSteps()|next.workSteps()&old.activeSteps() == 0 {
 		return
 	}
 	t.Overlapped = true
-	t.Longest = max(t.Longest, grown(together, contested).count())
+	t.Longest = max(t.Longest, extendThroughAdjacent(together, contested).count())
 	if after := bits.Len64(uint64(together)); after > 0 && !contested.has(after) && (old.attacked | next.attacked).has(after) {
 		t.Interrupted = true
 	}
@@ -123,7 +123,7 @@ func (t *ElectionTruth) addPair(old, next reign, contested stepSet) {
 		t.Unfenced = true
 		t.LongestUnfenced = max(t.LongestUnfenced, together.count())
 	}
-	if !next.lacksToken() && next.token() < old.token() && next.workSteps()&old.lasts != 0 { // by its token, next is the replaced one
+	if !next.lacksToken() && next.fencingToken() < old.fencingToken() && next.workSteps()&old.lasts != 0 { // by its token, next is the replaced one
 		t.DoubleWork = true
 	}
 	for _, p := range old.work {
@@ -135,25 +135,25 @@ func (t *ElectionTruth) addPair(old, next reign, contested stepSet) {
 }
 
 // isFenced reports whether a resource could refuse one of two leaders.
-func isFenced(old, next reign) bool {
-	oldToken, nextToken := old.token(), next.token()
+func isFenced(old, next leaderTerm) bool {
+	oldToken, nextToken := old.fencingToken(), next.fencingToken()
 	if oldToken == 0 || nextToken == 0 {
 		return false
 	}
 	if nextToken < oldToken { // then next must have learned of its election late, and be seen to give up first
 		return !next.lacksToken() && !next.wasKilled && !next.endsUnseen && next.role|next.workSteps() < old.role && !next.role.has(lastStep)
 	}
-	return oldToken < nextToken && !slices.ContainsFunc(old.work, func(p piece) bool { return p.token == 0 && next.lasts.has(p.step) })
+	return oldToken < nextToken && !slices.ContainsFunc(old.work, func(p workItem) bool { return p.token == 0 && next.lasts.has(p.step) })
 }
 
 const lastStep = 63
 
-func (r reign) lacksToken() bool {
-	return slices.ContainsFunc(r.work, func(p piece) bool { return p.token == 0 })
+func (r leaderTerm) lacksToken() bool {
+	return slices.ContainsFunc(r.work, func(p workItem) bool { return p.token == 0 })
 }
 
-// token returns the one token that a drawn reign has, or 0.
-func (r reign) token() (token int) {
+// fencingToken returns the one token that a drawn reign has, or 0.
+func (r leaderTerm) fencingToken() (token int) {
 	for _, p := range r.work {
 		token = max(token, p.token)
 	}
@@ -161,17 +161,17 @@ func (r reign) token() (token int) {
 }
 
 // contestedSteps counts the leaders of each step, and returns the steps with two or more.
-func contestedSteps(reigns []reign) (contested stepSet) {
+func contestedSteps(reigns []leaderTerm) (contested stepSet) {
 	var led stepSet
 	for _, r := range reigns {
-		contested |= led & r.acts()
-		led |= r.acts()
+		contested |= led & r.activeSteps()
+		led |= r.activeSteps()
 	}
 	return contested
 }
 
-// grown returns some steps, and all of others that hang together with them.
-func grown(steps, others stepSet) stepSet {
+// extendThroughAdjacent returns some steps, and all of others that hang together with them.
+func extendThroughAdjacent(steps, others stepSet) stepSet {
 	for range lastStep {
 		steps |= (steps<<1 | steps>>1) & others
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// mostCourses keeps a drawn election small enough to enumerate.
-const mostCourses = 400
+// maxCourses keeps a drawn election small enough to enumerate.
+const maxCourses = 400
 
 // DrawElection draws what three instances do, and how well that is recorded.
 func DrawElection(rng *rand.Rand) Election {
@@ -16,7 +16,7 @@ func DrawElection(rng *rand.Rand) Election {
 		e := drawDeeds(rng)
 		switch rng.IntN(6) {
 		case 0, 1:
-			e.blur(rng)
+			e.blurTimes(rng)
 		case 2:
 			e.loseResignations()
 		case 3:
@@ -28,7 +28,7 @@ func DrawElection(rng *rand.Rand) Election {
 		if rng.IntN(6) == 0 {
 			e.ClockError = ElectionRound
 		}
-		if count := e.countCourses(); count > 0 && count <= mostCourses {
+		if count := e.countCourses(); count > 0 && count <= maxCourses {
 			e.drawCuts(rng)
 			return e
 		}
@@ -45,8 +45,8 @@ func (e *Election) drawCuts(rng *rand.Rand) {
 	}
 }
 
-// player is the true state of an instance.
-type player struct {
+// instanceState is the true state of an instance.
+type instanceState struct {
 	hasRole, isPaused, isDead bool
 	token                     int
 }
@@ -56,14 +56,14 @@ func drawDeeds(rng *rand.Rand) (e Election) {
 	e.end = rounds*ElectionRound - 1
 	hasTokens := rng.IntN(3) > 0
 	rudeness := []int{3, 15, 40}[rng.IntN(3)]
-	var players [instanceCount]player
+	var players [instanceCount]instanceState
 	elections := 0
 	for round := range rounds {
 		for i := range players {
 			p := &players[i]
-			isTaken := slices.ContainsFunc(players[:], func(other player) bool { return other.hasRole && !other.isPaused })
+			isTaken := slices.ContainsFunc(players[:], func(other instanceState) bool { return other.hasRole && !other.isPaused })
 			step := round*ElectionRound + i
-			h := happening{deed: p.play(rng, isTaken, rudeness), earliest: step, latest: step}
+			h := timedAction{deed: p.randomAction(rng, isTaken, rudeness), earliest: step, latest: step}
 			if h.deed == leads {
 				elections++
 				p.token = []int{elections, elections, elections, elections, 1}[rng.IntN(5)]
@@ -79,8 +79,8 @@ func drawDeeds(rng *rand.Rand) (e Election) {
 	return e
 }
 
-// play does a deed, or none. rudeness is the chance in percent that the instance ignores another leader.
-func (p *player) play(rng *rand.Rand, isTaken bool, rudeness int) deed {
+// randomAction does a deed, or none. rudeness is the chance in percent that the instance ignores another leader.
+func (p *instanceState) randomAction(rng *rand.Rand, isTaken bool, rudeness int) action {
 	switch chance := rng.IntN(100); {
 	case (p.isDead || p.isPaused) && chance < 50:
 	case p.isDead:
@@ -90,7 +90,7 @@ func (p *player) play(rng *rand.Rand, isTaken bool, rudeness int) deed {
 		p.isPaused = false
 		return wakes
 	case chance < 1 || (p.hasRole && chance < 5):
-		*p = player{isDead: true, token: p.token}
+		*p = instanceState{isDead: true, token: p.token}
 		return dies
 	case chance < 2 || (p.hasRole && chance < 13):
 		p.isPaused = true
@@ -109,9 +109,9 @@ func (p *player) play(rng *rand.Rand, isTaken bool, rudeness int) deed {
 	return ""
 }
 
-// blur makes the times as imprecise as a poller would record them. No happening is blurred over its
+// blurTimes makes the times as imprecise as a poller would record them. No happening is blurred over its
 // neighbour, except that an election may be noticed only with the work that follows it.
-func (e *Election) blur(rng *rand.Rand) {
+func (e *Election) blurTimes(rng *rand.Rand) {
 	e.isPolled = true
 	for _, all := range e.happenings {
 		after := -1
@@ -139,18 +139,18 @@ func (e *Election) blur(rng *rand.Rand) {
 // Work is then a sign of the role.
 func (e *Election) loseResignations() {
 	for i, all := range e.happenings {
-		e.happenings[i] = slices.DeleteFunc(all, func(h happening) bool { return h.deed == resigns })
+		e.happenings[i] = slices.DeleteFunc(all, func(h timedAction) bool { return h.deed == resigns })
 	}
 }
 
 // loseFirstElection takes away the first line of an instance, if the next one shows that it is missing. A resignation
 // shows that only if no other election is recorded in the first second, since a standby may otherwise have printed it.
 func (e *Election) loseFirstElection() {
-	isEarlyElection := func(h happening) bool { return h.deed == leads && h.latest*ElectionStepMS <= 1000 }
+	isEarlyElection := func(h timedAction) bool { return h.deed == leads && h.latest*ElectionStepMS <= 1000 }
 	for i, all := range e.happenings {
 		others := slices.Concat(slices.Concat(e.happenings[:i]...), slices.Concat(e.happenings[i+1:]...))
 		if len(all) > 1 && all[0].deed == leads && all[1].deed == resigns && !slices.ContainsFunc(slices.Concat(others, all[1:]), isEarlyElection) {
-			all[0] = happening{deed: leads, earliest: i, latest: all[1].latest, isMissing: true}
+			all[0] = timedAction{deed: leads, earliest: i, latest: all[1].latest, isMissing: true}
 			return
 		}
 	}
@@ -176,13 +176,13 @@ func (e *Election) allowSilentEnds() {
 			if !hasRoleAfter(all[:i+1]) || (!isLast && all[i+1].deed != leads) {
 				continue
 			}
-			end := happening{deed: resigns, earliest: h.earliest, latest: e.end + 2*ElectionRound, isMissing: true}
+			end := timedAction{deed: resigns, earliest: h.earliest, latest: e.end + 2*ElectionRound, isMissing: true}
 			e.happenings[instance] = slices.Insert(slices.Clone(e.happenings[instance]), i+1, end)
 		}
 	}
 }
 
-func hasRoleAfter(all []happening) (hasRole bool) {
+func hasRoleAfter(all []timedAction) (hasRole bool) {
 	for _, h := range all {
 		hasRole = h.deed == leads || (hasRole && h.deed != resigns && h.deed != dies)
 	}
@@ -202,12 +202,12 @@ func (e Election) Story(withTokens bool) string {
 		}
 	}
 	for _, c := range e.cuts {
-		lines = append(lines, c.lines()...)
+		lines = append(lines, c.scriptLines()...)
 	}
 	return strings.Join(append(lines, fmt.Sprintf("%dms final-reads settled=true", e.end*ElectionStepMS)), "; ")
 }
 
-func (c cut) lines() []string {
+func (c cut) scriptLines() []string {
 	fault := "split"
 	if c.instance != unnamed {
 		fault = "isolate " + "abc"[c.instance:c.instance+1]
@@ -218,13 +218,13 @@ func (c cut) lines() []string {
 	}
 }
 
-func (e Election) linesOf(h happening, node string) []string {
+func (e Election) linesOf(h timedAction, node string) []string {
 	earliest, latest := h.earliest*ElectionStepMS, h.latest*ElectionStepMS
 	line := fmt.Sprintf("%dms %s %s", latest, node, h.deed)
 	switch {
 	case h.isMissing, h.deed == claims && !e.isPolled && e.hasResignation():
 		return nil
-	case slices.Contains([]deed{sleeps, wakes, dies, returns}, h.deed):
+	case slices.Contains([]action{sleeps, wakes, dies, returns}, h.deed):
 		return []string{fmt.Sprintf("%dms %s %s", earliest, h.deed, node), fmt.Sprintf("%dms %s %s", latest, h.deed, node)}
 	case h.deed == leads:
 		line += fmt.Sprint(" epoch=", h.latest)
@@ -239,6 +239,6 @@ func (e Election) linesOf(h happening, node string) []string {
 
 // IsExact reports whether the record leaves nothing open.
 func (e Election) IsExact() bool {
-	lacksLine := slices.ContainsFunc(slices.Concat(e.happenings[:]...), func(h happening) bool { return h.isMissing })
+	lacksLine := slices.ContainsFunc(slices.Concat(e.happenings[:]...), func(h timedAction) bool { return h.isMissing })
 	return !e.isPolled && !lacksLine && e.ClockError == 0 && e.hasResignation()
 }

@@ -81,8 +81,8 @@ func (s LeaderStory) lastStep(before int, fits func(Act) bool) int {
 	return -1
 }
 
-// last returns the last act that fits, or the zero Act.
-func (s LeaderStory) last(fits func(Act) bool) Act {
+// lastAct returns the last act that fits, or the zero Act.
+func (s LeaderStory) lastAct(fits func(Act) bool) Act {
 	if i := s.lastStep(len(s.Acts), fits); i >= 0 {
 		return s.Acts[i]
 	}
@@ -105,7 +105,7 @@ func (s LeaderStory) newestBefore(step int) (value int) {
 
 // openValue returns the value of the last write if that waits or has timed out, and otherwise 0.
 func (s LeaderStory) openValue() int {
-	if last := s.last(func(a Act) bool { return a.IsWrite }); last.Kind != Answer {
+	if last := s.lastAct(func(a Act) bool { return a.IsWrite }); last.Kind != Answer {
 		return last.Value
 	}
 	return 0
@@ -114,7 +114,7 @@ func (s LeaderStory) openValue() int {
 // mayWrite reports whether a new value would certainly be newer than all that can still be read. After a retry it would
 // not, since the other attempt may follow it.
 func (s LeaderStory) mayWrite() bool {
-	waiting, isWaiting := s.waiting()
+	waiting, isWaiting := s.pendingRequest()
 	return !(isWaiting && waiting.IsWrite) && !s.hasTimedOut(retryingClient)
 }
 
@@ -122,7 +122,7 @@ func (s LeaderStory) mayWrite() bool {
 const retryingClient = 2
 
 func (s LeaderStory) hasTimedOut(client int) bool {
-	return s.last(func(a Act) bool { return a.Client == client }).Kind == Timeout
+	return s.lastAct(func(a Act) bool { return a.Client == client }).Kind == Timeout
 }
 
 func unansweredWrite(client, node, value int) []Act {
@@ -138,7 +138,7 @@ func (s LeaderStory) isStale(answer int) bool {
 }
 
 func (s LeaderStory) faultOn(node int) ActKind {
-	kind := s.last(func(a Act) bool {
+	kind := s.lastAct(func(a Act) bool {
 		return a.Node == node && slices.Contains([]ActKind{Pause, Kill, Isolate, Heal}, a.Kind)
 	}).Kind
 	if kind == Heal {
@@ -151,14 +151,14 @@ func (s LeaderStory) isRunning(node int) bool {
 	return s.faultOn(node) == "" || s.faultOn(node) == Isolate
 }
 
-// waiting returns the request of the second client, if it has had no answer yet. The first client is always answered
+// pendingRequest returns the request of the second client, if it has had no answer yet. The first client is always answered
 // at once.
-func (s LeaderStory) waiting() (_ Act, ok bool) {
-	last := s.last(func(a Act) bool { return a.Client == 1 })
+func (s LeaderStory) pendingRequest() (_ Act, ok bool) {
+	last := s.lastAct(func(a Act) bool { return a.Client == 1 })
 	return last, last.Kind == Request
 }
 
-func (s LeaderStory) with(acts ...Act) LeaderStory {
+func (s LeaderStory) withActs(acts ...Act) LeaderStory {
 	s.Acts = slices.Concat(s.Acts, acts)
 	return s
 }
@@ -183,7 +183,7 @@ func (s LeaderStory) answersTo(request Act) []Act {
 		return []Act{failure, answer}
 	}
 	old := answer
-	old.Value = max(1, s.last(func(a Act) bool { return a.Kind == Answer && a.Node == request.Node && !a.IsWrite && !a.Fails }).Value)
+	old.Value = max(1, s.lastAct(func(a Act) bool { return a.Kind == Answer && a.Node == request.Node && !a.IsWrite && !a.Fails }).Value)
 	answer.Value = s.newestBefore(len(s.Acts))
 	early := answer
 	early.Value = max(answer.Value, s.openValue())
@@ -214,7 +214,7 @@ func (s LeaderStory) movesAt(node int) (moves [][]Act) {
 }
 
 func (s LeaderStory) operationsAt(node int) (moves [][]Act) {
-	waiting, isWaiting := s.waiting()
+	waiting, isWaiting := s.pendingRequest()
 	requests := []Act{{Kind: Request, Node: node}}
 	if s.LeaderOnlyReads {
 		requests = append(requests, Act{Kind: Request, Node: node, IsLocal: true})
@@ -248,12 +248,12 @@ func (s LeaderStory) operationsAt(node int) (moves [][]Act) {
 // withTerm adds a takeover and a write at the new leader.
 func (s LeaderStory) withTerm(node int) LeaderStory {
 	write := Act{Kind: Request, Node: node, IsWrite: true, Value: len(s.Acts) + 1}
-	return s.with(Act{Kind: Leads, Node: node, Earliest: len(s.Acts)}, write, s.answersTo(write)[1])
+	return s.withActs(Act{Kind: Leads, Node: node, Earliest: len(s.Acts)}, write, s.answersTo(write)[1])
 }
 
 // openingStory has a leader that writes and reads, so that there is something to check.
 func openingStory(r Recording) LeaderStory {
-	return LeaderStory{Recording: r}.withTerm(0).with(Act{Kind: Request}, Act{Kind: Answer, Value: 1})
+	return LeaderStory{Recording: r}.withTerm(0).withActs(Act{Kind: Request}, Act{Kind: Answer, Value: 1})
 }
 
 // AllLeaderStories returns every story of two nodes that has an opening and up to some moves, in which every request
@@ -264,7 +264,7 @@ func AllLeaderStories(r Recording, moves int) iter.Seq[LeaderStory] {
 }
 
 func (s LeaderStory) eachSequel(moves int, mayFailOver bool, yield func(LeaderStory) bool) bool {
-	_, isWaiting := s.waiting()
+	_, isWaiting := s.pendingRequest()
 	if !isWaiting && !yield(s) {
 		return false
 	}
@@ -273,7 +273,7 @@ func (s LeaderStory) eachSequel(moves int, mayFailOver bool, yield func(LeaderSt
 	}
 	for node := 0; node < 2 && moves > 0; node++ {
 		for _, move := range s.movesAt(node) {
-			if !s.with(move...).eachSequel(moves-1, mayFailOver, yield) {
+			if !s.withActs(move...).eachSequel(moves-1, mayFailOver, yield) {
 				return false
 			}
 		}
@@ -287,21 +287,21 @@ func RandomLeaderStory(random *rand.Rand, moves int) LeaderStory {
 	s := openingStory(recordings[random.IntN(len(recordings))])
 	for range 3 + random.IntN(moves-2) {
 		node := min(random.IntN(LeaderNodes), random.IntN(LeaderNodes))
-		leader := s.last(func(a Act) bool { return a.Kind == Leads }).Node
+		leader := s.lastAct(func(a Act) bool { return a.Kind == Leads }).Node
 		next := (leader + 1 + random.IntN(3)/2) % LeaderNodes
 		choices := s.movesAt(node)
 		switch {
 		case random.IntN(6) == 0 && s.isRunning(next) && s.mayWrite():
 			s = s.withDrawnTerm(random, next)
 		case random.IntN(3) == 0 && s.faultOn(node) != "":
-			s = s.with(Act{Kind: Heal, Node: node})
+			s = s.withActs(Act{Kind: Heal, Node: node})
 		default:
-			s = s.with(choices[random.IntN(len(choices))]...)
+			s = s.withActs(choices[random.IntN(len(choices))]...)
 		}
 	}
-	if waiting, isWaiting := s.waiting(); isWaiting {
+	if waiting, isWaiting := s.pendingRequest(); isWaiting {
 		answers := s.answersTo(waiting)
-		s = s.with(answers[random.IntN(len(answers))])
+		s = s.withActs(answers[random.IntN(len(answers))])
 	}
 	return s
 }
@@ -309,7 +309,7 @@ func RandomLeaderStory(random *rand.Rand, moves int) LeaderStory {
 // withDrawnTerm is like withTerm, but the write may be known only from a read. It then goes to any node, waits or times
 // out, and may be sent twice.
 func (s LeaderStory) withDrawnTerm(random *rand.Rand, node int) LeaderStory {
-	if _, isWaiting := s.waiting(); isWaiting || s.hasTimedOut(1) || random.IntN(2) == 0 {
+	if _, isWaiting := s.pendingRequest(); isWaiting || s.hasTimedOut(1) || random.IntN(2) == 0 {
 		return s.withTerm(node)
 	}
 	value := len(s.Acts)
@@ -318,7 +318,7 @@ func (s LeaderStory) withDrawnTerm(random *rand.Rand, node int) LeaderStory {
 	acts = acts[:[]int{1, 2, 4}[random.IntN(3)]]
 	takeover := random.IntN(2) * random.IntN(len(acts)+1)
 	acts = slices.Insert(acts, takeover, Act{Kind: Leads, Node: node, Earliest: len(s.Acts) + takeover})
-	return s.with(acts...).with(Act{Kind: Request, Node: node}, Act{Kind: Answer, Node: node, Value: value})
+	return s.withActs(acts...).withActs(Act{Kind: Request, Node: node}, Act{Kind: Answer, Node: node, Value: value})
 }
 
 func leaderName(node int) string { return string(rune('a' + node)) }

@@ -52,8 +52,8 @@ type request struct {
 	heldAt int8
 }
 
-// course is the state of one course of events.
-type course struct {
+// courseState is the state of one course of events.
+type courseState struct {
 	nodes    [LeaderNodes]holder
 	requests [LeaderClients]request
 	// recorded counts the recorded takeovers that have happened.
@@ -83,7 +83,7 @@ func (s LeaderStory) Conditions(limit int) (staleLeader, overlap Possible) {
 			e.leads = append(e.leads, i)
 		}
 	}
-	courses := []course{{}}
+	courses := []courseState{{}}
 	for e.now = range s.Acts {
 		courses = e.withUnseenEvents(courses)
 		kept := courses[:0]
@@ -105,7 +105,7 @@ func (s LeaderStory) Conditions(limit int) (staleLeader, overlap Possible) {
 
 // forgetServers merges the courses that differ only in who served a write that timed out. It gets no answer, so that does
 // not matter.
-func (e *enumeration) forgetServers(c *course) {
+func (e *enumeration) forgetServers(c *courseState) {
 	for client, r := range c.requests {
 		if e.timedOut[client] {
 			c.requests[client] = request{isServed: r.isServed}
@@ -113,9 +113,9 @@ func (e *enumeration) forgetServers(c *course) {
 	}
 }
 
-func (e *enumeration) withUnseenEvents(from []course) (all []course) {
-	seen := make(map[course]bool, 4*len(from))
-	add := func(c course) {
+func (e *enumeration) withUnseenEvents(from []courseState) (all []courseState) {
+	seen := make(map[courseState]bool, 4*len(from))
+	add := func(c courseState) {
 		if c = c.withSmallAges(); !seen[c] {
 			seen[c] = true
 			all = append(all, c)
@@ -132,7 +132,7 @@ func (e *enumeration) withUnseenEvents(from []course) (all []course) {
 	return all
 }
 
-func (e *enumeration) unseenEventsAt(node int, c course, add func(course)) {
+func (e *enumeration) unseenEventsAt(node int, c courseState, add func(courseState)) {
 	if c.nodes[node].hasRole {
 		gaveUp := c
 		gaveUp.nodes[node] = holder{}
@@ -169,7 +169,7 @@ func (e *enumeration) unseenEventsAt(node int, c course, add func(course)) {
 	}
 }
 
-func (c *course) noteUnknownWrite(client, node int) {
+func (c *courseState) noteUnknownWrite(client, node int) {
 	server := c.nodes[node]
 	c.eachHolder(func(h holder) holder {
 		if h.firstWrite == 0 && h.isOlderThan(server, node) {
@@ -185,7 +185,7 @@ func (h holder) isOlderThan(server holder, node int) bool {
 }
 
 // nextWord returns the step at which a node next claims or resigns, or -1 if a takeover of its own comes first.
-func (e *enumeration) nextWord(node int, c course) int {
+func (e *enumeration) nextWord(node int, c courseState) int {
 	for i := e.now; i < len(e.Acts); i++ {
 		switch act := e.Acts[i]; {
 		case act.Node != node:
@@ -225,7 +225,7 @@ func (e *enumeration) mayMissTerm(recorded int) bool {
 }
 
 // eachHolder changes the nodes and requests that have the role. An answer that is being held stays as it was.
-func (c *course) eachHolder(change func(holder) holder) {
+func (c *courseState) eachHolder(change func(holder) holder) {
 	for i, h := range c.nodes {
 		if h.hasRole {
 			c.nodes[i] = change(h)
@@ -238,7 +238,7 @@ func (c *course) eachHolder(change func(holder) holder) {
 	}
 }
 
-func (c course) withTakeover(node int) course {
+func (c courseState) withTakeover(node int) courseState {
 	c.eachHolder(func(h holder) holder {
 		if h.age > 0 || int(h.node) != node {
 			h.age++
@@ -250,7 +250,7 @@ func (c course) withTakeover(node int) course {
 }
 
 // withSmallAges keeps only the order of the ages, so that there are finitely many states.
-func (c course) withSmallAges() course {
+func (c courseState) withSmallAges() courseState {
 	used := uint(1) // a bit for each age
 	c.eachHolder(func(h holder) holder {
 		used |= 1 << h.age
@@ -264,7 +264,7 @@ func (c course) withSmallAges() course {
 }
 
 // fitsStep reports whether a course agrees with the present step, and applies the step to it.
-func (e *enumeration) fitsStep(c *course) bool {
+func (e *enumeration) fitsStep(c *courseState) bool {
 	act := &e.Acts[e.now]
 	hasClaimed := c.claimed[act.Node]
 	if act.Kind == Claims || act.Kind == Resigns {
@@ -289,7 +289,7 @@ func (e *enumeration) fitsStep(c *course) bool {
 	return true
 }
 
-func (e *enumeration) fitsAnswer(c *course, answer *Act) bool {
+func (e *enumeration) fitsAnswer(c *courseState, answer *Act) bool {
 	r := c.requests[answer.Client]
 	c.requests[answer.Client] = request{}
 	c.eachHolder(func(h holder) holder {

@@ -19,7 +19,7 @@ func Explained[S any](h *histories.History, start S, after func(S, *histories.Op
 			ops = append(ops, op)
 		}
 	}
-	if len(ops) > Most {
+	if len(ops) > MaxOperations {
 		panic("reference: the history is too long to try every order")
 	}
 	failed := map[string]bool{} // sets of operations and states that lead nowhere
@@ -83,7 +83,7 @@ func Takes(model string, elements []histories.Value) (places []int) {
 	case "stack":
 		return []int{len(elements) - 1}
 	}
-	least := slices.MinFunc(elements, func(a, b histories.Value) int { return cmp.Compare(integer(a), integer(b)) })
+	least := slices.MinFunc(elements, func(a, b histories.Value) int { return cmp.Compare(asInt(a), asInt(b)) })
 	for at, v := range elements {
 		if model == "unordered-queue" || v == least {
 			places = append(places, at)
@@ -92,7 +92,7 @@ func Takes(model string, elements []histories.Value) (places []int) {
 	return places
 }
 
-func integer(v histories.Value) int64 {
+func asInt(v histories.Value) int64 {
 	n, _ := v.AsInt()
 	return n
 }

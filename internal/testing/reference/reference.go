@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Most is how many operations a history may have: a set of them is one word.
-const Most = 64
+// MaxOperations is how many operations a history may have: a set of them is one word.
+const MaxOperations = 64
 
 // Question is what is asked of a history.
 type Question struct {
@@ -48,7 +48,7 @@ type Question struct {
 // Operations of unknown outcome may be left out.
 func Holds(h *histories.History, q Question) bool {
 	s, start := newSearch(h, q)
-	return s.from(0, start)
+	return s.canComplete(0, start)
 }
 
 // newSearch returns the search of the operations that count, and the state of each key before them.
@@ -67,13 +67,13 @@ func newSearch(h *histories.History, q Question) (*search, []register) {
 			s.ops = append(s.ops, op)
 		}
 	}
-	if len(s.ops) > Most {
+	if len(s.ops) > MaxOperations {
 		panic("reference: the history is too long to try every order")
 	}
 	start := make([]register, len(h.Keys))
 	for k := range start {
 		// Version 0 is made by the first change where there was nothing before it.
-		start[k] = register{value: initial, version: untold, least: -1, most: math.MaxInt64}
+		start[k] = register{value: initial, version: untold, minVersion: -1, maxVersion: math.MaxInt64}
 	}
 	return s, start
 }
@@ -81,8 +81,8 @@ func newSearch(h *histories.History, q Question) (*search, []register) {
 // register is the state of one key: its value, the version that somebody was told
 // for it, if anybody was, and the least and the most that its version can be.
 type register struct {
-	value                histories.Datum
-	version, least, most int64
+	value                           histories.Datum
+	version, minVersion, maxVersion int64
 }
 
 const untold = histories.UnknownVersion
@@ -100,8 +100,8 @@ type search struct {
 	failed     map[string]bool // sets of operations and states that lead nowhere
 }
 
-// from reports whether the operations that are not placed can follow.
-func (s *search) from(placed uint64, now []register) bool {
+// canComplete reports whether the operations that are not placed can follow.
+func (s *search) canComplete(placed uint64, now []register) bool {
 	done := true
 	for i, op := range s.ops {
 		done = done && (placed>>i&1 == 1 || op.Outcome != histories.Happened)
@@ -113,20 +113,20 @@ func (s *search) from(placed uint64, now []register) bool {
 	for _, r := range now {
 		key = binary.LittleEndian.AppendUint64(key, uint64(r.value))
 		key = binary.LittleEndian.AppendUint64(key, uint64(r.version))
-		key = binary.LittleEndian.AppendUint64(key, uint64(r.least))
-		key = binary.LittleEndian.AppendUint64(key, uint64(r.most))
+		key = binary.LittleEndian.AppendUint64(key, uint64(r.minVersion))
+		key = binary.LittleEndian.AppendUint64(key, uint64(r.maxVersion))
 	}
 	if s.failed[string(key)] {
 		return false
 	}
 	for i, op := range s.ops {
-		if placed>>i&1 == 1 || s.waits(placed, op) {
+		if placed>>i&1 == 1 || s.hasUnplacedPredecessor(placed, op) {
 			continue
 		}
-		for _, next := range s.after(now[op.Key], op) {
+		for _, next := range s.statesAfter(now[op.Key], op) {
 			then := append([]register(nil), now...)
 			then[op.Key] = next
-			if s.from(placed|1<<i, then) {
+			if s.canComplete(placed|1<<i, then) {
 				return true
 			}
 		}
@@ -135,11 +135,11 @@ func (s *search) from(placed uint64, now []register) bool {
 	return false
 }
 
-// waits reports whether something that is not placed has to come before op.
-func (s *search) waits(placed uint64, op *histories.Operation) bool {
+// hasUnplacedPredecessor reports whether something that is not placed has to come before op.
+func (s *search) hasUnplacedPredecessor(placed uint64, op *histories.Operation) bool {
 	for i, other := range s.ops {
 		isEarlier := other.Completed < op.Invoked || (s.h.ClientsOverlap && other.Process == op.Process && other.Invoked < op.Invoked)
-		if placed>>i&1 == 0 && other.Outcome == histories.Happened && isEarlier && s.ordered(other, op) {
+		if placed>>i&1 == 0 && other.Outcome == histories.Happened && isEarlier && s.mustPrecede(other, op) {
 			return true
 		}
 		if placed>>i&1 == 0 && s.sequential && s.isEarlierRevision(other, op) {
@@ -155,9 +155,9 @@ func (s *search) isEarlierRevision(first, second *histories.Operation) bool {
 	return s.h.Revisions && areWrites && first.Version != untold && first.Version < second.Version
 }
 
-// ordered reports whether an operation that was over before another began has to
+// mustPrecede reports whether an operation that was over before another began has to
 // come before it.
-func (s *search) ordered(first, second *histories.Operation) bool {
+func (s *search) mustPrecede(first, second *histories.Operation) bool {
 	if s.sequential {
 		return first.Process == second.Process
 	}
@@ -176,9 +176,9 @@ func (s *search) ordered(first, second *histories.Operation) bool {
 	return first.Node > 0 || first.Process == second.Process
 }
 
-// after returns the states that an operation can leave behind: none where it
+// statesAfter returns the states that an operation can leave behind: none where it
 // does not fit.
-func (s *search) after(r register, op *histories.Operation) []register {
+func (s *search) statesAfter(r register, op *histories.Operation) []register {
 	told := op.Version
 	if op.Outcome != histories.Happened {
 		told = untold
@@ -189,35 +189,35 @@ func (s *search) after(r register, op *histories.Operation) []register {
 		if op.Result != r.value {
 			return nil
 		}
-		return r.tell(told)
+		return r.withReportedVersion(told)
 	case histories.CAS:
 		if op.Argument != r.value {
 			return nil
 		}
 		value = op.Result
 	}
-	changed := register{value: value, version: untold, least: r.least + 1, most: math.MaxInt64}
+	changed := register{value: value, version: untold, minVersion: r.minVersion + 1, maxVersion: math.MaxInt64}
 	if s.sequential && r.version == untold {
-		changed.least = r.least
+		changed.minVersion = r.minVersion
 	}
-	if s.counted && r.most != math.MaxInt64 {
-		changed.most = r.most + 1
+	if s.counted && r.maxVersion != math.MaxInt64 {
+		changed.maxVersion = r.maxVersion + 1
 	}
-	out := changed.tell(told)
+	out := changed.withReportedVersion(told)
 	if value == r.value && (op.F != histories.CAS || s.sequential) {
-		out = append(out, r.tell(told)...)
+		out = append(out, r.withReportedVersion(told)...)
 	}
 	return out
 }
 
-// tell is the state once somebody was told its version.
-func (r register) tell(version int64) []register {
+// withReportedVersion is the state once somebody was told its version.
+func (r register) withReportedVersion(version int64) []register {
 	switch {
 	case version == untold, version == r.version:
 		return []register{r}
-	case r.version != untold || version < r.least || version > r.most:
+	case r.version != untold || version < r.minVersion || version > r.maxVersion:
 		return nil
 	}
-	r.version, r.least, r.most = version, version, version
+	r.version, r.minVersion, r.maxVersion = version, version, version
 	return []register{r}
 }

@@ -159,9 +159,9 @@ func (h Transactions) hasCommitOrder(hasSessions, isCausal bool) bool {
 	}
 	sees := func(first, second int) bool {
 		isSession := hasSessions && first < second && h.All[first].Client == h.All[second].Client
-		return has(committed, first) && has(committed, second) && first != second && (isSession || h.readsFrom(h.All[second], h.All[first]))
+		return hasBit(committed, first) && hasBit(committed, second) && first != second && (isSession || h.readsFrom(h.All[second], h.All[first]))
 	}
-	past := closure(len(h.All), sees)
+	past := transitiveClosure(len(h.All), sees)
 	return someOrder(committed, past, func(order []int) bool {
 		var commits []Transaction
 		for _, i := range order {
@@ -170,11 +170,11 @@ func (h Transactions) hasCommitOrder(hasSessions, isCausal bool) bool {
 		for _, reader := range order {
 			var visible []Transaction
 			for _, i := range order {
-				if sees(i, reader) || (isCausal && has(past[reader], i)) {
+				if sees(i, reader) || (isCausal && hasBit(past[reader], i)) {
 					visible = append(visible, h.All[i])
 				}
 			}
-			if h.All[reader].Outcome == histories.OK && !h.explains(h.All[reader], visible, commits) {
+			if h.All[reader].Outcome == histories.OK && !h.explainsReads(h.All[reader], visible, commits) {
 				return false
 			}
 		}
@@ -182,8 +182,8 @@ func (h Transactions) hasCommitOrder(hasSessions, isCausal bool) bool {
 	})
 }
 
-// returned is what a read returned: a list, or at most one value.
-func (h Transactions) returned(values []int) []int {
+// readResult is what a read returned: a list, or at most one value.
+func (h Transactions) readResult(values []int) []int {
 	if h.OnLists || len(values) == 0 {
 		return values
 	}
@@ -192,18 +192,18 @@ func (h Transactions) returned(values []int) []int {
 
 func (h Transactions) readsFrom(reader, writer Transaction) bool {
 	return reader.Outcome == histories.OK && slices.ContainsFunc(reader.Steps, func(read Step) bool {
-		return slices.ContainsFunc(writer.Steps, func(write Step) bool { return slices.Contains(h.returned(read.Seen), write.Written) })
+		return slices.ContainsFunc(writer.Steps, func(write Step) bool { return slices.Contains(h.readResult(read.Seen), write.Written) })
 	})
 }
 
-// explains reports whether a transaction read what some others and itself wrote. A list that was read is the
+// explainsReads reports whether a transaction read what some others and itself wrote. A list that was read is the
 // beginning of what all commits appended.
-func (h Transactions) explains(t Transaction, visible, commits []Transaction) bool {
+func (h Transactions) explainsReads(t Transaction, visible, commits []Transaction) bool {
 	for n, step := range t.Steps {
 		want := writtenTo(step.Key, append(slices.Clip(visible), Transaction{Steps: t.Steps[:n]}))
 		all := writtenTo(step.Key, commits)
 		isBeginning := len(want) <= len(all) && slices.Equal(want, all[:len(want)])
-		if step.Written == 0 && (!slices.Equal(h.returned(step.Seen), h.returned(want)) || (h.OnLists && !isBeginning)) {
+		if step.Written == 0 && (!slices.Equal(h.readResult(step.Seen), h.readResult(want)) || (h.OnLists && !isBeginning)) {
 			return false
 		}
 	}

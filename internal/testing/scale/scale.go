@@ -18,10 +18,10 @@ const full = 100
 // usual is the percentage of a plain go test.
 const usual = 2
 
-// leastForFloors is the smallest percentage at which every kind of case must still arise.
-const leastForFloors = 10
+// minPercentForFloors is the smallest percentage at which every kind of case must still arise.
+const minPercentForFloors = 10
 
-func percent(t testing.TB) int {
+func scalePercent(t testing.TB) int {
 	t.Helper()
 	text := os.Getenv(Variable)
 	if text == "" {
@@ -37,7 +37,7 @@ func percent(t testing.TB) int {
 // Count returns how many cases a test tries, given how many it tries in full. It is at least one.
 func Count(t testing.TB, inFull int) int {
 	t.Helper()
-	return max(1, inFull*percent(t)/full)
+	return max(1, inFull*scalePercent(t)/full)
 }
 
 // Floor returns how many cases of one kind must arise for a test to show anything, given how many
@@ -53,13 +53,13 @@ func Floor(t testing.TB, inFull int) int {
 // HasFloors reports whether tests try so many cases that every kind must arise.
 func HasFloors(t testing.TB) bool {
 	t.Helper()
-	return percent(t) >= leastForFloors
+	return scalePercent(t) >= minPercentForFloors
 }
 
 // Full reports whether tests do all of their work.
 func Full(t testing.TB) bool {
 	t.Helper()
-	return percent(t) >= full
+	return scalePercent(t) >= full
 }
 
 // Slow skips a test at the scale of a plain make test. It is for tests that take more than a second of CPU, and that

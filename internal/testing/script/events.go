@@ -13,8 +13,8 @@ import (
 // ownClient stands for the client of an operation that names none, until all named clients are known.
 var ownClient = histories.Process{Client: math.MaxInt32}
 
-// events returns the one or two events of a step. The defaults apply only to operations.
-func (s *step) events(defaults fields) ([]histories.Event, error) {
+// toEvents returns the one or two events of a step. The defaults apply only to operations.
+func (s *step) toEvents(defaults fields) ([]histories.Event, error) {
 	if name := usualProcess(s.function); name != "" && !s.fields.has("process") {
 		s.fields.add("process", histories.String(name))
 	}
@@ -28,7 +28,7 @@ func (s *step) events(defaults fields) ([]histories.Event, error) {
 		return nil, err
 	}
 	if isOfClient && s.eventType == "" {
-		return s.operation(defaults)
+		return s.operationEvents(defaults)
 	}
 	if s.answer != nil || s.outcome != "" || s.fields.has("lasts") {
 		return nil, errors.New("only a whole operation has an answer, an outcome or an end")
@@ -40,7 +40,7 @@ func (s *step) events(defaults fields) ([]histories.Event, error) {
 	if !all.has("process") {
 		return nil, errors.New(`one event of an operation needs its client, as in "0: invoke read"`)
 	}
-	e, err := s.event(s.begins, cmp.Or(s.eventType, "info"), all)
+	e, err := s.buildEvent(s.begins, cmp.Or(s.eventType, "info"), all)
 	return []histories.Event{e}, err
 }
 
@@ -62,7 +62,7 @@ func (s *step) moveArgumentsToFields(isOfClient bool) error {
 	return nil
 }
 
-func (s *step) operation(defaults fields) ([]histories.Event, error) {
+func (s *step) operationEvents(defaults fields) ([]histories.Event, error) {
 	outcome := cmp.Or(s.outcome, "ok")
 	if outcome != "ok" {
 		defaults = defaults.without("process")
@@ -71,7 +71,7 @@ func (s *step) operation(defaults fields) ([]histories.Event, error) {
 	if !all.has("process") {
 		all.add("process", histories.Int(int64(ownClient.Client)))
 	}
-	invoke, err := s.event(s.begins, "invoke", all.without("version", "error"))
+	invoke, err := s.buildEvent(s.begins, "invoke", all.without("version", "error"))
 	if err != nil {
 		return nil, err
 	}
@@ -84,15 +84,15 @@ func (s *step) operation(defaults fields) ([]histories.Event, error) {
 		}
 		return []histories.Event{invoke}, nil
 	}
-	completion, err := s.event(s.begins+all.nanoseconds("lasts"), outcome, all)
+	completion, err := s.buildEvent(s.begins+all.nanoseconds("lasts"), outcome, all)
 	if s.answer != nil {
 		completion.Value = *s.answer
 	}
 	return []histories.Event{invoke, completion}, err
 }
 
-// event leaves the fields to the reader of history files, which refuses wrong values and misspelt names.
-func (s *step) event(time int64, eventType string, given fields) (histories.Event, error) {
+// buildEvent leaves the fields to the reader of history files, which refuses wrong values and misspelt names.
+func (s *step) buildEvent(time int64, eventType string, given fields) (histories.Event, error) {
 	all := given.without("lasts", "every", "timed")
 	all.add("time", histories.Int(time))
 	all.add("type", histories.String(eventType))

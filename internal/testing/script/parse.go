@@ -50,7 +50,7 @@ func (p *parser) addStep(words []string) error {
 		s.begins = p.nextTime()
 	}
 	p.lastBegan = s.begins
-	events, err := s.events(p.defaults)
+	events, err := s.toEvents(p.defaults)
 	if err != nil {
 		return err
 	}

@@ -26,33 +26,33 @@ func (m *Monitor) Caller(conn net.Conn, target uint16) (string, error) {
 	m.mu.Unlock()
 	program := ""
 	if !explained {
-		if program, err = m.program(conn); err != nil {
+		if program, err = m.diallingProgram(conn); err != nil {
 			return "", err
 		}
 	}
 	// A search misses a socket that moves to a new process meanwhile.
 	if node, err = m.owners.Dialler(m.ctx, conn, m.running()); errors.Is(err, sockets.ErrStranger) && !explained {
-		m.refuse(program, conn.LocalAddr(), target)
+		m.recordRefusal(program, conn.LocalAddr(), target)
 	}
 	return node, err
 }
 
-// dyingTime is how long a socket may outlast the visible part of a killed process.
-const dyingTime = 2 * time.Second
+// socketCloseTimeout is how long a socket may outlast the visible part of a killed process.
+const socketCloseTimeout = 2 * time.Second
 
-// program returns the name of the program that has dialled. If it finds none, it gives a killed
+// diallingProgram returns the name of the program that has dialled. If it finds none, it gives a killed
 // process the time to lose its socket.
-func (m *Monitor) program(conn net.Conn) (string, error) {
+func (m *Monitor) diallingProgram(conn net.Conn) (string, error) {
 	name, err := m.owners.Program(m.ctx, conn)
-	for end := time.Now().Add(dyingTime); name == "" && err == nil && time.Now().Before(end); {
-		sleep.For(m.ctx, dyingTime/20)
+	for end := time.Now().Add(socketCloseTimeout); name == "" && err == nil && time.Now().Before(end); {
+		sleep.For(m.ctx, socketCloseTimeout/20)
 		err = m.owners.Open(m.ctx, conn)
 	}
 	return name, err
 }
 
-func (m *Monitor) refuse(program string, proxy net.Addr, target uint16) {
-	p := m.port(target)
+func (m *Monitor) recordRefusal(program string, proxy net.Addr, target uint16) {
+	p := m.portInfo(target)
 	address := fmt.Sprintf("%s's address %v", p.Node, proxy)
 	if p.Name != "" {
 		address += fmt.Sprintf(" (${%s.%s})", p.Node, p.Name)

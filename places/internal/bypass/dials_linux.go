@@ -17,15 +17,15 @@ func (m *Monitor) Dialled(from string, to netip.AddrPort) {
 	watches := slices.Collect(maps.Keys(m.watches))
 	m.mu.Unlock()
 	for _, w := range watches {
-		if w.concerns(from) && !w.leaked() {
-			w.fail(w.dialled(from, to))
+		if w.involvesNode(from) && !w.hasLeaked() {
+			w.recordFailure(w.checkDial(from, to))
 		}
 	}
 }
 
-// dialled reports a dial that reaches across the cut. Its protocol is unknown, so it is taken to be
+// checkDial reports a dial that reaches across the cut. Its protocol is unknown, so it is taken to be
 // one that somebody receives at the address.
-func (w *watch) dialled(from string, to netip.AddrPort) error {
+func (w *cutWatch) checkDial(from string, to netip.AddrPort) error {
 	streams, errTCP := w.receiversAt(sockets.TCP, to)
 	datagrams, errUDP := w.receiversAt(sockets.UDP, to)
 	for _, node := range slices.Concat(streams, datagrams) {
@@ -36,12 +36,12 @@ func (w *watch) dialled(from string, to netip.AddrPort) error {
 		case slices.Contains(datagrams, node):
 			did = "connected or sent a datagram"
 		}
-		traffic := fmt.Sprintf("%s %s to %s's %s, around the proxy", from, did, node, w.describe(node, to.Port()))
+		traffic := fmt.Sprintf("%s %s to %s's %s, around the proxy", from, did, node, w.describePort(node, to.Port()))
 		switch {
 		case w.isCut(from, node):
-			w.report(traffic)
+			w.recordLeak(traffic)
 		case w.isCut(node, from) && slices.Contains(streams, node): // a handshake needs both directions
-			w.report(traffic + ", where " + node + " can answer")
+			w.recordLeak(traffic + ", where " + node + " can answer")
 		}
 	}
 	return errors.Join(errTCP, errUDP)

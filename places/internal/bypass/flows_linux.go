@@ -12,30 +12,30 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-type ends struct{ local, remote netip.AddrPort }
+type socketEnds struct{ local, remote netip.AddrPort }
 
 // flow is the direction from a TCP socket to its peer on this machine. A program that is no node has
 // the name "".
 type flow struct {
 	systems.Link
-	ends
+	socketEnds
 }
 
 // socketKey identifies a TCP socket: by its cookie if the kernel gives one, else by its addresses.
 type socketKey struct {
 	cookie uint64
-	ends
+	socketEnds
 }
 
 func keyOf(s sockets.Socket) socketKey {
 	if s.Cookie != 0 {
 		return socketKey{cookie: s.Cookie}
 	}
-	return socketKey{ends: ends{s.Local, s.Remote}}
+	return socketKey{socketEnds: socketEnds{s.Local, s.Remote}}
 }
 
-// begin records what each TCP socket has carried so far, and returns the sockets.
-func (w *watch) begin() ([]sockets.Socket, error) {
+// recordBaseline records what each TCP socket has carried so far, and returns the sockets.
+func (w *cutWatch) recordBaseline() ([]sockets.Socket, error) {
 	all, err := sockets.Connected(sockets.TCP)
 	for _, s := range all {
 		w.before[keyOf(s)] = s
@@ -43,41 +43,41 @@ func (w *watch) begin() ([]sockets.Socket, error) {
 	return all, err
 }
 
-// look reports the connected sockets that have sent across the cut. It gives up on new connections
+// checkConnectedSockets reports the connected sockets that have sent across the cut. It gives up on new connections
 // when ctx ends.
-func (w *watch) look(ctx context.Context) error {
+func (w *cutWatch) checkConnectedSockets(ctx context.Context) error {
 	all, err := sockets.Connected(sockets.TCP)
 	return errors.Join(err, w.lookAt(ctx, all))
 }
 
 // lookLast is a look that is quick however busy other programs are. It leaves out the connections
 // since the previous look unless they involve an assigned port.
-func (w *watch) lookLast() error {
+func (w *cutWatch) lookLast() error {
 	all, err := sockets.Connected(sockets.TCP)
 	all = slices.DeleteFunc(all, func(s sockets.Socket) bool {
 		_, known := w.flows[keyOf(s)]
-		return !known && w.port(s.Local.Port()).Node == "" && w.port(s.Remote.Port()).Node == ""
+		return !known && w.portInfo(s.Local.Port()).Node == "" && w.portInfo(s.Remote.Port()).Node == ""
 	})
 	return errors.Join(err, w.lookAt(w.ctx, all))
 }
 
 // lookAt is look for TCP sockets that are listed already.
-func (w *watch) lookAt(ctx context.Context, all []sockets.Socket) error {
-	err := w.attribute(ctx, all)
+func (w *cutWatch) lookAt(ctx context.Context, all []sockets.Socket) error {
+	err := w.recordNewFlows(ctx, all)
 	for _, s := range all {
 		// A socket that no process has may be a mere record of an ended connection.
 		if s.Counted || s.Inode != 0 {
-			w.check(s)
+			w.checkSocket(s)
 		}
 	}
 	return errors.Join(err, w.lookAtDatagrams())
 }
 
-// attribute records the flows of the sockets that are new.
-func (w *watch) attribute(ctx context.Context, all []sockets.Socket) error {
-	byEnds := make(map[ends]sockets.Socket, len(all))
+// recordNewFlows records the flows of the sockets that are new.
+func (w *cutWatch) recordNewFlows(ctx context.Context, all []sockets.Socket) error {
+	byEnds := make(map[socketEnds]sockets.Socket, len(all))
 	for _, s := range all {
-		byEnds[ends{s.Local, s.Remote}] = s
+		byEnds[socketEnds{s.Local, s.Remote}] = s
 	}
 	// Most connections end in this program, at a proxy or a client. They need no search of the nodes,
 	// and neither do connections that one end has left.
@@ -85,7 +85,7 @@ func (w *watch) attribute(ctx context.Context, all []sockets.Socket) error {
 	var pairs []sockets.Socket // each other socket, followed by its peer
 	for _, s := range all {
 		_, known := w.flows[keyOf(s)]
-		peer, here := byEnds[ends{s.Remote, s.Local}]
+		peer, here := byEnds[socketEnds{s.Remote, s.Local}]
 		switch {
 		case known || !here:
 		case s.Abandoned(), peer.Abandoned(), ours()[s.Inode], ours()[peer.Inode]:
@@ -103,53 +103,53 @@ func (w *watch) attribute(ctx context.Context, all []sockets.Socket) error {
 	}
 	for i := 0; i < len(pairs); i += 2 {
 		s := pairs[i]
-		w.flows[keyOf(s)] = flow{systems.Link{From: nodes[i], To: nodes[i+1]}, ends{s.Local, s.Remote}}
+		w.flows[keyOf(s)] = flow{systems.Link{From: nodes[i], To: nodes[i+1]}, socketEnds{s.Local, s.Remote}}
 	}
 	return nil
 }
 
 // takeClosed checks the last counts of the sockets that have ended.
-func (w *watch) takeClosed() {
+func (w *cutWatch) takeClosed() {
 	for _, s := range w.closings.Take() {
 		if s.Counted {
-			w.check(s)
+			w.checkSocket(s)
 		}
 	}
 }
 
-// check reports a TCP socket if it has sent or received across the cut, or may have. Both ends
+// checkSocket reports a TCP socket if it has sent or received across the cut, or may have. Both ends
 // are checked, since one loses its counts if it aborts the connection.
-func (w *watch) check(s sockets.Socket) {
+func (w *cutWatch) checkSocket(s sockets.Socket) {
 	f, before := w.flows[keyOf(s)], w.before[keyOf(s)]
 	switch {
-	case w.leaked():
+	case w.hasLeaked():
 	case w.isCut(f.From, f.To) && !s.Counted:
 		w.reportFlow(f, "had a connection open")
 	case w.isCut(f.From, f.To) && s.Sent > before.Sent:
 		w.reportFlow(f, "sent data")
 	case w.isCut(f.To, f.From) && s.Received > before.Received:
-		w.reportFlow(flow{systems.Link{From: f.To, To: f.From}, ends{f.remote, f.local}}, "sent data")
+		w.reportFlow(flow{systems.Link{From: f.To, To: f.From}, socketEnds{f.remote, f.local}}, "sent data")
 	}
 }
 
 // reportFlow reports a flow with the port at which it was accepted.
-func (w *watch) reportFlow(f flow, did string) {
+func (w *cutWatch) reportFlow(f flow, did string) {
 	if listeners, _ := w.receiversAt(sockets.TCP, f.local); slices.Contains(listeners, f.From) {
-		w.report(fmt.Sprintf("%s %s from its %s to %s, around the proxy", f.From, did, w.describe(f.From, f.local.Port()), f.To))
+		w.recordLeak(fmt.Sprintf("%s %s from its %s to %s, around the proxy", f.From, did, w.describePort(f.From, f.local.Port()), f.To))
 		return
 	}
-	w.report(fmt.Sprintf("%s %s to %s's %s, around the proxy", f.From, did, f.To, w.describe(f.To, f.remote.Port())))
+	w.recordLeak(fmt.Sprintf("%s %s to %s's %s, around the proxy", f.From, did, f.To, w.describePort(f.To, f.remote.Port())))
 }
 
 // nodesOf returns the node that has each TCP socket, "" for none.
-func (w *watch) nodesOf(ctx context.Context, all []sockets.Socket) ([]string, error) {
+func (w *cutWatch) nodesOf(ctx context.Context, all []sockets.Socket) ([]string, error) {
 	nodes, err := w.owners.Of(ctx, w.running(), all...)
 	if err != nil {
 		return nil, err
 	}
 	for i, s := range all {
 		// A socket that is not accepted yet, or whose process is unknown, belongs to its listener.
-		if nodes[i] == "" && (s.Inode == 0 || w.port(s.Local.Port()).Node != "") {
+		if nodes[i] == "" && (s.Inode == 0 || w.portInfo(s.Local.Port()).Node != "") {
 			listeners, err := w.receiversAt(sockets.TCP, s.Local)
 			if err != nil {
 				return nil, err
@@ -164,7 +164,7 @@ func (w *watch) nodesOf(ctx context.Context, all []sockets.Socket) ([]string, er
 
 // lookAtDatagrams reports UDP sockets that are connected across the cut. They can send without
 // naming an address, and the kernel does not count what they send.
-func (w *watch) lookAtDatagrams() error {
+func (w *cutWatch) lookAtDatagrams() error {
 	all, err := sockets.Connected(sockets.UDP)
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (w *watch) lookAtDatagrams() error {
 				return err
 			}
 			if w.isCut(from[0], to) {
-				w.report(fmt.Sprintf("%s had a UDP socket connected to %s's %s, around the proxy", from[0], to, w.describe(to, s.Remote.Port())))
+				w.recordLeak(fmt.Sprintf("%s had a UDP socket connected to %s's %s, around the proxy", from[0], to, w.describePort(to, s.Remote.Port())))
 			}
 		}
 	}

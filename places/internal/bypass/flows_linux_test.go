@@ -20,7 +20,7 @@ func must(t *testing.T, err error) {
 }
 
 // watchMyself returns a watch that nothing drives, of the link from this process to itself.
-func watchMyself(t *testing.T) *watch {
+func watchMyself(t *testing.T) *cutWatch {
 	m := New(func() map[int]string { return map[int]string{os.Getpid(): "me"} })
 	m.ours = func() map[uint32]bool { return nil }
 	w := m.newWatch([]systems.Link{{From: "me", To: "me"}})
@@ -38,10 +38,10 @@ func TestAConnectionThatEndsBetweenTwoLooksIsCounted(t *testing.T) {
 	must(t, err)
 	defer accepted.Close()
 	w := watchMyself(t)
-	open, err := w.begin()
+	open, err := w.recordBaseline()
 	must(t, err)
 	must(t, w.lookAt(t.Context(), open))
-	if w.closings == nil || w.leaked() {
+	if w.closings == nil || w.hasLeaked() {
 		t.Skip("this kernel does not count what sockets send, or does not report their end")
 	}
 	_, err = dialled.Write([]byte("x"))
@@ -50,10 +50,10 @@ func TestAConnectionThatEndsBetweenTwoLooksIsCounted(t *testing.T) {
 	must(t, dialled.Close())
 	_, _ = io.ReadAll(accepted)
 	must(t, accepted.Close())
-	for end := time.Now().Add(time.Minute); !w.leaked() && time.Now().Before(end); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !w.hasLeaked() && time.Now().Before(end); time.Sleep(time.Millisecond) {
 		w.takeClosed()
 	}
-	if got := w.result(); !strings.HasPrefix(got, "me sent data to me's own port") {
+	if got := w.describeLeak(); !strings.HasPrefix(got, "me sent data to me's own port") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -61,16 +61,16 @@ func TestAConnectionThatEndsBetweenTwoLooksIsCounted(t *testing.T) {
 func TestAConnectionWithoutCountsIsTakenToBeInUse(t *testing.T) {
 	w, s := watchMyself(t), sockets.Socket{Inode: 1}
 	w.flows[keyOf(s)] = flow{Link: w.cut[0]}
-	w.check(s)
-	if !w.leaked() {
+	w.checkSocket(s)
+	if !w.hasLeaked() {
 		t.Error("the cut counts as proven")
 	}
 }
 
 func TestACutThatCannotBeWatchedIsNotProven(t *testing.T) {
 	w := watchMyself(t)
-	w.fail(os.ErrPermission)
-	if w.result() == "" {
+	w.recordFailure(os.ErrPermission)
+	if w.describeLeak() == "" {
 		t.Error("the cut counts as proven")
 	}
 }

@@ -21,7 +21,7 @@ type Monitor struct {
 
 	mu       sync.Mutex
 	ports    map[uint16]Port
-	watches  map[*watch]bool
+	watches  map[*cutWatch]bool
 	refusals map[uint16]string // by the port that the proxy leads to
 }
 
@@ -29,7 +29,7 @@ type Monitor struct {
 func New(running func() map[int]string) *Monitor {
 	m := &Monitor{
 		running: running, ours: sockets.Ours, owners: sockets.NewOwners(),
-		ports: map[uint16]Port{}, watches: map[*watch]bool{}, refusals: map[uint16]string{},
+		ports: map[uint16]Port{}, watches: map[*cutWatch]bool{}, refusals: map[uint16]string{},
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
@@ -45,15 +45,15 @@ func (m *Monitor) Assign(p Port) {
 	}
 }
 
-func (m *Monitor) port(number uint16) Port {
+func (m *Monitor) portInfo(number uint16) Port {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.ports[number]
 }
 
-// describe returns words for a port of a node, such as "own port 41233 (${raft})".
-func (m *Monitor) describe(node string, number uint16) string {
-	if p := m.port(number); p.Node == node && p.Name != "" {
+// describePort returns words for a port of a node, such as "own port 41233 (${raft})".
+func (m *Monitor) describePort(node string, number uint16) string {
+	if p := m.portInfo(number); p.Node == node && p.Name != "" {
 		return fmt.Sprintf("own port %d (${%s})", number, p.Name)
 	}
 	return fmt.Sprintf("own port %d", number)

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// lookEvery is the interval at which new connections are looked for.
-	lookEvery = 100 * time.Millisecond
+	// connectionPollInterval is the interval at which new connections are looked for.
+	connectionPollInterval = 100 * time.Millisecond
 	// restFactor times the length of a look is the shortest rest after it.
 	restFactor = 5
-	// takeEvery is the interval at which closed sockets are taken, before the kernel drops them.
-	takeEvery = 20 * time.Millisecond
+	// closedSocketPollInterval is the interval at which closed sockets are taken, before the kernel drops them.
+	closedSocketPollInterval = 20 * time.Millisecond
 )
 
-// watch looks for traffic around one cut, until it has found some.
-type watch struct {
+// cutWatch looks for traffic around one cut, until it has found some.
+type cutWatch struct {
 	*Monitor
 	cut []systems.Link
 
@@ -36,8 +36,8 @@ type watch struct {
 	receivers map[uint32]string // the nodes of listeners and UDP sockets, by inode
 }
 
-func (m *Monitor) newWatch(cut []systems.Link) *watch {
-	return &watch{
+func (m *Monitor) newWatch(cut []systems.Link) *cutWatch {
+	return &cutWatch{
 		Monitor: m, cut: slices.Clone(cut), closings: sockets.WatchClosings(),
 		before: map[socketKey]sockets.Socket{}, flows: map[socketKey]flow{}, receivers: map[uint32]string{},
 	}
@@ -50,15 +50,15 @@ func (m *Monitor) WatchBypass(cut []systems.Link) (stop func() string) {
 	m.mu.Lock()
 	m.watches[w] = true
 	m.mu.Unlock()
-	open, err := w.begin()
-	w.fail(err)
+	open, err := w.recordBaseline()
+	w.recordFailure(err)
 
 	ctx, cancel := context.WithCancel(m.ctx)
 	var following sync.WaitGroup
 	following.Go(func() {
 		defer w.closings.Close()
-		w.fail(w.lookAt(m.ctx, open))
-		w.follow(ctx)
+		w.recordFailure(w.lookAt(m.ctx, open))
+		w.pollSockets(ctx)
 	})
 	return sync.OnceValue(func() string {
 		cancel()
@@ -66,42 +66,42 @@ func (m *Monitor) WatchBypass(cut []systems.Link) (stop func() string) {
 		m.mu.Lock()
 		delete(m.watches, w)
 		m.mu.Unlock()
-		return w.result()
+		return w.describeLeak()
 	})
 }
 
-// follow looks at the sockets at intervals, and a last time when ctx ends.
-func (w *watch) follow(ctx context.Context) {
-	looks, takes := time.NewTicker(lookEvery), time.NewTicker(takeEvery)
+// pollSockets looks at the sockets at intervals, and a last time when ctx ends.
+func (w *cutWatch) pollSockets(ctx context.Context) {
+	looks, takes := time.NewTicker(connectionPollInterval), time.NewTicker(closedSocketPollInterval)
 	defer looks.Stop()
 	defer takes.Stop()
-	for !w.leaked() {
+	for !w.hasLeaked() {
 		select {
 		case <-looks.C:
 			began := time.Now()
-			_ = w.look(ctx) // a later look makes up for it
-			looks.Reset(max(lookEvery, restFactor*time.Since(began)))
+			_ = w.checkConnectedSockets(ctx) // a later look makes up for it
+			looks.Reset(max(connectionPollInterval, restFactor*time.Since(began)))
 		case <-takes.C:
 			w.takeClosed()
 		case <-ctx.Done():
-			w.fail(w.lookLast())
+			w.recordFailure(w.lookLast())
 			w.takeClosed()
 			return
 		}
 	}
 }
 
-func (w *watch) isCut(from, to string) bool {
+func (w *cutWatch) isCut(from, to string) bool {
 	return slices.Contains(w.cut, systems.Link{From: from, To: to})
 }
 
-// concerns reports whether a node is at one end of a link that is cut.
-func (w *watch) concerns(node string) bool {
+// involvesNode reports whether a node is at one end of a link that is cut.
+func (w *cutWatch) involvesNode(node string) bool {
 	return slices.ContainsFunc(w.cut, func(l systems.Link) bool { return l.From == node || l.To == node })
 }
 
-// report records traffic, unless some is known.
-func (w *watch) report(traffic string) {
+// recordLeak records traffic, unless some is known.
+func (w *cutWatch) recordLeak(traffic string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.leak == "" {
@@ -109,7 +109,7 @@ func (w *watch) report(traffic string) {
 	}
 }
 
-func (w *watch) fail(err error) {
+func (w *cutWatch) recordFailure(err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.failure == nil && w.ctx.Err() == nil {
@@ -117,13 +117,13 @@ func (w *watch) fail(err error) {
 	}
 }
 
-func (w *watch) leaked() bool {
+func (w *cutWatch) hasLeaked() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.leak != ""
 }
 
-func (w *watch) result() string {
+func (w *cutWatch) describeLeak() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.leak == "" && w.failure != nil {
@@ -133,7 +133,7 @@ func (w *watch) result() string {
 }
 
 // receiversAt returns the nodes that get a new connection or a datagram for an address.
-func (w *watch) receiversAt(p sockets.Protocol, at netip.AddrPort) (nodes []string, err error) {
+func (w *cutWatch) receiversAt(p sockets.Protocol, at netip.AddrPort) (nodes []string, err error) {
 	found, err := sockets.Receivers(p, at)
 	if err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func (w *watch) receiversAt(p sockets.Protocol, at netip.AddrPort) (nodes []stri
 				return nil, err
 			}
 			if node = owners[0]; node == "" {
-				node = w.port(at.Port()).Node
+				node = w.portInfo(at.Port()).Node
 			}
 			w.mu.Lock()
 			w.receivers[s.Inode] = node

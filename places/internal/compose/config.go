@@ -61,14 +61,14 @@ type Service struct {
 // Port is a published port. Published is empty if the engine chooses it.
 type Port struct {
 	Target    int
-	Published published
+	Published publishedPort
 }
 
-// published is a port or a range of them. Early versions of Compose 2 print a number.
-type published string
+// publishedPort is a port or a range of them. Early versions of Compose 2 print a number.
+type publishedPort string
 
-func (p *published) UnmarshalJSON(text []byte) error {
-	*p = published(bytes.Trim(text, `"`))
+func (p *publishedPort) UnmarshalJSON(text []byte) error {
+	*p = publishedPort(bytes.Trim(text, `"`))
 	return nil
 }
 
@@ -116,7 +116,7 @@ func (c *Config) Names() []string { return slices.Sorted(maps.Keys(c.Services)) 
 
 // Resolve returns the active services, and the services in also that the files have in other profiles.
 func (p Project) Resolve(ctx context.Context, also []string) (*Config, error) {
-	active, err := p.config(ctx)
+	active, err := p.loadConfig(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (p Project) Resolve(ctx context.Context, also []string) (*Config, error) {
 	if len(more) == 0 {
 		return active, nil
 	}
-	c, err := p.config(ctx, append(active.Names(), more...)...) // a service that is named activates its profiles
+	c, err := p.loadConfig(ctx, append(active.Names(), more...)...) // a service that is named activates its profiles
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (p Project) Resolve(ctx context.Context, also []string) (*Config, error) {
 	return c, nil
 }
 
-func (p Project) config(ctx context.Context, services ...string) (*Config, error) {
+func (p Project) loadConfig(ctx context.Context, services ...string) (*Config, error) {
 	out, err := p.run(ctx, nil, append([]string{"config", "--format", "json"}, services...)...)
 	if err != nil {
 		return nil, err
@@ -157,13 +157,15 @@ func (p Project) config(ctx context.Context, services ...string) (*Config, error
 // AllServices lists the services of all profiles.
 func (p Project) AllServices(ctx context.Context) ([]string, error) {
 	p.Profiles = []string{"*"}
-	return p.list(ctx, "--services")
+	return p.listFromConfig(ctx, "--services")
 }
 
 // AllProfiles lists the profiles that the files have.
-func (p Project) AllProfiles(ctx context.Context) ([]string, error) { return p.list(ctx, "--profiles") }
+func (p Project) AllProfiles(ctx context.Context) ([]string, error) {
+	return p.listFromConfig(ctx, "--profiles")
+}
 
-func (p Project) list(ctx context.Context, flag string) ([]string, error) {
+func (p Project) listFromConfig(ctx context.Context, flag string) ([]string, error) {
 	out, err := p.run(ctx, nil, "config", flag)
 	return slices.Sorted(strings.FieldsSeq(string(out))), err
 }
@@ -171,7 +173,7 @@ func (p Project) list(ctx context.Context, flag string) ([]string, error) {
 // Hashes returns what HashLabel would say on new containers of these services. It leaves out the
 // services that share something with another service, whose hash depends on the id of that container.
 func (p Project) Hashes(ctx context.Context, c *Config, services []string) (map[string]string, error) {
-	services = slices.DeleteFunc(slices.Clone(services), func(name string) bool { return c.Services[name].shares() })
+	services = slices.DeleteFunc(slices.Clone(services), func(name string) bool { return c.Services[name].sharesWithOtherService() })
 	if len(services) == 0 {
 		return nil, nil
 	}
@@ -186,7 +188,7 @@ func (p Project) Hashes(ctx context.Context, c *Config, services []string) (map[
 	return hashes, err
 }
 
-func (s *Service) shares() bool {
+func (s *Service) sharesWithOtherService() bool {
 	return len(s.VolumesFrom) > 0 || slices.ContainsFunc([]string{s.NetworkMode, s.Ipc, s.Pid}, func(mode string) bool {
 		return strings.HasPrefix(mode, "service:")
 	})

@@ -23,22 +23,22 @@ func (c *Config) suggestsJob(service string, m systems.Marks) bool {
 	s := c.Services[service]
 	runs := s.ownPrograms()
 	asImage := s.runsImage(runs)
-	runsTool := runs.has(m.Tools) || (asImage && s.Defaults.programs().has(m.Tools))
+	runsTool := runs.containsAny(m.Tools) || (asImage && s.Defaults.programsOfCommand().containsAny(m.Tools))
 	isCalledSo := jobWord.MatchString(service) || slices.ContainsFunc(runs.paths, jobWord.MatchString)
 	if c.Awaited(service, Completed) || runsTool || isCalledSo {
 		return true
 	}
-	others := c.where(func(name string) bool { return name != service && !c.Services[name].Dormant })
-	isApart := len(others) > 0 && !slices.ContainsFunc(others, func(other string) bool { return c.resemble(service, other) })
+	others := c.servicesWhere(func(name string) bool { return name != service && !c.Services[name].Dormant })
+	isApart := len(others) > 0 && !slices.ContainsFunc(others, func(other string) bool { return c.areSimilarServices(service, other) })
 	for dependency := range s.DependsOn {
-		isApart = isApart || !c.resemble(service, dependency)
+		isApart = isApart || !c.areSimilarServices(service, dependency)
 	}
 	mayInheritSigns := !asImage && c.HasImageOf(service, others) // through an anchor
 	return isApart && (c.MayBeJob(service) || mayInheritSigns)
 }
 
-// resemble reports whether two services differ only in the number in their names, or run the same in one image.
-func (c *Config) resemble(service, other string) bool {
+// areSimilarServices reports whether two services differ only in the number in their names, or run the same in one image.
+func (c *Config) areSimilarServices(service, other string) bool {
 	if withoutNumber(service) == withoutNumber(other) {
 		return true
 	}

@@ -28,42 +28,42 @@ type Needs struct {
 // Needs chooses the services for a cluster. named are its nodes, if the user has named them. Without
 // these and without marks, all active services are needed.
 func (c *Config) Needs(named []string, m systems.Marks) Needs {
-	active := c.where(func(name string) bool { return !c.Services[name].Dormant })
-	roles := c.roles(m)
-	servers := c.where(func(name string) bool { return roles[name] == server })
+	active := c.servicesWhere(func(name string) bool { return !c.Services[name].Dormant })
+	roles := c.serviceRoles(m)
+	servers := c.servicesWhere(func(name string) bool { return roles[name] == server })
 	var partners []string
 	for _, partner := range m.Partners {
-		for name, r := range c.roles(partner) {
+		for name, r := range c.serviceRoles(partner) {
 			if r == server && slices.Contains(active, name) {
 				partners = append(partners, name)
 			}
 		}
 	}
-	likely := slices.Concat(partners, c.where(func(name string) bool { return roles[name] != bystander }))
+	likely := slices.Concat(partners, c.servicesWhere(func(name string) bool { return roles[name] != bystander }))
 	switch {
 	case len(named) > 0:
-		core := c.closure(named, likely)
-		return Needs{Servers: slices.Sorted(slices.Values(named)), Core: core, All: core, Omitted: without(servers, core)}
+		core := c.withDependencies(named, likely)
+		return Needs{Servers: slices.Sorted(slices.Values(named)), Core: core, All: core, Omitted: withoutServices(servers, core)}
 	case len(m.Ports)+len(m.Variables)+len(m.Programs)+len(m.Names) == 0:
-		return Needs{All: c.closure(active, nil)}
+		return Needs{All: c.withDependencies(active, nil)}
 	case len(servers) == 0:
-		all := c.closure(active, nil)
+		all := c.withDependencies(active, nil)
 		if slices.ContainsFunc(all, func(name string) bool { return c.suggestsJob(name, m) }) {
 			return Needs{Doubtful: active}
 		}
 		return Needs{All: all}
 	}
-	all := c.closure(slices.Concat(servers, partners), likely)
-	unclear := c.where(func(name string) bool { return roles[name] == doubtful && slices.Contains(active, name) })
-	return Needs{Servers: servers, Core: c.closure(servers, likely), All: all, Doubtful: without(unclear, all)}
+	all := c.withDependencies(slices.Concat(servers, partners), likely)
+	unclear := c.servicesWhere(func(name string) bool { return roles[name] == doubtful && slices.Contains(active, name) })
+	return Needs{Servers: servers, Core: c.withDependencies(servers, likely), All: all, Doubtful: withoutServices(unclear, all)}
 }
 
-func without(services, others []string) []string {
+func withoutServices(services, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(services), func(name string) bool { return slices.Contains(others, name) })
 }
 
-// where lists the services that are to have containers, and meet a condition.
-func (c *Config) where(meets func(service string) bool) []string {
+// servicesWhere lists the services that are to have containers, and meet a condition.
+func (c *Config) servicesWhere(meets func(service string) bool) []string {
 	return slices.DeleteFunc(c.Names(), func(name string) bool { return c.Services[name].scaledToZero() || !meets(name) })
 }
 
@@ -72,9 +72,9 @@ func (s *Service) Replicas() int { return *cmp.Or(s.Scale, s.Deploy.Replicas, ne
 
 func (s *Service) scaledToZero() bool { return s.Replicas() == 0 }
 
-// closure returns services with all that they depend on, or name as hosts. A bare word may as well be
+// withDependencies returns services with all that they depend on, or name as hosts. A bare word may as well be
 // a user or a database, so it names only one of the likely hosts.
-func (c *Config) closure(services, likely []string) []string {
+func (c *Config) withDependencies(services, likely []string) []string {
 	in := map[string]bool{}
 	var add func(name string)
 	add = func(name string) {
@@ -86,8 +86,8 @@ func (c *Config) closure(services, likely []string) []string {
 		for dependency := range s.DependsOn {
 			add(dependency)
 		}
-		words, hosts := s.mentions()
-		for _, other := range c.where(func(other string) bool { return !c.Services[other].Dormant }) {
+		words, hosts := s.mentionedWords()
+		for _, other := range c.servicesWhere(func(other string) bool { return !c.Services[other].Dormant }) {
 			mentioned := hosts
 			if slices.Contains(likely, other) {
 				mentioned = words
@@ -120,9 +120,9 @@ var (
 	hostsVariable = regexp.MustCompile(`(?i)(HOST(NAME)?S?|ADDR(ESS)?(ES)?|SERVERS?|NODES|CONNECT)$`)
 )
 
-// mentions returns the words of the environment and the command in lower case, and separately the words that
+// mentionedWords returns the words of the environment and the command in lower case, and separately the words that
 // are used like hosts.
-func (s *Service) mentions() (words, hosts map[string]bool) {
+func (s *Service) mentionedWords() (words, hosts map[string]bool) {
 	words = map[string]bool{}
 	hosts = map[string]bool{}
 	read := func(text string, hasHosts bool) {

@@ -25,12 +25,12 @@ func Origin(labels map[string]string) Project {
 	dir := labels[DirLabel]
 	return Project{
 		Name: labels[ProjectLabel], Dir: dir,
-		Files: Absolute(dir, paths(labels[FilesLabel])), EnvFiles: Absolute(dir, paths(labels[envLabel])),
+		Files: Absolute(dir, splitPathsLabel(labels[FilesLabel])), EnvFiles: Absolute(dir, splitPathsLabel(labels[envLabel])),
 	}
 }
 
-// paths splits a label. If its paths are absolute, they may contain commas themselves.
-func paths(label string) (all []string) {
+// splitPathsLabel splits a label. If its paths are absolute, they may contain commas themselves.
+func splitPathsLabel(label string) (all []string) {
 	if label == "" {
 		return nil
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// programs is what a command runs.
-type programs struct {
+// commandPrograms is what a command runs.
+type commandPrograms struct {
 	paths []string // as they are written
 	// hidden are the scripts among them that cannot be read before the container starts.
 	hidden []string
@@ -28,18 +28,20 @@ var (
 )
 
 // programsOf follows a command into its inline scripts, and into the scripts that the service mounts.
-func (s *Service) programsOf(command []string) programs {
-	var p programs
-	p.follow(s, command)
+func (s *Service) programsOf(command []string) commandPrograms {
+	var p commandPrograms
+	p.addFromCommand(s, command)
 	return p
 }
 
 // ownPrograms returns what the Compose file tells a service to run.
-func (s *Service) ownPrograms() programs { return s.programsOf(slices.Concat(s.Entrypoint, s.Command)) }
+func (s *Service) ownPrograms() commandPrograms {
+	return s.programsOf(slices.Concat(s.Entrypoint, s.Command))
+}
 
-func (d Defaults) programs() programs { return new(Service).programsOf(d.Command) }
+func (d Defaults) programsOfCommand() commandPrograms { return new(Service).programsOf(d.Command) }
 
-func (p *programs) follow(s *Service, words []string) {
+func (p *commandPrograms) addFromCommand(s *Service, words []string) {
 	if len(words) == 0 {
 		return
 	}
@@ -50,27 +52,27 @@ func (p *programs) follow(s *Service, words []string) {
 	case isOption && !strings.HasPrefix(first, "--") && strings.HasSuffix(first, "c") && len(rest) > 0:
 		p.followScript(s, rest[0])
 	case isOption, slices.Contains(shells, name), slices.Contains(prefixes, name), strings.ContainsAny(first, "=<>"):
-		p.follow(s, rest)
+		p.addFromCommand(s, rest)
 	case slices.Contains(userPrefixes, name):
 		user := slices.IndexFunc(rest, func(word string) bool { return !strings.HasPrefix(word, "-") })
-		p.follow(s, rest[user+1:])
+		p.addFromCommand(s, rest[user+1:])
 	case len(rest) > 0 && slices.Contains(queries, rest[0]):
 	case strings.Contains(name, "entrypoint") && len(rest) > 0: // it ends by running its arguments
-		p.open(s, first)
-		p.follow(s, rest)
+		p.addProgram(s, first)
+		p.addFromCommand(s, rest)
 	default:
 		isScript := path.Ext(first) == ".sh" || strings.ContainsAny(first, "/$")
-		if !p.open(s, first) && isScript && !slices.Contains(systemFolders, path.Dir(first)) {
+		if !p.addProgram(s, first) && isScript && !slices.Contains(systemFolders, path.Dir(first)) {
 			p.hidden = append(p.hidden, first)
 		}
 		if i := slices.Index(rest, "--"); i >= 0 && isScript { // as after wait-for-it.sh
-			p.follow(s, rest[i+1:])
+			p.addFromCommand(s, rest[i+1:])
 		}
 	}
 }
 
-// open adds a program, and follows it if it is a mounted script. It reports whether it is.
-func (p *programs) open(s *Service, program string) bool {
+// addProgram adds a program, and follows it if it is a mounted script. It reports whether it is.
+func (p *commandPrograms) addProgram(s *Service, program string) bool {
 	script, isMounted := s.mountedScript(program)
 	if !slices.Contains(p.paths, program) {
 		p.paths = append(p.paths, program)
@@ -82,13 +84,13 @@ func (p *programs) open(s *Service, program string) bool {
 // shellToken matches a comment, the end of a statement, or a word.
 var shellToken = regexp.MustCompile(`#.*|[;&|(\n]|(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s;&|("'])+`)
 
-func (p *programs) followScript(s *Service, script string) {
+func (p *commandPrograms) followScript(s *Service, script string) {
 	var statement []string
 	for _, token := range shellToken.FindAllString(strings.ReplaceAll(script, "\\\n", " ")+"\n", -1) {
 		switch {
 		case strings.HasPrefix(token, "#"):
 		case strings.Contains(";&|(\n", token):
-			p.follow(s, statement)
+			p.addFromCommand(s, statement)
 			statement = nil
 		default:
 			statement = append(statement, strings.Trim(token, `"'`))
@@ -96,15 +98,15 @@ func (p *programs) followScript(s *Service, script string) {
 	}
 }
 
-// has reports whether one of the programs has one of these names or paths.
-func (p programs) has(names []string) bool {
+// containsAny reports whether one of the programs has one of these names or paths.
+func (p commandPrograms) containsAny(names []string) bool {
 	return slices.ContainsFunc(p.paths, func(program string) bool {
 		return slices.Contains(names, program) || slices.Contains(names, path.Base(program))
 	})
 }
 
-// hides reports whether there is a hidden script whose name is not in known.
-func (p programs) hides(known []string) bool {
+// hasUnknownScript reports whether there is a hidden script whose name is not in known.
+func (p commandPrograms) hasUnknownScript(known []string) bool {
 	return slices.ContainsFunc(p.hidden, func(script string) bool { return !slices.Contains(known, path.Base(script)) })
 }
 

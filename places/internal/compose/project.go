@@ -29,8 +29,8 @@ type Project struct {
 const (
 	// Timeout is how long a command of Compose may take; it may pull images.
 	Timeout = 5 * time.Minute
-	// stopTime is how long it has to end after an interrupt.
-	stopTime = 30 * time.Second
+	// stopTimeout is how long it has to end after an interrupt.
+	stopTimeout = 30 * time.Second
 )
 
 // ErrAbsent reports that Compose is not installed.
@@ -38,7 +38,7 @@ var ErrAbsent = errors.New("docker compose is not installed: see https://docs.do
 
 // program returns the words that start Compose.
 var program = sync.OnceValues(func() ([]string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if exec.CommandContext(ctx, "docker", "compose", "version").Run() == nil {
 		return []string{"docker", "compose"}, nil
@@ -49,7 +49,7 @@ var program = sync.OnceValues(func() ([]string, error) {
 	return []string{"docker-compose"}, nil
 })
 
-func (p Project) flags() (all []string) {
+func (p Project) composeFlags() (all []string) {
 	add := func(flag string, values ...string) {
 		for _, value := range values {
 			if value != "" {
@@ -67,7 +67,7 @@ func (p Project) flags() (all []string) {
 
 // Hint returns a command of Compose for the user to type.
 func (p Project) Hint(args ...string) string {
-	words := slices.Concat([]string{"docker", "compose"}, p.flags(), args)
+	words := slices.Concat([]string{"docker", "compose"}, p.composeFlags(), args)
 	for i, word := range words {
 		words[i] = shell.Word(word)
 	}
@@ -83,11 +83,11 @@ func (p Project) run(ctx context.Context, prepare func(*exec.Cmd), args ...strin
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	var said bytes.Buffer
-	cmd := exec.CommandContext(ctx, words[0], slices.Concat(words[1:], p.flags(), args)...)
+	cmd := exec.CommandContext(ctx, words[0], slices.Concat(words[1:], p.composeFlags(), args)...)
 	cmd.Stderr = &said
 	cmd.Dir = filepath.Dir(p.Files[0])
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = stopTime
+	cmd.WaitDelay = stopTimeout
 	if prepare != nil {
 		prepare(cmd)
 	}
@@ -128,7 +128,7 @@ func (p Project) Implied(ctx context.Context) []string {
 	dir := filepath.Dir(p.Files[0])
 	files := listedFiles(os.Getenv, "")
 	if files == nil && (p.EnvFiles != nil || firstOf(dir, ".env") != nil) {
-		files = listedFiles(p.environment(ctx), dir)
+		files = listedFiles(p.variableLookup(ctx), dir)
 	}
 	if main := firstOf(dir, defaultNames...); files == nil && main != nil {
 		files = append(main, firstOf(dir, overrideNames...)...)
@@ -151,9 +151,9 @@ func listedFiles(getenv func(string) string, dir string) (files []string) {
 	return Absolute(dir, strings.Split(list, separator))
 }
 
-// environment returns a function that looks up the variables of the project, including the variables in
+// variableLookup returns a function that looks up the variables of the project, including the variables in
 // its env files. It finds none if Compose cannot list them, as old versions cannot.
-func (p Project) environment(ctx context.Context) func(string) string {
+func (p Project) variableLookup(ctx context.Context) func(string) string {
 	out, _ := p.run(ctx, nil, "config", "--environment")
 	return func(name string) string {
 		for line := range strings.Lines(string(out)) {

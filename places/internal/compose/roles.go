@@ -10,19 +10,19 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// role is what a service is to a system, as far as that shows before it runs.
-type role int
+// serviceRole is what a service is to a system, as far as that shows before it runs.
+type serviceRole int
 
 const (
-	bystander role = iota // an application or a job
+	bystander serviceRole = iota // an application or a job
 	doubtful
 	server
 )
 
-// roles returns the role of each service.
-func (c *Config) roles(m systems.Marks) map[string]role {
-	certain := c.where(func(name string) bool { return c.roleOf(name, m, nil) == server })
-	all := map[string]role{}
+// serviceRoles returns the role of each service.
+func (c *Config) serviceRoles(m systems.Marks) map[string]serviceRole {
+	certain := c.servicesWhere(func(name string) bool { return c.roleOf(name, m, nil) == server })
+	all := map[string]serviceRole{}
 	for name := range c.Services {
 		all[name] = c.roleOf(name, m, certain)
 	}
@@ -31,11 +31,11 @@ func (c *Config) roles(m systems.Marks) map[string]role {
 
 // CertainServers lists the services that are servers of a system. It returns nil if some other service may be one too.
 func (c *Config) CertainServers(m systems.Marks) []string {
-	roles := c.roles(m)
-	if len(c.where(func(name string) bool { return roles[name] == doubtful })) > 0 {
+	roles := c.serviceRoles(m)
+	if len(c.servicesWhere(func(name string) bool { return roles[name] == doubtful })) > 0 {
 		return nil
 	}
-	return c.where(func(name string) bool { return roles[name] == server })
+	return c.servicesWhere(func(name string) bool { return roles[name] == server })
 }
 
 // roleOf returns the role of a service. The images of servers count as marks.
@@ -43,30 +43,30 @@ func (c *Config) CertainServers(m systems.Marks) []string {
 // A job often has the image of the servers, and through an anchor their variables and ports too. So
 // these are enough only for a service that has no command of its own. An image inherits the ports of the
 // one that it is built from, so its ports count only if it has no others.
-func (c *Config) roleOf(service string, m systems.Marks, servers []string) role {
+func (c *Config) roleOf(service string, m systems.Marks, servers []string) serviceRole {
 	s := c.Services[service]
 	runs := s.ownPrograms()
 	asImage := s.runsImage(runs)
 	if asImage {
-		runs.paths = append(runs.paths, s.Defaults.programs().paths...)
+		runs.paths = append(runs.paths, s.Defaults.programsOfCommand().paths...)
 	}
 	inheritsPort := len(s.Defaults.Ports) > 0 && allIn(s.Defaults.Ports, m.Ports)
 	hasUsualName := slices.Contains(m.Names, withoutNumber(service))
 	isMarked := s.hasMarks(m) || hasUsualName || c.HasImageOf(service, servers) || (inheritsPort && s.Build == nil)
 	hasIdentity := c.hasOwnValue(service, m.Variables)
-	isOpaque := runs.hides(m.Tools)
+	isOpaque := runs.hasUnknownScript(m.Tools)
 	switch {
 	case c.Awaited(service, Completed):
 		return bystander
-	case runs.has(m.Programs), s.publishesOnFixedPort(m.Ports):
+	case runs.containsAny(m.Programs), s.publishesOnFixedPort(m.Ports):
 		return server
-	case asImage && isMarked && !s.Defaults.programs().has(m.Tools):
+	case asImage && isMarked && !s.Defaults.programsOfCommand().containsAny(m.Tools):
 		return server
-	case isOpaque && hasIdentity && runs.has(m.Tools):
+	case isOpaque && hasIdentity && runs.containsAny(m.Tools):
 		return doubtful
 	case isOpaque && hasIdentity:
 		return server
-	case runs.has(m.Tools):
+	case runs.containsAny(m.Tools):
 		return bystander
 	case hasIdentity, isOpaque && (isMarked || inheritsPort):
 		return doubtful
@@ -95,12 +95,12 @@ func (c *Config) unbuiltFolder(service string) string {
 }
 
 // runsImage reports whether a service that runs some programs starts what its image would.
-func (s *Service) runsImage(runs programs) bool {
+func (s *Service) runsImage(runs commandPrograms) bool {
 	if len(s.Entrypoint) == 0 && (len(s.Command) == 0 || strings.HasPrefix(s.Command[0], "-") || path.Ext(s.Command[0]) == ".conf") {
 		return true
 	}
-	usual := s.Defaults.programs().paths
-	return len(usual) > 0 && runs.has(usual[len(usual)-1:])
+	usual := s.Defaults.programsOfCommand().paths
+	return len(usual) > 0 && runs.containsAny(usual[len(usual)-1:])
 }
 
 // hasMarks reports whether a service names a port, a variable or an image of a server.
@@ -130,7 +130,7 @@ func (s *Service) publishesOnFixedPort(ports []int) bool {
 func (c *Config) hasOwnValue(service string, variables []string) bool {
 	return slices.ContainsFunc(variables, func(variable string) bool {
 		value := c.Services[service].Environment[variable]
-		alike := c.where(func(other string) bool { return c.Services[other].Environment[variable] == value })
+		alike := c.servicesWhere(func(other string) bool { return c.Services[other].Environment[variable] == value })
 		return value != "" && len(alike) == 1
 	})
 }

@@ -59,9 +59,9 @@ func (st Storage) AtRisk(m systems.Marks) []string {
 	}
 	risky := slices.DeleteFunc(slices.Clone(st.Tmpfs), func(folder string) bool {
 		switch {
-		case slices.ContainsFunc(words, func(word string) bool { return within(word, folder) }):
+		case slices.ContainsFunc(words, func(word string) bool { return isWithinAny(word, folder) }):
 			return false
-		case within(folder, runFolders...):
+		case isWithinAny(folder, runFolders...):
 			return placed || len(st.Lasting) > 0
 		}
 		return placed && slices.Contains(tempFolders, path.Clean(folder))
@@ -70,8 +70,8 @@ func (st Storage) AtRisk(m systems.Marks) []string {
 	return slices.Compact(risky)
 }
 
-// within reports whether a path in a container is one of the folders, or lies below one.
-func within(name string, folders ...string) bool {
+// isWithinAny reports whether a path in a container is one of the folders, or lies below one.
+func isWithinAny(name string, folders ...string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool {
 		return strings.HasPrefix(path.Clean(name)+"/", path.Clean(folder)+"/")
 	})

@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// cache follows what a kernel would have only in memory.
-type cache struct {
+// pageCacheModel follows what a kernel would have only in memory.
+type pageCacheModel struct {
 	config  *Config
 	now     func() time.Time
 	log     undoLog
@@ -25,48 +25,48 @@ type cache struct {
 	mapped  mappings
 }
 
-func newCache(c *Config) cache {
-	return cache{
+func newCache(c *Config) pageCacheModel {
+	return pageCacheModel{
 		config: c, now: time.Now, through: writesThrough{}, mapped: mappings{},
-		log:   undoLog{files: map[inode]*dirty{}, spared: ledger{}, filled: births{}},
-		names: nameLog{entries: map[place]*entry{}, spared: map[place]sparedName{}},
+		log:   undoLog{files: map[inode]*dirtyFile{}, spared: sparedFiles{}, filled: birthTimes{}},
+		names: nameLog{entries: map[nameInFolder]*nameEntry{}, spared: map[nameInFolder]sparedName{}},
 	}
 }
 
-// follow is told of a call on the disk that is about to continue.
-func (k *cache) follow(c *call) {
+// trackCall is told of a call on the disk that is about to continue.
+func (k *pageCacheModel) trackCall(c *heldCall) {
 	switch {
 	case c.durable:
 		k.followSync(c)
 	case c.kind == writes && k.through.underWay(c.inode):
-		k.log.skip(c, histories.SparedSyncWrite)
+		k.log.markWriteSpared(c, histories.SparedSyncWrite)
 	case c.kind == writes:
-		k.log.save(c, k.now())
+		k.log.saveOldContent(c, k.now())
 	case c.kind == mapsFile:
 		k.mapped.add(c, k.log.spared)
 	default:
 		k.followRename(c)
 		if k.config.Names {
-			k.names.save(c, k.config, k.now())
+			k.names.saveNames(c, k.config, k.now())
 		}
 	}
 }
 
 // followSync forgets what a call is about to make durable. The call may be outside of the disk,
 // since a file may have another name on it.
-func (k *cache) followSync(c *call) {
+func (k *pageCacheModel) followSync(c *heldCall) {
 	switch {
 	case c.reachUnknown:
 		for i := range k.log.files {
-			k.log.spare(i, histories.SparedSyncfs)
+			k.log.spareFile(i, histories.SparedSyncfs)
 		}
-		k.names.commit(histories.SparedSyncfs)
+		k.names.commitAll(histories.SparedSyncfs)
 		return
 	case c.syncsWholeDisk:
 		k.log.syncedAll()
 		k.names.syncedAll()
 		for _, m := range k.mapped {
-			m.synced(wholeFile)
+			m.recordSync(wholeFile)
 		}
 		return
 	case c.kind == syncsMemory:
@@ -74,46 +74,46 @@ func (k *cache) followSync(c *call) {
 			k.followMsync(r)
 		}
 	case c.kind == writes:
-		if part, known := c.span(); known && !c.copies {
+		if part, known := c.writtenRange(); known && !c.copies {
 			k.log.syncPart(c.inode, part, c.at && c.offset == int64(c.args[3]) && c.offset >= 0, histories.SparedSyncWrite)
 		} else {
-			k.log.spare(c.inode, histories.SparedSyncWrite)
+			k.log.spareFile(c.inode, histories.SparedSyncWrite)
 		}
-		k.through.begin(c)
+		k.through.beginWrite(c)
 	default:
-		k.log.synced(c.inode)
+		k.log.recordSync(c.inode)
 		if k.mapped[c.inode] != nil {
-			k.mapped[c.inode].synced(wholeFile)
+			k.mapped[c.inode].recordSync(wholeFile)
 		}
 	}
-	if k.config.has(c.path) || k.names.concerns(c.inode) {
-		k.names.synced(c.inode)
+	if k.config.containsPath(c.path) || k.names.hasChangedName(c.inode) {
+		k.names.recordSync(c.inode)
 		k.log.settleNames()
 	}
 }
 
-func (k *cache) followMsync(r region) {
+func (k *pageCacheModel) followMsync(r region) {
 	for _, i := range slices.Collect(maps.Keys(k.log.files)) {
-		if r.is(i) {
-			size := k.log.files[i].measure()
-			k.log.syncPart(i, span{r.from, max(r.from, min(r.to, size))}, true, histories.SparedMsync)
+		if r.mayBeInFile(i) {
+			size := k.log.files[i].refreshSize()
+			k.log.syncPart(i, byteRange{r.from, max(r.from, min(r.to, size))}, true, histories.SparedMsync)
 		}
 	}
 	for i, m := range k.mapped {
-		if r.is(i) {
-			m.synced(r.span)
-			if r.covers(span{0, m.stat().Size}) {
+		if r.mayBeInFile(i) {
+			m.recordSync(r.byteRange)
+			if r.covers(byteRange{0, m.stat().Size}) {
 				delete(k.log.spared, i)
 			}
 		}
 	}
-	if k.names.concerns(r.named) {
-		k.names.synced(r.named)
+	if k.names.hasChangedName(r.named) {
+		k.names.recordSync(r.named)
 	}
 }
 
 // followRename keeps the names in reports up to date, and leaves deleted files out of them.
-func (k *cache) followRename(c *call) {
+func (k *pageCacheModel) followRename(c *heldCall) {
 	if c.kind == creates || c.reachUnknown {
 		return
 	}
@@ -128,17 +128,17 @@ func (k *cache) followRename(c *call) {
 		delete(k.log.filled, inodeOf(victim))
 	}
 	if c.kind == renames {
-		k.log.renamed(inodeOf(file), name, victim.Nlink > 0)
+		k.log.recordRename(inodeOf(file), name, victim.Nlink > 0)
 		if k.mapped[inodeOf(file)] != nil {
 			k.mapped[inodeOf(file)].name = name
 		}
 	}
 }
 
-// tears reports whether a call syncs a write that could be torn.
-func (k *cache) tears(c *call) bool {
+// syncsTearableWrite reports whether a call syncs a write that could be torn.
+func (k *pageCacheModel) syncsTearableWrite(c *heldCall) bool {
 	for i, d := range k.log.files {
-		if c.kind != writes && c.durable && (c.syncsWholeDisk || i == c.inode) && d.tear(rand.New(rand.NewPCG(0, 0))) > 0 {
+		if c.kind != writes && c.durable && (c.syncsWholeDisk || i == c.inode) && d.pickTearOffset(rand.New(rand.NewPCG(0, 0))) > 0 {
 			return true
 		}
 	}
@@ -146,7 +146,7 @@ func (k *cache) tears(c *call) bool {
 }
 
 // flush makes everything count as synced.
-func (k *cache) flush() {
+func (k *pageCacheModel) flush() {
 	k.log.syncedAll()
 	k.names.syncedAll()
 	for _, m := range k.mapped {
@@ -154,45 +154,45 @@ func (k *cache) flush() {
 	}
 }
 
-// idle is for when no process is left.
-func (k *cache) idle() {
+// endAllWritesThrough is for when no process is left.
+func (k *pageCacheModel) endAllWritesThrough() {
 	for thread := range k.through {
-		k.through.end(thread)
+		k.through.endWrite(thread)
 	}
 }
 
-// lose undoes what is not synced. No process may be left.
-func (k *cache) lose(how systems.PowerCut) (histories.DiskLoss, error) {
+// undoUnsynced undoes what is not synced. No process may be left.
+func (k *pageCacheModel) undoUnsynced(how systems.PowerCut) (histories.DiskLoss, error) {
 	defer k.flush()
 	defer k.mapped.forgetAll()
 	var tearing *rand.Rand
 	if how.Tear {
 		tearing = rand.New(rand.NewPCG(how.Seed, 0))
 	}
-	k.names.expire(k.now())
+	k.names.commitIfOld(k.now())
 	if how.Names {
 		k.log.settleNames()
 		for _, e := range k.names.entries { // ext4 may lose the content if it loses the rename
-			if d := k.log.files[e.present()]; d != nil {
+			if d := k.log.files[e.currentInode()]; d != nil {
 				d.replaces = false
 			}
 		}
 	}
 	// A file that loses all its content has not been spared, although it keeps its name.
-	maps.DeleteFunc(k.names.spared, func(_ place, name sparedName) bool {
+	maps.DeleteFunc(k.names.spared, func(_ nameInFolder, name sparedName) bool {
 		d := k.log.files[name.file]
 		return d != nil && d.size == 0
 	})
 	o := newOutcome()
 	k.mapped.forgetUnchanged()
-	err := k.log.undo(o, tearing, k.now())
+	err := k.log.undoWrites(o, tearing, k.now())
 	for _, m := range k.mapped {
-		if n := m.changed(); n > 0 {
-			o.spare(histories.SparedMmap, m.name, n)
+		if n := m.changedBytes(); n > 0 {
+			o.addSpared(histories.SparedMmap, m.name, n)
 		}
 	}
 	if how.Names {
-		err = errors.Join(err, k.names.undo(o))
+		err = errors.Join(err, k.names.undoNameChanges(o))
 	}
-	return o.loss(k.config), err
+	return o.toDiskLoss(k.config), err
 }

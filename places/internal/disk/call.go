@@ -14,16 +14,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// span is a part of a file.
-type span struct{ from, to int64 }
+// byteRange is a part of a file.
+type byteRange struct{ from, to int64 }
 
-var wholeFile = span{0, math.MaxInt64}
+var wholeFile = byteRange{0, math.MaxInt64}
 
-func (s span) covers(t span) bool   { return s.from <= t.from && t.to <= s.to }
-func (s span) overlaps(t span) bool { return s.from < t.to && t.from < s.to }
+func (s byteRange) covers(t byteRange) bool   { return s.from <= t.from && t.to <= s.to }
+func (s byteRange) overlaps(t byteRange) bool { return s.from < t.to && t.from < s.to }
 
-// call is a system call that waits for our answer.
-type call struct {
+// heldCall is a system call that waits for our answer.
+type heldCall struct {
 	request
 	signature
 	from *listener
@@ -42,14 +42,16 @@ type call struct {
 	delayed bool
 }
 
-// proc returns a path in the caller's folder of /proc.
-func (c *call) proc(path string) string { return "/proc/" + strconv.Itoa(int(c.thread)) + "/" + path }
+// procPath returns a path in the caller's folder of /proc.
+func (c *heldCall) procPath(path string) string {
+	return "/proc/" + strconv.Itoa(int(c.thread)) + "/" + path
+}
 
-// descriptor returns the descriptor in an argument, as /proc names it.
-func (c *call) descriptor(arg int) string { return strconv.Itoa(int(int32(c.args[arg]))) }
+// descriptorName returns the descriptor in an argument, as /proc names it.
+func (c *heldCall) descriptorName(arg int) string { return strconv.Itoa(int(int32(c.args[arg]))) }
 
-// inspect finds out what the call is about to do to a disk.
-func (c *call) inspect(disk *Config) error {
+// inspectEffect finds out what the call is about to do to a disk.
+func (c *heldCall) inspectEffect(disk *Config) error {
 	if c.thread == 0 {
 		return errors.New("its processes are outside of stalemate's PID namespace")
 	}
@@ -65,7 +67,7 @@ func (c *call) inspect(disk *Config) error {
 		c.inspectNames(disk)
 		return nil
 	}
-	link := c.proc("fd/" + c.descriptor(c.fd))
+	link := c.procPath("fd/" + c.descriptorName(c.fd))
 	var stat unix.Stat_t
 	if err := unix.Stat(link, &stat); err != nil {
 		return err
@@ -95,15 +97,15 @@ func (c *call) inspect(disk *Config) error {
 
 // inspectFileSystem finds out whether syncfs is for the disk. Another device does not rule that
 // out: one btrfs has many, and an overlay syncs what is below it.
-func (c *call) inspectFileSystem(disk *Config) error {
+func (c *heldCall) inspectFileSystem(disk *Config) error {
 	var its, ours unix.Stat_t
 	var itsKind, ourKind unix.Statfs_t
-	link := c.proc("fd/" + c.descriptor(c.fd))
+	link := c.procPath("fd/" + c.descriptorName(c.fd))
 	if err := errors.Join(unix.Stat(link, &its), unix.Statfs(link, &itsKind)); err != nil {
 		return err
 	}
 	for _, folder := range disk.Folders {
-		err := errors.Join(unix.Stat(c.proc("root"+folder), &ours), unix.Statfs(c.proc("root"+folder), &ourKind))
+		err := errors.Join(unix.Stat(c.procPath("root"+folder), &ours), unix.Statfs(c.procPath("root"+folder), &ourKind))
 		overlay := itsKind.Type == unix.OVERLAYFS_SUPER_MAGIC || ourKind.Type == unix.OVERLAYFS_SUPER_MAGIC
 		c.syncsWholeDisk = c.syncsWholeDisk || err != nil || overlay || itsKind.Type == ourKind.Type
 		c.reachUnknown = c.reachUnknown || err != nil || its.Dev != ours.Dev
@@ -114,8 +116,8 @@ func (c *call) inspectFileSystem(disk *Config) error {
 }
 
 // readInfo sets the offset to the descriptor's position, and returns the descriptor's flags.
-func (c *call) readInfo() (flags int64, err error) {
-	fd, err := unix.Open(c.proc("fdinfo/"+c.descriptor(c.fd)), unix.O_RDONLY|unix.O_CLOEXEC, 0)
+func (c *heldCall) readInfo() (flags int64, err error) {
+	fd, err := unix.Open(c.procPath("fdinfo/"+c.descriptorName(c.fd)), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return 0, err
 	}
@@ -135,31 +137,31 @@ func (c *call) readInfo() (flags int64, err error) {
 	return strconv.ParseInt(words[3], 8, 64)
 }
 
-// shifts reports whether a write moves the rest of its file.
-func (c *call) shifts() bool {
+// shiftsFileContent reports whether a write moves the rest of its file.
+func (c *heldCall) shiftsFileContent() bool {
 	return c.number == unix.SYS_FALLOCATE && c.args[1]&(unix.FALLOC_FL_COLLAPSE_RANGE|unix.FALLOC_FL_INSERT_RANGE) != 0
 }
 
-// span returns what a write may change. If the caller's memory cannot be read, known is false and
+// writtenRange returns what a write may change. If the caller's memory cannot be read, known is false and
 // the span is wide enough for any content of it.
-func (c *call) span() (s span, known bool) {
-	const longest, mostBuffers, iovec = 1 << 31, 1024, 16 // the kernel's
+func (c *heldCall) writtenRange() (s byteRange, known bool) {
+	const maxWrite, maxBuffers, iovec = 1 << 31, 1024, 16 // the kernel's
 	const farthest = 1 << 61                              // beyond any file, and safe to add
-	from, length := c.offset, min(c.args[2], longest)
+	from, length := c.offset, min(c.args[2], maxWrite)
 	if from < 0 {
 		from = c.size
 	}
 	switch {
 	case c.number == unix.SYS_FALLOCATE:
-		s = span{int64(min(c.args[2], farthest)), int64(min(c.args[2], farthest) + min(c.args[3], farthest))}
+		s = byteRange{int64(min(c.args[2], farthest)), int64(min(c.args[2], farthest) + min(c.args[3], farthest))}
 		if c.args[1]&(unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_ZERO_RANGE) == 0 { // it overwrites nothing
-			s = span{c.size, max(c.size, s.to)}
+			s = byteRange{c.size, max(c.size, s.to)}
 		}
 		return s, true
 	case c.number == unix.SYS_SENDFILE:
-		length = min(c.args[3], longest)
+		length = min(c.args[3], maxWrite)
 	case c.copies:
-		length = min(c.args[4], longest)
+		length = min(c.args[4], maxWrite)
 		if c.args[3] != 0 {
 			var at [8]byte
 			if n, _ := c.read(c.args[3], at[:]); n != len(at) {
@@ -168,24 +170,24 @@ func (c *call) span() (s span, known bool) {
 			from = int64(min(binary.NativeEndian.Uint64(at[:]), farthest))
 		}
 	case c.vector && c.args[2] > 0:
-		list := make([]byte, iovec*min(c.args[2], mostBuffers))
+		list := make([]byte, iovec*min(c.args[2], maxBuffers))
 		if n, _ := c.read(c.args[1], list); n != len(list) {
-			return span{from, wholeFile.to}, false
+			return byteRange{from, wholeFile.to}, false
 		}
 		for length = 0; len(list) > 0; list = list[iovec:] {
-			length += min(binary.NativeEndian.Uint64(list[8:]), longest)
+			length += min(binary.NativeEndian.Uint64(list[8:]), maxWrite)
 		}
 	}
 	from = min(from, farthest)
-	return span{from, from + int64(length)}, true
+	return byteRange{from, from + int64(length)}, true
 }
 
 // errClosed is about a call that will fail, or go to another file.
 var errClosed = errors.New("the descriptor was closed meanwhile")
 
-// pin pins the call's file.
-func (c *call) pin() (pin, error) {
-	p, err := pinPath(c.proc("fd/"+c.descriptor(c.fd)), 0)
+// pinFile pins the call's file.
+func (c *heldCall) pinFile() (pin, error) {
+	p, err := pinPath(c.procPath("fd/"+c.descriptorName(c.fd)), 0)
 	if stat := p.stat(); errors.Is(err, unix.ENOENT) || (err == nil && (inodeOf(stat) != c.inode || stat.Mode&unix.S_IFMT != unix.S_IFREG)) {
 		p.close()
 		return noPin, errClosed

@@ -21,7 +21,7 @@ const unheldFlag = unix.MSG_SYN
 
 // dial reports the addresses of a call, and lets the call continue.
 func (d *Disk) dial(l *listener, r request, arg int) {
-	defer l.answer(r.id, 0)
+	defer l.answerCall(r.id, 0)
 	// read fills as much as it can of a buffer from the caller's memory.
 	read := func(address uint64, into []byte) []byte {
 		if address == 0 || len(into) == 0 {
@@ -29,7 +29,7 @@ func (d *Disk) dial(l *listener, r request, arg int) {
 		}
 		n, err := r.read(address, into)
 		switch {
-		case errors.Is(err, unix.EFAULT) || !l.waits(r.id): // the call does nothing
+		case errors.Is(err, unix.EFAULT) || !l.isCallWaiting(r.id): // the call does nothing
 			return nil
 		case err != nil:
 			d.missed.Store(true)
@@ -43,12 +43,12 @@ func (d *Disk) dial(l *listener, r request, arg int) {
 		}
 	}
 	// Both struct msghdr and struct mmsghdr begin with the address and its length.
-	const begin, size, most = 12, 64, 1024
+	const begin, size, maxMessages = 12, 64, 1024
 	count := uint32(1)
 	switch r.number {
 	case unix.SYS_SENDMSG:
 	case unix.SYS_SENDMMSG:
-		count = min(uint32(r.args[arg+1]), most)
+		count = min(uint32(r.args[arg+1]), maxMessages)
 	default:
 		report(r.args[arg], uint32(r.args[arg+1]))
 		return

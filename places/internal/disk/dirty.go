@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// dirty is a file that was written since its last sync.
-type dirty struct {
+// dirtyFile is a file that was written since its last sync.
+type dirtyFile struct {
 	pin
 	name   string
 	reader *os.File // nil until a page is saved
@@ -18,11 +18,11 @@ type dirty struct {
 
 	size    int64
 	pages   map[int64][]byte // by offset
-	written span             // has all the writes
+	written byteRange        // has all the writes
 
-	tearable span  // the last write that a disk would not do at once
-	unit     int64 // what it does at once
-	replaces bool  // it was renamed over another file
+	tearable byteRange // the last write that a disk would not do at once
+	unit     int64     // what it does at once
+	replaces bool      // it was renamed over another file
 
 	rewritten bool // it was truncated to nothing and written again
 	fresh     bool // it got its first content since the last sync on the disk
@@ -31,15 +31,15 @@ type dirty struct {
 // sectorSize is the least that a disk writes at once.
 const sectorSize = 512
 
-// measure lowers the size to the present one, which it returns: shrinking a file is durable at once.
-func (d *dirty) measure() int64 {
+// refreshSize lowers the size to the present one, which it returns: shrinking a file is durable at once.
+func (d *dirtyFile) refreshSize() int64 {
 	now := d.stat().Size
 	d.size = min(d.size, now)
 	return now
 }
 
-// page reads what the file now has of a page, up to its synced size.
-func (d *dirty) page(at int64) (page []byte, err error) {
+// readPage reads what the file now has of a page, up to its synced size.
+func (d *dirtyFile) readPage(at int64) (page []byte, err error) {
 	if d.reader == nil {
 		if d.reader, err = d.open(os.O_RDONLY); err != nil {
 			return nil, err
@@ -50,11 +50,11 @@ func (d *dirty) page(at int64) (page []byte, err error) {
 	return page, err
 }
 
-// changed returns how many bytes from an offset on are not as at the last sync.
-func (d *dirty) changed(from int64) int64 {
-	n := max(0, d.measure()-max(d.size, from))
+// changedBytes returns how many bytes from an offset on are not as at the last sync.
+func (d *dirtyFile) changedBytes(from int64) int64 {
+	n := max(0, d.refreshSize()-max(d.size, from))
 	for at, old := range d.pages {
-		now, _ := d.page(at)
+		now, _ := d.readPage(at)
 		for i := max(0, from-at); i < int64(min(len(old), len(now))); i++ {
 			if old[i] != now[i] {
 				n++
@@ -66,7 +66,7 @@ func (d *dirty) changed(from int64) int64 {
 
 // noteTearable remembers a write if it can be torn. An overwrite tears between sectors. A file
 // that grows does so by whole pages, as on ext4.
-func (d *dirty) noteTearable(s span) {
+func (d *dirtyFile) noteTearable(s byteRange) {
 	unit := int64(sectorSize)
 	if s.to > d.size {
 		unit = pageSize
@@ -76,37 +76,37 @@ func (d *dirty) noteTearable(s span) {
 	}
 }
 
-// tear returns an offset in the last tearable write with changes on both sides, or 0.
-func (d *dirty) tear(rng *rand.Rand) int64 {
+// pickTearOffset returns an offset in the last tearable write with changes on both sides, or 0.
+func (d *dirtyFile) pickTearOffset(rng *rand.Rand) int64 {
 	if d.unit == 0 {
 		return 0
 	}
 	const tries = 16 // a write may leave most of its sectors as they were
 	first := d.tearable.from/d.unit + 1
-	places, all := (min(d.tearable.to, d.measure())-1)/d.unit-first+1, d.changed(0)
-	for _, i := range sample(rng, places, tries) {
+	places, all := (min(d.tearable.to, d.refreshSize())-1)/d.unit-first+1, d.changedBytes(0)
+	for _, i := range sampleBelow(rng, places, tries) {
 		at := (first + i) * d.unit
-		if after := d.changed(at); 0 < after && after < all {
+		if after := d.changedBytes(at); 0 < after && after < all {
 			return at
 		}
 	}
 	return 0
 }
 
-// sample returns some numbers below n at random: all of them if there are no more than most.
-func sample(rng *rand.Rand, n int64, most int) (some []int64) {
-	for _, i := range rng.Perm(int(max(0, min(n, int64(most))))) {
+// sampleBelow returns some numbers below n at random: all of them if there are no more than maxCount.
+func sampleBelow(rng *rand.Rand, n int64, maxCount int) (some []int64) {
+	for _, i := range rng.Perm(int(max(0, min(n, int64(maxCount))))) {
 		some = append(some, int64(i))
-		if n > int64(most) {
+		if n > int64(maxCount) {
 			some[len(some)-1] = rng.Int64N(n)
 		}
 	}
 	return some
 }
 
-// restore takes the file back to its last sync, from an offset on.
-func (d *dirty) restore(from int64) error {
-	d.measure()
+// restoreFrom takes the file back to its last sync, from an offset on.
+func (d *dirtyFile) restoreFrom(from int64) error {
+	d.refreshSize()
 	f, err := d.open(os.O_WRONLY)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (d *dirty) restore(from int64) error {
 	return errors.Join(err, f.Truncate(max(d.size, from)), f.Close())
 }
 
-func (d *dirty) close() {
+func (d *dirtyFile) close() {
 	d.pin.close()
 	if d.reader != nil {
 		d.reader.Close()

@@ -28,10 +28,10 @@ type Disk struct {
 
 	mu        sync.Mutex
 	listeners map[*listener]bool
-	cache     cache
+	cache     pageCacheModel
 	faults    map[*fault]bool
-	watches   map[*watch]bool
-	waiting   []*call // until a fault or a watch ends
+	watches   map[*syncWatch]bool
+	waiting   []*heldCall // until a fault or a watch ends
 	used      bool
 	blind     error // why a call could not be inspected
 }
@@ -41,17 +41,17 @@ type fault struct {
 	hits int
 }
 
-// watch is a call of AwaitSync or AwaitTear.
-type watch struct {
-	matches func(*call) bool
+// syncWatch is a call of AwaitSync or AwaitTear.
+type syncWatch struct {
+	matches func(*heldCall) bool
 	left    int
-	holds   *call
+	holds   *heldCall
 	reached chan struct{}
 }
 
 // New returns a healthy disk.
 func New(c Config) *Disk {
-	d := &Disk{config: c, listeners: map[*listener]bool{}, faults: map[*fault]bool{}, watches: map[*watch]bool{}}
+	d := &Disk{config: c, listeners: map[*listener]bool{}, faults: map[*fault]bool{}, watches: map[*syncWatch]bool{}}
 	d.cache = newCache(&d.config)
 	return d
 }
@@ -59,7 +59,7 @@ func New(c Config) *Disk {
 // Start calls start, which has to start a command made with Config.Wrap, and returns once that is on
 // the disk, or died returns an error.
 func (d *Disk) Start(start, died func() error) error {
-	l, err := listen(d.config, start, died)
+	l, err := startListener(d.config, start, died)
 	if err != nil {
 		return err
 	}
@@ -76,44 +76,44 @@ func (d *Disk) serve(l *listener) {
 		if arg, dials := addressArguments[r.number]; dials { // a process has only one seccomp listener, so this one gets its dials too
 			d.dial(l, r, arg)
 		} else {
-			d.receive(&call{request: r, signature: signatures[r.number], from: l})
+			d.receive(&heldCall{request: r, signature: signatures[r.number], from: l})
 		}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.listeners, l)
 	if len(d.listeners) == 0 {
-		d.cache.idle()
+		d.cache.endAllWritesThrough()
 	}
 	l.close()
 }
 
-func (d *Disk) receive(c *call) {
-	err := c.inspect(&d.config)
+func (d *Disk) receive(c *heldCall) {
+	err := c.inspectEffect(&d.config)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.cache.through.end(c.thread) // a new call shows that the thread's last write has returned
+	d.cache.through.endWrite(c.thread) // a new call shows that the thread's last write has returned
 	switch {
 	case err != nil:
 		// A call on a closed descriptor does nothing. Any other may be a sync.
-		if !errors.Is(err, unix.ENOENT) && c.from.waits(c.id) {
+		if !errors.Is(err, unix.ENOENT) && c.from.isCallWaiting(c.id) {
 			d.blind = fmt.Errorf("the node's writes cannot be followed: %w", err)
 		}
-		c.from.answer(c.id, 0)
-	case c.syncsWholeDisk || c.reachUnknown || d.config.has(c.path):
+		c.from.answerCall(c.id, 0)
+	case c.syncsWholeDisk || c.reachUnknown || d.config.containsPath(c.path):
 		d.used = d.used || (!c.syncsWholeDisk && (c.durable || c.kind == writes || c.kind == mapsFile))
-		d.count(c)
-		d.decide(c)
+		d.notifyWatches(c)
+		d.answerOrDefer(c)
 	default:
 		if c.durable {
 			d.cache.followSync(c) // the file may have another name on the disk
 		}
-		c.from.answer(c.id, 0)
+		c.from.answerCall(c.id, 0)
 	}
 }
 
-// count shows a new call to the watches.
-func (d *Disk) count(c *call) {
+// notifyWatches shows a new call to the watches.
+func (d *Disk) notifyWatches(c *heldCall) {
 	for w := range d.watches {
 		if c.durable && w.left > 0 && w.matches(c) {
 			if w.left--; w.left == 0 {
@@ -124,9 +124,9 @@ func (d *Disk) count(c *call) {
 	}
 }
 
-// decide answers a call on the disk, or arranges to be called again. mu must be held.
-func (d *Disk) decide(c *call) {
-	if !c.from.waits(c.id) {
+// answerOrDefer answers a call on the disk, or arranges to be called again. mu must be held.
+func (d *Disk) answerOrDefer(c *heldCall) {
+	if !c.from.isCallWaiting(c.id) {
 		return
 	}
 	var (
@@ -160,19 +160,19 @@ func (d *Disk) decide(c *call) {
 		time.AfterFunc(delay, func() {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.decide(c)
+			d.answerOrDefer(c)
 		})
 	case errno != 0:
 		d.erred.Store(true)
-		c.from.answer(c.id, errno)
+		c.from.answerCall(c.id, errno)
 	default:
-		d.cache.follow(c)
-		c.from.answer(c.id, 0)
+		d.cache.trackCall(c)
+		c.from.answerCall(c.id, 0)
 	}
 }
 
-// ending returns a function that removes a fault or a watch, and decides the waiting calls again.
-func (d *Disk) ending(remove func()) func() {
+// removalFunc returns a function that removes a fault or a watch, and decides the waiting calls again.
+func (d *Disk) removalFunc(remove func()) func() {
 	return func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -180,7 +180,7 @@ func (d *Disk) ending(remove func()) func() {
 		waiting := d.waiting
 		d.waiting = nil
 		for _, c := range waiting {
-			d.decide(c)
+			d.answerOrDefer(c)
 		}
 	}
 }
@@ -195,7 +195,7 @@ func (d *Disk) Break(how systems.DiskFault) (hits func() int, heal func()) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		return f.hits
-	}, d.ending(func() { delete(d.faults, f) })
+	}, d.removalFunc(func() { delete(d.faults, f) })
 }
 
 // Erred reports whether a fault has made a call fail since the last start.
@@ -213,7 +213,7 @@ func (d *Disk) AwaitSync(ctx context.Context, pattern string, n int) (release fu
 	if _, err := path.Match(pattern, ""); err != nil || n < 1 {
 		return nil, fmt.Errorf("sync %d of %q: expected a positive number and a pattern such as *.wal", n, pattern)
 	}
-	return d.await(ctx, n, func(c *call) bool {
+	return d.holdNthSync(ctx, n, func(c *heldCall) bool {
 		match, _ := path.Match(pattern, path.Base(c.path))
 		return match
 	})
@@ -223,21 +223,21 @@ func (d *Disk) AwaitSync(ctx context.Context, pattern string, n int) (release fu
 // already, the moment has been chosen, and it returns at once.
 func (d *Disk) AwaitTear(ctx context.Context) (release func(), err error) {
 	d.mu.Lock()
-	held := slices.ContainsFunc(d.waiting, func(c *call) bool { return c.durable && c.from.waits(c.id) })
+	held := slices.ContainsFunc(d.waiting, func(c *heldCall) bool { return c.durable && c.from.isCallWaiting(c.id) })
 	d.mu.Unlock()
 	if held {
 		return func() {}, nil
 	}
-	return d.await(ctx, 1, d.cache.tears)
+	return d.holdNthSync(ctx, 1, d.cache.syncsTearableWrite)
 }
 
-// await holds the n-th sync that matches.
-func (d *Disk) await(ctx context.Context, n int, matches func(*call) bool) (release func(), err error) {
-	w := &watch{matches: matches, left: n, reached: make(chan struct{})}
+// holdNthSync holds the n-th sync that matches.
+func (d *Disk) holdNthSync(ctx context.Context, n int, matches func(*heldCall) bool) (release func(), err error) {
+	w := &syncWatch{matches: matches, left: n, reached: make(chan struct{})}
 	d.mu.Lock()
 	d.watches[w] = true
 	d.mu.Unlock()
-	release = d.ending(func() { delete(d.watches, w) })
+	release = d.removalFunc(func() { delete(d.watches, w) })
 	select {
 	case <-w.reached:
 		return release, nil
@@ -267,7 +267,7 @@ func (d *Disk) LosePower(ctx context.Context, how systems.PowerCut) (histories.D
 	if d.blind != nil {
 		return histories.DiskLoss{}, d.blind
 	}
-	return d.cache.lose(how)
+	return d.cache.undoUnsynced(how)
 }
 
 func (d *Disk) awaitEnd(ctx context.Context) error {
@@ -278,7 +278,7 @@ func (d *Disk) awaitEnd(ctx context.Context) error {
 		select {
 		case <-l.done:
 		case <-ctx.Done():
-			return fmt.Errorf("a process of the node has outlived it: %s: %w", survivors(&d.config), context.Cause(ctx))
+			return fmt.Errorf("a process of the node has outlived it: %s: %w", describeSurvivors(&d.config), context.Cause(ctx))
 		}
 	}
 	return nil

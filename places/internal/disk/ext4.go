@@ -10,12 +10,12 @@ import (
 
 // This file finds where ext4 would probably differ. That changes only the report of a power loss.
 
-// births has the files that were given content. The filter does not hold truncations, so one shows
+// birthTimes has the files that were given content. The filter does not hold truncations, so one shows
 // only in that such a file is empty. The time of birth tells a file from a later one with its inode.
-type births map[inode]unix.StatxTimestamp
+type birthTimes map[inode]unix.StatxTimestamp
 
-// birth returns zero if the file system does not record it.
-func (p pin) birth() unix.StatxTimestamp {
+// birthTime returns zero if the file system does not record it.
+func (p pin) birthTime() unix.StatxTimestamp {
 	var stat unix.Statx_t
 	_ = unix.Statx(int(p), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &stat)
 	return stat.Btime
@@ -28,7 +28,7 @@ func (u *undoLog) noteContent(i inode, empty bool) {
 		return
 	}
 	d := u.files[i]
-	born := d.birth()
+	born := d.birthTime()
 	if empty {
 		d.rewritten = known && before == born
 		d.fresh = !d.rewritten
@@ -46,7 +46,7 @@ func (u *undoLog) settleNames() {
 }
 
 // compareWithExt4 is for a file that has just lost some bytes.
-func (u *undoLog) compareWithExt4(o *outcome, i inode, dropped int64, now time.Time) {
+func (u *undoLog) compareWithExt4(o *powerLossOutcome, i inode, dropped int64, now time.Time) {
 	d := u.files[i]
 	empty := d.stat().Size == 0
 	if empty {

@@ -27,8 +27,8 @@ var (
 	refuse = unix.SockFilter{Code: answer, K: unix.SECCOMP_RET_ERRNO | uint32(unix.ENOSYS)}
 )
 
-// filter returns the code that holds the calls which some letters stand for.
-func filter(held string) []unix.SockFilter {
+// seccompFilter returns the code that holds the calls which some letters stand for.
+func seccompFilter(held string) []unix.SockFilter {
 	files, names, dials := strings.Contains(held, holdFiles), strings.Contains(held, holdNames), strings.Contains(held, holdDials)
 	const x32 = 1 << 30
 	arch := uint32(unix.AUDIT_ARCH_X86_64)
@@ -80,7 +80,7 @@ func filter(held string) []unix.SockFilter {
 func installFilter(held string) (int, error) {
 	// As on a real disk, only a fatal signal ends the wait of a call that we have received.
 	const flags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
-	code := filter(held)
+	code := seccompFilter(held)
 	program := unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]}
 	install := func() (int, unix.Errno) {
 		listener, _, errno := unix.RawSyscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))

@@ -17,10 +17,10 @@ func (c *Config) folderOf(path string) string {
 	return ""
 }
 
-// has reports whether a file or folder is on the disk.
-func (c *Config) has(path string) bool { return path != c.Log && c.folderOf(path) != "" }
+// containsPath reports whether a file or folder is on the disk.
+func (c *Config) containsPath(path string) bool { return path != c.Log && c.folderOf(path) != "" }
 
-// relative returns a path within its folder of the disk.
-func (c *Config) relative(path string) string {
+// relativePath returns a path within its folder of the disk.
+func (c *Config) relativePath(path string) string {
 	return cmp.Or(strings.TrimPrefix(path[len(c.folderOf(path)):], "/"), ".")
 }

@@ -43,11 +43,11 @@ type response struct {
 	flags uint32
 }
 
-// wrapperTime limits how long a wrapper may take to send its listener.
-const wrapperTime = time.Minute
+// wrapperTimeout limits how long a wrapper may take to send its listener.
+const wrapperTimeout = time.Minute
 
-// listen starts a wrapper and returns its listener. See Disk.Start.
-func listen(c Config, start, died func() error) (*listener, error) {
+// startListener starts a wrapper and returns its listener. See Disk.Start.
+func startListener(c Config, start, died func() error) (*listener, error) {
 	dir, err := os.Open(c.Control)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func listen(c Config, start, died func() error) (*listener, error) {
 		return nil, err
 	}
 	rights := make([]byte, unix.CmsgSpace(4))
-	for end := time.Now().Add(wrapperTime); ; {
+	for end := time.Now().Add(wrapperTimeout); ; {
 		dead := died()
 		_ = conn.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 		_, n, _, _, err := conn.ReadMsgUnix(make([]byte, 1), rights)
@@ -114,13 +114,13 @@ func (l *listener) next() (r request, ok bool) {
 	}
 }
 
-// waits reports whether a call still waits, so that its thread's id is not yet another's.
-func (l *listener) waits(id uint64) bool {
+// isCallWaiting reports whether a call still waits, so that its thread's id is not yet another's.
+func (l *listener) isCallWaiting(id uint64) bool {
 	return l.ioctl(unix.SECCOMP_IOCTL_NOTIF_ID_VALID, unsafe.Pointer(&id))
 }
 
-// answer fails a call, or lets it continue if errno is 0.
-func (l *listener) answer(id uint64, errno unix.Errno) {
+// answerCall fails a call, or lets it continue if errno is 0.
+func (l *listener) answerCall(id uint64, errno unix.Errno) {
 	r := response{id: id, errno: -int32(errno)}
 	if errno == 0 {
 		r.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE

@@ -30,18 +30,18 @@ type mapping struct {
 // How much of a file is read when it is first seen, and at a sync.
 const maxSummedOnce, maxSummedAgain = 64 << 20, 1 << 20
 
-func (all mappings) add(c *call, spared ledger) {
+func (all mappings) add(c *heldCall, spared sparedFiles) {
 	if all[c.inode] != nil {
 		return
 	}
 	for i, m := range all {
-		if m.deleted() {
+		if m.isDeleted() {
 			m.close()
 			delete(all, i)
 		}
 	}
 	if len(all) < maxFiles {
-		if p, err := c.pin(); err == nil {
+		if p, err := c.pinFile(); err == nil {
 			all[c.inode] = &mapping{pin: p, name: c.path}
 			all[c.inode].reset()
 			return
@@ -53,17 +53,17 @@ func (all mappings) add(c *call, spared ledger) {
 // reset treats the file's contents as synced, although the kernel may not have written them.
 func (m *mapping) reset() {
 	m.sums, m.modified = map[int64]uint32{}, unix.Timespec{}
-	m.sum(wholeFile, maxSummedOnce)
+	m.updateChecksums(wholeFile, maxSummedOnce)
 }
 
-// synced records the mtime, and the checksums of a part that is about to be synced.
-func (m *mapping) synced(part span) {
+// recordSync records the mtime, and the checksums of a part that is about to be synced.
+func (m *mapping) recordSync(part byteRange) {
 	m.modified = m.stat().Mtim
-	m.sum(part, maxSummedAgain)
+	m.updateChecksums(part, maxSummedAgain)
 }
 
-// sum renews the checksums of a part. It drops all checksums if the part has over maxBytes of data, or cannot be read.
-func (m *mapping) sum(part span, maxBytes int64) {
+// updateChecksums renews the checksums of a part. It drops all checksums if the part has over maxBytes of data, or cannot be read.
+func (m *mapping) updateChecksums(part byteRange, maxBytes int64) {
 	if m.sums == nil {
 		return
 	}
@@ -73,7 +73,7 @@ func (m *mapping) sum(part span, maxBytes int64) {
 		return
 	}
 	defer f.Close()
-	maps.DeleteFunc(m.sums, func(at int64, _ uint32) bool { return part.overlaps(span{at, at + 1}) })
+	maps.DeleteFunc(m.sums, func(at int64, _ uint32) bool { return part.overlaps(byteRange{at, at + 1}) })
 	page := make([]byte, pageSize)
 	for at := part.from; ; at += pageSize {
 		data, err := f.Seek(at, unix.SEEK_DATA) // mapped files are often sparse
@@ -93,8 +93,8 @@ func (m *mapping) sum(part span, maxBytes int64) {
 
 var sumOfZeros = crc32.ChecksumIEEE(make([]byte, pageSize))
 
-// changed returns the size of the pages that have changed, or may have.
-func (m *mapping) changed() (n int64) {
+// changedBytes returns the size of the pages that have changed, or may have.
+func (m *mapping) changedBytes() (n int64) {
 	stat, now := m.stat(), mapping{pin: m.pin}
 	if m.sums != nil {
 		now.reset()
@@ -118,7 +118,7 @@ func (m *mapping) changed() (n int64) {
 // forgetUnchanged forgets the files that are as they were synced.
 func (all mappings) forgetUnchanged() {
 	for i, m := range all {
-		if m.changed() == 0 {
+		if m.changedBytes() == 0 {
 			m.close()
 			delete(all, i)
 		}

@@ -12,24 +12,24 @@ import (
 
 // region is a part of a file that is in a shared mapping.
 type region struct {
-	span
+	byteRange
 	number uint64 // of the inode, as the list of mappings has it
 	named  inode  // what has the file's name now
 }
 
-// is reports whether the region may be in a file. The list of mappings has other devices than
+// mayBeInFile reports whether the region may be in a file. The list of mappings has other devices than
 // stat on btrfs, and may have other inodes on an overlay.
-func (r region) is(i inode) bool {
+func (r region) mayBeInFile(i inode) bool {
 	return i == r.named || (r.named.number != r.number && i.number == r.number)
 }
 
 // inspectMemory finds the files that msync syncs. On Linux it syncs nothing without MS_SYNC, and
 // nothing of anonymous or private memory.
-func (c *call) inspectMemory(disk *Config) error {
+func (c *heldCall) inspectMemory(disk *Config) error {
 	if c.args[2]&unix.MS_SYNC == 0 {
 		return nil
 	}
-	list, err := os.ReadFile(c.proc("maps"))
+	list, err := os.ReadFile(c.procPath("maps"))
 	if err != nil {
 		return err
 	}
@@ -49,10 +49,10 @@ func (c *call) inspectMemory(disk *Config) error {
 			continue
 		}
 		var stat unix.Stat_t
-		_ = unix.Stat(c.proc("root/"+path), &stat) // it may be deleted
-		part := span{int64(offset + max(from, first) - from), int64(offset + min(to, last) - from)}
+		_ = unix.Stat(c.procPath("root/"+path), &stat) // it may be deleted
+		part := byteRange{int64(offset + max(from, first) - from), int64(offset + min(to, last) - from)}
 		c.regions = append(c.regions, region{part, number, inodeOf(&stat)})
-		if disk.has("/" + path) {
+		if disk.containsPath("/" + path) {
 			c.path, c.inode = "/"+path, inodeOf(&stat)
 		}
 	}

@@ -19,20 +19,20 @@ const maxNameAge = 5 * time.Second
 // It has what each name stood for before it was first touched, so it need not know which calls
 // have succeeded.
 type nameLog struct {
-	entries map[place]*entry
+	entries map[nameInFolder]*nameEntry
 	since   time.Time
 	top     pin // the folder of the disk that has the entries, if there are any
 	// spared are the names that stay although neither their folder nor their file was synced.
-	spared map[place]sparedName
+	spared map[nameInFolder]sparedName
 }
 
-// place is a name in a folder.
-type place struct {
+// nameInFolder is a name in a folder.
+type nameInFolder struct {
 	folder inode
 	name   string
 }
 
-type entry struct {
+type nameEntry struct {
 	folder pin
 	name   string
 	path   string
@@ -45,52 +45,52 @@ type sparedName struct {
 	why  histories.SpareReason
 }
 
-// present returns what has the name now, or the zero inode.
-func (e *entry) present() inode {
+// currentInode returns what has the name now, or the zero inode.
+func (e *nameEntry) currentInode() inode {
 	var stat unix.Stat_t
 	_ = unix.Fstatat(int(e.folder), e.name, &stat, unix.AT_SYMLINK_NOFOLLOW)
 	return inodeOf(&stat)
 }
 
-func (e *entry) changed() bool { return e.present() != inodeOf(e.before.stat()) }
+func (e *nameEntry) hasChanged() bool { return e.currentInode() != inodeOf(e.before.stat()) }
 
-// save records the names that a call is about to change. If it cannot, no earlier change is undone
+// saveNames records the names that a call is about to change. If it cannot, no earlier change is undone
 // either, since they last in their order.
-func (l *nameLog) save(c *call, disk *Config, now time.Time) {
+func (l *nameLog) saveNames(c *heldCall, disk *Config, now time.Time) {
 	switch {
 	case c.reachUnknown:
-		l.skip(disk.Folders[0], histories.SparedUnreadable)
+		l.markSpared(disk.Folders[0], histories.SparedUnreadable)
 		return
 	case c.kind == creates && c.lstat(c.path).Nlink > 0:
 		return
 	case len(l.entries)+len(c.names) > maxFiles:
-		l.commit(histories.SparedLimit)
+		l.commitAll(histories.SparedLimit)
 	}
-	l.expire(now)
+	l.commitIfOld(now)
 	top := disk.folderOf(c.path)
 	for _, name := range c.names {
-		if !disk.has(name) || name == top || disk.folderOf(name) != top {
-			l.skip(c.path, histories.SparedUnsupported)
+		if !disk.containsPath(name) || name == top || disk.folderOf(name) != top {
+			l.markSpared(c.path, histories.SparedUnsupported)
 			return
 		}
 	}
-	if len(l.entries) > 0 && mountOf(l.top.path()) != mountOf(c.proc("root"+top)) { // as in another container
-		l.commit(histories.SparedUnsupported)
+	if len(l.entries) > 0 && mountOf(l.top.path()) != mountOf(c.procPath("root"+top)) { // as in another container
+		l.commitAll(histories.SparedUnsupported)
 	}
 	for _, name := range c.names {
-		if err := l.saveName(c.proc("root"), top, name, now); err != nil && c.from.waits(c.id) {
-			l.skip(c.path, reasonFor(err))
+		if err := l.saveName(c.procPath("root"), top, name, now); err != nil && c.from.isCallWaiting(c.id) {
+			l.markSpared(c.path, reasonFor(err))
 			return
 		}
 	}
 }
 
 func (l *nameLog) saveName(root, top, name string, now time.Time) (err error) {
-	e := &entry{name: path.Base(name), path: name, before: noPin}
+	e := &nameEntry{name: path.Base(name), path: name, before: noPin}
 	if e.folder, err = pinPath(root+path.Dir(name), unix.O_DIRECTORY); err != nil {
 		return err
 	}
-	at := place{inodeOf(e.folder.stat()), e.name}
+	at := nameInFolder{inodeOf(e.folder.stat()), e.name}
 	if l.entries[at] != nil {
 		e.close()
 		return nil
@@ -110,36 +110,36 @@ func (l *nameLog) saveName(root, top, name string, now time.Time) (err error) {
 	return nil
 }
 
-// skip notes that the change of a name will not be undone.
-func (l *nameLog) skip(name string, why histories.SpareReason) {
-	l.commit(why)
+// markSpared notes that the change of a name will not be undone.
+func (l *nameLog) markSpared(name string, why histories.SpareReason) {
+	l.commitAll(why)
 	if len(l.spared) < maxLedger {
-		l.spared[place{name: name}] = sparedName{path: name, why: why}
+		l.spared[nameInFolder{name: name}] = sparedName{path: name, why: why}
 	}
 }
 
-func (l *nameLog) expire(now time.Time) {
+func (l *nameLog) commitIfOld(now time.Time) {
 	if now.Sub(l.since) > maxNameAge {
-		l.commit(histories.SparedAge)
+		l.commitAll(histories.SparedAge)
 	}
 }
 
-// commit makes all changes so far last.
-func (l *nameLog) commit(why histories.SpareReason) {
+// commitAll makes all changes so far last.
+func (l *nameLog) commitAll(why histories.SpareReason) {
 	for at, e := range l.entries {
-		switch file := e.present(); {
+		switch file := e.currentInode(); {
 		case file == inode{}:
 			delete(l.spared, at)
-		case e.changed() && len(l.spared) < maxLedger:
+		case e.hasChanged() && len(l.spared) < maxLedger:
 			l.spared[at] = sparedName{e.path, file, why}
 		}
 	}
-	l.forget()
+	l.forgetEntries()
 }
 
-// synced is for a file or folder that is about to be synced.
-func (l *nameLog) synced(i inode) {
-	l.commit(histories.SparedOrder)
+// recordSync is for a file or folder that is about to be synced.
+func (l *nameLog) recordSync(i inode) {
+	l.commitAll(histories.SparedOrder)
 	for at, name := range l.spared {
 		if at.folder == i || name.file == i {
 			delete(l.spared, at)
@@ -147,10 +147,10 @@ func (l *nameLog) synced(i inode) {
 	}
 }
 
-// concerns reports whether a file has one of the changed names.
-func (l *nameLog) concerns(i inode) bool {
+// hasChangedName reports whether a file has one of the changed names.
+func (l *nameLog) hasChangedName(i inode) bool {
 	for _, e := range l.entries {
-		if e.present() == i {
+		if e.currentInode() == i {
 			return true
 		}
 	}
@@ -158,11 +158,11 @@ func (l *nameLog) concerns(i inode) bool {
 }
 
 func (l *nameLog) syncedAll() {
-	l.forget()
+	l.forgetEntries()
 	clear(l.spared)
 }
 
-func (l *nameLog) forget() {
+func (l *nameLog) forgetEntries() {
 	if len(l.entries) > 0 {
 		l.top.close()
 	}
@@ -172,7 +172,7 @@ func (l *nameLog) forget() {
 	clear(l.entries)
 }
 
-func (e *entry) close() {
+func (e *nameEntry) close() {
 	e.folder.close()
 	e.before.close()
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // inspectNames finds the names that a call may create, remove or rename.
-func (c *call) inspectNames(disk *Config) {
+func (c *heldCall) inspectNames(disk *Config) {
 	if c.number == unix.SYS_OPENAT2 { // which has its flags in memory
 		var flags [8]byte
 		if n, _ := c.read(c.args[2], flags[:]); n == len(flags) && binary.NativeEndian.Uint64(flags[:])&unix.O_CREAT == 0 {
@@ -23,7 +23,7 @@ func (c *call) inspectNames(disk *Config) {
 	}
 	var names []string
 	for _, args := range c.paths {
-		name, err := c.resolve(args)
+		name, err := c.resolvePath(args)
 		for _, fails := range []error{unix.ENOENT, unix.ENOTDIR, unix.ELOOP, unix.EFAULT, unix.ENAMETOOLONG} {
 			if errors.Is(err, fails) { // and so will the call
 				return
@@ -36,14 +36,14 @@ func (c *call) inspectNames(disk *Config) {
 		names = append(names, name)
 	}
 	for _, name := range names {
-		if disk.has(name) {
+		if disk.containsPath(name) {
 			c.path, c.names = name, names
 		}
 	}
 }
 
-// resolve returns the absolute path in some arguments, with no symbolic links in its folder.
-func (c *call) resolve(args pathArguments) (string, error) {
+// resolvePath returns the absolute path in some arguments, with no symbolic links in its folder.
+func (c *heldCall) resolvePath(args pathArguments) (string, error) {
 	text := make([]byte, unix.PathMax)
 	n, err := c.read(c.args[args.path], text)
 	if err != nil {
@@ -57,9 +57,9 @@ func (c *call) resolve(args pathArguments) (string, error) {
 	if !path.IsAbs(name) {
 		link := "cwd"
 		if args.folder != cwd && int32(c.args[args.folder]) != unix.AT_FDCWD {
-			link = "fd/" + c.descriptor(args.folder)
+			link = "fd/" + c.descriptorName(args.folder)
 		}
-		start, err := os.Readlink(c.proc(link))
+		start, err := os.Readlink(c.procPath(link))
 		if err != nil {
 			return "", err
 		}
@@ -69,7 +69,7 @@ func (c *call) resolve(args pathArguments) (string, error) {
 	if len(text) == 0 || last == "" || last == "." || last == ".." {
 		return "", unix.ENOENT
 	}
-	root, err := pinPath(c.proc("root"), 0)
+	root, err := pinPath(c.procPath("root"), 0)
 	if err != nil {
 		return "", err
 	}
@@ -84,8 +84,8 @@ func (c *call) resolve(args pathArguments) (string, error) {
 }
 
 // lstat describes what has one of the call's names. It returns zeros if nothing has.
-func (c *call) lstat(name string) *unix.Stat_t {
+func (c *heldCall) lstat(name string) *unix.Stat_t {
 	var stat unix.Stat_t
-	_ = unix.Lstat(c.proc("root"+name), &stat)
+	_ = unix.Lstat(c.procPath("root"+name), &stat)
 	return &stat
 }

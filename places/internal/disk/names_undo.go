@@ -12,29 +12,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// undo gives each name back to what had it, and empties the log. Whatever has a changed name is
+// undoNameChanges gives each name back to what had it, and empties the log. Whatever has a changed name is
 // first moved aside, so that the order of the changes does not matter.
-func (l *nameLog) undo(o *outcome) (err error) {
+func (l *nameLog) undoNameChanges(o *powerLossOutcome) (err error) {
 	defer l.syncedAll()
-	var changed []*entry
+	var changed []*nameEntry
 	for at, e := range l.entries {
-		if e.changed() {
+		if e.hasChanged() {
 			changed, o.reverted[e.path] = append(changed, e), 0
 			delete(l.spared, at) // the node has not meant to keep it
 		}
 	}
 	for _, name := range l.spared {
-		o.spare(name.why, name.path, 0)
+		o.addSpared(name.why, name.path, 0)
 	}
 	if len(changed) == 0 {
 		return nil
 	}
-	s := siding{has: map[inode]string{}, folders: map[inode]pin{}}
+	s := stagingFolder{has: map[inode]string{}, folders: map[inode]pin{}}
 	if s.dir, err = os.MkdirTemp(l.top.path(), ".undo-"); err != nil {
 		return fmt.Errorf("undoing unsynced names: %w", err)
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	for _, step := range []func(*entry) error{s.take, s.remakeFolder, s.give} {
+	for _, step := range []func(*nameEntry) error{s.moveAside, s.remakeFolder, s.restoreName} {
 		for _, e := range changed {
 			if err := step(e); err != nil {
 				return fmt.Errorf("undoing the unsynced change of the name %s: %w", e.path, err)
@@ -44,22 +44,22 @@ func (l *nameLog) undo(o *outcome) (err error) {
 	return nil
 }
 
-// siding is a folder for the files and folders that have no name for a moment.
-type siding struct {
+// stagingFolder is a folder for the files and folders that have no name for a moment.
+type stagingFolder struct {
 	dir     string
 	used    int
 	has     map[inode]string
 	folders map[inode]pin // that stand in for removed ones
 }
 
-func (s *siding) newPath() string {
+func (s *stagingFolder) newPath() string {
 	s.used++
 	return s.dir + "/" + strconv.Itoa(s.used)
 }
 
-// take moves aside what has the name.
-func (s *siding) take(e *entry) error {
-	i := e.present()
+// moveAside moves aside what has the name.
+func (s *stagingFolder) moveAside(e *nameEntry) error {
+	i := e.currentInode()
 	if i == (inode{}) {
 		return nil
 	}
@@ -68,22 +68,22 @@ func (s *siding) take(e *entry) error {
 }
 
 // remakeFolder makes a folder in place of one that was removed.
-func (s *siding) remakeFolder(e *entry) (err error) {
+func (s *stagingFolder) remakeFolder(e *nameEntry) (err error) {
 	stat := e.before.stat()
 	i := inodeOf(stat)
 	if stat.Mode&unix.S_IFMT != unix.S_IFDIR || s.has[i] != "" {
 		return nil
 	}
 	s.has[i] = s.newPath()
-	if err := errors.Join(os.Mkdir(s.has[i], 0o700), resemble(s.has[i], stat)); err != nil {
+	if err := errors.Join(os.Mkdir(s.has[i], 0o700), copyAttributes(s.has[i], stat)); err != nil {
 		return err
 	}
 	s.folders[i], err = pinPath(s.has[i], 0)
 	return err
 }
 
-// give gives the name to what had it.
-func (s *siding) give(e *entry) error {
+// restoreName gives the name to what had it.
+func (s *stagingFolder) restoreName(e *nameEntry) error {
 	if e.before == noPin {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (s *siding) give(e *entry) error {
 	// What has lost its last name cannot get one again.
 	switch stat.Mode & unix.S_IFMT {
 	case unix.S_IFREG:
-		return errors.Join(copyFile(e.before, to), resemble(to, stat))
+		return errors.Join(copyFile(e.before, to), copyAttributes(to, stat))
 	case unix.S_IFLNK:
 		target := make([]byte, unix.PathMax)
 		n, err := unix.Readlinkat(int(e.before), "", target)
@@ -112,10 +112,10 @@ func (s *siding) give(e *entry) error {
 		}
 		return os.Symlink(string(target[:n]), to)
 	}
-	return errors.Join(unix.Mknod(to, stat.Mode, int(stat.Rdev)), resemble(to, stat))
+	return errors.Join(unix.Mknod(to, stat.Mode, int(stat.Rdev)), copyAttributes(to, stat))
 }
 
-func (s *siding) close() error {
+func (s *stagingFolder) close() error {
 	for _, p := range s.folders {
 		p.close()
 	}
@@ -136,8 +136,8 @@ func copyFile(p pin, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// resemble gives a file the mode and times of another, and its owner if we may.
-func resemble(path string, stat *unix.Stat_t) error {
+// copyAttributes gives a file the mode and times of another, and its owner if we may.
+func copyAttributes(path string, stat *unix.Stat_t) error {
 	_ = unix.Chown(path, int(stat.Uid), int(stat.Gid))
 	return errors.Join(unix.Chmod(path, stat.Mode&^unix.S_IFMT), unix.UtimesNano(path, []unix.Timespec{stat.Atim, stat.Mtim}))
 }

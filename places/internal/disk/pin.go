@@ -40,7 +40,7 @@ func (p pin) stat() *unix.Stat_t {
 	return &stat
 }
 
-func (p pin) deleted() bool { return p.stat().Nlink == 0 }
+func (p pin) isDeleted() bool { return p.stat().Nlink == 0 }
 
 func (p pin) close() {
 	if p != noPin {

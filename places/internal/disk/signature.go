@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// kind is what a system call does.
-type kind int
+// callKind is what a system call does.
+type callKind int
 
 const (
-	writes kind = iota
+	writes callKind = iota
 	syncsFile
 	syncsMemory
 	syncsFileSystem
@@ -25,7 +25,7 @@ const (
 
 // signature says what a system call does, and where its arguments are.
 type signature struct {
-	kind   kind
+	kind   callKind
 	fd     int  // the argument with the file
 	at     bool // argument 3 is the offset
 	vector bool // arguments 1 and 2 are a list of buffers

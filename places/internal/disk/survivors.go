@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// survivors names the processes that may keep a disk in use. These are processes that have one more
+// describeSurvivors names the processes that may keep a disk in use. These are processes that have one more
 // seccomp filter than this one, and either have one of the disk's folders open or have left our session
 // and become our children.
-func survivors(disk *Config) string {
+func describeSurvivors(disk *Config) string {
 	own := statusOf("self")
 	control, _ := os.Stat(disk.Control)
 	processes, _ := os.ReadDir("/proc")
@@ -34,7 +34,7 @@ func survivors(disk *Config) string {
 		for _, link := range links {
 			link = "/proc/" + p.Name() + "/" + link
 			path, _ := os.Readlink(link)
-			ours = ours || disk.has(path) || (path != "" && path == disk.Log)
+			ours = ours || disk.containsPath(path) || (path != "" && path == disk.Log)
 			if link == "/proc/"+p.Name()+"/fd/3" && control != nil {
 				file, err := os.Stat(link)
 				ours = ours || (err == nil && os.SameFile(file, control))

@@ -22,19 +22,19 @@ type writeThrough struct {
 	number uint32
 }
 
-func (all writesThrough) begin(c *call) {
+func (all writesThrough) beginWrite(c *heldCall) {
 	if len(all) >= maxFiles {
 		for thread, w := range all {
-			if w.over(thread) {
-				all.end(thread)
+			if w.hasEnded(thread) {
+				all.endWrite(thread)
 			}
 		}
 	}
-	file, _ := c.pin() // without it, a file that gets the same inode may be spared
+	file, _ := c.pinFile() // without it, a file that gets the same inode may be spared
 	all[c.thread] = writeThrough{file, c.inode, c.number}
 }
 
-func (all writesThrough) end(thread uint32) {
+func (all writesThrough) endWrite(thread uint32) {
 	if w, ok := all[thread]; ok {
 		w.file.close()
 		delete(all, thread)
@@ -45,17 +45,17 @@ func (all writesThrough) end(thread uint32) {
 func (all writesThrough) underWay(i inode) bool {
 	for thread, w := range all {
 		if w.inode == i {
-			if !w.over(thread) {
+			if !w.hasEnded(thread) {
 				return true
 			}
-			all.end(thread)
+			all.endWrite(thread)
 		}
 	}
 	return false
 }
 
-// over reports whether the thread is gone, or sleeps outside of such a call.
-func (w writeThrough) over(thread uint32) bool {
+// hasEnded reports whether the thread is gone, or sleeps outside of such a call.
+func (w writeThrough) hasEnded(thread uint32) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/syscall", thread))
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)

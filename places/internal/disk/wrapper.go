@@ -29,7 +29,7 @@ func init() {
 			unix.Exit(0)
 		}
 	} else {
-		err = become(os.Args[2], os.Args[3], os.Args[4:])
+		err = execUnderFilter(os.Args[2], os.Args[3], os.Args[4:])
 	}
 	fmt.Fprintln(os.Stderr, err)
 	unix.Exit(127)
@@ -46,8 +46,8 @@ func Find(ctx context.Context) error {
 // socketName is the disk's socket in Config.Control.
 const socketName = "disk.sock"
 
-// become replaces this program with a command under the filter.
-func become(control, held string, command []string) error {
+// execUnderFilter replaces this program with a command under the filter.
+func execUnderFilter(control, held string, command []string) error {
 	path, err := exec.LookPath(command[0])
 	if err != nil {
 		return err

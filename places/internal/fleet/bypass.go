@@ -48,24 +48,24 @@ func (l *Links) WatchBypass(cut []systems.Link) (stop func() string) {
 	}
 }
 
-// survey has the connections of the members at one time.
-type survey struct {
+// connectionSurvey has the connections of the members at one time.
+type connectionSurvey struct {
 	fleet *Fleet
 	views map[string]helper.View
 	errs  map[string]error
 }
 
 // lookAtAll asks all members at once. One that was killed or has exited has no connections.
-func (l *Links) lookAtAll() survey {
-	s := survey{l.fleet, map[string]helper.View{}, map[string]error{}}
+func (l *Links) lookAtAll() connectionSurvey {
+	s := connectionSurvey{l.fleet, map[string]helper.View{}, map[string]error{}}
 	unprepared := l.Prepare()
 	l.fleet.shaping.Lock()
 	defer l.fleet.shaping.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var wait sync.WaitGroup
-	for _, name := range l.fleet.members() {
+	for _, name := range l.fleet.memberNames() {
 		if h := l.fleet.get(name).helper; h != nil {
 			wait.Go(func() {
 				view, err := h.Look(ctx, false)
@@ -83,7 +83,7 @@ func (l *Links) lookAtAll() survey {
 }
 
 // throughMachine says how a host has reached another at a published port, or returns "".
-func (s survey) throughMachine(way systems.Link) string {
+func (s connectionSurvey) throughMachine(way systems.Link) string {
 	if err := s.errs[way.From]; err != nil {
 		return fmt.Sprintf("%s may have reached %s, since its connections could not be listed: %v", way.From, way.To, err)
 	}
@@ -100,20 +100,20 @@ func (s survey) throughMachine(way systems.Link) string {
 // Suppose that a broker dials the Service of three ZooKeeper pods, and gets zk-1. Its helper lets these
 // packets pass. But zk-1 answers to the broker's own address, so a cut in both directions still stops
 // the connection. It does not if zk-1 sees another sender, as it does behind a proxy.
-func (s survey) throughBalancer(way systems.Link, bothWays bool) string {
+func (s connectionSurvey) throughBalancer(way systems.Link, bothWays bool) string {
 	for _, c := range s.views[way.From].Outgoing {
 		if !slices.Contains(s.fleet.get(way.To).Balanced, c.Far.Addr()) {
 			continue
 		}
-		if callee := s.callee(c); callee == "" || (callee == way.To && !bothWays) {
+		if callee := s.acceptingHost(c); callee == "" || (callee == way.To && !bothWays) {
 			return fmt.Sprintf("%s may have reached %s through the load balancer at %v; let the nodes reach each other by their own names", way.From, way.To, c.Far)
 		}
 	}
 	return ""
 }
 
-// callee returns the host that has accepted a connection from the caller's own address, or "".
-func (s survey) callee(c helper.Connection) string {
+// acceptingHost returns the host that has accepted a connection from the caller's own address, or "".
+func (s connectionSurvey) acceptingHost(c helper.Connection) string {
 	for name, view := range s.views {
 		if slices.Contains(view.Callers, c.Near) {
 			return name

@@ -55,13 +55,13 @@ func (c Cluster) Introduce(say func(format string, args ...any), where func(node
 	}
 }
 
-// conclude returns the cluster as it is known, or why it cannot be used.
-func (s *search) conclude(ctx context.Context) (c Cluster, err error) {
-	if err := s.missing(); err != nil {
+// buildCluster returns the cluster as it is known, or why it cannot be used.
+func (s *search) buildCluster(ctx context.Context) (c Cluster, err error) {
+	if err := s.errIfHostsMissing(); err != nil {
 		return c, err
 	}
-	for _, name := range s.serving() {
-		switch m, _ := s.listed(name); {
+	for _, name := range s.servingHosts() {
+		switch m, _ := s.rosterEntryOf(name); {
 		case s.isBystander(name):
 			if err := s.checkFront(ctx, name); err != nil {
 				return c, err
@@ -73,9 +73,9 @@ func (s *search) conclude(ctx context.Context) (c Cluster, err error) {
 	}
 	if len(c.Nodes) == 0 {
 		return c, fmt.Errorf("%s passes requests on, but is no member of the cluster: its members are %s; name their containers with --services, --containers or --pods",
-			strings.Join(s.serving(), ", "), describeAll(s.roster))
+			strings.Join(s.servingHosts(), ", "), describeAll(s.roster))
 	}
-	for _, name := range s.serving() {
+	for _, name := range s.servingHosts() {
 		if !slices.Contains(c.Nodes, name) {
 			s.fleet.setPort(name, 0)
 		}
@@ -88,8 +88,8 @@ func (s *search) conclude(ctx context.Context) (c Cluster, err error) {
 	return c, nil
 }
 
-// missing returns an error if no host serves, or one does not that has to. A denial is the whole error.
-func (s *search) missing() error {
+// errIfHostsMissing returns an error if no host serves, or one does not that has to. A denial is the whole error.
+func (s *search) errIfHostsMissing() error {
 	var required, failures []error
 	for _, name := range s.Candidates {
 		c := s.hosts[name]
@@ -97,7 +97,7 @@ func (s *search) missing() error {
 			continue
 		}
 		failures = append(failures, s.whyNot(c))
-		if s.required(name) && !errors.Is(c.ended, ErrFinished) {
+		if s.mustServe(name) && !errors.Is(c.ended, ErrFinished) {
 			required = append(required, s.whyNot(c))
 		}
 	}
@@ -106,11 +106,11 @@ func (s *search) missing() error {
 	}
 	denied := slices.IndexFunc(failures, isDenial)
 	switch {
-	case denied >= 0 && (required != nil || len(s.serving()) == 0):
+	case denied >= 0 && (required != nil || len(s.servingHosts()) == 0):
 		return failures[denied]
 	case required != nil:
 		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services, --containers or --pods:\n%w", errors.Join(required...))
-	case len(s.serving()) == 0:
+	case len(s.servingHosts()) == 0:
 		return fmt.Errorf("no container serves clients of this system, whose usual port is %d; check the system's name, and the logs of the containers:\n%w",
 			s.Port, errors.Join(failures...))
 	}
@@ -152,7 +152,7 @@ func (s *search) addRoster(c *Cluster) {
 	for _, m := range s.roster {
 		name := m.Container
 		if name == "" {
-			c.Strangers = append(c.Strangers, describe(m)+" is in none of the given containers, and cannot be cut off; name its container too")
+			c.Strangers = append(c.Strangers, describeMember(m)+" is in none of the given containers, and cannot be cut off; name its container too")
 			continue
 		}
 		if !slices.Contains(c.Members(), name) {
@@ -179,7 +179,7 @@ func (s *search) addOthers(ctx context.Context, c *Cluster) {
 	c.Dialled = map[string][]netip.Addr{}
 	var partners []string
 	for _, node := range c.Nodes {
-		view, _ := s.fleet.look(ctx, node) // without a helper, nothing is cut
+		view, _ := s.fleet.fetchView(ctx, node) // without a helper, nothing is cut
 		if s.fleet.get(node).Shares != "" {
 			continue // the connections are not its own
 		}
@@ -194,13 +194,13 @@ func (s *search) addOthers(ctx context.Context, c *Cluster) {
 	// Nodes that reach each other through a proxy would go around a partition that leaves it alone.
 	c.Fronts = slices.DeleteFunc(c.Fronts, func(name string) bool { return slices.Contains(partners, name) })
 	models := slices.Concat(partners, c.Members())
-	for _, name := range s.fleet.names() {
+	for _, name := range s.fleet.hostNames() {
 		host := s.hosts[name]
 		if host.ended != nil || slices.Contains(c.Members(), name) || slices.Contains(c.Fronts, name) {
 			continue
 		}
 		named := s.Named && slices.Contains(s.Candidates, name)
-		alike := s.resembles(name, models) && len(s.fleet.get(name).openPorts()) > 0
+		alike := s.runsSameSoftware(name, models) && len(s.fleet.get(name).openPorts()) > 0
 		if named || alike || host.otherRole || slices.Contains(partners, name) {
 			c.Others = append(c.Others, name)
 		}
@@ -208,7 +208,7 @@ func (s *search) addOthers(ctx context.Context, c *Cluster) {
 	slices.Sort(c.Others)
 }
 
-func describe(m member) string {
+func describeMember(m member) string {
 	if m.Container != "" {
 		return m.Container
 	}
@@ -221,7 +221,7 @@ func describe(m member) string {
 func describeAll(roster []member) string {
 	var all []string
 	for _, m := range roster {
-		if text := describe(m); !slices.Contains(all, text) {
+		if text := describeMember(m); !slices.Contains(all, text) {
 			all = append(all, text)
 		}
 	}

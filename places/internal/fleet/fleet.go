@@ -57,8 +57,8 @@ type Helper interface {
 	Close() error
 }
 
-// askTime limits one request to a helper.
-const askTime = 30 * time.Second
+// requestTimeout limits one request to a helper.
+const requestTimeout = 30 * time.Second
 
 // Fleet is a set of hosts. Its methods may be called at the same time.
 type Fleet struct {
@@ -106,7 +106,7 @@ func New() *Fleet {
 func (f *Fleet) Set(h Host, with Helper) error {
 	f.shaping.Lock()
 	defer f.shaping.Unlock()
-	f.dismiss(h.Name)
+	f.stopHelper(h.Name)
 	f.mu.Lock()
 	if f.hosts[h.Name] == nil {
 		f.hosts[h.Name] = new(host)
@@ -118,7 +118,7 @@ func (f *Fleet) Set(h Host, with Helper) error {
 	known.leaving = false
 	links := f.links
 	f.mu.Unlock()
-	return links.tell()
+	return links.updateHelpers()
 }
 
 // Stop calls kill, which ends a host together with its helper. Nobody asks that helper meanwhile.
@@ -129,8 +129,8 @@ func (f *Fleet) Stop(name string, kill func() error) error {
 	f.hosts[name].down = true
 	links := f.links
 	f.mu.Unlock()
-	links.count(name) // for the last time
-	defer f.dismiss(name)
+	links.refreshCounts(name) // for the last time
+	defer f.stopHelper(name)
 	return kill() // its cuts last until it has ended
 }
 
@@ -142,7 +142,7 @@ func (f *Fleet) ShutDown(name string, stop func() error) error {
 	f.hosts[name].leaving = true
 	links := f.links
 	f.mu.Unlock()
-	links.count(name) // its helper will end with it
+	links.refreshCounts(name) // its helper will end with it
 	f.shaping.Unlock()
 	defer f.Drop(name)
 	return stop()
@@ -156,8 +156,8 @@ func (f *Fleet) hasExited(name string, with Helper) bool {
 	return (slices.Contains(f.MayExit, name) || f.get(name).leaving) && with.Ended()
 }
 
-// dismiss ends the helper of a host, if it has one. shaping must be locked.
-func (f *Fleet) dismiss(name string) {
+// stopHelper ends the helper of a host, if it has one. shaping must be locked.
+func (f *Fleet) stopHelper(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	h := f.hosts[name]
@@ -166,34 +166,34 @@ func (f *Fleet) dismiss(name string) {
 	}
 	_ = h.helper.Close() // it may have ended already
 	h.helper = nil
-	f.links.forget(name)
+	f.links.forgetHelper(name)
 }
 
 // Keep makes some hosts the only members, and ends the helpers of the others.
 func (f *Fleet) Keep(names []string) {
 	f.shaping.Lock()
 	defer f.shaping.Unlock()
-	for _, name := range f.names() {
+	for _, name := range f.hostNames() {
 		if slices.Contains(names, name) {
 			continue
 		}
-		f.dismiss(name)
+		f.stopHelper(name)
 		f.mu.Lock()
 		f.hosts[name].outside = true
 		f.mu.Unlock()
 	}
 }
 
-// members lists the hosts that belong to the cluster, which all do until Keep.
-func (f *Fleet) members() []string {
-	return slices.DeleteFunc(f.names(), func(name string) bool { return f.get(name).outside })
+// memberNames lists the hosts that belong to the cluster, which all do until Keep.
+func (f *Fleet) memberNames() []string {
+	return slices.DeleteFunc(f.hostNames(), func(name string) bool { return f.get(name).outside })
 }
 
 // ReadClock returns what the clocks of the hosts show, by asking the first helper that responds. The hosts must be on
 // one machine.
 func (f *Fleet) ReadClock(ctx context.Context) (reading clock.Moment, err error) {
 	err = errors.New("no container has a helper")
-	for _, name := range f.names() {
+	for _, name := range f.hostNames() {
 		if with := f.get(name).helper; with != nil {
 			if reading, err = with.ReadClock(ctx); err == nil {
 				break
@@ -214,8 +214,8 @@ func (f *Fleet) Close() {
 	}
 }
 
-// names lists the hosts in alphabetical order.
-func (f *Fleet) names() []string {
+// hostNames lists the hosts in alphabetical order.
+func (f *Fleet) hostNames() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Sorted(maps.Keys(f.hosts))
@@ -234,8 +234,8 @@ func (f *Fleet) get(name string) host {
 // errNoHelper is the error of a request for a host that has no helper.
 var errNoHelper = errors.New("it does not run")
 
-// look asks the helper of a host what it does now.
-func (f *Fleet) look(ctx context.Context, name string) (helper.View, error) {
+// fetchView asks the helper of a host what it does now.
+func (f *Fleet) fetchView(ctx context.Context, name string) (helper.View, error) {
 	h := f.get(name)
 	if h.helper == nil {
 		return helper.View{}, errNoHelper

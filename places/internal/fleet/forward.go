@@ -21,8 +21,8 @@ type forwarder struct {
 // dialFor opens the connection to which a client's connection is forwarded.
 type dialFor func(ctx context.Context, client io.ReadWriter) (helper.Conn, error)
 
-// forward passes each connection on to a new one.
-func forward(dial dialFor) (*forwarder, error) {
+// startForwarder passes each connection on to a new one.
+func startForwarder(dial dialFor) (*forwarder, error) {
 	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(loopback, 0)))
 	if err != nil {
 		return nil, err

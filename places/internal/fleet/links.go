@@ -24,7 +24,7 @@ type Links struct {
 	mu sync.Mutex
 	// strangers say which members of the cluster are not among these, and so are never cut off.
 	strangers []string
-	broken    map[systems.Link]condition
+	broken    map[systems.Link]linkCondition
 	used      bool                              // helpers are told nothing until then
 	batched   int                               // calls of Together in progress
 	told      map[string]map[string]helper.Peer // what each helper was told last
@@ -33,7 +33,7 @@ type Links struct {
 	earlier map[systems.Link]int64
 }
 
-type condition struct {
+type linkCondition struct {
 	cut   bool
 	delay time.Duration
 }
@@ -54,7 +54,7 @@ func (f *Fleet) OpenLinks(strangers []string) *Links {
 	defer f.mu.Unlock()
 	f.links = &Links{
 		fleet: f, strangers: strangers,
-		broken: map[systems.Link]condition{}, told: map[string]map[string]helper.Peer{},
+		broken: map[systems.Link]linkCondition{}, told: map[string]map[string]helper.Peer{},
 		latest: map[systems.Link]helper.Counts{}, earlier: map[systems.Link]int64{},
 	}
 	return f.links
@@ -62,26 +62,26 @@ func (f *Fleet) OpenLinks(strangers []string) *Links {
 
 // Cut implements systems.Links, as Delay and Heal do.
 func (l *Links) Cut(from, to string) error {
-	return l.change(from, to, func(c *condition) { c.cut = true })
+	return l.changeCondition(from, to, func(c *linkCondition) { c.cut = true })
 }
 
 func (l *Links) Delay(from, to string, d time.Duration) error {
-	return l.change(from, to, func(c *condition) { c.delay = d })
+	return l.changeCondition(from, to, func(c *linkCondition) { c.delay = d })
 }
 
 func (l *Links) Heal(from, to string) error {
-	return l.change(from, to, func(c *condition) { *c = condition{} })
+	return l.changeCondition(from, to, func(c *linkCondition) { *c = linkCondition{} })
 }
 
-func (l *Links) check(from, to string) error {
-	if members := l.fleet.members(); from == to || !slices.Contains(members, from) || !slices.Contains(members, to) {
+func (l *Links) validateLink(from, to string) error {
+	if members := l.fleet.memberNames(); from == to || !slices.Contains(members, from) || !slices.Contains(members, to) {
 		return fmt.Errorf("no link from %q to %q: expected two of %s", from, to, strings.Join(members, ", "))
 	}
 	return nil
 }
 
-func (l *Links) change(from, to string, change func(*condition)) error {
-	if err := l.check(from, to); err != nil {
+func (l *Links) changeCondition(from, to string, change func(*linkCondition)) error {
+	if err := l.validateLink(from, to); err != nil {
 		return err
 	}
 	link := systems.Link{From: from, To: to}
@@ -119,27 +119,27 @@ func (l *Links) Prepare() error {
 	tell := func() error {
 		l.fleet.shaping.Lock()
 		defer l.fleet.shaping.Unlock()
-		return l.tell()
+		return l.updateHelpers()
 	}
 	err := tell()
 	if err == nil || l.fleet.Revive == nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	_ = l.fleet.Revive(ctx) // the second try shows what is still wrong
 	return tell()
 }
 
-// tell tells each helper what has changed for it. Fleet.shaping must be locked, and l may be nil.
-func (l *Links) tell() error {
+// updateHelpers tells each helper what has changed for it. Fleet.shaping must be locked, and l may be nil.
+func (l *Links) updateHelpers() error {
 	if l == nil || !l.isUsed() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	hosts := map[string]host{}
-	for _, name := range l.fleet.members() {
+	for _, name := range l.fleet.memberNames() {
 		hosts[name] = l.fleet.get(name)
 	}
 	addresses := addressesOf(hosts)
@@ -202,8 +202,8 @@ func (l *Links) peersOf(from string, addresses map[string][]netip.Addr) (peers m
 	return peers, !reflect.DeepEqual(peers, l.told[from])
 }
 
-// forget is called when the helper of a host has ended. l may be nil.
-func (l *Links) forget(name string) {
+// forgetHelper is called when the helper of a host has ended. l may be nil.
+func (l *Links) forgetHelper(name string) {
 	if l == nil {
 		return
 	}
@@ -218,9 +218,9 @@ func (l *Links) forget(name string) {
 	}
 }
 
-// count asks the helper of a host for its counts. If it does not answer, the last ones stay. Fleet.shaping
+// refreshCounts asks the helper of a host for its counts. If it does not answer, the last ones stay. Fleet.shaping
 // must be locked, and l may be nil.
-func (l *Links) count(name string) {
+func (l *Links) refreshCounts(name string) {
 	if l == nil {
 		return
 	}
@@ -228,7 +228,7 @@ func (l *Links) count(name string) {
 	if h.helper == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	all, _ := h.helper.Count(ctx)
 	l.mu.Lock()
@@ -240,11 +240,11 @@ func (l *Links) count(name string) {
 	}
 }
 
-// counts returns how much traffic the faults on a link have met.
-func (l *Links) counts(from, to string) helper.Counts {
+// trafficCounts returns how much traffic the faults on a link have met.
+func (l *Links) trafficCounts(from, to string) helper.Counts {
 	l.fleet.shaping.Lock()
 	defer l.fleet.shaping.Unlock()
-	l.count(from)
+	l.refreshCounts(from)
 	link := systems.Link{From: from, To: to}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -254,7 +254,7 @@ func (l *Links) counts(from, to string) helper.Counts {
 }
 
 // Held implements systems.Counting.
-func (l *Links) Held(from, to string) int64 { return l.counts(from, to).Held }
+func (l *Links) Held(from, to string) int64 { return l.trafficCounts(from, to).Held }
 
 // countInterval is how often KeepCounts asks a helper.
 const countInterval = 200 * time.Millisecond
@@ -265,7 +265,7 @@ func (l *Links) KeepCounts(ctx context.Context) {
 	for len(l.fleet.MayExit) > 0 && ctx.Err() == nil {
 		l.fleet.shaping.Lock()
 		for _, name := range l.fleet.MayExit {
-			l.count(name)
+			l.refreshCounts(name)
 		}
 		l.fleet.shaping.Unlock()
 		sleep.For(ctx, countInterval)

@@ -36,7 +36,7 @@ func TestHelpersFollowFaultsAndRestarts(t *testing.T) {
 			start(name)
 		}
 		l := p.OpenLinks(nil)
-		want := map[systems.Link]condition{}
+		want := map[systems.Link]linkCondition{}
 		err := l.Prepare()
 		for step := 0; step < 40 && err == nil; step++ {
 			order := rng.Perm(len(names))
@@ -50,7 +50,7 @@ func TestHelpersFollowFaultsAndRestarts(t *testing.T) {
 				c.delay = time.Duration(step)
 				err = l.Delay(link.From, link.To, c.delay)
 			case 2:
-				c = condition{}
+				c = linkCondition{}
 				err = l.Heal(link.From, link.To)
 			case 3:
 				if runs {
@@ -63,13 +63,13 @@ func TestHelpersFollowFaultsAndRestarts(t *testing.T) {
 			want[link] = c
 			for from := range running {
 				for to, at := range running {
-					var got []condition
+					var got []linkCondition
 					for _, peer := range p.fakes[from].peers {
 						if slices.Contains(peer.Addresses, at) {
-							got = append(got, condition{peer.Cut, peer.Delay})
+							got = append(got, linkCondition{peer.Cut, peer.Delay})
 						}
 					}
-					if from != to && !slices.Equal(got, []condition{want[systems.Link{From: from, To: to}]}) {
+					if from != to && !slices.Equal(got, []linkCondition{want[systems.Link{From: from, To: to}]}) {
 						t.Fatalf("seed %d, step %d: %s has %v for %s, want %v", seed, step, from, got, to, want)
 					}
 				}

@@ -17,12 +17,12 @@ type endpoint struct {
 }
 
 // Locate returns the host to which an address leads that a system advertises, or "". The port may be missing.
-func (f *Fleet) Locate(address string) string { return f.locate(address).host }
+func (f *Fleet) Locate(address string) string { return f.locateAddress(address).host }
 
 // Spread implements systems.Spreading.
 func (f *Fleet) Spread(address string) (all []string) {
 	name, port := splitAddress(address)
-	for _, other := range f.names() {
+	for _, other := range f.hostNames() {
 		if group := f.get(other).Group; group != nil && group.isCalled(name) {
 			all = append(all, strings.TrimSuffix(net.JoinHostPort(other, strconv.Itoa(port)), ":0"))
 		}
@@ -33,15 +33,15 @@ func (f *Fleet) Spread(address string) (all []string) {
 	return all
 }
 
-// locate tries the three ways in which an address can lead to a host:
+// locateAddress tries the three ways in which an address can lead to a host:
 //
 //	kafka1:9092      by its name or IP address
 //	localhost:19092  by a port that is published for it
 //	localhost:12379  by a port at which it listens in a network that it shares
-func (f *Fleet) locate(address string) endpoint {
+func (f *Fleet) locateAddress(address string) endpoint {
 	name, port := splitAddress(address)
 	var named, published, listening []endpoint
-	for _, other := range f.names() {
+	for _, other := range f.hostNames() {
 		h := f.get(other)
 		if h.isCalled(name) {
 			named = append(named, endpoint{other, port})
@@ -96,8 +96,8 @@ func (h host) listensAt(port int) bool {
 // machineNames are the names that engines give to the machine that they run on.
 var machineNames = []string{"", "localhost", "host.docker.internal", "gateway.docker.internal", "host.containers.internal"}
 
-// lookupTime limits the search for the addresses of a name.
-const lookupTime = time.Second
+// lookupTimeout limits the search for the addresses of a name.
+const lookupTimeout = time.Second
 
 // isMachine reports whether a name or an IP address stands for the machine that publishes ports. If not,
 // it stands for a member elsewhere, which merely has the number of a published port.
@@ -111,7 +111,7 @@ func (f *Fleet) isMachine(name string) bool {
 	if known {
 		return is
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTime)
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 	is = slices.ContainsFunc(found, func(ip netip.Addr) bool { return f.isMachineAddress(ip.Unmap()) })
@@ -131,5 +131,5 @@ func (f *Fleet) isMachineAddress(ip netip.Addr) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(f.names(), func(name string) bool { return slices.Contains(f.get(name).Gateways, ip) })
+	return slices.ContainsFunc(f.hostNames(), func(name string) bool { return slices.Contains(f.get(name).Gateways, ip) })
 }

@@ -13,8 +13,8 @@ func TestAdvertisedAddressesLeadToHosts(t *testing.T) {
 	p.start(Host{Name: "k2", Aliases: []string{"kafka"}, Addresses: []netip.Addr{address(2), netip.MustParseAddr("fd00::2")}}, map[int]string{9092: "", 9093: ""})
 	p.start(Host{Name: "e1", Aliases: []string{"laptop"}, Shares: "the machine's"}, map[int]string{12379: ""})
 	p.start(Host{Name: "e2", Aliases: []string{"laptop"}, Shares: "the machine's"}, map[int]string{22379: ""})
-	for _, name := range p.names() {
-		if _, err := p.look(t.Context(), name); err != nil {
+	for _, name := range p.hostNames() {
+		if _, err := p.fetchView(t.Context(), name); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,7 +38,7 @@ func TestAdvertisedAddressesLeadToHosts(t *testing.T) {
 		"laptop:12379":               {"e1", 12379},
 		"":                           {},
 	} {
-		if got := p.locate(address); got != want {
+		if got := p.locateAddress(address); got != want {
 			t.Errorf("%q leads to %v, want %v", address, got, want)
 		}
 	}
@@ -71,7 +71,7 @@ func TestClientsTakeAPublishedPortOnlyIfThatLeadsToTheServer(t *testing.T) {
 			h.Fixed = []int{7}
 		}
 		p.start(h, map[int]string{7: "first"}).at = test.listen
-		_, _ = p.look(t.Context(), "a")
+		_, _ = p.fetchView(t.Context(), "a")
 		at, err := p.Reach("a:7")
 		if err != nil || (at == test.published) != test.direct {
 			t.Errorf("%s: reached at %s (%v)", test.rule, at, err)

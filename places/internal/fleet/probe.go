@@ -13,43 +13,43 @@ import (
 )
 
 const (
-	// askAgain is the pause between two questions to a port that is not the usual one.
-	askAgain = time.Second
+	// unusualPortProbeInterval is the pause between two questions to a port that is not the usual one.
+	unusualPortProbeInterval = time.Second
 	// probeTrips is how many round trips a probe may take, with TLS, a login and the reason of a refusal.
 	probeTrips = 20
-	// slowFactor is how many times probeTime a server gets that may be short of processor time.
+	// slowFactor is how many times probeTimeout a server gets that may be short of processor time.
 	slowFactor = 4
 )
 
-// failure is why a port does not serve.
-type failure struct {
+// portFailure is why a port does not serve.
+type portFailure struct {
 	port     int
 	err      error
 	timedOut bool
 }
 
-// probe looks for the port at which a host serves.
-func (s *search) probe(ctx context.Context, c *candidate) {
-	var failures []failure
+// findServingPort looks for the port at which a host serves.
+func (s *search) findServingPort(ctx context.Context, c *candidate) {
+	var failures []portFailure
 	groups := s.portsToAsk(c.name)
 	c.owed = c.owed && slices.Contains(slices.Concat(groups...), c.slowPort)
 	for _, ports := range groups {
-		if slices.ContainsFunc(ports, func(port int) bool { return port != s.Port && time.Since(c.asked[port]) < askAgain }) {
+		if slices.ContainsFunc(ports, func(port int) bool { return port != s.Port && time.Since(c.asked[port]) < unusualPortProbeInterval }) {
 			return
 		}
 		outcomes := s.askAll(ctx, c, ports)
-		i := slices.IndexFunc(outcomes, func(f failure) bool { return f.err == nil })
+		i := slices.IndexFunc(outcomes, func(f portFailure) bool { return f.err == nil })
 		if i >= 0 && slices.Contains(s.Candidates, c.name) {
 			s.fleet.setPort(c.name, ports[i])
 			return
 		}
 		failures = append(failures, outcomes...)
 	}
-	c.otherRole = slices.ContainsFunc(failures, func(f failure) bool { return errors.Is(f.err, systems.ErrOtherRole) })
+	c.otherRole = slices.ContainsFunc(failures, func(f portFailure) bool { return errors.Is(f.err, systems.ErrOtherRole) })
 	if len(failures) == 0 {
 		return
 	}
-	c.failure = s.cause(failures)
+	c.failure = s.clearestFailure(failures)
 	if likeliest := failures[0]; likeliest.timedOut && likeliest.port != c.slowPort {
 		c.slowPort = likeliest.port
 		c.owed = true
@@ -57,8 +57,8 @@ func (s *search) probe(ctx context.Context, c *candidate) {
 }
 
 // askAll asks some ports of a host at the same time.
-func (s *search) askAll(ctx context.Context, c *candidate, ports []int) []failure {
-	outcomes := make([]failure, len(ports))
+func (s *search) askAll(ctx context.Context, c *candidate, ports []int) []portFailure {
+	outcomes := make([]portFailure, len(ports))
 	var wait sync.WaitGroup
 	for i, port := range ports {
 		c.asked[port] = time.Now()
@@ -66,12 +66,12 @@ func (s *search) askAll(ctx context.Context, c *candidate, ports []int) []failur
 		limit := s.probeLimit(c, port)
 		wait.Go(func() {
 			began := time.Now()
-			err := s.ask(ctx, endpoint{c.name, port}, limit)
+			err := s.probePort(ctx, endpoint{c.name, port}, limit)
 			took := time.Since(began)
 			if err == nil {
 				s.fleet.noteProbe(took)
 			}
-			outcomes[i] = failure{port: port, err: err, timedOut: err != nil && took >= limit}
+			outcomes[i] = portFailure{port: port, err: err, timedOut: err != nil && took >= limit}
 		})
 	}
 	wait.Wait()
@@ -81,15 +81,15 @@ func (s *search) askAll(ctx context.Context, c *candidate, ports []int) []failur
 // probeLimit returns how long a port may take to answer.
 func (s *search) probeLimit(c *candidate, port int) time.Duration {
 	if port == c.slowPort {
-		return slowFactor*probeTime + probeTrips*c.roundTrip
+		return slowFactor*probeTimeout + probeTrips*c.roundTrip
 	}
-	return probeTime + probeTrips*c.roundTrip
+	return probeTimeout + probeTrips*c.roundTrip
 }
 
-// cause returns the failure that tells most of why a host does not serve. The likeliest port comes first.
-func (s *search) cause(failures []failure) failure {
-	rejected := slices.IndexFunc(failures, func(f failure) bool { return isDenial(f.err) && !errors.Is(f.err, systems.ErrOtherClients) })
-	denied := slices.IndexFunc(failures, func(f failure) bool { return isDenial(f.err) })
+// clearestFailure returns the failure that tells most of why a host does not serve. The likeliest port comes first.
+func (s *search) clearestFailure(failures []portFailure) portFailure {
+	rejected := slices.IndexFunc(failures, func(f portFailure) bool { return isDenial(f.err) && !errors.Is(f.err, systems.ErrOtherClients) })
+	denied := slices.IndexFunc(failures, func(f portFailure) bool { return isDenial(f.err) })
 	switch {
 	case s.Usable != nil && rejected >= 0:
 		return failures[rejected]
@@ -99,10 +99,10 @@ func (s *search) cause(failures []failure) failure {
 	return failures[0]
 }
 
-func (s *search) ask(ctx context.Context, at endpoint, limit time.Duration) error {
+func (s *search) probePort(ctx context.Context, at endpoint, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	address, err := s.fleet.reach(at)
+	address, err := s.fleet.localAddressFor(at)
 	if err == nil {
 		err = s.Serves(ctx, address)
 	}
@@ -158,11 +158,11 @@ func (s *search) mayBeNode(name string) bool {
 	if !slices.Contains(s.Candidates, name) {
 		return false
 	}
-	if m, _ := s.listed(name); m.Node || (s.FixedRoster && s.roster != nil) {
+	if m, _ := s.rosterEntryOf(name); m.Node || (s.FixedRoster && s.roster != nil) {
 		return m.Node
 	}
 	likely := slices.DeleteFunc(slices.Clone(s.Candidates), func(other string) bool {
 		return s.fleet.Port(other) == 0 && !s.hasUsualPort(other)
 	})
-	return s.Named || len(likely) == 0 || s.resembles(name, likely)
+	return s.Named || len(likely) == 0 || s.runsSameSoftware(name, likely)
 }

@@ -62,8 +62,8 @@ func TestADenialAtThePortOfPeersIsNotFinalWhileANodeStarts(t *testing.T) {
 }
 
 func TestAPortThatTimesOutGetsMoreTimeOnce(t *testing.T) {
-	defer func(usual time.Duration) { probeTime = usual }(probeTime)
-	probeTime = 30 * time.Millisecond // longer than graceTime
+	defer func(usual time.Duration) { probeTimeout = usual }(probeTimeout)
+	probeTimeout = 30 * time.Millisecond // longer than gracePeriod
 	for _, answers := range []bool{true, false} {
 		p := newProject(t)
 		p.start(Host{Name: "a"}, node("a", "a").ports)
@@ -84,7 +84,7 @@ func TestAPortThatTimesOutGetsMoreTimeOnce(t *testing.T) {
 func TestTheLimitOfAProbeFollowsTheRoundTrip(t *testing.T) {
 	c := &candidate{roundTrip: 300 * time.Millisecond, slowPort: 7}
 	s := new(search)
-	if usual, slow := s.probeLimit(c, usualPort), s.probeLimit(c, 7); usual != probeTime+6*time.Second || slow <= usual {
+	if usual, slow := s.probeLimit(c, usualPort), s.probeLimit(c, 7); usual != probeTimeout+6*time.Second || slow <= usual {
 		t.Errorf("got %v, and %v for the slow port", usual, slow)
 	}
 }

@@ -38,7 +38,7 @@ func (f *Fleet) Proxy() (string, error) {
 		}
 		var server helper.Conn
 		reply := byte(succeeded)
-		if to := f.behind(address); to.port == 0 || !slices.Contains(f.members(), to.host) {
+		if to := f.endpointBehind(address); to.port == 0 || !slices.Contains(f.memberNames(), to.host) {
 			reply, err = notAllowed, errors.New(address+" is no member")
 		} else if server, err = f.dial(ctx, to); err != nil {
 			reply = unreachable
@@ -48,8 +48,8 @@ func (f *Fleet) Proxy() (string, error) {
 	})
 }
 
-// behind is like locate, but also knows the addresses that Reach has returned.
-func (f *Fleet) behind(address string) endpoint {
+// endpointBehind is like locate, but also knows the addresses that Reach has returned.
+func (f *Fleet) endpointBehind(address string) endpoint {
 	f.mu.Lock()
 	for to, w := range f.forwarders {
 		if w.Addr().String() == address {
@@ -58,7 +58,7 @@ func (f *Fleet) behind(address string) endpoint {
 		}
 	}
 	f.mu.Unlock()
-	return f.locate(address)
+	return f.locateAddress(address)
 }
 
 // readConnect greets a client, and returns the address that it asks for.

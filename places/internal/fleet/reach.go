@@ -18,7 +18,7 @@ func (f *Fleet) ClientAddr(name string) string {
 	if port == 0 {
 		return ""
 	}
-	address, _ := f.reach(endpoint{name, port}) // it was reached before
+	address, _ := f.localAddressFor(endpoint{name, port}) // it was reached before
 	return address
 }
 
@@ -27,15 +27,15 @@ func (f *Fleet) Port(name string) int { return f.get(name).port }
 
 // Reach returns where this program reaches an address that a system advertises.
 func (f *Fleet) Reach(address string) (string, error) {
-	to := f.locate(address)
+	to := f.locateAddress(address)
 	if to.port == 0 {
 		return "", fmt.Errorf("%s leads to none of the containers", address)
 	}
-	return f.reach(to)
+	return f.localAddressFor(to)
 }
 
-// reach returns an address on this machine that always leads to an endpoint. It returns the same one each time.
-func (f *Fleet) reach(to endpoint) (string, error) {
+// localAddressFor returns an address on this machine that always leads to an endpoint. It returns the same one each time.
+func (f *Fleet) localAddressFor(to endpoint) (string, error) {
 	f.mu.Lock()
 	at, known := f.published[to]
 	f.mu.Unlock()
@@ -54,7 +54,7 @@ func (f *Fleet) tryPublished(to endpoint) (at string) {
 	if h := f.get(to.host); slices.Contains(h.Fixed, to.port) {
 		if conn, err := f.dialPublished(context.Background(), h, to.port); err == nil {
 			conn.Close()
-			at = f.direct(h, to.port)
+			at = f.directAddress(h, to.port)
 		}
 	}
 	f.mu.Lock()
@@ -66,15 +66,15 @@ func (f *Fleet) tryPublished(to endpoint) (at string) {
 	return at
 }
 
-// publishedTime limits a connection to a published port.
-const publishedTime = time.Second
+// publishedDialTimeout limits a connection to a published port.
+const publishedDialTimeout = time.Second
 
 func (f *Fleet) dialPublished(ctx context.Context, h host, port int) (helper.Conn, error) {
-	at := f.direct(h, port)
+	at := f.directAddress(h, port)
 	if at == "" {
 		return nil, fmt.Errorf("%s does not publish its port %d", h.Name, port)
 	}
-	conn, err := (&net.Dialer{Timeout: publishedTime}).DialContext(ctx, "tcp", at)
+	conn, err := (&net.Dialer{Timeout: publishedDialTimeout}).DialContext(ctx, "tcp", at)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (f *Fleet) listen(to endpoint, dial dialFor) (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.forwarders[to] == nil {
-		w, err := forward(dial)
+		w, err := startForwarder(dial)
 		if err != nil {
 			return "", err
 		}
@@ -95,17 +95,17 @@ func (f *Fleet) listen(to endpoint, dial dialFor) (string, error) {
 	return f.forwarders[to].Addr().String(), nil
 }
 
-// direct returns the published address of a port if that leads to its server, which is quicker than
+// directAddress returns the published address of a port if that leads to its server, which is quicker than
 // the helper. It does not if the server listens only on loopback, or on one of several networks.
-func (f *Fleet) direct(h host, port int) string {
-	if f.Remote || (h.listensAt(port) && !h.listener(port).Addr().IsUnspecified()) {
+func (f *Fleet) directAddress(h host, port int) string {
+	if f.Remote || (h.listensAt(port) && !h.bestListenAddress(port).Addr().IsUnspecified()) {
 		return ""
 	}
 	return h.Published[port]
 }
 
-// listener returns the best address at which a host listens on a port, or the zero one.
-func (h host) listener(port int) (best netip.AddrPort) {
+// bestListenAddress returns the best address at which a host listens on a port, or the zero one.
+func (h host) bestListenAddress(port int) (best netip.AddrPort) {
 	for _, at := range h.view.Listening {
 		better := !best.IsValid() || best.Addr().IsLoopback() || at.Addr().IsUnspecified()
 		if int(at.Port()) == port && better {
@@ -115,10 +115,10 @@ func (h host) listener(port int) (best netip.AddrPort) {
 	return best
 }
 
-// inside returns the address that a helper dials. It avoids loopback, from which servers trust clients
+// helperDialAddress returns the address that a helper dials. It avoids loopback, from which servers trust clients
 // that they would refuse otherwise.
-func (h host) inside(port int) netip.AddrPort {
-	at := h.listener(port)
+func (h host) helperDialAddress(port int) netip.AddrPort {
+	at := h.bestListenAddress(port)
 	switch {
 	case at.Addr().IsLoopback():
 		return at
@@ -142,9 +142,9 @@ func (f *Fleet) dial(ctx context.Context, to endpoint) (helper.Conn, error) {
 	if err == nil || h.helper == nil {
 		return conn, err
 	}
-	conn, err = h.helper.Dial(ctx, h.inside(to.port).String())
+	conn, err = h.helper.Dial(ctx, h.helperDialAddress(to.port).String())
 	if err != nil {
-		_, _ = f.look(ctx, to.host) // it may listen at another address by now
+		_, _ = f.fetchView(ctx, to.host) // it may listen at another address by now
 	}
 	return conn, err
 }

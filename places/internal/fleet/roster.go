@@ -25,7 +25,7 @@ func (s site) Nodes() []string { return slices.Clone(s.nodes) }
 // member is an entry of the roster, whose Container is set if it is in one of the hosts.
 type member = systems.RosterEntry
 
-// rosterProbes is how many times as long as a probe a roster may take, beyond rosterTime.
+// rosterProbes is how many times as long as a probe a roster may take, beyond rosterTimeout.
 const rosterProbes = 6
 
 // noteProbe records how long a probe of a port that serves has taken.
@@ -38,7 +38,7 @@ func (f *Fleet) noteProbe(took time.Duration) {
 // rosterOf asks some nodes for the members of their cluster.
 func (f *Fleet) rosterOf(ctx context.Context, of systems.Adoption, nodes []string) ([]member, error) {
 	f.mu.Lock()
-	limit := rosterTime + rosterProbes*f.slowestProbe
+	limit := rosterTimeout + rosterProbes*f.slowestProbe
 	f.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -57,13 +57,13 @@ func (f *Fleet) rosterOf(ctx context.Context, of systems.Adoption, nodes []strin
 }
 
 func (s *search) readRoster(ctx context.Context) {
-	if serving := s.serving(); s.Roster != nil && len(serving) > 0 {
+	if serving := s.servingHosts(); s.Roster != nil && len(serving) > 0 {
 		s.roster, s.unlisted = s.fleet.rosterOf(ctx, s.Adoption, serving)
 	}
 }
 
-// listed returns the entry of a host in the roster. If it has several, an entry for a node counts.
-func (s *search) listed(name string) (m member, ok bool) {
+// rosterEntryOf returns the entry of a host in the roster. If it has several, an entry for a node counts.
+func (s *search) rosterEntryOf(name string) (m member, ok bool) {
 	for _, entry := range s.roster {
 		if entry.Container == name && !m.Node {
 			m, ok = entry, true
@@ -74,19 +74,19 @@ func (s *search) listed(name string) (m member, ok bool) {
 
 // isBystander reports whether a host is not in the roster, although there is one.
 func (s *search) isBystander(name string) bool {
-	_, listed := s.listed(name)
+	_, listed := s.rosterEntryOf(name)
 	return s.roster != nil && !listed
 }
 
-// rosterEvery is how often WatchRoster asks.
-var rosterEvery = 5 * time.Second
+// rosterPollInterval is how often WatchRoster asks.
+var rosterPollInterval = 5 * time.Second
 
 // WatchRoster asks for the roster until ctx is over, if a host that is no member may yet become one, as a
 // Sentinel does that starts late. From then on, no partition counts.
 func (l *Links) WatchRoster(ctx context.Context, of systems.Adoption, nodes []string) {
-	outside := slices.DeleteFunc(l.fleet.names(), func(name string) bool { return !l.fleet.get(name).outside })
+	outside := slices.DeleteFunc(l.fleet.hostNames(), func(name string) bool { return !l.fleet.get(name).outside })
 	for of.Roster != nil && !of.FixedRoster && len(outside) > 0 {
-		if !sleep.For(ctx, rosterEvery) {
+		if !sleep.For(ctx, rosterPollInterval) {
 			return
 		}
 		roster, _ := l.fleet.rosterOf(ctx, of, nodes) // a fault may be in force

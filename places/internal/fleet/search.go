@@ -37,17 +37,17 @@ var ErrFinished = errors.New("it has ended")
 
 // The times of a search. They are variables for tests.
 var (
-	// bootTime is for how long after its start a host may be busy with starting.
-	bootTime = 2 * time.Minute
-	// quietTime is how long a search goes on after the last sign of that, and graceTime how long it
+	// maxBootTime is for how long after its start a host may be busy with starting.
+	maxBootTime = 2 * time.Minute
+	// quietPeriod is how long a search goes on after the last sign of that, and gracePeriod how long it
 	// lasts among older hosts.
-	quietTime = 7 * time.Second
-	graceTime = 3 * time.Second
-	// probeTime limits one question to a port, and rosterTime one call of Adoption.Roster, if the hosts
+	quietPeriod = 7 * time.Second
+	gracePeriod = 3 * time.Second
+	// probeTimeout limits one question to a port, and rosterTimeout one call of Adoption.Roster, if the hosts
 	// are near and fast: see search.probeLimit and Fleet.rosterOf.
-	probeTime  = 2 * time.Second
-	rosterTime = 5 * time.Second
-	lookEvery  = 200 * time.Millisecond
+	probeTimeout  = 2 * time.Second
+	rosterTimeout = 5 * time.Second
+	pollInterval  = 200 * time.Millisecond
 )
 
 // search is a Search in progress.
@@ -70,8 +70,8 @@ type search struct {
 type candidate struct {
 	name      string
 	otherRole bool
-	ended     error   // see Search.Follow
-	failure   failure // of the port that tells most
+	ended     error       // see Search.Follow
+	failure   portFailure // of the port that tells most
 	asked     map[int]time.Time
 	stirs     bool      // it has just restarted, or opened or closed a port
 	changed   time.Time // when it last did
@@ -87,39 +87,39 @@ type candidate struct {
 // last sign that one is still starting.
 func (f *Fleet) Find(ctx context.Context, how Search) (Cluster, error) {
 	if how.Serves == nil {
-		return f.take(how.Candidates, how.Port)
+		return f.clusterFromHosts(how.Candidates, how.Port)
 	}
 	s := &search{Search: how, fleet: f, began: time.Now(), hosts: map[string]*candidate{}}
-	for _, name := range f.names() {
+	for _, name := range f.hostNames() {
 		s.hosts[name] = &candidate{name: name, asked: map[int]time.Time{}}
 	}
 	for {
-		s.each(func(c *candidate) { s.look(ctx, c) })
-		s.each(func(c *candidate) { s.probe(ctx, c) })
+		s.forEachUndecidedHost(func(c *candidate) { s.examineHost(ctx, c) })
+		s.forEachUndecidedHost(func(c *candidate) { s.findServingPort(ctx, c) })
 		listed := len(s.roster)
 		s.readRoster(ctx)
 		hasNewMembers := len(s.roster) > listed // they may not have been asked yet, however long this round took
-		if err := errors.Join(context.Cause(ctx), s.hopeless()); err != nil {
+		if err := errors.Join(context.Cause(ctx), s.permanentError()); err != nil {
 			return Cluster{}, err
 		}
-		awaited := s.awaited()
-		if s.complete(awaited) || (!s.starting(awaited) && !s.owesPatience(awaited) && !hasNewMembers) {
+		awaited := s.awaitedHosts()
+		if s.isComplete(awaited) || (!s.isStillStarting(awaited) && !s.owesPatience(awaited) && !hasNewMembers) {
 			if err := s.errIfStillBooting(); err != nil {
 				return Cluster{}, err
 			}
-			return s.conclude(ctx)
+			return s.buildCluster(ctx)
 		}
-		sleep.For(ctx, lookEvery)
+		sleep.For(ctx, pollInterval)
 	}
 }
 
-// take returns the cluster of some hosts that serve at a port.
-func (f *Fleet) take(names []string, port int) (Cluster, error) {
+// clusterFromHosts returns the cluster of some hosts that serve at a port.
+func (f *Fleet) clusterFromHosts(names []string, port int) (Cluster, error) {
 	for _, name := range names {
-		if h := f.get(name); h.helper == nil && f.direct(h, port) == "" {
+		if h := f.get(name); h.helper == nil && f.directAddress(h, port) == "" {
 			return Cluster{}, fmt.Errorf("%s does not publish its port %d, which clients need", name, port)
 		}
-		if _, err := f.reach(endpoint{name, port}); err != nil {
+		if _, err := f.localAddressFor(endpoint{name, port}); err != nil {
 			return Cluster{}, err
 		}
 		f.setPort(name, port)
@@ -133,8 +133,8 @@ func (f *Fleet) setPort(name string, port int) {
 	f.hosts[name].port = port
 }
 
-// each calls do for all hosts that neither serve nor have ended, at the same time.
-func (s *search) each(do func(*candidate)) {
+// forEachUndecidedHost calls do for all hosts that neither serve nor have ended, at the same time.
+func (s *search) forEachUndecidedHost(do func(*candidate)) {
 	var wait sync.WaitGroup
 	for name, c := range s.hosts {
 		if s.fleet.Port(name) == 0 && c.ended == nil && !c.otherRole {
@@ -144,13 +144,13 @@ func (s *search) each(do func(*candidate)) {
 	wait.Wait()
 }
 
-func (s *search) look(ctx context.Context, c *candidate) {
+func (s *search) examineHost(ctx context.Context, c *candidate) {
 	before := s.fleet.get(c.name)
 	c.ended = s.Follow(ctx, c.name)
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := time.Now()
-	_, err := s.fleet.look(ctx, c.name) // the next Follow shows if it has ended
+	_, err := s.fleet.fetchView(ctx, c.name) // the next Follow shows if it has ended
 	if took := time.Since(began); err == nil && (c.roundTrip == 0 || took < c.roundTrip) {
 		c.roundTrip = took
 	}
@@ -161,17 +161,17 @@ func (s *search) look(ctx context.Context, c *candidate) {
 	}
 }
 
-// serving lists the hosts that serve, in the order of the candidates.
-func (s *search) serving() []string {
+// servingHosts lists the hosts that serve, in the order of the candidates.
+func (s *search) servingHosts() []string {
 	return slices.DeleteFunc(slices.Clone(s.Candidates), func(name string) bool { return s.fleet.Port(name) == 0 })
 }
 
-// required reports whether a host has to serve: the roster says so, or it has the usual port.
-func (s *search) required(name string) bool {
+// mustServe reports whether a host has to serve: the roster says so, or it has the usual port.
+func (s *search) mustServe(name string) bool {
 	if !slices.Contains(s.Candidates, name) {
 		return false
 	}
-	if m, listed := s.listed(name); listed || (s.FixedRoster && s.roster != nil) {
+	if m, listed := s.rosterEntryOf(name); listed || (s.FixedRoster && s.roster != nil) {
 		return m.Node
 	}
 	return s.hasUsualPort(name) && !s.hosts[name].otherRole
@@ -182,8 +182,8 @@ func (s *search) hasUsualPort(name string) bool {
 	return h.listensAt(s.Port) || h.Published[s.Port] != "" || slices.Contains(h.Declared, s.Port)
 }
 
-// hopeless returns an error that waiting would not change.
-func (s *search) hopeless() error {
+// permanentError returns an error that waiting would not change.
+func (s *search) permanentError() error {
 	if isDenial(s.unlisted) {
 		return s.unlisted
 	}
@@ -192,7 +192,7 @@ func (s *search) hopeless() error {
 		if s.fleet.Port(name) != 0 {
 			continue
 		}
-		required := s.required(name)
+		required := s.mustServe(name)
 		if isDenial(c.failure.err) && s.isFinal(c) && (required || s.allDeny()) {
 			return c.failure.err
 		}
@@ -223,17 +223,17 @@ func (s *search) isFinal(c *candidate) bool {
 	switch {
 	case s.settingUp(c.name) || c.owed:
 		return false
-	case s.Usable == nil || age > bootTime:
+	case s.Usable == nil || age > maxBootTime:
 		return true
 	}
 	forPeers := c.failure.port != s.Port && errors.Is(c.failure.err, systems.ErrUnknownPort)
-	return time.Since(c.changed) > graceTime && (!forPeers || age > bootTime/3)
+	return time.Since(c.changed) > gracePeriod && (!forPeers || age > maxBootTime/3)
 }
 
 // owesPatience reports whether a host that has to serve may just be slow.
 func (s *search) owesPatience(awaited []string) bool {
 	return slices.ContainsFunc(awaited, func(name string) bool {
-		return s.hosts[name].owed && (s.required(name) || s.resembles(name, s.serving()) || (len(s.serving()) == 0 && s.Named))
+		return s.hosts[name].owed && (s.mustServe(name) || s.runsSameSoftware(name, s.servingHosts()) || (len(s.servingHosts()) == 0 && s.Named))
 	})
 }
 
@@ -241,24 +241,24 @@ func (s *search) owesPatience(awaited []string) bool {
 // their server like that while they create its users.
 func (s *search) settingUp(name string) bool {
 	h := s.fleet.get(name)
-	return h.Shares == "" && h.listener(s.Port).Addr().IsLoopback() && time.Since(h.Started) < bootTime
+	return h.Shares == "" && h.bestListenAddress(s.Port).Addr().IsLoopback() && time.Since(h.Started) < maxBootTime
 }
 
-// awaited lists the hosts that may yet turn out to be members.
-func (s *search) awaited() (names []string) {
-	serving := s.serving()
-	for _, name := range s.fleet.names() {
+// awaitedHosts lists the hosts that may yet turn out to be members.
+func (s *search) awaitedHosts() (names []string) {
+	serving := s.servingHosts()
+	for _, name := range s.fleet.hostNames() {
 		c, h := s.hosts[name], s.fleet.get(name)
 		if h.port != 0 || c.ended != nil || c.otherRole {
 			continue
 		}
 		switch {
-		case len(serving) == 0 || s.required(name):
+		case len(serving) == 0 || s.mustServe(name):
 		case s.FixedRoster && s.roster != nil:
 			continue
 		// It may be listed in another role already, as a controller of Kafka is that is a broker too.
-		case s.resembles(name, serving) && slices.Contains(s.Candidates, name):
-		case len(h.view.Listening) == 0 && time.Since(h.Started) < bootTime: // nothing shows yet what it is
+		case s.runsSameSoftware(name, serving) && slices.Contains(s.Candidates, name):
+		case len(h.view.Listening) == 0 && time.Since(h.Started) < maxBootTime: // nothing shows yet what it is
 		default:
 			continue
 		}
@@ -267,32 +267,32 @@ func (s *search) awaited() (names []string) {
 	return names
 }
 
-func (s *search) resembles(name string, others []string) bool {
+func (s *search) runsSameSoftware(name string, others []string) bool {
 	software := s.fleet.get(name).Software
 	return slices.ContainsFunc(others, func(other string) bool { return s.fleet.get(other).Software == software })
 }
 
-// complete reports whether there is nothing to wait for.
-func (s *search) complete(awaited []string) bool {
-	if len(awaited) > 0 || len(s.serving()) == 0 || (s.unlisted != nil && !errors.Is(s.unlisted, errors.ErrUnsupported)) {
+// isComplete reports whether there is nothing to wait for.
+func (s *search) isComplete(awaited []string) bool {
+	if len(awaited) > 0 || len(s.servingHosts()) == 0 || (s.unlisted != nil && !errors.Is(s.unlisted, errors.ErrUnsupported)) {
 		return false
 	}
 	// A node may serve a moment before the others list it.
-	return s.FixedRoster || !slices.ContainsFunc(s.serving(), s.isBystander)
+	return s.FixedRoster || !slices.ContainsFunc(s.servingHosts(), s.isBystander)
 }
 
-// starting reports whether there was a recent sign that the cluster is still starting: a young host that
+// isStillStarting reports whether there was a recent sign that the cluster is still starting: a young host that
 // is awaited has changed its ports, or keeps a processor busy. A young host that has yet to open its ports, or
 // that may wait for DNS, needs no such sign.
-func (s *search) starting(awaited []string) bool {
+func (s *search) isStillStarting(awaited []string) bool {
 	var (
 		work               time.Duration
 		silent, unresolved []string
 	)
 	worked := map[string]time.Duration{}
-	for _, name := range s.fleet.names() {
+	for _, name := range s.fleet.hostNames() {
 		h := s.fleet.get(name)
-		if time.Since(h.Started) > bootTime || time.Since(s.began) > bootTime {
+		if time.Since(h.Started) > maxBootTime || time.Since(s.began) > maxBootTime {
 			continue
 		}
 		if s.stirred.IsZero() {
@@ -311,7 +311,7 @@ func (s *search) starting(awaited []string) bool {
 		if s.hasYetToOpenPorts(name) {
 			silent = append(silent, name)
 		}
-		if time.Since(h.Started) < s.DNSTime && s.required(name) {
+		if time.Since(h.Started) < s.DNSTime && s.mustServe(name) {
 			unresolved = append(unresolved, name)
 		}
 	}
@@ -321,11 +321,11 @@ func (s *search) starting(awaited []string) bool {
 		}
 		s.looked, s.worked = time.Now(), worked
 	}
-	if time.Since(s.began) < graceTime || time.Since(s.stirred) < quietTime {
+	if time.Since(s.began) < gracePeriod || time.Since(s.stirred) < quietPeriod {
 		return true
 	}
 	if len(silent) > 0 && !s.said { // its start script may wait for something
-		s.Say("%s: no port for clients is open yet; waiting for at most %v", strings.Join(silent, ", "), bootTime)
+		s.Say("%s: no port for clients is open yet; waiting for at most %v", strings.Join(silent, ", "), maxBootTime)
 		s.said = true
 	}
 	if len(unresolved) > 0 && !s.said {
@@ -342,8 +342,8 @@ func (s *search) hasYetToOpenPorts(name string) bool {
 		return false
 	}
 	h := s.fleet.get(name)
-	isExpected := s.Named || slices.Contains(s.Likely, name) || s.required(name)
-	noneServes := len(s.serving()) == 0
+	isExpected := s.Named || slices.Contains(s.Likely, name) || s.mustServe(name)
+	noneServes := len(s.servingHosts()) == 0
 	if len(h.view.Listening) == 0 {
 		return isExpected || noneServes // then nothing tells yet which hosts are the nodes
 	}
@@ -359,9 +359,9 @@ func (s *search) errIfStillBooting() error {
 		h := s.fleet.get(name)
 		return s.hosts[name].ended != nil || h.helper == nil || len(h.view.Listening) > 0
 	})
-	if len(booting) == 0 || len(s.serving()) > 0 {
+	if len(booting) == 0 || len(s.servingHosts()) > 0 {
 		return nil
 	}
 	return fmt.Errorf("%s opened no port within %v of starting; look at the logs, and if the start is only slow, start the containers first and run stalemate once they serve",
-		strings.Join(booting, ", "), bootTime)
+		strings.Join(booting, ", "), maxBootTime)
 }

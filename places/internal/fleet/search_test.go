@@ -15,10 +15,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	graceTime = 20 * time.Millisecond
-	lookEvery = time.Millisecond
-	rosterEvery = time.Millisecond
-	probeTime = time.Minute
+	gracePeriod = 20 * time.Millisecond
+	pollInterval = time.Millisecond
+	rosterPollInterval = time.Millisecond
+	probeTimeout = time.Minute
 	os.Exit(m.Run())
 }
 
@@ -70,7 +70,7 @@ func node(name, roster string) server {
 
 func (p *project) find(how Search) (Cluster, error) {
 	if how.Named = how.Candidates != nil; !how.Named {
-		how.Candidates = p.names()
+		how.Candidates = p.hostNames()
 	}
 	if how.Follow == nil {
 		how.Follow = func(context.Context, string) error { return nil }
@@ -136,8 +136,8 @@ func TestTheClusterIsFoundAmongTheHosts(t *testing.T) {
 }
 
 func TestAMemberIsAskedEvenIfFindingItTookAllTheTime(t *testing.T) {
-	defer func(usual time.Duration) { graceTime = usual }(graceTime)
-	graceTime = 0
+	defer func(usual time.Duration) { gracePeriod = usual }(gracePeriod)
+	gracePeriod = 0
 	p := newProject(t)
 	p.start(Host{Name: "a", Software: "db"}, map[int]string{usualPort: "node a b"})
 	p.start(Host{Name: "b", Software: "other"}, map[int]string{7: "node a b"})
@@ -193,15 +193,15 @@ func TestOnlyWorkKeepsASearchGoing(t *testing.T) {
 	for _, step := range []struct {
 		work time.Duration
 		want bool
-	}{{0, false}, {quietTime, true}, {quietTime / 100, false}} {
-		s.began = time.Now().Add(-quietTime)
+	}{{0, false}, {quietPeriod, true}, {quietPeriod / 100, false}} {
+		s.began = time.Now().Add(-quietPeriod)
 		s.stirred, s.looked = s.began, s.began
 		f.worked += step.work
-		if _, err := p.look(t.Context(), "a"); err != nil {
+		if _, err := p.fetchView(t.Context(), "a"); err != nil {
 			t.Fatal(err)
 		}
-		if got := s.starting([]string{"a"}); got != step.want {
-			t.Errorf("after %v of work in %v, starting is %v", step.work, quietTime, got)
+		if got := s.isStillStarting([]string{"a"}); got != step.want {
+			t.Errorf("after %v of work in %v, starting is %v", step.work, quietPeriod, got)
 		}
 	}
 }
@@ -211,12 +211,12 @@ func TestAnIdleNodeIsAwaitedWhileItsNameMayBeMissing(t *testing.T) {
 		p := newProject(t)
 		p.start(Host{Name: "a", Started: time.Now().Add(-age)}, map[int]string{usualPort: "no leader"})
 		how := Search{Adoption: adoption(true), Candidates: []string{"a"}, DNSTime: time.Minute, Say: t.Logf}
-		long := time.Now().Add(-quietTime)
+		long := time.Now().Add(-quietPeriod)
 		s := &search{Search: how, fleet: p.Fleet, hosts: map[string]*candidate{"a": {}}, began: long, stirred: long, looked: long}
-		if _, err := p.look(t.Context(), "a"); err != nil {
+		if _, err := p.fetchView(t.Context(), "a"); err != nil {
 			t.Fatal(err)
 		}
-		if got := s.starting([]string{"a"}); got != want {
+		if got := s.isStillStarting([]string{"a"}); got != want {
 			t.Errorf("%v after its start, starting is %v", age, got)
 		}
 	}
@@ -249,12 +249,12 @@ func TestAnIdleHostIsAwaitedUntilItOpensItsPorts(t *testing.T) {
 		if test.otherServes {
 			p.setPort("b", usualPort)
 		}
-		long := time.Now().Add(-quietTime)
+		long := time.Now().Add(-quietPeriod)
 		s := &search{Search: how, fleet: p.Fleet, hosts: map[string]*candidate{"a": {}, "b": {}}, began: long, stirred: long, looked: long}
-		if _, err := p.look(t.Context(), "a"); err != nil {
+		if _, err := p.fetchView(t.Context(), "a"); err != nil {
 			t.Fatal(err)
 		}
-		if got := s.starting([]string{"a"}); got != test.want {
+		if got := s.isStillStarting([]string{"a"}); got != test.want {
 			t.Errorf("%s: starting is %v", test.rule, got)
 		}
 	}

@@ -28,7 +28,7 @@ type detour struct {
 	exits map[netip.Addr]int
 	// entrances has the raw sockets for packets to the container itself, by their address family.
 	entrances map[int]int
-	filters   filters
+	filters   savedPathFilters
 }
 
 const (
@@ -51,7 +51,7 @@ func openDetour() (*detour, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("creating a TUN interface: %w", err), unix.Close(fd))
 	}
-	return &detour{tun: os.NewFile(uintptr(fd), "tun"), index: index, exits: map[netip.Addr]int{}, entrances: map[int]int{}, filters: filters{}}, nil
+	return &detour{tun: os.NewFile(uintptr(fd), "tun"), index: index, exits: map[netip.Addr]int{}, entrances: map[int]int{}, filters: savedPathFilters{}}, nil
 }
 
 // openTUN opens the device of TUN interfaces. A pod's container has no file for it, but may create one.
@@ -82,13 +82,13 @@ func createTUN(fd int) (index int, err error) {
 	return link.Attrs().Index, errors.Join(netlink.LinkSetTxQLen(link, tunQueue), netlink.LinkSetMTU(link, tunMTU), netlink.LinkSetUp(link))
 }
 
-// divert makes the packets to these addresses, and no others, take the detour.
-func (d *detour) divert(addresses []netip.Addr) (err error) {
+// divertAddresses makes the packets to these addresses, and no others, take the detour.
+func (d *detour) divertAddresses(addresses []netip.Addr) (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for address, exit := range d.exits {
 		if !slices.Contains(addresses, address) {
-			err = errors.Join(err, netlink.RouteDel(d.route(address)), unix.Close(exit))
+			err = errors.Join(err, netlink.RouteDel(d.routeFor(address)), unix.Close(exit))
 			delete(d.exits, address)
 		}
 	}
@@ -103,8 +103,8 @@ func (d *detour) divert(addresses []netip.Addr) (err error) {
 	return err
 }
 
-// route returns the route into the detour. It is more specific than any other to the address.
-func (d *detour) route(to netip.Addr) *netlink.Route {
+// routeFor returns the route into the detour. It is more specific than any other to the address.
+func (d *detour) routeFor(to netip.Addr) *netlink.Route {
 	return &netlink.Route{LinkIndex: d.index, Dst: &net.IPNet{IP: to.AsSlice(), Mask: net.CIDRMask(to.BitLen(), to.BitLen())}}
 }
 
@@ -120,14 +120,14 @@ func (d *detour) add(address netip.Addr) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(d.openEntrance(familyOf(address)), d.filters.loosen(link)); err != nil {
+	if err := errors.Join(d.openEntrance(familyOf(address)), d.filters.loosenFilter(link)); err != nil {
 		return err
 	}
 	exit, err := rawSocket(familyOf(address))
 	if err != nil {
 		return err
 	}
-	route := d.route(address)
+	route := d.routeFor(address)
 	route.Src = usual[0].Src
 	route.MTU = link.MTU
 	// The kernel ignores the route for a socket that is bound to another interface.
@@ -192,14 +192,14 @@ func (d *detour) close() error {
 	for _, fd := range d.entrances {
 		_ = unix.Close(fd)
 	}
-	return d.filters.restore()
+	return d.filters.restoreFilters()
 }
 
-// inward is the wire of the container itself.
-type inward struct{ *detour }
+// containerWire is the wire of the container itself.
+type containerWire struct{ *detour }
 
 // Read skips the multicasts with which the kernel announces a new interface.
-func (w inward) Read(packet []byte) (int, error) {
+func (w containerWire) Read(packet []byte) (int, error) {
 	for {
 		n, err := w.tun.Read(packet)
 		if err != nil || !links.Receiver(packet[:n]).IsMulticast() {
@@ -208,29 +208,29 @@ func (w inward) Read(packet []byte) (int, error) {
 	}
 }
 
-func (w inward) Write(packet []byte) (int, error) { return w.send(packet, false) }
-func (w inward) Close() error                     { return w.tun.Close() }
-func (inward) Header() []byte                     { return nil }
+func (w containerWire) Write(packet []byte) (int, error) { return w.send(packet, false) }
+func (w containerWire) Close() error                     { return w.tun.Close() }
+func (containerWire) Header() []byte                     { return nil }
 
-// outward is the wire of a peer. Nothing is read from it, since the peer's packets reach the container
+// peerWire is the wire of a peer. Nothing is read from it, since the peer's packets reach the container
 // directly.
-type outward struct {
+type peerWire struct {
 	*detour
 	closed chan struct{}
 	once   *sync.Once
 }
 
-func newOutward(d *detour) outward { return outward{d, make(chan struct{}), new(sync.Once)} }
+func newOutward(d *detour) peerWire { return peerWire{d, make(chan struct{}), new(sync.Once)} }
 
-func (w outward) Read([]byte) (int, error) {
+func (w peerWire) Read([]byte) (int, error) {
 	<-w.closed
 	return 0, os.ErrClosed
 }
 
-func (w outward) Write(packet []byte) (int, error) { return w.send(packet, true) }
-func (outward) Header() []byte                     { return nil }
+func (w peerWire) Write(packet []byte) (int, error) { return w.send(packet, true) }
+func (peerWire) Header() []byte                     { return nil }
 
-func (w outward) Close() error {
+func (w peerWire) Close() error {
 	w.once.Do(func() { close(w.closed) })
 	return nil
 }

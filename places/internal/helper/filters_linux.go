@@ -19,12 +19,12 @@ const (
 	looseFilter  = 2
 )
 
-// filters are the earlier modes of the reverse path filters that were changed, by interface.
-type filters map[int]int
+// savedPathFilters are the earlier modes of the reverse path filters that were changed, by interface.
+type savedPathFilters map[int]int
 
-// loosen lets an interface accept packets from an address whose route goes into the detour. A strict
+// loosenFilter lets an interface accept packets from an address whose route goes into the detour. A strict
 // filter would drop them, and so turn every fault of a link into a cut of the opposite direction.
-func (f filters) loosen(link *net.Interface) error {
+func (f savedPathFilters) loosenFilter(link *net.Interface) error {
 	own := filterMode(link.Name)
 	if max(own, filterMode("all")) != strictFilter {
 		return nil
@@ -36,7 +36,7 @@ func (f filters) loosen(link *net.Interface) error {
 	return nil
 }
 
-func (f filters) restore() (err error) {
+func (f savedPathFilters) restoreFilters() (err error) {
 	for index, mode := range f {
 		err = errors.Join(err, setFilter(index, mode))
 	}

@@ -53,7 +53,7 @@ func Look(ownPorts bool) (View, error) {
 	if ownPorts {
 		own = openFiles()
 	}
-	view := View{Worked: worked()}
+	view := View{Worked: otherProcessesCPUTime()}
 	listening := map[uint16]bool{}
 	for _, s := range sockets {
 		if s.state != netlink.TCP_LISTEN {
@@ -95,8 +95,8 @@ func openFiles() map[string]bool {
 	return open
 }
 
-// worked returns the processor time of the other processes and of their children that have ended.
-func worked() (total time.Duration) {
+// otherProcessesCPUTime returns the processor time of the other processes and of their children that have ended.
+func otherProcessesCPUTime() (total time.Duration) {
 	const (
 		tick      = 10 * time.Millisecond // USER_HZ is 100 on every platform of a release
 		userField = 11                    // counted from the state; the three other times follow it

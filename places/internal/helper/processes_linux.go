@@ -29,8 +29,8 @@ func SetPaused(paused bool) error {
 	return syscall.Kill(-1, syscall.SIGCONT)
 }
 
-// mostRead limits the size of a file that is read.
-const mostRead = 64 << 10
+// maxReadBytes limits the size of a file that is read.
+const maxReadBytes = 64 << 10
 
 // ReadFile returns a small file as the first process of this container sees it.
 func ReadFile(path string) ([]byte, error) { return readFileOf(1, path) }
@@ -44,6 +44,6 @@ func readFileOf(process int, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, mostRead))
+	text, err := io.ReadAll(io.LimitReader(f, maxReadBytes))
 	return text, errors.Join(err, f.Close())
 }

@@ -46,7 +46,7 @@ const (
 	doClock   action = "clock"
 )
 
-type answer struct {
+type response struct {
 	Error  string            `json:",omitempty"`
 	View   View              `json:",omitzero"`
 	File   []byte            `json:",omitempty"`
@@ -118,7 +118,7 @@ func leasedConfig(lease time.Duration) *yamux.Config {
 }
 
 // readLine reads a request or an answer.
-func readLine[T request | answer](from *bufio.Reader) (message T, err error) {
+func readLine[T request | response](from *bufio.Reader) (message T, err error) {
 	line, err := from.ReadBytes('\n')
 	if err != nil {
 		return message, err

@@ -27,7 +27,7 @@ func init() {
 		config = leasedConfig(Lease)
 	}
 	signal.Ignore(syscall.SIGPIPE) // which would end it before it has restored the network
-	if err := serve(standardStreams{os.Stdin, os.Stdout}, config); err != nil {
+	if err := serveSession(standardStreams{os.Stdin, os.Stdout}, config); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -45,16 +45,16 @@ func (standardStreams) Close() error { return nil }
 // Serve answers the requests of a Client until that is gone. Shaping needs NET_ADMIN, NET_RAW and
 // /dev/net/tun, or MKNOD to create that. Files and sockets of another user's processes need SYS_PTRACE and DAC_READ_SEARCH, and
 // pausing them needs KILL. Freezing and killing need SYS_PTRACE.
-func Serve(conn io.ReadWriteCloser) error { return serve(conn, sessionConfig()) }
+func Serve(conn io.ReadWriteCloser) error { return serveSession(conn, sessionConfig()) }
 
-func serve(conn io.ReadWriteCloser, config *yamux.Config) error {
+func serveSession(conn io.ReadWriteCloser, config *yamux.Config) error {
 	session, err := yamux.Server(conn, config)
 	if err != nil {
 		return err
 	}
 	ReapOrphans()
 	var s shaper
-	var t target
+	var t targetContainer
 	defer t.thaw()
 	for {
 		stream, err := session.AcceptStream()
@@ -65,10 +65,10 @@ func serve(conn io.ReadWriteCloser, config *yamux.Config) error {
 	}
 }
 
-// dialTime limits a dial inside the container.
-const dialTime = 10 * time.Second
+// dialTimeout limits a dial inside the container.
+const dialTimeout = 10 * time.Second
 
-func serveStream(stream *yamux.Stream, s *shaper, t *target) {
+func serveStream(stream *yamux.Stream, s *shaper, t *targetContainer) {
 	defer stream.Close()
 	in := bufio.NewReader(stream)
 	r, err := readLine[request](in)
@@ -76,20 +76,20 @@ func serveStream(stream *yamux.Stream, s *shaper, t *target) {
 		return
 	}
 	var (
-		a      answer
+		a      response
 		server net.Conn
 	)
 	switch r.Do {
 	case doLook:
 		a.View, err = Look(r.OwnPorts)
 	case doDial:
-		server, err = net.DialTimeout("tcp", r.Name, dialTime)
+		server, err = net.DialTimeout("tcp", r.Name, dialTimeout)
 	case doRead:
 		a.File, err = t.readFile(r.Name)
 	case doClock:
 		a.Clock = clock.ThisMoment()
 	case doClaim:
-		err = claim()
+		err = claimNetwork()
 	case doAttach:
 		err = t.attach(r.Name)
 	case doFreeze:
@@ -112,8 +112,8 @@ func serveStream(stream *yamux.Stream, s *shaper, t *target) {
 	}
 }
 
-// claim binds an abstract socket, whose name belongs to the network and is free again when this process ends.
-func claim() error {
+// claimNetwork binds an abstract socket, whose name belongs to the network and is free again when this process ends.
+func claimNetwork() error {
 	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err

@@ -35,14 +35,14 @@ type peer struct {
 	release func()
 }
 
-func (s *shaper) serve(r request) (a answer, err error) {
+func (s *shaper) serve(r request) (a response, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch r.Do {
 	case doShape:
-		return a, s.shape(r.Peers)
+		return a, s.applyLinkFaults(r.Peers)
 	case doCount:
-		return answer{Counts: s.count()}, nil
+		return response{Counts: s.trafficCounts()}, nil
 	}
 	p := s.peers[r.Name]
 	if p == nil {
@@ -50,11 +50,11 @@ func (s *shaper) serve(r request) (a answer, err error) {
 	}
 	switch r.Do {
 	case doReset:
-		if err = s.track(r.Name); err == nil {
+		if err = s.trackPeer(r.Name); err == nil {
 			a.Reset, err = s.mesh.Reset(self, r.Name)
 		}
 	case doHold:
-		err = s.hold(r.Name, r.Message)
+		err = s.holdTraffic(r.Name, r.Message)
 	case doRelease:
 		if p.release != nil {
 			p.release()
@@ -65,8 +65,8 @@ func (s *shaper) serve(r request) (a answer, err error) {
 	return a, err
 }
 
-// open makes the mesh, and plugs the container in.
-func (s *shaper) open(names []string) error {
+// createMesh makes the mesh, and plugs the container in.
+func (s *shaper) createMesh(names []string) error {
 	own, err := ownAddresses()
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (s *shaper) open(names []string) error {
 		return err
 	}
 	s.mesh = links.New("", append(names, self)...)
-	s.mesh.PlugAll(self, own, inward{s.detour})
+	s.mesh.PlugAll(self, own, containerWire{s.detour})
 	s.peers = map[string]*peer{}
 	for _, name := range names {
 		s.peers[name] = new(peer)
@@ -93,9 +93,9 @@ func ownAddresses() (all []netip.Addr, err error) {
 	return all, err
 }
 
-func (s *shaper) shape(wanted map[string]Peer) error {
+func (s *shaper) applyLinkFaults(wanted map[string]Peer) error {
 	if s.mesh == nil {
-		if err := s.open(slices.Collect(maps.Keys(wanted))); err != nil {
+		if err := s.createMesh(slices.Collect(maps.Keys(wanted))); err != nil {
 			return err
 		}
 	}
@@ -111,7 +111,7 @@ func (s *shaper) shape(wanted map[string]Peer) error {
 		}
 	}
 	return s.mesh.Together(func() error {
-		errs := []error{s.divert()}
+		errs := []error{s.updateRoutes()}
 		for name, want := range wanted {
 			change := s.mesh.Heal
 			if want.Cut {
@@ -123,22 +123,22 @@ func (s *shaper) shape(wanted map[string]Peer) error {
 	})
 }
 
-// divert makes the routes agree with the peers.
-func (s *shaper) divert() error {
+// updateRoutes makes the routes agree with the peers.
+func (s *shaper) updateRoutes() error {
 	var addresses []netip.Addr
 	for _, p := range s.peers {
 		if p.diverted {
 			addresses = append(addresses, p.addresses...)
 		}
 	}
-	return s.detour.divert(addresses)
+	return s.detour.divertAddresses(addresses)
 }
 
-// track makes the packets to a peer pass the mesh, and tells that about the connections with it.
-func (s *shaper) track(name string) error {
+// trackPeer makes the packets to a peer pass the mesh, and tells that about the connections with it.
+func (s *shaper) trackPeer(name string) error {
 	p := s.peers[name]
 	p.diverted = true
-	if err := s.divert(); err != nil {
+	if err := s.updateRoutes(); err != nil {
 		return err
 	}
 	sockets, err := listSockets()
@@ -150,8 +150,8 @@ func (s *shaper) track(name string) error {
 	return err
 }
 
-func (s *shaper) hold(name string, m *Message) error {
-	if err := s.track(name); err != nil {
+func (s *shaper) holdTraffic(name string, m *Message) error {
+	if err := s.trackPeer(name); err != nil {
 		return err
 	}
 	hold := s.mesh.Hold
@@ -170,7 +170,7 @@ func (s *shaper) hold(name string, m *Message) error {
 	return err
 }
 
-func (s *shaper) count() map[string]Counts {
+func (s *shaper) trafficCounts() map[string]Counts {
 	all := map[string]Counts{}
 	for name, p := range s.peers {
 		counts := Counts{Held: s.mesh.Held(self, name)}

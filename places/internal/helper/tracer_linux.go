@@ -26,14 +26,14 @@ type tracer struct {
 }
 
 const (
-	// stopTime is how long a thread may take to stop.
-	stopTime = 20 * time.Second
-	// holdEvery is the pause between two looks at frozen threads.
-	holdEvery = 100 * time.Millisecond
+	// threadStopTimeout is how long a thread may take to stop.
+	threadStopTimeout = 20 * time.Second
+	// frozenPollInterval is the pause between two looks at frozen threads.
+	frozenPollInterval = 100 * time.Millisecond
 )
 
-// hold returns once all threads stand still. They do until release is called.
-func (t *tracer) hold() (release func(), err error) {
+// stopAllThreads returns once all threads stand still. They do until release is called.
+func (t *tracer) stopAllThreads() (release func(), err error) {
 	stopped := make(chan error)
 	released := make(chan struct{})
 	go inOwnThread(func() {
@@ -44,7 +44,7 @@ func (t *tracer) hold() (release func(), err error) {
 			select {
 			case <-released:
 				return
-			case <-time.After(holdEvery):
+			case <-time.After(frozenPollInterval):
 			}
 		}
 	})
@@ -72,22 +72,22 @@ func inOwnThread(do func()) {
 // stopAll stops threads until two rounds in a row have found none that runs. One is not enough, since a
 // thread may start another after the list was made, and stop before its own turn.
 func (t *tracer) stopAll() error {
-	end := time.Now().Add(stopTime)
+	end := time.Now().Add(threadStopTimeout)
 	for stillRounds := 0; stillRounds < 2; time.Sleep(time.Millisecond) {
 		stillRounds++
-		for _, thread := range t.threads() {
+		for _, thread := range t.listThreads() {
 			known := slices.Contains(t.seized, thread)
 			if hasEnded(thread) || (known && isStill(thread)) {
 				continue
 			}
 			stillRounds = 0
 			if time.Now().After(end) {
-				return fmt.Errorf("thread %d did not stop within %v", thread, stopTime)
+				return fmt.Errorf("thread %d did not stop within %v", thread, threadStopTimeout)
 			}
 			if known {
 				continue
 			}
-			if err := t.seize(thread); err != nil && !hasEnded(thread) {
+			if err := t.seizeThread(thread); err != nil && !hasEnded(thread) {
 				return fmt.Errorf("tracing thread %d: %w", thread, err)
 			}
 		}
@@ -105,7 +105,7 @@ func isStill(thread int) bool {
 	return state == traced || state == diskSleep
 }
 
-func (t *tracer) seize(thread int) error {
+func (t *tracer) seizeThread(thread int) error {
 	var options uintptr
 	if t.kills {
 		options = unix.PTRACE_O_EXITKILL
@@ -117,7 +117,7 @@ func (t *tracer) seize(thread int) error {
 	return unix.PtraceInterrupt(thread)
 }
 
-func (t *tracer) threads() (all []int) {
+func (t *tracer) listThreads() (all []int) {
 	for _, process := range t.processes() {
 		all = append(all, numbersIn(fmt.Sprintf("/proc/%d/task", process))...)
 	}

@@ -35,7 +35,7 @@ func startCounter(t *testing.T) (c *exec.Cmd, size func() int64) {
 }
 
 func holdOrSkip(t *testing.T, c *exec.Cmd, kills bool) (release func()) {
-	release, err := (&tracer{processes: func() []int { return []int{c.Process.Pid} }, kills: kills}).hold()
+	release, err := (&tracer{processes: func() []int { return []int{c.Process.Pid} }, kills: kills}).stopAllThreads()
 	if errors.Is(err, syscall.EPERM) {
 		t.Skip("the test needs ptrace")
 	}
@@ -80,7 +80,7 @@ func TestATracerKills(t *testing.T) {
 
 func TestNoProcessBelongsToAnUnknownContainer(t *testing.T) {
 	for _, id := range []string{"", "no-such-container"} {
-		if err := new(target).attach(id); !errors.Is(err, errNoProcess) {
+		if err := new(targetContainer).attach(id); !errors.Is(err, errNoProcess) {
 			t.Errorf("%q: %v", id, err)
 		}
 	}
@@ -91,7 +91,7 @@ func TestARemoteHelperEndsWhenItsClientFallsSilent(t *testing.T) {
 	defer near.Close()
 	go func() { _, _ = io.Copy(io.Discard, near) }() // until the pipe is closed
 	ended := make(chan error)
-	go func() { ended <- serve(far, leasedConfig(quiet)) }()
+	go func() { ended <- serveSession(far, leasedConfig(quiet)) }()
 	select {
 	case err := <-ended:
 		if err != nil {

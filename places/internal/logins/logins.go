@@ -36,15 +36,15 @@ func Explain(err error, containers []Settings) error {
 		return err
 	}
 	for _, c := range containers {
-		if found := c.sources(); found != nil {
+		if found := c.credentialSources(); found != nil {
 			return fmt.Errorf("%w\nthe container %s has a login in %s", err, c.Container, strings.Join(found, ", "))
 		}
 	}
 	return err
 }
 
-// sources names the settings that have a password, and then the settings with a user. It is nil without a password.
-func (s Settings) sources() []string {
+// credentialSources names the settings that have a password, and then the settings with a user. It is nil without a password.
+func (s Settings) credentialSources() []string {
 	var passwords, users []string
 	for _, variable := range slices.Sorted(slices.Values(s.Variables)) {
 		name, value, _ := strings.Cut(variable, "=")

@@ -25,7 +25,7 @@ type Dialer struct {
 func NewDialer(address netip.Prefix) (*Dialer, Wire, error) {
 	// In its own group it survives an interrupt typed at the terminal, as the nodes do.
 	cmd := &exec.Cmd{SysProcAttr: &syscall.SysProcAttr{Setpgid: true}}
-	wire, wrapper, err := start(cmd, address, nil)
+	wire, wrapper, err := startWrapper(cmd, address, nil)
 	if err != nil {
 		return nil, wire, err
 	}
@@ -36,7 +36,7 @@ func NewDialer(address netip.Prefix) (*Dialer, Wire, error) {
 func (d *Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {
 	// Package net does all the work, with a socket of the namespace in place of its own.
 	dialer := net.Dialer{Control: func(_, _ string, c syscall.RawConn) error {
-		fd, err := d.socket()
+		fd, err := d.requestSocket()
 		if err != nil {
 			return err
 		}
@@ -47,13 +47,13 @@ func (d *Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return dialer.DialContext(ctx, "tcp4", address)
 }
 
-func (d *Dialer) socket() (int, error) {
+func (d *Dialer) requestSocket() (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if _, err := d.wrapper.Write([]byte{0}); err != nil {
 		return -1, err
 	}
-	return receive(d.wrapper)
+	return receiveDescriptor(d.wrapper)
 }
 
 // Close ends the process. Connections stay open as long as the wire does. It is safe to call twice.

@@ -11,7 +11,7 @@ import (
 func Find() error {
 	d, wire, err := NewDialer(netip.MustParsePrefix("10.0.0.1/24"))
 	if err != nil {
-		return fmt.Errorf("this user cannot create network namespaces (%w). %s", err, remedy(sysctl))
+		return fmt.Errorf("this user cannot create network namespaces (%w). %s", err, adviceToAllowNamespaces(readSysctl))
 	}
 	d.Close()
 	return wire.Close()
@@ -25,8 +25,8 @@ var bans = []struct{ name, forbids, allows, who string }{
 	{"user.max_net_namespaces", "0", "15000", "The kernel"},
 }
 
-// remedy says how to allow namespaces, given the kernel's settings.
-func remedy(setting func(name string) string) string {
+// adviceToAllowNamespaces says how to allow namespaces, given the kernel's settings.
+func adviceToAllowNamespaces(setting func(name string) string) string {
 	for _, b := range bans {
 		if setting(b.name) == b.forbids {
 			return fmt.Sprintf("%s forbids them; allow them with: sudo sysctl -w %s=%s", b.who, b.name, b.allows)
@@ -35,7 +35,7 @@ func remedy(setting func(name string) string) string {
 	return "They need the kernel module veth. In a Docker container they also need --security-opt seccomp=unconfined --security-opt apparmor=unconfined"
 }
 
-func sysctl(name string) string {
+func readSysctl(name string) string {
 	value, _ := os.ReadFile("/proc/sys/" + strings.ReplaceAll(name, ".", "/"))
 	return strings.TrimSpace(string(value))
 }

@@ -12,7 +12,7 @@ func TestTheRemedyNamesTheSettingThatForbidsNamespaces(t *testing.T) {
 		"sysctl -w user.max_user_namespaces=15000":                 {"user.max_user_namespaces": "0"},
 		"seccomp=unconfined":                                       {"user.max_user_namespaces": "100"},
 	} {
-		if got := remedy(func(name string) string { return settings[name] }); !strings.Contains(got, want) {
+		if got := adviceToAllowNamespaces(func(name string) string { return settings[name] }); !strings.Contains(got, want) {
 			t.Errorf("with %v: got %q, want %q in it", settings, got, want)
 		}
 	}

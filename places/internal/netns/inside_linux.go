@@ -27,8 +27,8 @@ func init() {
 	}
 	parent, _ := strconv.Atoi(os.Args[2])
 	unix.CloseOnExec(parent)
-	wire, err := connect(os.Args[3])
-	if send(parent, wire, err) != nil || err != nil {
+	wire, err := setUpInterfaces(os.Args[3])
+	if sendDescriptor(parent, wire, err) != nil || err != nil {
 		unix.Exit(1)
 	}
 	if len(os.Args) < 6 {
@@ -42,8 +42,8 @@ func init() {
 	unix.Exit(127)
 }
 
-// connect sets up the interfaces of this namespace, and returns the wire.
-func connect(address string) (wire int, err error) {
+// setUpInterfaces sets up the interfaces of this namespace, and returns the wire.
+func setUpInterfaces(address string) (wire int, err error) {
 	prefix, err := netip.ParsePrefix(address)
 	if err != nil {
 		return -1, err
@@ -116,14 +116,14 @@ func makeSockets(parent int) {
 			return
 		}
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
-		if send(parent, fd, err) != nil {
+		if sendDescriptor(parent, fd, err) != nil {
 			return
 		}
 	}
 }
 
-// send gives a descriptor to the parent, or the error that prevented it.
-func send(parent, fd int, failure error) error {
+// sendDescriptor gives a descriptor to the parent, or the error that prevented it.
+func sendDescriptor(parent, fd int, failure error) error {
 	if failure != nil {
 		return unix.Sendmsg(parent, []byte(failure.Error()), nil, nil, 0)
 	}

@@ -15,23 +15,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// answerTime limits the wait for the wrapper.
-const answerTime = time.Minute
+// wrapperTimeout limits the wait for the wrapper.
+const wrapperTimeout = time.Minute
 
 // Start starts a command in a new namespace with an address, and returns its wire.
 func Start(cmd *exec.Cmd, address netip.Prefix) (Wire, error) {
 	if cmd.Err != nil {
 		return Wire{}, cmd.Err
 	}
-	wire, wrapper, err := start(cmd, address, append([]string{cmd.Path}, cmd.Args...))
+	wire, wrapper, err := startWrapper(cmd, address, append([]string{cmd.Path}, cmd.Args...))
 	if err != nil {
 		return wire, err
 	}
 	return wire, wrapper.Close()
 }
 
-// start starts the wrapper of a program, and returns the wire and a connection to the wrapper.
-func start(cmd *exec.Cmd, address netip.Prefix, program []string) (_ Wire, wrapper *net.UnixConn, err error) {
+// startWrapper starts the wrapper of a program, and returns the wire and a connection to the wrapper.
+func startWrapper(cmd *exec.Cmd, address netip.Prefix, program []string) (_ Wire, wrapper *net.UnixConn, err error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return Wire{}, nil, os.NewSyscallError("socketpair", err)
@@ -47,12 +47,12 @@ func start(cmd *exec.Cmd, address netip.Prefix, program []string) (_ Wire, wrapp
 	cmd.Path = "/proc/self/exe"
 	cmd.Args = slices.Concat([]string{os.Args[0], wrapFlag, strconv.Itoa(3 + len(cmd.ExtraFiles)), address.String()}, program)
 	cmd.ExtraFiles = append(cmd.ExtraFiles, theirs)
-	isolate(cmd)
+	useNewNamespaces(cmd)
 	if err := cmd.Start(); err != nil {
 		return Wire{}, nil, errors.Join(fmt.Errorf("creating a namespace: %w", err), wrapper.Close())
 	}
 	theirs.Close()
-	fd, err := receive(wrapper)
+	fd, err := receiveDescriptor(wrapper)
 	if err != nil {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -61,14 +61,14 @@ func start(cmd *exec.Cmd, address netip.Prefix, program []string) (_ Wire, wrapp
 	return Wire{os.NewFile(uintptr(fd), "wire")}, wrapper, nil
 }
 
-// isolate makes a command start in new namespaces.
-func isolate(cmd *exec.Cmd) {
+// useNewNamespaces makes a command start in new namespaces.
+func useNewNamespaces(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	a := cmd.SysProcAttr
 	a.Cloneflags |= unix.CLONE_NEWNET
-	if privileged() {
+	if isPrivileged() {
 		return // without a user namespace, a server can still change to another user
 	}
 	a.Cloneflags |= unix.CLONE_NEWUSER
@@ -77,18 +77,18 @@ func isolate(cmd *exec.Cmd) {
 	a.AmbientCaps = []uintptr{unix.CAP_NET_ADMIN, unix.CAP_NET_RAW}
 }
 
-// privileged reports whether this program can set up a network namespace without a user namespace.
-func privileged() bool {
+// isPrivileged reports whether this program can set up a network namespace without a user namespace.
+func isPrivileged() bool {
 	const needed = 1<<unix.CAP_SYS_ADMIN | 1<<unix.CAP_NET_ADMIN | 1<<unix.CAP_NET_RAW
 	var has [2]unix.CapUserData
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &has[0])
 	return os.Geteuid() == 0 && err == nil && has[0].Effective&needed == needed
 }
 
-// receive returns what the wrapper sends: a descriptor, or an error.
-func receive(wrapper *net.UnixConn) (int, error) {
+// receiveDescriptor returns what the wrapper sends: a descriptor, or an error.
+func receiveDescriptor(wrapper *net.UnixConn) (int, error) {
 	text, control := make([]byte, 1024), make([]byte, unix.CmsgSpace(4))
-	_ = wrapper.SetReadDeadline(time.Now().Add(answerTime))
+	_ = wrapper.SetReadDeadline(time.Now().Add(wrapperTimeout))
 	n, size, _, _, err := wrapper.ReadMsgUnix(text, control)
 	if err != nil {
 		return -1, fmt.Errorf("no answer from the namespace: %w", err)

@@ -38,13 +38,13 @@ func This() Origin {
 		o.dir = filepath.Join(source, "..", "..", "..", "..")
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {
-		o.version, o.commit = recorded(info)
+		o.version, o.commit = moduleVersionIn(info)
 	}
 	return o
 }
 
-// recorded returns the version and the commit of the module in a build.
-func recorded(info *debug.BuildInfo) (version, commit string) {
+// moduleVersionIn returns the version and the commit of the module in a build.
+func moduleVersionIn(info *debug.BuildInfo) (version, commit string) {
 	for _, m := range append([]*debug.Module{&info.Main}, info.Deps...) {
 		if m.Path == module && m.Replace == nil && m.Version != "(devel)" && !strings.HasSuffix(m.Version, "+dirty") {
 			version = m.Version
@@ -63,8 +63,8 @@ func (o Origin) runsOn(arch string) bool {
 	return o.OS == "linux" && (arch == "" || o.arch == arch)
 }
 
-// cached returns where the program's build for containers is kept, and whether it is there.
-func (o Origin) cached(arch string) (file string, there bool, err error) {
+// cachedBuild returns where the program's build for containers is kept, and whether it is there.
+func (o Origin) cachedBuild(arch string) (file string, there bool, err error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", false, err
@@ -84,8 +84,8 @@ func (o Origin) hasSource() bool {
 	return o.dir != "" && err == nil
 }
 
-// lacks returns what is missing for a build, as far as it shows without trying.
-func (o Origin) lacks() error {
+// checkCanBuild returns what is missing for a build, as far as it shows without trying.
+func (o Origin) checkCanBuild() error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return errors.New("the go command is not in PATH: install Go (https://go.dev/dl)")
 	}
@@ -98,9 +98,9 @@ func (o Origin) lacks() error {
 	return errors.New("it records neither a version nor the folder of its source, which -trimpath removes")
 }
 
-// build builds the program for containers, and says so first.
-func (o Origin) build(ctx context.Context, arch, file string, say io.Writer) error {
-	if err := o.lacks(); err != nil {
+// buildForContainers builds the program for containers, and says so first.
+func (o Origin) buildForContainers(ctx context.Context, arch, file string, say io.Writer) error {
+	if err := o.checkCanBuild(); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -116,7 +116,7 @@ func (o Origin) build(ctx context.Context, arch, file string, say io.Writer) err
 		fmt.Fprintf(say, note, arch, o.dir)
 	} else {
 		fmt.Fprintf(say, note, arch, module+"@"+o.version)
-		if o.dir, err = download(ctx, work, o.version); err != nil {
+		if o.dir, err = downloadSource(ctx, work, o.version); err != nil {
 			return err
 		}
 	}
@@ -133,14 +133,14 @@ func (o Origin) build(ctx context.Context, arch, file string, say io.Writer) err
 	if err != nil {
 		return err
 	}
-	if _, commit := recorded(info); commit != "" && commit != o.commit {
+	if _, commit := moduleVersionIn(info); commit != "" && commit != o.commit {
 		return fmt.Errorf("it is of commit %.12s, and %s is now at %.12s: install it again", o.commit, o.dir, commit)
 	}
 	return os.Rename(built, file)
 }
 
-// download returns the folder with the source of a version. The go command runs in dir.
-func download(ctx context.Context, dir, version string) (string, error) {
+// downloadSource returns the folder with the source of a version. The go command runs in dir.
+func downloadSource(ctx context.Context, dir, version string) (string, error) {
 	var stderr bytes.Buffer
 	c := goCommand(ctx, dir, "mod", "download", "-json", module+"@"+version)
 	c.Stderr = &stderr

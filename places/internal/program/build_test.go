@@ -57,7 +57,7 @@ func TestAProgramForAnotherPlatformBuildsItselfOnce(t *testing.T) {
 	if err := o.Check(t.Context(), runtime.GOARCH); err != nil {
 		t.Fatal(err)
 	}
-	file, there, err := o.cached(runtime.GOARCH)
+	file, there, err := o.cachedBuild(runtime.GOARCH)
 	if there || err != nil {
 		t.Fatalf("after a mere check it is built: %v, %v", there, err)
 	}
@@ -105,13 +105,13 @@ func TestAProgramWithoutItsSourceDownloadsItsVersion(t *testing.T) {
 	})
 	file := filepath.Join(t.TempDir(), "built")
 	var said strings.Builder
-	if err := (Origin{version: "v1.2.3"}).build(t.Context(), runtime.GOARCH, file, &said); err != nil {
+	if err := (Origin{version: "v1.2.3"}).buildForContainers(t.Context(), runtime.GOARCH, file, &said); err != nil {
 		t.Fatal(err)
 	}
 	if loader, err := LoaderOf(file, runtime.GOARCH); loader != "" || err != nil || !strings.Contains(said.String(), "@v1.2.3") {
 		t.Errorf("said %q, and built a program with the loader %q, %v", &said, loader, err)
 	}
-	if err := (Origin{version: "v1.2.4"}).build(t.Context(), runtime.GOARCH, file, io.Discard); err == nil || !strings.Contains(err.Error(), "v1.2.4") {
+	if err := (Origin{version: "v1.2.4"}).buildForContainers(t.Context(), runtime.GOARCH, file, io.Discard); err == nil || !strings.Contains(err.Error(), "v1.2.4") {
 		t.Errorf("a version that is not published: %v", err)
 	}
 }
@@ -138,7 +138,7 @@ func TestACheckoutAtAnotherCommitIsNotBuilt(t *testing.T) {
 		}
 	}
 	file := filepath.Join(t.TempDir(), "built")
-	err := Origin{dir: dir, commit: "abc"}.build(t.Context(), runtime.GOARCH, file, io.Discard)
+	err := Origin{dir: dir, commit: "abc"}.buildForContainers(t.Context(), runtime.GOARCH, file, io.Discard)
 	if left, _ := os.ReadDir(filepath.Dir(file)); err == nil || !strings.Contains(err.Error(), "install it again") || len(left) > 0 {
 		t.Errorf("got %v, and %v in the cache", err, left)
 	}
@@ -156,7 +156,7 @@ func TestOnlyAVersionThatNamesItsSourceIsDownloaded(t *testing.T) {
 		{debug.BuildInfo{Main: other, Deps: []*debug.Module{{Path: module, Version: "v1.2.3"}}}, "v1.2.3"},
 		{debug.BuildInfo{Main: other, Deps: []*debug.Module{{Path: module, Version: "v1.2.3", Replace: &other}}}, ""},
 	} {
-		if got, _ := recorded(&test.info); got != test.want {
+		if got, _ := moduleVersionIn(&test.info); got != test.want {
 			t.Errorf("%d: version %q, want %q", i, got, test.want)
 		}
 	}

@@ -30,7 +30,7 @@ const (
 
 // Check returns the error of Files, as far as it shows without a build.
 func (o Origin) Check(ctx context.Context, arch string) error {
-	program, ready, err := o.find(arch, func(string) error { return o.lacks() })
+	program, ready, err := o.find(arch, func(string) error { return o.checkCanBuild() })
 	if err == nil && ready {
 		_, err = programFiles(ctx, program, arch)
 	}
@@ -50,7 +50,7 @@ func Loader(files map[string]string) string {
 // Files returns the files that this program needs in an empty container, by their
 // paths there.
 func (o Origin) Files(ctx context.Context, arch string) (map[string]string, error) {
-	program, _, err := o.find(arch, func(file string) error { return o.build(ctx, arch, file, inert.NewWriter(os.Stderr)) })
+	program, _, err := o.find(arch, func(file string) error { return o.buildForContainers(ctx, arch, file, inert.NewWriter(os.Stderr)) })
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (o Origin) find(arch string, missing func(file string) error) (file string,
 	if o.runsOn(arch) {
 		return o.file, true, nil
 	}
-	if file, ready, err = o.cached(arch); err == nil && !ready {
+	if file, ready, err = o.cachedBuild(arch); err == nil && !ready {
 		err = missing(file)
 	}
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 type query struct {
 	family        uint8
 	protocol      Protocol
-	states        states
+	states        stateSet
 	local, remote netip.AddrPort
 }
 
@@ -44,7 +44,7 @@ func (q query) Serialize() []byte {
 	return b
 }
 
-func (q query) ask(flags int) (found []Socket, err error) {
+func (q query) execute(flags int) (found []Socket, err error) {
 	kind := nl.SOCK_DIAG_BY_FAMILY
 	if q.family == unix.AF_UNSPEC {
 		kind = 18 // TCPDIAG_GETSOCK
@@ -52,7 +52,7 @@ func (q query) ask(flags int) (found []Socket, err error) {
 	request := nl.NewNetlinkRequest(kind, flags)
 	request.AddData(q)
 	err = request.ExecuteIter(unix.NETLINK_SOCK_DIAG, uint16(kind), func(message []byte) bool {
-		if s, ok := parse(q.protocol, message); ok {
+		if s, ok := parseDiagMessage(q.protocol, message); ok {
 			found = append(found, s)
 		}
 		return true
@@ -63,21 +63,21 @@ func (q query) ask(flags int) (found []Socket, err error) {
 	return found, err
 }
 
-// dump is list by sock_diag.
-func dump(p Protocol, set states, port uint16) ([]Socket, error) {
+// listBySockDiag is list by sock_diag.
+func listBySockDiag(p Protocol, set stateSet, port uint16) ([]Socket, error) {
 	q := query{protocol: p, states: set, local: netip.AddrPortFrom(netip.Addr{}, port)}
 	if p == TCP {
-		if all, err := q.ask(unix.NLM_F_DUMP); err == nil {
+		if all, err := q.execute(unix.NLM_F_DUMP); err == nil {
 			return all, nil
 		}
 	}
 	q.family = unix.AF_INET
-	v4, err := q.ask(unix.NLM_F_DUMP)
+	v4, err := q.execute(unix.NLM_F_DUMP)
 	if err != nil {
 		return nil, err
 	}
 	q.family = unix.AF_INET6
-	v6, err := q.ask(unix.NLM_F_DUMP)
+	v6, err := q.execute(unix.NLM_F_DUMP)
 	return append(v4, v6...), err
 }
 
@@ -88,11 +88,11 @@ func lookUp(local, remote netip.AddrPort) ([]Socket, error) {
 	if local.Addr().Is4() {
 		q.family = unix.AF_INET // which also finds a socket of IPv6 with such an address, as Java has
 	}
-	return q.ask(0)
+	return q.execute(0)
 }
 
-// parse reads the kernel's struct inet_diag_msg and its attributes.
-func parse(p Protocol, b []byte) (s Socket, ok bool) {
+// parseDiagMessage reads the kernel's struct inet_diag_msg and its attributes.
+func parseDiagMessage(p Protocol, b []byte) (s Socket, ok bool) {
 	const size = 72
 	if len(b) < size {
 		return s, false
@@ -105,8 +105,8 @@ func parse(p Protocol, b []byte) (s Socket, ok bool) {
 	remote, _ := netip.AddrFromSlice(b[24:][:length])
 	s = Socket{
 		Protocol: p,
-		Local:    plain(local, binary.BigEndian.Uint16(b[4:])),
-		Remote:   plain(remote, binary.BigEndian.Uint16(b[6:])),
+		Local:    normalizedAddrPort(local, binary.BigEndian.Uint16(b[4:])),
+		Remote:   normalizedAddrPort(remote, binary.BigEndian.Uint16(b[6:])),
 		Cookie:   binary.NativeEndian.Uint64(b[44:]),
 		Inode:    binary.NativeEndian.Uint32(b[68:]),
 		state:    b[1],
@@ -159,7 +159,7 @@ func (c *Closings) Take() (ended []Socket) {
 		}
 		messages, _ := syscall.ParseNetlinkMessage(c.buffer[:n])
 		for _, m := range messages {
-			if s, ok := parse(TCP, m.Data); ok {
+			if s, ok := parseDiagMessage(TCP, m.Data); ok {
 				ended = append(ended, s)
 			}
 		}

@@ -27,7 +27,7 @@ func (o *Owners) Dialler(ctx context.Context, conn net.Conn, nodes Nodes) (strin
 	if err := o.wait(ctx); err != nil {
 		return "", err
 	}
-	defer o.done()
+	defer o.releaseTurn()
 	s, err := o.otherEnd(asked, conn)
 	if err != nil {
 		return "", err
@@ -48,7 +48,7 @@ func (o *Owners) Open(ctx context.Context, conn net.Conn) error {
 	if err := o.wait(ctx); err != nil {
 		return err
 	}
-	defer o.done()
+	defer o.releaseTurn()
 	_, err := o.otherEnd(asked, conn)
 	return err
 }
@@ -62,7 +62,7 @@ func (o *Owners) Program(ctx context.Context, conn net.Conn) (string, error) {
 	}
 	s, err := o.otherEnd(asked, conn)
 	all := o.processes // which is replaced, never changed
-	o.done()
+	o.releaseTurn()
 	if err != nil {
 		return "", err
 	}
@@ -85,7 +85,7 @@ func (o *Owners) Program(ctx context.Context, conn net.Conn) (string, error) {
 
 // hasDiag reports whether the kernel has sock_diag for TCP.
 var hasDiag = sync.OnceValue(func() bool {
-	_, err := dump(TCP, listening, 1)
+	_, err := listBySockDiag(TCP, listening, 1)
 	return err == nil
 })
 
@@ -96,7 +96,7 @@ func (o *Owners) otherEnd(existed time.Time, conn net.Conn) (Socket, error) {
 	if !ok || !alsoOK {
 		return Socket{}, fmt.Errorf("a connection from %v to %v: expected one by TCP", conn.RemoteAddr(), conn.LocalAddr())
 	}
-	local, remote := plain(from.AddrPort().Addr(), uint16(from.Port)), plain(to.AddrPort().Addr(), uint16(to.Port))
+	local, remote := normalizedAddrPort(from.AddrPort().Addr(), uint16(from.Port)), normalizedAddrPort(to.AddrPort().Addr(), uint16(to.Port))
 	found, err := lookUp(local, remote)
 	if err != nil && !(errors.Is(err, unix.ENOENT) && hasDiag()) {
 		if found, err = o.tablesSince(existed); err != nil {

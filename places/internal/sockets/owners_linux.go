@@ -42,7 +42,7 @@ func (o *Owners) wait(ctx context.Context) error {
 	}
 }
 
-func (o *Owners) done() { <-o.turn }
+func (o *Owners) releaseTurn() { <-o.turn }
 
 // Of returns the node that has each of some sockets, "" for none.
 func (o *Owners) Of(ctx context.Context, nodes Nodes, sockets ...Socket) ([]string, error) {
@@ -50,7 +50,7 @@ func (o *Owners) Of(ctx context.Context, nodes Nodes, sockets ...Socket) ([]stri
 	if err := o.wait(ctx); err != nil {
 		return nil, err
 	}
-	defer o.done()
+	defer o.releaseTurn()
 	return o.lookUp(ctx, asked, nodes, sockets)
 }
 
@@ -68,7 +68,7 @@ func (o *Owners) lookUp(ctx context.Context, asked time.Time, nodes Nodes, socke
 		return slices.ContainsFunc(sockets, func(s Socket) bool { return s.Inode != 0 && o.owner[s.Inode] == "" })
 	}
 	if missing() && !o.searched.After(asked) {
-		if err := o.search(ctx, missing); err != nil {
+		if err := o.scanNodeSockets(ctx, missing); err != nil {
 			return nil, err
 		}
 	}
@@ -82,8 +82,8 @@ func (o *Owners) lookUp(ctx context.Context, asked time.Time, nodes Nodes, socke
 // remembered is the number of sockets above which Owners forgets them, since most have ended.
 const remembered = 1 << 16
 
-// search records the sockets of nodes while some are missing. It looks for new processes last.
-func (o *Owners) search(ctx context.Context, missing func() bool) error {
+// scanNodeSockets records the sockets of nodes while some are missing. It looks for new processes last.
+func (o *Owners) scanNodeSockets(ctx context.Context, missing func() bool) error {
 	began := time.Now()
 	if len(o.owner) > remembered {
 		o.owner = map[uint32]string{}
@@ -95,7 +95,7 @@ func (o *Owners) search(ctx context.Context, missing func() bool) error {
 		}
 	}
 	known := o.members
-	if began.Sub(o.searched) > memberTime {
+	if began.Sub(o.searched) > pidTrustPeriod {
 		known = o.nodes
 	}
 	for pid, node := range known {
@@ -114,7 +114,7 @@ func (o *Owners) search(ctx context.Context, missing func() bool) error {
 	o.processes = all
 	o.members = map[int]string{}
 	for pid := range all {
-		if node := all.node(pid, o.nodes); node != "" {
+		if node := all.nodeOf(pid, o.nodes); node != "" {
 			o.members[pid] = node
 			if known[pid] != node {
 				record(pid, node)
@@ -128,5 +128,5 @@ func (o *Owners) search(ctx context.Context, missing func() bool) error {
 	return nil
 }
 
-// memberTime is how long the id of a node's process is trusted not to be another process's.
-const memberTime = time.Second
+// pidTrustPeriod is how long the id of a node's process is trusted not to be another process's.
+const pidTrustPeriod = time.Second

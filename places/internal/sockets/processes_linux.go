@@ -37,13 +37,13 @@ func (old processes) refreshed() (processes, error) {
 		}
 	})
 	for pid := range all {
-		all.trace(pid)
+		all.lineageOf(pid)
 	}
 	return all, nil
 }
 
-// trace returns the lineage of a process, and reads it if it is not known.
-func (all processes) trace(pid int) []int {
+// lineageOf returns the lineage of a process, and reads it if it is not known.
+func (all processes) lineageOf(pid int) []int {
 	p, ok := all[pid]
 	if !ok || p.lineage != nil {
 		return p.lineage
@@ -58,13 +58,13 @@ func (all processes) trace(pid int) []int {
 	group, _ := strconv.Atoi(fields[2])
 	p.lineage = []int{pid, group}
 	all[pid] = p // ends the recursion if ids were reused meanwhile
-	p.lineage = append(p.lineage, all.trace(parent)...)
+	p.lineage = append(p.lineage, all.lineageOf(parent)...)
 	all[pid] = p
 	return p.lineage
 }
 
-// node returns the node that a process belongs to, or "".
-func (all processes) node(pid int, nodes Nodes) string {
+// nodeOf returns the node that a process belongs to, or "".
+func (all processes) nodeOf(pid int, nodes Nodes) string {
 	for _, id := range all[pid].lineage {
 		if name, ok := nodes[id]; ok {
 			return name

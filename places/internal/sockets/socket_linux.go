@@ -36,35 +36,35 @@ type Socket struct {
 	onlyV6 bool
 }
 
-// states is a set of the kernel's states of sockets.
-type states uint32
+// stateSet is a set of the kernel's states of sockets.
+type stateSet uint32
 
 const (
-	anyState  states = 1<<32 - 1
-	listening states = 1 << unix.BPF_TCP_LISTEN
+	anyState  stateSet = 1<<32 - 1
+	listening stateSet = 1 << unix.BPF_TCP_LISTEN
 	// connected are the states in which one end may still send. UDP uses the first, too.
-	connected states = 1<<unix.BPF_TCP_ESTABLISHED | 1<<unix.BPF_TCP_CLOSE_WAIT | 1<<unix.BPF_TCP_LAST_ACK |
+	connected stateSet = 1<<unix.BPF_TCP_ESTABLISHED | 1<<unix.BPF_TCP_CLOSE_WAIT | 1<<unix.BPF_TCP_LAST_ACK |
 		1<<unix.BPF_TCP_FIN_WAIT1 | 1<<unix.BPF_TCP_FIN_WAIT2 | 1<<unix.BPF_TCP_CLOSING
 )
 
-func (s Socket) in(set states) bool { return set&(1<<s.state) != 0 }
+func (s Socket) isInState(set stateSet) bool { return set&(1<<s.state) != 0 }
 
 // Abandoned reports whether the process of a TCP socket has closed it.
 func (s Socket) Abandoned() bool {
-	return s.Inode == 0 && !s.in(1<<unix.BPF_TCP_ESTABLISHED|1<<unix.BPF_TCP_CLOSE_WAIT)
+	return s.Inode == 0 && !s.isInState(1<<unix.BPF_TCP_ESTABLISHED|1<<unix.BPF_TCP_CLOSE_WAIT)
 }
 
-// list returns the sockets in some states, at one port or at all if port is 0.
-func list(p Protocol, set states, port uint16) ([]Socket, error) {
-	all, err := dump(p, set, port)
+// listSockets returns the sockets in some states, at one port or at all if port is 0.
+func listSockets(p Protocol, set stateSet, port uint16) ([]Socket, error) {
+	all, err := listBySockDiag(p, set, port)
 	if err != nil {
 		all, err = readTables(p)
 	}
-	return slices.DeleteFunc(all, func(s Socket) bool { return !s.in(set) || (port != 0 && s.Local.Port() != port) }), err
+	return slices.DeleteFunc(all, func(s Socket) bool { return !s.isInState(set) || (port != 0 && s.Local.Port() != port) }), err
 }
 
 // Connected returns the sockets that have a peer.
-func Connected(p Protocol) ([]Socket, error) { return list(p, connected, 0) }
+func Connected(p Protocol) ([]Socket, error) { return listSockets(p, connected, 0) }
 
 // Receivers returns the sockets that may get a new connection or a datagram for an address.
 func Receivers(p Protocol, to netip.AddrPort) ([]Socket, error) {
@@ -75,8 +75,8 @@ func Receivers(p Protocol, to netip.AddrPort) ([]Socket, error) {
 	if p == UDP {
 		set = anyState
 	}
-	all, err := list(p, set, to.Port())
-	addr := destination(to.Addr())
+	all, err := listSockets(p, set, to.Port())
+	addr := deliveryAddress(to.Addr())
 	if exact := slices.DeleteFunc(slices.Clone(all), func(s Socket) bool { return s.Local.Addr() != addr }); len(exact) > 0 {
 		return exact, err
 	}
@@ -87,8 +87,8 @@ func Receivers(p Protocol, to netip.AddrPort) ([]Socket, error) {
 	}), err
 }
 
-// destination returns where the kernel delivers what is sent to an address.
-func destination(a netip.Addr) netip.Addr {
+// deliveryAddress returns where the kernel delivers what is sent to an address.
+func deliveryAddress(a netip.Addr) netip.Addr {
 	switch a = a.Unmap().WithZone(""); a {
 	case netip.IPv4Unspecified():
 		return netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -118,6 +118,6 @@ func isHere(a netip.Addr) bool {
 	return unix.Bind(fd, at) != unix.EADDRNOTAVAIL
 }
 
-func plain(a netip.Addr, port uint16) netip.AddrPort {
+func normalizedAddrPort(a netip.Addr, port uint16) netip.AddrPort {
 	return netip.AddrPortFrom(a.Unmap().WithZone(""), port)
 }

@@ -45,5 +45,5 @@ func tableAddress(text string) netip.AddrPort {
 	}
 	addr, _ := netip.AddrFromSlice(b)
 	port, _ := strconv.ParseUint(number, 16, 16)
-	return plain(addr, uint16(port))
+	return normalizedAddrPort(addr, uint16(port))
 }

@@ -67,8 +67,8 @@ func (in *Instance) Poll(copyLines func() error) error {
 	return nil
 }
 
-// take passes on a line. It returns errMustPoll if the present stream should end.
-func (in *Instance) take(line string, stamp time.Time, isWholeSecond bool) error {
+// handleLine passes on a line. It returns errMustPoll if the present stream should end.
+func (in *Instance) handleLine(line string, stamp time.Time, isWholeSecond bool) error {
 	if in == nil {
 		return nil
 	}

@@ -49,7 +49,7 @@ func (w *Writer) Write(message []byte) (int, error) {
 	}
 	w.last.count++
 	isWholeSecond := !bytes.ContainsRune(stamp, '.')
-	mustPoll := w.instance.take(string(text), at, isWholeSecond)
+	mustPoll := w.instance.handleLine(string(text), at, isWholeSecond)
 	_, err = w.to.Write(text)
 	return len(message), errors.Join(err, mustPoll)
 }

@@ -21,12 +21,12 @@ type Nodes interface {
 	ClientAddr(node string) string
 }
 
-// Patience is how long nodes that all serve may take to become a cluster, before it is refused.
-const Patience = 9 * time.Second
+// FormationTimeout is how long nodes that all serve may take to become a cluster, before it is refused.
+const FormationTimeout = 9 * time.Second
 
 // Await is systems.Await for at most Patience.
 func Await(ctx context.Context, hosts systems.Hosts, what string, cond func(context.Context) error) error {
-	return AwaitFor(ctx, Patience, hosts, what, cond)
+	return AwaitFor(ctx, FormationTimeout, hosts, what, cond)
 }
 
 // AwaitFor is like Await with another limit.

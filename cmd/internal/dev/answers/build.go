@@ -16,10 +16,10 @@ func buildWorkingTree(ctx context.Context, scratch string) (string, error) {
 	return program, buildProgram(ctx, ".", program)
 }
 
-// build returns the path of the release's program. A commit never changes, so the program is built once and kept
+// buildProgram returns the path of the release's program. A commit never changes, so the program is built once and kept
 // in the user's cache.
-func (r release) build(ctx context.Context, scratch string) (string, error) {
-	commit, err := r.commit(ctx)
+func (r release) buildProgram(ctx context.Context, scratch string) (string, error) {
+	commit, err := r.commitHash(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -50,8 +50,8 @@ func (r release) build(ctx context.Context, scratch string) (string, error) {
 	return program, os.Rename(partial, program)
 }
 
-// commit returns the full hash of the release's commit.
-func (r release) commit(ctx context.Context) (string, error) {
+// commitHash returns the full hash of the release's commit.
+func (r release) commitHash(ctx context.Context) (string, error) {
 	hash, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", r.name+"^{commit}").Output()
 	return strings.TrimSpace(string(hash)), err
 }

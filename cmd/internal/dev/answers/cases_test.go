@@ -34,7 +34,7 @@ func TestTheSampleLeavesOutSlowRows(t *testing.T) {
 		"a/small":         "",
 		"a/large/history": strings.Repeat("x", maxSampleFileSize+1),
 	})
-	cases, isComplete, err := options{corpus: corpus, sample: true, only: "check *"}.cases()
+	cases, isComplete, err := options{corpus: corpus, sample: true, only: "check *"}.selectedCases()
 	if err != nil || isComplete {
 		t.Fatalf("got isComplete %v, %v", isComplete, err)
 	}
@@ -73,7 +73,7 @@ func TestWhatIsMissingIsNoted(t *testing.T) {
 		t.Errorf("got %v, %v, want no release", present, err)
 	}
 	corpus := filepath.Join(dir, "corpus")
-	if cases, isComplete, err := (options{corpus: corpus}).cases(); err != nil || isComplete || len(cases) == 0 {
+	if cases, isComplete, err := (options{corpus: corpus}).selectedCases(); err != nil || isComplete || len(cases) == 0 {
 		t.Errorf("got %d cases, isComplete %v, %v, want the simulated runs", len(cases), isComplete, err)
 	}
 	want := fmt.Sprintf("the comparison with the answers of no-such-commit: this clone lacks that commit\n"+

@@ -22,8 +22,8 @@ type comparison struct {
 	fieldsSkipped int
 }
 
-// compare compares the results of a release with the current ones. Both are keyed by the name of the case.
-func compare(r release, cases []testCase, released, current map[string]result) comparison {
+// compareResults compares the results of a release with the current ones. Both are keyed by the name of the case.
+func compareResults(r release, cases []testCase, released, current map[string]result) comparison {
 	c := comparison{release: r}
 	for _, tc := range cases {
 		before, after := released[tc.name], current[tc.name]
@@ -79,9 +79,9 @@ func isImprovement(tc testCase, before, after int) bool {
 	return isNowDecided || !tc.isRight(before)
 }
 
-// report prints the changes that no correction explains, and a summary. If all cases were compared, it also prints
+// printReport prints the changes that no correction explains, and a summary. If all cases were compared, it also prints
 // the lines of corrections that are no longer needed. It returns the number of problems.
-func (c *comparison) report(out io.Writer, corrections []correction, isComplete bool) (problems int) {
+func (c *comparison) printReport(out io.Writer, corrections []correction, isComplete bool) (problems int) {
 	unexplained := unexplainedChanges(c.release, c.changes, corrections)
 	for _, change := range unexplained {
 		fmt.Fprintf(out, "since %s: %s: %s\n", c.release.name, change.caseName, change.what)

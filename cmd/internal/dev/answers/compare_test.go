@@ -8,7 +8,7 @@ import (
 // changesBetween returns what compare finds in one case.
 func changesBetween(r release, c testCase, before, after result) (found []string) {
 	c.name = "case"
-	comparison := compare(r, []testCase{c}, map[string]result{c.name: before}, map[string]result{c.name: after})
+	comparison := compareResults(r, []testCase{c}, map[string]result{c.name: before}, map[string]result{c.name: after})
 	for _, change := range comparison.changes {
 		found = append(found, change.what)
 	}

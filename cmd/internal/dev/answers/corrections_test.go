@@ -60,7 +60,7 @@ reason: The old result was wrong.
 	} {
 		var out strings.Builder
 		c := comparison{release: test.release, changes: test.changes}
-		problems := c.report(&out, corrections, test.isComplete)
+		problems := c.printReport(&out, corrections, test.isComplete)
 		if problems != test.wantProblems || !strings.Contains(out.String(), test.wantText) {
 			t.Errorf("%s: got %d problems, want %d and %q in:\n%s", test.name, problems, test.wantProblems, test.wantText, &out)
 		}

@@ -29,7 +29,7 @@ func noteLeftOut(line string) error {
 // the caller collects what was left out.
 func dropMissingReleases(ctx context.Context, wanted []release) (present []release, err error) {
 	for _, r := range wanted {
-		_, err := r.commit(ctx)
+		_, err := r.commitHash(ctx)
 		if err == nil {
 			present = append(present, r)
 			continue

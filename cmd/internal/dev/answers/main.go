@@ -56,11 +56,11 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	chosen, err := dropMissingReleases(ctx, o.releases())
+	chosen, err := dropMissingReleases(ctx, o.selectedReleases())
 	if err != nil || len(chosen) == 0 {
 		return err
 	}
-	cases, isComplete, err := o.cases()
+	cases, isComplete, err := o.selectedCases()
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func run(ctx context.Context, o options) error {
 	}
 	problems := 0
 	for _, release := range chosen {
-		program, err := release.build(ctx, scratch)
+		program, err := release.buildProgram(ctx, scratch)
 		if err != nil {
 			return err
 		}
@@ -91,8 +91,8 @@ func run(ctx context.Context, o options) error {
 		if err != nil {
 			return err
 		}
-		c := compare(release, releaseCases, released, current)
-		problems += c.report(os.Stdout, corrections, isComplete)
+		c := compareResults(release, releaseCases, released, current)
+		problems += c.printReport(os.Stdout, corrections, isComplete)
 	}
 	if problems > 0 {
 		return fmt.Errorf("found %d problems. Fix each change, or give its reason in %s", problems, correctionsFile)
@@ -100,8 +100,8 @@ func run(ctx context.Context, o options) error {
 	return nil
 }
 
-// releases returns the releases to compare with.
-func (o options) releases() []release {
+// selectedReleases returns the releases to compare with.
+func (o options) selectedReleases() []release {
 	if len(o.releaseNames) == 0 && o.sample {
 		return releases[:1]
 	}
@@ -115,9 +115,9 @@ func (o options) releases() []release {
 	return named
 }
 
-// cases returns the cases to compare. isComplete is false if some were left out, in which case a correction that
+// selectedCases returns the cases to compare. isComplete is false if some were left out, in which case a correction that
 // matches no change may still be needed.
-func (o options) cases() (cases []testCase, isComplete bool, err error) {
+func (o options) selectedCases() (cases []testCase, isComplete bool, err error) {
 	rows, err := corpusCases(o.corpus)
 	if err != nil {
 		return nil, false, err

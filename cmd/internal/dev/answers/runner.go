@@ -78,7 +78,7 @@ func (r runner) runCase(ctx context.Context, program string, c testCase) (result
 		return result{}, err
 	}
 	defer os.RemoveAll(tempDir)
-	command := exec.CommandContext(ctx, program, r.arguments(c)...)
+	command := exec.CommandContext(ctx, program, r.commandArgs(c)...)
 	command.Dir, err = workingDir(c, tempDir)
 	if err != nil {
 		return result{}, err
@@ -99,7 +99,7 @@ func (r runner) runCase(ctx context.Context, program string, c testCase) (result
 	return answer, nil
 }
 
-func (r runner) arguments(c testCase) []string {
+func (r runner) commandArgs(c testCase) []string {
 	if c.kind == simulatedRun {
 		return slices.Concat([]string{"run"}, c.args, []string{"--json", "--timeout", "1h"})
 	}

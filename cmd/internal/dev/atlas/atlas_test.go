@@ -17,7 +17,7 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts, err := documents(done, root)
+	texts, err := renderDocuments(done, root)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,8 +42,8 @@ func TestTheOrderOfRunsDoesNotMatter(t *testing.T) {
 	c := tallyOf(3, "1.0", verdict(checker.ClassDivergent, 0, 2))
 	want := tally{
 		Seeds: []int{1, 2, 3}, Versions: []string{"1.0", "1.1"},
-		Paths: map[string]reads{"get": {Class: checker.ClassDivergent, Runs: 2, Reads: 300, Stale: 7}},
-		Harms: map[string]harm{"lost": {2, 7}},
+		Paths: map[string]readTally{"get": {Class: checker.ClassDivergent, Runs: 2, Reads: 300, Stale: 7}},
+		Harms: map[string]harmTally{"lost": {2, 7}},
 	}
 	for _, got := range []tally{a.plus(b).plus(c), c.plus(a.plus(b)), tally{}.plus(b).plus(c).plus(a)} {
 		if !reflect.DeepEqual(got, want) {

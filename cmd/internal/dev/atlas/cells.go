@@ -21,7 +21,7 @@ type table struct {
 
 // row is a way to read, or what became of acknowledged writes.
 type row struct {
-	claim
+	documentedGuarantee
 	Cells []cell
 }
 
@@ -36,17 +36,17 @@ type cell struct {
 
 const notRun = "not run"
 
-func sections(done tallies) (all []section) {
+func buildSections(done tallies) (all []section) {
 	for _, s := range systems {
-		one := section{Heading: s.heading(done)}
+		one := section{Heading: s.headingWithVersions(done)}
 		for _, settings := range s.settings {
-			t := table{Command: s.trial(settings, "isolate-leader").command() + " --seed 1", Faults: s.columns()}
+			t := table{Command: s.newTrial(settings, "isolate-leader").commandLine() + " --seed 1", Faults: s.faultColumns()}
 			for _, c := range s.claims {
-				r := row{claim: c}
+				r := row{documentedGuarantee: c}
 				for _, fault := range t.Faults {
-					trial := s.trial(settings, fault)
-					class, text := c.seen(done.of(trial))
-					r.Cells = append(r.Cells, cell{class, text, trial.command() + " --seed 1"})
+					trial := s.newTrial(settings, fault)
+					class, text := c.describeRuns(done.forTrial(trial))
+					r.Cells = append(r.Cells, cell{class, text, trial.commandLine() + " --seed 1"})
 				}
 				t.Rows = append(t.Rows, r)
 			}
@@ -57,23 +57,23 @@ func sections(done tallies) (all []section) {
 	return all
 }
 
-// all sums up every run of a system with some faults and settings.
-func (s system) all(done tallies, faults []string, settings ...string) (sum tally) {
+// sumRuns sums up every run of a system with some faults and settings.
+func (s system) sumRuns(done tallies, faults []string, settings ...string) (sum tally) {
 	for _, one := range settings {
 		for _, fault := range faults {
-			sum = sum.plus(done.of(s.trial(one, fault)))
+			sum = sum.plus(done.forTrial(s.newTrial(one, fault)))
 		}
 	}
 	return sum
 }
 
-// heading names a system and the versions that ran.
-func (s system) heading(done tallies) string {
-	return strings.TrimSpace(s.title + " " + strings.Join(s.all(done, s.columns(), s.settings...).Versions, ", "))
+// headingWithVersions names a system and the versions that ran.
+func (s system) headingWithVersions(done tallies) string {
+	return strings.TrimSpace(s.title + " " + strings.Join(s.sumRuns(done, s.faultColumns(), s.settings...).Versions, ", "))
 }
 
-// seen tells what runs showed of a claim, and how bad that is.
-func (c claim) seen(runs tally) (checker.Class, string) {
+// describeRuns tells what runs showed of a claim, and how bad that is.
+func (c documentedGuarantee) describeRuns(runs tally) (checker.Class, string) {
 	if c.Path == writes {
 		switch {
 		case runs.Acknowledged == 0:
@@ -87,11 +87,11 @@ func (c claim) seen(runs tally) (checker.Class, string) {
 	if !ok {
 		return "", notRun
 	}
-	text := fmt.Sprintf("%s %d/%d", word(path.Class), path.Runs, len(runs.Seeds))
+	text := fmt.Sprintf("%s %d/%d", formatClass(path.Class), path.Runs, len(runs.Seeds))
 	if path.Back > 0 {
 		text += "; goes back"
 	}
 	return path.Class, text
 }
 
-func word(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
+func formatClass(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }

@@ -29,7 +29,7 @@ var tables = []struct {
 	text   func(tallies) string
 }{
 	{"docs/results/atlas.md", readTrials(), readTables},
-	{"docs/results/README.md", nil, summary},
+	{"docs/results/README.md", nil, renderSummary},
 	{"docs/results/kafka.md", messagesTrials(), messagesTable},
 }
 
@@ -45,40 +45,40 @@ func main() {
 	only := flag.String("only", "", "do only runs whose command contains this")
 	anew := flag.Bool("anew", false, "forget the results so far")
 	flag.Parse()
-	measure.Main("atlas", func(ctx context.Context) error { return update(ctx, r, *only, *anew) })
+	measure.Main("atlas", func(ctx context.Context) error { return updateTables(ctx, r, *only, *anew) })
 }
 
-// update does the missing runs and writes the tables.
-func update(ctx context.Context, r runner, only string, anew bool) error {
+// updateTables does the missing runs and writes the tables.
+func updateTables(ctx context.Context, r runner, only string, anew bool) error {
 	var missing []trial
 	for _, t := range tables {
 		missing = append(missing, t.trials...)
 	}
-	missing = slices.DeleteFunc(missing, func(t trial) bool { return !strings.Contains(t.command(), only) })
+	missing = slices.DeleteFunc(missing, func(t trial) bool { return !strings.Contains(t.commandLine(), only) })
 	done, err := readTallies(results)
 	if err != nil {
 		return err
 	}
 	if anew {
 		for _, t := range missing {
-			delete(done, t.command())
+			delete(done, t.commandLine())
 		}
 	}
-	failed := r.fill(ctx, done, missing)
-	return errors.Join(failed, write(done))
+	failed := r.runMissingTrials(ctx, done, missing)
+	return errors.Join(failed, writeDocuments(done))
 }
 
-// write writes the tables into the documents.
-func write(done tallies) error {
-	texts, err := documents(done, ".")
+// writeDocuments writes the tables into the documents.
+func writeDocuments(done tallies) error {
+	texts, err := renderDocuments(done, ".")
 	for file, text := range texts {
 		err = errors.Join(err, os.WriteFile(file, []byte(text), 0o644))
 	}
 	return err
 }
 
-// documents returns the documents below root, with new tables.
-func documents(done tallies, root string) (map[string]string, error) {
+// renderDocuments returns the documents below root, with new tables.
+func renderDocuments(done tallies, root string) (map[string]string, error) {
 	texts := map[string]string{}
 	for _, t := range tables {
 		page, err := os.ReadFile(filepath.Join(root, t.file))
@@ -89,7 +89,7 @@ func documents(done tallies, root string) (map[string]string, error) {
 			return nil, fmt.Errorf("%s: %w", t.file, err)
 		}
 	}
-	text, err := page(done)
+	text, err := renderPage(done)
 	texts["docs/results/atlas.html"] = text
 	return texts, err
 }

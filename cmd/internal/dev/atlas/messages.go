@@ -60,7 +60,7 @@ func messagesTable(done tallies) string {
 		for _, s := range producers {
 			fmt.Fprintf(&b, "| `%s` |", s.flags)
 			for _, f := range failures {
-				fmt.Fprintf(&b, " %s |", harmed(done.of(messagesTrial(g, s.flags, f.name, f.length))))
+				fmt.Fprintf(&b, " %s |", describeHarms(done.forTrial(messagesTrial(g, s.flags, f.name, f.length))))
 			}
 			fmt.Fprintf(&b, " %s |\n", s.documented)
 		}
@@ -71,12 +71,12 @@ func messagesTable(done tallies) string {
 // sentMessages reports whether any cell of a generation has a run.
 func sentMessages(done tallies, generation string) bool {
 	return slices.ContainsFunc(messagesTrials(), func(t trial) bool {
-		return strings.HasPrefix(t.what, generation+" ") && len(done.of(t).Seeds) > 0
+		return strings.HasPrefix(t.what, generation+" ") && len(done.forTrial(t).Seeds) > 0
 	})
 }
 
-// harmed tells what happened to messages in runs.
-func harmed(runs tally) string {
+// describeHarms tells what happened to messages in runs.
+func describeHarms(runs tally) string {
 	var parts []string
 	for _, h := range harms {
 		if harm, ok := runs.Harms[h.name]; ok {

@@ -14,7 +14,7 @@ import (
 // column for each fault.
 func readTables(done tallies) string {
 	var b strings.Builder
-	for _, s := range sections(done) {
+	for _, s := range buildSections(done) {
 		fmt.Fprintf(&b, "\n## %s\n", s.Heading)
 		for i, t := range s.Tables {
 			// What a system documents is the same for all its settings.
@@ -48,16 +48,16 @@ func readTables(done tallies) string {
 	return b.String()
 }
 
-// summary has a line for each system with its usual settings: which ways to read were never
+// renderSummary has a line for each system with its usual settings: which ways to read were never
 // stale, which were only behind, and which contradicted each other, without power loss.
-func summary(done tallies) string {
+func renderSummary(done tallies) string {
 	var b strings.Builder
 	b.WriteString("\n| system | always the newest value | sometimes behind | contradictory | acknowledged writes lost |\n|---|---|---|---|---|\n")
 	for _, s := range systems {
-		runs := s.all(done, s.summarized(), s.settings[0])
+		runs := s.sumRuns(done, s.summaryFaults(), s.settings[0])
 		paths, writesLost := map[checker.Class][]string{}, ""
 		for _, c := range s.claims {
-			class, text := c.seen(runs)
+			class, text := c.describeRuns(runs)
 			if c.Path == writes {
 				writesLost = strings.TrimSuffix(text, " lost")
 			} else {
@@ -65,7 +65,7 @@ func summary(done tallies) string {
 			}
 		}
 		behind := slices.Concat(paths[checker.ClassOrderedLag], paths[checker.ClassUndecided])
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", s.heading(done),
+		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", s.headingWithVersions(done),
 			strings.Join(paths[checker.ClassLinearizable], ", "), strings.Join(behind, ", "), strings.Join(paths[checker.ClassDivergent], ", "), writesLost)
 	}
 	return b.String()
@@ -74,13 +74,13 @@ func summary(done tallies) string {
 //go:embed page.html
 var pageText string
 
-// page is the atlas as a page that needs nothing else.
-func page(done tallies) (string, error) {
+// renderPage is the atlas as a page that needs nothing else.
+func renderPage(done tallies) (string, error) {
 	t, err := template.New("page").Parse(pageText)
 	if err != nil {
 		return "", err
 	}
 	var b strings.Builder
-	err = t.Execute(&b, sections(done))
+	err = t.Execute(&b, buildSections(done))
 	return b.String(), err
 }

@@ -14,17 +14,17 @@ type system struct {
 	settings []string
 	// claims are what the documentation promises of each read path, in words of ours, and of
 	// acknowledged writes.
-	claims []claim
+	claims []documentedGuarantee
 	// length is the duration of a run with one fault.
 	length string
 	// faults that are usual for all are aimed at the leader; these come on top.
 	faults []string
 }
 
-type claim struct{ Path, Says, Page string }
+type documentedGuarantee struct{ Path, Says, Page string }
 
 // summaryName is what the README calls a path, which has no room to explain it.
-func (c claim) summaryName() string {
+func (c documentedGuarantee) summaryName() string {
 	if c.Path == "watch" {
 		return "a cache fed by watches"
 	}
@@ -41,7 +41,7 @@ var systems = []system{
 	{
 		title: "ZooKeeper", name: "zookeeper", software: "zookeeper",
 		settings: []string{""}, length: "20s",
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"get", "one order for all, which a server may be behind", "https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html#ch_zkGuarantees"},
 			{"sync", "may be stale; the newest value is a common assumption", "https://zookeeper.apache.org/doc/current/zookeeperInternals.html"},
 			{"write", "the newest value", "https://zookeeper.apache.org/doc/current/zookeeperInternals.html"},
@@ -53,7 +53,7 @@ var systems = []system{
 	{
 		title: "etcd", name: "etcd", software: "etcd",
 		settings: []string{""}, length: "20s",
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"linearizable", "the newest value", "https://etcd.io/docs/v3.5/learning/api_guarantees/"},
 			{"serializable", "may be stale", "https://etcd.io/docs/v3.5/learning/api_guarantees/"},
 			{"any", "may be stale", "https://etcd.io/docs/v3.5/learning/api_guarantees/"},
@@ -65,7 +65,7 @@ var systems = []system{
 		title: "PostgreSQL", name: "postgres --workload register", software: "postgres",
 		length: "20s", faults: []string{"failover-cut"},
 		settings: []string{"", "--synchronous-commit remote_apply", "--synchronous-commit local"},
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"primary", "the newest value", "https://www.postgresql.org/docs/current/transaction-iso.html"},
 			{"standby", "behind; with remote_apply it shows every acknowledged commit", "https://www.postgresql.org/docs/current/warm-standby.html"},
 			{"any", "not mentioned; one order is a common assumption", ""},
@@ -75,7 +75,7 @@ var systems = []system{
 	{
 		title: "Redis", name: "redis", software: "redis",
 		length: "20s", settings: []string{"", "--wait 1", "--min-replicas-to-write 1"},
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"master", "eventually consistent; the newest value is a common assumption", "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/"},
 			{"replica", "behind; replication does not wait", "https://redis.io/docs/latest/operate/oss_and_stack/management/replication/"},
 			{"any", "the same", "https://redis.io/docs/latest/operate/oss_and_stack/management/replication/"},
@@ -85,7 +85,7 @@ var systems = []system{
 	{
 		title: "NATS", name: "nats", software: "nats",
 		length: "35s", settings: []string{"", "--direct-reads off"},
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"get", "no older value after a newer one", "https://docs.nats.io/nats-concepts/jetstream/key-value-store"},
 			{"leader", "more consistent than get; the newest value is a common assumption", "https://docs.nats.io/nats-concepts/jetstream/key-value-store"},
 			{"watch", "every change, in order", "https://docs.nats.io/nats-concepts/jetstream/key-value-store"},
@@ -95,7 +95,7 @@ var systems = []system{
 	{
 		title: "Kafka with ZooKeeper", name: "kafka-zk", software: "kafka",
 		settings: []string{"--workload leadership"}, length: "25s",
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"broker", "may differ from what ZooKeeper holds", metadata},
 			{"role", "the same", metadata},
 		},
@@ -103,7 +103,7 @@ var systems = []system{
 	{
 		title: "Kafka with KRaft", name: "kafka-kraft", software: "kafka",
 		settings: []string{"--workload leadership"}, length: "25s",
-		claims: []claim{
+		claims: []documentedGuarantee{
 			{"broker", "one log for all, which a broker may be behind", metadata},
 			{"role", "the same", metadata},
 		},
@@ -113,27 +113,27 @@ var systems = []system{
 // struck are the faults that every system has to bear.
 var struck = []string{"none", "isolate-leader", "pause-leader", "kill-leader"}
 
-// summarized leaves out power loss, which several systems do not claim to survive.
-func (s system) summarized() []string { return slices.Concat(struck, s.faults) }
+// summaryFaults leaves out power loss, which several systems do not claim to survive.
+func (s system) summaryFaults() []string { return slices.Concat(struck, s.faults) }
 
-func (s system) columns() []string { return append(s.summarized(), "power-loss-all") }
+func (s system) faultColumns() []string { return append(s.summaryFaults(), "power-loss-all") }
 
-func (s system) trial(settings, fault string) trial {
+func (s system) newTrial(settings, fault string) trial {
 	return trial{strings.TrimSpace(s.name + " " + settings), fault, s.length, s.software}
 }
 
 // readTrials lists all that is run of all systems.
 func readTrials() (all []trial) {
 	for _, s := range systems {
-		all = append(all, s.trials()...)
+		all = append(all, s.allTrials()...)
 	}
 	return all
 }
 
-func (s system) trials() (all []trial) {
+func (s system) allTrials() (all []trial) {
 	for _, settings := range s.settings {
-		for _, fault := range s.columns() {
-			all = append(all, s.trial(settings, fault))
+		for _, fault := range s.faultColumns() {
+			all = append(all, s.newTrial(settings, fault))
 		}
 	}
 	return all

@@ -15,15 +15,15 @@ type tally struct {
 	Seeds    []int    `json:"seeds,omitempty"`
 	Versions []string `json:"versions,omitempty"`
 	// Paths has the reads of each path.
-	Paths map[string]reads `json:"paths,omitempty"`
+	Paths map[string]readTally `json:"paths,omitempty"`
 	// Acknowledged counts writes, of which Lost are gone.
 	Acknowledged int `json:"acknowledged,omitempty"`
 	Lost         int `json:"lost,omitempty"`
 	// Harms are what happened to messages.
-	Harms map[string]harm `json:"harms,omitempty"`
+	Harms map[string]harmTally `json:"harms,omitempty"`
 }
 
-type reads struct {
+type readTally struct {
 	Class checker.Class `json:"class"` // the worst verdict
 	Runs  int           `json:"runs"`  // that had this verdict
 	Reads int           `json:"reads"`
@@ -32,9 +32,9 @@ type reads struct {
 	LagMS float64       `json:"lag_ms,omitempty"` // the longest
 }
 
-type harm struct {
-	Runs int `json:"runs"` // in which it occurred
-	Most int `json:"most"` // in one of them
+type harmTally struct {
+	Runs        int `json:"runs"` // in which it occurred
+	MaxInOneRun int `json:"most"` // in one of them
 }
 
 // classes are the verdicts, the best first.
@@ -42,9 +42,9 @@ var classes = []checker.Class{checker.ClassLinearizable, checker.ClassOrderedLag
 
 // tallyOf sums up one run.
 func tallyOf(seed int, version string, v checker.Verdict) tally {
-	t := tally{Seeds: []int{seed}, Versions: []string{version}, Paths: map[string]reads{}, Harms: map[string]harm{}}
+	t := tally{Seeds: []int{seed}, Versions: []string{version}, Paths: map[string]readTally{}, Harms: map[string]harmTally{}}
 	for name, path := range v.Paths {
-		t.Paths[name] = reads{path.Verdict, 1, path.Reads, path.StaleReads, path.AnomalyCounts["monotonic-reads"], path.StalenessMS.Max}
+		t.Paths[name] = readTally{path.Verdict, 1, path.Reads, path.StaleReads, path.AnomalyCounts["monotonic-reads"], path.StalenessMS.Max}
 	}
 	if v.Lost != nil {
 		t.Acknowledged, t.Lost = v.Lost.Acknowledged, v.Lost.Writes
@@ -55,7 +55,7 @@ func tallyOf(seed int, version string, v checker.Verdict) tally {
 			n += v.AnomalyCounts[kind]
 		}
 		if n > 0 {
-			t.Harms[h.name] = harm{1, n}
+			t.Harms[h.name] = harmTally{1, n}
 		}
 	}
 	return t
@@ -66,24 +66,26 @@ func (t tally) plus(o tally) tally {
 	t.Seeds = slices.Sorted(slices.Values(slices.Concat(t.Seeds, o.Seeds)))
 	t.Versions = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.Versions, o.Versions))))
 	t.Acknowledged, t.Lost = t.Acknowledged+o.Acknowledged, t.Lost+o.Lost
-	t.Paths, t.Harms = join(t.Paths, o.Paths, reads.plus), join(t.Harms, o.Harms, harm.plus)
+	t.Paths, t.Harms = mergeMaps(t.Paths, o.Paths, readTally.plus), mergeMaps(t.Harms, o.Harms, harmTally.plus)
 	return t
 }
 
-func (r reads) plus(o reads) reads {
+func (r readTally) plus(o readTally) readTally {
 	switch rank, other := slices.Index(classes, r.Class), slices.Index(classes, o.Class); {
 	case other > rank:
 		r.Class, r.Runs = o.Class, o.Runs
 	case other == rank:
 		r.Runs += o.Runs
 	}
-	return reads{r.Class, r.Runs, r.Reads + o.Reads, r.Stale + o.Stale, r.Back + o.Back, max(r.LagMS, o.LagMS)}
+	return readTally{r.Class, r.Runs, r.Reads + o.Reads, r.Stale + o.Stale, r.Back + o.Back, max(r.LagMS, o.LagMS)}
 }
 
-func (h harm) plus(o harm) harm { return harm{h.Runs + o.Runs, max(h.Most, o.Most)} }
+func (h harmTally) plus(o harmTally) harmTally {
+	return harmTally{h.Runs + o.Runs, max(h.MaxInOneRun, o.MaxInOneRun)}
+}
 
-// join has what is in either map, and the sum where both have a key.
-func join[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
+// mergeMaps has what is in either map, and the sum where both have a key.
+func mergeMaps[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
 	all := maps.Clone(b)
 	for key, v := range a {
 		if other, ok := b[key]; ok {
@@ -100,7 +102,7 @@ func join[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
 // tallies has the tally of each trial, keyed by the trial's command without a seed.
 type tallies map[string]tally
 
-func (all tallies) of(t trial) tally { return all[t.command()] }
+func (all tallies) forTrial(t trial) tally { return all[t.commandLine()] }
 
 // readTallies reads a file with a line for each trial. There need not be one.
 func readTallies(name string) (tallies, error) {

@@ -29,8 +29,8 @@ type trial struct {
 	software string
 }
 
-// command is what a reader types to repeat the trial, but for a seed.
-func (t trial) command() string {
+// commandLine is what a reader types to repeat the trial, but for a seed.
+func (t trial) commandLine() string {
 	return fmt.Sprintf("stalemate run %s --faults %s --time %s", t.what, t.fault, t.length)
 }
 
@@ -48,14 +48,14 @@ type runner struct {
 	limit  time.Duration
 }
 
-// fill adds the missing runs to the tallies and to their file, several at once, until the time is up.
-func (r runner) fill(ctx context.Context, all tallies, trials []trial) error {
+// runMissingTrials adds the missing runs to the tallies and to their file, several at once, until the time is up.
+func (r runner) runMissingTrials(ctx context.Context, all tallies, trials []trial) error {
 	var jobs []measure.Job[tally]
 	for seed := 1; seed <= r.count; seed++ {
 		for _, t := range trials {
-			if !slices.Contains(all.of(t).Seeds, seed) {
-				do := func(ctx context.Context) (tally, error) { return r.do(ctx, t, seed) }
-				jobs = append(jobs, measure.Job[tally]{Name: fmt.Sprint(t.command(), " --seed ", seed), Do: do})
+			if !slices.Contains(all.forTrial(t).Seeds, seed) {
+				do := func(ctx context.Context) (tally, error) { return r.runTrial(ctx, t, seed) }
+				jobs = append(jobs, measure.Job[tally]{Name: fmt.Sprint(t.commandLine(), " --seed ", seed), Do: do})
 			}
 		}
 	}
@@ -71,9 +71,9 @@ func (r runner) fill(ctx context.Context, all tallies, trials []trial) error {
 	return err
 }
 
-// do does one run.
-func (r runner) do(ctx context.Context, t trial, seed int) (tally, error) {
-	args := append(strings.Fields(t.command())[1:], "--seed", strconv.Itoa(seed), "--store", r.store, "--name", t.name(seed))
+// runTrial does one run.
+func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) {
+	args := append(strings.Fields(t.commandLine())[1:], "--seed", strconv.Itoa(seed), "--store", r.store, "--name", t.name(seed))
 	if err := measure.Run(ctx, exec.Command("bin/stalemate", args...)); err != nil {
 		return tally{}, err
 	}
@@ -82,11 +82,11 @@ func (r runner) do(ctx context.Context, t trial, seed int) (tally, error) {
 	if err := os.RemoveAll(filepath.Join(dir, "nodes")); err != nil {
 		return tally{}, err
 	}
-	return read(dir, t, seed)
+	return readRunTally(dir, t, seed)
 }
 
-// read sums up a run's folder.
-func read(dir string, t trial, seed int) (tally, error) {
+// readRunTally sums up a run's folder.
+func readRunTally(dir string, t trial, seed int) (tally, error) {
 	var info runs.Info
 	var verdict checker.Verdict
 	for name, to := range map[string]any{runs.VerdictFile: &verdict, runs.InfoFile: &info} {
@@ -100,6 +100,6 @@ func read(dir string, t trial, seed int) (tally, error) {
 	}
 	version, _, _ := strings.Cut(info.Versions[t.software], " ") // without what a distribution adds
 	one := tallyOf(seed, version, verdict)
-	one.Trial = t.command()
+	one.Trial = t.commandLine()
 	return one, nil
 }

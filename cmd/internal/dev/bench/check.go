@@ -33,9 +33,9 @@ func fileRows() (rows []fileRow) {
 		{"transactions, strict serializable", "strict-serializable", 1e6, txnStore{}.write},
 	} {
 		rows = append(rows, r,
-			fileRow{r.name + ", spaces", r.holds, r.operations, r.write.as(true, false)},
-			fileRow{r.name + ", strings", r.holds, r.operations, r.write.as(false, true)},
-			fileRow{r.name + ", spaces and strings", r.holds, r.operations, r.write.as(true, true)})
+			fileRow{r.name + ", spaces", r.holds, r.operations, r.write.withStyle(true, false)},
+			fileRow{r.name + ", strings", r.holds, r.operations, r.write.withStyle(false, true)},
+			fileRow{r.name + ", spaces and strings", r.holds, r.operations, r.write.withStyle(true, true)})
 	}
 	rows = append(rows, violationRows("cas, 30 clients, unique values", 0)...)
 	rows = append(rows, violationRows("cas, 30 clients, 5 values", 5)...)
@@ -68,12 +68,12 @@ func violationRows(name string, values int) []fileRow {
 // violated stands for the level of a history that must be found not to be linearizable.
 const violated = ""
 
-// check measures the check of a row's file. It is an error if the answer is wrong.
-func (r fileRow) check(binary, file string) (cost, error) {
+// measureCheck measures the check of a row's file. It is an error if the answer is wrong.
+func (r fileRow) measureCheck(binary, file string) (cost, error) {
 	if r.holds != violated {
-		return measure(binary, "check", file, "--require", r.holds)
+		return measureCommand(binary, "check", file, "--require", r.holds)
 	}
-	c, err := measure(binary, "check", file)
+	c, err := measureCommand(binary, "check", file)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 {
 		return c, nil
 	}
@@ -83,7 +83,7 @@ func (r fileRow) check(binary, file string) (cost, error) {
 // checkFiles measures stalemate check from file to verdict. The largest file has 4 GB.
 func (b *bench) checkFiles() error {
 	rows := slices.DeleteFunc(fileRows(), func(r fileRow) bool { return !b.only.MatchString("file " + r.name) })
-	formats := slices.DeleteFunc(slices.Clone(spellings[1:]), func(s spelling) bool { return !b.only.MatchString("format " + s.name) })
+	formats := slices.DeleteFunc(slices.Clone(spellings[1:]), func(s fileFormat) bool { return !b.only.MatchString("format " + s.name) })
 	levels := slices.DeleteFunc(slices.Clone(levelRows), func(r levelRow) bool { return !b.only.MatchString("level " + r.name) })
 	if len(rows)+len(formats)+len(levels) == 0 {
 		return nil
@@ -135,7 +135,7 @@ func (b *bench) checkTogether(t *table, binary, dir string, rows []fileRow) erro
 	ratiosToOther := make([][]float64, len(rows))
 	for round := range rounds {
 		for n, h := range rows {
-			c, err := h.check(binary, file(n))
+			c, err := h.measureCheck(binary, file(n))
 			if err != nil {
 				return fmt.Errorf("%s: %w", h.name, err)
 			}
@@ -144,7 +144,7 @@ func (b *bench) checkTogether(t *table, binary, dir string, rows []fileRow) erro
 			if b.against == "" {
 				continue
 			}
-			other, err := h.check(b.against, file(n))
+			other, err := h.measureCheck(b.against, file(n))
 			if err != nil {
 				return fmt.Errorf("%s, with %s: %w", h.name, b.against, err)
 			}
@@ -164,7 +164,7 @@ func (b *bench) checkTogether(t *table, binary, dir string, rows []fileRow) erro
 		if b.against != "" {
 			toOther = fmt.Sprintf("%.2f", median.Of(ratiosToOther[n]))
 		}
-		t.row(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio, toOther)
+		t.printRow(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio, toOther)
 	}
 	return nil
 }
@@ -187,8 +187,8 @@ type cost struct {
 	bytes     int64
 }
 
-// measure runs a command. If that ends with an error, the cost is still known.
-func measure(program string, args ...string) (cost, error) {
+// measureCommand runs a command. If that ends with an error, the cost is still known.
+func measureCommand(program string, args ...string) (cost, error) {
 	c, start := exec.Command(program, args...), time.Now()
 	out, err := c.CombinedOutput()
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/median"
 )
 
-// spelling is a format in which one history of registers is saved. In line, $ and a letter stand
+// fileFormat is a format in which one history of registers is saved. In line, $ and a letter stand
 // for a part of an event; see happening.append.
-type spelling struct {
+type fileFormat struct {
 	name, head, line, tail string
 	whole                  bool // a line is an operation
 	merged                 bool // each client has its own file
@@ -27,7 +27,7 @@ type spelling struct {
 const ourLine = `{"index":$i,"time":$t,"process":$p,"type":"$y","f":"$f","key":$k,"value":$v}`
 
 // spellings begins with our JSONL, with which the others are compared.
-var spellings = []spelling{
+var spellings = []fileFormat{
 	{name: "JSONL", line: ourLine},
 	{name: "JSON array", head: "[", line: "$," + ourLine, tail: "]"},
 	{name: "EDN", line: `{:index $i, :time $t, :process $p, :type :$y, :f :$f, :value [$k $e]}`},
@@ -41,13 +41,13 @@ var spellings = []spelling{
 	{name: "JSONL, ten files merged", line: ourLine, merged: true},
 }
 
-// happening is an event, and the operation that it belongs to. The value 0 is none.
-type happening struct {
+// formatEvent is an event, and the operation that it belongs to. The value 0 is none.
+type formatEvent struct {
 	index, time, call, client, key, value int64
 	write, done                           bool
 }
 
-func (h *happening) append(text []byte, part byte, first bool) []byte {
+func (h *formatEvent) append(text []byte, part byte, first bool) []byte {
 	value := func(has bool, none string) []byte {
 		if !has || h.value == 0 {
 			return append(text, none...)
@@ -85,12 +85,12 @@ func (h *happening) append(text []byte, part byte, first bool) []byte {
 
 const spellingClients = 10
 
-// generator returns a generator of a linearizable history of 100 registers, or of one client's part.
-func (s spelling) generator(client int) generator {
+// newGenerator returns a generator of a linearizable history of 100 registers, or of one client's part.
+func (s fileFormat) newGenerator(client int) generator {
 	return func(out *bufio.Writer, operations int) error {
 		random := rand.New(rand.NewPCG(1, 1))
 		parts := strings.Split(s.line, "$")
-		var clients [spellingClients]happening
+		var clients [spellingClients]formatEvent
 		var values [100]int64
 		out.WriteString(s.head)
 		for index, now, begun, first := int64(0), int64(0), int64(0), true; index < 2*int64(operations); {
@@ -107,7 +107,7 @@ func (s spelling) generator(client int) generator {
 				continue
 			default:
 				begun++
-				*h = (happening{call: now, client: int64(c), key: random.Int64N(100), write: random.IntN(2) == 0})
+				*h = (formatEvent{call: now, client: int64(c), key: random.Int64N(100), write: random.IntN(2) == 0})
 				if h.write {
 					h.value = begun
 				}
@@ -130,11 +130,11 @@ func (s spelling) generator(client int) generator {
 	}
 }
 
-// save writes a history into a folder, and returns the arguments that name it and its size.
-func (s spelling) save(dir string, operations int) (args []string, size int64, err error) {
+// saveHistory writes a history into a folder, and returns the arguments that name it and its size.
+func (s fileFormat) saveHistory(dir string, operations int) (args []string, size int64, err error) {
 	for client := 0; client == 0 || (s.merged && client < spellingClients); client++ {
 		name := filepath.Join(dir, fmt.Sprint("history", client))
-		if err := cmp.Or(os.MkdirAll(dir, 0o777), s.generator(client).toFile(name, operations)); err != nil {
+		if err := cmp.Or(os.MkdirAll(dir, 0o777), s.newGenerator(client).toFile(name, operations)); err != nil {
 			return nil, 0, err
 		}
 		info, err := os.Stat(name)
@@ -151,7 +151,7 @@ func (s spelling) save(dir string, operations int) (args []string, size int64, e
 }
 
 // checkFormats measures one history in several formats. Each takes turns with our JSONL.
-func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
+func (b *bench) checkFormats(binary, dir string, formats []fileFormat) error {
 	if len(formats) == 0 {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 	ourDir := filepath.Join(dir, "ours")
 	otherDir := filepath.Join(dir, "other")
 	for _, operations := range b.sizes {
-		ours, ourSize, err := spellings[0].save(ourDir, operations)
+		ours, ourSize, err := spellings[0].saveHistory(ourDir, operations)
 		if err != nil {
 			return err
 		}
@@ -169,24 +169,24 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 		}
 		var all []cost
 		for _, s := range formats {
-			other, size, err := s.save(otherDir, operations)
+			other, size, err := s.saveHistory(otherDir, operations)
 			if err != nil {
 				return err
 			}
 			base, c, err := inTurns(rounds,
-				func() (cost, error) { return measure(binary, append([]string{"check"}, ours...)...) },
-				func() (cost, error) { return measure(binary, append([]string{"check"}, other...)...) })
+				func() (cost, error) { return measureCommand(binary, append([]string{"check"}, ours...)...) },
+				func() (cost, error) { return measureCommand(binary, append([]string{"check"}, other...)...) })
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
-			t.row(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio(c.cpu, base.cpu), ratio(c.bytes, base.bytes))
+			t.printRow(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, formatRatio(c.cpu, base.cpu), formatRatio(c.bytes, base.bytes))
 			all = append(all, base)
 			if os.RemoveAll(otherDir) != nil {
 				return fmt.Errorf("cannot remove %s", otherDir)
 			}
 		}
 		c := medianCost(all)
-		t.row(spellings[0].name, operations, ourSize>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, "", "")
+		t.printRow(spellings[0].name, operations, ourSize>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, "", "")
 	}
 	return os.RemoveAll(ourDir)
 }
@@ -211,4 +211,4 @@ func inTurns(rounds int, first, second func() (cost, error)) (ofFirst, ofSecond 
 	return medianCost(costs[0]), medianCost(costs[1]), nil
 }
 
-func ratio[N ~int64](n, base N) string { return fmt.Sprintf("%.1f", float64(n)/float64(base)) }
+func formatRatio[N ~int64](n, base N) string { return fmt.Sprintf("%.1f", float64(n)/float64(base)) }

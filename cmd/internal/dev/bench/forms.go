@@ -9,9 +9,9 @@ import (
 	"io"
 )
 
-// as returns a generator of the same registers or transactions as other programs write them:
+// withStyle returns a generator of the same registers or transactions as other programs write them:
 // with a space after each colon and comma, and with strings for the numbers that are written.
-func (write generator) as(spaces, strings bool) generator {
+func (write generator) withStyle(spaces, strings bool) generator {
 	return func(out *bufio.Writer, operations int) error {
 		r, w := io.Pipe()
 		defer r.Close()
@@ -21,14 +21,14 @@ func (write generator) as(spaces, strings bool) generator {
 		}()
 		lines := bufio.NewScanner(r)
 		for lines.Scan() {
-			rewrite(out, lines.Bytes(), spaces, strings)
+			writeRestyledLine(out, lines.Bytes(), spaces, strings)
 		}
 		return lines.Err()
 	}
 }
 
-// rewrite writes a line whose last field is the value. Flush tells of errors.
-func rewrite(out *bufio.Writer, line []byte, spaces, strings bool) {
+// writeRestyledLine writes a line whose last field is the value. Flush tells of errors.
+func writeRestyledLine(out *bufio.Writer, line []byte, spaces, strings bool) {
 	value := bytes.Index(line, []byte(`"value":`))
 	quoted := false
 	for i, c := range line {

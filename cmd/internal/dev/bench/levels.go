@@ -23,7 +23,7 @@ type replicatedStore struct {
 }
 
 func (s replicatedStore) write(out *bufio.Writer, operations int) error {
-	const clients, keys, mostLag = 30, 100, 300
+	const clients, keys, maxLag = 30, 100, 300
 	type client struct {
 		process, key, seen int
 		f                  string // of the open operation
@@ -62,7 +62,7 @@ func (s replicatedStore) write(out *bufio.Writer, operations int) error {
 				kind = "info"
 			}
 		default:
-			c.seen = max(c.seen, revision-random.IntN(mostLag))
+			c.seen = max(c.seen, revision-random.IntN(maxLag))
 			for _, written := range slices.Backward(changes[c.key]) {
 				if written.revision <= c.seen {
 					last = written
@@ -117,12 +117,12 @@ func (b *bench) checkLevels(binary, dir string, rows []levelRow) error {
 				return err
 			}
 			base, c, err := inTurns(rounds,
-				func() (cost, error) { return fileRow{holds: violated}.check(binary, file) },
-				func() (cost, error) { return fileRow{holds: string(r.level)}.check(binary, file) })
+				func() (cost, error) { return fileRow{holds: violated}.measureCheck(binary, file) },
+				func() (cost, error) { return fileRow{holds: string(r.level)}.measureCheck(binary, file) })
 			if err != nil {
 				return fmt.Errorf("%s: %w", r.name, err)
 			}
-			t.row(r.name, operations, c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio(c.cpu, base.cpu), ratio(c.bytes, base.bytes))
+			t.printRow(r.name, operations, c.cpu.Round(10*time.Millisecond), c.bytes>>20, formatRatio(c.cpu, base.cpu), formatRatio(c.bytes, base.bytes))
 		}
 	}
 	return nil

@@ -66,7 +66,7 @@ func (b *bench) run() error {
 	if err := b.checkModels(); err != nil || !b.only.MatchString("overhead") {
 		return err
 	}
-	table, err := overhead(20_000)
+	table, err := measureOverhead(20_000)
 	fmt.Fprint(b.out, "\n", table)
 	return err
 }

@@ -64,7 +64,7 @@ func (r modelRow) name() string {
 	return name
 }
 
-func (r modelRow) history() (*histories.History, error) {
+func (r modelRow) generateHistory() (*histories.History, error) {
 	write := generator(r.write)
 	late := 0
 	if r.broken {
@@ -84,10 +84,10 @@ func (r modelRow) history() (*histories.History, error) {
 	return histories.ReadHistory(&text, histories.ReadOptions{})
 }
 
-// A judge answers whether a history keeps the promise of its model.
-type judge func(context.Context, *histories.History) (checker.Answer, error)
+// A checkFunc answers whether a history keeps the promise of its model.
+type checkFunc func(context.Context, *histories.History) (checker.Answer, error)
 
-func checkWith(o checker.Options) judge {
+func checkWith(o checker.Options) checkFunc {
 	return func(ctx context.Context, h *histories.History) (checker.Answer, error) {
 		v, err := checker.CheckContext(ctx, h, o)
 		if ctx.Err() != nil {
@@ -100,12 +100,12 @@ func checkWith(o checker.Options) judge {
 	}
 }
 
-// judges returns our own check and porcupine's, which is nil if the model asks for something
+// checkFuncs returns our own check and porcupine's, which is nil if the model asks for something
 // other than a linearization.
-func (r modelRow) judges() (ours, porcupine judge) {
+func (r modelRow) checkFuncs() (ours, porcupine checkFunc) {
 	o := checker.Options{Model: r.model}
 	if r.model == checker.Bank {
-		o.Default = new(object).balances(0)
+		o.Default = new(object).balancesValue(0)
 	}
 	ours = checkWith(o)
 	switch o.Engine = checker.EnginePorcupine; r.model {
@@ -119,17 +119,17 @@ func (r modelRow) judges() (ours, porcupine judge) {
 	return ours, checkWith(o)
 }
 
-// timed returns the answer of a judge and its CPU time. It is an error if the answer is wrong.
+// timeCheck returns the answer of a judge and its CPU time. It is an error if the answer is wrong.
 // A short check is repeated, and the least time counts.
-func (r modelRow) timed(j judge, h *histories.History, limit time.Duration) (answer checker.Answer, least time.Duration, err error) {
-	for n := 0; n < 5 && least < 200*time.Millisecond; n++ {
+func (r modelRow) timeCheck(j checkFunc, h *histories.History, limit time.Duration) (answer checker.Answer, fastest time.Duration, err error) {
+	for n := 0; n < 5 && fastest < 200*time.Millisecond; n++ {
 		runtime.GC()
 		before := cpuTime()
 		ctx, cancel := untilCPU(before + limit)
 		answer, err = j(ctx, h)
 		cancel()
-		if took := cpuTime() - before; n == 0 || took < least {
-			least = took
+		if took := cpuTime() - before; n == 0 || took < fastest {
+			fastest = took
 		}
 		if err == nil && answer != checker.Undecided && r.broken != (answer == checker.Violated) {
 			err = fmt.Errorf("the answer is %q", answer)
@@ -138,7 +138,7 @@ func (r modelRow) timed(j judge, h *histories.History, limit time.Duration) (ans
 			return answer, 0, fmt.Errorf("%s: %w", r.name(), err)
 		}
 	}
-	return answer, least, nil
+	return answer, fastest, nil
 }
 
 // untilCPU returns a context that ends when this process has used some CPU time. Unlike a
@@ -167,24 +167,24 @@ func (b *bench) checkModels() error {
 		if !b.only.MatchString("model " + r.name()) {
 			continue
 		}
-		h, err := r.history()
+		h, err := r.generateHistory()
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.name(), err)
 		}
-		ours, porcupine := r.judges()
-		answer, took, err := r.timed(ours, h, time.Minute)
+		ours, porcupine := r.checkFuncs()
+		answer, took, err := r.timeCheck(ours, h, time.Minute)
 		if err != nil {
 			return err
 		}
-		own := milliseconds(took)
+		own := formatMilliseconds(took)
 		theirs := "-"
 		ratio := "-"
 		if porcupine != nil {
-			decided, reference, err := r.timed(porcupine, h, max(b.limit, 2*took))
+			decided, reference, err := r.timeCheck(porcupine, h, max(b.limit, 2*took))
 			if err != nil {
 				return fmt.Errorf("porcupine on %w", err)
 			}
-			theirs = milliseconds(reference)
+			theirs = formatMilliseconds(reference)
 			ratio = fmt.Sprintf("%.1f", float64(reference)/float64(took))
 			if decided == checker.Undecided {
 				theirs = "stopped"
@@ -195,12 +195,12 @@ func (b *bench) checkModels() error {
 			own = "undecided"
 			ratio = "-"
 		}
-		t.row(r.name(), r.operations, own, theirs, ratio)
+		t.printRow(r.name(), r.operations, own, theirs, ratio)
 	}
 	return nil
 }
 
-func milliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
+func formatMilliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
 
 // table prints rows as they come, and its head before the first.
 type table struct {
@@ -209,7 +209,7 @@ type table struct {
 	head   []any
 }
 
-func (t *table) row(cells ...any) {
+func (t *table) printRow(cells ...any) {
 	if t.head != nil {
 		fmt.Fprintf(t.out, "\n"+t.format, t.head...)
 		t.head = nil

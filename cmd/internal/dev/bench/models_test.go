@@ -17,11 +17,11 @@ func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
 	scale.Long(t)
 	for _, r := range modelRows(600) {
 		r.clients = min(r.clients, 3)
-		h, err := r.history()
+		h, err := r.generateHistory()
 		if err != nil {
 			t.Fatalf("%s: %v", r.name(), err)
 		}
-		ours, _ := r.judges()
+		ours, _ := r.checkFuncs()
 		if got, err := ours(t.Context(), h); err != nil || got != wanted(r) {
 			t.Errorf("%s: %s, %v", r.name(), got, err)
 		}
@@ -38,7 +38,7 @@ func wanted(r modelRow) checker.Answer {
 func TestPorcupineJudgesLists(t *testing.T) {
 	for _, broken := range []bool{false, true} {
 		r := modelRow{store{model: checker.ListAppend, broken: broken}, 6}
-		h, err := r.history()
+		h, err := r.generateHistory()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +52,7 @@ func TestOtherFormsHaveSpacesAndStrings(t *testing.T) {
 	for _, write := range []generator{store{model: checker.Register, clients: 3, keys: 2}.write, txnStore{}.write} {
 		var text bytes.Buffer
 		out := bufio.NewWriter(&text)
-		if err := write.as(true, true)(out, 200); err != nil || out.Flush() != nil {
+		if err := write.withStyle(true, true)(out, 200); err != nil || out.Flush() != nil {
 			t.Fatal(err)
 		}
 		if !strings.Contains(text.String(), ` "value-`) {

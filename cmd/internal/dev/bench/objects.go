@@ -26,7 +26,7 @@ type store struct {
 func (s store) write(out *bufio.Writer, operations int) error {
 	now := int64(0)
 	recorder := histories.NewRecorderAt(out, func() int64 { now += 1000; return now })
-	p := play{store: s, r: rand.New(rand.NewPCG(1, 1)), objects: make([]object, max(1, s.keys))}
+	p := storeSimulation{store: s, r: rand.New(rand.NewPCG(1, 1)), objects: make([]object, max(1, s.keys))}
 	clients := make([]client, s.clients)
 	for i := range clients {
 		clients[i].Client = recorder.Client()
@@ -40,9 +40,9 @@ func (s store) write(out *bufio.Writer, operations int) error {
 			c.key = p.r.IntN(len(p.objects))
 			c.event = histories.Event{}
 			if s.keys > 0 {
-				c.event.Key = number(c.key)
+				c.event.Key = intValue(c.key)
 			}
-			c.event.F, c.event.Value = p.ask(c)
+			c.event.F, c.event.Value = p.randomRequest(c)
 			c.pending = c.Invoke(c.event)
 		case c.pending == nil:
 		case c.event.Type == 0:
@@ -50,13 +50,13 @@ func (s store) write(out *bufio.Writer, operations int) error {
 			unknown := p.r.IntN(100) < s.unknown
 			lost := unknown && p.r.IntN(2) == 0
 			if !lost {
-				p.apply(c, &p.objects[c.key])
+				p.applyRequest(c, &p.objects[c.key])
 			}
 			if unknown {
 				c.event.Type = histories.Info
 			}
 		default:
-			c.finish()
+			c.completeOperation()
 			open--
 		}
 	}
@@ -75,7 +75,7 @@ type client struct {
 	holds   histories.Value // a lock, or a message to acknowledge
 }
 
-func (c *client) finish() {
+func (c *client) completeOperation() {
 	switch c.event.Type {
 	case histories.OK:
 		c.pending.OK(c.event)
@@ -95,8 +95,8 @@ type object struct {
 	cells    [8]int // the registers of transactions, or what accounts have gained
 }
 
-// play is a store at work.
-type play struct {
+// storeSimulation is a store at work.
+type storeSimulation struct {
 	store
 	r       *rand.Rand
 	objects []object
@@ -105,72 +105,74 @@ type play struct {
 	wrong   bool // the next result that can be wrong is
 }
 
-func number(n int) histories.Value { return histories.Int(int64(n)) }
+func intValue(n int) histories.Value { return histories.Int(int64(n)) }
 
-func integer(v histories.Value) int { n, _ := v.AsInt(); return int(n) }
+func asInt(v histories.Value) int { n, _ := v.AsInt(); return int(n) }
 
-func (p *play) is(models ...checker.Model) bool { return slices.Contains(models, p.model) }
+func (p *storeSimulation) hasModel(models ...checker.Model) bool {
+	return slices.Contains(models, p.model)
+}
 
-// lies reports whether to give the wrong result now.
-func (p *play) lies() (wrong bool) {
+// takeWrongResult reports whether to give the wrong result now.
+func (p *storeSimulation) takeWrongResult() (wrong bool) {
 	wrong = p.wrong
 	p.wrong = false
 	return wrong
 }
 
-func (p *play) fresh() histories.Value {
+func (p *storeSimulation) nextValue() histories.Value {
 	p.written++
 	if p.values > 0 {
-		return number(1 + p.r.IntN(p.values))
+		return intValue(1 + p.r.IntN(p.values))
 	}
-	return number(p.written * 0x9e3779b1 & (1<<31 - 1)) // in no order
+	return intValue(p.written * 0x9e3779b1 & (1<<31 - 1)) // in no order
 }
 
-func (p *play) ask(c *client) (f string, v histories.Value) {
+func (p *storeSimulation) randomRequest(c *client) (f string, v histories.Value) {
 	reads := p.r.IntN(2) == 0
 	cells := len(object{}.cells)
 	switch {
-	case p.is(checker.UniqueIDs):
+	case p.hasModel(checker.UniqueIDs):
 		return "generate", v
-	case p.is(checker.Mutex, checker.FencedLock) && c.holds.IsNil():
+	case p.hasModel(checker.Mutex, checker.FencedLock) && c.holds.IsNil():
 		return "acquire", v
-	case p.is(checker.Mutex, checker.FencedLock):
+	case p.hasModel(checker.Mutex, checker.FencedLock):
 		return "release", v
-	case p.is(checker.AckQueue) && !c.holds.IsNil():
+	case p.hasModel(checker.AckQueue) && !c.holds.IsNil():
 		return "ack", c.holds
-	case p.is(checker.Queue, checker.UnorderedQueue, checker.PriorityQueue, checker.Stack, checker.AckQueue, checker.MessageQueue):
+	case p.hasModel(checker.Queue, checker.UnorderedQueue, checker.PriorityQueue, checker.Stack, checker.AckQueue, checker.MessageQueue):
 		if reads {
 			return "dequeue", v
 		}
-		return "enqueue", p.fresh()
-	case p.is(checker.Registers, checker.RWRegister):
+		return "enqueue", p.nextValue()
+	case p.hasModel(checker.Registers, checker.RWRegister):
 		steps := make([]histories.Value, 1+p.r.IntN(4))
 		for i := range steps {
-			steps[i] = histories.List(histories.String("r"), number(p.r.IntN(cells)), v)
+			steps[i] = histories.List(histories.String("r"), intValue(p.r.IntN(cells)), v)
 			if p.r.IntN(2) == 0 {
-				steps[i] = histories.List(histories.String("w"), number(p.r.IntN(cells)), p.fresh())
+				steps[i] = histories.List(histories.String("w"), intValue(p.r.IntN(cells)), p.nextValue())
 			}
 		}
 		return "txn", histories.List(steps...)
-	case p.is(checker.Set) && p.r.IntN(50) > 0: // reads are long
-		return "add", p.fresh()
-	case p.is(checker.Coordination) && p.r.IntN(50) > 0:
-		return "create", mapOf(histories.String("name"), histories.String("n"+p.fresh().String()))
-	case reads || p.is(checker.Set, checker.Coordination):
+	case p.hasModel(checker.Set) && p.r.IntN(50) > 0: // reads are long
+		return "add", p.nextValue()
+	case p.hasModel(checker.Coordination) && p.r.IntN(50) > 0:
+		return "create", mapOf(histories.String("name"), histories.String("n"+p.nextValue().String()))
+	case reads || p.hasModel(checker.Set, checker.Coordination):
 		return "read", v
-	case p.is(checker.Counter):
-		return "add", number(1 + p.r.IntN(max(1, p.values)))
-	case p.is(checker.Bank):
+	case p.hasModel(checker.Counter):
+		return "add", intValue(1 + p.r.IntN(max(1, p.values)))
+	case p.hasModel(checker.Bank):
 		from := p.r.IntN(cells)
-		return "transfer", mapOf(histories.String("from"), number(from), histories.String("to"), number((from+1+p.r.IntN(cells-1))%cells), histories.String("amount"), number(1+p.r.IntN(5)))
-	case p.is(checker.KeyValue) && p.r.IntN(3) > 0:
-		return "append", histories.String(p.fresh().String() + ";")
-	case p.is(checker.KeyValue):
-		return "write", histories.String(p.fresh().String() + ";")
-	case p.is(checker.CASRegister) && p.r.IntN(2) == 0:
-		return "cas", histories.List(p.objects[c.key].value, p.fresh())
+		return "transfer", mapOf(histories.String("from"), intValue(from), histories.String("to"), intValue((from+1+p.r.IntN(cells-1))%cells), histories.String("amount"), intValue(1+p.r.IntN(5)))
+	case p.hasModel(checker.KeyValue) && p.r.IntN(3) > 0:
+		return "append", histories.String(p.nextValue().String() + ";")
+	case p.hasModel(checker.KeyValue):
+		return "write", histories.String(p.nextValue().String() + ";")
+	case p.hasModel(checker.CASRegister) && p.r.IntN(2) == 0:
+		return "cas", histories.List(p.objects[c.key].value, p.nextValue())
 	}
-	return "write", p.fresh()
+	return "write", p.nextValue()
 }
 
 // mapOf returns the map of keys and values that alternate.
@@ -185,17 +187,17 @@ func mapOf(all ...histories.Value) histories.Value {
 // opening is what each account has at first.
 const opening = 1_000_000
 
-func (o *object) balances(extra int) histories.Value {
+func (o *object) balancesValue(extra int) histories.Value {
 	var all []histories.Value
 	for account, gained := range o.cells {
-		all = append(all, number(account), number(opening+gained+extra))
+		all = append(all, intValue(account), intValue(opening+gained+extra))
 		extra = 0
 	}
 	return mapOf(all...)
 }
 
-// apply turns a client's request into its answer.
-func (p *play) apply(c *client, o *object) {
+// applyRequest turns a client's request into its answer.
+func (p *storeSimulation) applyRequest(c *client, o *object) {
 	e := &c.event
 	parts, _ := e.Value.Elements()
 	switch e.F {
@@ -215,12 +217,12 @@ func (p *play) apply(c *client, o *object) {
 		more, _ := e.Value.AsString()
 		o.value = histories.String(before + more)
 	case "add", "enqueue":
-		o.count += integer(e.Value)
+		o.count += asInt(e.Value)
 		o.elements = append(o.elements, e.Value)
 	case "create":
 		pairs, _ := e.Value.Pairs()
 		o.elements = append(o.elements, pairs[0].Value)
-		e.Value = mapOf(histories.String("zxid"), number(len(o.elements)))
+		e.Value = mapOf(histories.String("zxid"), intValue(len(o.elements)))
 	case "dequeue":
 		e.Value = p.dequeue(o)
 		c.holds = e.Value
@@ -232,46 +234,46 @@ func (p *play) apply(c *client, o *object) {
 	case "acquire":
 		p.acquire(c, o)
 	case "generate":
-		e.Value = p.token(o)
+		e.Value = p.nextFencingToken(o)
 	case "transfer":
 		pairs, _ := e.Value.Pairs() // amount, from, to
-		o.cells[integer(pairs[1].Value)] -= integer(pairs[0].Value)
-		o.cells[integer(pairs[2].Value)] += integer(pairs[0].Value)
+		o.cells[asInt(pairs[1].Value)] -= asInt(pairs[0].Value)
+		o.cells[asInt(pairs[2].Value)] += asInt(pairs[0].Value)
 	case "txn":
-		e.Value = p.transact(o, parts)
+		e.Value = p.applyTransaction(o, parts)
 	}
-	if p.is(checker.VersionedRegister, checker.Leadership) {
+	if p.hasModel(checker.VersionedRegister, checker.Leadership) {
 		e.Version = histories.At(int64(o.count))
 	}
 }
 
-func (p *play) read(o *object) histories.Value {
-	wrong := p.lies()
+func (p *storeSimulation) read(o *object) histories.Value {
+	wrong := p.takeWrongResult()
 	elements := o.elements
 	if wrong && len(elements) > 0 {
 		elements = elements[1:]
 	}
 	switch {
-	case p.is(checker.Bank) && wrong:
-		return o.balances(1)
-	case p.is(checker.Bank):
-		return o.balances(0)
-	case p.is(checker.Set):
+	case p.hasModel(checker.Bank) && wrong:
+		return o.balancesValue(1)
+	case p.hasModel(checker.Bank):
+		return o.balancesValue(0)
+	case p.hasModel(checker.Set):
 		return histories.List(elements...)
-	case p.is(checker.Coordination):
-		return mapOf(histories.String("zxid"), number(len(o.elements)), histories.String("children"), histories.List(elements...))
-	case p.is(checker.Counter) && wrong:
-		return number(o.count / 2)
-	case p.is(checker.Counter):
-		return number(o.count)
+	case p.hasModel(checker.Coordination):
+		return mapOf(histories.String("zxid"), intValue(len(o.elements)), histories.String("children"), histories.List(elements...))
+	case p.hasModel(checker.Counter) && wrong:
+		return intValue(o.count / 2)
+	case p.hasModel(checker.Counter):
+		return intValue(o.count)
 	case wrong:
 		return histories.Nil
 	}
 	return o.value
 }
 
-func (p *play) dequeue(o *object) histories.Value {
-	if !o.value.IsNil() && p.lies() {
+func (p *storeSimulation) dequeue(o *object) histories.Value {
+	if !o.value.IsNil() && p.takeWrongResult() {
 		return o.value // the first one again
 	}
 	if len(o.elements) == 0 {
@@ -279,11 +281,11 @@ func (p *play) dequeue(o *object) histories.Value {
 	}
 	at := 0
 	switch {
-	case p.is(checker.Stack):
+	case p.hasModel(checker.Stack):
 		at = len(o.elements) - 1
-	case p.is(checker.PriorityQueue):
-		at = slices.Index(o.elements, slices.MinFunc(o.elements, func(a, b histories.Value) int { return integer(a) - integer(b) }))
-	case !p.is(checker.Queue):
+	case p.hasModel(checker.PriorityQueue):
+		at = slices.Index(o.elements, slices.MinFunc(o.elements, func(a, b histories.Value) int { return asInt(a) - asInt(b) }))
+	case !p.hasModel(checker.Queue):
 		at = p.r.IntN(len(o.elements))
 	}
 	v := o.elements[at]
@@ -294,34 +296,34 @@ func (p *play) dequeue(o *object) histories.Value {
 	return v
 }
 
-func (p *play) acquire(c *client, o *object) {
+func (p *storeSimulation) acquire(c *client, o *object) {
 	switch {
 	case o.value.IsNil():
 		o.value, c.holds = histories.Bool(true), histories.Bool(true)
-		if p.is(checker.FencedLock) {
-			c.event.Value = p.token(o)
+		if p.hasModel(checker.FencedLock) {
+			c.event.Value = p.nextFencingToken(o)
 		}
-	case p.is(checker.FencedLock) || !p.lies():
+	case p.hasModel(checker.FencedLock) || !p.takeWrongResult():
 		c.event.Type = histories.Fail
 	}
 }
 
-func (p *play) token(o *object) histories.Value {
+func (p *storeSimulation) nextFencingToken(o *object) histories.Value {
 	o.count++
-	if p.lies() {
-		return number(1)
+	if p.takeWrongResult() {
+		return intValue(1)
 	}
-	return number(o.count)
+	return intValue(o.count)
 }
 
-func (p *play) transact(o *object, steps []histories.Value) histories.Value {
+func (p *storeSimulation) applyTransaction(o *object, steps []histories.Value) histories.Value {
 	for i, step := range steps {
 		parts, _ := step.Elements()
-		cell := &o.cells[integer(parts[1])]
+		cell := &o.cells[asInt(parts[1])]
 		if !parts[2].IsNil() {
-			*cell = integer(parts[2])
-		} else if *cell != 0 && (i > 0 || !p.lies()) {
-			steps[i] = histories.List(parts[0], parts[1], number(*cell))
+			*cell = asInt(parts[2])
+		} else if *cell != 0 && (i > 0 || !p.takeWrongResult()) {
+			steps[i] = histories.List(parts[0], parts[1], intValue(*cell))
 		}
 	}
 	return histories.List(steps...)

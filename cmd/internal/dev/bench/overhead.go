@@ -20,10 +20,10 @@ import (
 	"github.com/stalemate-io/stalemate/toys/wire"
 )
 
-// overhead tells, as a table, what the tool itself adds to an operation on a live
+// measureOverhead tells, as a table, what the tool itself adds to an operation on a live
 // system: the recording, and the way to a node that answers at once and back.
 // Whatever an operation takes beyond that is the system's.
-func overhead(operations int) (string, error) {
+func measureOverhead(operations int) (string, error) {
 	dir, err := os.MkdirTemp("", "stalemate-bench")
 	if err != nil {
 		return "", err
@@ -36,12 +36,12 @@ func overhead(operations int) (string, error) {
 	defer file.Close()
 	rec := histories.NewRecorder(file)
 	client := rec.Client()
-	call, closeBoth, err := caller()
+	call, closeBoth, err := startLoopbackCall()
 	if err != nil {
 		return "", err
 	}
 	defer closeBoth()
-	q, a := question(), answer()
+	q, a := sampleRequest(), sampleResponse()
 	codec := wire.New(wire.Cluster{ID: "bench"})
 
 	table := reports.NewTable("what the tool adds to an operation", "median", "p99")
@@ -49,10 +49,10 @@ func overhead(operations int) (string, error) {
 		what string
 		do   func() error
 	}{
-		{"record its invoke and its end in a file", func() error { return record(client, func() error { return nil }) }},
+		{"record its invoke and its end in a file", func() error { return recordRead(client, func() error { return nil }) }},
 		{"question and answer as bytes, written and read", func() error { return bytesOf(codec, q, a) }},
 		{"a call to a node that answers at once, over TCP, in those bytes", call},
-		{"all of it: a recorded call", func() error { return record(client, call) }},
+		{"all of it: a recorded call", func() error { return recordRead(client, call) }},
 	} {
 		times := make([]time.Duration, operations)
 		for i := range times {
@@ -63,7 +63,7 @@ func overhead(operations int) (string, error) {
 			times[i] = time.Since(start)
 		}
 		slices.Sort(times)
-		table.Row(row.what, micros(times[len(times)/2]), micros(times[len(times)*99/100]))
+		table.Row(row.what, formatMicroseconds(times[len(times)/2]), formatMicroseconds(times[len(times)*99/100]))
 	}
 	if err := rec.Close(); err != nil {
 		return "", err
@@ -71,18 +71,18 @@ func overhead(operations int) (string, error) {
 	return table.String(), nil
 }
 
-func micros(d time.Duration) string { return fmt.Sprintf("%.1f µs", float64(d)/1e3) }
+func formatMicroseconds(d time.Duration) string { return fmt.Sprintf("%.1f µs", float64(d)/1e3) }
 
-func question() *protocol.MetadataRequest {
+func sampleRequest() *protocol.MetadataRequest {
 	return &protocol.MetadataRequest{Partition: protocol.Partition{Topic: "t", Index: 3}, Path: protocol.ReadBroker}
 }
 
-func answer() *protocol.MetadataResponse {
+func sampleResponse() *protocol.MetadataResponse {
 	return &protocol.MetadataResponse{Leader: 1, LeaderEpoch: 7, ISR: []int32{1, 2, 3}, Offset: 1234, Controller: "c1"}
 }
 
-// record does something as a recorded read.
-func record(client *histories.Client, do func() error) error {
+// recordRead does something as a recorded read.
+func recordRead(client *histories.Client, do func() error) error {
 	op := client.Invoke(histories.Event{F: "read", Key: histories.String("t-3"), Node: "b1", Path: string(protocol.ReadBroker)})
 	if err := do(); err != nil {
 		op.Info(err)
@@ -109,31 +109,31 @@ func bytesOf(c *wire.Protocol, q *protocol.MetadataRequest, a *protocol.Metadata
 	return err
 }
 
-// prompt is a node that answers at once.
-type prompt struct{}
+// instantNode is a node that answers at once.
+type instantNode struct{}
 
-func (prompt) Start() {}
-func (prompt) Receive(_ node.ID, _ node.Message, reply func(node.Message)) {
+func (instantNode) Start() {}
+func (instantNode) Receive(_ node.ID, _ node.Message, reply func(node.Message)) {
 	if reply != nil {
-		reply(answer())
+		reply(sampleResponse())
 	}
 }
 
-// caller starts a node and a client, and gives a call from one to the other.
-func caller() (call func() error, closeBoth func() error, err error) {
+// startLoopbackCall starts a node and a client, and gives a call from one to the other.
+func startLoopbackCall() (call func() error, closeBoth func() error, err error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, nil, err
 	}
 	server, err := tcp.Start(tcp.Config{
-		Self: "b1", New: func(node.Env) node.Machine { return prompt{} }, Protocol: wire.New(wire.Cluster{}), Listener: l,
+		Self: "b1", New: func(node.Env) node.Machine { return instantNode{} }, Protocol: wire.New(wire.Cluster{}), Listener: l,
 	})
 	if err != nil {
 		return nil, nil, err
 	}
 	client := wire.NewCaller("x1", map[node.ID]string{"b1": l.Addr().String()})
 	call = func() error {
-		_, err := client.Call(context.Background(), "b1", question(), time.Second)
+		_, err := client.Call(context.Background(), "b1", sampleRequest(), time.Second)
 		return err
 	}
 	return call, func() error { return errors.Join(client.Close(), server.Close()) }, nil

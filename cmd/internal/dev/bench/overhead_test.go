@@ -8,7 +8,7 @@ import (
 )
 
 func TestOverheadIsMeasured(t *testing.T) {
-	table, err := overhead(50)
+	table, err := measureOverhead(50)
 	if err != nil {
 		t.Fatal(err)
 	}

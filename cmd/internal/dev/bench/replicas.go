@@ -11,9 +11,9 @@ import (
 	"strconv"
 )
 
-// replicas records the history of three nodes that hold registers without versions. Each round has one write at the
+// replicaHistoryWriter records the history of three nodes that hold registers without versions. Each round has one write at the
 // leader, and one read at every node.
-type replicas struct {
+type replicaHistoryWriter struct {
 	out    *bufio.Writer
 	random *rand.Rand
 	now    int64
@@ -49,14 +49,14 @@ func writeLossyFailovers(out *bufio.Writer, operations int) error {
 	return nil
 }
 
-func newReplicas(out *bufio.Writer, keys int) *replicas {
-	r := &replicas{out: out, random: rand.New(rand.NewPCG(1, 1)), keys: keys, values: [3]map[int]int{{}, {}, {}}}
+func newReplicas(out *bufio.Writer, keys int) *replicaHistoryWriter {
+	r := &replicaHistoryWriter{out: out, random: rand.New(rand.NewPCG(1, 1)), keys: keys, values: [3]map[int]int{{}, {}, {}}}
 	r.recordLeader()
 	return r
 }
 
 // runRound writes a value, which only the nodes that apply it will have, and then reads at every node.
-func (r *replicas) runRound(value int, applies func(node int) bool) {
+func (r *replicaHistoryWriter) runRound(value int, applies func(node int) bool) {
 	key := r.random.IntN(r.keys)
 	r.recordOperation(r.leader, "write", key, strconv.Itoa(value), strconv.Itoa(value))
 	for node := range r.values {
@@ -71,7 +71,7 @@ func (r *replicas) runRound(value int, applies func(node int) bool) {
 	}
 }
 
-func (r *replicas) failOver() {
+func (r *replicaHistoryWriter) failOver() {
 	killed := r.leader
 	r.leader = (r.leader + 1) % len(r.values)
 	r.recordEvent(`"process":"nemesis","type":"info","f":"kill","value":["n%d"]`, killed)
@@ -80,7 +80,7 @@ func (r *replicas) failOver() {
 	r.values[killed] = maps.Clone(r.values[r.leader])
 }
 
-func (r *replicas) readFinalValues() {
+func (r *replicaHistoryWriter) readFinalValues() {
 	r.recordEvent(`"process":"nemesis","type":"info","f":"final-reads"`)
 	keys := slices.Sorted(maps.Keys(r.values[r.leader]))
 	for node := range r.values {
@@ -90,7 +90,7 @@ func (r *replicas) readFinalValues() {
 	}
 }
 
-func (r *replicas) read(node, key int) {
+func (r *replicaHistoryWriter) read(node, key int) {
 	result := "null"
 	if value, exists := r.values[node][key]; exists {
 		result = strconv.Itoa(value)
@@ -98,17 +98,17 @@ func (r *replicas) read(node, key int) {
 	r.recordOperation(node, "read", key, "null", result)
 }
 
-func (r *replicas) recordLeader() {
+func (r *replicaHistoryWriter) recordLeader() {
 	r.recordEvent(`"process":"cluster","type":"info","f":"leads","node":"n%d"`, r.leader)
 }
 
-func (r *replicas) recordOperation(node int, function string, key int, argument, result string) {
+func (r *replicaHistoryWriter) recordOperation(node int, function string, key int, argument, result string) {
 	const format = `"process":%d,"type":"%s","f":"%s","node":"n%d","key":%d,"value":%s`
 	r.recordEvent(format, node, "invoke", function, node, key, argument)
 	r.recordEvent(format, node, "ok", function, node, key, result)
 }
 
-func (r *replicas) recordEvent(fields string, arguments ...any) {
+func (r *replicaHistoryWriter) recordEvent(fields string, arguments ...any) {
 	r.now += 5e6
 	fmt.Fprintf(r.out, "{\"time\":%d,%s}\n", r.now, fmt.Sprintf(fields, arguments...))
 }

@@ -20,10 +20,10 @@ type txnStore struct {
 }
 
 const (
-	txnClients   = 20
-	txnSteps     = 4
-	keysAtOnce   = 10
-	longestOfKey = 32
+	txnClients    = 20
+	txnSteps      = 4
+	keysAtOnce    = 10
+	maxListLength = 32
 )
 
 // txnStep appends an element to a key or, where that is 0, reads the list that is there.
@@ -41,7 +41,7 @@ type txnWriter struct {
 	line   []byte
 }
 
-func (w *txnWriter) event(client int, kind string, steps []txnStep) {
+func (w *txnWriter) writeEvent(client int, kind string, steps []txnStep) {
 	b := fmt.Appendf(w.line[:0], `{"index":%d,"time":%d,"process":%d,"type":"%s","f":"txn","value":[`, w.events, 1000*w.events, client, kind)
 	w.events++
 	for n, step := range steps {
@@ -79,7 +79,7 @@ func (s txnStore) write(out *bufio.Writer, transactions int) error {
 	for begun, busy := 0, 0; begun < transactions || busy > 0; {
 		client := r.IntN(txnClients)
 		if steps := open[client]; steps != nil {
-			w.event(client, s.commit(w, steps), steps)
+			w.writeEvent(client, s.applyTransaction(w, steps), steps)
 			open[client] = nil
 			busy--
 			continue
@@ -88,12 +88,12 @@ func (s txnStore) write(out *bufio.Writer, transactions int) error {
 			continue
 		}
 		if begun == s.fork && s.fork > 0 {
-			w.fork()
+			w.writeLongFork()
 		}
 		var steps []txnStep
 		for range 1 + r.IntN(2*txnSteps-1) {
 			at := r.IntN(keysAtOnce)
-			if w.given[keys[at]] == longestOfKey {
+			if w.given[keys[at]] == maxListLength {
 				keys[at] = len(w.lists)
 				w.lists, w.given = append(w.lists, nil), append(w.given, 0)
 			}
@@ -104,7 +104,7 @@ func (s txnStore) write(out *bufio.Writer, transactions int) error {
 			}
 			steps = append(steps, step)
 		}
-		w.event(client, "invoke", steps)
+		w.writeEvent(client, "invoke", steps)
 		open[client] = steps
 		begun++
 		busy++
@@ -113,9 +113,9 @@ func (s txnStore) write(out *bufio.Writer, transactions int) error {
 	return err
 }
 
-// commit lets a transaction take effect and says how it ends. With skew it reads what was
+// applyTransaction lets a transaction take effect and says how it ends. With skew it reads what was
 // there when it began, and fails if somebody has written one of its keys since.
-func (s txnStore) commit(w *txnWriter, steps []txnStep) string {
+func (s txnStore) applyTransaction(w *txnWriter, steps []txnStep) string {
 	own := map[int][]int{}
 	for n := range steps {
 		step := &steps[n]
@@ -141,8 +141,8 @@ func (s txnStore) commit(w *txnWriter, steps []txnStep) string {
 	return "ok"
 }
 
-// fork has two more clients append to two new keys while two others each see one of both.
-func (w *txnWriter) fork() {
+// writeLongFork has two more clients append to two new keys while two others each see one of both.
+func (w *txnWriter) writeLongFork() {
 	x := len(w.lists)
 	w.lists, w.given = append(w.lists, nil, nil), append(w.given, 1, 1)
 	all := [][]txnStep{
@@ -151,7 +151,7 @@ func (w *txnWriter) fork() {
 	}
 	for _, kind := range []string{"invoke", "ok"} {
 		for client, steps := range all {
-			w.event(txnClients+client, kind, steps)
+			w.writeEvent(txnClients+client, kind, steps)
 		}
 	}
 }

@@ -20,8 +20,8 @@ import (
 // apiSuffix ends the name of a description: export data without positions, compressed.
 const apiSuffix = ".api.gz"
 
-// load returns the packages that other modules can import, as they are on Linux.
-func load(dir string, patterns ...string) (*apidiff.Module, error) {
+// loadPublicAPI returns the packages that other modules can import, as they are on Linux.
+func loadPublicAPI(dir string, patterns ...string) (*apidiff.Module, error) {
 	if len(patterns) == 0 {
 		patterns = []string{"./..."}
 	}
@@ -49,9 +49,9 @@ func load(dir string, patterns ...string) (*apidiff.Module, error) {
 	return m, nil
 }
 
-// record writes the description of the module in dir to a file.
-func record(dir, file string, patterns ...string) error {
-	m, err := load(dir, patterns...)
+// recordAPI writes the description of the module in dir to a file.
+func recordAPI(dir, file string, patterns ...string) error {
+	m, err := loadPublicAPI(dir, patterns...)
 	if err != nil {
 		return err
 	}
@@ -96,9 +96,9 @@ func readAPI(file string) ([]*types.Package, error) {
 	return gcexportdata.ReadBundle(r, token.NewFileSet(), map[string]*types.Package{})
 }
 
-// incompatible returns the changes of the module in dir that break a release described in a
+// incompatibleChanges returns the changes of the module in dir that break a release described in a
 // folder, except for the changes listed in the folder's accepted.txt.
-func incompatible(dir, folder string) (problems []string, err error) {
+func incompatibleChanges(dir, folder string) (problems []string, err error) {
 	files, _ := filepath.Glob(filepath.Join(folder, "*"+apiSuffix))
 	if len(files) == 0 {
 		return nil, fmt.Errorf("%s: expected descriptions of releases, found none", folder)
@@ -107,7 +107,7 @@ func incompatible(dir, folder string) (problems []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	now, err := load(dir)
+	now, err := loadPublicAPI(dir)
 	if err != nil {
 		return nil, err
 	}

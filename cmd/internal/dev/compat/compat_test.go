@@ -28,10 +28,10 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 		"internal/c/c.go": "package c",
 		"accepted.txt":    "# A comment.\nsince v1: ./a.Version: value changed from 1 to 2\n",
 	})
-	if _, err := incompatible(then, then); err == nil {
+	if _, err := incompatibleChanges(then, then); err == nil {
 		t.Error("no error without a description")
 	}
-	if err := record(then, filepath.Join(then, "v1"+apiSuffix)); err != nil {
+	if err := recordAPI(then, filepath.Join(then, "v1"+apiSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	now := module(t, map[string]string{
@@ -44,7 +44,7 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 		"since v1: ./a.Typed: changed from func(int) to func(bool)",
 		"since v1: package example.com/m/b: removed",
 	}
-	if got, err := incompatible(now, then); err != nil || !slices.Equal(got, want) {
+	if got, err := incompatibleChanges(now, then); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }
@@ -52,7 +52,7 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 func TestFilesOfTheListAreNotAdded(t *testing.T) {
 	dir := module(t, map[string]string{"a/old.go": "", "a/new_test.go": "", "b/old.go": "", "bin/built.go": "", "files.txt": "a old\n"})
 	want := []string{"a/new_test.go", "b/old.go"}
-	if got, err := added(dir, filepath.Join(dir, "files.txt")); err != nil || !slices.Equal(got, want) {
+	if got, err := filesNotInList(dir, filepath.Join(dir, "files.txt")); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

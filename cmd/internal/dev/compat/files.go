@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// added returns the Go files below dir that a list does not name. Each line of the list is a
+// filesNotInList returns the Go files below dir that a list does not name. Each line of the list is a
 // folder and its files, without ".go".
-func added(dir, list string) (files []string, err error) {
+func filesNotInList(dir, list string) (files []string, err error) {
 	lines, err := readLines(list)
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ var clientPackages = []string{
 // forbiddenImport returns a chain of imports from a package to one of some directories, or nil. seen has
 // the packages that lead to none.
 func forbiddenImport(pkg string, forbidden []string, imports map[string][]string, seen map[string]bool) []string {
-	if slices.ContainsFunc(forbidden, func(dir string) bool { return pkg == dir || within(pkg, dir) }) {
+	if slices.ContainsFunc(forbidden, func(dir string) bool { return pkg == dir || isBelow(pkg, dir) }) {
 		return []string{pkg}
 	}
 	if seen[pkg] {
@@ -83,9 +83,9 @@ func partOf(pkg string) (part string, layer int) {
 	return "", 0
 }
 
-// misplaced returns the imports that do not point down or that keptFrom forbids, and the packages of internal
+// layeringProblems returns the imports that do not point down or that keptFrom forbids, and the packages of internal
 // that only one other top directory uses. It reads the files of all platforms. Tests may import anything.
-func misplaced(dir string) (problems []string, err error) {
+func layeringProblems(dir string) (problems []string, err error) {
 	files, err := goFiles(dir)
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func misplaced(dir string) (problems []string, err error) {
 	users := map[string][]string{}   // the top directories that import a package
 	imports := map[string][]string{} // of each package, without its tests
 	for _, name := range files {
-		if within(name, "examples") || strings.Contains(name, "/testdata/") {
+		if isBelow(name, "examples") || strings.Contains(name, "/testdata/") {
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, name), nil, parser.ImportsOnly)
@@ -124,7 +124,7 @@ func misplaced(dir string) (problems []string, err error) {
 		}
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(users)) {
-		if by := users[pkg]; within(pkg, "internal") && len(by) == 1 && by[0] != "internal" {
+		if by := users[pkg]; isBelow(pkg, "internal") && len(by) == 1 && by[0] != "internal" {
 			problems = append(problems, fmt.Sprintf("%s: only %s uses it; move it to %[2]s/internal", pkg, by[0]))
 		}
 	}
@@ -136,4 +136,4 @@ func misplaced(dir string) (problems []string, err error) {
 	return problems, nil
 }
 
-func within(name, dir string) bool { return strings.HasPrefix(name, dir+"/") }
+func isBelow(name, dir string) bool { return strings.HasPrefix(name, dir+"/") }

@@ -31,7 +31,7 @@ func TestImportsHaveToPointDown(t *testing.T) {
 		"internal/mine: only checker uses it; move it to checker/internal",
 		"experiment/internal/run: it must not depend on places/docker: experiment/internal/run imports places imports places/docker",
 	}
-	if got, err := misplaced(module(t, files)); err != nil || !slices.Equal(got, want) {
+	if got, err := layeringProblems(module(t, files)); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

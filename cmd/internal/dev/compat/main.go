@@ -35,19 +35,19 @@ func main() {
 func run(args []string) (problems []string, err error) {
 	switch {
 	case len(args) == 1 && args[0] == "api":
-		return incompatible(".", released)
+		return incompatibleChanges(".", released)
 	case len(args) == 1 && args[0] == "layers":
-		return misplaced(".")
+		return layeringProblems(".")
 	case len(args) > 1 && args[0] == "fix":
-		return style(".", args[1:], true)
+		return checkStyle(".", args[1:], true)
 	case len(args) == 1 && (args[0] == "style" || args[0] == "fix"):
-		files, err := added(".", filepath.Join(released, "files.txt"))
+		files, err := filesNotInList(".", filepath.Join(released, "files.txt"))
 		if err != nil {
 			return nil, err
 		}
-		return style(".", files, args[0] == "fix")
+		return checkStyle(".", files, args[0] == "fix")
 	case len(args) > 2 && args[0] == "record":
-		return nil, record(args[2], filepath.Join(released, args[1]+apiSuffix), args[3:]...)
+		return nil, recordAPI(args[2], filepath.Join(released, args[1]+apiSuffix), args[3:]...)
 	}
 	return nil, errors.New("expected api, style, layers, fix [FILE...] or record RELEASE DIR [PKG...]")
 }

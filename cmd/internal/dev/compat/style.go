@@ -31,9 +31,9 @@ type edit struct {
 	text     string
 }
 
-// style returns the findings in some files below dir. With fix, it corrects what it can, and returns
+// checkStyle returns the findings in some files below dir. With fix, it corrects what it can, and returns
 // the rest.
-func style(dir string, files []string, fix bool) (problems []string, err error) {
+func checkStyle(dir string, files []string, fix bool) (problems []string, err error) {
 	for _, name := range files {
 		path := filepath.Join(dir, name)
 		text, err := os.ReadFile(path)

@@ -36,10 +36,10 @@ func TestStyleFindsPackedStatementsAndFixesWhatIsSafe(t *testing.T) {
 		if err := os.WriteFile(path, []byte(source(c.body)), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		if found, err := style(dir, []string{"p.go"}, false); err != nil || len(found) != c.found {
+		if found, err := checkStyle(dir, []string{"p.go"}, false); err != nil || len(found) != c.found {
 			t.Errorf("%s: found %q, %v; want %d", c.body, found, err, c.found)
 		}
-		if left, err := style(dir, []string{"p.go"}, true); err != nil || len(left) != c.left {
+		if left, err := checkStyle(dir, []string{"p.go"}, true); err != nil || len(left) != c.left {
 			t.Errorf("%s: left %q, %v; want %d", c.body, left, err, c.left)
 		}
 		want := source(c.body)

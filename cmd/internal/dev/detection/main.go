@@ -42,7 +42,7 @@ type subject struct {
 // usualFlags are the flags of all systems but Kafka.
 const usualFlags = "--faults isolate-leader,pause-leader --time 30s"
 
-func subjects(zoo, raft string) []subject {
+func allSubjects(zoo, raft string) []subject {
 	usual := func(name string, paths []string, atOnce int, args ...string) subject {
 		return subject{name: name, args: append(args, strings.Fields(usualFlags)...), paths: paths, runs: 20, atOnce: atOnce}
 	}
@@ -73,10 +73,10 @@ func main() {
 	only := flag.String("only", "", "measure only the rows whose system matches this `regexp`; the others stay")
 	sample := flag.Int("sample", 0, "do at most so many `runs` of each system, and leave the page as it is")
 	flag.Parse()
-	measure.Main("detection", func(ctx context.Context) error { return update(ctx, *only, *sample) })
+	measure.Main("detection", func(ctx context.Context) error { return updateTable(ctx, *only, *sample) })
 }
 
-func update(ctx context.Context, only string, sample int) error {
+func updateTable(ctx context.Context, only string, sample int) error {
 	chosen, err := regexp.Compile(only)
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
@@ -90,7 +90,7 @@ func update(ctx context.Context, only string, sample int) error {
 	if err != nil {
 		return err
 	}
-	if err := build(ctx, "examples/raft", filepath.Join(built, "raft")); err != nil {
+	if err := buildModuleCopy(ctx, "examples/raft", filepath.Join(built, "raft")); err != nil {
 		return fmt.Errorf("building examples/raft: %w", err)
 	}
 	page, err := os.ReadFile(pageFile)
@@ -98,7 +98,7 @@ func update(ctx context.Context, only string, sample int) error {
 		return err
 	}
 	table := "| system | path | runs | fail | pass | stale reads | failovers | reads at the old leader |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
-	for _, s := range subjects(zoo, filepath.Join(built, "raft", "raft.yaml")) {
+	for _, s := range allSubjects(zoo, filepath.Join(built, "raft", "raft.yaml")) {
 		if !chosen.MatchString(s.name) {
 			for line := range strings.Lines(string(page)) {
 				if strings.HasPrefix(line, "| "+s.name+" |") {
@@ -110,12 +110,12 @@ func update(ctx context.Context, only string, sample int) error {
 		if sample > 0 {
 			s.runs = min(s.runs, sample)
 		}
-		verdicts, err := s.measure(ctx)
+		verdicts, err := s.runAllSeeds(ctx)
 		if err != nil {
 			return err
 		}
 		for _, path := range s.paths {
-			row := s.row(path, verdicts)
+			row := s.formatRow(path, verdicts)
 			fmt.Print(row)
 			table += row
 		}
@@ -130,8 +130,8 @@ func update(ctx context.Context, only string, sample int) error {
 	return os.WriteFile(pageFile, []byte(text), 0o666)
 }
 
-// build compiles a copy of a Go module.
-func build(ctx context.Context, source, dir string) error {
+// buildModuleCopy compiles a copy of a Go module.
+func buildModuleCopy(ctx context.Context, source, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(source)); err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func build(ctx context.Context, source, dir string) error {
 	return c.Run()
 }
 
-func (s subject) measure(ctx context.Context) (verdicts []*checker.Verdict, err error) {
+func (s subject) runAllSeeds(ctx context.Context) (verdicts []*checker.Verdict, err error) {
 	var jobs []measure.Job[*checker.Verdict]
 	for seed := 1; seed <= s.runs; seed++ {
 		do := func(ctx context.Context) (*checker.Verdict, error) { return s.run(ctx, seed) }
@@ -167,9 +167,9 @@ func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
 	return checker.ParseVerdict(out.Bytes(), s.name)
 }
 
-// row counts the runs. One fails only if an episode names the node that was stale, and on a path that
+// formatRow counts the runs. One fails only if an episode names the node that was stale, and on a path that
 // may lag only if that node was a deposed leader.
-func (s subject) row(path string, verdicts []*checker.Verdict) string {
+func (s subject) formatRow(path string, verdicts []*checker.Verdict) string {
 	var fail, pass int
 	var stale, failovers, asked []int
 	for _, v := range verdicts {

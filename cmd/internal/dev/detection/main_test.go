@@ -13,7 +13,7 @@ func TestARunFailsOnlyIfItNamesTheNode(t *testing.T) {
 			Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 4}, {Reads: 5}}},
 		}
 	}
-	got := subject{name: "store"}.row("get", []*checker.Verdict{
+	got := subject{name: "store"}.formatRow("get", []*checker.Verdict{
 		run(checker.Violated, 7, checker.Episode{Path: "get", Node: "n1"}),
 		run(checker.Violated, 3, checker.Episode{Path: "other", Node: "n1"}),
 		run(checker.Undecided, 0), run(checker.Holds, 0), run(checker.Holds, 1),
@@ -30,7 +30,7 @@ func TestAPathThatMayLagFailsOnlyWithADeposedLeader(t *testing.T) {
 			Episodes: []checker.Episode{{Path: "fetch", Node: "b1", DeposedLeader: deposed}}, Tested: &checker.Tested{},
 		}
 	}
-	got := subject{name: "kafka", mayLag: true}.row("fetch", []*checker.Verdict{run(checker.Violated, true), run(checker.Violated, false), run(checker.Holds, false)})
+	got := subject{name: "kafka", mayLag: true}.formatRow("fetch", []*checker.Verdict{run(checker.Violated, true), run(checker.Violated, false), run(checker.Holds, false)})
 	if want := "| kafka | `fetch` | 3 | 1 | 1 | 0 | 0 | 0 |\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

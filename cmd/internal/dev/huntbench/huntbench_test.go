@@ -21,7 +21,7 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 		confirmed  = `{"what": "a node exits", "line": "The current epoch, 5, is older than the last zxid, 7", "after_ns": 1}`
 		lost       = `{"what": "lost writes", "after_ns": 4}`
 	)
-	for findings, want := range map[string]try{
+	for findings, want := range map[string]huntResult{
 		"":                                    {},
 		known:                                 {},
 		confirmed:                             {},
@@ -35,17 +35,17 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 			t.Fatal(err)
 		}
 		want.Searched, want.Trials, want.Faults = 9, 3, 7
-		if got := (try{}).with(&state, subject{excused: zookeeper2354}); !reflect.DeepEqual(got, want) {
+		if got := (huntResult{}).withHuntState(&state, subject{excused: isZooKeeper2354}); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", findings, got, want)
 		}
 	}
 }
 
 // tried returns a try of three minutes with a finding after each number of seconds, or none for 0.
-func tried(after ...time.Duration) []try {
-	var tries []try
+func tried(after ...time.Duration) []huntResult {
+	var tries []huntResult
 	for i, s := range after {
-		t := try{Seed: i + 1, Limit: 3 * time.Minute, Searched: 3 * time.Minute}
+		t := huntResult{Seed: i + 1, Limit: 3 * time.Minute, Searched: 3 * time.Minute}
 		if s > 0 {
 			t.Symptom, t.After, t.Searched = "lost writes", s*time.Second, s*time.Second
 		}
@@ -57,8 +57,8 @@ func tried(after ...time.Duration) []try {
 
 func TestRows(t *testing.T) {
 	for _, c := range []struct {
-		group group
-		tries []try
+		group subjectGroup
+		tries []huntResult
 		want  string
 	}{
 		{given, nil, "not run |  |  |  |"},
@@ -69,7 +69,7 @@ func TestRows(t *testing.T) {
 		{correct, tried(0, 0), "0/2 | 360 s | 60 |  |"},
 		{correct, tried(0, 190), "1/2 | 370 s | 60 | lost writes |"},
 	} {
-		if got := row(subject{group: c.group, name: "x"}, c.tries); !strings.HasPrefix(got, "| `x` | "+c.want) {
+		if got := formatRow(subject{group: c.group, name: "x"}, c.tries); !strings.HasPrefix(got, "| `x` | "+c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
@@ -77,27 +77,27 @@ func TestRows(t *testing.T) {
 
 func TestAShortMissIsTriedAgainAndTheLatestTryCounts(t *testing.T) {
 	miss, hit := tried(0)[0], tried(10)[0]
-	if !miss.answers(3*time.Minute) || miss.answers(time.Hour) || !hit.answers(time.Hour) {
+	if !miss.coversLimit(3*time.Minute) || miss.coversLimit(time.Hour) || !hit.coversLimit(time.Hour) {
 		t.Error("only a miss with a shorter limit needs another try")
 	}
-	s, file := subjects()[0], filepath.Join(t.TempDir(), resultsFile)
+	s, file := allSubjects()[0], filepath.Join(t.TempDir(), resultsFile)
 	hit.Subject, miss.Subject = s.id(), s.id()
-	for _, next := range []try{hit, miss} {
+	for _, next := range []huntResult{hit, miss} {
 		if err := appendTry(file, next); err != nil {
 			t.Fatal(err)
 		}
 	}
 	all, err := readResults(file)
-	if got := all.of(s); err != nil || len(got) != 1 || !reflect.DeepEqual(got[0], miss) {
+	if got := all.forSubject(s); err != nil || len(got) != 1 || !reflect.DeepEqual(got[0], miss) {
 		t.Errorf("got %+v, %v; want only %+v", got, err, miss)
 	}
-	if got, want := tables(subjects()[:2], all), "Found: 0 of 2. Not run: 1 of 2."; !strings.Contains(got, want) {
+	if got, want := renderTables(allSubjects()[:2], all), "Found: 0 of 2. Not run: 1 of 2."; !strings.Contains(got, want) {
 		t.Errorf("%q is not in %s", want, got)
 	}
 }
 
 func TestPoliciesAreValid(t *testing.T) {
-	for _, s := range subjects() {
+	for _, s := range allSubjects() {
 		if s.policy == "" {
 			continue
 		}
@@ -114,7 +114,7 @@ func TestThePageShowsTheResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	page, err := os.ReadFile(filepath.Join(published, pageFile))
-	if err != nil || !strings.Contains(string(page), tables(subjects(), all)) {
+	if err != nil || !strings.Contains(string(page), renderTables(allSubjects(), all)) {
 		t.Errorf(`the page is out of date (%v): run make hunt-bench HUNT="-seeds 0"`, err)
 	}
 }

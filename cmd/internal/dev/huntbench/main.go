@@ -32,7 +32,7 @@ const (
 )
 
 type options struct {
-	plan
+	benchPlan
 	program, store, results, only string
 	anew                          bool
 }
@@ -57,16 +57,16 @@ func main() {
 		o.store = cmp.Or(o.store, filepath.Join(o.results, "hunts"))
 	}
 	o.store = cmp.Or(o.store, filepath.Join("store", target))
-	measure.Main("huntbench", func(ctx context.Context) error { return update(ctx, o) })
+	measure.Main("huntbench", func(ctx context.Context) error { return updateResults(ctx, o) })
 }
 
-// update makes the missing tries, and prints the tables of the chosen subjects.
-func update(ctx context.Context, o options) error {
+// updateResults makes the missing tries, and prints the tables of the chosen subjects.
+func updateResults(ctx context.Context, o options) error {
 	wanted, err := regexp.Compile(o.only)
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
 	}
-	chosen := slices.DeleteFunc(subjects(), func(s subject) bool { return !wanted.MatchString(s.id()) })
+	chosen := slices.DeleteFunc(allSubjects(), func(s subject) bool { return !wanted.MatchString(s.id()) })
 	if len(chosen) == 0 {
 		return fmt.Errorf("-only: no subject matches %q", o.only)
 	}
@@ -75,7 +75,7 @@ func update(ctx context.Context, o options) error {
 		return err
 	}
 	failed := tryMissing(ctx, o, chosen, done)
-	fmt.Print(tables(chosen, done))
+	fmt.Print(renderTables(chosen, done))
 	return failed
 }
 
@@ -94,18 +94,18 @@ func tryMissing(ctx context.Context, o options, chosen []subject, done results) 
 	if err != nil {
 		return err
 	}
-	var jobs []measure.Job[try]
+	var jobs []measure.Job[huntResult]
 	for seed := 1; seed <= o.seeds; seed++ {
 		for _, s := range chosen {
-			if old, ok := done[s.id()][seed]; s.obstacle != "" || (s.group == virtualPlays && seed > 1) || (ok && old.answers(o.limit(s)) && !o.anew) {
+			if old, ok := done[s.id()][seed]; s.obstacle != "" || (s.group == virtualPlays && seed > 1) || (ok && old.coversLimit(o.timeLimit(s)) && !o.anew) {
 				continue
 			}
-			do := func(ctx context.Context) (try, error) { return r.try(ctx, s, seed, o.limit(s)) }
-			jobs = append(jobs, measure.Job[try]{Name: fmt.Sprint(s.id(), ", seed ", seed), Do: do})
+			do := func(ctx context.Context) (huntResult, error) { return r.runNewHunt(ctx, s, seed, o.timeLimit(s)) }
+			jobs = append(jobs, measure.Job[huntResult]{Name: fmt.Sprint(s.id(), ", seed ", seed), Do: do})
 		}
 	}
-	return measure.All(ctx, jobs, 1, func(name string, t try) error {
-		fmt.Printf("%s: %s after %s, %.0f faults a minute\n", name, cmp.Or(t.Symptom, "nothing"), seconds(cmp.Or(t.After, t.Searched)), perMinute(t.Faults, t.Searched))
+	return measure.All(ctx, jobs, 1, func(name string, t huntResult) error {
+		fmt.Printf("%s: %s after %s, %.0f faults a minute\n", name, cmp.Or(t.Symptom, "nothing"), formatSeconds(cmp.Or(t.After, t.Searched)), perMinute(t.Faults, t.Searched))
 		done.add(t)
 		if err := appendTry(filepath.Join(o.results, resultsFile), t); err != nil {
 			return err
@@ -130,7 +130,7 @@ func writePage(dir string) (results, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := generated.Replace(string(old), target, tables(subjects(), all))
+	text, err := generated.Replace(string(old), target, renderTables(allSubjects(), all))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/median"
 )
 
-// tables returns a table for each group that has one of the subjects.
-func tables(subjects []subject, all results) string {
+// renderTables returns a table for each group that has one of the subjects.
+func renderTables(subjects []subject, all results) string {
 	var text strings.Builder
 	for _, g := range groups {
 		var rows strings.Builder
@@ -22,7 +22,7 @@ func tables(subjects []subject, all results) string {
 			if s.group != g {
 				continue
 			}
-			tries := all.of(s)
+			tries := all.forSubject(s)
 			count++
 			if len(tries) > 0 {
 				tried++
@@ -30,13 +30,13 @@ func tables(subjects []subject, all results) string {
 			if _, ok := timeToFind(tries); ok {
 				found++
 			}
-			alarms += len(symptoms(tries))
+			alarms += len(symptomCells(tries))
 			for _, t := range tries {
 				if t.NoRecovery {
 					unrecovered++
 				}
 			}
-			rows.WriteString(row(s, tries))
+			rows.WriteString(formatRow(s, tries))
 		}
 		if count == 0 {
 			continue
@@ -57,16 +57,16 @@ func tables(subjects []subject, all results) string {
 		}
 		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n%s%s", g.title, sum, header, rows.String())
 	}
-	return text.String() + costs(subjects, all) + samePlays(subjects, all)
+	return text.String() + renderCostTable(subjects, all) + samePlays(subjects, all)
 }
 
 // timeToFind returns the median time to the finding, if most tries found one. A miss counts as longer
 // than any time, and of two middle times the longer one is taken.
-func timeToFind(tries []try) (time.Duration, bool) {
+func timeToFind(tries []huntResult) (time.Duration, bool) {
 	const never = time.Duration(math.MaxInt64)
 	times := slices.Repeat([]time.Duration{never}, len(tries))
 	for i, t := range tries {
-		if t.found() {
+		if t.foundInTime() {
 			times[i] = t.After
 		}
 	}
@@ -85,7 +85,7 @@ const (
 	correctHeader = "| subject | seeds with an alarm | searched | faults a minute | first symptom |\n|---|--:|--:|--:|---|\n"
 )
 
-func row(s subject, tries []try) string {
+func formatRow(s subject, tries []huntResult) string {
 	var cells []string
 	switch {
 	case s.obstacle != "" || len(tries) == 0:
@@ -98,16 +98,16 @@ func row(s subject, tries []try) string {
 	return fmt.Sprintf("| `%s` | %s |\n", s.name, strings.Join(cells, " | "))
 }
 
-func bugCells(tries []try) []string {
+func bugCells(tries []huntResult) []string {
 	var times []time.Duration
 	for _, t := range tries {
-		if t.found() {
+		if t.foundInTime() {
 			times = append(times, t.After)
 		}
 	}
 	middle := "**missed**"
 	if after, ok := timeToFind(tries); ok {
-		middle = seconds(after)
+		middle = formatSeconds(after)
 	}
 	var slowest string
 	switch {
@@ -115,24 +115,24 @@ func bugCells(tries []try) []string {
 	case len(times) < len(tries):
 		slowest = "missed"
 	default:
-		slowest = seconds(slices.Max(times))
+		slowest = formatSeconds(slices.Max(times))
 	}
-	return []string{fmt.Sprintf("%d/%d", len(times), len(tries)), middle, slowest, cmp.Or(symptoms(tries)...)}
+	return []string{fmt.Sprintf("%d/%d", len(times), len(tries)), middle, slowest, cmp.Or(symptomCells(tries)...)}
 }
 
-func correctCells(tries []try) []string {
+func correctCells(tries []huntResult) []string {
 	var faults int
 	var searched time.Duration
 	for _, t := range tries {
 		faults += t.Faults
 		searched += t.Searched
 	}
-	alarms := symptoms(tries)
-	return []string{fmt.Sprintf("%d/%d", len(alarms), len(tries)), seconds(searched), fmt.Sprintf("%.0f", perMinute(faults, searched)), cmp.Or(alarms...)}
+	alarms := symptomCells(tries)
+	return []string{fmt.Sprintf("%d/%d", len(alarms), len(tries)), formatSeconds(searched), fmt.Sprintf("%.0f", perMinute(faults, searched)), cmp.Or(alarms...)}
 }
 
-// symptoms returns what the tries found, also past their limits, as text for a cell.
-func symptoms(tries []try) []string {
+// symptomCells returns what the tries found, also past their limits, as text for a cell.
+func symptomCells(tries []huntResult) []string {
 	var all []string
 	for _, t := range tries {
 		if t.Symptom != "" {
@@ -142,7 +142,7 @@ func symptoms(tries []try) []string {
 	return all
 }
 
-func seconds(d time.Duration) string {
+func formatSeconds(d time.Duration) string {
 	if d < 5*time.Second {
 		return fmt.Sprintf("%.1f s", d.Seconds())
 	}

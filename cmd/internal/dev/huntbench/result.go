@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
-// A try is the result of one hunt.
-type try struct {
+// A huntResult is the result of one hunt.
+type huntResult struct {
 	Subject string        `json:"subject"`
 	Seed    int           `json:"seed"`
 	Began   time.Time     `json:"began"`
@@ -38,8 +38,8 @@ type try struct {
 	NoRecovery bool `json:"no_recovery,omitempty"`
 }
 
-// with returns the try with what a hunt of a subject has found and covered.
-func (t try) with(s *hunt.State, of subject) try {
+// withHuntState returns the try with what a hunt of a subject has found and covered.
+func (t huntResult) withHuntState(s *hunt.State, of subject) huntResult {
 	t.Searched = s.Covered.Time
 	for _, n := range s.Covered.Trials {
 		t.Trials += n
@@ -60,25 +60,25 @@ func (t try) with(s *hunt.State, of subject) try {
 	return t
 }
 
-// found reports whether the finding came in time. A hunt's last trial may end after its limit.
-func (t try) found() bool { return t.Symptom != "" && t.After <= t.Limit }
+// foundInTime reports whether the finding came in time. A hunt's last trial may end after its limit.
+func (t huntResult) foundInTime() bool { return t.Symptom != "" && t.After <= t.Limit }
 
-// answers reports whether the try makes another one with this limit needless.
-func (t try) answers(limit time.Duration) bool { return t.found() || t.Limit >= limit }
+// coversLimit reports whether the try makes another one with this limit needless.
+func (t huntResult) coversLimit(limit time.Duration) bool { return t.foundInTime() || t.Limit >= limit }
 
 // results has the latest try of each subject and seed.
-type results map[string]map[int]try
+type results map[string]map[int]huntResult
 
-func (r results) add(t try) {
+func (r results) add(t huntResult) {
 	if r[t.Subject] == nil {
-		r[t.Subject] = map[int]try{}
+		r[t.Subject] = map[int]huntResult{}
 	}
 	r[t.Subject][t.Seed] = t
 }
 
-// of returns the tries of a subject in the order of their seeds.
-func (r results) of(s subject) []try {
-	return slices.SortedFunc(maps.Values(r[s.id()]), func(a, b try) int { return a.Seed - b.Seed })
+// forSubject returns the tries of a subject in the order of their seeds.
+func (r results) forSubject(s subject) []huntResult {
+	return slices.SortedFunc(maps.Values(r[s.id()]), func(a, b huntResult) int { return a.Seed - b.Seed })
 }
 
 func readResults(file string) (results, error) {
@@ -87,7 +87,7 @@ func readResults(file string) (results, error) {
 }
 
 // appendTry adds a line to the results, so that earlier tries are kept.
-func appendTry(file string, t try) error {
+func appendTry(file string, t huntResult) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 	if err != nil {
 		return err

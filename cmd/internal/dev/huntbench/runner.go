@@ -44,9 +44,9 @@ func newRunner(ctx context.Context, program, store, scratch string) (*runner, er
 	return r, err
 }
 
-// try makes a new hunt, until a finding counts or the time is up.
-func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Duration) (try, error) {
-	t := try{Subject: s.id(), Seed: seed, Began: time.Now().UTC().Truncate(time.Second), Program: r.sum, Limit: limit}
+// runNewHunt makes a new hunt, until a finding counts or the time is up.
+func (r *runner) runNewHunt(ctx context.Context, s subject, seed int, limit time.Duration) (huntResult, error) {
+	t := huntResult{Subject: s.id(), Seed: seed, Began: time.Now().UTC().Truncate(time.Second), Program: r.sum, Limit: limit}
 	dir := filepath.Join(r.store, filepath.FromSlash(s.id()), strconv.Itoa(seed))
 	if err := os.RemoveAll(dir); err != nil {
 		return t, err
@@ -71,19 +71,19 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 		target = []string{r.zoo}
 	}
 	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", limit.String()})
-	state, cpu, err := r.hunt(ctx, s, dir, args)
+	state, cpu, err := r.runHuntCommand(ctx, s, dir, args)
 	if err != nil {
 		return t, err
 	}
 	t.CPU = cpu
-	if t = t.with(state, s); t.Trials == 0 {
+	if t = t.withHuntState(state, s); t.Trials == 0 {
 		return t, fmt.Errorf("no trial has a result: see %s", dir)
 	}
 	return t, nil
 }
 
-// hunt runs the program, with its hunt and its output in dir. It interrupts it at the first finding that counts.
-func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string) (_ *hunt.State, cpu time.Duration, _ error) {
+// runHuntCommand runs the program, with its hunt and its output in dir. It interrupts it at the first finding that counts.
+func (r *runner) runHuntCommand(ctx context.Context, s subject, dir string, args []string) (_ *hunt.State, cpu time.Duration, _ error) {
 	output, err := os.Create(filepath.Join(dir, "output.txt"))
 	if err != nil {
 		return nil, 0, err
@@ -93,7 +93,7 @@ func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string)
 	c.Env = append(os.Environ(), s.bug.Env(), "ISR_TRACE="+os.DevNull) // the log is to give no hints
 	c.Stdout = output
 	c.Stderr = output
-	state, err := measure.Hunt(ctx, c, filepath.Join(dir, "hunt"), func(state *hunt.State) bool { return try{}.with(state, s).Symptom != "" })
+	state, err := measure.Hunt(ctx, c, filepath.Join(dir, "hunt"), func(state *hunt.State) bool { return huntResult{}.withHuntState(state, s).Symptom != "" })
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: see %s", err, output.Name())
 	}

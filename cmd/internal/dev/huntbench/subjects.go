@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// A group of subjects has a table of its own.
-type group struct {
+// A subjectGroup of subjects has a table of its own.
+type subjectGroup struct {
 	name, title string
 	// correct is true if the subjects have no bug, so that a finding is a false alarm.
 	correct bool
@@ -24,41 +24,41 @@ type group struct {
 }
 
 var (
-	given   = group{name: "given", title: "Given bugs"}
-	known   = group{name: "known", title: "Known bugs"}
-	heldOut = group{name: "held-out", title: "Held-out bugs"}
-	inSync  = group{name: "isr", title: "A store of Kafka's design"}
-	guards  = group{name: "toy", title: "Toys without a guard"}
-	correct = group{name: "correct", title: "False alarms", correct: true}
+	given   = subjectGroup{name: "given", title: "Given bugs"}
+	known   = subjectGroup{name: "known", title: "Known bugs"}
+	heldOut = subjectGroup{name: "held-out", title: "Held-out bugs"}
+	inSync  = subjectGroup{name: "isr", title: "A store of Kafka's design"}
+	guards  = subjectGroup{name: "toy", title: "Toys without a guard"}
+	correct = subjectGroup{name: "correct", title: "False alarms", correct: true}
 
-	virtualRaft    = group{name: "virtual-raft", title: "The Raft store in virtual time", virtual: true}
-	virtualInSync  = group{name: "virtual-isr", title: "The store of Kafka's design in virtual time", virtual: true}
-	virtualPaxos   = group{name: "virtual-paxos", title: "The Multi-Paxos store: bugs for tuning", virtual: true}
-	virtualHeldOut = group{name: "virtual-held-out", title: "The Multi-Paxos store: held-out bugs", virtual: true}
-	virtualClocks  = group{name: "virtual-clocks", title: "Leases on wrong clocks", virtual: true}
-	virtualCorrect = group{name: "virtual-correct", title: "False alarms in virtual time", virtual: true, correct: true}
-	virtualPlays   = group{name: "virtual-plays", virtual: true} // see samePlays
+	virtualRaft    = subjectGroup{name: "virtual-raft", title: "The Raft store in virtual time", virtual: true}
+	virtualInSync  = subjectGroup{name: "virtual-isr", title: "The store of Kafka's design in virtual time", virtual: true}
+	virtualPaxos   = subjectGroup{name: "virtual-paxos", title: "The Multi-Paxos store: bugs for tuning", virtual: true}
+	virtualHeldOut = subjectGroup{name: "virtual-held-out", title: "The Multi-Paxos store: held-out bugs", virtual: true}
+	virtualClocks  = subjectGroup{name: "virtual-clocks", title: "Leases on wrong clocks", virtual: true}
+	virtualCorrect = subjectGroup{name: "virtual-correct", title: "False alarms in virtual time", virtual: true, correct: true}
+	virtualPlays   = subjectGroup{name: "virtual-plays", virtual: true} // see samePlays
 
-	groups = []group{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
+	groups = []subjectGroup{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
 )
 
-// A store is one of the planted ones. The zero value is that on Raft.
-type store string
+// A plantedStore is one of the planted ones. The zero value is that on Raft.
+type plantedStore string
 
 const (
 	// isrStore has Kafka's design. Some of its bugs only stop it, so no recovery counts.
-	isrStore   store = "isr"
-	paxosStore store = "paxos"
+	isrStore   plantedStore = "isr"
+	paxosStore plantedStore = "paxos"
 )
 
 // A subject is something to hunt.
 type subject struct {
-	group group
+	group subjectGroup
 	name  string
 	// system is a built-in system and its flags. Without it, the planted store is hunted with bug.
 	system []string
 	bug    planted.Bug
-	store  store
+	store  plantedStore
 	// faults lists the faults for a planted store in virtual time, if not the usual ones.
 	faults string
 	policy string // the text of a policy file, if the system's own promises are not enough
@@ -76,8 +76,8 @@ type subject struct {
 // id names the subject in the results and for -only.
 func (s subject) id() string { return s.group.name + "/" + s.name }
 
-// zookeeper2354 reports whether a crash is ZOOKEEPER-2354, which a kill can cause in 3.9.5.
-func zookeeper2354(s hunt.Symptom) bool {
+// isZooKeeper2354 reports whether a crash is ZOOKEEPER-2354, which a kill can cause in 3.9.5.
+func isZooKeeper2354(s hunt.Symptom) bool {
 	return strings.Contains(s.Line, "is older than the last zxid")
 }
 
@@ -101,9 +101,11 @@ func lateRetry(s hunt.Symptom) bool {
 
 const jumps = "+clock-ahead,+clock-behind"
 
-func drifts(factor float64) string { return fmt.Sprintf("+clock-fast %gx,+clock-slow %[1]gx", factor) }
+func clockDriftFaults(factor float64) string {
+	return fmt.Sprintf("+clock-fast %gx,+clock-slow %[1]gx", factor)
+}
 
-func subjects() []subject {
+func allSubjects() []subject {
 	var all []subject
 	for _, b := range planted.Given {
 		all = append(all, subject{group: given, name: string(b), bug: b})
@@ -130,12 +132,12 @@ func subjects() []subject {
 		all = append(all, subject{group: virtualHeldOut, name: string(b), bug: b, store: paxosStore})
 	}
 	for _, g := range toys.VisibleGuards() {
-		all = append(all, toy(g))
+		all = append(all, unguardedToy(g))
 	}
 	return append(all,
-		subject{group: virtualClocks, name: "drift-1.5x", store: paxosStore, faults: drifts(1.5)},
+		subject{group: virtualClocks, name: "drift-1.5x", store: paxosStore, faults: clockDriftFaults(1.5)},
 		subject{group: virtualClocks, name: string(paxos.WallClockLease), bug: paxos.WallClockLease, store: paxosStore, faults: jumps},
-		subject{group: virtualCorrect, name: "paxos", store: paxosStore, faults: jumps + "," + drifts(1+paxos.MaxDrift)},
+		subject{group: virtualCorrect, name: "paxos", store: paxosStore, faults: jumps + "," + clockDriftFaults(1+paxos.MaxDrift)},
 		subject{group: virtualCorrect, name: "planted"},
 		subject{group: virtualCorrect, name: "planted-unseeded", unseeded: true},
 		subject{group: virtualCorrect, name: "isr", store: isrStore},
@@ -155,21 +157,21 @@ func subjects() []subject {
 		subject{group: correct, name: "isr", store: isrStore},
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
-		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: zookeeper2354},
-		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: requiring("push", "broker", checker.OrderedLag), excused: lateRetry},
+		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: isZooKeeper2354},
+		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: policyRequiring("push", "broker", checker.OrderedLag), excused: lateRetry},
 		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
 		subject{group: correct, name: "kraft-log", system: []string{"kraft", "--on", "local", "--workload", "log", "--guards-on", "data-flush"}},
 	)
 }
 
-// toy returns a toy without a guard. The workload data runs only in the simulator. Of its
+// unguardedToy returns a toy without a guard. The workload data runs only in the simulator. Of its
 // failures, the workload log shows lost writes too, but no stale reads.
-func toy(g toys.VisibleGuard) subject {
+func unguardedToy(g toys.VisibleGuard) subject {
 	s := subject{group: guards, name: g.System + "/" + g.Guard, system: []string{g.System, "--on", "local", "--guards-off", g.Guard}}
 	switch {
 	case g.Workload != toys.Data:
 		s.system = append(s.system, "--workload", g.Workload)
-		s.policy = requiring(g.System, g.Path, g.Broken)
+		s.policy = policyRequiring(g.System, g.Path, g.Broken)
 	case g.Broken == checker.Linearizable:
 		s.obstacle = "its workload runs only in the simulator"
 	default:
@@ -181,18 +183,18 @@ func toy(g toys.VisibleGuard) subject {
 	return s
 }
 
-// requiring returns a policy that requires a level on a path. Most paths of the toys promise nothing.
-func requiring(system, path string, level checker.Level) string {
+// policyRequiring returns a policy that requires a level on a path. Most paths of the toys promise nothing.
+func policyRequiring(system, path string, level checker.Level) string {
 	return fmt.Sprintf("version: 1\nrequire:\n  %s:\n    %s: %s\n", system, path, level)
 }
 
-// A plan says which tries are wanted.
-type plan struct {
+// A benchPlan says which tries are wanted.
+type benchPlan struct {
 	seeds                          int
 	bugFor, virtualFor, correctFor time.Duration
 }
 
-func (p plan) limit(s subject) time.Duration {
+func (p benchPlan) timeLimit(s subject) time.Duration {
 	if s.group.correct {
 		return p.correctFor
 	}

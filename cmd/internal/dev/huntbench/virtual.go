@@ -61,7 +61,7 @@ func keepACoreBusy() (stop func()) {
 }
 
 // tryVirtual completes a try by a hunt in virtual time, whose output and reports go to dir.
-func (r *runner) tryVirtual(ctx context.Context, s subject, t try, dir string) (try, error) {
+func (r *runner) tryVirtual(ctx context.Context, s subject, t huntResult, dir string) (huntResult, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return t, err
@@ -116,7 +116,7 @@ func cpuTime(c *exec.Cmd) time.Duration {
 }
 
 // runAndMeasure runs a program, and notes its memory in a try.
-func runAndMeasure(c *exec.Cmd, t *try) error {
+func runAndMeasure(c *exec.Cmd, t *huntResult) error {
 	if err := c.Start(); err != nil {
 		return err
 	}
@@ -160,24 +160,24 @@ func residentBytes(pid string) (all, largestChild int) {
 	return all, largestChild
 }
 
-// costs returns a table of what the hunts of the correct stores in Go cost.
-func costs(subjects []subject, all results) string {
+// renderCostTable returns a table of what the hunts of the correct stores in Go cost.
+func renderCostTable(subjects []subject, all results) string {
 	var rows strings.Builder
 	for _, s := range subjects {
 		var faults int
 		var cpu time.Duration
 		memory := " | | "
-		for _, t := range all.of(s) {
+		for _, t := range all.forSubject(s) {
 			if t.CPU > 0 {
 				faults += t.Faults
 				cpu += t.CPU
 			}
 			if len(t.MemoryMB) > 0 {
-				memory = fmt.Sprintf("%s | %d | %s", seconds(t.Start), t.LargestMB, strings.Trim(fmt.Sprint(t.MemoryMB), "[]"))
+				memory = fmt.Sprintf("%s | %d | %s", formatSeconds(t.Start), t.LargestMB, strings.Trim(fmt.Sprint(t.MemoryMB), "[]"))
 			}
 		}
 		if s.group.correct && s.system == nil && cpu > 0 {
-			fmt.Fprintf(&rows, "| `%s` | %d | %s | %.0f | %s |\n", s.id(), faults, seconds(cpu), perMinute(faults, cpu), memory)
+			fmt.Fprintf(&rows, "| `%s` | %d | %s | %.0f | %s |\n", s.id(), faults, formatSeconds(cpu), perMinute(faults, cpu), memory)
 		}
 	}
 	if rows.Len() == 0 {
@@ -190,7 +190,7 @@ func costs(subjects []subject, all results) string {
 func samePlays(subjects []subject, all results) string {
 	var rows strings.Builder
 	for _, s := range subjects {
-		if tries := all.of(s); s.group == virtualPlays && len(tries) > 0 {
+		if tries := all.forSubject(s); s.group == virtualPlays && len(tries) > 0 {
 			fmt.Fprintf(&rows, "| `%s` | %d of %d |\n", s.name, tries[0].SamePlays, seedsToPlay)
 		}
 	}

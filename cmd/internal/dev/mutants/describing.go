@@ -52,7 +52,7 @@ func (m *mutant) onlyDescribes() bool {
 	return listed && !slices.Contains(deciding, m.function)
 }
 
-// named reports whether a file is itself among some arguments.
-func named(file string, names []string) bool {
+// isNamedIn reports whether a file is itself among some arguments.
+func isNamedIn(file string, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return path.Clean(filepath.ToSlash(name)) == file })
 }

@@ -12,8 +12,8 @@ import (
 // equivalentFiles explain the mutants that no test needs to catch. Their README gives the format.
 const equivalentFiles = "cmd/internal/dev/mutants/equivalent/*.txt"
 
-// entry is a name in such a file, with its argument.
-type entry struct {
+// equivalentEntry is a name in such a file, with its argument.
+type equivalentEntry struct {
 	place                  string // file and line of the entry
 	file, function, change string
 	argument               string
@@ -25,12 +25,12 @@ const anyChange = "*"
 
 // readEntries reads the files that match a pattern, and finds the mutants of each entry among all.
 // It is an error if an entry has none.
-func readEntries(pattern string, all []*mutant) ([]*entry, error) {
+func readEntries(pattern string, all []*mutant) ([]*equivalentEntry, error) {
 	files, err := filepath.Glob(pattern)
 	if err != nil {
 		return nil, err
 	}
-	var entries []*entry
+	var entries []*equivalentEntry
 	for _, file := range files {
 		more, err := entriesOf(file)
 		if err != nil {
@@ -50,12 +50,12 @@ func readEntries(pattern string, all []*mutant) ([]*entry, error) {
 	return entries, err
 }
 
-func entriesOf(file string) ([]*entry, error) {
+func entriesOf(file string) ([]*equivalentEntry, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
-	var entries, open []*entry // open are the entries that share the next argument
+	var entries, open []*equivalentEntry // open are the entries that share the next argument
 	for n, line := range strings.Split(string(text), "\n") {
 		words := strings.TrimSpace(line)
 		switch indented := !strings.HasPrefix(line, words); {
@@ -70,7 +70,7 @@ func entriesOf(file string) ([]*entry, error) {
 			if len(open) > 0 && open[0].argument != "" {
 				open = nil
 			}
-			e := &entry{place: fmt.Sprintf("%s:%d", file, n+1)}
+			e := &equivalentEntry{place: fmt.Sprintf("%s:%d", file, n+1)}
 			e.file, words, _ = strings.Cut(words, " ")
 			e.function, e.change, _ = strings.Cut(words, ": ")
 			entries, open = append(entries, e), append(open, e)
@@ -81,10 +81,10 @@ func entriesOf(file string) ([]*entry, error) {
 
 // find finds the mutants of an entry among the mutants of the functions with its name. If its file has
 // none and exactly one other file has, the function has moved there.
-func (e *entry) find(candidates []*mutant) error {
+func (e *equivalentEntry) find(candidates []*mutant) error {
 	byFile := map[string][]*mutant{}
 	for _, m := range candidates {
-		if e.change == anyChange || e.change == m.change() {
+		if e.change == anyChange || e.change == m.describeChange() {
 			byFile[m.file] = append(byFile[m.file], m)
 		}
 	}
@@ -105,7 +105,7 @@ func (e *entry) find(candidates []*mutant) error {
 	return nil
 }
 
-// refuted reports whether tests caught all mutants of an entry, so that it explains nothing.
-func (e *entry) refuted() bool {
+// isRefuted reports whether tests caught all mutants of an entry, so that it explains nothing.
+func (e *equivalentEntry) isRefuted() bool {
 	return !slices.ContainsFunc(e.mutants, func(m *mutant) bool { return m.caughtBy == "" })
 }

@@ -58,9 +58,9 @@ func mutantsOf(sources []*source) (all []*mutant) {
 	return all
 }
 
-// within returns the mutants in some files and folders, or all if there are no names. As for the
+// mutantsWithin returns the mutants in some files and folders, or all if there are no names. As for the
 // go command, a folder includes its subfolders only if "/..." follows.
-func within(all []*mutant, names []string) ([]*mutant, error) {
+func mutantsWithin(all []*mutant, names []string) ([]*mutant, error) {
 	if len(names) == 0 {
 		return all, nil
 	}

@@ -47,11 +47,11 @@ type options struct {
 	run, skip, also   string
 	all               bool
 	quick, verbose    bool
-	trial
+	trialSettings
 }
 
 func main() {
-	o := options{roots: roots, equivalents: equivalentFiles, trial: trial{scales: []int{1, 100}, progress: os.Stderr}}
+	o := options{roots: roots, equivalents: equivalentFiles, trialSettings: trialSettings{scales: []int{1, 100}, progress: os.Stderr}}
 	flag.StringVar(&o.part, "part", "1/1", "the part of the mutants to try, such as 2/8")
 	flag.BoolVar(&o.all, "all", false, "also mutate the files that only describe a result")
 	flag.StringVar(&o.only, "only", "", "try only the mutants whose names match this regular expression")
@@ -60,7 +60,7 @@ func main() {
 	flag.StringVar(&o.skip, "skip", "Corpus", "do not run the tests whose names match this regular expression")
 	flag.StringVar(&o.also, "also", "", "more packages whose tests to run, such as ./fromporcupine, separated by spaces")
 	flag.BoolVar(&o.quick, "quick", false, "do not try explained mutants, nor the survivors again alone; may report some that tests catch")
-	flag.DurationVar(&o.longest, "longest", time.Hour, "leave out tests that take more CPU time than this")
+	flag.DurationVar(&o.maxTestCPUTime, "longest", time.Hour, "leave out tests that take more CPU time than this")
 	flag.BoolVar(&o.verbose, "v", false, "name every mutant, with the test that caught it")
 	flag.IntVar(&o.parallel, "p", runtime.NumCPU(), "how many tests run at a time")
 	flag.Func("scales", "percentage of its random histories that a test makes in each round (default 1,100)", func(text string) error {
@@ -77,7 +77,7 @@ func main() {
 	flag.Parse()
 	o.names, o.parallel = flag.Args(), max(o.parallel, 1)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := o.mutate(ctx, os.Stdout)
+	err := o.tryMutants(ctx, os.Stdout)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "mutants:", err)
@@ -93,14 +93,14 @@ var (
 	errRefuted  = errors.New("tests catch what this entry explains: remove it")
 )
 
-// mutate tries the mutants and writes the report. After an error or an interrupt, it reports how far it came.
-func (o options) mutate(ctx context.Context, w io.Writer) error {
+// tryMutants tries the mutants and writes the report. After an error or an interrupt, it reports how far it came.
+func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 	sources, err := readSources(o.roots)
 	if err != nil {
 		return err
 	}
 	all := mutantsOf(sources)
-	if len(all) >= choice.Most {
+	if len(all) >= choice.MaxMutants {
 		return fmt.Errorf("there are %d mutants: raise choice.Most", len(all))
 	}
 	entries, err := readEntries(o.equivalents, all)
@@ -108,7 +108,7 @@ func (o options) mutate(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	known := argumentsOf(entries)
-	mutants, err := o.choose(all)
+	mutants, err := o.selectMutants(all)
 	if err != nil {
 		return err
 	}
@@ -126,14 +126,14 @@ func (o options) mutate(ctx context.Context, w io.Writer) error {
 		packages = append(packages, "./"+root+"/...")
 	}
 	fmt.Fprintf(o.progress, "compiling %d mutants\n", len(mutants))
-	tests, err := compile(ctx, dir, sources, mutants, packages, o.run, skip)
+	tests, err := compileTests(ctx, dir, sources, mutants, packages, o.run, skip)
 	if err != nil {
 		return err
 	}
-	tried := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return o.quick && known.fate(m) == explained })
-	if tests, err = o.together(ctx, tests, tried); err == nil && !o.quick {
-		survivors := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return known.fate(m) != survived })
-		err = o.meet(ctx, tests, survivors, alone)
+	tried := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return o.quick && known.statusOf(m) == explained })
+	if tests, err = o.tryInGroups(ctx, tests, tried); err == nil && !o.quick {
+		survivors := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return known.statusOf(m) != survived })
+		err = o.runTestsOnGroups(ctx, tests, survivors, singletonGroups)
 	}
 	if ctx.Err() != nil {
 		err = errors.New("interrupted")
@@ -144,7 +144,7 @@ func (o options) mutate(ctx context.Context, w io.Writer) error {
 		}
 		err = fmt.Errorf("%w; the mutants that are not caught have not met all tests", err)
 	}
-	left, failed := known.report(w, mutants, o.verbose)
+	left, failed := known.printReport(w, mutants, o.verbose)
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
@@ -152,15 +152,15 @@ func (o options) mutate(ctx context.Context, w io.Writer) error {
 		err = errSurvived
 	}
 	for _, e := range entries {
-		if e.refuted() {
+		if e.isRefuted() {
 			err = errors.Join(err, fmt.Errorf("%s: %w", e.place, errRefuted))
 		}
 	}
 	return err
 }
 
-// choose returns the mutants that the arguments and flags ask for.
-func (o options) choose(all []*mutant) ([]*mutant, error) {
+// selectMutants returns the mutants that the arguments and flags ask for.
+func (o options) selectMutants(all []*mutant) ([]*mutant, error) {
 	only, err := regexp.Compile(o.only)
 	if err != nil {
 		return nil, fmt.Errorf("-only: %w", err)
@@ -173,12 +173,12 @@ func (o options) choose(all []*mutant) ([]*mutant, error) {
 		}
 		left = leftIn(string(report))
 	}
-	mutants, err := within(all, o.names)
+	mutants, err := mutantsWithin(all, o.names)
 	if err != nil {
 		return nil, err
 	}
 	mutants = slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool {
-		return !o.all && m.onlyDescribes() && !named(m.file, o.names) || !only.MatchString(m.name()) || left != nil && !left[m.name()]
+		return !o.all && m.onlyDescribes() && !isNamedIn(m.file, o.names) || !only.MatchString(m.name()) || left != nil && !left[m.name()]
 	})
 	if len(mutants) == 0 {
 		return nil, errors.New("no mutant is among those asked for")

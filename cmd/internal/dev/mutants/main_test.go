@@ -24,10 +24,10 @@ func TestEachMutantOfASampleMeetsItsFate(t *testing.T) {
 	t.Chdir("../../../..")
 	o := options{
 		roots: []string{sample}, equivalents: sample + "/equivalent.txt", part: "1/1", run: ".", skip: "Corpus", verbose: true,
-		trial: trial{scales: []int{1, 2}, parallel: 2, longest: time.Minute, progress: io.Discard},
+		trialSettings: trialSettings{scales: []int{1, 2}, parallel: 2, maxTestCPUTime: time.Minute, progress: io.Discard},
 	}
 	var report strings.Builder
-	if err := o.mutate(t.Context(), &report); !errors.Is(err, errSurvived) || !errors.Is(err, errRefuted) {
+	if err := o.tryMutants(t.Context(), &report); !errors.Is(err, errSurvived) || !errors.Is(err, errRefuted) {
 		t.Errorf("got the error %v, want one about survivors and a wrong entry", err)
 	}
 	want := `caught	line 4	low.go Adult: age >= 18 -> age < 18	by sample.TestAdult
@@ -79,7 +79,7 @@ func TestMutantsAreChosenByFileOrFolder(t *testing.T) {
 	for names, want := range map[string][]*mutant{
 		"": all, "./a/": all[:1], "a/...": all[:2], "ab a/b/y.go a/b": all[1:], "a/y.go": nil,
 	} {
-		if got, err := within(all, strings.Fields(names)); !slices.Equal(got, want) || (err != nil) != (want == nil) {
+		if got, err := mutantsWithin(all, strings.Fields(names)); !slices.Equal(got, want) || (err != nil) != (want == nil) {
 			t.Errorf("%q: got %d mutants and the error %v, want %d mutants", names, len(got), err, len(want))
 		}
 	}
@@ -101,7 +101,7 @@ func TestWhatOnlyDescribesIsMutatedOnRequest(t *testing.T) {
 		{options{all: true}, all},
 	} {
 		c.o.part = "1/1"
-		if got, err := c.o.choose(all); !slices.Equal(got, c.want) {
+		if got, err := c.o.selectMutants(all); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %d mutants and the error %v, want %d mutants", c.o, len(got), err, len(c.want))
 		}
 	}

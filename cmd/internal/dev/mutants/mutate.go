@@ -21,12 +21,12 @@ type mutant struct {
 	caughtBy string // the test that failed, if any did
 }
 
-// change describes a mutant without its place.
-func (m *mutant) change() string { return oneLine(m.old) + " -> " + oneLine(m.new) }
+// describeChange describes a mutant without its place.
+func (m *mutant) describeChange() string { return oneLine(m.old) + " -> " + oneLine(m.new) }
 
 // name identifies a mutant, and does not change when lines above it do. The same change in two
 // places of a function has one name.
-func (m *mutant) name() string { return m.file + " " + m.function + ": " + m.change() }
+func (m *mutant) name() string { return m.file + " " + m.function + ": " + m.describeChange() }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
@@ -65,7 +65,7 @@ func readSource(file string, first int) (*source, error) {
 	}
 	function := ""
 	add := func(n ast.Node, text string) *mutant {
-		m := &mutant{number: first + len(s.mutants), file: file, function: function, line: s.set.Position(n.Pos()).Line, old: s.of(n), new: text}
+		m := &mutant{number: first + len(s.mutants), file: file, function: function, line: s.set.Position(n.Pos()).Line, old: s.textOf(n), new: text}
 		s.mutants = append(s.mutants, m)
 		return m
 	}
@@ -80,13 +80,13 @@ func readSource(file string, first int) (*source, error) {
 				return n.Tok != token.CONST // a constant cannot call a function
 			case *ast.BinaryExpr:
 				if c, ok := comparisons[n.Op]; ok {
-					s.compared[n] = add(n, s.of(n.X)+" "+c.opposite+" "+s.of(n.Y))
+					s.compared[n] = add(n, s.textOf(n.X)+" "+c.opposite+" "+s.textOf(n.Y))
 					if c.neighbour != "" && !neverEqual(n.X, n.Y) {
-						add(n, s.of(n.X)+" "+c.neighbour+" "+s.of(n.Y))
+						add(n, s.textOf(n.X)+" "+c.neighbour+" "+s.textOf(n.Y))
 					}
 				}
 			case *ast.IfStmt:
-				s.dropped[n.Cond] = add(n.Cond, "("+s.of(n.Cond)+") && false")
+				s.dropped[n.Cond] = add(n.Cond, "("+s.textOf(n.Cond)+") && false")
 			}
 			return true
 		})
@@ -104,20 +104,20 @@ func neverEqual(a, b ast.Expr) bool {
 	return is(a, "Invoked") && is(b, "Completed") || is(a, "Completed") && is(b, "Invoked")
 }
 
-// of is the source of a node.
-func (s *source) of(n ast.Node) string { return s.text[s.offset(n.Pos()):s.offset(n.End())] }
+// textOf is the source of a node.
+func (s *source) textOf(n ast.Node) string { return s.text[s.offset(n.Pos()):s.offset(n.End())] }
 
 func (s *source) offset(p token.Pos) int { return s.set.Position(p).Offset }
 
-// mutated is the source with every mutant in it, each behind a call of package choice.
-func (s *source) mutated() string {
+// textWithMutants is the source with every mutant in it, each behind a call of package choice.
+func (s *source) textWithMutants() string {
 	clause := s.offset(s.tree.Name.End())
 	const imports = `; import mutantChoice "github.com/stalemate-io/stalemate/` + choiceDirectory + `"`
-	return s.text[:clause] + imports + s.below(s.tree, clause, len(s.text))
+	return s.text[:clause] + imports + s.mutatedRange(s.tree, clause, len(s.text))
 }
 
-// below is the source from one offset to another, with the mutants below a node.
-func (s *source) below(n ast.Node, from, to int) string {
+// mutatedRange is the source from one offset to another, with the mutants below a node.
+func (s *source) mutatedRange(n ast.Node, from, to int) string {
 	var out strings.Builder
 	ast.Inspect(n, func(child ast.Node) bool {
 		e, ok := child.(ast.Expr)
@@ -125,7 +125,7 @@ func (s *source) below(n ast.Node, from, to int) string {
 			return true
 		}
 		out.WriteString(s.text[from:s.offset(e.Pos())])
-		out.WriteString(s.expression(e))
+		out.WriteString(s.mutatedExpression(e))
 		from = s.offset(e.End())
 		return false
 	})
@@ -133,13 +133,13 @@ func (s *source) below(n ast.Node, from, to int) string {
 	return out.String()
 }
 
-// expression returns the source of an expression with its own mutants and the mutants of its subexpressions.
-func (s *source) expression(e ast.Expr) string {
-	text := s.below(e, s.offset(e.Pos()), s.offset(e.End()))
+// mutatedExpression returns the source of an expression with its own mutants and the mutants of its subexpressions.
+func (s *source) mutatedExpression(e ast.Expr) string {
+	text := s.mutatedRange(e, s.offset(e.Pos()), s.offset(e.End()))
 	if m := s.compared[e]; m != nil {
 		b := e.(*ast.BinaryExpr)
 		if f := comparisons[b.Op].function; f != "" && !neverEqual(b.X, b.Y) {
-			text = fmt.Sprintf("mutantChoice.%s(%d, %s, %s)", f, m.number, s.expression(b.X), s.expression(b.Y))
+			text = fmt.Sprintf("mutantChoice.%s(%d, %s, %s)", f, m.number, s.mutatedExpression(b.X), s.mutatedExpression(b.Y))
 		} else {
 			text = fmt.Sprintf("mutantChoice.Invert(%d, %s)", m.number, text)
 		}

@@ -7,24 +7,26 @@ import (
 	"text/tabwriter"
 )
 
-// fate is what became of a mutant.
-type fate int
+// mutantStatus is what became of a mutant.
+type mutantStatus int
 
 const (
-	caught    fate = iota
-	explained      // it survived, and an entry says why
-	survived       // it differed from the original in tests, and they passed
-	unreached      // it differed in no test
+	caught    mutantStatus = iota
+	explained              // it survived, and an entry says why
+	survived               // it differed from the original in tests, and they passed
+	unreached              // it differed in no test
 	fates
 )
 
-func (f fate) String() string { return [...]string{"caught", "explained", "survived", "unreached"}[f] }
+func (f mutantStatus) String() string {
+	return [...]string{"caught", "explained", "survived", "unreached"}[f]
+}
 
-// arguments has the explanation of each mutant that has one.
-type arguments map[*mutant]string
+// equivalenceReasons has the explanation of each mutant that has one.
+type equivalenceReasons map[*mutant]string
 
-func argumentsOf(entries []*entry) arguments {
-	a := arguments{}
+func argumentsOf(entries []*equivalentEntry) equivalenceReasons {
+	a := equivalenceReasons{}
 	for _, e := range entries {
 		for _, m := range e.mutants {
 			a[m] = e.argument
@@ -33,7 +35,7 @@ func argumentsOf(entries []*entry) arguments {
 	return a
 }
 
-func (a arguments) fate(m *mutant) fate {
+func (a equivalenceReasons) statusOf(m *mutant) mutantStatus {
 	switch {
 	case m.caughtBy != "":
 		return caught
@@ -45,13 +47,13 @@ func (a arguments) fate(m *mutant) fate {
 	return unreached
 }
 
-// report names the mutants that need a test, or all if verbose, and counts the mutants of each file. It
+// printReport names the mutants that need a test, or all if verbose, and counts the mutants of each file. It
 // returns how many need a test.
-func (a arguments) report(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
+func (a equivalenceReasons) printReport(w io.Writer, mutants []*mutant, verbose bool) (int, error) {
 	var files []string
 	counts := map[string][fates]int{}
 	for _, m := range mutants {
-		f := a.fate(m)
+		f := a.statusOf(m)
 		switch {
 		case f == survived || f == unreached:
 			fmt.Fprintf(w, "%v\tline %d\t%s\n", f, m.line, m.name())

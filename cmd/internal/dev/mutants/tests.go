@@ -36,9 +36,9 @@ func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
 // choiceDirectory is where the overlay puts package choice. The checks may not import it from below cmd/internal.
 const choiceDirectory = "internal/mutantchoice"
 
-// compile builds the tests of each package that uses a file of the mutants, and lists the tests that
+// compileTests builds the tests of each package that uses a file of the mutants, and lists the tests that
 // match a pattern. The files are replaced through -overlay, so nothing changes outside dir.
-func compile(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string, skip *regexp.Regexp) ([]*test, error) {
+func compileTests(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string, skip *regexp.Regexp) ([]*test, error) {
 	replace := map[string]string{choiceDirectory + "/choice.go": "cmd/internal/dev/mutants/choice/choice.go"}
 	mutated := map[string]bool{}
 	for n, s := range sources {
@@ -46,7 +46,7 @@ func compile(ctx context.Context, dir string, sources []*source, mutants []*muta
 			continue
 		}
 		replace[s.file] = filepath.Join(dir, fmt.Sprint(n, ".go"))
-		if err := os.WriteFile(replace[s.file], []byte(s.mutated()), 0o600); err != nil {
+		if err := os.WriteFile(replace[s.file], []byte(s.textWithMutants()), 0o600); err != nil {
 			return nil, err
 		}
 		mutated[path.Dir(s.file)] = true
@@ -61,7 +61,7 @@ func compile(ctx context.Context, dir string, sources []*source, mutants []*muta
 	}
 	// A line for each test binary: its folder, its module, and all that it imports.
 	const format = `{{if and (eq .Name "main") (not .Match)}}{{.Dir}}{{"\t"}}{{.Module.Path}}{{range .Deps}}{{"\t"}}{{.}}{{end}}{{end}}`
-	list, err := output(exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f", format}, packages...)...))
+	list, err := commandOutput(exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f", format}, packages...)...))
 	if err != nil {
 		return nil, err
 	}
@@ -75,10 +75,10 @@ func compile(ctx context.Context, dir string, sources []*source, mutants []*muta
 			continue
 		}
 		folder, binary := fields[0], filepath.Join(dir, fmt.Sprint(n, ".test"))
-		if _, err := output(exec.CommandContext(ctx, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, folder)); err != nil {
+		if _, err := commandOutput(exec.CommandContext(ctx, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, folder)); err != nil {
 			return nil, err
 		}
-		names, err := output(exec.CommandContext(ctx, binary, "-test.list", pattern))
+		names, err := commandOutput(exec.CommandContext(ctx, binary, "-test.list", pattern))
 		if err != nil {
 			return nil, err
 		}
@@ -91,8 +91,8 @@ func compile(ctx context.Context, dir string, sources []*source, mutants []*muta
 	return tests, nil
 }
 
-// output runs a command, and returns its standard output.
-func output(c *exec.Cmd) (string, error) {
+// commandOutput runs a command, and returns its standard output.
+func commandOutput(c *exec.Cmd) (string, error) {
 	out, err := c.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w\n%s", c, err, exit.Stderr)
@@ -100,8 +100,8 @@ func output(c *exec.Cmd) (string, error) {
 	return string(out), err
 }
 
-// outcome is the result of one run of a test.
-type outcome struct {
+// testOutcome is the result of one run of a test.
+type testOutcome struct {
 	failed  bool
 	killed  bool // for using too much CPU time
 	cost    time.Duration
@@ -109,29 +109,29 @@ type outcome struct {
 }
 
 const (
-	mostMemory = 3 << 20          // of one run, in kilobytes
-	longWait   = 30 * time.Second // for the CPU: less than any timeout that a test expects not to reach
+	maxMemoryKB   = 3 << 20          // of one run, in kilobytes
+	maxWaitForCPU = 30 * time.Second // for the CPU: less than any timeout that a test expects not to reach
 )
 
 // run runs a test with some mutants on. A run that hangs is ended by a limit on its CPU time, or
 // by Go's detection of deadlocks. Neither uses the clock. The checks' own timeout does, so a run
 // that fails after a long wait is repeated, twice at most.
-func (t *test) run(ctx context.Context, mutants []*mutant, limit time.Duration, flags ...string) (outcome, error) {
+func (t *test) run(ctx context.Context, mutants []*mutant, limit time.Duration, flags ...string) (testOutcome, error) {
 	for tries := 1; ; tries++ {
 		began := time.Now()
 		o, err := t.runOnce(ctx, mutants, limit, flags)
-		if err != nil || !o.failed || o.killed || time.Since(began)-o.cost < longWait || tries == 3 {
+		if err != nil || !o.failed || o.killed || time.Since(began)-o.cost < maxWaitForCPU || tries == 3 {
 			return o, err
 		}
 	}
 }
 
-func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Duration, flags []string) (outcome, error) {
+func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Duration, flags []string) (testOutcome, error) {
 	var numbers strings.Builder
 	for _, m := range mutants {
 		fmt.Fprint(&numbers, m.number, " ")
 	}
-	script := fmt.Sprintf(`ulimit -c 0; ulimit -t %d; ulimit -d %d; exec "$@"`, limit/time.Second, mostMemory)
+	script := fmt.Sprintf(`ulimit -c 0; ulimit -t %d; ulimit -d %d; exec "$@"`, limit/time.Second, maxMemoryKB)
 	c := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh", t.binary, "-test.run", "^" + t.name + "$", "-test.failfast", "-test.short"}, flags...)...)
 	c.Dir = t.folder
 	c.Env = append(os.Environ(), choice.Variable+"="+numbers.String(), scale.Variable+"="+t.percent,
@@ -140,10 +140,10 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 	c.Stderr = &stderr
 	err := c.Run()
 	if c.ProcessState == nil || ctx.Err() != nil {
-		return outcome{}, errors.Join(err, ctx.Err())
+		return testOutcome{}, errors.Join(err, ctx.Err())
 	}
 	state := c.ProcessState
-	o := outcome{failed: !state.Success(), killed: !state.Exited(), cost: state.UserTime() + state.SystemTime(), differs: map[int]bool{}}
+	o := testOutcome{failed: !state.Success(), killed: !state.Exited(), cost: state.UserTime() + state.SystemTime(), differs: map[int]bool{}}
 	for line := range strings.Lines(stderr.String()) {
 		var n int
 		if _, err := fmt.Sscanf(line, choice.Differs, &n); err == nil {
@@ -153,8 +153,8 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 	return o, nil
 }
 
-// record runs a test without a mutant, and notes its cost and whether it makes random histories.
-func (t *test) record(ctx context.Context, percent int, limit time.Duration) (outcome, error) {
+// runBaseline runs a test without a mutant, and notes its cost and whether it makes random histories.
+func (t *test) runBaseline(ctx context.Context, percent int, limit time.Duration) (testOutcome, error) {
 	t.percent = strconv.Itoa(percent)
 	log := t.binary + "." + t.name // of the variables and files that the test uses
 	o, err := t.run(ctx, nil, limit+time.Second, "-test.testlogfile", log)

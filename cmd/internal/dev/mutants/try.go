@@ -23,26 +23,26 @@ import (
 // So a mutant is only ever caught alone. But in a group, one mutant can hide what another does.
 // The survivors therefore meet their tests once more, alone.
 
-// trial is how mutants are tried.
-type trial struct {
-	scales   []int // for each round, the percentage of its random histories that a test makes
-	parallel int
-	longest  time.Duration // tests that take more CPU time are left out
-	progress io.Writer
+// trialSettings is how mutants are tried.
+type trialSettings struct {
+	scales         []int // for each round, the percentage of its random histories that a test makes
+	parallel       int
+	maxTestCPUTime time.Duration // tests that take more CPU time are left out
+	progress       io.Writer
 }
 
-// together lets the mutants meet the tests in groups. It returns the tests of all rounds.
-func (tr trial) together(ctx context.Context, tests []*test, mutants []*mutant) (all []*test, err error) {
+// tryInGroups lets the mutants meet the tests in groups. It returns the tests of all rounds.
+func (tr trialSettings) tryInGroups(ctx context.Context, tests []*test, mutants []*mutant) (all []*test, err error) {
 	for _, percent := range tr.scales {
 		if !slices.ContainsFunc(mutants, func(m *mutant) bool { return m.caughtBy == "" }) {
 			break
 		}
 		fmt.Fprintf(tr.progress, "recording %d tests with %d%% of their histories\n", len(tests), percent)
 		record := func(ctx context.Context, t *test) error {
-			o, err := t.record(ctx, percent, tr.longest)
+			o, err := t.runBaseline(ctx, percent, tr.maxTestCPUTime)
 			switch {
 			case err != nil:
-			case o.killed || o.cost > tr.longest:
+			case o.killed || o.cost > tr.maxTestCPUTime:
 				t.random = false // more histories would take longer still
 				fmt.Fprintf(tr.progress, "leaving out %v, which takes too long\n", t)
 			case o.failed:
@@ -52,11 +52,11 @@ func (tr trial) together(ctx context.Context, tests []*test, mutants []*mutant) 
 			}
 			return err
 		}
-		if err := each(ctx, tr.parallel, tests, record); err != nil {
+		if err := forEachParallel(ctx, tr.parallel, tests, record); err != nil {
 			return nil, err
 		}
 		slices.SortStableFunc(tests, func(a, b *test) int { return cmp.Compare(a.cost, b.cost) })
-		if err := tr.meet(ctx, tests, mutants, inGroups); err != nil {
+		if err := tr.runTestsOnGroups(ctx, tests, mutants, inGroups); err != nil {
 			return nil, err
 		}
 		all = append(all, tests...)
@@ -71,23 +71,23 @@ func (tr trial) together(ctx context.Context, tests []*test, mutants []*mutant) 
 	return all, nil
 }
 
-// meet runs each test on the groups of the mutants that differ in it and are not yet caught.
-func (tr trial) meet(ctx context.Context, tests []*test, mutants []*mutant, groups func([]*mutant) [][]*mutant) error {
+// runTestsOnGroups runs each test on the groups of the mutants that differ in it and are not yet caught.
+func (tr trialSettings) runTestsOnGroups(ctx context.Context, tests []*test, mutants []*mutant, groups func([]*mutant) [][]*mutant) error {
 	for n, t := range tests {
 		met := slices.DeleteFunc(slices.Clone(mutants), func(m *mutant) bool { return m.caughtBy != "" || !t.differs[m.number] })
 		if len(met) == 0 {
 			continue
 		}
 		fmt.Fprintf(tr.progress, "test %d of %d, %v (%v): %d mutants\n", n+1, len(tests), t, t.cost.Round(time.Millisecond), len(met))
-		if err := each(ctx, tr.parallel, groups(met), t.try); err != nil {
+		if err := forEachParallel(ctx, tr.parallel, groups(met), t.tryGroup); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// alone makes a group of each mutant.
-func alone(mutants []*mutant) [][]*mutant { return slices.Collect(slices.Chunk(mutants, 1)) }
+// singletonGroups makes a group of each mutant.
+func singletonGroups(mutants []*mutant) [][]*mutant { return slices.Collect(slices.Chunk(mutants, 1)) }
 
 // inGroups makes groups that are likely to pass: the more tests its mutants have passed, the
 // larger a group is.
@@ -103,8 +103,8 @@ func inGroups(mutants []*mutant) (groups [][]*mutant) {
 	return groups
 }
 
-// try runs a test on a group of mutants, and on parts of it until each has passed or is caught.
-func (t *test) try(ctx context.Context, group []*mutant) error {
+// tryGroup runs a test on a group of mutants, and on parts of it until each has passed or is caught.
+func (t *test) tryGroup(ctx context.Context, group []*mutant) error {
 	if len(group) == 0 {
 		return nil
 	}
@@ -140,16 +140,16 @@ func (t *test) try(ctx context.Context, group []*mutant) error {
 		}
 	default:
 		for half := range slices.Chunk(reached, (len(reached)+1)/2) {
-			if err := t.try(ctx, half); err != nil {
+			if err := t.tryGroup(ctx, half); err != nil {
 				return err
 			}
 		}
 	}
-	return t.try(ctx, hidden)
+	return t.tryGroup(ctx, hidden)
 }
 
-// each calls f for all items, several at a time, until one call fails.
-func each[T any](ctx context.Context, parallel int, items []T, f func(context.Context, T) error) error {
+// forEachParallel calls f for all items, several at a time, until one call fails.
+func forEachParallel[T any](ctx context.Context, parallel int, items []T, f func(context.Context, T) error) error {
 	calls, ctx := errgroup.WithContext(ctx)
 	calls.SetLimit(parallel)
 	for _, item := range items {

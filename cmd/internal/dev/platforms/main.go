@@ -22,7 +22,7 @@ var (
 	parsed sync.Map // *ast.File by name
 )
 
-func parse(files *token.FileSet, name string, text []byte) (*ast.File, error) {
+func parseCached(files *token.FileSet, name string, text []byte) (*ast.File, error) {
 	if f, ok := parsed.Load(name); ok {
 		return f.(*ast.File), nil
 	}
@@ -44,7 +44,7 @@ func main() {
 		found, err := packages.Load(&packages.Config{
 			Mode:      packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesSizes,
 			Fset:      files,
-			ParseFile: parse,
+			ParseFile: parseCached,
 			Tests:     true,
 			Env:       append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch),
 		}, "./...")

@@ -26,8 +26,8 @@ type runner struct {
 
 type attempt = measure.Job[result]
 
-// attempts lists all measurements, the short ones first.
-func (r runner) attempts() []attempt {
+// allAttempts lists all measurements, the short ones first.
+func (r runner) allAttempts() []attempt {
 	var schedules, hunts []attempt
 	for _, b := range bugs {
 		if b.schedule != "" || b.flags != "" {
@@ -44,11 +44,11 @@ func (r runner) attempts() []attempt {
 	}
 	for _, s := range surveys {
 		hunts = append(hunts, attempt{Name: s.name(), Do: func(ctx context.Context) (result, error) {
-			state, err := r.search(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
+			state, err := r.runNewHunt(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
 			if err != nil {
 				return result{}, err
 			}
-			return searched(state), nil
+			return summarizeHunt(state), nil
 		}})
 	}
 	return append(schedules, hunts...)
@@ -76,14 +76,14 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 
 // compare plays a schedule on the version that has a bug and, if that shows it, on the fixed one.
 func (r runner) compare(ctx context.Context, b bug, flags []string, into *result) (err error) {
-	if into.Affected, err = r.play(ctx, b, b.affected, flags); err == nil && into.Affected.Shown > 0 {
-		into.Fixed, err = r.play(ctx, b, b.fixed, flags)
+	if into.Affected, err = r.runVersion(ctx, b, b.affected, flags); err == nil && into.Affected.Shown > 0 {
+		into.Fixed, err = r.runVersion(ctx, b, b.fixed, flags)
 	}
 	return err
 }
 
-// play runs one version several times. A run without a verdict is tried again, a few times.
-func (r runner) play(ctx context.Context, b bug, version string, flags []string) (t tally, err error) {
+// runVersion runs one version several times. A run without a verdict is tried again, a few times.
+func (r runner) runVersion(ctx context.Context, b bug, version string, flags []string) (t tally, err error) {
 	store := filepath.Join(r.store, b.id)
 	for failures := 0; t.Runs < r.runs; {
 		args := slices.Concat([]string{"run", b.system}, flags, []string{"--server-version", version, "--policy", "none", "--store", store})
@@ -97,7 +97,7 @@ func (r runner) play(ctx context.Context, b bug, version string, flags []string)
 			}
 			continue
 		}
-		shown, onlyKnown, err := b.judge(dir)
+		shown, onlyKnown, err := b.classifyRun(dir)
 		if err != nil {
 			return t, err
 		}
@@ -124,23 +124,23 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 	matching := func(s *hunt.State) int {
 		return slices.IndexFunc(s.Findings, func(f *hunt.Finding) bool {
 			_, run := s.Replay(f)
-			shown, _, _ := b.judge(run) // a run that failed has no verdict
+			shown, _, _ := b.classifyRun(run) // a run that failed has no verdict
 			return shown && !f.Known
 		})
 	}
 	affected := server{b.system, b.affected}
-	state, err := r.search(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
+	state, err := r.runNewHunt(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
 	if err != nil {
 		return result{}, err
 	}
-	got := searched(state)
+	got := summarizeHunt(state)
 	i := matching(state)
 	if i < 0 {
 		return got, nil
 	}
 	got.Seen = true
 	got.Searched = state.Findings[i].After
-	if state, err = r.shrink(ctx, affected, state, i); err != nil {
+	if state, err = r.shrinkFinding(ctx, affected, state, i); err != nil {
 		return got, err
 	}
 	replay, _ := state.Replay(state.Findings[0])
@@ -154,17 +154,17 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 
 func (r runner) huntDir(s server) string { return filepath.Join(r.store, "hunt-"+s.system+s.version) }
 
-// search runs a new hunt without shrinking, until the time is up or enough reports true.
-func (r runner) search(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
+// runNewHunt runs a new hunt without shrinking, until the time is up or enough reports true.
+func (r runner) runNewHunt(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
 	if err := os.RemoveAll(r.huntDir(s)); err != nil {
 		return nil, err
 	}
-	return r.hunt(ctx, s, limit, 0, enough)
+	return r.runHuntCommand(ctx, s, limit, 0, enough)
 }
 
-// shrink resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
+// shrinkFinding resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
 // rounds. It drops the other findings, which would take as long each.
-func (r runner) shrink(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
+func (r runner) shrinkFinding(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
 	state.Findings = state.Findings[i : i+1]
 	state.Finished = false
 	text, err := json.Marshal(state)
@@ -174,11 +174,11 @@ func (r runner) shrink(ctx context.Context, s server, state *hunt.State, i int) 
 	if err != nil {
 		return nil, err
 	}
-	return r.hunt(ctx, s, state.Spent, r.shrinkFor, func(s *hunt.State) bool { return s.Findings[0].Trial.Rounds > 1 })
+	return r.runHuntCommand(ctx, s, state.Spent, r.shrinkFor, func(s *hunt.State) bool { return s.Findings[0].Trial.Rounds > 1 })
 }
 
-// hunt begins or resumes a hunt, and interrupts it once enough reports true.
-func (r runner) hunt(ctx context.Context, s server, limit, shrinkFor time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
+// runHuntCommand begins or resumes a hunt, and interrupts it once enough reports true.
+func (r runner) runHuntCommand(ctx context.Context, s server, limit, shrinkFor time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
 	args := []string{"hunt", s.system, "--time", limit.String(), "--shrink-for", shrinkFor.String(), "--repeat", "0", "--policy", "none"}
 	if s.version != "" {
 		args = append(args, "--server-version", s.version)
@@ -188,8 +188,8 @@ func (r runner) hunt(ctx context.Context, s server, limit, shrinkFor time.Durati
 	return measure.Hunt(ctx, c, r.huntDir(s), enough)
 }
 
-// searched sums up a hunt.
-func searched(s *hunt.State) result {
+// summarizeHunt sums up a hunt.
+func summarizeHunt(s *hunt.State) result {
 	got := result{Searched: s.Covered.Time}
 	for _, n := range s.Covered.Trials {
 		got.Trials += n

@@ -37,12 +37,12 @@ var bugs = []bug{
 	{
 		id: "ZOOKEEPER-4925", source: zookeeperPulls + "2254", effect: "a server misses committed writes",
 		system: "zookeeper", affected: "3.9.3", fixed: "3.9.4", schedule: "zookeeper-4925",
-		symptom: anomaly("fork", "regress", "stuck"),
+		symptom: anomalyPattern("fork", "regress", "stuck"),
 	},
 	{
 		id: "ZOOKEEPER-4785", source: zookeeperPulls + "2111", effect: "acknowledged writes are lost",
 		system: "zookeeper", affected: "3.9.1", fixed: "3.9.2", schedule: "zookeeper-4785",
-		symptom: anomaly("log-lost"),
+		symptom: anomalyPattern("log-lost"),
 		lacks:   "A follower must lose power between saving its epoch and its log, and the other servers with the writes must be down in its next election.",
 	},
 	{
@@ -59,24 +59,24 @@ var bugs = []bug{
 	{
 		id: "ZOOKEEPER-2355", source: zookeeperPulls + "112", effect: "an ephemeral node outlives its session",
 		system: "zookeeper", affected: "3.4.10", fixed: "3.4.11", schedule: "zookeeper-2355",
-		symptom: anomaly("orphan"),
+		symptom: anomalyPattern("orphan"),
 		lacks:   "A version without ZOOKEEPER-2845. That bug makes nearly every trial diverge, and a hunt keeps only the first run with each symptom.",
 	},
 	{
 		id: "ZOOKEEPER-2845", source: zookeeperPulls + "453", effect: "a server keeps changes that were never committed",
 		system: "zookeeper", affected: "3.4.11", fixed: "3.4.12", schedule: "zookeeper-2845",
-		symptom: anomaly("conflict"),
+		symptom: anomalyPattern("conflict"),
 	},
 	{
 		id: "ZOOKEEPER-3145", source: zookeeperCommits + "42ea26b75", effect: "a watch is missed",
-		system: "zookeeper", affected: "3.5.9", fixed: "3.6.0", symptom: anomaly("missed-watch", "conflict"),
-		unless: anomaly("lost", "orphan", "phantom", "undeleted"), // it changes a parent's pzxid, but no children
+		system: "zookeeper", affected: "3.5.9", fixed: "3.6.0", symptom: anomalyPattern("missed-watch", "conflict"),
+		unless: anomalyPattern("lost", "orphan", "phantom", "undeleted"), // it changes a parent's pzxid, but no children
 		lacks:  "A fault that holds a snapshot between a parent and its children. Other bugs of 3.5.9 make many trials diverge.",
 	},
 	{
 		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
 		system: "kafka-kraft", affected: "4.0.0", fixed: "4.1.0", schedule: "kafka-kip-966",
-		symptom: anomaly("lost-write", "inconsistent-offsets"),
+		symptom: anomalyPattern("lost-write", "inconsistent-offsets"),
 	},
 	{
 		id: "KAFKA-15489", source: kafkaIssues + "KAFKA-15489", effect: "two controllers are active",
@@ -98,18 +98,18 @@ var bugs = []bug{
 	{
 		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",
 		system: "etcd", affected: "3.5.4", fixed: "3.5.5", schedule: "etcd-14370",
-		symptom: anomaly("log-lost", "inconsistent-offsets", "offset-reused"),
+		symptom: anomalyPattern("log-lost", "inconsistent-offsets", "offset-reused"),
 	},
 	{
 		id: "etcd-15271", source: etcdIssues + "15271", effect: "a watch goes back in time",
 		system: "etcd", affected: "3.5.7", fixed: "3.5.8", schedule: "etcd-15271",
 		lacks:   "A schedule that repeats it. The member of a watch must get a snapshot, which few trials bring about.",
-		symptom: anomaly("nonmonotonic-poll", "int-nonmonotonic-poll"),
+		symptom: anomalyPattern("nonmonotonic-poll", "int-nonmonotonic-poll"),
 	},
 	{
 		id: "etcd-18089", source: etcdIssues + "18089", effect: "a watch misses a delete after a compaction",
 		system: "etcd", affected: "3.5.15", fixed: "3.5.16", flags: "--workload log --compact --size 1 --time 15s",
-		symptom: anomaly("poll-skip"),
+		symptom: anomalyPattern("poll-skip"),
 	},
 	{
 		id: "NATS-4320", source: "https://github.com/nats-io/nats-server/pull/4319", effect: "two conditional writes both succeed",

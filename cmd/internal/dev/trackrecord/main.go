@@ -36,11 +36,11 @@ func main() {
 	only := flag.String("only", "", "make only the attempts whose name matches this `pattern`, such as 'ZOOKEEPER-4925 hunt'")
 	anew := flag.Bool("anew", false, "repeat attempts that have a result")
 	flag.Parse()
-	measure.Main("trackrecord", func(ctx context.Context) error { return update(ctx, r, *only, *anew) })
+	measure.Main("trackrecord", func(ctx context.Context) error { return runMissingAttempts(ctx, r, *only, *anew) })
 }
 
-// update makes the missing attempts. One that fails to run does not stop the others.
-func update(ctx context.Context, r runner, only string, anew bool) error {
+// runMissingAttempts makes the missing attempts. One that fails to run does not stop the others.
+func runMissingAttempts(ctx context.Context, r runner, only string, anew bool) error {
 	wanted, err := regexp.Compile(only)
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
@@ -49,19 +49,19 @@ func update(ctx context.Context, r runner, only string, anew bool) error {
 	if err != nil {
 		return err
 	}
-	missing := slices.DeleteFunc(r.attempts(), func(a attempt) bool {
+	missing := slices.DeleteFunc(r.allAttempts(), func(a attempt) bool {
 		_, known := done[a.Name]
 		return (known && !anew) || !wanted.MatchString(a.Name)
 	})
 	failed := measure.All(ctx, missing, 1, func(name string, got result) error {
 		got.Attempt = name
-		return save(got)
+		return saveResults(got)
 	})
-	return errors.Join(failed, save())
+	return errors.Join(failed, saveResults())
 }
 
-// save adds results to the results on disk, which another process may have changed, and writes the page.
-func save(news ...result) error {
+// saveResults adds results to the results on disk, which another process may have changed, and writes the page.
+func saveResults(news ...result) error {
 	all, err := readResults(resultsFile)
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func save(news ...result) error {
 	if err != nil {
 		return err
 	}
-	text, err := page(string(old), all)
+	text, err := renderPage(string(old), all)
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
 )
 
-// page returns the page with new tables.
-func page(old string, all results) (string, error) {
+// renderPage returns the page with new tables.
+func renderPage(old string, all results) (string, error) {
 	text, err := generated.Replace(old, "track-record", bugTable(all)+missTable(all)+surveyTable(all))
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", pageFile, err)
@@ -24,10 +24,10 @@ func bugTable(all results) string {
 	found := 0
 	for _, b := range bugs {
 		written, hunted := all[b.scheduleName()], all[b.huntName()]
-		if written.attributed() || hunted.attributed() {
+		if written.isExplainedByBug() || hunted.isExplainedByBug() {
 			reproduced++
 		}
-		if hunted.attributed() {
+		if hunted.isExplainedByBug() {
 			found++
 		}
 		fmt.Fprintf(&rows, "| [%s](%s) | %s | %s | %s | %s | %s |\n",
@@ -37,13 +37,13 @@ func bugTable(all results) string {
 		"| bug | effect | affected | unaided hunt | written schedule | fixed version |\n|---|---|---|---|---|---|\n" + rows.String()
 }
 
-func (t tally) shown() string { return fmt.Sprintf("%d of %d", t.Shown, t.Runs) }
+func (t tally) formatShown() string { return fmt.Sprintf("%d of %d", t.Shown, t.Runs) }
 
 func huntCell(r result) string {
 	if r.Earlier.Runs == 0 {
 		return latestHunt(r)
 	}
-	return fmt.Sprintf("%s; seen in %s earlier hunts", latestHunt(r), r.Earlier.shown())
+	return fmt.Sprintf("%s; seen in %s earlier hunts", latestHunt(r), r.Earlier.formatShown())
 }
 
 func latestHunt(r result) string {
@@ -56,10 +56,10 @@ func latestHunt(r result) string {
 		return "not run"
 	case !r.Seen:
 		return fmt.Sprintf("missed%s, in %d trials", after, r.Trials)
-	case r.attributed():
-		return fmt.Sprintf("**found**%s; repeats %s", after, r.Affected.shown())
+	case r.isExplainedByBug():
+		return fmt.Sprintf("**found**%s; repeats %s", after, r.Affected.formatShown())
 	}
-	return fmt.Sprintf("symptom%s, not attributed; repeats %s", after, r.Affected.shown())
+	return fmt.Sprintf("symptom%s, not attributed; repeats %s", after, r.Affected.formatShown())
 }
 
 func scheduleCell(b bug, r result) string {
@@ -67,15 +67,15 @@ func scheduleCell(b bug, r result) string {
 	switch {
 	case r.Attempt == "":
 		return "none"
-	case r.attributed():
+	case r.isExplainedByBug():
 		word = "**reproduced**"
 	case r.Affected.Shown > 0:
 		word = "symptom, not attributed"
 	}
 	if b.schedule == "" {
-		return fmt.Sprintf("%s without faults: %s with `%s`", word, r.Affected.shown(), b.flags)
+		return fmt.Sprintf("%s without faults: %s with `%s`", word, r.Affected.formatShown(), b.flags)
 	}
-	return fmt.Sprintf("%s: [%s](../../%s)", word, r.Affected.shown(), b.scheduleFile())
+	return fmt.Sprintf("%s: [%s](../../%s)", word, r.Affected.formatShown(), b.scheduleFile())
 }
 
 func fixedCell(b bug, written, hunted result) string {
@@ -94,7 +94,7 @@ func fixedCell(b bug, written, hunted result) string {
 func missTable(all results) string {
 	text := "\n## Misses\n\n| bug | what is lacking |\n|---|---|\n"
 	for _, b := range bugs {
-		if b.lacks != "" && !all[b.huntName()].attributed() {
+		if b.lacks != "" && !all[b.huntName()].isExplainedByBug() {
 			text += fmt.Sprintf("| %s | %s |\n", b.id, b.lacks)
 		}
 	}

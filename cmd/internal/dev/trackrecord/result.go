@@ -29,9 +29,9 @@ type tally struct {
 	Passed int `json:"passed"`
 }
 
-// attributed reports whether the bug explains the result: the schedule shows its symptom, and the
+// isExplainedByBug reports whether the bug explains the result: the schedule shows its symptom, and the
 // fixed version never does and passes most runs.
-func (r result) attributed() bool {
+func (r result) isExplainedByBug() bool {
 	return r.Affected.Shown > 0 && r.Fixed.Shown == 0 && 2*r.Fixed.Passed > r.Fixed.Runs
 }
 

@@ -18,15 +18,15 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// anomaly matches a promise that one of these kinds of anomalies broke.
-func anomaly(kinds ...string) *regexp.Regexp {
+// anomalyPattern matches a promise that one of these kinds of anomalies broke.
+func anomalyPattern(kinds ...string) *regexp.Regexp {
 	return regexp.MustCompile(`(?m)^(` + strings.Join(kinds, "|") + `)$`)
 }
 
-// judge reports whether a run shows the bug's symptom, and whether it has only known behaviour.
+// classifyRun reports whether a run shows the bug's symptom, and whether it has only known behaviour.
 // The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that did
 // not restart.
-func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
+func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
 	text, err := os.ReadFile(filepath.Join(run, runs.VerdictFile))
 	if err != nil {
 		return false, false, err

@@ -21,10 +21,10 @@ func TestThePageShowsTheResults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err := page(string(old), all); err != nil || text != string(old) {
+	if text, err := renderPage(string(old), all); err != nil || text != string(old) {
 		t.Errorf("%s is out of date (%v): run make track-record", pageFile, err)
 	}
-	for _, a := range (runner{}).attempts() {
+	for _, a := range (runner{}).allAttempts() {
 		delete(all, a.Name)
 	}
 	for name := range all {
@@ -67,20 +67,20 @@ func TestASymptomMayBeInTheLogOfANode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for symptom, want := range map[string]bool{"EOFException": true, "last zxid": false} {
-		if shown, _, err := (bug{symptom: regexp.MustCompile(symptom)}).judge(dir); shown != want || err != nil {
+		if shown, _, err := (bug{symptom: regexp.MustCompile(symptom)}).classifyRun(dir); shown != want || err != nil {
 			t.Errorf("%s: got %v, %v", symptom, shown, err)
 		}
 	}
 }
 
 func TestASymptomDoesNotCountBesideWhatTheBugCannotCause(t *testing.T) {
-	b, dir := bug{symptom: anomaly("conflict"), unless: anomaly("orphan")}, t.TempDir()
+	b, dir := bug{symptom: anomalyPattern("conflict"), unless: anomalyPattern("orphan")}, t.TempDir()
 	for kinds, want := range map[string]bool{`"conflict": 1`: true, `"conflict": 1, "orphan": 1`: false} {
 		verdict := `{"verdict": "divergent", "promise": "ordered-lag", "holds": "violated", "levels": {"ordered-lag": "violated"}, "anomaly_counts": {` + kinds + `}}`
 		if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		if shown, _, err := b.judge(dir); shown != want || err != nil {
+		if shown, _, err := b.classifyRun(dir); shown != want || err != nil {
 			t.Errorf("%s: got %v, %v", kinds, shown, err)
 		}
 	}
@@ -93,7 +93,7 @@ func TestOnlyBrokenPromisesShowASymptom(t *testing.T) {
 		fork  = `{"verdict": "divergent", "promise": "ordered-lag", "holds": "violated", "levels": {"ordered-lag": "violated"}, "anomaly_counts": {"fork": 1}}`
 		free  = `{"verdict": "divergent", "promise": "none", "holds": "holds", "levels": {"none": "holds"}, "anomaly_counts": {"fork": 1}}`
 	)
-	b, dir := bug{system: "zookeeper", symptom: anomaly("fork")}, t.TempDir()
+	b, dir := bug{system: "zookeeper", symptom: anomalyPattern("fork")}, t.TempDir()
 	for _, c := range []struct {
 		get, sync        string
 		shown, onlyKnown bool
@@ -104,7 +104,7 @@ func TestOnlyBrokenPromisesShowASymptom(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		if shown, onlyKnown, err := b.judge(dir); shown != c.shown || onlyKnown != c.onlyKnown || err != nil {
+		if shown, onlyKnown, err := b.classifyRun(dir); shown != c.shown || onlyKnown != c.onlyKnown || err != nil {
 			t.Errorf("got %v, %v, %v for %s", shown, onlyKnown, err, verdict)
 		}
 	}

@@ -42,10 +42,10 @@ func main() {
 	runs := flag.Int("runs", 3, "runs for each cell")
 	only := flag.String("only", "", "do only runs whose command contains this")
 	flag.Parse()
-	measure.Main("troubles", func(ctx context.Context) error { return update(ctx, *runs, *only) })
+	measure.Main("troubles", func(ctx context.Context) error { return updateResults(ctx, *runs, *only) })
 }
 
-func update(ctx context.Context, runs int, only string) error {
+func updateResults(ctx context.Context, runs int, only string) error {
 	done, err := readResults(resultsFile)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func update(ctx context.Context, runs int, only string) error {
 	for seed := 1; seed <= runs; seed++ {
 		for _, run := range allRuns() {
 			if strings.Contains(run, only) && !slices.ContainsFunc(done, func(r result) bool { return r.Run == run && r.Seed == seed }) {
-				jobs = append(jobs, measure.Job[result]{Name: fmt.Sprint(run, " --seed ", seed), Do: func(ctx context.Context) (result, error) { return play(ctx, run, seed) }})
+				jobs = append(jobs, measure.Job[result]{Name: fmt.Sprint(run, " --seed ", seed), Do: func(ctx context.Context) (result, error) { return runOnce(ctx, run, seed) }})
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func update(ctx context.Context, runs int, only string) error {
 	return errors.Join(err, file.Close(), writeTables(done))
 }
 
-func play(ctx context.Context, run string, seed int) (result, error) {
+func runOnce(ctx context.Context, run string, seed int) (result, error) {
 	var out bytes.Buffer
 	c := exec.Command("bin/stalemate", strings.Fields(fmt.Sprintf("run %s --seed %d --store store/troubles --policy none --json", run, seed))...)
 	c.Stdout = &out

@@ -64,8 +64,8 @@ func cellOf(results []result, run string) cell {
 	return c
 }
 
-// verdict returns the worst that was decided.
-func (c cell) verdict() string {
+// worstVerdict returns the worst that was decided.
+func (c cell) worstVerdict() string {
 	switch {
 	case c.runs == 0:
 		return "-"
@@ -80,7 +80,7 @@ func (c cell) verdict() string {
 }
 
 func (c cell) String() string {
-	text := c.verdict()
+	text := c.worstVerdict()
 	if c.runs == 0 {
 		return text
 	}
@@ -94,10 +94,10 @@ func (c cell) String() string {
 	return text + fmt.Sprintf(", %s, %d/%d", lag, c.moments, c.runs)
 }
 
-func row(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
+func formatRow(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
-func head(titles ...string) string {
-	return "\n" + row(titles...) + strings.Repeat("|---", len(titles)) + "|\n"
+func formatHeader(titles ...string) string {
+	return "\n" + formatRow(titles...) + strings.Repeat("|---", len(titles)) + "|\n"
 }
 
 func wholeTable(results []result) string {
@@ -105,13 +105,13 @@ func wholeTable(results []result) string {
 	for _, s := range subjects {
 		titles = append(titles, s.title)
 	}
-	text := head(titles...)
+	text := formatHeader(titles...)
 	add := func(title string, t troubles.Trouble, guarded bool) {
 		cells := []string{title}
 		for _, s := range subjects {
 			cells = append(cells, cellOf(results, s.run(t, guarded)).String())
 		}
-		text += row(cells...)
+		text += formatRow(cells...)
 	}
 	for _, t := range troubles.All() {
 		add("`"+t.Name+"`", t, true)
@@ -124,13 +124,13 @@ func wholeTable(results []result) string {
 
 // shortTable has only the verdicts of real nodes.
 func shortTable(results []result) string {
-	text := head("trouble", "push without its guard", "push", "Kafka with ZooKeeper", "kraft", "Kafka with KRaft")
+	text := formatHeader("trouble", "push without its guard", "push", "Kafka with ZooKeeper", "kraft", "Kafka with KRaft")
 	for _, t := range troubles.All() {
-		cells := []string{"`" + t.Name + "`", cellOf(results, push.run(t, false)).verdict()}
+		cells := []string{"`" + t.Name + "`", cellOf(results, push.run(t, false)).worstVerdict()}
 		for _, s := range []subject{push, kafkaZK, kraft, kafkaKRaft} {
-			cells = append(cells, cellOf(results, s.run(t, true)).verdict())
+			cells = append(cells, cellOf(results, s.run(t, true)).worstVerdict())
 		}
-		text += row(cells...)
+		text += formatRow(cells...)
 	}
 	return text
 }

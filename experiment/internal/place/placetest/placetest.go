@@ -24,8 +24,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// runTime is long enough for every schedule here. A run ends soon after its schedule.
-const runTime = 5 * time.Minute
+// runTimeout is long enough for every schedule here. A run ends soon after its schedule.
+const runTimeout = 5 * time.Minute
 
 // Run tests a place with a correct system in it. settings describe an experiment without faults, whose
 // clients write and read.
@@ -100,15 +100,15 @@ func (s suite) claimedFaults(t *testing.T) (names []string) {
 	return names
 }
 
-// record does a run in which some faults follow each other.
-func (s suite) record(ctx context.Context, t *testing.T, faults []string, length time.Duration, watch run.Watch) run.Result {
+// recordRun does a run in which some faults follow each other.
+func (s suite) recordRun(ctx context.Context, t *testing.T, faults []string, length time.Duration, watch run.Watch) run.Result {
 	t.Helper()
 	settings := s.settings
 	switch {
 	case s.place.Describe().Kind == systems.Simulator: // which plays no schedule
 		settings.Faults = strings.Join(faults, ",")
 		settings.SimulateFaults = true
-		settings.Load = runTime
+		settings.Load = runTimeout
 	case len(faults) > 0:
 		var lines strings.Builder
 		for i, name := range faults {
@@ -117,7 +117,7 @@ func (s suite) record(ctx context.Context, t *testing.T, faults []string, length
 		}
 		settings.Schedule = filepath.Join(t.TempDir(), "schedule.txt")
 		must(t, os.WriteFile(settings.Schedule, []byte(lines.String()), 0o600))
-		settings.Load = runTime
+		settings.Load = runTimeout
 		settings.UntilPlayed = true
 	}
 	p, err := plan.Make(settings, s.place)
@@ -132,7 +132,7 @@ func (s suite) record(ctx context.Context, t *testing.T, faults []string, length
 
 func (s suite) recordsARun(t *testing.T) {
 	faults := s.claimedFaults(t)
-	s.expectFinished(t, s.record(t.Context(), t, faults, 200*time.Millisecond, run.Watch{}), faults)
+	s.expectFinished(t, s.recordRun(t.Context(), t, faults, 200*time.Millisecond, run.Watch{}), faults)
 }
 
 // expectFinished expects a whole history with some faults, in which the last read of each node succeeded.
@@ -173,7 +173,7 @@ func (s suite) isUsableAfterAnInterrupt(t *testing.T) {
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	r := s.record(ctx, t, faults[:1], time.Minute, run.Watch{Fault: func(what string) {
+	r := s.recordRun(ctx, t, faults[:1], time.Minute, run.Watch{Fault: func(what string) {
 		if what != "" {
 			interrupt()
 		}
@@ -181,5 +181,5 @@ func (s suite) isUsableAfterAnInterrupt(t *testing.T) {
 	if r.Run.Info.Outcome != runs.Interrupted {
 		t.Errorf("the run is %s", r.Run.Info.Outcome)
 	}
-	s.expectFinished(t, s.record(t.Context(), t, nil, 0, run.Watch{}), nil)
+	s.expectFinished(t, s.recordRun(t.Context(), t, nil, 0, run.Watch{}), nil)
 }

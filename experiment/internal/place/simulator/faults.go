@@ -130,7 +130,7 @@ func notTested(fault string, why error) string {
 // newPlayer returns what plays the faults in one trial.
 func newPlayer(p *plan.Plan) *simfaults.Player {
 	player := &simfaults.Player{
-		Windows: p.Windows, From: warmup, Until: warmup + p.Load - p.Healthy,
+		Windows: p.Windows, From: warmupPeriod, Until: warmupPeriod + p.Load - p.Healthy,
 		Healthy: p.Healthy, DeposeWithin: p.DeposeWithin, Moves: p.Workload == toys.Leadership,
 		Rand: workloads.Rand(uint64(p.Seed), "fault targets"),
 	}

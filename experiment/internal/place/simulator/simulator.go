@@ -50,18 +50,18 @@ func (Place) Start(_ context.Context, needs place.Needs) (*place.Cluster, error)
 		}
 	}
 	return &place.Cluster{Simulate: func(ctx context.Context, p *plan.Plan, run *runs.Run) (map[string]int64, error) {
-		return simulate(ctx, p, run, say)
+		return runSimulation(ctx, p, run, say)
 	}}, nil
 }
 
-// warmup is how long a simulated cluster is left alone at first.
-const warmup = 6 * time.Second
+// warmupPeriod is how long a simulated cluster is left alone at first.
+const warmupPeriod = 6 * time.Second
 
 // newTrial returns the experiment for the simulator, in which a player plays the faults.
 func newTrial(p *plan.Plan, player *simfaults.Player) toys.Trial {
 	t := toys.Trial{
 		Config: p.Site.System.(simulatedSystem).Simulated(), Workload: p.Workload,
-		Warmup: warmup, Load: p.Load, Settle: p.Settle, Clients: p.Clients, Think: p.Think,
+		Warmup: warmupPeriod, Load: p.Load, Settle: p.Settle, Clients: p.Clients, Think: p.Think,
 	}
 	t.Seed = uint64(p.Seed)
 	for _, path := range t.Paths() {
@@ -75,7 +75,7 @@ func newTrial(p *plan.Plan, player *simfaults.Player) toys.Trial {
 		if trouble == nil {
 			return nil
 		}
-		return trouble.Schedule(k, warmup, warmup+p.Load)
+		return trouble.Schedule(k, warmupPeriod, warmupPeriod+p.Load)
 	}
 	if trouble != nil {
 		t.Off = append(t.Off, trouble.OffIn(t.System)...)
@@ -106,7 +106,7 @@ func playTrial(ctx context.Context, p *plan.Plan, trace bool) (playedTrial, erro
 	}
 }
 
-func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)) (behind map[string]int64, err error) {
+func runSimulation(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)) (behind map[string]int64, err error) {
 	played, err := playTrial(ctx, p, false)
 	if err != nil {
 		return nil, err

@@ -60,12 +60,12 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 		return nil, errors.Join(errors.New("the fault terminate needs a cluster that implements systems.Terminating, as places.Group does"), running.Close())
 	}
 	if address := c.Can.ClientAddr; address != nil {
-		c.Listens = func(ctx context.Context, node string) error { return listens(ctx, address(node)) }
+		c.Listens = func(ctx context.Context, node string) error { return checkListening(ctx, address(node)) }
 	}
 	return c, nil
 }
 
-func listens(ctx context.Context, address string) error {
+func checkListening(ctx context.Context, address string) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err

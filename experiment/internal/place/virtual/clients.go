@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// keys implements systems.Registers. A cluster serves one run, so its keys need no prefix.
-type keys struct {
+// keySpace implements systems.Registers. A cluster serves one run, so its keys need no prefix.
+type keySpace struct {
 	cluster *cluster
 	keyops.Words
 	creator *client
@@ -27,35 +27,35 @@ type keys struct {
 }
 
 var (
-	_ systems.Routed  = (*keys)(nil)
-	_ systems.Probing = (*keys)(nil)
+	_ systems.Routed  = (*keySpace)(nil)
+	_ systems.Probing = (*keySpace)(nil)
 )
 
-func newKeys(c *cluster, model string) *keys {
-	k := &keys{cluster: c, Words: keyops.Of(model), probing: map[string]*atomic.Bool{}, seen: map[string]histories.Value{}}
+func newKeys(c *cluster, model string) *keySpace {
+	k := &keySpace{cluster: c, Words: keyops.Of(model), probing: map[string]*atomic.Bool{}, seen: map[string]histories.Value{}}
 	for _, node := range k.Nodes() {
 		k.probing[node] = new(atomic.Bool)
 	}
 	return k
 }
 
-func (k *keys) Nodes() []string            { return slices.Clone(k.cluster.place.Store.Nodes) }
-func (*keys) Remove(context.Context) error { return nil }
-func (*keys) Close() error                 { return nil }
+func (k *keySpace) Nodes() []string            { return slices.Clone(k.cluster.place.Store.Nodes) }
+func (*keySpace) Remove(context.Context) error { return nil }
+func (*keySpace) Close() error                 { return nil }
 
 // errDown is the error of an operation at a node that does not run.
 var errDown = errors.New("the node is down")
 
 var errCrashed = errors.New("the node crashed before it answered")
 
-// leastTravel is how long the request of a client takes at least. So a client cannot stop the clock.
-const leastTravel = 100 * time.Microsecond
+// minRequestLatency is how long the request of a client takes at least. So a client cannot stop the clock.
+const minRequestLatency = 100 * time.Microsecond
 
 // askNode does an operation at a node. It plays the part of the client's connection: a request takes time, waits
 // at a node that is paused, and gets no answer from one that has crashed.
-func (k *keys) askNode(ctx context.Context, name string, op systems.Op) systems.Outcome {
+func (k *keySpace) askNode(ctx context.Context, name string, op systems.Op) systems.Outcome {
 	sent := time.Now()
-	time.Sleep(max(leastTravel, k.cluster.network.UpTo(k.cluster.place.Conditions.Latency)))
+	time.Sleep(max(minRequestLatency, k.cluster.network.UpTo(k.cluster.place.Conditions.Latency)))
 	o := k.deliverToNode(ctx, k.cluster.nodes[name], op)
 	o.Node = name
 	switch changes := keyops.Changes(op.F, op.Value); {
@@ -70,9 +70,9 @@ func (k *keys) askNode(ctx context.Context, name string, op systems.Op) systems.
 	return o
 }
 
-func (k *keys) deliverToNode(ctx context.Context, n *node, op systems.Op) systems.Outcome {
+func (k *keySpace) deliverToNode(ctx context.Context, n *node, op systems.Op) systems.Outcome {
 	var o systems.Outcome
-	err := n.call(ctx, func(ctx context.Context, s *Server) { o = s.Do(ctx, op) })
+	err := n.callInNode(ctx, func(ctx context.Context, s *Server) { o = s.Do(ctx, op) })
 	switch {
 	case errors.Is(err, errDown):
 		return systems.Outcome{Type: histories.Fail, Err: err}
@@ -82,8 +82,8 @@ func (k *keys) deliverToNode(ctx context.Context, n *node, op systems.Op) system
 	return o
 }
 
-// call runs a function within the node, as a client's request would. After an error, that may still be running.
-func (n *node) call(ctx context.Context, f func(context.Context, *Server)) error {
+// callInNode runs a function within the node, as a client's request would. After an error, that may still be running.
+func (n *node) callInNode(ctx context.Context, f func(context.Context, *Server)) error {
 	p := n.servingProcess()
 	if p == nil {
 		return n.whyDown()
@@ -115,31 +115,31 @@ func (n *node) callWithin(ctx context.Context, limit time.Duration, f func(conte
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var refusal error
-	if err := n.call(ctx, func(ctx context.Context, s *Server) { refusal = f(ctx, s) }); err != nil {
+	if err := n.callInNode(ctx, func(ctx context.Context, s *Server) { refusal = f(ctx, s) }); err != nil {
 		return err
 	}
 	return refusal
 }
 
-// probeKey is written to see whether a node accepts writes, for at most probeTime. No history has it.
+// probeKey is written to see whether a node accepts writes, for at most probeTimeout. No history has it.
 const (
-	probeKey  = "probe"
-	probeTime = time.Second
+	probeKey     = "probe"
+	probeTimeout = time.Second
 )
 
 // Accepts implements systems.Probing.
-func (k *keys) Accepts(ctx context.Context, node string) bool {
+func (k *keySpace) Accepts(ctx context.Context, node string) bool {
 	if !k.probing[node].CompareAndSwap(false, true) {
 		return false
 	}
 	defer k.probing[node].Store(false)
-	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	return k.askNode(ctx, node, k.Writing(probeKey, histories.Int(1))).Type == histories.OK
 }
 
 // Create gives up sooner than a workload would, since a node may drop what it gets before the first election.
-func (k *keys) Create(ctx context.Context, node, key string, value histories.Value) systems.Outcome {
+func (k *keySpace) Create(ctx context.Context, node, key string, value histories.Value) systems.Outcome {
 	if k.creator == nil {
 		k.creator = k.newClient(node, "")
 		k.awaitWrites(ctx)
@@ -147,15 +147,15 @@ func (k *keys) Create(ctx context.Context, node, key string, value histories.Val
 	return k.creator.Invoke(ctx, k.Writing(key, value))
 }
 
-// electionTime is how long the first election may take, and electionPause the pause between two tries meanwhile.
+// firstElectionTimeout is how long the first election may take, and electionRetryInterval the pause between two tries meanwhile.
 const (
-	electionTime  = time.Minute
-	electionPause = 20 * time.Millisecond
+	firstElectionTimeout  = time.Minute
+	electionRetryInterval = 20 * time.Millisecond
 )
 
 // awaitWrites waits until the creator is at a node that accepts writes, if one does in time.
-func (k *keys) awaitWrites(ctx context.Context) {
-	for began := time.Now(); time.Since(began) < electionTime && ctx.Err() == nil; time.Sleep(electionPause) {
+func (k *keySpace) awaitWrites(ctx context.Context) {
+	for began := time.Now(); time.Since(began) < firstElectionTimeout && ctx.Err() == nil; time.Sleep(electionRetryInterval) {
 		for _, node := range k.Nodes() {
 			if k.Accepts(ctx, node) {
 				k.creator.home = node
@@ -166,23 +166,23 @@ func (k *keys) awaitWrites(ctx context.Context) {
 	}
 }
 
-func (k *keys) Open(_ context.Context, node, path string) (systems.Client, error) {
+func (k *keySpace) Open(_ context.Context, node, path string) (systems.Client, error) {
 	return k.newClient(node, path), nil
 }
 
 // OpenAt implements systems.Routed.
-func (k *keys) OpenAt(_ context.Context, node, path string) (systems.Client, error) {
+func (k *keySpace) OpenAt(_ context.Context, node, path string) (systems.Client, error) {
 	return &client{keys: k, home: node, node: node, path: path, isPinned: true}, nil
 }
 
-func (k *keys) newClient(node, path string) *client {
+func (k *keySpace) newClient(node, path string) *client {
 	follows := slices.Contains(k.cluster.place.Store.Facts.LeaderOnly, path)
 	return &client{keys: k, home: node, node: node, path: path, follows: follows}
 }
 
 // client implements systems.Client.
 type client struct {
-	keys             *keys
+	keys             *keySpace
 	home, node, path string
 	// follows is set if it goes to the leader when its home refuses. A deposed leader thus keeps its own clients.
 	follows bool
@@ -195,8 +195,8 @@ type client struct {
 	isSearching  bool
 }
 
-// homesick is after how long a writer tries its home again. That is how a new leader is found.
-const homesick = 200 * time.Millisecond
+// homeRetryInterval is after how long a writer tries its home again. That is how a new leader is found.
+const homeRetryInterval = 200 * time.Millisecond
 
 // chooseNode chooses the node of the next operation. refused says whether the present one has just done that.
 func (c *client) chooseNode(refused bool) {
@@ -208,7 +208,7 @@ func (c *client) chooseNode(refused bool) {
 	}
 	next := c.node
 	switch leader := c.keys.cluster.writer.nodeFor(c.path); {
-	case c.path == "" && time.Since(c.left) > homesick:
+	case c.path == "" && time.Since(c.left) > homeRetryInterval:
 		next = c.home
 	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.place.Store.Facts.LeaderOnly, ""):
 		next = leader
@@ -260,7 +260,7 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	return o
 }
 
-func (k *keys) noteOutcome(op systems.Op, o systems.Outcome) {
+func (k *keySpace) noteOutcome(op systems.Op, o systems.Outcome) {
 	value := op.Value
 	if op.F == k.Read {
 		value = o.Value

@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// skew is a fault of a node's clock.
-type skew struct {
+// clockSkew is a fault of a node's clock.
+type clockSkew struct {
 	offset time.Duration
 	rate   float64
 }
@@ -18,21 +18,21 @@ type skew struct {
 // taken back. What the rate has gained or lost stays, so that a drift causes no jump.
 func (h hardware) SkewClock(offset time.Duration, rate float64) (heal func() error, err error) {
 	n := h.node
-	s := &skew{offset, rate}
+	s := &clockSkew{offset, rate}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.setSkews(append(n.skews, s))
 	return func() error {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.setSkews(slices.DeleteFunc(n.skews, func(other *skew) bool { return other == s }))
+		n.setSkews(slices.DeleteFunc(n.skews, func(other *clockSkew) bool { return other == s }))
 		return nil
 	}, nil
 }
 
 // setSkews is called with the lock held.
-func (n *node) setSkews(skews []*skew) {
-	sum := skew{rate: 1}
+func (n *node) setSkews(skews []*clockSkew) {
+	sum := clockSkew{rate: 1}
 	for _, s := range skews {
 		sum.offset += s.offset
 		sum.rate *= s.rate
@@ -40,7 +40,7 @@ func (n *node) setSkews(skews []*skew) {
 	n.skews = skews
 	n.clock = n.clock.Skewed(sum.offset, sum.rate)
 	if n.current != nil {
-		n.current.goroutines().SetClock(n.clock)
+		n.current.seededProcess().SetClock(n.clock)
 		n.cluster.place.Kernel.NoteClock(&n.current.Process)
 	}
 }

@@ -24,15 +24,15 @@ type cluster struct {
 	nodes     map[string]*node
 	writer    writeFollower
 	claimants roles.Claimants
-	inspector *inspector // nil until the nodes have started
+	inspector *invariantInspector // nil until the nodes have started
 	troubled  atomic.Bool
 	starting  atomic.Int64
-	election
+	electionState
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
 func newCluster(p Place, needs place.Needs) (*cluster, error) {
-	members := p.Store.members()
+	members := p.Store.memberNames()
 	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}, tookOver: make(chan struct{}, 1)}}
 	p.Conditions.NoWaiting = !seeded.Active()
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
@@ -134,7 +134,7 @@ func (c *cluster) warnings() (all []string) {
 	if conditions.Preempt > 0 && seeded.Active() {
 		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before some locks, sends and selects", conditions.PreemptFor))
 	}
-	for _, name := range c.place.Store.members() {
+	for _, name := range c.place.Store.memberNames() {
 		all = append(all, c.nodes[name].exitsWarning()...)
 	}
 	return append(all, c.patternWarnings()...)
@@ -144,7 +144,7 @@ func (c *cluster) Nodes() []string {
 	if c.place.Store.IsElection {
 		return slices.Clone(c.place.Store.Nodes)
 	}
-	return c.place.Store.members()
+	return c.place.Store.memberNames()
 }
 
 func (c *cluster) Links() systems.Links      { return c.network }
@@ -158,8 +158,8 @@ func (c *cluster) Close() (err error) {
 }
 
 func (c *cluster) Died() (err error) {
-	for _, name := range c.place.Store.members() {
-		err = errors.Join(err, c.nodes[name].failure())
+	for _, name := range c.place.Store.memberNames() {
+		err = errors.Join(err, c.nodes[name].deathError())
 	}
 	return err
 }

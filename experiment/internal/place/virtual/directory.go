@@ -6,15 +6,15 @@ import (
 	"strconv"
 )
 
-// directory is the real one of a node.
-type directory struct {
+// nodeDirectory is the real one of a node.
+type nodeDirectory struct {
 	parent string
 	// shown is the path that the node gets, and real the one without symbolic links.
 	shown, real string
 }
 
-func makeDirectory(parent, node string) (d directory, err error) {
-	d = directory{parent: parent, shown: filepath.Join(parent, node)}
+func makeDirectory(parent, node string) (d nodeDirectory, err error) {
+	d = nodeDirectory{parent: parent, shown: filepath.Join(parent, node)}
 	if err := os.MkdirAll(d.shown, 0o700); err != nil {
 		return d, err
 	}
@@ -26,7 +26,7 @@ func makeDirectory(parent, node string) (d directory, err error) {
 //
 // A lock of F_SETLK does not keep out its own process. So Pebble and others also note the path of each such lock in a
 // package variable, which no kill can clear.
-func (d *directory) addPath(number int64) error {
+func (d *nodeDirectory) addPath(number int64) error {
 	link := filepath.Join(d.parent, strconv.FormatInt(number, 10))
 	d.shown = filepath.Join(link, filepath.Base(d.shown))
 	return os.Symlink(".", link)

@@ -17,11 +17,11 @@ import (
 // begins with the load.
 type earlyCrash struct {
 	Action, Node string
-	// Sync counts from 1. The node crashes just before that sync, or earlyTime after its start if it has fewer.
+	// Sync counts from 1. The node crashes just before that sync, or earlyCrashTimeout after its start if it has fewer.
 	Sync int
 }
 
-const earlyTime = time.Second
+const earlyCrashTimeout = time.Second
 
 // earlyActions has what each does to the disk.
 var earlyActions = map[string]*systems.PowerCut{"kill": nil, "power-loss": {}, "folder-power-loss": {Names: true}}
@@ -33,7 +33,7 @@ func (s *Store) parseEarlyCrash(text string) (earlyCrash, error) {
 	}
 	if words := strings.Fields(text); len(words) == 3 {
 		_, isAction := earlyActions[words[0]]
-		if nth, err := strconv.Atoi(words[2]); err == nil && nth > 0 && isAction && slices.Contains(s.members(), words[1]) {
+		if nth, err := strconv.Atoi(words[2]); err == nil && nth > 0 && isAction && slices.Contains(s.memberNames(), words[1]) {
 			return earlyCrash{Action: words[0], Node: words[1], Sync: nth}, nil
 		}
 	}
@@ -43,7 +43,7 @@ func (s *Store) parseEarlyCrash(text string) (earlyCrash, error) {
 // EarlyCrashes lists the crashes during a first start from which a hunt chooses, as texts such as "kill
 // n1 3", given the actions that it may use.
 func (s *Store) EarlyCrashes(actions []string) (all []string) {
-	targets := s.members()
+	targets := s.memberNames()
 	if s.IsElection { // its store has faults of its own, which the test may have left out
 		targets = s.Nodes
 	}
@@ -83,15 +83,15 @@ func (n *node) startFirst(ctx context.Context) error {
 }
 
 func (n *node) crashEarly(ctx context.Context, crash earlyCrash) error {
-	limited, cancel := context.WithTimeout(ctx, earlyTime)
+	limited, cancel := context.WithTimeout(ctx, earlyCrashTimeout)
 	defer cancel()
-	moment := fmt.Sprintf("%v after its first start", earlyTime)
+	moment := fmt.Sprintf("%v after its first start", earlyCrashTimeout)
 	if release, err := n.disk.AwaitSync(limited, "*", crash.Sync); err == nil {
 		defer release()
 		moment = fmt.Sprintf("just before sync %d of its first start", crash.Sync)
 	}
 	story := fmt.Sprintf("before the load, %s hit %s %s, by the setting first-start=%q", crash.Action, n.name, moment, n.cluster.place.EarlyCrash)
-	n.log.print("stalemate: " + story)
+	n.log.writeLine("stalemate: " + story)
 	n.cluster.place.Supervisor.CrashedEarly(n.name, story)
 	cut := earlyActions[crash.Action]
 	if cut == nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// election is what a cluster knows of its instances' lines.
-type election struct {
+// electionState is what a cluster knows of its instances' lines.
+type electionState struct {
 	application   *rolelines.Application
 	loadBegins    sync.Once
 	hadTwoLeaders atomic.Bool
@@ -42,7 +42,7 @@ func (c *cluster) followRoleLines() {
 
 // takeLine takes one that the node itself has printed.
 func (n *node) takeLine(line string) {
-	n.log.print(line)
+	n.log.writeLine(line)
 	if n.roleLines != nil {
 		seeded.AsKernel(func() { n.roleLines.TakeStamped(line, time.Now(), time.Now()) })
 	}

@@ -15,11 +15,11 @@ import (
 // at once or in order. Once they listen, the cluster is set up. Then each node has to be ready.
 
 const (
-	// settledTime is for how long a node must open no further port. Many listen for peers first, and later for clients.
-	settledTime = time.Second
-	// readyTime limits one call of Server.Ready, and setupTime one call of Server.Setup or a tool.
-	readyTime = 10 * time.Second
-	setupTime = 5 * time.Minute
+	// portQuietPeriod is for how long a node must open no further port. Many listen for peers first, and later for clients.
+	portQuietPeriod = time.Second
+	// readyTimeout limits one call of Server.Ready, and setupTimeout one call of Server.Setup or a tool.
+	readyTimeout = 10 * time.Second
+	setupTimeout = 5 * time.Minute
 )
 
 // FormingError says why a cluster did not come up.
@@ -27,7 +27,7 @@ type FormingError struct{ error }
 
 func (e FormingError) Unwrap() error { return e.error }
 
-func (c *cluster) form(ctx context.Context) error {
+func (c *cluster) startAndSetUp(ctx context.Context) error {
 	store := c.place.Store
 	if !store.StartsInOrder {
 		if err := systems.Each(c.nodes, func(n *node) error { return n.startFirst(ctx) }); err != nil {
@@ -86,7 +86,7 @@ func (c *cluster) atEachNode(ctx context.Context, steps ...func(*node, context.C
 func (n *node) awaitListening(ctx context.Context) error {
 	needsPort := n.program != nil && !n.isInstance()
 	ports := 0
-	return n.await(ctx, "listen", func() error {
+	return n.awaitCheck(ctx, "listen", func() error {
 		p := n.runningProcess()
 		if p == nil {
 			return errDown
@@ -97,7 +97,7 @@ func (n *node) awaitListening(ctx context.Context) error {
 		case ports == 0 && needsPort:
 			return errors.New("it has opened no port")
 		case ports != before:
-			sleep.For(ctx, settledTime)
+			sleep.For(ctx, portQuietPeriod)
 			return errors.New("it keeps opening ports")
 		}
 		return nil
@@ -105,34 +105,34 @@ func (n *node) awaitListening(ctx context.Context) error {
 }
 
 func (n *node) callSetup(ctx context.Context) error {
-	hasClient := func() error { return n.call(ctx, func(context.Context, *Server) {}) }
-	if err := n.await(ctx, "get a client", hasClient); err != nil {
+	hasClient := func() error { return n.callInNode(ctx, func(context.Context, *Server) {}) }
+	if err := n.awaitCheck(ctx, "get a client", hasClient); err != nil {
 		return err
 	}
-	return n.callWithin(ctx, setupTime, func(ctx context.Context, s *Server) error { return s.Setup(ctx) })
+	return n.callWithin(ctx, setupTimeout, func(ctx context.Context, s *Server) error { return s.Setup(ctx) })
 }
 
 func (n *node) awaitReady(ctx context.Context) error {
 	if !n.cluster.place.Store.HasReady {
 		return nil
 	}
-	return n.await(ctx, "become ready", func() error {
-		return n.callWithin(ctx, readyTime, func(ctx context.Context, s *Server) error { return s.Ready(ctx) })
+	return n.awaitCheck(ctx, "become ready", func() error {
+		return n.callWithin(ctx, readyTimeout, func(ctx context.Context, s *Server) error { return s.Ready(ctx) })
 	})
 }
 
-// await repeats a check until it passes. what completes "n1 did not".
-func (n *node) await(ctx context.Context, what string, check func() error) error {
+// awaitCheck repeats a check until it passes. what completes "n1 did not".
+func (n *node) awaitCheck(ctx context.Context, what string, check func() error) error {
 	for began := time.Now(); ; {
 		err := check()
 		if err == nil {
 			return nil
 		}
-		if time.Since(began) > startTime || !sleep.For(ctx, connectEvery) {
+		if time.Since(began) > nodeStartTimeout || !sleep.For(ctx, connectRetryInterval) {
 			for _, warning := range n.exitsWarning() {
 				err = fmt.Errorf("%w\n%s", err, warning)
 			}
-			return fmt.Errorf("%s did not %s within %v of virtual time: %w", n.name, what, startTime, err)
+			return fmt.Errorf("%s did not %s within %v of virtual time: %w", n.name, what, nodeStartTimeout, err)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (n *node) runTool(ctx context.Context, tool *Program) error {
 	ended := make(chan error, 1)
 	p.runUserCode(func() {
 		program := p.commandOf(tool)
-		printed := &output{print: n.log.print, muted: &p.crashed} // its lines say nothing about the node's role
+		printed := &lineSplitter{print: n.log.writeLine, muted: &p.crashed} // its lines say nothing about the node's role
 		program.Output = printed
 		program.Rests = func() {}
 		program.Ended = func(status int, lastWords string) {
@@ -158,7 +158,7 @@ func (n *node) runTool(ctx context.Context, tool *Program) error {
 			}
 			close(ended)
 		}
-		if err := p.exec(program); err != nil {
+		if err := p.execProgram(program); err != nil {
 			ended <- err
 		}
 	})
@@ -169,7 +169,7 @@ func (n *node) runTool(ctx context.Context, tool *Program) error {
 		return errCrashed
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(setupTime):
-		return fmt.Errorf("it has not exited within %v of virtual time", setupTime)
+	case <-time.After(setupTimeout):
+		return fmt.Errorf("it has not exited within %v of virtual time", setupTimeout)
 	}
 }

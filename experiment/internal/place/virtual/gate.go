@@ -5,14 +5,14 @@ import (
 	"sync"
 )
 
-// gate keeps clients from a node while there is any reason for that.
-type gate struct {
+// clientGate keeps clients from a node while there is any reason for that.
+type clientGate struct {
 	mu      sync.Mutex
 	reasons int
 	opened  chan struct{} // nil while it is open
 }
 
-func (g *gate) close() {
+func (g *clientGate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.reasons == 0 {
@@ -21,7 +21,7 @@ func (g *gate) close() {
 	g.reasons++
 }
 
-func (g *gate) open() {
+func (g *clientGate) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.reasons--
@@ -32,14 +32,14 @@ func (g *gate) open() {
 }
 
 // whenOpened returns a channel that is closed when the gate opens, or nil if it is open.
-func (g *gate) whenOpened() <-chan struct{} {
+func (g *clientGate) whenOpened() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.opened
 }
 
 // awaitOpen waits until the gate is open, or ctx is over.
-func (g *gate) awaitOpen(ctx context.Context) {
+func (g *clientGate) awaitOpen(ctx context.Context) {
 	if opened := g.whenOpened(); opened != nil {
 		select {
 		case <-opened:

@@ -13,8 +13,8 @@ import (
 // Invariant returns an error if some nodes are in a state that must never be.
 type Invariant func(nodes map[string]*Server) error
 
-// inspector checks the user's invariant at quiet moments, when all goroutines wait.
-type inspector struct {
+// invariantInspector checks the user's invariant at quiet moments, when all goroutines wait.
+type invariantInspector struct {
 	cluster *cluster
 	check   Invariant
 	stop    context.CancelFunc
@@ -24,9 +24,9 @@ type inspector struct {
 }
 
 // startInspector starts its goroutine even without an invariant, so that adding one does not change the run.
-func startInspector(c *cluster) *inspector {
+func startInspector(c *cluster) *invariantInspector {
 	ctx, stop := context.WithCancel(context.Background())
-	i := &inspector{cluster: c, stop: stop}
+	i := &invariantInspector{cluster: c, stop: stop}
 	i.running.Go(func() {
 		if c.place.Store.NewInvariant != nil {
 			i.run(ctx)
@@ -35,25 +35,25 @@ func startInspector(c *cluster) *inspector {
 	return i
 }
 
-func (i *inspector) close() error {
+func (i *invariantInspector) close() error {
 	i.stop()
 	i.running.Wait()
 	return i.failure
 }
 
-func (i *inspector) run(ctx context.Context) {
+func (i *invariantInspector) run(ctx context.Context) {
 	i.check = i.cluster.place.Store.NewInvariant()
-	ticker := time.NewTicker(i.cluster.place.InvariantEvery)
+	ticker := time.NewTicker(i.cluster.place.InvariantInterval)
 	defer ticker.Stop()
-	for tick(ctx, ticker) {
+	for awaitTick(ctx, ticker) {
 		seeded.AwaitQuiet()
 		if seen := i.cluster.restingProcesses(); len(seen) > 0 && ctx.Err() == nil {
-			i.inspect(ctx, ticker, seen)
+			i.checkInvariant(ctx, ticker, seen)
 		}
 	}
 }
 
-func tick(ctx context.Context, ticker *time.Ticker) bool {
+func awaitTick(ctx context.Context, ticker *time.Ticker) bool {
 	select {
 	case <-ticker.C:
 		return true
@@ -65,7 +65,7 @@ func tick(ctx context.Context, ticker *time.Ticker) bool {
 // restingProcesses returns the serving processes, without the processes that are paused or wait for
 // their disks. They may be in the middle of a change.
 func (c *cluster) restingProcesses() (all []*process) {
-	for _, name := range c.place.Store.members() {
+	for _, name := range c.place.Store.memberNames() {
 		n := c.nodes[name]
 		if p := n.servingProcess(); p != nil && n.gate.whenOpened() == nil && !p.Files.IsBusy() {
 			all = append(all, p)
@@ -74,12 +74,12 @@ func (c *cluster) restingProcesses() (all []*process) {
 	return all
 }
 
-// longestInspection is after how long a call that is in progress at the end of the run is taken to hang.
-const longestInspection = time.Second
+// invariantHangTimeout is after how long a call that is in progress at the end of the run is taken to hang.
+const invariantHangTimeout = time.Second
 
-// inspect calls the invariant once. That may wait for a lock whose holder is then killed. Such a call is
+// checkInvariant calls the invariant once. That may wait for a lock whose holder is then killed. Such a call is
 // given up, together with its state.
-func (i *inspector) inspect(ctx context.Context, ticker *time.Ticker, seen []*process) {
+func (i *invariantInspector) checkInvariant(ctx context.Context, ticker *time.Ticker, seen []*process) {
 	began := time.Now()
 	result := make(chan error, 1)
 	go callInvariant(i.check, seen, result)
@@ -88,12 +88,12 @@ func (i *inspector) inspect(ctx context.Context, ticker *time.Ticker, seen []*pr
 		select {
 		case err := <-result:
 			if !anyCrashed() {
-				i.report(err, time.Since(began))
+				i.reportViolation(err, time.Since(began))
 				return
 			}
 		case <-ticker.C:
 		case <-ctx.Done():
-			if waited := time.Since(began); waited >= longestInspection {
+			if waited := time.Since(began); waited >= invariantHangTimeout {
 				i.failure = fmt.Errorf("the function of Invariant has not returned for %v of virtual time, so it was not checked meanwhile", waited.Round(time.Second))
 			}
 			return
@@ -117,12 +117,12 @@ func callInvariant(check Invariant, seen []*process, result chan<- error) {
 	err = check(nodes)
 }
 
-func (i *inspector) report(err error, waited time.Duration) {
+func (i *invariantInspector) reportViolation(err error, waited time.Duration) {
 	if err == nil {
 		return
 	}
 	text := err.Error()
-	if waited >= leastTravel {
+	if waited >= minRequestLatency {
 		text += fmt.Sprintf("\nIts function has waited for %v of virtual time, so it has seen the nodes at different moments.", waited)
 	}
 	i.cluster.place.Supervisor.Violated(text)

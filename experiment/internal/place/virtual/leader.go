@@ -15,8 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// claim is what a node says of itself.
-type claim struct {
+// leaderClaim is what a node says of itself.
+type leaderClaim struct {
 	term  uint64
 	leads bool
 }
@@ -35,7 +35,7 @@ func (c *cluster) askClaim(_ context.Context, name string) (term int64, leads bo
 
 // checkRival reports two nodes that lead in one term at the same time. A store without terms reports
 // the term 0, which is ignored.
-func (c *cluster) checkRival(rival, name string, said claim) {
+func (c *cluster) checkRival(rival, name string, said leaderClaim) {
 	if rival == "" || rival == name || said.term == 0 {
 		return
 	}
@@ -44,29 +44,29 @@ func (c *cluster) checkRival(rival, name string, said claim) {
 	}
 }
 
-// claimTime is how long a node may take to say whether it leads. It may have to wait for a mutex.
-const claimTime = 200 * time.Millisecond
+// claimTimeout is how long a node may take to say whether it leads. It may have to wait for a mutex.
+const claimTimeout = 200 * time.Millisecond
 
-func (c *cluster) claimOf(name string) (claim, error) {
+func (c *cluster) claimOf(name string) (leaderClaim, error) {
 	n := c.nodes[name]
 	p := n.servingProcess()
 	if p == nil || n.gate.whenOpened() != nil || !slices.Contains(c.place.Store.Nodes, name) {
-		return claim{}, errSilent
+		return leaderClaim{}, errSilent
 	}
 	if c.place.Store.Patterns.Leads != "" {
-		return claim{leads: n.roleLines.Leads()}, nil
+		return leaderClaim{leads: n.roleLines.Leads()}, nil
 	}
-	answer := make(chan claim, 1)
+	answer := make(chan leaderClaim, 1)
 	p.runUserCode(func() {
 		seeded.ForbidPreemption() // it may read the term and the role in two steps
 		term, leads := p.server.Leads()
-		answer <- claim{term, leads}
+		answer <- leaderClaim{term, leads}
 	})
 	select {
 	case said := <-answer:
 		return said, nil
-	case <-time.After(claimTime):
-		return claim{}, errSilent
+	case <-time.After(claimTimeout):
+		return leaderClaim{}, errSilent
 	}
 }
 
@@ -96,7 +96,7 @@ var ErrNoLineLeads = errors.New("no instance leads: expected a line that matches
 
 // leadershipByWrites is for nodes that do not say whether they lead.
 func (c *cluster) leadershipByWrites() systems.Leadership {
-	return systems.Leadership{Leaders: roles.FromLeader(c.Leader), Changed: c.writer.tookOver, LongestReign: c.writer.longestReign}
+	return systems.Leadership{Leaders: roles.FromLeader(c.Leader), Changed: c.writer.tookOver, LongestReign: c.writer.maxTimeAsLeader}
 }
 
 // writeFollower follows the node that accepts writes, in a cluster where only the leader does.
@@ -194,9 +194,9 @@ func (w *writeFollower) noteClaim(node string, term uint64) (first string) {
 	return w.claimant
 }
 
-// longestReign returns for how long a node that was just named as the leader can have led at most: the
+// maxTimeAsLeader returns for how long a node that was just named as the leader can have led at most: the
 // time since it last refused a write. See systems.Dating.
-func (w *writeFollower) longestReign(_ histories.Value, node string) time.Duration {
+func (w *writeFollower) maxTimeAsLeader(_ histories.Value, node string) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Since(w.refused[node])

@@ -37,8 +37,8 @@ func createLog(node string, needs place.Needs) (*logFile, error) {
 // LogPath returns the file of a node's log, in the folder of all nodes.
 func LogPath(dir, node string) string { return filepath.Join(dir, node, runfolder.ServerLog) }
 
-// print writes at once, since a panic may end the process at any time.
-func (l *logFile) print(line string) {
+// writeLine writes at once, since a panic may end the process at any time.
+func (l *logFile) writeLine(line string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file == nil {
@@ -70,8 +70,8 @@ func (l *logFile) close() error {
 	return l.err
 }
 
-// output splits what one start of a node writes into lines.
-type output struct {
+// lineSplitter splits what one start of a node writes into lines.
+type lineSplitter struct {
 	print func(line string)
 	// muted is set once the node has crashed.
 	muted *atomic.Bool
@@ -80,7 +80,7 @@ type output struct {
 	begun []byte // a line without its end
 }
 
-func (o *output) Write(b []byte) (int, error) {
+func (o *lineSplitter) Write(b []byte) (int, error) {
 	if o.muted.Load() {
 		return len(b), nil
 	}
@@ -97,7 +97,7 @@ func (o *output) Write(b []byte) (int, error) {
 }
 
 // flush logs a line that has no end.
-func (o *output) flush() {
+func (o *lineSplitter) flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.begun) > 0 && !o.muted.Load() {

@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// changeTime limits one call of the user's function, and changePause is between two rounds of calls.
-	changeTime  = 5 * time.Second
-	changePause = 200 * time.Millisecond
-	// troubleTime is for how long late and lost messages may hinder a change.
-	troubleTime = 10 * time.Second
+	// memberChangeTimeout limits one call of the user's function, and memberChangeInterval is between two rounds of calls.
+	memberChangeTimeout  = 5 * time.Second
+	memberChangeInterval = 200 * time.Millisecond
+	// maxMessageTroubleTime is for how long late and lost messages may hinder a change.
+	maxMessageTroubleTime = 10 * time.Second
 )
 
 func (c *cluster) removeMember(ctx context.Context, name string) error {
@@ -44,11 +44,11 @@ func (c *cluster) addMember(ctx context.Context, name string) error {
 
 // changeMembers asks one node after another, until one succeeds or ctx is over.
 func (c *cluster) changeMembers(ctx context.Context, change func(context.Context, *Server) error) (failures error) {
-	defer time.AfterFunc(troubleTime, func() { c.setTroubled(false) }).Stop()
+	defer time.AfterFunc(maxMessageTroubleTime, func() { c.setTroubled(false) }).Stop()
 	lastErrors := map[string]error{}
-	for ; ctx.Err() == nil; time.Sleep(changePause) {
+	for ; ctx.Err() == nil; time.Sleep(memberChangeInterval) {
 		for _, name := range c.leaderFirst() {
-			err := c.nodes[name].callWithin(context.WithoutCancel(ctx), changeTime, change)
+			err := c.nodes[name].callWithin(context.WithoutCancel(ctx), memberChangeTimeout, change)
 			if err == nil {
 				return nil
 			}

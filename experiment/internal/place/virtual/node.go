@@ -33,7 +33,7 @@ type node struct {
 	host    *memnet.Host
 	disk    *memdisk.Disk
 	log     *logFile
-	gate    gate
+	gate    clientGate
 	program *Program // nil unless it runs one
 	// kills counts the kills that faults have asked for, even while the node was down.
 	kills atomic.Int64
@@ -47,10 +47,10 @@ type node struct {
 	// exits counts the exits after which a supervisor has started the node again.
 	exits    int
 	lastExit Exit
-	dir      directory
+	dir      nodeDirectory
 	unpause  func() // nil unless it is paused
 	clock    seeded.Clock
-	skews    []*skew
+	skews    []*clockSkew
 	// bootedAt is when the node's machine was switched on. See kernel.Process.BootedAt.
 	bootedAt time.Duration
 	// bypassed is set if kernel.Habits.Bypassed was set for any start so far: C code or a child process
@@ -76,12 +76,12 @@ func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
 	return n, err
 }
 
-// startTime is how long the user's function may take to start a node.
-const startTime = time.Minute
+// nodeStartTimeout is how long the user's function may take to start a node.
+const nodeStartTimeout = time.Minute
 
 // start returns once the node runs, or has been killed again.
 func (n *node) start(ctx context.Context) error {
-	p, dir := n.boot()
+	p, dir := n.bootProcess()
 	if p == nil { // another fault has started it, or will
 		return nil
 	}
@@ -100,7 +100,7 @@ func (n *node) start(ctx context.Context) error {
 			p.runProgram(started)
 		}
 	})
-	timeout := time.NewTimer(startTime)
+	timeout := time.NewTimer(nodeStartTimeout)
 	defer timeout.Stop()
 	select {
 	case err := <-started:
@@ -110,7 +110,7 @@ func (n *node) start(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("%w\n%s", ctx.Err(), n.logStackOfStart(p))
 	case <-timeout.C:
-		return fmt.Errorf("the function Start has not returned for %s within %v of virtual time; it should serve in goroutines, and return\n%s", n.name, startTime, n.logStackOfStart(p))
+		return fmt.Errorf("the function Start has not returned for %s within %v of virtual time; it should serve in goroutines, and return\n%s", n.name, nodeStartTimeout, n.logStackOfStart(p))
 	}
 }
 
@@ -120,8 +120,8 @@ func (n *node) logStackOfStart(p *process) string {
 	return stack
 }
 
-// boot returns a new process and the path of its directory, or nil if the node has a process or no power.
-func (n *node) boot() (p *process, dir string) {
+// bootProcess returns a new process and the path of its directory, or nil if the node has a process or no power.
+func (n *node) bootProcess() (p *process, dir string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current != nil || n.powerLosses.Load() > 0 {
@@ -137,8 +137,8 @@ func (n *node) afterStart(p *process, err error) error {
 		return nil
 	}
 	line := strings.Join(strings.Fields(err.Error()), " ")
-	n.log.print("Start failed: " + line)
-	n.crash(p)
+	n.log.writeLine("Start failed: " + line)
+	n.crashProcess(p)
 	if p.mayEnd.Load() { // the fault of the disk starts it again
 		return nil
 	}
@@ -151,7 +151,7 @@ func (n *node) afterStart(p *process, err error) error {
 // tailLines is how much of its log the error of a node has.
 const tailLines = 20
 
-func (n *node) failure() error {
+func (n *node) deathError() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.died
@@ -195,7 +195,7 @@ func (n *node) kill() error {
 		seeded.AwaitQuiet()
 	}
 	if p := n.runningProcess(); p != nil {
-		n.crash(p)
+		n.crashProcess(p)
 	}
 	return nil
 }
@@ -207,16 +207,16 @@ func (n *node) terminate() error {
 		p.terminated.Store(true)
 		p.runUserCode(n.cluster.place.Kernel.Terminate)
 		if sleep.For(p.ctx, gracePeriod) {
-			n.log.print(fmt.Sprintf("stalemate: the node is killed, since it still runs %v after SIGTERM", gracePeriod))
+			n.log.writeLine(fmt.Sprintf("stalemate: the node is killed, since it still runs %v after SIGTERM", gracePeriod))
 			return cmp.Or[error](n.kill(), &systems.ShutdownTimeoutError{Node: n.name, GracePeriod: gracePeriod})
 		}
 	}
 	return n.kill()
 }
 
-// crash fences a process, and then tells it to stop. The order matters. On the detached disk, every sync
+// crashProcess fences a process, and then tells it to stop. The order matters. On the detached disk, every sync
 // succeeds without an effect. So by then, no node and no client may hear from the process any more.
-func (n *node) crash(p *process) {
+func (n *node) crashProcess(p *process) {
 	n.mu.Lock()
 	if n.current != p {
 		n.mu.Unlock()
@@ -231,7 +231,7 @@ func (n *node) crash(p *process) {
 		p.Sockets.Crash()
 	}
 	p.Files.Detach()
-	p.goroutines().Kill()
+	p.seededProcess().Kill()
 	habits := n.cluster.place.Kernel.End(&p.Process)
 	if habits.LockedRecords {
 		n.died = errors.Join(n.died, n.dir.addPath(p.Number))
@@ -258,8 +258,8 @@ func (n *node) mayFail() bool {
 		p.mayEnd.Store(true)
 		return true
 	}
-	n.log.print("stalemate: the node ends here, as it did before when its disk returned an error to this call")
-	n.crash(p)
+	n.log.writeLine("stalemate: the node ends here, as it did before when its disk returned an error to this call")
+	n.crashProcess(p)
 	return false
 }
 
@@ -282,10 +282,10 @@ func (n *node) pause() error {
 	if p := n.runningProcess(); p != nil && seeded.Active() {
 		thaw := n.freeze()
 		n.setPaused(func() {
-			p.goroutines().Resume()
+			p.seededProcess().Resume()
 			thaw()
 		})
-		p.goroutines().Pause()
+		p.seededProcess().Pause()
 		return nil
 	}
 	if n.cluster.place.Store.Facts.LocksDisk {

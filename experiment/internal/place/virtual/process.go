@@ -24,7 +24,7 @@ type process struct {
 	node    *node
 	machine Machine
 	// printed is its standard output and error. earlierLines counts the lines in the node's log before this start.
-	printed      *output
+	printed      *lineSplitter
 	earlierLines int
 	// ctx has the labels of the start, and is over once it has crashed.
 	ctx     context.Context
@@ -47,22 +47,24 @@ func newProcess(n *node) *process {
 	p.printed = p.newOutput()
 	p.Process = kernel.Process{
 		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real, BootedAt: n.bootedAt,
-		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.exit, Panic: p.panicked,
+		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.recordExit, Panic: p.recordPanic,
 		Habits: kernel.Habits{Bypassed: n.bypassed}, ClosedInput: place.Store.Facts.ClosedInput,
 	}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
-	place.Kernel.Add(p.goroutines(), &p.Process)
-	p.goroutines().SetClock(n.clock)
+	place.Kernel.Add(p.seededProcess(), &p.Process)
+	p.seededProcess().SetClock(n.clock)
 	return p
 }
 
-func (p *process) newOutput() *output { return &output{print: p.node.takeLine, muted: &p.crashed} }
+func (p *process) newOutput() *lineSplitter {
+	return &lineSplitter{print: p.node.takeLine, muted: &p.crashed}
+}
 
-func (p *process) goroutines() seeded.Process { return seeded.Process(p.Number) }
+func (p *process) seededProcess() seeded.Process { return seeded.Process(p.Number) }
 
 // runUserCode runs the user's code. The goroutines that it starts inherit the labels.
-func (p *process) runUserCode(f func()) { p.runAmong(p.goroutines(), f) }
+func (p *process) runUserCode(f func()) { p.runAmong(p.seededProcess(), f) }
 
 func (p *process) runAmong(goroutines seeded.Process, f func()) {
 	goroutines.Go(func() {
@@ -86,8 +88,8 @@ func (p *process) callStart() error {
 	return err
 }
 
-// cleanupTime is for how long the functions of context.AfterFunc may run, under the seeded runtime.
-const cleanupTime = 10 * time.Second
+// cleanupTimeout is for how long the functions of context.AfterFunc may run, under the seeded runtime.
+const cleanupTimeout = 10 * time.Second
 
 // endContext cancels the context of a process which has crashed. A test may have asked
 // context.AfterFunc to take the node out of some package variable then. So these callbacks get new
@@ -97,7 +99,7 @@ func (p *process) endContext() {
 	p.node.cluster.place.Kernel.Add(cleaners, &p.Process)
 	p.runAmong(cleaners, p.cancel)
 	if seeded.Active() {
-		time.AfterFunc(cleanupTime, cleaners.Kill)
+		time.AfterFunc(cleanupTimeout, cleaners.Kill)
 	}
 }
 
@@ -113,7 +115,7 @@ type Exit struct {
 	IsCrash bool
 }
 
-func (p *process) exit(status int) {
+func (p *process) recordExit(status int) {
 	p.printed.flush()
 	tail := ""
 	if own := p.node.log.countLines() - p.earlierLines; own > 0 {
@@ -122,7 +124,7 @@ func (p *process) exit(status int) {
 	p.endByItself(Exit{Start: p.Start, Status: status, Line: crash.Line(tail, status), Text: tail})
 }
 
-func (p *process) panicked(value any) {
+func (p *process) recordPanic(value any) {
 	const statusOfPanic = 2
 	e := Exit{Start: p.Start, Status: statusOfPanic, IsCrash: true, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
 	e.Line, _, _ = strings.Cut(e.Text, "\n")
@@ -136,8 +138,8 @@ func (p *process) panicked(value any) {
 
 // stackOfPanic returns the calls that led to the caller's panic. It has no addresses, so all plays have the same.
 func stackOfPanic() string {
-	const mostFrames = 48
-	addresses := make([]uintptr, mostFrames)
+	const maxFrames = 48
+	addresses := make([]uintptr, maxFrames)
 	frames := runtime.CallersFrames(addresses[:runtime.Callers(0, addresses)])
 	var stack strings.Builder
 	reached := false
@@ -154,11 +156,11 @@ func stackOfPanic() string {
 func (p *process) endByItself(e Exit) {
 	switch n := p.node; {
 	case p.crashed.Load(), p.mayEnd.Load(), p.terminated.Load() && !e.IsCrash:
-		n.crash(p)
+		n.crashProcess(p)
 	case n.program != nil && n.program.RestartAfter > 0 && !e.IsCrash:
-		n.log.print(fmt.Sprintf("stalemate: the program has exited with status %d, and is started again in %v", e.Status, n.program.RestartAfter))
+		n.log.writeLine(fmt.Sprintf("stalemate: the program has exited with status %d, and is started again in %v", e.Status, n.program.RestartAfter))
 		n.restartLater(e)
-		n.crash(p)
+		n.crashProcess(p)
 	default:
 		n.cluster.place.Supervisor.Exited(e)
 	}

@@ -50,10 +50,10 @@ const (
 )
 
 const (
-	// restTime is after how long a program counts as started, even if it still waits for its disk.
-	restTime = time.Second
-	// connectEvery is the pause between two tries to make a client.
-	connectEvery = 50 * time.Millisecond
+	// assumeStartedAfter is after how long a program counts as started, even if it still waits for its disk.
+	assumeStartedAfter = time.Second
+	// connectRetryInterval is the pause between two tries to make a client.
+	connectRetryInterval = 50 * time.Millisecond
 )
 
 // runProgram starts the program, reports that, and makes its client. A server may not listen before it has found its peers.
@@ -61,18 +61,18 @@ func (p *process) runProgram(started chan<- error) {
 	err := p.startProgram()
 	started <- err
 	for err == nil && p.callStart() != nil {
-		time.Sleep(connectEvery)
+		time.Sleep(connectRetryInterval)
 	}
 }
 
 func (p *process) startProgram() error {
 	program := p.commandOf(p.node.program)
-	starting, rests := context.WithTimeout(context.Background(), restTime)
+	starting, rests := context.WithTimeout(context.Background(), assumeStartedAfter)
 	defer rests()
 	program.Output = p.printed
 	program.Rests = rests
 	program.Ended = p.programEnded
-	if err := p.exec(program); err != nil {
+	if err := p.execProgram(program); err != nil {
 		return err
 	}
 	<-starting.Done()
@@ -96,10 +96,10 @@ func (p *process) commandOf(main *Program) kernel.Program {
 	return program
 }
 
-func (p *process) exec(program kernel.Program) (err error) {
+func (p *process) execProgram(program kernel.Program) (err error) {
 	place := p.node.cluster.place
 	isFirst := false
-	seeded.AsKernel(func() { isFirst, err = install(program) })
+	seeded.AsKernel(func() { isFirst, err = installProgram(program) })
 	if err != nil {
 		return err
 	}
@@ -123,8 +123,8 @@ func usualEnvironment() []string {
 	return env
 }
 
-// install makes the files that a program needs beside its node's directory.
-func install(p kernel.Program) (isFirst bool, err error) {
+// installProgram makes the files that a program needs beside its node's directory.
+func installProgram(p kernel.Program) (isFirst bool, err error) {
 	target := string(p.Main.Program)
 	if linked, err := os.Readlink(p.Path); err == nil && linked == target {
 		return false, nil
@@ -182,7 +182,7 @@ func (p *process) programEnded(status int, lastWords string) {
 	start := crashStart.FindStringIndex(lastWords)
 	if start == nil {
 		fmt.Fprint(p.printed, lastWords)
-		p.exit(status)
+		p.recordExit(status)
 		return
 	}
 	before := address.ReplaceAllString(lastWords[:start[0]], "0x…")

@@ -18,7 +18,7 @@ import (
 // Survey finds out what only the leader serves, and notes that in the store's facts. Then it does the
 // preflight, unless that is skipped. It is meant for run.Job.Preflight.
 func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight bool) error {
-	k := data.(*keys)
+	k := data.(*keySpace)
 	store := k.cluster.place.Store
 	k.creator = k.newClient(store.Nodes[0], "")
 	k.awaitWrites(ctx)
@@ -45,31 +45,31 @@ func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight b
 		return nil
 	}
 	checks := &preflight.Checks[exchange]{
-		Words: k.Words, FinalPath: store.Paths[0].Name, Timeout: arriveTime, Settle: spec.Settle, ArriveTime: arriveTime,
-		Writer: k.creator.exchange, Readers: k.Nodes(), Explain: explainMistake,
+		Words: k.Words, FinalPath: store.Paths[0].Name, Timeout: arrivalTimeout, Settle: spec.Settle, ArrivalTimeout: arrivalTimeout,
+		Writer: k.creator.invokeForPreflight, Readers: k.Nodes(), Explain: explainMistake,
 		OpenReader: func(_ context.Context, node, path, _ string) (preflight.Sender[exchange], func(), error) {
-			return k.newClient(node, path).exchange, func() {}, nil
+			return k.newClient(node, path).invokeForPreflight, func() {}, nil
 		},
 	}
 	return checks.Run(ctx, spec.Paths)
 }
 
-// arriveTime is how long a write may take to reach a node. See preflight.Checks.
-const arriveTime = 5 * time.Second
+// arrivalTimeout is how long a write may take to reach a node. See preflight.Checks.
+const arrivalTimeout = 5 * time.Second
 
 // A survey asks all nodes so many times, with this pause. Followers have found their leader by then.
 const (
-	surveyRounds = 10
-	surveyPause  = 500 * time.Millisecond
+	surveyRounds   = 10
+	surveyInterval = 500 * time.Millisecond
 )
 
 // onlyOneServes reports whether several nodes never did an operation at the same time. The error says that
 // the others leave the outcome of a write open.
-func (k *keys) onlyOneServes(ctx context.Context, op systems.Op) (only bool, unclear error) {
+func (k *keySpace) onlyOneServes(ctx context.Context, op systems.Op) (only bool, unclear error) {
 	nodes := k.Nodes()
 	for range surveyRounds {
-		time.Sleep(surveyPause)
-		limited, cancel := context.WithTimeout(ctx, arriveTime)
+		time.Sleep(surveyInterval)
+		limited, cancel := context.WithTimeout(ctx, arrivalTimeout)
 		outcomes := make([]systems.Outcome, len(nodes))
 		var wait sync.WaitGroup
 		for i, node := range nodes {
@@ -112,7 +112,7 @@ type exchange struct {
 	outcome systems.Outcome
 }
 
-func (c *client) exchange(ctx context.Context, op systems.Op) exchange {
+func (c *client) invokeForPreflight(ctx context.Context, op systems.Op) exchange {
 	return exchange{op, c.Invoke(ctx, op)}
 }
 

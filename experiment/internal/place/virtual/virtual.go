@@ -136,7 +136,7 @@ func (s *Store) Lacks(_ systems.Place, h systems.Hardware) error {
 }
 
 func (s *Store) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable, Terminable: s.Seeded}
+	shape := systems.Shape{Nodes: len(s.memberNames()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable, Terminable: s.Seeded}
 	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
 	if s.IsElection {
 		shape.Election = true
@@ -151,7 +151,7 @@ func (s *Store) Shape(systems.Place) systems.Shape {
 	return shape
 }
 
-func (s *Store) members() []string { return slices.Concat(s.Nodes, s.Controllers) }
+func (s *Store) memberNames() []string { return slices.Concat(s.Nodes, s.Controllers) }
 
 // Conditions say how the network and the disks behave while no fault breaks them.
 type Conditions struct {
@@ -206,14 +206,14 @@ type Supervisor interface {
 
 // Place implements place.Place. It must be started in a bubble.
 type Place struct {
-	Store          *Store
-	Conditions     Conditions
-	Seed           int64
-	Supervisor     Supervisor
-	Kernel         *kernel.Kernel
-	InvariantEvery time.Duration
-	// LeadsEvery is the time between two calls of Leads at a node, or 0 for the least.
-	LeadsEvery time.Duration
+	Store             *Store
+	Conditions        Conditions
+	Seed              int64
+	Supervisor        Supervisor
+	Kernel            *kernel.Kernel
+	InvariantInterval time.Duration
+	// LeadsInterval is the time between two calls of Leads at a node, or 0 for the least.
+	LeadsInterval time.Duration
 	// EarlyCrash is the text of an earlyCrash, or "".
 	EarlyCrash string
 	// Dir is where the directories of the nodes are created.
@@ -230,14 +230,14 @@ func (p Place) Describe() plan.Site {
 	site := plan.SiteOf(p.Store, systems.InProcess)
 	site.Where = "in virtual time"
 	site.HandsOverLines = true
-	site.RolesEvery = p.LeadsEvery
-	site.HurriedEvery = p.LeadsEvery / 4
+	site.RolesInterval = p.LeadsInterval
+	site.HurriedInterval = p.LeadsInterval / 4
 	return site
 }
 
 func (p Place) Check() error {
 	c := p.Conditions
-	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter, c.PreemptFor, p.LeadsEvery) < 0 {
+	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter, c.PreemptFor, p.LeadsInterval) < 0 {
 		return errors.New("latency, late-by, sync-time, calm-after, preempt-for and leads-every: expected 0 or more")
 	}
 	for _, share := range []float64{c.Late, c.Loss, c.Duplicates, c.Preempt} {
@@ -245,8 +245,8 @@ func (p Place) Check() error {
 			return errors.New("late, loss, duplicates and preempt: expected a share from 0 to 1")
 		}
 	}
-	if p.Store.NewInvariant != nil && p.InvariantEvery < leastTravel {
-		return fmt.Errorf("invariant-every: expected at least %v", leastTravel)
+	if p.Store.NewInvariant != nil && p.InvariantInterval < minRequestLatency {
+		return fmt.Errorf("invariant-every: expected at least %v", minRequestLatency)
 	}
 	_, err := p.Store.parseEarlyCrash(p.EarlyCrash)
 	return err
@@ -258,7 +258,7 @@ func (Place) Find(context.Context, place.Needs) error { return nil }
 func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	c, err := newCluster(p, needs)
 	if err == nil {
-		err = c.form(ctx)
+		err = c.startAndSetUp(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.Close())

@@ -20,8 +20,8 @@ const (
 	Variable = "STALEMATE_MUTANTS"
 	// Differs is the format of the line that reports a mutant.
 	Differs = "mutant %d differs"
-	// Most is the limit of the mutants' numbers.
-	Most = 1 << 16
+	// MaxMutants is the limit of the mutants' numbers.
+	MaxMutants = 1 << 16
 )
 
 // The state of a mutant is a sum of these.
@@ -30,7 +30,7 @@ const (
 	watched
 )
 
-var states [Most]atomic.Uint32
+var states [MaxMutants]atomic.Uint32
 
 func init() {
 	chosen := strings.Fields(os.Getenv(Variable))
@@ -45,10 +45,10 @@ func init() {
 	}
 }
 
-// differ is called where mutant n would differ, and reports whether it is on.
-func differ(n int) bool { return states[n].Load() != 0 && report(n) }
+// isMutantOn is called where mutant n would differ, and reports whether it is on.
+func isMutantOn(n int) bool { return states[n].Load() != 0 && reportAndCheckOn(n) }
 
-func report(n int) bool {
+func reportAndCheckOn(n int) bool {
 	state := states[n].Load()
 	if state&watched != 0 && states[n].CompareAndSwap(state, state&on) {
 		fmt.Fprintf(os.Stderr, "\n"+Differs+"\n", n)
@@ -57,22 +57,24 @@ func report(n int) bool {
 }
 
 // If is the condition of an if statement. Mutant n makes it false.
-func If(n int, condition bool) bool { return condition && !differ(n) }
+func If(n int, condition bool) bool { return condition && !isMutantOn(n) }
 
 // Invert is the result of a comparison that has no boundary. Mutant n inverts it.
-func Invert(n int, result bool) bool { return result != differ(n) }
+func Invert(n int, result bool) bool { return result != isMutantOn(n) }
 
-// order is the result of an ordering. Mutant n inverts it, and mutant n+1 moves its boundary.
-func order(n int, result, equal bool) bool { return result != differ(n) != (equal && differ(n+1)) }
+// mutateComparison is the result of an ordering. Mutant n inverts it, and mutant n+1 moves its boundary.
+func mutateComparison(n int, result, equal bool) bool {
+	return result != isMutantOn(n) != (equal && isMutantOn(n+1))
+}
 
 // Less is a < b, with the mutants n and n+1.
-func Less[T cmp.Ordered](n int, a, b T) bool { return order(n, a < b, a == b) }
+func Less[T cmp.Ordered](n int, a, b T) bool { return mutateComparison(n, a < b, a == b) }
 
 // AtMost is a <= b, with the mutants n and n+1.
-func AtMost[T cmp.Ordered](n int, a, b T) bool { return order(n, a <= b, a == b) }
+func AtMost[T cmp.Ordered](n int, a, b T) bool { return mutateComparison(n, a <= b, a == b) }
 
 // Greater is a > b, with the mutants n and n+1.
-func Greater[T cmp.Ordered](n int, a, b T) bool { return order(n, a > b, a == b) }
+func Greater[T cmp.Ordered](n int, a, b T) bool { return mutateComparison(n, a > b, a == b) }
 
 // AtLeast is a >= b, with the mutants n and n+1.
-func AtLeast[T cmp.Ordered](n int, a, b T) bool { return order(n, a >= b, a == b) }
+func AtLeast[T cmp.Ordered](n int, a, b T) bool { return mutateComparison(n, a >= b, a == b) }

@@ -26,30 +26,30 @@ type call struct {
 // A handler answers a system call.
 type handler func(call) (int, error)
 
-// entry is a row of the table of system calls. Without a handler, the call is unsupported.
-type entry struct {
+// syscallEntry is a row of the table of system calls. Without a handler, the call is unsupported.
+type syscallEntry struct {
 	name    string
 	handler handler
 	seeded.Signature
 }
 
-func simulated(name string, h handler, parameters ...seeded.Parameter) entry {
-	e := entry{name: name, handler: h}
+func simulatedCall(name string, h handler, parameters ...seeded.Parameter) syscallEntry {
+	e := syscallEntry{name: name, handler: h}
 	copy(e.Parameters[:], parameters)
 	return e
 }
 
-// harmless needs the parameters only of a call on a descriptor, which a guest cannot make itself.
-func harmless(name string, parameters ...seeded.Parameter) entry {
-	e := simulated(name, call.PassOn, parameters...)
+// harmlessCall needs the parameters only of a call on a descriptor, which a guest cannot make itself.
+func harmlessCall(name string, parameters ...seeded.Parameter) syscallEntry {
+	e := simulatedCall(name, call.PassOn, parameters...)
 	e.IsHarmless = parameters == nil
 	return e
 }
 
-func unsupported(name string) entry { return entry{name: name} }
+func unsupportedCall(name string) syscallEntry { return syscallEntry{name: name} }
 
 func (k *Kernel) SystemCall(raw *seeded.SystemCall) (result, errno uintptr) {
-	return asRegisters(k.answer(seeded.Current(), raw))
+	return asRegisters(k.handleSyscall(seeded.Current(), raw))
 }
 
 func asRegisters(n int, err error) (result, errno uintptr) {
@@ -59,15 +59,15 @@ func asRegisters(n int, err error) (result, errno uintptr) {
 	return uintptr(n), 0
 }
 
-func (k *Kernel) answer(caller seeded.Process, raw *seeded.SystemCall) (int, error) {
+func (k *Kernel) handleSyscall(caller seeded.Process, raw *seeded.SystemCall) (int, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return entryOf(raw.Number, false).answer(call{SystemCall: raw, kernel: k, process: cmp.Or(k.processes[caller], &k.harness)})
+	return entryOf(raw.Number, false).dispatchCall(call{SystemCall: raw, kernel: k, process: cmp.Or(k.processes[caller], &k.harness)})
 }
 
-func (e *entry) answer(c call) (int, error) {
+func (e *syscallEntry) dispatchCall(c call) (int, error) {
 	if e.handler == nil {
-		return 0, c.refuse("the system call "+cmp.Or(e.name, fmt.Sprint(c.Number)), syscall.ENOSYS)
+		return 0, c.refuseUnsupported("the system call "+cmp.Or(e.name, fmt.Sprint(c.Number)), syscall.ENOSYS)
 	}
 	return e.handler(c)
 }
@@ -84,7 +84,7 @@ func errnoOf(err error) syscall.Errno {
 
 func (c call) isOfNode() bool { return c.process != &c.kernel.harness }
 
-func (c call) remark(text, example string) {
+func (c call) reportRemark(text, example string) {
 	if c.isOfNode() && !c.process.ended {
 		c.remarkAlways(text, example)
 	}
@@ -93,7 +93,7 @@ func (c call) remark(text, example string) {
 // remarkAlways also does so for a caller that is no running node.
 func (c call) remarkAlways(text, example string) {
 	caller, _ := c.describeCaller()
-	c.kernel.remark(Remark{Text: text, Example: example, Caller: caller})
+	c.kernel.reportRemarkOnce(Remark{Text: text, Example: example, Caller: caller})
 }
 
 // describeCaller returns what the methods of seeded.Stack say of the goroutine that has made the call.
@@ -105,27 +105,27 @@ func (c call) describeCaller() (programCaller string, preparesChild bool) {
 	return stack.ProgramCaller(), stack.PreparesChild()
 }
 
-// refuse tells the user of something unsupported, and returns the error of a kernel that lacks it.
-func (c call) refuse(what string, errno syscall.Errno) error {
+// refuseUnsupported tells the user of something unsupported, and returns the error of a kernel that lacks it.
+func (c call) refuseUnsupported(what string, errno syscall.Errno) error {
 	c.remarkAlways(what+" is not simulated, and has failed with "+unix.ErrnoName(errno), "")
 	return errno
 }
 
-// unlocked calls a function that may wait.
-func (k *Kernel) unlocked(f func()) {
+// withLockReleased calls a function that may wait.
+func (k *Kernel) withLockReleased(f func()) {
 	k.mu.Unlock()
 	defer k.mu.Lock()
 	f()
 }
 
 // asNode calls a function as a part of the caller's node, which gives it that node's clock and identifier. It may wait.
-func (c call) asNode(f func()) { c.kernel.unlocked(func() { seeded.AsNode(f) }) }
+func (c call) asNode(f func()) { c.kernel.withLockReleased(func() { seeded.AsNode(f) }) }
 
-// number returns an argument that C declares as int.
-func (c call) number(i int) int { return int(int32(c.Args[i])) }
+// intArg returns an argument that C declares as int.
+func (c call) intArg(i int) int { return int(int32(c.Args[i])) }
 
-// bytes returns an argument whose length is the next one.
-func (c call) bytes(i int) []byte { return sliceAt[byte](c, i) }
+// bytesArg returns an argument whose length is the next one.
+func (c call) bytesArg(i int) []byte { return sliceAt[byte](c, i) }
 
 func sliceAt[T any](c call, i int) []T {
 	if c.Pointer(i) == nil {
@@ -134,15 +134,15 @@ func sliceAt[T any](c call, i int) []T {
 	return unsafe.Slice((*T)(c.Pointer(i)), uint32(c.Args[i+1]))
 }
 
-// store writes a result to an argument, unless that is nil.
-func store[T any](c call, i int, value T) {
+// storeResult writes a result to an argument, unless that is nil.
+func storeResult[T any](c call, i int, value T) {
 	if p := (*T)(c.Pointer(i)); p != nil {
 		*p = value
 	}
 }
 
-// text returns an argument that ends with a zero.
-func (c call) text(i int) string { return unix.BytePtrToString((*byte)(c.Pointer(i))) }
+// stringArg returns an argument that ends with a zero.
+func (c call) stringArg(i int) string { return unix.BytePtrToString((*byte)(c.Pointer(i))) }
 
 // buffers is the caller's memory for a read or a write. It has a single buffer or a vector.
 type buffers struct {
@@ -150,18 +150,18 @@ type buffers struct {
 	vector []unix.Iovec
 }
 
-// buffers returns the caller's memory for a read or write call: a vector for calls such as readv, and
+// ioBuffers returns the caller's memory for a read or write call: a vector for calls such as readv, and
 // otherwise a single buffer.
-func (c call) buffers() buffers {
+func (c call) ioBuffers() buffers {
 	switch c.Number {
 	case unix.SYS_READV, unix.SYS_PREADV, unix.SYS_PREADV2, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
 		return buffers{vector: sliceAt[unix.Iovec](c, 1)}
 	}
-	return buffers{single: c.bytes(1)}
+	return buffers{single: c.bytesArg(1)}
 }
 
-// joined returns the single buffer itself, or a copy of the vector's.
-func (b buffers) joined() []byte {
+// joinedBytes returns the single buffer itself, or a copy of the vector's.
+func (b buffers) joinedBytes() []byte {
 	all := b.single
 	for _, part := range b.vector {
 		all = append(all, unsafe.Slice(part.Base, part.Len)...)
@@ -169,8 +169,8 @@ func (b buffers) joined() []byte {
 	return all
 }
 
-// fill returns how many bytes have fitted.
-func (b buffers) fill(data []byte) int {
+// copyFrom returns how many bytes have fitted.
+func (b buffers) copyFrom(data []byte) int {
 	n := copy(b.single, data)
 	for _, part := range b.vector {
 		n += copy(unsafe.Slice(part.Base, part.Len), data[n:])

@@ -16,8 +16,8 @@ import (
 //	writes "a", closes the pipe    prints "a" and exits, while the clock stands
 //	reads "a"
 
-// patienceWithChildren is for how much real time the clock stands. A child that takes longer may be a server.
-const patienceWithChildren = 5 * time.Second
+// childWaitTimeout is for how much real time the clock stands. A child that takes longer may be a server.
+const childWaitTimeout = 5 * time.Second
 
 func realTime() time.Duration {
 	var now unix.Timespec
@@ -50,9 +50,9 @@ func (k *Kernel) expectChild(p *Process) {
 
 // hasPatience reports whether the clock still stands for a wait that began at some real time.
 func (k *Kernel) hasPatience(began time.Duration) bool {
-	if realTime()-began > patienceWithChildren {
+	if realTime()-began > childWaitTimeout {
 		k.outrunsChildren = true
-		k.remark(Remark{Text: outranChild})
+		k.reportRemarkOnce(Remark{Text: outranChild})
 	}
 	return !k.outrunsChildren
 }
@@ -63,9 +63,9 @@ func (c call) letChildrenWork() {
 	if all == nil || (all.areAtRest && all.areStarting == 0) {
 		return
 	}
-	before := activity{anyRuns: true}
+	before := childActivity{anyRuns: true}
 	for began := realTime(); c.kernel.hasPatience(began); {
-		now := all.look()
+		now := all.sampleActivity()
 		if now.anyRuns {
 			pauseForChildren()
 		} else if now == before {
@@ -88,7 +88,7 @@ func (c call) beforeWakingChildren() {
 // holdClockForChildren reports whether a wait for children is over. The clock stands while they wait for something
 // real, as sleep does. It returns false if they may wait for the node.
 func (c call) holdClockForChildren(isOver func() bool) bool {
-	c.kernel.unlocked(func() { time.Sleep(time.Microsecond) }) // other goroutines first feed and close their pipes
+	c.kernel.withLockReleased(func() { time.Sleep(time.Microsecond) }) // other goroutines first feed and close their pipes
 	for began := realTime(); ; pauseForChildren() {
 		c.letChildrenWork()
 		if isOver() {
@@ -112,7 +112,7 @@ func (c call) mayKeepChildWaiting() bool {
 		flags, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0) // it is open
 		unread, _ := unix.IoctlGetUint32(fd, unix.TIOCINQ)      // an eventfd has none
 		mayBeAwaited := flags&unix.O_ACCMODE == unix.O_WRONLY || unread > 0
-		if mayBeAwaited && (f.isOfChild || c.process.children.hold(pathOf(fd))) {
+		if mayBeAwaited && (f.isOfChild || c.process.children.haveFileOpen(pathOf(fd))) {
 			return true
 		}
 	}
@@ -128,7 +128,7 @@ func awaitsChild(options int) handler {
 		}
 		status := options - 1
 		usage := options + 1
-		defer store(c, usage, unix.Rusage{})
+		defer storeResult(c, usage, unix.Rusage{})
 		returnsAtOnce := c.Args[options]&unix.WNOHANG != 0
 		if c.Number == unix.SYS_WAIT4 || c.Pointer(status) != nil { // otherwise nothing would tell whether it has ended
 			c.Args[options] |= unix.WNOHANG

@@ -44,7 +44,7 @@ func (all *children) markParent() {
 	_ = unix.Prlimit(all.parent, unix.RLIMIT_LOCKS, &unix.Rlimit{Cur: all.mark, Max: unix.RLIM_INFINITY}, nil)
 }
 
-func (all *children) list() (pids []int) {
+func (all *children) listPIDs() (pids []int) {
 	entries, _ := os.ReadDir("/proc") // no worker runs without it
 	for _, entry := range entries {
 		var limit unix.Rlimit
@@ -56,9 +56,9 @@ func (all *children) list() (pids []int) {
 	return pids
 }
 
-// hold reports whether a child has a file open, given its name in /proc, such as pipe:[4711].
-func (all *children) hold(file string) bool {
-	for _, pid := range all.list() {
+// haveFileOpen reports whether a child has a file open, given its name in /proc, such as pipe:[4711].
+func (all *children) haveFileOpen(file string) bool {
+	for _, pid := range all.listPIDs() {
 		links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 		for _, link := range links {
 			if name, err := os.Readlink(link); err == nil && name == file {
@@ -69,8 +69,8 @@ func (all *children) hold(file string) bool {
 	return false
 }
 
-// activity is what the threads of the children do at one look.
-type activity struct {
+// childActivity is what the threads of the children do at one look.
+type childActivity struct {
 	anyLives, anyRuns bool
 	// switches differs between two looks if a thread has run in between.
 	switches string
@@ -78,8 +78,8 @@ type activity struct {
 
 var threadStatus = regexp.MustCompile(`(?s)\nState:\t(.).*\nvoluntary_ctxt_switches:\t(\d+)`)
 
-func (all *children) look() (a activity) {
-	for _, pid := range all.list() {
+func (all *children) sampleActivity() (a childActivity) {
+	for _, pid := range all.listPIDs() {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid)) // the pattern is valid
 		for _, thread := range threads {
 			text, _ := os.ReadFile(thread) // it may have ended
@@ -101,7 +101,7 @@ func (all *children) tieLifelines() {
 			all.cutLifeline(pid)
 		}
 	}
-	for _, pid := range all.list() {
+	for _, pid := range all.listPIDs() {
 		ends, isTied := all.lifelines[pid]
 		if isTied || unix.Pipe2(ends[:], unix.O_CLOEXEC) != nil {
 			continue
@@ -126,11 +126,11 @@ func (all *children) kill() {
 		return
 	}
 	for began := realTime(); ; pauseForChildren() { // a child may start another just before it is killed
-		for _, pid := range all.list() {
+		for _, pid := range all.listPIDs() {
 			_ = unix.Kill(pid, unix.SIGKILL)    // it may have ended
 			_, _ = unix.Wait4(pid, nil, 0, nil) // it may be the child of another
 		}
-		if !all.look().anyLives || realTime()-began > patienceWithChildren {
+		if !all.sampleActivity().anyLives || realTime()-began > childWaitTimeout {
 			break
 		}
 	}

@@ -22,7 +22,7 @@ func (c call) uptime() (now time.Duration) {
 
 // readClock reads the clock that the first argument names.
 func (c call) readClock() (time.Duration, error) {
-	switch c.number(0) {
+	switch c.intArg(0) {
 	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_REALTIME_ALARM, unix.CLOCK_TAI:
 		return c.wallClock(), nil
 	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME, unix.CLOCK_BOOTTIME_ALARM:
@@ -30,36 +30,36 @@ func (c call) readClock() (time.Duration, error) {
 	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID: // code takes no time
 		return 0, nil
 	}
-	return 0, c.refuse(fmt.Sprint("the clock ", c.number(0)), syscall.EINVAL)
+	return 0, c.refuseUnsupported(fmt.Sprint("the clock ", c.intArg(0)), syscall.EINVAL)
 }
 
 func (c call) getClock() (int, error) {
 	now, err := c.readClock()
-	store(c, 1, unix.NsecToTimespec(int64(now)))
+	storeResult(c, 1, unix.NsecToTimespec(int64(now)))
 	return 0, err
 }
 
 func (c call) getResolution() (int, error) {
 	_, err := c.readClock()
-	store(c, 1, unix.Timespec{Nsec: 1})
+	storeResult(c, 1, unix.Timespec{Nsec: 1})
 	return 0, err
 }
 
 func (c call) getTimeOfDay() (int, error) {
-	store(c, 0, unix.NsecToTimeval(int64(c.wallClock().Truncate(time.Microsecond))))
+	storeResult(c, 0, unix.NsecToTimeval(int64(c.wallClock().Truncate(time.Microsecond))))
 	return 0, nil
 }
 
 func (c call) getSeconds() (int, error) {
 	seconds := int(c.wallClock() / time.Second)
-	store(c, 0, seconds)
+	storeResult(c, 0, seconds)
 	return seconds, nil
 }
 
 // getTicks answers times.
 func (c call) getTicks() (int, error) {
 	const tick = 10 * time.Millisecond
-	store(c, 0, unix.Tms{})
+	storeResult(c, 0, unix.Tms{})
 	return int(c.uptime() / tick), nil
 }
 
@@ -70,7 +70,7 @@ func (c call) sleepOnClock() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if c.number(1)&unix.TIMER_ABSTIME == 0 {
+	if c.intArg(1)&unix.TIMER_ABSTIME == 0 {
 		return c.sleepFor(2, 0)
 	}
 	return c.sleepFor(2, now)

@@ -11,8 +11,8 @@ import (
 
 // The calls in this file copy from a file, by a read and a write.
 
-// longestCopy is how many bytes one call copies at most. Callers have to expect a part.
-const longestCopy = 1 << 20
+// maxCopyBytes is how many bytes one call copies at most. Callers have to expect a part.
+const maxCopyBytes = 1 << 20
 
 // copyFrom reads a file at an offset, or with nil at its position. It advances that by what write has taken.
 func copyFrom(fd int, offset *int64, count uintptr, write func([]byte) (int, error)) (int, error) {
@@ -21,7 +21,7 @@ func copyFrom(fd int, offset *int64, count uintptr, write func([]byte) (int, err
 	if err != nil || unix.Fstat(fd, &info) != nil || info.Mode&unix.S_IFMT != unix.S_IFREG {
 		return 0, syscall.EINVAL
 	}
-	data := make([]byte, min(count, longestCopy, uintptr(max(0, info.Size-start))))
+	data := make([]byte, min(count, maxCopyBytes, uintptr(max(0, info.Size-start))))
 	n, err := unix.Pread(fd, data, start)
 	if err == nil {
 		n, err = write(data[:n])
@@ -44,7 +44,7 @@ func offsetAt(offset *int64) int64 {
 }
 
 func (c call) sendFileToFile(f *openFile) (int, error) {
-	return copyFrom(c.number(1), (*int64)(c.Pointer(2)), c.Args[3], func(data []byte) (int, error) {
+	return copyFrom(c.intArg(1), (*int64)(c.Pointer(2)), c.Args[3], func(data []byte) (int, error) {
 		if f.isWritable() && f.flags&unix.O_APPEND != 0 {
 			return 0, syscall.EINVAL
 		}
@@ -53,18 +53,18 @@ func (c call) sendFileToFile(f *openFile) (int, error) {
 }
 
 func (c call) sendFileToSocket(s *socket) (int, error) {
-	return copyFrom(c.number(1), (*int64)(c.Pointer(2)), c.Args[3], func(data []byte) (int, error) {
+	return copyFrom(c.intArg(1), (*int64)(c.Pointer(2)), c.Args[3], func(data []byte) (int, error) {
 		return c.send(s, data, nil, 0)
 	})
 }
 
 func (c call) copyFileRange() (int, error) {
-	from := c.number(0)
+	from := c.intArg(0)
 	c.Args[0] = c.Args[2] // which is where write expects it
-	f := c.file(0)
+	f := c.fileArg(0)
 	var source, target unix.Stat_t
 	_ = unix.Fstat(from, &source) // copyFrom reports that
-	isFile := unix.Fstat(c.number(0), &target) == nil && target.Mode&unix.S_IFMT == unix.S_IFREG
+	isFile := unix.Fstat(c.intArg(0), &target) == nil && target.Mode&unix.S_IFMT == unix.S_IFREG
 	if !isFile || source.Ino == target.Ino || c.Args[5] != 0 {
 		return 0, syscall.EINVAL // callers then read and write
 	}
@@ -83,8 +83,8 @@ func (c call) copyFileRange() (int, error) {
 
 // splice fails with the error after which package io reads and writes. Go itself splices only from a socket.
 func (c call) splice() (int, error) {
-	if seeded.IsSocket(c.Args[0]) || c.file(0).unix != nil {
+	if seeded.IsSocket(c.Args[0]) || c.fileArg(0).unix != nil {
 		return 0, syscall.EINVAL
 	}
-	return 0, c.refuse("the system call splice", syscall.EINVAL)
+	return 0, c.refuseUnsupported("the system call splice", syscall.EINVAL)
 }

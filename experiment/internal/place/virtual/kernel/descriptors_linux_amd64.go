@@ -58,7 +58,7 @@ type openFile struct {
 	input  io.Reader
 	output io.Writer
 	// interests are the sockets that an instance of epoll watches.
-	interests []*interest
+	interests []*epollInterest
 	// pipes is nil unless the file is a pipe. It has an entry for each descriptor that an os.File uses.
 	pipes map[uintptr]*pipe
 	// isOfChild is set for a pipe that package os/exec has made.
@@ -79,7 +79,7 @@ type (
 func byDescriptor(onFile fileHandler, onSocket socketHandler) handler {
 	return func(c call) (int, error) {
 		if !seeded.IsSocket(c.Args[0]) {
-			return onFile(c, c.file(0))
+			return onFile(c, c.fileArg(0))
 		}
 		if s := c.kernel.socketOf(c.Args[0]); s != nil {
 			return onSocket(c, s)
@@ -100,15 +100,15 @@ func onSockets(h socketHandler) handler { return byDescriptor(call.useRealFile, 
 // connect this process with the test.
 func (c call) isStandard(fd int) bool { return c.isOfNode() && fd >= unix.Stdin && fd <= unix.Stderr }
 
-// file returns the file of an argument, and changes the argument if the process has redirected it.
-func (c call) file(i int) *openFile {
-	if fd := c.number(i); c.isStandard(fd) {
+// fileArg returns the file of an argument, and changes the argument if the process has redirected it.
+func (c call) fileArg(i int) *openFile {
+	if fd := c.intArg(i); c.isStandard(fd) {
 		if c.process.redirected[fd] == 0 {
 			return c.process.standardFile(fd)
 		}
 		c.Args[i] = uintptr(c.process.redirected[fd])
 	}
-	if f := c.kernel.files[c.number(i)]; f != nil {
+	if f := c.kernel.files[c.intArg(i)]; f != nil {
 		return f
 	}
 	return new(openFile)
@@ -138,7 +138,7 @@ func (c call) newFile() (int, error) { return c.addDescriptor(&openFile{opener: 
 
 // checkEarlyFile is called before data passes through the call's descriptor.
 func (c call) checkEarlyFile(f *openFile) error {
-	fd := c.number(0)
+	fd := c.intArg(0)
 	if f.opener != nil || fd <= unix.Stderr {
 		return nil
 	}
@@ -147,7 +147,7 @@ func (c call) checkEarlyFile(f *openFile) error {
 		c.remarkAlways(usedEarlySocket, "")
 		return syscall.ENETDOWN
 	case errors.Is(err, syscall.ENOTSOCK) && c.isOfNode():
-		c.remark(usedEarlyFile, pathOf(fd))
+		c.reportRemark(usedEarlyFile, pathOf(fd))
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (c call) beforeUse(f *openFile) {
 }
 
 func (c call) close() (int, error) {
-	fd := c.number(0)
+	fd := c.intArg(0)
 	if s := c.kernel.socketOf(c.Args[0]); s != nil {
 		c.kernel.sockets[fd-seeded.FirstSocket] = nil
 		_ = s.Close() // Poll or a crash may have closed it
@@ -179,7 +179,7 @@ func (c call) close() (int, error) {
 	if c.isStandard(fd) {
 		return 0, nil
 	}
-	c.beforeUse(c.file(0))
+	c.beforeUse(c.fileArg(0))
 	delete(c.kernel.files, fd)
 	return c.PassOn()
 }
@@ -195,7 +195,7 @@ func (c call) addDescriptor(f *openFile) (int, error) {
 
 // duplicateFileTo answers dup2 and dup3.
 func (c call) duplicateFileTo(f *openFile) (int, error) {
-	to := c.number(1)
+	to := c.intArg(1)
 	if !c.isStandard(to) {
 		return c.addDescriptor(f)
 	}
@@ -212,7 +212,7 @@ func (c call) duplicateFileTo(f *openFile) (int, error) {
 
 // controlFile answers fcntl.
 func (c call) controlFile(f *openFile) (int, error) {
-	switch c.number(1) {
+	switch c.intArg(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
 		return c.addDescriptor(f)
 	case unix.F_GETFL:
@@ -225,20 +225,20 @@ func (c call) controlFile(f *openFile) (int, error) {
 		return c.PassOn()
 	case unix.F_OFD_SETLKW:
 		c.Args[1] = unix.F_OFD_SETLK
-		return c.retry(noTimeout, c.PassOn)
+		return c.retryWhileBlocked(noTimeout, c.PassOn)
 	case unix.F_GETFD, unix.F_SETFD, unix.F_GETLK, unix.F_OFD_GETLK, unix.F_OFD_SETLK,
 		unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ, unix.F_ADD_SEALS, unix.F_GET_SEALS:
 		c.wakePollers()
 		return c.PassOn()
 	}
-	return 0, c.refuse(fmt.Sprint("the command ", c.number(1), " of fcntl"), syscall.EINVAL)
+	return 0, c.refuseUnsupported(fmt.Sprint("the command ", c.intArg(1), " of fcntl"), syscall.EINVAL)
 }
 
 func (c call) setFlags(f *openFile) (int, error) {
 	const changeable = unix.O_APPEND | unix.O_DIRECT
-	flags := c.number(2)
+	flags := c.intArg(2)
 	if flags&unix.O_ASYNC != 0 {
-		return 0, c.refuse("the flag O_ASYNC", syscall.EINVAL)
+		return 0, c.refuseUnsupported("the flag O_ASYNC", syscall.EINVAL)
 	}
 	if f.output != nil {
 		return 0, nil
@@ -258,7 +258,7 @@ func (c call) lockFile(*openFile) (int, error) {
 		return c.PassOn()
 	}
 	c.Args[1] |= unix.LOCK_NB
-	return c.retry(noTimeout, c.PassOn)
+	return c.retryWhileBlocked(noTimeout, c.PassOn)
 }
 
 // controlDevice answers ioctl. Loggers ask whether they write to a terminal.
@@ -267,15 +267,15 @@ func (c call) controlDevice(*openFile) (int, error) {
 	case unix.TCGETS, unix.TCGETS2, unix.TIOCGWINSZ, unix.TIOCINQ:
 		return c.PassOn()
 	}
-	return 0, c.refuse(fmt.Sprintf("the request %#x of ioctl", c.Args[1]), syscall.ENOTTY)
+	return 0, c.refuseUnsupported(fmt.Sprintf("the request %#x of ioctl", c.Args[1]), syscall.ENOTTY)
 }
 
-// release frees what a process holds. Code that runs when its context ends may still use its descriptors and
+// releaseProcess frees what a process holds. Code that runs when its context ends may still use its descriptors and
 // addresses, so they stay taken, and lead to nothing. Files outside its directory stay open, since a package
 // variable may share them.
-func (d *descriptors) release(p *Process) {
+func (d *descriptors) releaseProcess(p *Process) {
 	for _, g := range p.guests() {
-		g.release()
+		g.killAndCloseFiles()
 	}
 	p.children.kill()
 	for fd, f := range d.files {

@@ -17,11 +17,11 @@ func (c call) readDirectory(f *openFile) (n int, err error) {
 		return c.PassOn()
 	}
 	if len(f.unlisted) == 0 {
-		if f.unlisted, err = sortedEntries(c.number(0)); err != nil {
+		if f.unlisted, err = sortedEntries(c.intArg(0)); err != nil {
 			return 0, err
 		}
 	}
-	buffer := c.bytes(1)
+	buffer := c.bytesArg(1)
 	for len(f.unlisted) > 0 && n+len(f.unlisted[0]) <= len(buffer) {
 		n += copy(buffer[n:], f.unlisted[0])
 		f.unlisted = f.unlisted[1:]
@@ -52,7 +52,7 @@ func sortedEntries(fd int) (entries [][]byte, _ error) {
 
 // seek answers lseek, which also rewinds a directory.
 func (c call) seek(f *openFile) (int, error) {
-	if c.number(2) == io.SeekStart {
+	if c.intArg(2) == io.SeekStart {
 		f.unlisted = nil
 	}
 	return c.PassOn()

@@ -18,9 +18,9 @@ import (
 // atPosition is the offset that stands for the file's own position.
 const atPosition = -1
 
-// offset returns the offset at which a read or write call accesses its file. It returns atPosition for
+// fileOffset returns the offset at which a read or write call accesses its file. It returns atPosition for
 // calls that use the descriptor's current position, such as read and writev.
-func (c call) offset() (int64, error) {
+func (c call) fileOffset() (int64, error) {
 	offset := int64(c.Args[3])
 	switch c.Number {
 	case unix.SYS_READ, unix.SYS_READV, unix.SYS_WRITE, unix.SYS_WRITEV:
@@ -46,12 +46,12 @@ func absoluteOffset(fd int, offset int64) (int64, error) {
 // checkedOffset also refuses O_DIRECT unless it is for whole sectors.
 func (c call) checkedOffset(f *openFile) (int64, error) {
 	const sector = 512
-	offset, err := c.offset()
+	offset, err := c.fileOffset()
 	if err != nil || f.mirror == nil || f.flags&unix.O_DIRECT == 0 {
 		return offset, err
 	}
-	start, err := absoluteOffset(c.number(0), offset)
-	if start%sector != 0 || len(c.buffers().joined())%sector != 0 {
+	start, err := absoluteOffset(c.intArg(0), offset)
+	if start%sector != 0 || len(c.ioBuffers().joinedBytes())%sector != 0 {
 		return 0, syscall.EINVAL
 	}
 	return offset, err
@@ -60,10 +60,10 @@ func (c call) checkedOffset(f *openFile) (int64, error) {
 func (c call) readFile(f *openFile) (int, error) {
 	if f.isStandardInput && !c.process.ClosedInput && c.Args[2] > 0 { // nobody ever types anything
 		c.kernel.awaitedInput.Store(true)
-		c.kernel.unlocked(func() { select {} })
+		c.kernel.withLockReleased(func() { select {} })
 	}
 	if f.input != nil {
-		return fillFrom(f.input, c.buffers()), nil
+		return fillFrom(f.input, c.ioBuffers()), nil
 	}
 	if _, err := c.checkedOffset(f); err != nil {
 		return 0, err
@@ -73,9 +73,9 @@ func (c call) readFile(f *openFile) (int, error) {
 }
 
 func fillFrom(input io.Reader, b buffers) int {
-	data := make([]byte, len(b.joined()))
+	data := make([]byte, len(b.joinedBytes()))
 	n, _ := input.Read(data) // 0 is the end
-	return b.fill(data[:n])
+	return b.copyFrom(data[:n])
 }
 
 func (c call) writeFile(f *openFile) (int, error) {
@@ -86,7 +86,7 @@ func (c call) writeFile(f *openFile) (int, error) {
 	flags := f.flags
 	if c.Number == unix.SYS_PWRITEV2 {
 		if c.Args[5]&^(unix.RWF_APPEND|unix.RWF_DSYNC|unix.RWF_SYNC|unix.RWF_HIPRI) != 0 {
-			return 0, c.refuse(fmt.Sprintf("pwritev2 with the flags %#x", c.Args[5]), syscall.EOPNOTSUPP)
+			return 0, c.refuseUnsupported(fmt.Sprintf("pwritev2 with the flags %#x", c.Args[5]), syscall.EOPNOTSUPP)
 		}
 		for ofCall, ofFile := range map[uintptr]int{unix.RWF_APPEND: unix.O_APPEND, unix.RWF_DSYNC: unix.O_DSYNC, unix.RWF_SYNC: unix.O_SYNC} {
 			if c.Args[5]&ofCall != 0 {
@@ -94,7 +94,7 @@ func (c call) writeFile(f *openFile) (int, error) {
 			}
 		}
 	}
-	return c.write(f, c.buffers().joined(), offset, flags)
+	return c.write(f, c.ioBuffers().joinedBytes(), offset, flags)
 }
 
 func (f *openFile) isWritable() bool { return f.flags&unix.O_ACCMODE != unix.O_RDONLY }
@@ -102,7 +102,7 @@ func (f *openFile) isWritable() bool { return f.flags&unix.O_ACCMODE != unix.O_R
 // write writes to the call's descriptor, as if that had some flags.
 func (c call) write(f *openFile, data []byte, offset int64, flags int) (n int, err error) {
 	if f.output != nil {
-		c.kernel.unlocked(func() { n, err = f.output.Write(slices.Clone(data)) })
+		c.kernel.withLockReleased(func() { n, err = f.output.Write(slices.Clone(data)) })
 		return n, err
 	}
 	if err := c.checkEarlyFile(f); err != nil {
@@ -115,7 +115,7 @@ func (c call) write(f *openFile, data []byte, offset int64, flags int) (n int, e
 		data = data[:n]
 	}
 	c.beforeUse(f)
-	switch fd := c.number(0); {
+	switch fd := c.intArg(0); {
 	case flags&^f.flags&unix.O_APPEND != 0:
 		n, err = unix.Pwritev2(fd, [][]byte{slices.Clone(data)}, offset, unix.RWF_APPEND)
 	case offset == atPosition:
@@ -134,9 +134,9 @@ func (c call) write(f *openFile, data []byte, offset int64, flags int) (n int, e
 
 func (c call) writeMirror(mirror *memdisk.File, data []byte, offset int64, flags int) (n int, err error) {
 	if flags&unix.O_APPEND != 0 {
-		c.kernel.unlocked(func() { n, err = mirror.Append(data) })
-	} else if offset, err = absoluteOffset(c.number(0), offset); err == nil {
-		c.kernel.unlocked(func() { n, err = mirror.WriteAt(data, offset) })
+		c.kernel.withLockReleased(func() { n, err = mirror.Append(data) })
+	} else if offset, err = absoluteOffset(c.intArg(0), offset); err == nil {
+		c.kernel.withLockReleased(func() { n, err = mirror.WriteAt(data, offset) })
 	}
 	return n, err
 }
@@ -154,7 +154,7 @@ func (c call) syncFile(f *openFile) (int, error) {
 
 func (c call) syncMirror(f *openFile, sync func(*memdisk.File) error) (err error) {
 	if mirror := f.mirror; mirror != nil {
-		c.kernel.unlocked(func() { err = sync(mirror) })
+		c.kernel.withLockReleased(func() { err = sync(mirror) })
 	}
 	return err
 }
@@ -168,7 +168,7 @@ func (c call) startWriteback(*openFile) (int, error) {
 // syncAll answers sync and syncfs. Only the second can fail.
 func (c call) syncAll() (_ int, err error) {
 	if c.isOfNode() {
-		c.kernel.unlocked(func() { err = c.process.Files.SyncAll() })
+		c.kernel.withLockReleased(func() { err = c.process.Files.SyncAll() })
 	}
 	if c.Number == unix.SYS_SYNC {
 		return 0, nil
@@ -179,28 +179,28 @@ func (c call) syncAll() (_ int, err error) {
 func (c call) truncateFile(f *openFile) (int, error) { return 0, c.setSize(f, int64(c.Args[1])) }
 
 func (c call) setSize(f *openFile, size int64) error {
-	if err := unix.Ftruncate(c.number(0), size); err != nil || f.mirror == nil {
+	if err := unix.Ftruncate(c.intArg(0), size); err != nil || f.mirror == nil {
 		return err
 	}
 	return f.mirror.Truncate(size)
 }
 
-// allocate answers fallocate. It takes no space on the real disk.
-func (c call) allocate(f *openFile) (int, error) {
-	mode := c.number(1)
+// fallocate answers fallocate. It takes no space on the real disk.
+func (c call) fallocate(f *openFile) (int, error) {
+	mode := c.intArg(1)
 	offset := int(c.Args[2])
 	length := int(c.Args[3])
 	switch {
 	case f.mirror == nil, !f.isWritable(), offset < 0, length <= 0:
 		return c.PassOn()
 	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
-		return 0, c.refuse(fmt.Sprintf("fallocate with the mode %#x", mode), syscall.EOPNOTSUPP)
+		return 0, c.refuseUnsupported(fmt.Sprintf("fallocate with the mode %#x", mode), syscall.EOPNOTSUPP)
 	}
 	if err := f.mirror.Reserve(offset, length); err != nil {
 		return 0, err
 	}
 	var info unix.Stat_t
-	_ = unix.Fstat(c.number(0), &info) // it is open
+	_ = unix.Fstat(c.intArg(0), &info) // it is open
 	if end := int64(offset + length); mode == 0 && end > info.Size {
 		return 0, c.setSize(f, end)
 	}
@@ -209,7 +209,7 @@ func (c call) allocate(f *openFile) (int, error) {
 
 func (c call) statFile(f *openFile) (int, error) {
 	if f.owner != nil && f.owner.Bypassed {
-		return c.stat(1, cmp.Or(c.kernel.datedMirror(pathOf(c.number(0))), f.mirror))
+		return c.stat(1, cmp.Or(c.kernel.datedMirror(pathOf(c.intArg(0))), f.mirror))
 	}
 	return c.stat(1, f.mirror)
 }

@@ -40,7 +40,7 @@ func (f *forecaster) takeChange() (fd uintptr, found bool) {
 	return fd, true
 }
 
-func (f *forecaster) noteChangesBy(e *entry, args [6]uintptr) {
+func (f *forecaster) noteChangesBy(e *syscallEntry, args [6]uintptr) {
 	for i, p := range e.Parameters {
 		if p == aFile {
 			f.noteChange(args[i])

@@ -12,33 +12,33 @@ import (
 // This file has what only the calls of a guest need.
 
 // guestCalls stand for the other methods of seeded.Kernel. The first has the number seeded.CallPoll.
-var guestCalls = [...]entry{
-	0:                                      simulated("poll", call.pollForGuest),
-	seeded.CallLookup - seeded.CallPoll:    simulated("lookup", call.lookupForGuest, aText, bytesOut),
-	seeded.CallNameOf - seeded.CallPoll:    simulated("name of", call.nameForGuest, aText, bytesOut),
-	seeded.CallNotice - seeded.CallPoll:    simulated("notice", call.noticeOfGuest),
-	seeded.CallRecovered - seeded.CallPoll: simulated("recovered", call.recoveredInGuest, aText),
-	seeded.CallBorrow - seeded.CallPoll:    simulated("borrow", func(c call) (int, error) { return c.lend(c.number(0)) }, aFile),
+var guestCalls = [...]syscallEntry{
+	0:                                      simulatedCall("poll", call.pollForGuest),
+	seeded.CallLookup - seeded.CallPoll:    simulatedCall("lookup", call.lookupForGuest, aText, bytesOut),
+	seeded.CallNameOf - seeded.CallPoll:    simulatedCall("name of", call.nameForGuest, aText, bytesOut),
+	seeded.CallNotice - seeded.CallPoll:    simulatedCall("notice", call.noticeOfGuest),
+	seeded.CallRecovered - seeded.CallPoll: simulatedCall("recovered", call.recoveredInGuest, aText),
+	seeded.CallBorrow - seeded.CallPoll:    simulatedCall("borrow", func(c call) (int, error) { return c.openInGuest(c.intArg(0)) }, aFile),
 }
 
 func (c call) pollForGuest() (result int, _ error) {
-	c.kernel.unlocked(func() {
-		result = int(c.kernel.Poll(seeded.PollOp(c.Args[0]), c.Args[1], c.number(2), int64(c.Args[3])))
+	c.kernel.withLockReleased(func() {
+		result = int(c.kernel.Poll(seeded.PollOp(c.Args[0]), c.Args[1], c.intArg(2), int64(c.Args[3])))
 	})
 	return result, nil
 }
 
 func (c call) lookupForGuest() (length int, _ error) {
-	c.kernel.unlocked(func() {
-		if ip, found := c.kernel.Lookup(c.text(0)); found {
-			length = copy(c.bytes(1), ip[:])
+	c.kernel.withLockReleased(func() {
+		if ip, found := c.kernel.Lookup(c.stringArg(0)); found {
+			length = copy(c.bytesArg(1), ip[:])
 		}
 	})
 	return length, nil
 }
 
 func (c call) nameForGuest() (length int, _ error) {
-	c.kernel.unlocked(func() { length = copy(c.bytes(1), c.kernel.NameOf(c.text(0))) })
+	c.kernel.withLockReleased(func() { length = copy(c.bytesArg(1), c.kernel.NameOf(c.stringArg(0))) })
 	return length, nil
 }
 
@@ -55,12 +55,12 @@ func (c call) noticeOfGuest() (int, error) {
 	if what == seeded.StartedChild {
 		c.kernel.expectChild(c.process)
 	}
-	c.remark(text, "")
+	c.reportRemark(text, "")
 	return 0, nil
 }
 
 func (c call) recoveredInGuest() (int, error) {
-	c.remark(recoveredPanic, c.text(0))
+	c.reportRemark(recoveredPanic, c.stringArg(0))
 	return 0, nil
 }
 
@@ -77,8 +77,8 @@ func (c call) inCaller(addresses ...int) (int, error) {
 	return g.MakeCall(c.Number, "", args)
 }
 
-// lend has the guest open the file of a descriptor, and returns the guest's own one.
-func (c call) lend(fd int) (int, error) {
+// openInGuest has the guest open the file of a descriptor, and returns the guest's own one.
+func (c call) openInGuest(fd int) (int, error) {
 	flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
 	if err != nil {
 		return 0, err

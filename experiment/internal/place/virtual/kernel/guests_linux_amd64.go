@@ -32,7 +32,7 @@ type guest struct {
 
 // Exec starts a program as a part of the caller's node.
 func (k *Kernel) Exec(program Program) (err error) {
-	node := k.caller()
+	node := k.callingProcess()
 	g := &guest{kernel: k, habits: &node.Habits, command: program.GuestCommand, woken: make(chan struct{}, 1)}
 	g.process = &Process{
 		Hostname: node.Hostname, Sockets: node.Sockets, Files: node.Files, Dir: node.Dir, BootedAt: node.BootedAt,
@@ -66,7 +66,7 @@ func (p *Process) guests() []*guest {
 	return append(slices.Clip(p.tools), p.program)
 }
 
-func (g *guest) wake() {
+func (g *guest) wakeUp() {
 	select {
 	case g.woken <- struct{}{}:
 	default:
@@ -74,7 +74,7 @@ func (g *guest) wake() {
 }
 
 func (g *guest) passTurns(program Program) {
-	alarm := time.AfterFunc(0, g.wake)
+	alarm := time.AfterFunc(0, g.wakeUp)
 	var alarmAt time.Time
 	hasRested := false
 	for {
@@ -92,7 +92,7 @@ func (g *guest) passTurns(program Program) {
 			_, _ = g.process.Stderr.Write(turn.Printed) // the log keeps its errors
 		}
 		if turn.IsBusy {
-			go g.wake() // a goroutine that only ever yields would be taken for one that spins
+			go g.wakeUp() // a goroutine that only ever yields would be taken for one that spins
 			continue
 		}
 		if !turn.NextTimer.IsZero() && !turn.NextTimer.Equal(alarmAt) {
@@ -141,7 +141,7 @@ func (g *guest) takeTurn(clock seeded.Clock) seeded.Turn {
 // beginCall starts the goroutine of a call. A wait for a socket belongs to no node, so that it returns after a kill,
 // and frees its memory.
 func (g *guest) beginCall(r *seeded.Request) {
-	begin := func() { go seeded.AsKernel(func() { g.answer(r) }) }
+	begin := func() { go seeded.AsKernel(func() { g.handleRequest(r) }) }
 	if r.Number == seeded.CallPoll && seeded.IsSocket(r.Args[1]) {
 		seeded.OutsideOfNodes(begin)
 	} else {
@@ -153,11 +153,11 @@ func (g *guest) makePostedCall(r *seeded.Request) {
 	n, err := g.makeCall(r)
 	isShort := r.Number != unix.SYS_WRITEV && n < int(r.Args[2])
 	if r.Number != seeded.CallPoll && !seeded.IsSocket(r.Args[0]) && (err != nil || isShort) {
-		g.kernel.remark(Remark{Text: postedCallFailed})
+		g.kernel.reportRemarkOnce(Remark{Text: postedCallFailed})
 	}
 }
 
-func (g *guest) answer(r *seeded.Request) {
+func (g *guest) handleRequest(r *seeded.Request) {
 	g.kernel.mu.Lock()
 	defer g.kernel.mu.Unlock()
 	if g.HasEnded() { // and its requests are gone
@@ -165,12 +165,12 @@ func (g *guest) answer(r *seeded.Request) {
 	}
 	n, err := g.makeCall(r)
 	if g.HasEnded() {
-		g.wake() // in case it has died at a question
+		g.wakeUp() // in case it has died at a question
 		return
 	}
 	r.Result, r.Errno = asRegisters(n, err)
 	g.Answer(r)
-	g.wake()
+	g.wakeUp()
 }
 
 func (g *guest) makeCall(r *seeded.Request) (int, error) {
@@ -182,7 +182,7 @@ func (g *guest) makeCall(r *seeded.Request) (int, error) {
 			return 0, syscall.EBADF
 		}
 	}
-	return e.answer(call{&seeded.SystemCall{Number: r.Number, Args: r.Args}, g.kernel, g.process, r})
+	return e.dispatchCall(call{&seeded.SystemCall{Number: r.Number, Args: r.Args}, g.kernel, g.process, r})
 }
 
 // mayUse keeps a guest from the files of others. It may close a descriptor twice, whose number another node has by then.
@@ -194,8 +194,8 @@ func (g *guest) mayUse(fd int) bool {
 	return f != nil && f.opener == g.process
 }
 
-// release ends the real process, and closes its files.
-func (g *guest) release() {
+// killAndCloseFiles ends the real process, and closes its files.
+func (g *guest) killAndCloseFiles() {
 	g.Close()
 	g.process.children.kill()
 	g.closeFiles()
@@ -255,7 +255,7 @@ func (k *Kernel) KillPrograms() {
 func (k *Kernel) NoteClock(p *Process) {
 	k.withPrograms(func(node *Process, g *guest) {
 		if node == p {
-			g.wake()
+			g.wakeUp()
 		}
 	})
 }

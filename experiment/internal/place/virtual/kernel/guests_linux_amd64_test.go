@@ -52,7 +52,7 @@ func (o outlook) agreesWith(c call, n int, err error) bool {
 	case c.Number == unix.SYS_ACCEPT4 && o.NoConnection, c.Number == unix.SYS_READ && size > 0 && o.Unread == 0 && o.ThenWaits:
 		return errors.Is(err, syscall.EAGAIN)
 	case c.Number == unix.SYS_READ && o.Unread > 0:
-		return err == nil && bytes.Equal(c.bytes(1)[:n], o.input[:min(size, o.Unread)])
+		return err == nil && bytes.Equal(c.bytesArg(1)[:n], o.input[:min(size, o.Unread)])
 	case c.Number == unix.SYS_WRITE && size > 0 && size <= o.Room:
 		return err == nil && n == size
 	}
@@ -71,7 +71,7 @@ func (s *simulation) callWithCopies(caller seeded.Process, c *seeded.SystemCall)
 			panic(fmt.Sprintf("the table lacks parameter %d of %s", i, e.name))
 		}
 	}
-	n, err := s.answer(caller, &seeded.SystemCall{Number: c.Number, Args: args})
+	n, err := s.handleSyscall(caller, &seeded.SystemCall{Number: c.Number, Args: args})
 	if err == nil {
 		e.Unpack(c, start, uintptr(n))
 	}

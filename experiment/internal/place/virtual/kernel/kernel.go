@@ -115,19 +115,19 @@ func (k *Kernel) End(p *Process) Habits {
 	defer k.mu.Unlock()
 	p.ended = true
 	k.running = slices.DeleteFunc(k.running, func(other *Process) bool { return other == p })
-	seeded.AsKernel(func() { k.release(p) })
+	seeded.AsKernel(func() { k.releaseProcess(p) })
 	return p.Habits
 }
 
-// caller returns the process of the calling goroutine, or nil for stalemate itself.
-func (k *Kernel) caller() *Process {
+// callingProcess returns the process of the calling goroutine, or nil for stalemate itself.
+func (k *Kernel) callingProcess() *Process {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.processes[seeded.Current()]
 }
 
 func (k *Kernel) Lookup(name string) (ip [4]byte, found bool) {
-	p := k.caller()
+	p := k.callingProcess()
 	if p == nil {
 		return ip, false
 	}
@@ -136,7 +136,7 @@ func (k *Kernel) Lookup(name string) (ip [4]byte, found bool) {
 }
 
 func (k *Kernel) NameOf(ip string) string {
-	p := k.caller()
+	p := k.callingProcess()
 	address, err := netip.ParseAddr(ip)
 	if p == nil || err != nil {
 		return ""
@@ -145,11 +145,11 @@ func (k *Kernel) NameOf(ip string) string {
 }
 
 func (k *Kernel) Exit(status int) {
-	seeded.AsKernel(func() { k.caller().Exit(status) })
+	seeded.AsKernel(func() { k.callingProcess().Exit(status) })
 	select {}
 }
 
 func (k *Kernel) Panic(value any) {
-	seeded.AsKernel(func() { k.caller().Panic(value) })
+	seeded.AsKernel(func() { k.callingProcess().Panic(value) })
 	select {}
 }

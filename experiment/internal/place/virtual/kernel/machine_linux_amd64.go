@@ -25,12 +25,12 @@ func (c call) describeSystem() (int, error) {
 
 func (c call) describeMemory() (int, error) {
 	const memory = 16 << 30
-	store(c, 0, unix.Sysinfo_t{Uptime: int64(c.uptime().Seconds()), Totalram: memory, Freeram: memory / 2, Unit: 1})
+	storeResult(c, 0, unix.Sysinfo_t{Uptime: int64(c.uptime().Seconds()), Totalram: memory, Freeram: memory / 2, Unit: 1})
 	return 0, nil
 }
 
 func (c call) describeUsage() (int, error) {
-	store(c, 1, unix.Rusage{})
+	storeResult(c, 1, unix.Rusage{})
 	return 0, nil
 }
 
@@ -39,12 +39,12 @@ func (c call) describeProcessors() (int, error) {
 	if c.Args[1] < size {
 		return 0, syscall.EINVAL
 	}
-	store(c, 2, uint64(1)<<runtime.NumCPU()-1) // one bit for each processor
+	storeResult(c, 2, uint64(1)<<runtime.NumCPU()-1) // one bit for each processor
 	return size, nil
 }
 
 func (c call) describeDiskAt() (int, error) {
-	c.locate(pathIn(0), toRead) // it rewrites the path for PassOn
+	c.resolvePathArg(pathIn(0), toRead) // it rewrites the path for PassOn
 	return c.describeDisk(nil)
 }
 
@@ -57,7 +57,7 @@ func (c call) describeDisk(*openFile) (int, error) {
 	if c.process.Files.IsFull() {
 		free = 0
 	}
-	store(c, 1, unix.Statfs_t{
+	storeResult(c, 1, unix.Statfs_t{
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: block, Frsize: block, Namelen: unix.NAME_MAX,
 		Blocks: blocks, Bfree: free, Bavail: free, Files: blocks, Ffree: blocks / 2,
 	})
@@ -65,5 +65,5 @@ func (c call) describeDisk(*openFile) (int, error) {
 }
 
 func (c call) getRandom() (int, error) {
-	return fillFrom(rand.Reader, buffers{single: c.bytes(0)}), nil
+	return fillFrom(rand.Reader, buffers{single: c.bytesArg(0)}), nil
 }

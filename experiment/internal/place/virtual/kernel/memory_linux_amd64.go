@@ -19,9 +19,9 @@ type mapping struct {
 }
 
 func (c call) mapMemory() (int, error) {
-	f := c.file(4)
+	f := c.fileArg(4)
 	if g := c.process.guest; g != nil && c.Args[3]&unix.MAP_ANONYMOUS == 0 && f.opener == c.process {
-		own, err := c.lend(c.number(4))
+		own, err := c.openInGuest(c.intArg(4))
 		if err != nil {
 			return 0, err
 		}
@@ -43,12 +43,12 @@ func (c call) mapMemory() (int, error) {
 func (c call) spareIfWritable(m mapping) {
 	if m.shared && m.permissions&unix.PROT_WRITE != 0 {
 		m.file.mirror.Spare()
-		c.remark(wroteMapped, path.Base(m.file.path.name))
+		c.reportRemark(wroteMapped, path.Base(m.file.path.name))
 	}
 }
 
-// mapping returns the one that has the call's address, or nil.
-func (c call) mapping() *mapping {
+// findMapping returns the one that has the call's address, or nil.
+func (c call) findMapping() *mapping {
 	for i, m := range c.kernel.mappings {
 		if m.guest == c.process.guest && m.address <= c.Args[0] && c.Args[0] < m.address+m.size {
 			return &c.kernel.mappings[i]
@@ -59,7 +59,7 @@ func (c call) mapping() *mapping {
 
 func (c call) protectMemory() (int, error) {
 	_, err := c.inCaller()
-	if m := c.mapping(); err == nil && m != nil {
+	if m := c.findMapping(); err == nil && m != nil {
 		m.permissions |= c.Args[2]
 		c.spareIfWritable(*m)
 	}
@@ -68,7 +68,7 @@ func (c call) protectMemory() (int, error) {
 
 func (c call) remapMemory() (int, error) {
 	address, err := c.inCaller()
-	if m := c.mapping(); err == nil && m != nil {
+	if m := c.findMapping(); err == nil && m != nil {
 		m.address = uintptr(address)
 		m.size = c.Args[2]
 	}
@@ -76,7 +76,7 @@ func (c call) remapMemory() (int, error) {
 }
 
 func (c call) syncMemory() (int, error) {
-	if m := c.mapping(); m != nil && m.shared && c.Args[2]&unix.MS_SYNC != 0 {
+	if m := c.findMapping(); m != nil && m.shared && c.Args[2]&unix.MS_SYNC != 0 {
 		return 0, c.syncMirror(m.file, (*memdisk.File).SyncData)
 	}
 	return 0, nil

@@ -14,17 +14,19 @@ import (
 // This file has the calls that send and receive on a socket.
 
 func (c call) writeSocket(s *socket) (int, error) {
-	data := c.buffers().joined()
+	data := c.ioBuffers().joinedBytes()
 	if len(data) == 0 && c.Number == unix.SYS_WRITEV { // unlike write, it then sends no packet and reports no error
 		return 0, nil
 	}
 	return c.send(s, data, nil, 0)
 }
 
-func (c call) sendTo(s *socket) (int, error) { return c.send(s, c.bytes(1), c.bytes(4), c.number(3)) }
+func (c call) sendTo(s *socket) (int, error) {
+	return c.send(s, c.bytesArg(1), c.bytesArg(4), c.intArg(3))
+}
 
 func (c call) sendMessage(s *socket) (int, error) {
-	return c.sendByHeader(s, (*unix.Msghdr)(c.Pointer(1)), c.number(2))
+	return c.sendByHeader(s, (*unix.Msghdr)(c.Pointer(1)), c.intArg(2))
 }
 
 // ignoredControls only choose among routes and sources, of which a node has one.
@@ -40,14 +42,14 @@ func (c call) sendByHeader(s *socket, m *unix.Msghdr, flags int) (int, error) {
 	}
 	for _, control := range controls {
 		if name := (optionName{int(control.Header.Level), int(control.Header.Type)}); !slices.Contains(ignoredControls, name) {
-			return 0, c.refuse("the control message "+name.String(), syscall.EINVAL)
+			return 0, c.refuseUnsupported("the control message "+name.String(), syscall.EINVAL)
 		}
 	}
 	var address []byte
 	if m.Name != nil {
 		address = unsafe.Slice(m.Name, m.Namelen)
 	}
-	return c.send(s, buffers{vector: unsafe.Slice(m.Iov, m.Iovlen)}.joined(), address, flags)
+	return c.send(s, buffers{vector: unsafe.Slice(m.Iov, m.Iovlen)}.joinedBytes(), address, flags)
 }
 
 // send ignores the address on a stream. It may be empty.
@@ -57,10 +59,10 @@ func (c call) send(s *socket, data, address []byte, flags int) (int, error) {
 		supported |= unix.MSG_MORE
 	}
 	if flags&^supported != 0 {
-		return 0, c.refuse(fmt.Sprintf("sending with the flags %#x", flags&^supported), syscall.EOPNOTSUPP)
+		return 0, c.refuseUnsupported(fmt.Sprintf("sending with the flags %#x", flags&^supported), syscall.EOPNOTSUPP)
 	}
 	if s.kind == unix.SOCK_STREAM {
-		return c.transferAll(s.patience(s.sendTimeout, flags), data, s.Write)
+		return c.transferAll(s.blockingTimeout(s.sendTimeout, flags), data, s.Write)
 	}
 	if len(address) == 0 {
 		return len(data), s.SendPacket(data, netip.AddrPort{})
@@ -74,7 +76,7 @@ func (c call) send(s *socket, data, address []byte, flags int) (int, error) {
 
 // transferAll repeats a read or a write until it is complete, the stream ends, or a time has passed.
 func (c call) transferAll(timeout time.Duration, data []byte, transfer func([]byte) (int, error)) (done int, err error) {
-	_, err = c.retry(timeout, func() (int, error) {
+	_, err = c.retryWhileBlocked(timeout, func() (int, error) {
 		for {
 			n, err := transfer(data[done:])
 			done += n
@@ -93,21 +95,21 @@ func (c call) readSocket(s *socket) (int, error) {
 	if c.Args[2] == 0 {
 		return 0, nil
 	}
-	return c.receive(s, c.buffers(), new(unix.Msghdr), 0)
+	return c.receive(s, c.ioBuffers(), new(unix.Msghdr), 0)
 }
 
 func (c call) receiveFrom(s *socket) (int, error) {
 	var m unix.Msghdr
-	if sender := c.result(4); sender.size != nil {
+	if sender := c.resultBufferArg(4); sender.size != nil {
 		m = unix.Msghdr{Name: sender.start, Namelen: *sender.size}
 	}
-	n, err := c.receive(s, c.buffers(), &m, c.number(3))
-	store(c, 5, m.Namelen)
+	n, err := c.receive(s, c.ioBuffers(), &m, c.intArg(3))
+	storeResult(c, 5, m.Namelen)
 	return n, err
 }
 
 func (c call) receiveMessage(s *socket) (int, error) {
-	return c.receiveByHeader(s, (*unix.Msghdr)(c.Pointer(1)), c.number(2))
+	return c.receiveByHeader(s, (*unix.Msghdr)(c.Pointer(1)), c.intArg(2))
 }
 
 func (c call) receiveByHeader(s *socket, m *unix.Msghdr, flags int) (int, error) {
@@ -118,21 +120,21 @@ func (c call) receiveByHeader(s *socket, m *unix.Msghdr, flags int) (int, error)
 func (c call) receive(s *socket, b buffers, m *unix.Msghdr, flags int) (int, error) {
 	const supported = unix.MSG_DONTWAIT | unix.MSG_PEEK | unix.MSG_TRUNC | unix.MSG_WAITALL | unix.MSG_CMSG_CLOEXEC | unix.MSG_NOSIGNAL
 	if flags&^supported != 0 {
-		return 0, c.refuse(fmt.Sprintf("receiving with the flags %#x", flags&^supported), syscall.EOPNOTSUPP)
+		return 0, c.refuseUnsupported(fmt.Sprintf("receiving with the flags %#x", flags&^supported), syscall.EOPNOTSUPP)
 	}
-	timeout := s.patience(s.receiveTimeout, flags)
+	timeout := s.blockingTimeout(s.receiveTimeout, flags)
 	if s.kind == unix.SOCK_DGRAM {
-		return c.retry(timeout, func() (int, error) { return s.receivePacket(b, m, flags) })
+		return c.retryWhileBlocked(timeout, func() (int, error) { return s.receivePacket(b, m, flags) })
 	}
 	m.Namelen = 0
 	m.Controllen = 0
 	m.Flags = 0
-	data := b.joined()
-	defer b.fill(data)
+	data := b.joinedBytes()
+	defer b.copyFrom(data)
 	if flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL {
 		return c.transferAll(timeout, data, func(rest []byte) (int, error) { return s.Read(rest, false) })
 	}
-	return c.retry(timeout, func() (int, error) { return s.Read(data, flags&unix.MSG_PEEK != 0) })
+	return c.retryWhileBlocked(timeout, func() (int, error) { return s.Read(data, flags&unix.MSG_PEEK != 0) })
 }
 
 func (s *socket) receivePacket(b buffers, m *unix.Msghdr, flags int) (int, error) {
@@ -140,8 +142,8 @@ func (s *socket) receivePacket(b buffers, m *unix.Msghdr, flags int) (int, error
 	if err != nil {
 		return 0, err
 	}
-	n := b.fill(packet.Data)
-	s.putAddress(packet.From, result{m.Name, &m.Namelen})
+	n := b.copyFrom(packet.Data)
+	s.putAddress(packet.From, resultBuffer{m.Name, &m.Namelen})
 	m.Flags = 0
 	if n < len(packet.Data) {
 		m.Flags |= unix.MSG_TRUNC
@@ -191,7 +193,7 @@ type batchEntry struct {
 func inBatches(one func(call, *socket, *unix.Msghdr, int) (int, error)) socketHandler {
 	return func(c call, s *socket) (int, error) {
 		batch := sliceAt[batchEntry](c, 1)
-		flags := c.number(3)
+		flags := c.intArg(3)
 		for i := range batch {
 			n, err := one(c, s, &batch[i].header, flags&^unix.MSG_WAITFORONE)
 			if err != nil && i == 0 {

@@ -20,15 +20,15 @@ import (
 // looksAt returns the handler of a call that only reads what is at a path.
 func looksAt(a pathArgument) handler {
 	return func(c call) (int, error) {
-		c.locate(a, toRead)
+		c.resolvePathArg(a, toRead)
 		return c.PassOn()
 	}
 }
 
-// stats returns the handler of stat or a call like it, which has its result in an argument.
-func stats(a pathArgument, result int) handler {
+// statHandler returns the handler of stat or a call like it, which has its result in an argument.
+func statHandler(a pathArgument, result int) handler {
 	return func(c call) (int, error) {
-		return c.stat(result, c.kernel.datedMirror(c.locate(a, toRead).realPath(false)))
+		return c.stat(result, c.kernel.datedMirror(c.resolvePathArg(a, toRead).realPath(false)))
 	}
 }
 
@@ -56,26 +56,26 @@ func (k *Kernel) datedMirror(realPath string) *memdisk.File {
 	return m.open()
 }
 
-// target is a path that a call is about to change.
-type target struct {
+// changeTarget is a path that a call is about to change.
+type changeTarget struct {
 	location location
-	mirrored
+	mirrorPath
 }
 
-// target keeps a process that has ended from its directory. A change of a file follows a symbolic link.
-func (c call) target(a pathArgument, use access) (target, error) {
-	l := c.locate(a, use)
+// resolveTarget keeps a process that has ended from its directory. A change of a file follows a symbolic link.
+func (c call) resolveTarget(a pathArgument, use pathAccess) (changeTarget, error) {
+	l := c.resolvePathArg(a, use)
 	name := l.realPath(use == toChange)
 	if c.process.ended && isWithin(c.process.Dir, name) {
-		return target{}, syscall.EROFS
+		return changeTarget{}, syscall.EROFS
 	}
-	return target{l, c.kernel.mirrorOf(name)}, c.protectSource(name)
+	return changeTarget{l, c.kernel.mirrorOf(name)}, c.protectSource(name)
 }
 
-// changes returns the handler of a call that changes one path. inMirror may be nil.
-func changes(a pathArgument, use access, inMirror func(call, mirrored) error) handler {
+// changeHandler returns the handler of a call that changes one path. inMirror may be nil.
+func changeHandler(a pathArgument, use pathAccess, inMirror func(call, mirrorPath) error) handler {
 	return func(c call) (int, error) {
-		t, err := c.target(a, use)
+		t, err := c.resolveTarget(a, use)
 		if err == nil {
 			_, err = c.PassOn()
 		}
@@ -84,35 +84,35 @@ func changes(a pathArgument, use access, inMirror func(call, mirrored) error) ha
 		case t.owner == nil:
 			c.remarkOnWriteOutside(t.location)
 		default:
-			_ = inMirror(c, t.mirrored)
+			_ = inMirror(c, t.mirrorPath)
 		}
 		return 0, err
 	}
 }
 
 // setsAttribute is for modes, owners and the like, which are durable at once.
-func setsAttribute(a pathArgument) handler { return changes(a, toChange, nil) }
+func setsAttribute(a pathArgument) handler { return changeHandler(a, toChange, nil) }
 
 // setAttributeOfFile is like setsAttribute for a descriptor, which need not be open for writing.
 func (c call) setAttributeOfFile() (int, error) {
-	if c.file(0).opener != nil {
-		if err := c.protectSource(pathOf(c.number(0))); err != nil {
+	if c.fileArg(0).opener != nil {
+		if err := c.protectSource(pathOf(c.intArg(0))); err != nil {
 			return 0, err
 		}
 	}
 	return c.PassOn()
 }
 
-func removes(a pathArgument) handler {
-	return changes(a, toReplace, func(_ call, m mirrored) error { return m.owner.Files.RemoveAll(m.name) })
+func removeHandler(a pathArgument) handler {
+	return changeHandler(a, toReplace, func(_ call, m mirrorPath) error { return m.owner.Files.RemoveAll(m.name) })
 }
 
 func makesSymlink(a pathArgument) handler {
-	return changes(a, toReplace, func(_ call, m mirrored) error { return m.owner.Files.Spare(m.name) })
+	return changeHandler(a, toReplace, func(_ call, m mirrorPath) error { return m.owner.Files.Spare(m.name) })
 }
 
 func makesNode(a pathArgument) handler {
-	create := changes(a, toReplace, func(c call, m mirrored) error {
+	create := changeHandler(a, toReplace, func(c call, m mirrorPath) error {
 		mode := c.Args[a.name+1]
 		if mode&unix.S_IFMT&^unix.S_IFREG != 0 {
 			return m.owner.Files.Spare(m.name)
@@ -122,7 +122,7 @@ func makesNode(a pathArgument) handler {
 	return func(c call) (int, error) { return c.withUmask(func() (int, error) { return create(c) }) }
 }
 
-func (c call) truncateMirror(m mirrored) error {
+func (c call) truncateMirror(m mirrorPath) error {
 	if f := m.open(); f != nil {
 		return f.Truncate(int64(c.Args[1]))
 	}
@@ -131,7 +131,7 @@ func (c call) truncateMirror(m mirrored) error {
 
 // setsTimes returns the handler of utimensat or one of its predecessors.
 func setsTimes(a pathArgument) handler {
-	return changes(a, toChange, func(c call, m mirrored) error {
+	return changeHandler(a, toChange, func(c call, m mirrorPath) error {
 		given := c.Pointer(a.name + 1)
 		if c.Number == unix.SYS_UTIMENSAT && given != nil {
 			switch (*[2]unix.Timespec)(given)[1].Nsec {
@@ -155,7 +155,7 @@ func setsTimes(a pathArgument) handler {
 // makesDirectory asks the mirror first, whose disk may be full.
 func makesDirectory(a pathArgument) handler {
 	return func(c call) (int, error) {
-		t, err := c.target(a, toReplace)
+		t, err := c.resolveTarget(a, toReplace)
 		if err != nil {
 			return 0, err
 		}
@@ -176,17 +176,17 @@ func makesDirectory(a pathArgument) handler {
 	}
 }
 
-func renames(a, b pathArgument) handler {
+func renameHandler(a, b pathArgument) handler {
 	return func(c call) (int, error) {
 		flags := 0
 		if c.Number == unix.SYS_RENAMEAT2 {
-			flags = c.number(4)
+			flags = c.intArg(4)
 		}
 		if flags&^(unix.RENAME_NOREPLACE|unix.RENAME_EXCHANGE) != 0 {
-			return 0, c.refuse(fmt.Sprintf("renameat2 with the flags %#x", flags), syscall.EINVAL)
+			return 0, c.refuseUnsupported(fmt.Sprintf("renameat2 with the flags %#x", flags), syscall.EINVAL)
 		}
-		from, err := c.target(a, toReplace)
-		to, other := c.target(b, toReplace)
+		from, err := c.resolveTarget(a, toReplace)
+		to, other := c.resolveTarget(b, toReplace)
 		if err = cmp.Or(err, other); err != nil {
 			return 0, err
 		}
@@ -206,22 +206,22 @@ func renames(a, b pathArgument) handler {
 }
 
 // loseTrack is for a name whose file has come from outside the mirror, or has gone there.
-func (c call) loseTrack(t target) {
+func (c call) loseTrack(t changeTarget) {
 	if t.owner == nil {
 		c.remarkOnWriteOutside(t.location)
 		return
 	}
 	_ = t.owner.Files.RemoveAll(t.name)
-	if exists(t.location.realPath(false)) {
+	if pathExists(t.location.realPath(false)) {
 		_ = t.owner.Files.Spare(t.name)
 	}
 }
 
-func links(a, b pathArgument) handler {
+func linkHandler(a, b pathArgument) handler {
 	return func(c call) (int, error) {
-		from := c.locate(a, toChange)
+		from := c.resolvePathArg(a, toChange)
 		name := from.realPath(c.Number == unix.SYS_LINKAT && c.Args[4]&unix.AT_SYMLINK_FOLLOW != 0)
-		to, err := c.target(b, toReplace)
+		to, err := c.resolveTarget(b, toReplace)
 		if err = cmp.Or(err, c.protectSource(name)); err == nil {
 			_, err = c.PassOn()
 		}

@@ -24,10 +24,10 @@ const (
 		unix.O_EXCL | unix.O_NOATIME | unix.O_NOCTTY | unix.O_NOFOLLOW | unix.O_NONBLOCK | unix.O_PATH | unix.O_TMPFILE | unix.O_TRUNC
 )
 
-// opens returns the handler of open or openat.
-func opens(a pathArgument) handler {
+// openHandler returns the handler of open or openat.
+func openHandler(a pathArgument) handler {
 	return func(c call) (int, error) {
-		return c.open(a, unix.OpenHow{Flags: uint64(c.number(a.name + 1)), Mode: uint64(c.Args[a.name+2])})
+		return c.open(a, unix.OpenHow{Flags: uint64(c.intArg(a.name + 1)), Mode: uint64(c.Args[a.name+2])})
 	}
 }
 
@@ -40,7 +40,7 @@ func (c call) openWithHow() (int, error) {
 	return c.open(dirAndPathIn(0), *(*unix.OpenHow)(c.Pointer(2)))
 }
 
-func accessOf(flags int) access {
+func accessOf(flags int) pathAccess {
 	switch {
 	case flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) == 0:
 		return toRead
@@ -53,26 +53,26 @@ func accessOf(flags int) access {
 func (c call) open(a pathArgument, how unix.OpenHow) (int, error) {
 	f := &openFile{opener: c.process, flags: int(how.Flags)}
 	if unknown := f.flags &^ supportedFlags; unknown != 0 {
-		return 0, c.refuse(fmt.Sprintf("open with the flags %#o", unknown), syscall.EINVAL)
+		return 0, c.refuseUnsupported(fmt.Sprintf("open with the flags %#o", unknown), syscall.EINVAL)
 	}
 	if f.flags&unix.O_PATH != 0 { // Linux then ignores the others
 		f.flags = unix.O_PATH
 	}
-	given := c.text(a.name)
+	given := c.stringArg(a.name)
 	if fd := slices.Index([]string{"/dev/stdin", "/dev/stdout", "/dev/stderr"}, given); c.isStandard(fd) {
 		*c.SystemCall = seeded.SystemCall{Number: unix.SYS_FCNTL, Args: [6]uintptr{uintptr(fd), unix.F_DUPFD_CLOEXEC}}
-		return c.addDescriptor(c.file(0))
+		return c.addDescriptor(c.fileArg(0))
 	}
-	l := c.locate(a, accessOf(f.flags))
+	l := c.resolvePathArg(a, accessOf(f.flags))
 	f.path = l.known
 	switch {
 	case c.process.ended && isWithin(c.process.Dir, l.realPath(false)):
 		return 0, syscall.EROFS
 	case how.Resolve != 0 && l.name != given:
-		return 0, c.refuse("openat2 with limits in the working directory", syscall.ENOSYS)
+		return 0, c.refuseUnsupported("openat2 with limits in the working directory", syscall.ENOSYS)
 	}
 	if accessOf(f.flags) != toRead {
-		if err := c.protectSource(l.destination()); err != nil {
+		if err := c.protectSource(l.destinationPath()); err != nil {
 			return 0, err
 		}
 	}
@@ -80,7 +80,7 @@ func (c call) open(a pathArgument, how unix.OpenHow) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := c.classify(fd, f, l); err != nil {
+	if err := c.classifyOpenedFile(fd, f, l); err != nil {
 		return 0, cmp.Or(unix.Close(fd), err)
 	}
 	return c.addFile(fd, f)
@@ -101,8 +101,8 @@ func (l location) open(how unix.OpenHow) (int, error) {
 	return unix.Openat(l.dir, l.name, int(how.Flags), uint32(how.Mode))
 }
 
-// classify looks at what has been opened, and gives it a mirror or whatever else stands in for it.
-func (c call) classify(fd int, f *openFile, l location) error {
+// classifyOpenedFile looks at what has been opened, and gives it a mirror or whatever else stands in for it.
+func (c call) classifyOpenedFile(fd int, f *openFile, l location) error {
 	var info unix.Stat_t
 	if err := unix.Fstat(fd, &info); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (c call) classify(fd int, f *openFile, l location) error {
 	kind := info.Mode & unix.S_IFMT
 	switch {
 	case c.isOfNode() && (isWithin("/proc", name) || isWithin("/sys", name)): // they differ from play to play
-		return c.refuse("a file in /proc or /sys", syscall.ENOENT)
+		return c.refuseUnsupported("a file in /proc or /sys", syscall.ENOENT)
 	case name == "/dev/urandom", name == "/dev/random":
 		f.input = rand.Reader
 	case m.owner != nil && (kind == unix.S_IFREG || kind == unix.S_IFDIR):
@@ -129,7 +129,7 @@ func (c call) classify(fd int, f *openFile, l location) error {
 }
 
 // openAs repeats in the mirror what an open has done to a real file.
-func (m mirrored) openAs(flags int, info *unix.Stat_t) *memdisk.File {
+func (m mirrorPath) openAs(flags int, info *unix.Stat_t) *memdisk.File {
 	perm := fs.FileMode(info.Mode).Perm()
 	if flags&unix.O_TMPFILE == unix.O_TMPFILE {
 		return m.owner.Files.CreateUnnamed(perm)
@@ -146,5 +146,5 @@ func (c call) remarkOnWriteOutside(l location) {
 	if temporary := cmp.Or(c.process.tempDir, os.TempDir()); isWithin(temporary, name) {
 		name = "$TMPDIR" + name[len(temporary):]
 	}
-	c.remark(wroteOutside, name)
+	c.reportRemark(wroteOutside, name)
 }

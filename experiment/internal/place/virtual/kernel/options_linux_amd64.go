@@ -19,14 +19,14 @@ func (n optionName) String() string {
 	return cmp.Or(unsupportedOptions[n], fmt.Sprintf("%d of the level %d", n.number, n.level))
 }
 
-// option reads and writes a value as C has it. set may be nil.
-type option struct {
+// socketOption reads and writes a value as C has it. set may be nil.
+type socketOption struct {
 	get func(*socket) []byte
 	set func(*socket, []byte) error
 }
 
 // simulatedOptions have their effect.
-var simulatedOptions = map[optionName]option{
+var simulatedOptions = map[optionName]socketOption{
 	{unix.SOL_SOCKET, unix.SO_REUSEADDR}:      switchOption(func(o *memnet.Options) *bool { return &o.ReuseAddress }),
 	{unix.SOL_SOCKET, unix.SO_REUSEPORT}:      switchOption(func(o *memnet.Options) *bool { return &o.ReusePort }),
 	{unix.SOL_SOCKET, unix.SO_KEEPALIVE}:      switchOption(func(o *memnet.Options) *bool { return &o.KeepAlive }),
@@ -41,7 +41,7 @@ var simulatedOptions = map[optionName]option{
 	{unix.SOL_SOCKET, unix.SO_RCVTIMEO}:       timeoutOption(func(s *socket) *time.Duration { return &s.receiveTimeout }),
 	{unix.SOL_SOCKET, unix.SO_SNDTIMEO}:       timeoutOption(func(s *socket) *time.Duration { return &s.sendTimeout }),
 	{unix.SOL_SOCKET, unix.SO_LINGER}:         {get: func(s *socket) []byte { return bytesOf(&s.linger) }, set: (*socket).setLinger},
-	{unix.IPPROTO_TCP, unix.TCP_INFO}:         {get: (*socket).info},
+	{unix.IPPROTO_TCP, unix.TCP_INFO}:         {get: (*socket).tcpInfo},
 	{unix.SOL_SOCKET, unix.SO_ERROR}:          readOnlyOption((*socket).takeErrno),
 	{unix.SOL_SOCKET, unix.SO_TYPE}:           readOnlyOption(func(s *socket) int { return s.kind }),
 	{unix.SOL_SOCKET, unix.SO_DOMAIN}:         readOnlyOption(func(s *socket) int { return s.family }),
@@ -102,13 +102,13 @@ var unsupportedOptions = map[optionName]string{
 	{unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP}:     "IPV6_JOIN_GROUP",
 }
 
-func (c call) option(s *socket) (option, error) {
-	name := optionName{c.number(1), c.number(2)}
+func (c call) findSocketOption(s *socket) (socketOption, error) {
+	name := optionName{c.intArg(1), c.intArg(2)}
 	if (name.level == unix.IPPROTO_TCP && s.kind != unix.SOCK_STREAM) || (name.level == unix.IPPROTO_IPV6 && s.family != unix.AF_INET6) {
 		if c.Number == unix.SYS_GETSOCKOPT && s.family == unix.AF_INET {
-			return option{}, syscall.EOPNOTSUPP
+			return socketOption{}, syscall.EOPNOTSUPP
 		}
-		return option{}, syscall.ENOPROTOOPT
+		return socketOption{}, syscall.ENOPROTOOPT
 	}
 	if o, ok := simulatedOptions[name]; ok {
 		return o, nil
@@ -116,33 +116,33 @@ func (c call) option(s *socket) (option, error) {
 	if _, ok := storedOptions[name]; ok {
 		return storedOption(name), nil
 	}
-	return option{}, c.refuse("the socket option "+name.String(), syscall.ENOPROTOOPT)
+	return socketOption{}, c.refuseUnsupported("the socket option "+name.String(), syscall.ENOPROTOOPT)
 }
 
 func (c call) getOption(s *socket) (int, error) {
-	o, err := c.option(s)
+	o, err := c.findSocketOption(s)
 	if err == nil {
-		c.result(3).put(o.get(s))
+		c.resultBufferArg(3).put(o.get(s))
 	}
 	return 0, err
 }
 
 func (c call) setOption(s *socket) (int, error) {
-	o, err := c.option(s)
+	o, err := c.findSocketOption(s)
 	if o.set == nil {
 		return 0, cmp.Or[error](err, syscall.ENOPROTOOPT)
 	}
-	return 0, o.set(s, c.bytes(3))
+	return 0, o.set(s, c.bytesArg(3))
 }
 
-func readOnlyOption(get func(*socket) int) option {
-	return option{get: func(s *socket) []byte { return bytesOf(new(int32(get(s)))) }}
+func readOnlyOption(get func(*socket) int) socketOption {
+	return socketOption{get: func(s *socket) []byte { return bytesOf(new(int32(get(s)))) }}
 }
 
-func intOption(get func(*socket) int, set func(*socket, int) error) option {
+func intOption(get func(*socket) int, set func(*socket, int) error) socketOption {
 	o := readOnlyOption(get)
 	o.set = func(s *socket, raw []byte) error {
-		value, err := decode[int32](raw)
+		value, err := decodeCValue[int32](raw)
 		if err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ func intOption(get func(*socket) int, set func(*socket, int) error) option {
 	return o
 }
 
-func storedOption(name optionName) option {
+func storedOption(name optionName) socketOption {
 	return intOption(func(s *socket) int {
 		if value, ok := s.stored[name]; ok {
 			return value
@@ -164,7 +164,7 @@ func storedOption(name optionName) option {
 }
 
 // fieldOption converts between a number and a field of memnet.Options.
-func fieldOption[T any](field func(*memnet.Options) *T, show func(T) int, parse func(int) (value T, valid bool)) option {
+func fieldOption[T any](field func(*memnet.Options) *T, show func(T) int, parse func(int) (value T, valid bool)) socketOption {
 	return intOption(func(s *socket) int { return show(*field(new(s.Options()))) }, func(s *socket, number int) error {
 		value, valid := parse(number)
 		if !valid {
@@ -183,29 +183,29 @@ func oneIf(on bool) int {
 	return 0
 }
 
-func switchOption(field func(*memnet.Options) *bool) option {
+func switchOption(field func(*memnet.Options) *bool) socketOption {
 	return fieldOption(field, oneIf, func(n int) (bool, bool) { return n != 0, true })
 }
 
-func numberOption[T int | time.Duration](least, most int, unit T, field func(*memnet.Options) *T) option {
+func numberOption[T int | time.Duration](minValue, maxValue int, unit T, field func(*memnet.Options) *T) socketOption {
 	return fieldOption(field, func(value T) int { return int(value / unit) }, func(n int) (T, bool) {
-		return T(n) * unit, least <= n && n <= most
+		return T(n) * unit, minValue <= n && n <= maxValue
 	})
 }
 
 // bufferOption doubles the size, as Linux does to allow for its bookkeeping.
-func bufferOption(least int, field func(*memnet.Options) *memnet.Buffer) option {
-	const most = 4 << 20 // net.core.rmem_max and wmem_max
+func bufferOption(minValue int, field func(*memnet.Options) *memnet.Buffer) socketOption {
+	const maxValue = 4 << 20 // net.core.rmem_max and wmem_max
 	return fieldOption(field, func(b memnet.Buffer) int { return b.Size }, func(n int) (memnet.Buffer, bool) {
-		return memnet.Buffer{Size: max(least, 2*int(min(uint(n), most))), Fixed: true}, true
+		return memnet.Buffer{Size: max(minValue, 2*int(min(uint(n), maxValue))), Fixed: true}, true
 	})
 }
 
-func timeoutOption(field func(*socket) *time.Duration) option {
-	return option{
+func timeoutOption(field func(*socket) *time.Duration) socketOption {
+	return socketOption{
 		get: func(s *socket) []byte { return bytesOf(new(unix.NsecToTimeval(int64(*field(s))))) },
 		set: func(s *socket, raw []byte) error {
-			timeout, err := decode[unix.Timeval](raw)
+			timeout, err := decodeCValue[unix.Timeval](raw)
 			if err == nil {
 				*field(s) = time.Duration(timeout.Nano())
 			}
@@ -215,7 +215,7 @@ func timeoutOption(field func(*socket) *time.Duration) option {
 }
 
 func (s *socket) setLinger(raw []byte) error {
-	linger, err := decode[unix.Linger](raw)
+	linger, err := decodeCValue[unix.Linger](raw)
 	if err != nil {
 		return err
 	}
@@ -232,8 +232,8 @@ func (s *socket) takeErrno() int {
 	return 0
 }
 
-// info has a rough state, and no statistics. gRPC asks for them on each connection.
-func (s *socket) info() []byte {
+// tcpInfo has a rough state, and no statistics. gRPC asks for them on each connection.
+func (s *socket) tcpInfo() []byte {
 	info := &unix.TCPInfo{State: unix.BPF_TCP_ESTABLISHED}
 	_, peer := s.Addresses()
 	switch status := s.Status(); {

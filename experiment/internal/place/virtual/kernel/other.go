@@ -11,8 +11,8 @@ type (
 	processState struct{}
 )
 
-func (*descriptors) release(*Process) {}
-func (*Kernel) expectChild(*Process)  {}
+func (*descriptors) releaseProcess(*Process) {}
+func (*Kernel) expectChild(*Process)         {}
 
 func (*Kernel) SystemCall(*seeded.SystemCall) (result, errno uintptr)     { panic("unreachable") }
 func (*Kernel) Poll(seeded.PollOp, uintptr, int, int64) seeded.PollResult { panic("unreachable") }

@@ -13,8 +13,8 @@ var (
 	aNumber     = seeded.Parameter{}
 	aFile       = seeded.Parameter{Shape: seeded.Descriptor}
 	aText       = seeded.Parameter{Shape: seeded.Text}
-	aTime       = in[unix.Timespec]()
-	aSet        = out[unix.FdSet]()
+	aTime       = inParam[unix.Timespec]()
+	aSet        = outParam[unix.FdSet]()
 	ofCommand   = seeded.Parameter{Shape: seeded.OfCommand}
 	sizedOut    = seeded.Parameter{Shape: seeded.Sized}
 	bytesIn     = pointerTo[byte](seeded.Array, seeded.In)
@@ -29,8 +29,8 @@ var (
 	messagesOut = seeded.Parameter{Shape: seeded.Messages, Flow: seeded.Out}
 )
 
-func in[T any]() seeded.Parameter  { return pointerTo[T](seeded.Value, seeded.In) }
-func out[T any]() seeded.Parameter { return pointerTo[T](seeded.Value, seeded.InAndOut) }
+func inParam[T any]() seeded.Parameter  { return pointerTo[T](seeded.Value, seeded.In) }
+func outParam[T any]() seeded.Parameter { return pointerTo[T](seeded.Value, seeded.InAndOut) }
 
 func pointerTo[T any](shape seeded.Shape, flow seeded.Flow) seeded.Parameter {
 	var value T
@@ -38,14 +38,14 @@ func pointerTo[T any](shape seeded.Shape, flow seeded.Flow) seeded.Parameter {
 }
 
 // entryOf returns a row of the table, which is empty for an unknown number.
-func entryOf(number uintptr, ofGuest bool) *entry {
+func entryOf(number uintptr, ofGuest bool) *syscallEntry {
 	switch {
 	case number < uintptr(len(systemCalls)):
 		return &systemCalls[number]
 	case ofGuest && number-seeded.CallPoll < uintptr(len(guestCalls)):
 		return &guestCalls[number-seeded.CallPoll]
 	}
-	return new(entry)
+	return new(syscallEntry)
 }
 
 func allSignatures() *seeded.Signatures {

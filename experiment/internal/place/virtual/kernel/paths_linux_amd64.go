@@ -38,11 +38,11 @@ const noDir = -1
 func pathIn(i int) pathArgument       { return pathArgument{noDir, i} }
 func dirAndPathIn(i int) pathArgument { return pathArgument{i, i + 1} }
 
-// access is what a call is going to do at a path.
-type access uint8
+// pathAccess is what a call is going to do at a path.
+type pathAccess uint8
 
 const (
-	toRead access = iota
+	toRead pathAccess = iota
 	// toReplace creates, replaces or removes the name, and toChange keeps some of the file.
 	toReplace
 	toChange
@@ -66,11 +66,11 @@ func (c call) workingDir() nodePath {
 	return cmp.Or(c.process.workingDir, nodePath{c.kernel.source, true})
 }
 
-// locate returns where an argument leads, and changes the argument to match.
-func (c call) locate(a pathArgument, use access) location {
-	l := location{dir: unix.AT_FDCWD, name: c.text(a.name)}
+// resolvePathArg returns where an argument leads, and changes the argument to match.
+func (c call) resolvePathArg(a pathArgument, use pathAccess) location {
+	l := location{dir: unix.AT_FDCWD, name: c.stringArg(a.name)}
 	if a.dir != noDir {
-		l.dir = c.number(a.dir)
+		l.dir = c.intArg(a.dir)
 	}
 	source := c.kernel.source
 	switch {
@@ -85,9 +85,9 @@ func (c call) locate(a pathArgument, use access) location {
 		l.known.name += "/" + l.name
 		l.name = l.known.name
 	default:
-		l.known = c.file(a.dir).path
+		l.known = c.fileArg(a.dir).path
 		l.known.name += "/" + l.name
-		l.known.overlaid = l.known.overlaid && c.file(a.dir).owner == nil
+		l.known.overlaid = l.known.overlaid && c.fileArg(a.dir).owner == nil
 	}
 	if g := c.process.guest; g != nil && isWithin(g.command.Dir+"/testdata", path.Clean(l.known.name)) {
 		l.known = nodePath{source + path.Clean(l.known.name)[len(g.command.Dir):], true}
@@ -115,17 +115,17 @@ func (c call) twinInDir(inSource string) string {
 	return c.process.Dir + "/" + path.Join(parts...)
 }
 
-func exists(name string) bool { return unix.Lstat(name, new(unix.Stat_t)) == nil }
+func pathExists(name string) bool { return unix.Lstat(name, new(unix.Stat_t)) == nil }
 
 // chooseLayer returns a path of the test's directory, or its twin in the node's Dir.
-func (c call) chooseLayer(inSource string, use access) string {
+func (c call) chooseLayer(inSource string, use pathAccess) string {
 	own := c.twinInDir(inSource)
 	switch {
-	case exists(own):
-	case use == toRead && exists(inSource):
+	case pathExists(own):
+	case use == toRead && pathExists(inSource):
 		return inSource
 	case use != toRead && !c.process.ended:
-		if use == toChange && exists(inSource) {
+		if use == toChange && pathExists(inSource) {
 			c.copyUp(inSource)
 		} else {
 			c.copyUp(parentOf(inSource))
@@ -148,7 +148,7 @@ func (c call) copyUp(inSource string) {
 		return
 	}
 	own := path.Clean(c.twinInDir(inSource))
-	if exists(own) {
+	if pathExists(own) {
 		return
 	}
 	c.copyUp(parentOf(inSource))
@@ -169,7 +169,7 @@ func (c call) copyUp(inSource string) {
 func (c call) remarkOnSource(name string) {
 	below := path.Clean("." + name[len(c.kernel.source):])
 	if !slices.Contains(strings.Split(below, "/"), "testdata") {
-		c.remark(readSource, below)
+		c.reportRemark(readSource, below)
 	}
 }
 
@@ -180,25 +180,25 @@ func (c call) protectSource(realPath string) error {
 	if !c.isOfNode() || !isWithin(source, realPath) || isWithin(source, c.process.Dir) {
 		return nil
 	}
-	c.remark(changedSource, path.Clean("."+realPath[len(source):]))
+	c.reportRemark(changedSource, path.Clean("."+realPath[len(source):]))
 	return syscall.EROFS
 }
 
 func (c call) changeDir() (int, error) {
-	l := c.locate(pathIn(0), toRead)
+	l := c.resolvePathArg(pathIn(0), toRead)
 	if l.name == "" {
 		return 0, syscall.ENOENT
 	}
-	return 0, c.enter(unix.AT_FDCWD, l.name+"/.", l.known)
+	return 0, c.changeDirectory(unix.AT_FDCWD, l.name+"/.", l.known)
 }
 
 func (c call) changeDirTo(f *openFile) (int, error) {
-	return 0, c.enter(c.number(0), ".", cmp.Or(f.path, nodePath{name: pathOf(c.number(0))}))
+	return 0, c.changeDirectory(c.intArg(0), ".", cmp.Or(f.path, nodePath{name: pathOf(c.intArg(0))}))
 }
 
-func (c call) enter(dir int, name string, known nodePath) error {
+func (c call) changeDirectory(dir int, name string, known nodePath) error {
 	if !c.isOfNode() {
-		return c.refuse("a change of the directory outside of nodes", syscall.ENOSYS)
+		return c.refuseUnsupported("a change of the directory outside of nodes", syscall.ENOSYS)
 	}
 	err := unix.Faccessat(dir, name, unix.X_OK, 0)
 	if g := c.process.guest; err == nil && g != nil { // for its C code and its children
@@ -212,10 +212,10 @@ func (c call) enter(dir int, name string, known nodePath) error {
 
 func (c call) getWorkingDir() (int, error) {
 	name := path.Clean("/"+c.workingDir().name) + "\x00"
-	if len(name) > len(c.bytes(0)) {
+	if len(name) > len(c.bytesArg(0)) {
 		return 0, syscall.ERANGE
 	}
-	return copy(c.bytes(0), name), nil
+	return copy(c.bytesArg(0), name), nil
 }
 
 // pathOf returns the absolute path of an open file, without symbolic links.
@@ -243,11 +243,11 @@ func (l location) realPath(follow bool) string {
 	return path.Join(pathOf(fd), rest)
 }
 
-// destination returns the real path of the file that an open would change or create.
-func (l location) destination() string {
-	const mostLinks = 40 // as on Linux
+// destinationPath returns the real path of the file that an open would change or create.
+func (l location) destinationPath() string {
+	const maxLinks = 40 // as on Linux
 	name := l.realPath(false)
-	for range mostLinks {
+	for range maxLinks {
 		next, err := os.Readlink(name)
 		if err != nil {
 			break
@@ -260,24 +260,24 @@ func (l location) destination() string {
 	return name
 }
 
-// mirrored is a name in the mirror of a process's directory. It is zero for a path outside these directories.
-type mirrored struct {
+// mirrorPath is a name in the mirror of a process's directory. It is zero for a path outside these directories.
+type mirrorPath struct {
 	owner *Process
 	name  string
 }
 
 // mirrorOf goes by the path and not by the caller, since a library's goroutine may write for all nodes.
-func (k *Kernel) mirrorOf(realPath string) mirrored {
+func (k *Kernel) mirrorOf(realPath string) mirrorPath {
 	for _, p := range k.running {
 		if isWithin(p.Dir, realPath) {
-			return mirrored{p, memdisk.MirrorRoot + realPath[len(p.Dir):]}
+			return mirrorPath{p, memdisk.MirrorRoot + realPath[len(p.Dir):]}
 		}
 	}
-	return mirrored{}
+	return mirrorPath{}
 }
 
 // open returns nil if the mirror has no such file.
-func (m mirrored) open() *memdisk.File {
+func (m mirrorPath) open() *memdisk.File {
 	if m.owner == nil {
 		return nil
 	}

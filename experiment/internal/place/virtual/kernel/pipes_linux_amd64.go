@@ -69,7 +69,7 @@ func (c call) awaitBlockingPipe(f *openFile) {
 	if f.pipes == nil {
 		return
 	}
-	fd := c.number(0)
+	fd := c.intArg(0)
 	flags, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0) // the read reports that
 	for flags&unix.O_NONBLOCK == 0 && !c.lookAtPipe(f, func() bool { return isReady(fd, memnet.Readable) }) {
 		c.awaitChange(time.Time{})

@@ -18,11 +18,11 @@ import (
 // noTimeout is the timeout of a wait without an end. So is any other negative one.
 const noTimeout time.Duration = -1
 
-// recheckEvery is how soon a wait notices what another node or a child process has done to a real descriptor.
-const recheckEvery = 100 * time.Millisecond
+// recheckInterval is how soon a wait notices what another node or a child process has done to a real descriptor.
+const recheckInterval = 100 * time.Millisecond
 
-// retry repeats a call while it returns EAGAIN, for a time by the caller's clock.
-func (c call) retry(timeout time.Duration, try func() (int, error)) (int, error) {
+// retryWhileBlocked repeats a call while it returns EAGAIN, for a time by the caller's clock.
+func (c call) retryWhileBlocked(timeout time.Duration, try func() (int, error)) (int, error) {
 	var end time.Time
 	for {
 		n, err := try()
@@ -43,13 +43,13 @@ func hasPassed(deadline time.Time) bool { return !deadline.IsZero() && !time.Now
 
 // awaitChange returns when a descriptor may have changed, and at the latest at a deadline unless that is zero.
 func (c call) awaitChange(deadline time.Time) {
-	if soon := time.Now().Add(recheckEvery); deadline.IsZero() || soon.Before(deadline) {
+	if soon := time.Now().Add(recheckInterval); deadline.IsZero() || soon.Before(deadline) {
 		deadline = soon
 	}
 	if c.isOfNode() {
-		c.kernel.unlocked(func() { c.process.Sockets.AwaitChange(deadline) })
+		c.kernel.withLockReleased(func() { c.process.Sockets.AwaitChange(deadline) })
 	} else {
-		c.kernel.unlocked(func() { time.Sleep(time.Until(deadline)) })
+		c.kernel.withLockReleased(func() { time.Sleep(time.Until(deadline)) })
 	}
 }
 
@@ -62,7 +62,7 @@ func (c call) wakePollers() {
 
 // awaitAny is like retry for a call that counts ready descriptors, and that has its timeout in an argument.
 func (c call) awaitAny(argument int, count func() (int, error)) (int, error) {
-	n, err := c.retry(c.timeout(argument), func() (int, error) {
+	n, err := c.retryWhileBlocked(c.timeoutArg(argument), func() (int, error) {
 		n, err := count()
 		if (n == 0 && err == nil) || errors.Is(err, syscall.EINTR) {
 			return 0, syscall.EAGAIN
@@ -75,10 +75,10 @@ func (c call) awaitAny(argument int, count func() (int, error)) (int, error) {
 	return n, err
 }
 
-func (c call) timeout(argument int) time.Duration {
+func (c call) timeoutArg(argument int) time.Duration {
 	switch {
 	case c.Number == unix.SYS_POLL, c.Number == unix.SYS_EPOLL_WAIT, c.Number == unix.SYS_EPOLL_PWAIT:
-		return time.Duration(c.number(argument)) * time.Millisecond
+		return time.Duration(c.intArg(argument)) * time.Millisecond
 	case c.Pointer(argument) == nil:
 		return noTimeout
 	case c.Number == unix.SYS_SELECT:
@@ -127,12 +127,12 @@ func (c call) selectFiles() (int, error) {
 		for i := range sets {
 			*sets[i] = wanted[i]
 		}
-		return unix.Select(c.number(0), sets[0], sets[1], sets[2], new(unix.Timeval))
+		return unix.Select(c.intArg(0), sets[0], sets[1], sets[2], new(unix.Timeval))
 	})
 }
 
-// interest is a socket that an instance of epoll watches. The real instance watches the real descriptors.
-type interest struct {
+// epollInterest is a socket that an instance of epoll watches. The real instance watches the real descriptors.
+type epollInterest struct {
 	socket *socket
 	event  unix.EpollEvent
 	// reported is set once the socket has been returned, when it had so many wakeups.
@@ -146,19 +146,19 @@ func (c call) controlEpoll(f *openFile) (int, error) {
 	if s == nil {
 		return c.PassOn()
 	}
-	i := slices.IndexFunc(f.interests, func(in *interest) bool { return in.socket == s })
+	i := slices.IndexFunc(f.interests, func(in *epollInterest) bool { return in.socket == s })
 	event := (*unix.EpollEvent)(c.Pointer(3))
-	switch op := c.number(1); {
+	switch op := c.intArg(1); {
 	case op != unix.EPOLL_CTL_DEL && event == nil:
 		return 0, syscall.EFAULT
 	case op == unix.EPOLL_CTL_ADD && i >= 0:
 		return 0, syscall.EEXIST
 	case op == unix.EPOLL_CTL_ADD:
-		f.interests = append(f.interests, &interest{socket: s, event: *event})
+		f.interests = append(f.interests, &epollInterest{socket: s, event: *event})
 	case i < 0:
 		return 0, syscall.ENOENT
 	case op == unix.EPOLL_CTL_MOD:
-		f.interests[i] = &interest{socket: s, event: *event}
+		f.interests[i] = &epollInterest{socket: s, event: *event}
 	default:
 		f.interests = slices.Delete(f.interests, i, i+1)
 	}
@@ -168,7 +168,7 @@ func (c call) controlEpoll(f *openFile) (int, error) {
 func (c call) awaitEpoll(f *openFile) (int, error) {
 	events := sliceAt[unix.EpollEvent](c, 1)
 	return c.awaitAny(3, func() (int, error) {
-		n, err := unix.EpollWait(c.number(0), events, 0)
+		n, err := unix.EpollWait(c.intArg(0), events, 0)
 		for left := len(f.interests); err == nil && left > 0 && n < len(events); left-- {
 			next := f.interests[0]
 			f.interests = f.interests[1:]
@@ -177,7 +177,7 @@ func (c call) awaitEpoll(f *openFile) (int, error) {
 				continue
 			}
 			f.interests = append(f.interests, next) // so that all get their turn
-			if next.report(status, &events[n]) {
+			if next.writeEvent(status, &events[n]) {
 				n++
 			}
 		}
@@ -185,8 +185,8 @@ func (c call) awaitEpoll(f *openFile) (int, error) {
 	})
 }
 
-// report writes the socket's event, and returns whether there is one.
-func (in *interest) report(status memnet.Status, to *unix.EpollEvent) bool {
+// writeEvent writes the socket's event, and returns whether there is one.
+func (in *epollInterest) writeEvent(status memnet.Status, to *unix.EpollEvent) bool {
 	wanted := in.event.Events
 	isSpent := wanted&unix.EPOLLONESHOT != 0 || (wanted&unix.EPOLLET != 0 && status.Wakeups == in.wakeups)
 	events := eventsOf(status.Readiness, wanted)

@@ -50,8 +50,8 @@ var textsOfOccurrences = [...]string{
 	seeded.Spun:            "a goroutine did not wait, and was slowed by over a second so that the clock could move",
 }
 
-// remark is called with the lock held.
-func (k *Kernel) remark(r Remark) {
+// reportRemarkOnce is called with the lock held.
+func (k *Kernel) reportRemarkOnce(r Remark) {
 	if !k.reported[r.Kind()] {
 		k.reported[r.Kind()] = true
 		k.report(r)
@@ -79,7 +79,7 @@ func (k *Kernel) remarkFromNode(text, example string) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		if p := k.processes[seeded.Current()]; p != nil && !p.ended {
-			k.remark(Remark{Text: text, Example: example, Caller: seeded.OwnStack().ProgramCaller()})
+			k.reportRemarkOnce(Remark{Text: text, Example: example, Caller: seeded.OwnStack().ProgramCaller()})
 		}
 	})
 }

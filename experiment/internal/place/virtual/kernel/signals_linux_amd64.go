@@ -21,7 +21,7 @@ func (c call) getPid() (pid int, _ error) {
 // our kernel, so the real identifier counts too.
 func (c call) namesItself() bool {
 	own, _ := c.getPid()
-	pid := max(c.number(0), -c.number(0))
+	pid := max(c.intArg(0), -c.intArg(0))
 	return c.isOfNode() && (pid == 0 || pid == own || pid == c.realPid())
 }
 
@@ -34,7 +34,7 @@ func (c call) realPid() int {
 
 // openProcess answers pidfd_open. Without such a descriptor, package os uses kill.
 func (c call) openProcess() (int, error) {
-	if c.process.guest != nil || !c.isChild(c.number(0)) {
+	if c.process.guest != nil || !c.isChild(c.intArg(0)) {
 		return 0, syscall.ENOSYS
 	}
 	return c.newFile()
@@ -52,21 +52,21 @@ var fatalSignals = []syscall.Signal{
 	unix.SIGKILL, unix.SIGSEGV, unix.SIGTERM, unix.SIGSTKFLT, unix.SIGSYS,
 }
 
-// signals returns the handler of kill or tgkill, given the argument that has the signal. A node sees only itself
+// killHandler returns the handler of kill or tgkill, given the argument that has the signal. A node sees only itself
 // and real children.
-func signals(argument int) handler {
+func killHandler(argument int) handler {
 	return func(c call) (int, error) {
-		switch signal := syscall.Signal(c.number(argument)); {
-		case c.isChild(max(c.number(0), -c.number(0))):
+		switch signal := syscall.Signal(c.intArg(argument)); {
+		case c.isChild(max(c.intArg(0), -c.intArg(0))):
 			c.beforeWakingChildren()
 			c.wakePollers()
 			return c.PassOn()
 		case !c.namesItself():
 			return 0, syscall.ESRCH
 		case signal == unix.SIGSTOP:
-			return 0, c.refuse("SIGSTOP", syscall.EINVAL)
+			return 0, c.refuseUnsupported("SIGSTOP", syscall.EINVAL)
 		case signal != 0:
-			c.kernel.deliver(c.process, signal)
+			c.kernel.deliverSignal(c.process, signal)
 		}
 		return 0, nil
 	}
@@ -77,29 +77,29 @@ const statusOfSignals = 128
 
 // Terminate sends SIGTERM to the caller's node. It does not return if that ends the node.
 func (k *Kernel) Terminate() {
-	p := k.caller()
+	p := k.callingProcess()
 	seeded.AsKernel(func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.deliver(p, unix.SIGTERM)
+		k.deliverSignal(p, unix.SIGTERM)
 	})
 }
 
-// deliver is called by a goroutine of the node.
-func (k *Kernel) deliver(p *Process, signal syscall.Signal) {
+// deliverSignal is called by a goroutine of the node.
+func (k *Kernel) deliverSignal(p *Process, signal syscall.Signal) {
 	catches := seeded.Current().Signal
 	if g := cmp.Or(p.guest, p.program); g != nil {
 		catches = g.Signal
-		g.wake()
+		g.wakeUp()
 	}
 	if (signal == unix.SIGKILL || !catches(int(signal))) && slices.Contains(fatalSignals, signal) {
-		k.unlocked(func() { k.Exit(statusOfSignals + int(signal)) })
+		k.withLockReleased(func() { k.Exit(statusOfSignals + int(signal)) })
 	}
 }
 
 func (c call) exit() (int, error) {
 	if c.isOfNode() {
-		c.kernel.unlocked(func() { c.kernel.Exit(c.number(0)) })
+		c.kernel.withLockReleased(func() { c.kernel.Exit(c.intArg(0)) })
 	}
 	return c.PassOn()
 }

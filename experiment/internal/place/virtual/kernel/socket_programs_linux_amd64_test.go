@@ -199,8 +199,8 @@ func (p *socketProgram) shutdown(s *drawnSocket) {
 }
 
 // steps makes some calls on any sockets. The silent host, unless it is -1, makes none that sends something.
-func (p *socketProgram) steps(most, silent int) {
-	for range p.IntN(most + 1) {
+func (p *socketProgram) steps(limit, silent int) {
+	for range p.IntN(limit + 1) {
 		if len(p.sockets) == 0 {
 			return
 		}
@@ -400,10 +400,10 @@ func (p *socketProgram) cutHandshake() {
 
 // pump reads or writes until that fails, or has had to wait for a while.
 func (p *socketProgram) pump(s *drawnSocket, number uintptr) (total int) {
-	const size, most = 16 << 10, 16 << 20
+	const size, limit = 16 << 10, 16 << 20
 	buffer := p.buffer(make([]byte, size))
 	n := 0
-	for idle := 0; idle < 15 && total < most; idle++ {
+	for idle := 0; idle < 15 && total < limit; idle++ {
 		if n = p.try(s.host, number, s.fd, buffer, size); n > 0 {
 			total += n
 			idle = 0
@@ -419,9 +419,9 @@ func (p *socketProgram) pump(s *drawnSocket, number uintptr) (total int) {
 
 func (p *socketProgram) fillBuffers() {
 	near, far := p.connect(p.IntN(2))
-	most := 8 << 20
+	limit := 8 << 20
 	if p.IntN(3) > 0 {
-		most = 512 << 10
+		limit = 512 << 10
 		p.set(near, unix.SOL_SOCKET, unix.SO_SNDBUF, oneOf(p.program, 1, 20000, 100000))
 	}
 	timesOut := p.IntN(4) == 0
@@ -429,7 +429,7 @@ func (p *socketProgram) fillBuffers() {
 		p.set(near, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 1900)
 	}
 	written := p.pump(near, unix.SYS_WRITE)
-	p.note("from 32 KiB to %d bytes are written: %v", most, 32<<10 <= written && written <= most)
+	p.note("from 32 KiB to %d bytes are written: %v", limit, 32<<10 <= written && written <= limit)
 	p.poll(near)
 	switch {
 	case timesOut:

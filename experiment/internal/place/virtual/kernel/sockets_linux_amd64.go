@@ -35,20 +35,20 @@ type socketSettings struct {
 
 func (c call) newSocket() (int, error) {
 	settings := &socketSettings{
-		opener: c.process, family: c.number(0), kind: c.number(1) &^ (unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC),
-		nonblocking: c.number(1)&unix.SOCK_NONBLOCK != 0, stored: map[optionName]int{},
+		opener: c.process, family: c.intArg(0), kind: c.intArg(1) &^ (unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC),
+		nonblocking: c.intArg(1)&unix.SOCK_NONBLOCK != 0, stored: map[optionName]int{},
 	}
-	switch protocol := c.number(2); {
+	switch protocol := c.intArg(2); {
 	case !c.isOfNode(), c.process.ended:
 		return 0, syscall.ENETDOWN
 	case settings.family == unix.AF_UNIX:
 		return c.addDescriptor(c.newUnixFile())
 	case settings.family != unix.AF_INET && settings.family != unix.AF_INET6:
-		return 0, c.refuse(fmt.Sprint("a socket of the family ", settings.family), syscall.EAFNOSUPPORT)
+		return 0, c.refuseUnsupported(fmt.Sprint("a socket of the family ", settings.family), syscall.EAFNOSUPPORT)
 	case protocol == unix.IPPROTO_MPTCP: // package net tries it for each listener, and then uses TCP
 		return 0, syscall.EPROTONOSUPPORT
 	case settings.kind != unix.SOCK_STREAM && settings.kind != unix.SOCK_DGRAM, protocol != 0 && protocol != settings.protocol():
-		return 0, c.refuse("a socket for neither TCP nor UDP", syscall.EPROTONOSUPPORT)
+		return 0, c.refuseUnsupported("a socket for neither TCP nor UDP", syscall.EPROTONOSUPPORT)
 	}
 	protocol := memnet.TCP
 	if settings.kind == unix.SOCK_DGRAM {
@@ -81,8 +81,8 @@ func (d *descriptors) socketOf(fd uintptr) *socket {
 	return nil
 }
 
-// patience returns for how long a call may block, given the socket's timeout for it and the call's flags.
-func (s *socket) patience(timeout time.Duration, flags int) time.Duration {
+// blockingTimeout returns for how long a call may block, given the socket's timeout for it and the call's flags.
+func (s *socket) blockingTimeout(timeout time.Duration, flags int) time.Duration {
 	if s.nonblocking || flags&unix.MSG_DONTWAIT != 0 {
 		return 0
 	}
@@ -90,17 +90,17 @@ func (s *socket) patience(timeout time.Duration, flags int) time.Duration {
 }
 
 func (c call) bind(s *socket) (int, error) {
-	address, err := c.readAddress(s, c.bytes(1))
+	address, err := c.readAddress(s, c.bytesArg(1))
 	if err != nil {
 		return 0, err
 	}
 	return 0, s.Bind(address)
 }
 
-func (c call) listen(s *socket) (int, error) { return 0, s.Listen(c.number(1)) }
+func (c call) listen(s *socket) (int, error) { return 0, s.Listen(c.intArg(1)) }
 
 func (c call) connect(s *socket) (int, error) {
-	to, err := c.readAddress(s, c.bytes(1))
+	to, err := c.readAddress(s, c.bytesArg(1))
 	if err != nil {
 		return 0, err
 	}
@@ -108,7 +108,7 @@ func (c call) connect(s *socket) (int, error) {
 	if s.nonblocking || (!errors.Is(pending, syscall.EINPROGRESS) && !errors.Is(pending, syscall.EALREADY)) {
 		return 0, pending
 	}
-	_, err = c.retry(s.patience(s.sendTimeout, 0), func() (int, error) {
+	_, err = c.retryWhileBlocked(s.blockingTimeout(s.sendTimeout, 0), func() (int, error) {
 		if err := s.Connect(to); !errors.Is(err, syscall.EALREADY) {
 			return 0, err
 		}
@@ -121,22 +121,22 @@ func (c call) connect(s *socket) (int, error) {
 }
 
 func (c call) accept(s *socket) (int, error) {
-	return c.retry(s.patience(s.receiveTimeout, 0), func() (int, error) {
+	return c.retryWhileBlocked(s.blockingTimeout(s.receiveTimeout, 0), func() (int, error) {
 		accepted, peer, err := s.Accept()
 		if err != nil {
 			return 0, err
 		}
 		settings := *s.socketSettings
 		settings.stored = maps.Clone(s.stored)
-		settings.nonblocking = c.Number == unix.SYS_ACCEPT4 && c.number(3)&unix.SOCK_NONBLOCK != 0
-		s.putAddress(peer, c.result(1))
+		settings.nonblocking = c.Number == unix.SYS_ACCEPT4 && c.intArg(3)&unix.SOCK_NONBLOCK != 0
+		s.putAddress(peer, c.resultBufferArg(1))
 		return c.kernel.addSocket(&socket{accepted, &settings}), nil
 	})
 }
 
 func (c call) getLocalAddress(s *socket) (int, error) {
 	local, _ := s.Addresses()
-	s.putAddress(local, c.result(1))
+	s.putAddress(local, c.resultBufferArg(1))
 	return 0, nil
 }
 
@@ -145,7 +145,7 @@ func (c call) getRemoteAddress(s *socket) (int, error) {
 	if !remote.IsValid() {
 		return 0, syscall.ENOTCONN
 	}
-	s.putAddress(remote, c.result(1))
+	s.putAddress(remote, c.resultBufferArg(1))
 	return 0, nil
 }
 
@@ -162,17 +162,17 @@ func (c call) duplicateSocket(s *socket) (int, error) {
 }
 
 func (c call) duplicateSocketTo(*socket) (int, error) {
-	return 0, c.refuse("dup2 of a socket", syscall.EBADF)
+	return 0, c.refuseUnsupported("dup2 of a socket", syscall.EBADF)
 }
 
 func (c call) statSocket(*socket) (int, error) {
-	store(c, 1, unix.Stat_t{Mode: unix.S_IFSOCK | 0o777, Nlink: 1, Ino: uint64(c.Args[0])})
+	storeResult(c, 1, unix.Stat_t{Mode: unix.S_IFSOCK | 0o777, Nlink: 1, Ino: uint64(c.Args[0])})
 	return 0, nil
 }
 
 // controlSocket answers fcntl.
 func (c call) controlSocket(s *socket) (int, error) {
-	switch command := c.number(1); {
+	switch command := c.intArg(1); {
 	case command == unix.F_DUPFD, command == unix.F_DUPFD_CLOEXEC:
 		return c.duplicateSocket(s)
 	case command == unix.F_GETFD: // no child process can inherit it
@@ -183,24 +183,24 @@ func (c call) controlSocket(s *socket) (int, error) {
 		return unix.O_RDWR | unix.O_NONBLOCK, nil
 	case command == unix.F_GETFL:
 		return unix.O_RDWR, nil
-	case command == unix.F_SETFL && c.number(2)&unix.O_ASYNC == 0:
-		s.nonblocking = c.number(2)&unix.O_NONBLOCK != 0
+	case command == unix.F_SETFL && c.intArg(2)&unix.O_ASYNC == 0:
+		s.nonblocking = c.intArg(2)&unix.O_NONBLOCK != 0
 		return 0, nil
 	}
-	return 0, c.refuse(fmt.Sprint("the command ", c.number(1), " of fcntl on a socket"), syscall.EINVAL)
+	return 0, c.refuseUnsupported(fmt.Sprint("the command ", c.intArg(1), " of fcntl on a socket"), syscall.EINVAL)
 }
 
 // measureQueue answers ioctl.
 func (c call) measureQueue(s *socket) (int, error) {
 	switch status := s.Status(); {
 	case c.Args[1] != unix.SIOCINQ && c.Args[1] != unix.SIOCOUTQ:
-		return 0, c.refuse(fmt.Sprintf("the request %#x of ioctl on a socket", c.Args[1]), syscall.ENOTTY)
+		return 0, c.refuseUnsupported(fmt.Sprintf("the request %#x of ioctl on a socket", c.Args[1]), syscall.ENOTTY)
 	case status.Listening:
 		return 0, syscall.EINVAL
 	case c.Args[1] == unix.SIOCINQ:
-		store(c, 2, int32(status.Unread))
+		storeResult(c, 2, int32(status.Unread))
 	default:
-		store(c, 2, int32(status.Unacknowledged))
+		storeResult(c, 2, int32(status.Unacknowledged))
 	}
 	return 0, nil
 }

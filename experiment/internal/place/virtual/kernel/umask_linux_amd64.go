@@ -32,7 +32,7 @@ func (p *Process) swapUmask(mask int) (before int) {
 	return before
 }
 
-func (c call) setUmask() (int, error) { return c.process.swapUmask(c.number(0)), nil }
+func (c call) setUmask() (int, error) { return c.process.swapUmask(c.intArg(0)), nil }
 
 // withUmask calls a function that creates a real file, and that does not wait.
 func (c call) withUmask(create func() (int, error)) (int, error) {
@@ -46,7 +46,7 @@ func (c call) withUmask(create func() (int, error)) (int, error) {
 	found := unix.Umask(own)
 	defer unix.Umask(found)
 	if found != umaskOfWorker && c.process.guest == nil { // golang.org/x/sys makes the call in its own assembly
-		c.remark(sharedUmask, "")
+		c.reportRemark(sharedUmask, "")
 		unix.Umask(found)
 	}
 	return create()

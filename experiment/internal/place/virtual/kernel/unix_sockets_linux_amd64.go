@@ -70,7 +70,7 @@ func (c call) asMknod(name string) call {
 
 // fileOfSocket returns the real path for a name, or "" if its directory is missing.
 func (c call) fileOfSocket(name string) string {
-	return c.asMknod(name).locate(pathIn(0), toRead).destination()
+	return c.asMknod(name).resolvePathArg(pathIn(0), toRead).destinationPath()
 }
 
 func (c call) placeOf(name string) (unixPlace, error) {
@@ -123,7 +123,7 @@ func (c call) takePlace(name string) (unixPlace, error) {
 }
 
 func (c call) bindUnix(f *openFile) (int, error) {
-	name, err := readUnixName(c.bytes(1))
+	name, err := readUnixName(c.bytesArg(1))
 	if err != nil {
 		return 0, err
 	}
@@ -136,10 +136,10 @@ func (c call) bindUnix(f *openFile) (int, error) {
 	if f.unix.boundTo, err = c.takePlace(name); err != nil {
 		return 0, err
 	}
-	if err := unix.Bind(c.number(0), new(unix.SockaddrUnix)); err != nil {
+	if err := unix.Bind(c.intArg(0), new(unix.SockaddrUnix)); err != nil {
 		return 0, err
 	}
-	chosen, err := unix.Getsockname(c.number(0))
+	chosen, err := unix.Getsockname(c.intArg(0))
 	if err != nil {
 		return 0, err
 	}
@@ -157,7 +157,7 @@ func (c call) errorOfSecondBind(name string) error {
 	case isAbstract(name):
 	case file == "":
 		return syscall.ENOENT
-	case exists(file):
+	case pathExists(file):
 		return syscall.EADDRINUSE
 	}
 	return syscall.EINVAL
@@ -177,8 +177,8 @@ func (c call) realAddress(address []byte) ([]byte, error) {
 		return []byte(s.real), nil
 	case place.inode != 0, isAbstract(name):
 		return nil, syscall.ECONNREFUSED
-	case exists(place.name):
-		c.remark(foreignUnixSocket, name)
+	case pathExists(place.name):
+		c.reportRemark(foreignUnixSocket, name)
 	}
 	return nil, syscall.ENOENT
 }
@@ -186,7 +186,7 @@ func (c call) realAddress(address []byte) ([]byte, error) {
 // toUnixAddress returns the handler of connect or sendto, given the argument that has the address.
 func toUnixAddress(argument int) fileHandler {
 	return func(c call, f *openFile) (int, error) {
-		if given := c.bytes(argument); len(given) > 0 {
+		if given := c.bytesArg(argument); len(given) > 0 {
 			address, err := c.realAddress(given)
 			if err != nil {
 				return 0, err
@@ -201,9 +201,9 @@ func toUnixAddress(argument int) fileHandler {
 func (c call) sendUnixMessage(f *openFile) (int, error) {
 	m := (*unix.Msghdr)(c.Pointer(1))
 	if m.Controllen > 0 {
-		return 0, c.refuse("a control message on a Unix socket", syscall.EINVAL)
+		return 0, c.refuseUnsupported("a control message on a Unix socket", syscall.EINVAL)
 	}
-	data := slices.Clone(buffers{vector: unsafe.Slice(m.Iov, m.Iovlen)}.joined())
+	data := slices.Clone(buffers{vector: unsafe.Slice(m.Iov, m.Iovlen)}.joinedBytes())
 	address := slices.Clone(unsafe.Slice(m.Name, m.Namelen))
 	c.SystemCall = &seeded.SystemCall{Number: unix.SYS_SENDTO, Args: [6]uintptr{c.Args[0], 2: uintptr(len(data)), c.Args[2], 5: uintptr(len(address))}}
 	c.SetPointer(1, unsafe.Pointer(unsafe.SliceData(data)))
@@ -212,7 +212,7 @@ func (c call) sendUnixMessage(f *openFile) (int, error) {
 }
 
 // returnUnixName passes on a call that returns an address, and puts the node's own name in its place.
-func (c call) returnUnixName(f *openFile, address result) (int, error) {
+func (c call) returnUnixName(f *openFile, address resultBuffer) (int, error) {
 	if address.start == nil || address.size == nil {
 		return c.useRealFile(f)
 	}
@@ -230,11 +230,11 @@ func (c call) returnUnixName(f *openFile, address result) (int, error) {
 }
 
 // getUnixName answers getsockname and getpeername.
-func (c call) getUnixName(f *openFile) (int, error) { return c.returnUnixName(f, c.result(1)) }
+func (c call) getUnixName(f *openFile) (int, error) { return c.returnUnixName(f, c.resultBufferArg(1)) }
 
 func (c call) acceptUnix(f *openFile) (int, error) {
 	c.awaitBlockingPipe(f)
-	fd, err := c.returnUnixName(f, c.result(1))
+	fd, err := c.returnUnixName(f, c.resultBufferArg(1))
 	if err != nil {
 		return 0, err
 	}
@@ -244,15 +244,15 @@ func (c call) acceptUnix(f *openFile) (int, error) {
 }
 
 func (c call) receiveUnixFrom(f *openFile) (int, error) {
-	return c.receiveUnix(f, c.result(4), c.number(3))
+	return c.receiveUnix(f, c.resultBufferArg(4), c.intArg(3))
 }
 
 func (c call) receiveUnixMessage(f *openFile) (int, error) {
 	m := (*unix.Msghdr)(c.Pointer(1))
-	return c.receiveUnix(f, result{m.Name, &m.Namelen}, c.number(2))
+	return c.receiveUnix(f, resultBuffer{m.Name, &m.Namelen}, c.intArg(2))
 }
 
-func (c call) receiveUnix(f *openFile, sender result, flags int) (int, error) {
+func (c call) receiveUnix(f *openFile, sender resultBuffer, flags int) (int, error) {
 	if flags&unix.MSG_DONTWAIT == 0 {
 		c.awaitBlockingPipe(f)
 	}
@@ -260,5 +260,5 @@ func (c call) receiveUnix(f *openFile, sender result, flags int) (int, error) {
 }
 
 func (c call) refuseUnixBatch(*openFile) (int, error) {
-	return 0, c.refuse("a batch of messages on a Unix socket", syscall.ENOSYS)
+	return 0, c.refuseUnsupported("a batch of messages on a Unix socket", syscall.ENOSYS)
 }

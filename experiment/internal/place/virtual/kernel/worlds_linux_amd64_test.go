@@ -60,7 +60,7 @@ func (s *simulation) call(host int, number uintptr, args [6]uintptr) (int, error
 	if s.asGuest {
 		return s.callAsGuest(seeded.Process(1+host), &seeded.SystemCall{Number: number, Args: args})
 	}
-	return s.answer(seeded.Process(1+host), &seeded.SystemCall{Number: number, Args: args})
+	return s.handleSyscall(seeded.Process(1+host), &seeded.SystemCall{Number: number, Args: args})
 }
 
 func (s *simulation) setCut(from int, cut bool) {

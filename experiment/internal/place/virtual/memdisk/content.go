@@ -9,15 +9,15 @@ import (
 	"slices"
 )
 
-// content holds the bytes of a file. Holes take no memory, and neither does space that a store only
+// fileContent holds the bytes of a file. Holes take no memory, and neither does space that a store only
 // reserves, as etcd does for its log.
-type content struct {
+type fileContent struct {
 	// pages has what was written, by the number of its page. The rest of a short page is zeros.
 	pages map[int][]byte
 	size  int
 }
 
-func (c *content) apply(ch change) {
+func (c *fileContent) applyChange(ch fileChange) {
 	if ch.data == nil {
 		c.setSize(ch.offset)
 		return
@@ -34,11 +34,11 @@ func (c *content) apply(ch change) {
 			c.pages[ch.offset/page] = data
 		}
 		n := copy(data[start:], ch.data)
-		ch = change{ch.offset + n, ch.data[n:]}
+		ch = fileChange{ch.offset + n, ch.data[n:]}
 	}
 }
 
-func (c *content) setSize(size int) {
+func (c *fileContent) setSize(size int) {
 	if size < c.size {
 		for number, data := range c.pages {
 			if kept := size - number*page; kept <= 0 {
@@ -51,7 +51,7 @@ func (c *content) setSize(size int) {
 	c.size = size
 }
 
-func (c *content) readAt(b []byte, offset int) int {
+func (c *fileContent) readAt(b []byte, offset int) int {
 	b = b[:min(len(b), max(0, c.size-offset))]
 	clear(b)
 	for at := offset; at < offset+len(b); at += page - at%page {
@@ -61,8 +61,8 @@ func (c *content) readAt(b []byte, offset int) int {
 	return len(b)
 }
 
-func (c *content) clone() content {
-	other := content{make(map[int][]byte, len(c.pages)), c.size}
+func (c *fileContent) clone() fileContent {
+	other := fileContent{make(map[int][]byte, len(c.pages)), c.size}
 	for number, data := range c.pages {
 		other.pages[number] = slices.Clone(data)
 	}
@@ -70,7 +70,7 @@ func (c *content) clone() content {
 }
 
 // isThatOf reports whether a real file has the content.
-func (c *content) isThatOf(name string) bool {
+func (c *fileContent) isThatOf(name string) bool {
 	file, err := os.Open(name)
 	if err != nil {
 		return false
@@ -90,8 +90,8 @@ func (c *content) isThatOf(name string) bool {
 	}
 }
 
-// save gives a real file the content.
-func (c *content) save(name string, mode fs.FileMode) error {
+// saveToRealFile gives a real file the content.
+func (c *fileContent) saveToRealFile(name string, mode fs.FileMode) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err

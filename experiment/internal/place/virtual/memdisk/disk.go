@@ -53,7 +53,7 @@ type Disk struct {
 	mounted    *Volume // nil while the node is down
 
 	faults  []*fault
-	watches []*watch
+	watches []*syncWatch
 	// healed is closed and replaced when a fault ends.
 	healed chan struct{}
 }
@@ -61,11 +61,11 @@ type Disk struct {
 // New returns an empty disk.
 func New(o Options) *Disk {
 	d := &Disk{options: o, healed: make(chan struct{})}
-	d.empty()
+	d.removeAllFiles()
 	return d
 }
 
-func (d *Disk) empty() {
+func (d *Disk) removeAllFiles() {
 	d.names = newTree()
 	d.syncedNames = maps.Clone(d.names)
 	d.renamedAt = time.Time{}
@@ -118,7 +118,7 @@ func (v *Volume) Install(write func()) {
 		if changes, existed := before[n]; d.mounted != v || (existed && changes == n.changes) {
 			continue
 		}
-		n.sync(n.changes)
+		n.syncChanges(n.changes)
 		for ; v.names[name] != nil && name != root; name = path.Dir(name) {
 			d.syncedNames[name] = v.names[name]
 		}
@@ -139,9 +139,9 @@ func (d *Disk) Flush() {
 
 func (d *Disk) flush() {
 	for _, n := range d.names {
-		n.sync(n.changes)
+		n.syncChanges(n.changes)
 	}
-	d.commit()
+	d.commitNames()
 }
 
 var errMounted = errors.New("the node is running")
@@ -152,7 +152,7 @@ func (d *Disk) Wipe() error {
 	if d.mounted != nil {
 		return errMounted
 	}
-	d.empty()
+	d.removeAllFiles()
 	return d.emptyDir()
 }
 
@@ -174,7 +174,7 @@ func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.Dis
 	if cut.Names && !d.keepsNames {
 		d.revertNames(&loss.Reverted)
 	}
-	d.commit()
+	d.commitNames()
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
 		if n := d.names[name]; !n.spared && (len(n.unsynced) > 0 || n.forgotten > 0) {
 			changed[n] = true
@@ -203,7 +203,7 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 	countFile(&loss.Dropped, name, dropped)
 	torn := 0
 	if cut.Tear {
-		torn = n.tear(name, cut.Seed)
+		torn = n.tearUnsyncedWrites(name, cut.Seed)
 	}
 	switch {
 	case torn > 0:
@@ -220,10 +220,10 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 }
 
 func countFile(c *histories.FileCount, name string, bytes int) {
-	const mostNames = 3
+	const maxNames = 3
 	c.Files++
 	c.Bytes += int64(bytes)
-	if len(c.Names) < mostNames {
+	if len(c.Names) < maxNames {
 		_, belowRoot, _ := strings.Cut(name, "/")
 		c.Names = append(c.Names, belowRoot)
 	}

@@ -136,8 +136,8 @@ func (v *Volume) awaitEither(healed <-chan struct{}, timeout <-chan time.Time) {
 	}
 }
 
-// watch waits for a sync.
-type watch struct {
+// syncWatch waits for a sync.
+type syncWatch struct {
 	// matches is asked about each sync, until it returns true.
 	matches  func(name string, n *inode) bool
 	reached  chan struct{}
@@ -162,7 +162,7 @@ func (d *Disk) AwaitTear(ctx context.Context) (release func(), err error) {
 }
 
 func (d *Disk) awaitSync(ctx context.Context, matches func(string, *inode) bool) (release func(), err error) {
-	w := &watch{matches: matches, reached: make(chan struct{})}
+	w := &syncWatch{matches: matches, reached: make(chan struct{})}
 	release = func() { w.released.Store(true) }
 	d.mu.Lock()
 	d.watches = append(d.watches, w)
@@ -175,12 +175,12 @@ func (d *Disk) awaitSync(ctx context.Context, matches func(string, *inode) bool)
 	release()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.watches = slices.DeleteFunc(d.watches, func(other *watch) bool { return other == w })
+	d.watches = slices.DeleteFunc(d.watches, func(other *syncWatch) bool { return other == w })
 	return nil, ctx.Err()
 }
 
-// mostYields is for how long a sync is held for a watch. A fault begins within far fewer.
-const mostYields = 2000
+// maxYields is for how long a sync is held for a watch. A fault begins within far fewer.
+const maxYields = 2000
 
 // showSync tells the watches about a sync, and holds it until they release it. It yields rather than
 // waits, since its caller may hold a mutex. So no time passes, and a fault that needs some comes too late.
@@ -189,8 +189,8 @@ func (v *Volume) showSync(name string, n *inode) {
 	if d.mounted != v || len(d.watches) == 0 {
 		return
 	}
-	var reached []*watch
-	d.watches = slices.DeleteFunc(d.watches, func(w *watch) bool {
+	var reached []*syncWatch
+	d.watches = slices.DeleteFunc(d.watches, func(w *syncWatch) bool {
 		if !w.matches(name, n) {
 			return false
 		}
@@ -203,7 +203,7 @@ func (v *Volume) showSync(name string, n *inode) {
 		close(w.reached)
 	}
 	for _, w := range reached {
-		for yields := 0; yields < mostYields && !w.released.Load(); yields++ {
+		for yields := 0; yields < maxYields && !w.released.Load(); yields++ {
 			runtime.Gosched()
 		}
 	}

@@ -48,7 +48,7 @@ func (f *File) Close() error {
 
 func (f *File) Stat() (info fs.FileInfo, err error) {
 	err = f.withLock("stat", func() error {
-		info = f.inode.info(f.key)
+		info = f.inode.toFileInfo(f.key)
 		return nil
 	})
 	return info, err
@@ -119,7 +119,7 @@ func (f *File) write(b []byte, offset *int, appends bool) (n int, err error) {
 		if appends {
 			*offset = f.inode.data.size
 		}
-		c, full := f.partThatFits(change{offset: *offset, data: slices.Clone(b)})
+		c, full := f.partThatFits(fileChange{offset: *offset, data: slices.Clone(b)})
 		if len(c.data) == 0 {
 			return full
 		}
@@ -162,8 +162,8 @@ func (f *File) sync(dataOnly bool) error {
 		f.inode.failed = changes
 		return err
 	}
-	f.inode.forget(failed)
-	f.inode.sync(changes)
+	f.inode.dropUnsyncedChanges(failed)
+	f.inode.syncChanges(changes)
 	if d := f.volume.disk; d.mounted == f.volume {
 		d.commitFor(f.inode, dataOnly)
 	}
@@ -205,7 +205,7 @@ func (f *File) Readdir(count int) (entries []fs.FileInfo, err error) {
 		}
 		for _, key := range keys {
 			f.listed = key
-			entries = append(entries, f.volume.names[key].info(key))
+			entries = append(entries, f.volume.names[key].toFileInfo(key))
 		}
 		return nil
 	})

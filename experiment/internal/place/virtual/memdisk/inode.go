@@ -12,8 +12,8 @@ type inode struct {
 	mode     fs.FileMode
 	modified time.Time
 	// data is what reads return, and synced what is left after a power loss. unsynced leads from synced to data.
-	data, synced content
-	unsynced     []change
+	data, synced fileContent
+	unsynced     []fileChange
 	// changes counts all changes so far, the unsynced ones too.
 	changes int
 	// failed is the value of changes when a sync last failed, and forgotten counts the bytes that this has cost.
@@ -23,19 +23,19 @@ type inode struct {
 	// spared is set by Volume.Spare.
 	spared bool
 	// pageStates has one byte for each page.
-	pageStates content
+	pageStates fileContent
 	// These are the commits that an fsync and an fdatasync wait for.
 	commitForSync, commitForData int
 }
 
-// change writes data at an offset. Without data, it sets the size of the file to the offset.
-type change struct {
+// fileChange writes data at an offset. Without data, it sets the size of the file to the offset.
+type fileChange struct {
 	offset int
 	data   []byte
 }
 
-func (n *inode) applyChange(c change) {
-	n.data.apply(c)
+func (n *inode) applyChange(c fileChange) {
+	n.data.applyChange(c)
 	n.unsynced = append(n.unsynced, c)
 	n.changes++
 	n.modified = time.Now()
@@ -52,15 +52,15 @@ func (n *inode) truncate(size int) {
 		c.offset = min(c.offset, size)
 		c.data = c.data[:min(len(c.data), size-c.offset)]
 	}
-	n.applyChange(change{offset: size})
+	n.applyChange(fileChange{offset: size})
 }
 
 // unsyncedAmong returns how many of the first so many changes are not synced.
 func (n *inode) unsyncedAmong(changes int) int { return max(0, len(n.unsynced)-(n.changes-changes)) }
 
-// forget drops the first so many changes, as Linux does after a failed sync. Reads still return them, and the next sync
+// dropUnsyncedChanges drops the first so many changes, as Linux does after a failed sync. Reads still return them, and the next sync
 // succeeds without them. So they are lost with the power, unless the node has written them again.
-func (n *inode) forget(changes int) {
+func (n *inode) dropUnsyncedChanges(changes int) {
 	count := n.unsyncedAmong(changes)
 	for _, c := range n.unsynced[:count] {
 		n.forgotten += len(c.data)
@@ -68,11 +68,11 @@ func (n *inode) forget(changes int) {
 	n.unsynced = slices.Delete(n.unsynced, 0, count)
 }
 
-// sync makes the first so many of all changes durable.
-func (n *inode) sync(changes int) {
+// syncChanges makes the first so many of all changes durable.
+func (n *inode) syncChanges(changes int) {
 	count := n.unsyncedAmong(changes)
 	for _, c := range n.unsynced[:count] {
-		n.synced.apply(c)
+		n.synced.applyChange(c)
 	}
 	n.unsynced = slices.Delete(n.unsynced, 0, count)
 	n.replaces = n.replaces && len(n.unsynced) > 0
@@ -118,21 +118,21 @@ func (t tree) copyWith(copies map[*inode]*inode) tree {
 	return other
 }
 
-// info implements fs.FileInfo.
-type info struct {
+// fileInfo implements fs.FileInfo.
+type fileInfo struct {
 	name     string
 	size     int
 	mode     fs.FileMode
 	modified time.Time
 }
 
-func (n *inode) info(name string) fs.FileInfo {
-	return info{name: path.Base(name), size: n.data.size, mode: n.mode, modified: n.modified}
+func (n *inode) toFileInfo(name string) fs.FileInfo {
+	return fileInfo{name: path.Base(name), size: n.data.size, mode: n.mode, modified: n.modified}
 }
 
-func (i info) Name() string       { return i.name }
-func (i info) Size() int64        { return int64(i.size) }
-func (i info) Mode() fs.FileMode  { return i.mode }
-func (i info) ModTime() time.Time { return i.modified }
-func (i info) IsDir() bool        { return i.mode.IsDir() }
-func (i info) Sys() any           { return nil }
+func (i fileInfo) Name() string       { return i.name }
+func (i fileInfo) Size() int64        { return int64(i.size) }
+func (i fileInfo) Mode() fs.FileMode  { return i.mode }
+func (i fileInfo) ModTime() time.Time { return i.modified }
+func (i fileInfo) IsDir() bool        { return i.mode.IsDir() }
+func (i fileInfo) Sys() any           { return nil }

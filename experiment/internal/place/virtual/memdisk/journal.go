@@ -36,11 +36,11 @@ func (d *Disk) commitFor(n *inode, dataOnly bool) {
 		needed = n.commitForData
 	}
 	if needed > d.commits || n.mode.IsDir() || (!d.renamedAt.IsZero() && seeded.Now().Sub(d.renamedAt) >= commitInterval) {
-		d.commit()
+		d.commitNames()
 	}
 }
 
-func (d *Disk) commit() {
+func (d *Disk) commitNames() {
 	d.commits++
 	d.keepsNames = false
 	if !d.renamedAt.IsZero() {

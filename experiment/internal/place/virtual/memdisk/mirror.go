@@ -39,11 +39,11 @@ func (v *Volume) CreateUnnamed(perm fs.FileMode) *File {
 // Import adds a file whose content is durable already.
 func (v *Volume) Import(name string, data []byte, perm fs.FileMode) error {
 	return v.withLockAndKey("import", name, func(key string) error {
-		if err := v.create(key, perm); err != nil {
+		if err := v.createInode(key, perm); err != nil {
 			return err
 		}
 		n := v.names[key]
-		n.data.apply(change{data: data})
+		n.data.applyChange(fileChange{data: data})
 		n.synced = n.data.clone()
 		n.markPages(0, len(data), written)
 		return nil
@@ -55,7 +55,7 @@ func (f *File) LinkAs(name string) error {
 	return f.withLock("link", func() error {
 		err := f.volume.checkParent(name)
 		if err == nil {
-			f.volume.link(name, f.inode)
+			f.volume.setName(name, f.inode)
 		}
 		return err
 	})
@@ -88,10 +88,10 @@ func (v *Volume) SyncAll() error {
 func (f *File) Spare() {
 	f.volume.disk.mu.Lock()
 	defer f.volume.disk.mu.Unlock()
-	f.volume.disk.spare(f.inode)
+	f.volume.disk.spareInode(f.inode)
 }
 
-func (d *Disk) spare(n *inode) {
+func (d *Disk) spareInode(n *inode) {
 	n.spared = true
 	d.keepsNames = true
 }
@@ -101,11 +101,11 @@ func (d *Disk) spare(n *inode) {
 func (v *Volume) Spare(name string) error {
 	return v.withLockAndKey("spare", name, func(key string) error {
 		if v.names[key] == nil {
-			if err := v.create(key, 0o666); err != nil {
+			if err := v.createInode(key, 0o666); err != nil {
 				return err
 			}
 		}
-		v.disk.spare(v.names[key])
+		v.disk.spareInode(v.names[key])
 		return nil
 	})
 }
@@ -136,7 +136,7 @@ func (d *Disk) SpareOthersChanges() {
 	maps.DeleteFunc(d.names, func(key string, _ *inode) bool { return isInMirror(key) && !found[key] })
 	if differs || len(d.names) < count { // its syncs may have saved any name
 		d.noteRename()
-		d.commit()
+		d.commitNames()
 	}
 }
 
@@ -185,7 +185,7 @@ func (n *inode) writeTo(name string) error {
 		mode = info.Mode()
 	}
 	_ = os.Chmod(name, mode|writable) // it need not exist
-	return errors.Join(n.data.save(name, mode|writable), os.Chmod(name, mode))
+	return errors.Join(n.data.saveToRealFile(name, mode|writable), os.Chmod(name, mode))
 }
 
 // emptyDir removes all from the real directory, if there is one.

@@ -32,7 +32,7 @@ func (n *inode) markPages(from, to int, state pageState) (changed bool) {
 		changed = changed || states[i]&state == 0
 		states[i] |= state
 	}
-	n.pageStates.apply(change{from / page, states})
+	n.pageStates.applyChange(fileChange{from / page, states})
 	return changed
 }
 
@@ -56,7 +56,7 @@ func (n *inode) bytesWithSpace(offset, length int) int {
 }
 
 // partThatFits returns what the disk takes of a write, and the error for the rest.
-func (f *File) partThatFits(c change) (change, error) {
+func (f *File) partThatFits(c fileChange) (fileChange, error) {
 	fits := f.inode.bytesWithSpace(c.offset, len(c.data))
 	if fits == len(c.data) {
 		return c, nil

@@ -13,16 +13,16 @@ import (
 
 // canTear reports whether a power loss can keep a part of the unsynced writes that no earlier crash would have left.
 func (n *inode) canTear() bool {
-	inAnotherPage := func(c change) bool { return c.offset/page != n.unsynced[0].offset/page }
+	inAnotherPage := func(c fileChange) bool { return c.offset/page != n.unsynced[0].offset/page }
 	return n.lastTearable() >= 0 || (slices.ContainsFunc(n.unsynced, inAnotherPage) && n.hasOverwrites())
 }
 
 func (n *inode) hasOverwrites() bool {
-	return slices.ContainsFunc(n.unsynced, func(c change) bool { return c.offset < n.synced.size })
+	return slices.ContainsFunc(n.unsynced, func(c fileChange) bool { return c.offset < n.synced.size })
 }
 
-// tear makes a part of the unsynced writes durable. It returns how many bytes it has kept of the torn writes.
-func (n *inode) tear(name string, seed uint64) int {
+// tearUnsyncedWrites makes a part of the unsynced writes durable. It returns how many bytes it has kept of the torn writes.
+func (n *inode) tearUnsyncedWrites(name string, seed uint64) int {
 	last := n.lastTearable()
 	if seed > math.MaxUint64/4 && (last < 0 || n.hasOverwrites()) {
 		return n.keepSomePages(rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(name))))))
@@ -32,7 +32,7 @@ func (n *inode) tear(name string, seed uint64) int {
 	}
 	part := n.unsynced[last].tornPart(seed)
 	n.unsynced[last] = part
-	n.sync(n.changes - len(n.unsynced) + last + 1)
+	n.syncChanges(n.changes - len(n.unsynced) + last + 1)
 	return len(part.data)
 }
 
@@ -56,15 +56,15 @@ func (n *inode) keepSomePages(rng *rand.Rand) (kept int) {
 	}
 	for i, c := range n.unsynced {
 		if c.data == nil && isKept(i, firstAppended) {
-			n.synced.apply(c)
+			n.synced.applyChange(c)
 		}
 		for len(c.data) > 0 {
 			size := min(len(c.data), page-c.offset%page)
 			if isKept(i, c.offset/page) {
-				n.synced.apply(change{c.offset, c.data[:size]})
+				n.synced.applyChange(fileChange{c.offset, c.data[:size]})
 				kept += size
 			}
-			c = change{c.offset + size, c.data[size:]}
+			c = fileChange{c.offset + size, c.data[size:]}
 		}
 	}
 	return kept
@@ -84,10 +84,10 @@ func (n *inode) lastTearable() int {
 const sector = 512
 
 // canTear reports whether a power loss may keep only a part of the change.
-func (c change) canTear() bool { return c.offset%sector+len(c.data) > sector }
+func (c fileChange) canTear() bool { return c.offset%sector+len(c.data) > sector }
 
 // tornPart returns the part of a change up to one of the ends of sectors within it.
-func (c change) tornPart(seed uint64) change {
+func (c fileChange) tornPart(seed uint64) fileChange {
 	first := sector - c.offset%sector
 	ends := (len(c.data) - first + sector - 1) / sector
 	c.data = c.data[:first+int(seed%uint64(ends))*sector]

@@ -53,8 +53,8 @@ func (v *Volume) doOn(op, name string, f func(key string, n *inode) error) error
 	})
 }
 
-// link gives an inode a name, or with nil removes the name.
-func (v *Volume) link(key string, n *inode) {
+// setName gives an inode a name, or with nil removes the name.
+func (v *Volume) setName(key string, n *inode) {
 	if old := v.names[key]; (old != nil && old.spared) || (n != nil && n.spared) {
 		v.disk.keepsNames = true
 	}
@@ -80,7 +80,7 @@ func (v *Volume) checkParent(key string) error {
 	return nil
 }
 
-func (v *Volume) create(key string, mode fs.FileMode) error {
+func (v *Volume) createInode(key string, mode fs.FileMode) error {
 	if v.names[key] != nil {
 		return syscall.EEXIST
 	}
@@ -95,7 +95,7 @@ func (v *Volume) create(key string, mode fs.FileMode) error {
 			return err
 		}
 	}
-	v.link(key, &inode{mode: mode, modified: time.Now()})
+	v.setName(key, &inode{mode: mode, modified: time.Now()})
 	return nil
 }
 
@@ -115,7 +115,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 	f := &File{volume: v, name: name, flag: flag}
 	err := v.withLockAndKey("open", name, func(key string) error {
 		if flag&os.O_CREATE != 0 && (v.names[key] == nil || flag&os.O_EXCL != 0) {
-			if err := v.create(key, perm.Perm()); err != nil {
+			if err := v.createInode(key, perm.Perm()); err != nil {
 				return err
 			}
 		}
@@ -140,7 +140,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 }
 
 func (v *Volume) Mkdir(name string, perm fs.FileMode) error {
-	return v.withLockAndKey("mkdir", name, func(key string) error { return v.create(key, fs.ModeDir|perm.Perm()) })
+	return v.withLockAndKey("mkdir", name, func(key string) error { return v.createInode(key, fs.ModeDir|perm.Perm()) })
 }
 
 func (v *Volume) MkdirAll(name string, perm fs.FileMode) error {
@@ -157,7 +157,7 @@ func (v *Volume) createAll(key string, mode fs.FileMode) error {
 	if err := v.createAll(path.Dir(key), mode); err != nil {
 		return err
 	}
-	return v.create(key, mode)
+	return v.createInode(key, mode)
 }
 
 func (v *Volume) Remove(name string) error {
@@ -165,7 +165,7 @@ func (v *Volume) Remove(name string) error {
 		if key == root || (n.mode.IsDir() && len(v.keysBelow(key)) > 0) {
 			return syscall.ENOTEMPTY
 		}
-		v.link(key, nil)
+		v.setName(key, nil)
 		return nil
 	})
 }
@@ -177,7 +177,7 @@ func (v *Volume) RemoveAll(name string) error {
 	return v.withLockAndKey("remove", name, func(key string) error {
 		for _, inside := range append(v.keysBelow(key), key) {
 			if inside != root && inside != MirrorRoot {
-				v.link(inside, nil)
+				v.setName(inside, nil)
 			}
 		}
 		return nil
@@ -201,8 +201,8 @@ func (v *Volume) Rename(oldName, newName string) error {
 			n.replaces = len(n.unsynced) > 0
 		}
 		for _, key := range append(v.keysBelow(from), from) {
-			v.link(to+key[len(from):], v.names[key])
-			v.link(key, nil)
+			v.setName(to+key[len(from):], v.names[key])
+			v.setName(key, nil)
 		}
 		return nil
 	})
@@ -210,7 +210,7 @@ func (v *Volume) Rename(oldName, newName string) error {
 
 func (v *Volume) Stat(name string) (info fs.FileInfo, err error) {
 	err = v.doOn("stat", name, func(key string, n *inode) error {
-		info = n.info(key)
+		info = n.toFileInfo(key)
 		return nil
 	})
 	return info, err

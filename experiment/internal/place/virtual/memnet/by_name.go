@@ -15,8 +15,8 @@ import (
 // This file wraps sockets in the interfaces of package net, for nodes that are given their network as arguments.
 // Their addresses are the names of hosts.
 
-// keepAlive is package net's default for the idle time and for the interval of probes.
-const keepAlive = 15 * time.Second
+// defaultKeepAlive is package net's default for the idle time and for the interval of probes.
+const defaultKeepAlive = 15 * time.Second
 
 // noWaitingBuffer is the size of both buffers under Conditions.NoWaiting.
 const noWaitingBuffer = 16 << 20
@@ -25,8 +25,8 @@ func (s *Sockets) newStreamByName() *Socket {
 	e := s.newEndpoint(TCP, netip.IPv4Unspecified())
 	e.byName = true
 	e.options.KeepAlive = true
-	e.options.KeepIdle = keepAlive
-	e.options.KeepInterval = keepAlive
+	e.options.KeepIdle = defaultKeepAlive
+	e.options.KeepInterval = defaultKeepAlive
 	if e.network.conditions.NoWaiting {
 		e.options.SendBuffer.Size = noWaitingBuffer
 		e.options.ReceiveBuffer.Size = noWaitingBuffer
@@ -42,36 +42,36 @@ func (s *Sockets) openCatchAlls() {
 	s.catchAll[UDP].options.ReceiveBuffer.Size = math.MaxInt
 }
 
-// named has what the three wrappers share.
-type named struct {
+// socketWrapper has what the three wrappers share.
+type socketWrapper struct {
 	socket        *Socket
 	local, remote net.Addr
 }
 
-func (n named) LocalAddr() net.Addr                { return n.local }
-func (n named) SetDeadline(t time.Time) error      { return n.setDeadline(Readable|Writable, t) }
-func (n named) SetReadDeadline(t time.Time) error  { return n.setDeadline(Readable, t) }
-func (n named) SetWriteDeadline(t time.Time) error { return n.setDeadline(Writable, t) }
+func (n socketWrapper) LocalAddr() net.Addr                { return n.local }
+func (n socketWrapper) SetDeadline(t time.Time) error      { return n.setDeadline(Readable|Writable, t) }
+func (n socketWrapper) SetReadDeadline(t time.Time) error  { return n.setDeadline(Readable, t) }
+func (n socketWrapper) SetWriteDeadline(t time.Time) error { return n.setDeadline(Writable, t) }
 
-func (n named) setDeadline(what Readiness, t time.Time) error {
+func (n socketWrapper) setDeadline(what Readiness, t time.Time) error {
 	return n.opError("set", n.socket.SetDeadlineFor(what, t))
 }
 
 // Close may be called after a crash has closed the socket.
-func (n named) Close() error {
+func (n socketWrapper) Close() error {
 	_ = n.socket.Close()
 	return nil
 }
 
-func (n named) opError(op string, err error) error {
+func (n socketWrapper) opError(op string, err error) error {
 	if err == nil {
 		return nil
 	}
 	return &net.OpError{Op: op, Net: n.local.Network(), Source: n.local, Addr: n.remote, Err: err}
 }
 
-// retry repeats a call whenever the socket is ready, until it need not wait.
-func (n named) retry(op string, what Readiness, call func() error) error {
+// retryWhenReady repeats a call whenever the socket is ready, until it need not wait.
+func (n socketWrapper) retryWhenReady(op string, what Readiness, call func() error) error {
 	err := n.socket.CheckDeadline(what)
 	for err == nil {
 		if err = call(); !errors.Is(err, syscall.EAGAIN) {
@@ -91,13 +91,13 @@ func (h *Host) shownAs(address netip.AddrPort) net.Addr {
 
 // conn implements net.Conn.
 type conn struct {
-	named
+	socketWrapper
 	// writer is a lock that keeps the parts of one write together. A wait for a mutex would stop synctest's clock.
 	writer chan struct{}
 }
 
 func newConn(s *Socket) *conn {
-	return &conn{named{s, s.owner.host.shownAs(s.local), s.peerHost.shownAs(s.remote)}, make(chan struct{}, 1)}
+	return &conn{socketWrapper{s, s.owner.host.shownAs(s.local), s.peerHost.shownAs(s.remote)}, make(chan struct{}, 1)}
 }
 
 func (c *conn) RemoteAddr() net.Addr { return c.remote }
@@ -109,7 +109,7 @@ func (c *conn) CloseWrite() error {
 	return c.opError("close", s.ifOpen(func() error {
 		s.writeShut = true
 		_ = s.shutdownStream() // a read reports that the connection is gone
-		s.wake(Writable)
+		s.wakeWaiters(Writable)
 		return nil
 	}))
 }
@@ -118,7 +118,7 @@ func (c *conn) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, c.opError("read", c.socket.CheckDeadline(Readable))
 	}
-	err = c.retry("read", Readable, func() (err error) {
+	err = c.retryWhenReady("read", Readable, func() (err error) {
 		n, err = c.socket.Read(b, false)
 		return err
 	})
@@ -131,7 +131,7 @@ func (c *conn) Read(b []byte) (n int, err error) {
 func (c *conn) Write(b []byte) (written int, err error) {
 	c.writer <- struct{}{}
 	defer func() { <-c.writer }()
-	err = c.retry("write", Writable, func() error {
+	err = c.retryWhenReady("write", Writable, func() error {
 		n, err := c.socket.Write(b[written:])
 		written += n
 		if err == nil && written < len(b) {
@@ -147,7 +147,7 @@ func (s *Sockets) Dial(ctx context.Context, network, address string) (net.Conn, 
 	s.host.network.Lock()
 	socket := s.newStreamByName()
 	s.host.network.Unlock()
-	to, err := s.resolve(address)
+	to, err := s.resolveAddress(address)
 	if err = cmp.Or(ctx.Err(), err); err == nil {
 		err = socket.Connect(to)
 	}
@@ -174,42 +174,42 @@ func (s *Socket) awaitHandshake(ctx context.Context) error {
 	return cmp.Or(err, s.TakeError())
 }
 
-// mostRefusals is how many dials are refused at once. A node that dials again without a pause would stop the
-// clock, so further refusals take refusalTime.
+// maxInstantRefusals is how many dials are refused at once. A node that dials again without a pause would stop the
+// clock, so further refusals take refusalDelay.
 const (
-	mostRefusals = 100
-	refusalTime  = time.Millisecond
+	maxInstantRefusals = 100
+	refusalDelay       = time.Millisecond
 )
 
 func (s *Sockets) delayRefusal() {
 	n := s.host.network
 	n.Lock()
-	if n.now()-s.refusedAt >= refusalTime {
+	if n.now()-s.refusedAt >= refusalDelay {
 		s.refusedAt = n.now()
 		s.refusals = 0
 	}
 	s.refusals++
-	tooOften := s.refusals > mostRefusals
+	tooOften := s.refusals > maxInstantRefusals
 	n.Unlock()
 	if tooOften {
-		time.Sleep(refusalTime)
+		time.Sleep(refusalDelay)
 	}
 }
 
 // listener implements net.Listener.
-type listener struct{ named }
+type listener struct{ socketWrapper }
 
 // Listener accepts the connections to all ports that the host has never bound.
 func (s *Sockets) Listener() net.Listener {
 	const shownPort = 1
-	return &listener{named{socket: s.catchAll[TCP], local: s.host.shownAs(netip.AddrPortFrom(s.host.ip, shownPort))}}
+	return &listener{socketWrapper{socket: s.catchAll[TCP], local: s.host.shownAs(netip.AddrPortFrom(s.host.ip, shownPort))}}
 }
 
 func (l *listener) Addr() net.Addr { return l.local }
 
 func (l *listener) Accept() (net.Conn, error) {
 	var accepted *Socket
-	err := l.retry("accept", Readable, func() (err error) {
+	err := l.retryWhenReady("accept", Readable, func() (err error) {
 		accepted, _, err = l.socket.Accept()
 		return err
 	})
@@ -220,17 +220,17 @@ func (l *listener) Accept() (net.Conn, error) {
 }
 
 // packetConn implements net.PacketConn.
-type packetConn struct{ named }
+type packetConn struct{ socketWrapper }
 
 // PacketConn receives the packets for all ports that the host has never bound. Its packets may have any size.
 func (s *Sockets) PacketConn() net.PacketConn {
-	return &packetConn{named{socket: s.catchAll[UDP], local: s.host.addr}}
+	return &packetConn{socketWrapper{socket: s.catchAll[UDP], local: s.host.addr}}
 }
 
 // ReadFrom cuts a packet that is longer than b, as UDP does.
 func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	var m Message
-	err := c.retry("read", Readable, func() (err error) {
+	err := c.retryWhenReady("read", Readable, func() (err error) {
 		m, err = c.socket.ReceivePacket(false)
 		return err
 	})
@@ -241,7 +241,7 @@ func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 }
 
 func (c *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
-	address, err := c.socket.owner.resolve(to.String())
+	address, err := c.socket.owner.resolveAddress(to.String())
 	if err == nil {
 		err = c.socket.SendPacket(b, address)
 	}

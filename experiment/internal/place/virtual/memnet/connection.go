@@ -22,7 +22,7 @@ type connection struct {
 	port    uint16 // that was dialled
 	flow    Flow
 
-	unsent, inFlight queue
+	unsent, inFlight messageQueue
 	// These count bytes, and a FIN as one. unacknowledged includes the other two.
 	unacknowledged, flying, arrived int
 	// These are set when a buffer has been too small, which makes it grow.
@@ -33,8 +33,8 @@ type connection struct {
 	// ended is set once the host has forgotten the connection. It then answers with a reset, unless it ended inOrder.
 	ended, inOrder bool
 	// trap becomes the hold at the next write.
-	trap, hold *hold
-	timeouts
+	trap, hold *messageHold
+	timeoutState
 }
 
 type segmentKind uint8
@@ -48,7 +48,7 @@ const (
 func newConnection(e *endpoint, l *link) *connection {
 	c := &connection{network: e.network, socket: e, link: l}
 	c.listed = c.network.connections.PushBack(c)
-	c.arrival.run = c.deliver
+	c.arrival.run = c.deliverNextSegment
 	c.alarm.run = c.checkTimeouts
 	c.waitingSince = c.network.now()
 	if l.from == l.to {
@@ -77,7 +77,7 @@ func (c *connection) write(b []byte) int {
 	if len(b) > 0 {
 		c.springTrap()
 		data := slices.Clone(b)
-		c.enqueue(Message{Data: data, trace: n.traceSent(c.link, TCP, c.port, c.flow, data)})
+		c.enqueueSegment(Message{Data: data, trace: n.traceSent(c.link, TCP, c.port, c.flow, data)})
 	}
 	c.filledBuffer = c.filledBuffer || !c.hasRoom()
 	return len(b)
@@ -93,7 +93,7 @@ func (c *connection) springTrap() {
 	c.hold.caught++
 	c.network.runAt(c.network.drawArrival(c.link.back), func() {
 		if !c.isOrphan() {
-			c.orphan()
+			c.detachFromSocket()
 			c.socket.loseConnection(syscall.ECONNRESET)
 		}
 	})
@@ -102,28 +102,28 @@ func (c *connection) springTrap() {
 func (c *connection) writeFIN() {
 	if !c.wroteFIN {
 		c.wroteFIN = true
-		c.enqueue(Message{kind: finSegment})
+		c.enqueueSegment(Message{kind: finSegment})
 	}
 }
 
-// orphan separates the connection from its socket, and ends the stream.
-func (c *connection) orphan() {
+// detachFromSocket separates the connection from its socket, and ends the stream.
+func (c *connection) detachFromSocket() {
 	c.socket.connection = nil
 	c.heardAt = c.network.now()
 	c.writeFIN()
-	c.watch()
+	c.scheduleNextTimeout()
 }
 
-func (c *connection) enqueue(m Message) {
+func (c *connection) enqueueSegment(m Message) {
 	if c.unacknowledged == 0 {
 		c.waitingSince = c.network.now()
 	}
 	c.unacknowledged += max(1, len(m.Data))
 	c.link.countMessage()
 	c.unsent = append(c.unsent, m)
-	m.trace.held(c.blockedBy())
-	c.transmit()
-	c.watch()
+	m.trace.markHeld(c.blockedBy())
+	c.transmitUnsent()
+	c.scheduleNextTimeout()
 }
 
 // blockedBy returns the fault that keeps the connection from sending, or "".
@@ -141,8 +141,8 @@ func (c *connection) blockedBy() messagelog.Cause {
 	return ""
 }
 
-// transmit sends what it can.
-func (c *connection) transmit() {
+// transmitUnsent sends what it can.
+func (c *connection) transmitUnsent() {
 	for len(c.unsent) > 0 && c.peer != nil && c.blockedBy() == "" {
 		receiver := c.peer.socket
 		window := receiver.options.ReceiveBuffer.Size - c.flying
@@ -151,12 +151,12 @@ func (c *connection) transmit() {
 		}
 		next := &c.unsent[0]
 		if len(next.Data) <= window {
-			c.launch(c.unsent.pop())
+			c.putInFlight(c.unsent.pop())
 			continue
 		}
 		c.filledWindow = true
 		if window >= receiver.options.ReceiveBuffer.Size/4 { // so that small reads do not cause as many small segments
-			c.launch(Message{Data: next.Data[:window], trace: next.trace})
+			c.putInFlight(Message{Data: next.Data[:window], trace: next.trace})
 			*next = Message{Data: next.Data[window:]}
 		}
 		return
@@ -166,7 +166,7 @@ func (c *connection) transmit() {
 // bytesPerMicrosecond is the bandwidth of a connection. Without a limit, an endless stream would all but stop the clock.
 const bytesPerMicrosecond = 1000
 
-func (c *connection) launch(m Message) {
+func (c *connection) putInFlight(m Message) {
 	m.due = c.network.drawArrival(c.link)
 	if last := len(c.inFlight) - 1; last >= 0 {
 		m.due = max(m.due, c.inFlight[last].due)
@@ -178,8 +178,8 @@ func (c *connection) launch(m Message) {
 	c.network.scheduleBy(&c.arrival, m.due)
 }
 
-// deliver hands the first segment in flight to the peer.
-func (c *connection) deliver() {
+// deliverNextSegment hands the first segment in flight to the peer.
+func (c *connection) deliverNextSegment() {
 	m := c.inFlight.pop()
 	c.flying -= len(m.Data)
 	if len(c.inFlight) > 0 {
@@ -199,22 +199,22 @@ func (c *connection) receive(m Message) {
 	c.heardAt = m.due
 	switch {
 	case c.ended:
-		m.trace.unwanted()
+		m.trace.markNoReceiver()
 	case m.kind == finSegment:
 		c.gotFIN = true
 		if !c.isOrphan() {
 			e.atEOF = true
 			e.readShut = true
-			e.wake(Readable)
+			e.wakeWaiters(Readable)
 		}
 		c.endIfComplete()
 	case c.isOrphan(), e.readShut && c.wroteFIN: // nobody will read it
-		m.trace.unwanted()
+		m.trace.markNoReceiver()
 		c.receiveReset()
 	default:
 		e.inbox = append(e.inbox, m)
 		e.unread += len(m.Data)
-		e.wake(Readable)
+		e.wakeWaiters(Readable)
 	}
 }
 
@@ -225,12 +225,12 @@ func (c *connection) takeAnswer() {
 	case c.peer.ended && !c.peer.inOrder:
 		c.peer.sendReset()
 	default:
-		c.acknowledge()
+		c.acknowledgeArrived()
 	}
 }
 
-// acknowledge frees the send buffer of what has arrived.
-func (c *connection) acknowledge() {
+// acknowledgeArrived frees the send buffer of what has arrived.
+func (c *connection) acknowledgeArrived() {
 	c.heardAt = c.network.now()
 	c.waitingSince = c.heardAt
 	c.probes = 0
@@ -239,10 +239,10 @@ func (c *connection) acknowledge() {
 	if c.filledBuffer {
 		buffer.growTo(min(buffer.Size+c.arrived, largestSendBuffer))
 		c.filledBuffer = !c.hasRoom()
-		c.socket.wake(Writable)
+		c.socket.wakeWaiters(Writable)
 	}
 	c.arrived = 0
-	c.watch()
+	c.scheduleNextTimeout()
 	c.endIfComplete()
 }
 
@@ -255,14 +255,14 @@ func (c *connection) resume() {
 	if c.arrived > 0 && !c.link.cut {
 		c.takeAnswer()
 	}
-	c.transmit()
+	c.transmitUnsent()
 }
 
 // sendReset sends a reset, which unlike other segments is not sent again if it is lost.
 func (c *connection) sendReset() {
 	c.link.countMessage()
 	if c.peer != nil && !c.link.cut && !c.link.from.powerless {
-		c.launch(Message{kind: resetSegment})
+		c.putInFlight(Message{kind: resetSegment})
 	}
 }
 
@@ -270,27 +270,27 @@ func (c *connection) receiveReset() {
 	switch {
 	case c.isHeld():
 	case c.gotFIN && !c.wroteFIN:
-		c.end(syscall.EPIPE)
+		c.endWithError(syscall.EPIPE)
 	default:
-		c.end(syscall.ECONNRESET)
+		c.endWithError(syscall.ECONNRESET)
 	}
 }
 
-// abort ends the connection and tells the peer.
-func (c *connection) abort(err error) {
-	c.end(err)
+// abortWithReset ends the connection and tells the peer.
+func (c *connection) abortWithReset(err error) {
+	c.endWithError(err)
 	c.sendReset()
 }
 
 func (c *connection) endIfComplete() {
 	if c.wroteFIN && c.gotFIN && c.unacknowledged == 0 {
 		c.inOrder = true
-		c.end(nil)
+		c.endWithError(nil)
 	}
 }
 
-// end forgets the connection, and gives its socket an error, which may be nil. Segments in flight still arrive.
-func (c *connection) end(err error) {
+// endWithError forgets the connection, and gives its socket an error, which may be nil. Segments in flight still arrive.
+func (c *connection) endWithError(err error) {
 	if c.ended {
 		return
 	}
@@ -301,7 +301,7 @@ func (c *connection) end(err error) {
 	if c.link.from.sockets == nil {
 		cause = messagelog.SenderCrash
 	}
-	c.unsent.drop(cause)
+	c.unsent.dropAll(cause)
 	if !c.isOrphan() {
 		c.socket.loseConnection(err)
 	}
@@ -309,14 +309,14 @@ func (c *connection) end(err error) {
 
 // dropOutput loses all that has not arrived yet. The caller must then end the connection.
 func (c *connection) dropOutput(cause messagelog.Cause) {
-	c.inFlight.drop(cause)
-	c.unsent.drop(cause)
+	c.inFlight.dropAll(cause)
+	c.unsent.dropAll(cause)
 	c.network.cancel(&c.arrival)
 }
 
-func (q *queue) drop(cause messagelog.Cause) {
+func (q *messageQueue) dropAll(cause messagelog.Cause) {
 	for _, m := range *q {
-		m.trace.dropped(cause)
+		m.trace.markDropped(cause)
 	}
 	*q = nil
 }

@@ -23,7 +23,7 @@ func (s *Socket) Listen(backlog int) error {
 		s.ensurePort()
 		s.listening = true
 		s.backlog = int(min(uint(backlog), largestBacklog))
-		s.announce()
+		s.registerAddress()
 		return nil
 	})
 }
@@ -68,7 +68,7 @@ func (e *endpoint) connectStream(to netip.AddrPort) error {
 	e.network.dials++
 	c.flow = Flow{Connection: e.network.dials, FromDialer: true}
 	c.port = to.Port()
-	c.watch()
+	c.scheduleNextTimeout()
 	c.link.countMessage()
 	if c.link.back.cut {
 		c.link.back.countMessage()
@@ -104,17 +104,17 @@ func (c *connection) answerSYN() {
 	case c.ended, !c.hearsPeer():
 		c.awaitsSYNACK = false
 	case listener == nil, listener.isUnusedCatchAll() && !c.socket.byName:
-		c.afterTrip(c.link.back, func() { c.end(syscall.ECONNREFUSED) })
+		c.afterTrip(c.link.back, func() { c.endWithError(syscall.ECONNREFUSED) })
 	case len(listener.unaccepted) > listener.backlog: // Linux drops the SYN
 		c.awaitsSYNACK = false
 		n.runAt(n.now()+firstSYNTimeout, c.sendSYN)
 	default:
-		c.afterTrip(c.link.back, func() { c.establish(listener) })
+		c.afterTrip(c.link.back, func() { c.completeHandshake(listener) })
 	}
 }
 
-// establish completes the handshake at both ends, since acknowledgements take no time.
-func (c *connection) establish(listener *endpoint) {
+// completeHandshake completes the handshake at both ends, since acknowledgements take no time.
+func (c *connection) completeHandshake(listener *endpoint) {
 	if c.ended {
 		return
 	}
@@ -128,14 +128,14 @@ func (c *connection) establish(listener *endpoint) {
 	c.peer.peer = c
 	c.peer.port = c.port
 	c.peer.flow = Flow{Connection: c.flow.Connection}
-	c.peer.acknowledge()
-	c.acknowledge()
-	c.socket.wake(Writable)
+	c.peer.acknowledgeArrived()
+	c.acknowledgeArrived()
+	c.socket.wakeWaiters(Writable)
 	if listener.listening {
 		listener.unaccepted = append(listener.unaccepted, far)
-		listener.wake(Readable)
+		listener.wakeWaiters(Readable)
 	} else {
 		far.closeWithReset()
 	}
-	c.transmit()
+	c.transmitUnsent()
 }

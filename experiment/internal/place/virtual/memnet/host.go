@@ -73,7 +73,7 @@ func (s *Sockets) stop(powerless bool) {
 	h.sockets = nil
 	h.powerless = powerless
 	for _, p := range h.outbox {
-		p.trace.dropped(messagelog.SenderCrash)
+		p.trace.markDropped(messagelog.SenderCrash)
 	}
 	h.outbox = nil
 	for _, c := range elementsOf[*connection](&h.network.connections) {
@@ -92,10 +92,10 @@ func (c *connection) loseNode() {
 	hasOutput := len(c.unsent)+len(c.inFlight) > 0
 	if hasOutput && !c.isOrphan() && (h.frozen > 0 || c.network.rng.IntN(2) == 0) {
 		c.dropOutput(messagelog.SenderCrash)
-		c.abort(nil)
+		c.abortWithReset(nil)
 	}
 	if h.powerless {
-		c.end(nil)
+		c.endWithError(nil)
 	}
 }
 
@@ -120,14 +120,14 @@ func (h *Host) Freeze() (thaw func()) {
 		defer n.Unlock()
 		h.frozen--
 		if h.frozen == 0 {
-			h.wake()
+			h.wakeFromFreeze()
 		}
 	}
 }
 
-// wake lets a host go on that was frozen. The requests of real clients would be waiting for it, and race with the
+// wakeFromFreeze lets a host go on that was frozen. The requests of real clients would be waiting for it, and race with the
 // news from its peers. Our clients were frozen with it, so their requests now take no time.
-func (h *Host) wake() {
+func (h *Host) wakeFromFreeze() {
 	n := h.network
 	h.wokeAt = n.now()
 	h.instantMessages = 100
@@ -138,7 +138,7 @@ func (h *Host) wake() {
 	n.resumeConnections()
 	if h.sockets != nil {
 		for _, e := range elementsOf[*endpoint](&h.sockets.open) {
-			e.wake(Readable | Writable)
+			e.wakeWaiters(Readable | Writable)
 		}
 	}
 }

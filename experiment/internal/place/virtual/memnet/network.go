@@ -69,7 +69,7 @@ type link struct {
 	// hindered counts the messages that a cut or a delay has hit.
 	hindered int64
 	// hold is not nil while it keeps back the next messages.
-	hold *hold
+	hold *messageHold
 }
 
 // New returns a network of hosts that are all down.
@@ -111,21 +111,21 @@ func (n *Network) SetTroubled(troubled bool) {
 	n.switched = n.now()
 }
 
-// calmLatency is the latency of a local network.
-const calmLatency = time.Millisecond
+// baseLatency is the latency of a local network.
+const baseLatency = time.Millisecond
 
 // UpTo draws how long a message or a sync takes: between a tenth of the longest time and all of it.
-func (n *Network) UpTo(longest time.Duration) time.Duration {
+func (n *Network) UpTo(maxDelay time.Duration) time.Duration {
 	n.Lock()
 	defer n.Unlock()
-	return n.upTo(longest)
+	return n.upTo(maxDelay)
 }
 
-func (n *Network) upTo(longest time.Duration) time.Duration {
+func (n *Network) upTo(maxDelay time.Duration) time.Duration {
 	if after := n.conditions.CalmAfter; !n.troubled && after > 0 && n.now()-n.switched >= after {
-		longest = min(longest, calmLatency)
+		maxDelay = min(maxDelay, baseLatency)
 	}
-	return time.Duration((0.1 + 0.9*n.rng.Float64()) * float64(longest))
+	return time.Duration((0.1 + 0.9*n.rng.Float64()) * float64(maxDelay))
 }
 
 // loopbackLatency is how long a message takes from a host to itself.
@@ -211,20 +211,20 @@ func (n *Network) Reset(a, b string) (count int, err error) {
 	return count, err
 }
 
-// hold keeps messages back until it is released.
-type hold struct {
+// messageHold keeps messages back until it is released.
+type messageHold struct {
 	released bool
 	caught   int
 	packets  []packet
 }
 
-// mostHeldPackets is how many packets a hold catches. Later ones overtake them.
-const mostHeldPackets = 3
+// maxHeldPackets is how many packets a hold catches. Later ones overtake them.
+const maxHeldPackets = 3
 
 // Hold implements systems.Connections. It catches the next message on each open connection, and the next
 // few packets.
 func (n *Network) Hold(from, to string) (held func() int, release func(), err error) {
-	h := new(hold)
+	h := new(messageHold)
 	err = n.changeLink(from, to, func(l *link) {
 		l.hold = h
 		for _, c := range n.openConnectionsOn(l) {
@@ -240,7 +240,7 @@ func (n *Network) Hold(from, to string) (held func() int, release func(), err er
 		_ = n.changeLink(from, to, func(*link) { // the link exists
 			h.released = true
 			for _, p := range h.packets {
-				n.transmit(p)
+				n.transmitPacket(p)
 			}
 			h.packets = nil
 		})

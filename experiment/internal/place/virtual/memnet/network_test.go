@@ -104,7 +104,7 @@ func TestDiallingInALoopLetsTimePass(t *testing.T) {
 		p := newPair(Conditions{NoWaiting: true}, 1)
 		p.b.Crash()
 		began := time.Now()
-		for range 2 * mostRefusals {
+		for range 2 * maxInstantRefusals {
 			_, _ = p.a.Dial(t.Context(), "tcp", "b")
 		}
 		if time.Since(began) == 0 {
@@ -261,7 +261,7 @@ func TestItIsCalmOnlyAWhileAfterTheLastTrouble(t *testing.T) {
 		} {
 			p.SetTroubled(step.troubled)
 			time.Sleep(step.lasts)
-			if took := p.UpTo(time.Second); (took <= calmLatency) != step.calm {
+			if took := p.UpTo(time.Second); (took <= baseLatency) != step.calm {
 				t.Errorf("after step %d a sync takes %v", i, took)
 			}
 		}
@@ -270,7 +270,7 @@ func TestItIsCalmOnlyAWhileAfterTheLastTrouble(t *testing.T) {
 
 func TestPeersLearnOfAPowerLossOnlyWhenTheHostIsBack(t *testing.T) {
 	const away = 50 * time.Second
-	for sent, want := range map[string]time.Duration{"": 4 * keepAlive, "before": away, "meanwhile": away} {
+	for sent, want := range map[string]time.Duration{"": 4 * defaultKeepAlive, "before": away, "meanwhile": away} {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPair(Conditions{Latency: time.Millisecond}, 1)
 			near, _, err := p.connect()

@@ -65,7 +65,7 @@ func (s *Socket) SetOptions(o Options) error {
 		if o.KeepAlive && !before.KeepAlive {
 			c.keepAliveFrom = s.network.now()
 		}
-		c.watch()
+		c.scheduleNextTimeout()
 		s.writable.Broadcast()
 		return nil
 	})

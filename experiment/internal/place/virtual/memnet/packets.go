@@ -16,12 +16,12 @@ type packet struct {
 }
 
 const (
-	// mostQueued is how many packets may wait at Sockets.PacketConn, or in a frozen host. Further ones are lost.
-	mostQueued = 4096
+	// maxQueuedPackets is how many packets may wait at Sockets.PacketConn, or in a frozen host. Further ones are lost.
+	maxQueuedPackets = 4096
 	// packetOverhead is about what Linux charges to a receive buffer for each packet, besides its data.
 	packetOverhead    = 832
-	longestIPv4Packet = 65507
-	longestIPv6Packet = 65527
+	maxIPv4PacketSize = 65507
+	maxIPv6PacketSize = 65527
 )
 
 // SendPacket sends to an address, or with the zero value to the socket's peer.
@@ -29,9 +29,9 @@ func (s *Socket) SendPacket(b []byte, to netip.AddrPort) error {
 	return s.ifOpen(func() error {
 		s.ensurePort()
 		to = asDestination(cmp.Or(to, s.remote))
-		longest := longestIPv6Packet
+		longest := maxIPv6PacketSize
 		if to.Addr().Is4() {
-			longest = longestIPv4Packet
+			longest = maxIPv4PacketSize
 		}
 		switch {
 		case !to.IsValid():
@@ -63,7 +63,7 @@ func (s *Socket) ReceivePacket(peek bool) (m Message, err error) {
 		if !peek {
 			s.inbox.pop()
 			s.unread -= len(m.Data) + packetOverhead
-			m.trace.delivered()
+			m.trace.markDelivered()
 		}
 		return nil
 	})
@@ -75,17 +75,17 @@ func (n *Network) send(p packet) {
 	n.hadPackets = true
 	from := p.link.from
 	switch h := p.link.hold; {
-	case from.frozen > 0 && len(from.outbox) >= mostQueued:
-		p.trace.dropped(messagelog.FullQueue)
+	case from.frozen > 0 && len(from.outbox) >= maxQueuedPackets:
+		p.trace.markDropped(messagelog.FullQueue)
 	case from.frozen > 0:
-		p.trace.held(messagelog.SenderPause)
+		p.trace.markHeld(messagelog.SenderPause)
 		from.outbox = append(from.outbox, p)
-	case h != nil && !h.released && len(h.packets) < mostHeldPackets:
-		p.trace.held(messagelog.Hold)
+	case h != nil && !h.released && len(h.packets) < maxHeldPackets:
+		p.trace.markHeld(messagelog.Hold)
 		h.caught++
 		h.packets = append(h.packets, p)
 	default:
-		n.transmit(p)
+		n.transmitPacket(p)
 	}
 }
 
@@ -96,27 +96,27 @@ func (n *Network) CarriedPackets() bool {
 	return n.hadPackets
 }
 
-func (n *Network) transmit(p packet) {
+func (n *Network) transmitPacket(p packet) {
 	l := p.link
 	l.countMessage()
 	troubled := n.troubled && l.from != l.to
 	lost := troubled && n.rng.Float64() < n.conditions.Loss
 	if l.cut {
-		p.trace.dropped(messagelog.Partition)
+		p.trace.markDropped(messagelog.Partition)
 		return
 	}
 	if lost {
-		p.trace.dropped(messagelog.Loss)
+		p.trace.markDropped(messagelog.Loss)
 		return
 	}
-	n.launch(p)
+	n.putInFlight(p)
 	if share := n.conditions.Duplicates; troubled && share > 0 && n.rng.Float64() < share {
-		p.trace = p.trace.duplicated()
-		n.launch(p)
+		p.trace = p.trace.traceDuplicate()
+		n.putInFlight(p)
 	}
 }
 
-func (n *Network) launch(p packet) {
+func (n *Network) putInFlight(p packet) {
 	due := n.drawArrival(p.link)
 	p.trace.underWay(due)
 	n.runAt(due, p.deliver)
@@ -129,13 +129,13 @@ func (p packet) deliver() {
 	}
 	switch {
 	case e == nil:
-		p.trace.unwanted()
-	case len(e.inbox) >= mostQueued && e.isCatchAll(), e.unread >= e.options.ReceiveBuffer.Size:
-		p.trace.dropped(messagelog.FullQueue)
+		p.trace.markNoReceiver()
+	case len(e.inbox) >= maxQueuedPackets && e.isCatchAll(), e.unread >= e.options.ReceiveBuffer.Size:
+		p.trace.markDropped(messagelog.FullQueue)
 	default:
 		e.inbox = append(e.inbox, p.Message)
 		e.unread += len(p.Data) + packetOverhead
-		e.wake(Readable)
+		e.wakeWaiters(Readable)
 	}
 }
 
@@ -143,6 +143,6 @@ func (p packet) deliver() {
 func (p packet) reportClosedPort() {
 	if p.socket.remote == p.To && !p.link.back.cut && !p.link.to.powerless {
 		p.socket.err = syscall.ECONNREFUSED
-		p.socket.wake(Readable)
+		p.socket.wakeWaiters(Readable)
 	}
 }

@@ -60,15 +60,15 @@ func (s *Sockets) CountListeners() (count int) {
 // isTaken reports whether another socket has an address that it does not share with this one.
 func (e *endpoint) isTaken(address netip.AddrPort) bool {
 	return slices.ContainsFunc(e.owner.ports[port{e.protocol, address.Port()}], func(other *endpoint) bool {
-		overlaps := other.covers(other.local.Addr(), address.Addr()) || e.covers(address.Addr(), other.local.Addr())
+		overlaps := other.receivesFor(other.local.Addr(), address.Addr()) || e.receivesFor(address.Addr(), other.local.Addr())
 		sharesAddress := e.options.ReuseAddress && other.options.ReuseAddress && !other.listening
 		sharesPort := e.options.ReusePort && other.options.ReusePort
 		return other != e && overlaps && !sharesAddress && !sharesPort
 	})
 }
 
-// covers reports whether the socket receives for an IP address, if it is bound to another.
-func (e *endpoint) covers(bound, ip netip.Addr) bool {
+// receivesFor reports whether the socket receives for an IP address, if it is bound to another.
+func (e *endpoint) receivesFor(bound, ip netip.Addr) bool {
 	switch {
 	case !bound.IsUnspecified():
 		return bound == ip
@@ -92,7 +92,7 @@ func (e *endpoint) takePort(address netip.AddrPort) {
 	e.local = netip.AddrPortFrom(address.Addr(), p.number)
 	e.owner.ports[p] = append(e.owner.ports[p], e)
 	if e.protocol == UDP {
-		e.announce()
+		e.registerAddress()
 	}
 }
 
@@ -164,7 +164,7 @@ func (e *endpoint) rankFor(from, to netip.AddrPort) int {
 	connected := e.protocol == UDP && e.remote.IsValid()
 	fromCatchAll := from == netip.AddrPortFrom(e.remote.Addr(), 0) // which answers for all ports
 	switch {
-	case !e.covers(ip, to.Addr()), e.protocol == TCP && !e.listening, connected && e.remote != from && !fromCatchAll:
+	case !e.receivesFor(ip, to.Addr()), e.protocol == TCP && !e.listening, connected && e.remote != from && !fromCatchAll:
 		return 0
 	case connected:
 		return 4

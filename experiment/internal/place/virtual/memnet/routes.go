@@ -38,8 +38,8 @@ func (s *Sockets) Lookup(name string) (netip.Addr, bool) {
 	return loopback, strings.EqualFold(name, "localhost")
 }
 
-// resolve reads an address, which need not have a port.
-func (s *Sockets) resolve(address string) (netip.AddrPort, error) {
+// resolveAddress reads an address, which need not have a port.
+func (s *Sockets) resolveAddress(address string) (netip.AddrPort, error) {
 	if h := s.host.network.hosts[address]; h != nil {
 		return netip.AddrPortFrom(h.ip, 0), nil
 	}
@@ -67,10 +67,10 @@ func (s *Sockets) NameOf(ip netip.Addr) string {
 	return ""
 }
 
-// announce makes the socket's address lead to its host, also while the node is down.
-func (e *endpoint) announce() {
+// registerAddress makes the socket's address lead to its host, also while the node is down.
+func (e *endpoint) registerAddress() {
 	for _, ip := range []netip.Addr{e.local.Addr(), netip.IPv4Unspecified()} {
-		if e.covers(e.local.Addr(), ip) {
+		if e.receivesFor(e.local.Addr(), ip) {
 			e.owner.host.everBound[binding{e.protocol, netip.AddrPortFrom(ip, e.local.Port())}] = true
 		}
 	}

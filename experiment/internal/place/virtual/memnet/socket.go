@@ -34,7 +34,7 @@ type endpoint struct {
 	// err is reported once, by the next call.
 	err                 error
 	readShut, writeShut bool
-	inbox               queue
+	inbox               messageQueue
 	// unread is how much of the receive buffer the inbox takes.
 	unread             int
 	readable, writable sync.Cond
@@ -54,13 +54,13 @@ type Message struct {
 
 	kind  segmentKind
 	due   time.Duration
-	trace *trace
+	trace *messageTrace
 }
 
-// queue has messages in their order.
-type queue []Message
+// messageQueue has messages in their order.
+type messageQueue []Message
 
-func (q *queue) pop() Message {
+func (q *messageQueue) pop() Message {
 	first := (*q)[0]
 	(*q)[0] = Message{}
 	if len(*q) == 1 {
@@ -118,7 +118,7 @@ func (s *Socket) Close() error {
 		if s.descriptors == 0 {
 			s.close()
 		}
-		s.wake(Readable | Writable)
+		s.wakeWaiters(Readable | Writable)
 		return nil
 	})
 }
@@ -129,12 +129,12 @@ func (e *endpoint) close() {
 	e.releasePort()
 	e.closeStream()
 	e.discardInput()
-	e.wake(Readable | Writable)
+	e.wakeWaiters(Readable | Writable)
 }
 
 func (e *endpoint) discardInput() {
 	for _, m := range e.inbox {
-		m.trace.unwanted()
+		m.trace.markNoReceiver()
 	}
 	e.inbox = nil
 	e.unread = 0
@@ -179,7 +179,7 @@ func (s *Socket) Connect(to netip.AddrPort) error {
 // Shutdown ends the reading, the writing or both.
 func (s *Socket) Shutdown(what Readiness) error {
 	return s.ifOpen(func() error {
-		defer s.wake(Readable | Writable)
+		defer s.wakeWaiters(Readable | Writable)
 		if s.listening || s.isConnecting() {
 			if s.isConnecting() || what&Readable != 0 {
 				s.disconnect()

@@ -43,7 +43,7 @@ func (s *Socket) Read(b []byte, peek bool) (n int, err error) {
 			n += copy(b[n:], s.inbox[i].Data)
 		}
 		if !peek {
-			s.consume(n)
+			s.consumeInbox(n)
 		}
 		return nil
 	})
@@ -62,12 +62,12 @@ func (e *endpoint) whyNoInput() error {
 	return syscall.EAGAIN
 }
 
-// consume removes bytes from the inbox, which lets the peer send more.
-func (e *endpoint) consume(count int) {
+// consumeInbox removes bytes from the inbox, which lets the peer send more.
+func (e *endpoint) consumeInbox(count int) {
 	e.unread -= count
 	for count > 0 {
 		first := &e.inbox[0]
-		first.trace.delivered()
+		first.trace.markDelivered()
 		if count < len(first.Data) {
 			first.Data = first.Data[count:]
 			break
@@ -83,7 +83,7 @@ func (e *endpoint) consume(count int) {
 		sender.filledWindow = false
 		buffer.growTo(min(2*buffer.Size, largestReceiveBuffer))
 	}
-	sender.transmit()
+	sender.transmitUnsent()
 }
 
 // Write takes as much as the send buffer has room for.
@@ -126,7 +126,7 @@ func (e *endpoint) shutdownStream() error {
 // disconnect makes a socket that listens, connects or has failed to connect like a new one.
 func (e *endpoint) disconnect() {
 	if e.isConnecting() {
-		e.connection.end(syscall.ECONNRESET)
+		e.connection.endWithError(syscall.ECONNRESET)
 	}
 	e.closeStream()
 	e.discardInput()
@@ -145,13 +145,13 @@ func (e *endpoint) closeStream() {
 	switch c := e.connection; {
 	case c == nil:
 	case c.isHeld():
-		c.orphan()
+		c.detachFromSocket()
 	case e.isConnecting() && len(c.unsent) == 0:
-		c.end(nil)
+		c.endWithError(nil)
 	case e.unread > 0, e.options.ResetOnClose:
-		c.abort(nil)
+		c.abortWithReset(nil)
 	default:
-		c.orphan()
+		c.detachFromSocket()
 	}
 }
 
@@ -166,5 +166,5 @@ func (e *endpoint) loseConnection(err error) {
 	e.err = err
 	e.readShut = true
 	e.writeShut = true
-	e.wake(Readable | Writable)
+	e.wakeWaiters(Readable | Writable)
 }

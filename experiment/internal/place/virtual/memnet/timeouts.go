@@ -9,14 +9,14 @@ import (
 // These times follow from Linux's defaults, which tcp(7) has under the names in the comments.
 const (
 	firstSYNTimeout   = time.Second
-	longestBackoff    = 2 * time.Minute
+	maxBackoff        = 2 * time.Minute
 	retransmitTimeout = 924600 * time.Millisecond // tcp_retries2
 	orphanTimeout     = 102200 * time.Millisecond // tcp_orphan_retries
 	finTimeout        = time.Minute               // tcp_fin_timeout
 )
 
-// timeouts is the part of a connection that notices a silent peer.
-type timeouts struct {
+// timeoutState is the part of a connection that notices a silent peer.
+type timeoutState struct {
 	// waitingSince is when the wait for the next acknowledgement began, and heardAt when the peer last sent anything.
 	waitingSince, heardAt time.Duration
 	// keepAliveFrom is when keep-alive was switched on, or sent its last probe. probes counts the unanswered probes.
@@ -26,8 +26,8 @@ type timeouts struct {
 	alarm event
 }
 
-// watch is called whenever the next timeout may have come closer.
-func (c *connection) watch() { c.network.scheduleBy(&c.alarm, c.nextTimeout()) }
+// scheduleNextTimeout is called whenever the next timeout may have come closer.
+func (c *connection) scheduleNextTimeout() { c.network.scheduleBy(&c.alarm, c.nextTimeout()) }
 
 func (c *connection) nextTimeout() time.Duration {
 	o := &c.socket.options
@@ -53,7 +53,7 @@ func handshakeTimeout(retries int) (sum time.Duration) {
 	wait := firstSYNTimeout
 	for range retries + 1 {
 		sum += wait
-		wait = min(2*wait, longestBackoff)
+		wait = min(2*wait, maxBackoff)
 	}
 	return sum
 }
@@ -63,28 +63,28 @@ func (c *connection) checkTimeouts() {
 	switch {
 	case now < c.nextTimeout():
 	case c.peer == nil, c.unacknowledged == 0 && c.isOrphan():
-		c.end(syscall.ETIMEDOUT)
+		c.endWithError(syscall.ETIMEDOUT)
 	case c.unacknowledged == 0:
-		c.probe(now)
+		c.sendKeepAlive(now)
 	case c.isHeld(), c.canReachPeer() && (c.socket.options.UserTimeout == 0 || c.socket.isFrozen()):
 		c.waitingSince = now // the peer's host answers, so a full receive buffer is no reason to give up
 	default:
-		c.end(syscall.ETIMEDOUT)
+		c.endWithError(syscall.ETIMEDOUT)
 	}
 	if !c.ended {
-		c.watch()
+		c.scheduleNextTimeout()
 	}
 }
 
-// probe sends a keep-alive probe, or gives up. The host of a paused node answers probes.
-func (c *connection) probe(now time.Duration) {
+// sendKeepAlive sends a keep-alive probe, or gives up. The host of a paused node answers probes.
+func (c *connection) sendKeepAlive(now time.Duration) {
 	o := &c.socket.options
 	givesUp := c.probes >= o.KeepCount
 	if o.UserTimeout > 0 {
 		givesUp = c.probes > 0 && now-c.heardAt >= o.UserTimeout
 	}
 	if givesUp {
-		c.abort(syscall.ETIMEDOUT)
+		c.abortWithReset(syscall.ETIMEDOUT)
 		return
 	}
 	c.probes++

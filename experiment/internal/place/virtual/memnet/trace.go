@@ -21,8 +21,8 @@ type Flow struct {
 // Observe sets the observer. It must be called before any host is up.
 func (n *Network) Observe(observer Observer) { n.observer = observer }
 
-// trace follows a message for the observer. It is nil if nobody is told, and its methods then do nothing.
-type trace struct {
+// messageTrace follows a message for the observer. It is nil if nobody is told, and its methods then do nothing.
+type messageTrace struct {
 	messagelog.Message
 	flow     Flow
 	data     []byte
@@ -31,28 +31,28 @@ type trace struct {
 	due time.Duration
 }
 
-func (n *Network) traceSent(l *link, protocol Protocol, port uint16, flow Flow, data []byte) *trace {
+func (n *Network) traceSent(l *link, protocol Protocol, port uint16, flow Flow, data []byte) *messageTrace {
 	if n.observer == nil || l.from == l.to {
 		return nil
 	}
-	return n.beginTrace(trace{flow: flow, data: data, receiver: l.to, due: never, Message: messagelog.Message{
+	return n.beginTrace(messageTrace{flow: flow, data: data, receiver: l.to, due: never, Message: messagelog.Message{
 		From: string(l.from.addr), To: string(l.to.addr), Protocol: protocol.String(), Port: port,
 		Size: len(data), Checksum: crc32.ChecksumIEEE(data), Sent: n.now(),
 	}})
 }
 
-func (n *Network) beginTrace(t trace) *trace {
+func (n *Network) beginTrace(t messageTrace) *messageTrace {
 	n.traced++
 	t.Number = n.traced
 	t.Fate = messagelog.Undelivered
-	t.report()
+	t.notifyObserver()
 	return &t
 }
 
-func (t *trace) report() { t.receiver.network.observer(t.Message, t.flow, t.data) }
+func (t *messageTrace) notifyObserver() { t.receiver.network.observer(t.Message, t.flow, t.data) }
 
-// duplicated returns the trace of a copy.
-func (t *trace) duplicated() *trace {
+// traceDuplicate returns the trace of a copy.
+func (t *messageTrace) traceDuplicate() *messageTrace {
 	if t == nil {
 		return nil
 	}
@@ -62,48 +62,48 @@ func (t *trace) duplicated() *trace {
 	return t.receiver.network.beginTrace(second)
 }
 
-func (t *trace) held(by messagelog.Cause) {
+func (t *messageTrace) markHeld(by messagelog.Cause) {
 	if t != nil && t.HeldBy == "" && by != "" {
 		t.HeldBy = by
-		t.report()
+		t.notifyObserver()
 	}
 }
 
 // underWay notes when the message is due. If its receiver is frozen, it counts as held until end knows better.
-func (t *trace) underWay(due time.Duration) {
+func (t *messageTrace) underWay(due time.Duration) {
 	if t == nil {
 		return
 	}
 	t.due = due
 	if t.receiver.frozen > 0 {
-		t.held(messagelog.ReceiverPause)
+		t.markHeld(messagelog.ReceiverPause)
 	}
 }
 
-func (t *trace) delivered() {
+func (t *messageTrace) markDelivered() {
 	if t != nil {
-		t.end(messagelog.Delivered, "")
+		t.recordFate(messagelog.Delivered, "")
 	}
 }
 
-func (t *trace) dropped(by messagelog.Cause) {
+func (t *messageTrace) markDropped(by messagelog.Cause) {
 	if t != nil {
-		t.end(messagelog.Dropped, by)
+		t.recordFate(messagelog.Dropped, by)
 	}
 }
 
-// unwanted drops a message because no socket is there to take it.
-func (t *trace) unwanted() {
+// markNoReceiver drops a message because no socket is there to take it.
+func (t *messageTrace) markNoReceiver() {
 	switch {
 	case t == nil:
 	case t.receiver.sockets == nil:
-		t.end(messagelog.Dropped, messagelog.ReceiverCrash)
+		t.recordFate(messagelog.Dropped, messagelog.ReceiverCrash)
 	default:
-		t.end(messagelog.Dropped, messagelog.ClosedSocket)
+		t.recordFate(messagelog.Dropped, messagelog.ClosedSocket)
 	}
 }
 
-func (t *trace) end(fate messagelog.Fate, by messagelog.Cause) {
+func (t *messageTrace) recordFate(fate messagelog.Fate, by messagelog.Cause) {
 	if t.Fate != messagelog.Undelivered {
 		return
 	}
@@ -117,5 +117,5 @@ func (t *trace) end(fate messagelog.Fate, by messagelog.Cause) {
 	t.Fate = fate
 	t.DroppedBy = by
 	t.Ended = at
-	t.report()
+	t.notifyObserver()
 }

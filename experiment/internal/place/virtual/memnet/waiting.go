@@ -75,8 +75,8 @@ func (e *endpoint) readinessOfPeer() (r Readiness) {
 
 func (e *endpoint) isFrozen() bool { return e.owner.host.frozen > 0 }
 
-// wake makes the goroutines that wait to read or to write look again.
-func (e *endpoint) wake(waiters Readiness) {
+// wakeWaiters makes the goroutines that wait to read or to write look again.
+func (e *endpoint) wakeWaiters(waiters Readiness) {
 	e.wakeups++
 	if e.outdated != nil {
 		e.outdated()
