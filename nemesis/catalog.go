@@ -98,25 +98,25 @@ func Parse(list string, s Settings) ([]Fault, error) {
 	}
 	var faults []Fault
 	for name := range strings.SplitSeq(list, ",") {
-		name, key, _ := strings.Cut(strings.TrimSpace(name), " ")
-		key = strings.TrimSpace(key)
-		some := s.selectFaults(name)
-		if len(some) == 0 {
+		name, argument, _ := strings.Cut(strings.TrimSpace(name), " ")
+		argument = strings.TrimSpace(argument)
+		selected := s.selectFaults(name)
+		if len(selected) == 0 {
 			return nil, s.unknownFaultError(name, Meant(name, s))
 		}
-		if key != "" && some[0].target != AtKeyLeader && some[0].action.checkAmount != nil {
-			some = s.addKeyLeaderFaults(some)
-			if err := setAmounts(some, key); err != nil {
+		if argument != "" && selected[0].target != AtKeyLeader && selected[0].action.checkAmount != nil {
+			selected = s.addKeyLeaderFaults(selected)
+			if err := setAmounts(selected, argument); err != nil {
 				return nil, err
 			}
-			faults = append(faults, some...)
+			faults = append(faults, selected...)
 			continue
 		}
-		if key != "" && (some[0].target != AtKeyLeader || len(strings.Fields(key)) > 1) {
-			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", key, name, AtKeyLeader)
+		if argument != "" && (selected[0].target != AtKeyLeader || len(strings.Fields(argument)) > 1) {
+			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", argument, name, AtKeyLeader)
 		}
-		some[0].key = key
-		faults = append(faults, s.addKeyLeaderFaults(some)...)
+		selected[0].key = argument
+		faults = append(faults, s.addKeyLeaderFaults(selected)...)
 	}
 	return faults, nil
 }

@@ -35,7 +35,7 @@ func forEachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAb
 
 // resetConnections resets the connections between nodes and the other servers, again and again.
 func resetConnections(c systems.Cluster, h actionArgs) Disruption {
-	every, _ := time.ParseDuration(h.amount) // it was checked
+	interval, _ := time.ParseDuration(h.amount) // it was checked
 	var (
 		total    int
 		repeater sync.WaitGroup
@@ -58,7 +58,7 @@ func resetConnections(c systems.Cluster, h actionArgs) Disruption {
 			}
 			ctx, cancel = context.WithCancel(ctx)
 			repeater.Go(func() {
-				for sleepUntil(ctx, time.Now().Add(every)) && reset() == nil {
+				for sleepUntil(ctx, time.Now().Add(interval)) && reset() == nil {
 				}
 			})
 			return nil
@@ -77,17 +77,17 @@ func resetConnections(c systems.Cluster, h actionArgs) Disruption {
 // holdConnections keeps back what nodes send next on their connections, and makes them connect
 // again. What was kept arrives when the fault ends, after all that they have sent since.
 func holdConnections(c systems.Cluster, h actionArgs) Disruption {
-	var set interceptors
+	var holds interceptors
 	return Disruption{
 		Targets: h.nodes,
 		What:    "the next messages of " + h.subject + " are held, to arrive after later ones on new connections",
 		Begin: func(context.Context) error {
 			return forEachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
-				return set.add(conns.Hold(node, peer))
+				return holds.add(conns.Hold(node, peer))
 			})
 		},
-		NoEffect: func() string { return set.noEffectReason(noTraffic) },
-		End:      set.release,
+		NoEffect: func() string { return holds.noEffectReason(noTraffic) },
+		End:      holds.release,
 	}
 }
 

@@ -12,11 +12,11 @@ import (
 )
 
 func diskActions() []action {
-	const powerless = killTraits | histories.CutsPower
+	const powerLossTraits = killTraits | histories.CutsPower
 	return Disks.assignTo(
-		action{name: "power-loss", traits: powerless, deposes: true, stopsNodes: true, disrupt: powerLoss}.withHardware(systems.Disks),
-		action{name: TornPowerLoss, traits: powerless | histories.Tears, deposes: true, stopsNodes: true, disrupt: tornPowerLoss}.withHardware(systems.Disks),
-		action{name: "folder-power-loss", traits: powerless, onRequest: true, deposes: true, stopsNodes: true, disrupt: folderPowerLoss}.withHardware(systems.Disks|systems.Folders),
+		action{name: "power-loss", traits: powerLossTraits, deposes: true, stopsNodes: true, disrupt: powerLoss}.withHardware(systems.Disks),
+		action{name: TornPowerLoss, traits: powerLossTraits | histories.Tears, deposes: true, stopsNodes: true, disrupt: tornPowerLoss}.withHardware(systems.Disks),
+		action{name: "folder-power-loss", traits: powerLossTraits, onRequest: true, deposes: true, stopsNodes: true, disrupt: folderPowerLoss}.withHardware(systems.Disks|systems.Folders),
 		action{name: "slow-disk", amount: "200ms", checkAmount: checkDuration, disrupt: slowDisk}.withHardware(systems.Disks),
 		action{name: "stall-disk", disrupt: diskFault(systems.DiskFault{Stalled: true}, "finishes no sync")}.withHardware(systems.Disks),
 		action{name: "fail-disk", stopsNodes: true, disrupt: diskFault(systems.DiskFault{Failing: true}, "fails every sync")}.withHardware(systems.Disks),
@@ -49,7 +49,7 @@ func slowDisk(c systems.Cluster, h actionArgs) Disruption {
 func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArgs) Disruption {
 	return func(c systems.Cluster, h actionArgs) Disruption {
 		var disks brokenDisks
-		erred := func() []string {
+		nodesWithErrors := func() []string {
 			if !f.Failing && !f.Full {
 				return nil
 			}
@@ -73,12 +73,12 @@ func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArg
 			},
 			End: func(ctx context.Context) error {
 				disks.heal()
-				nodes := erred()
+				nodes := nodesWithErrors()
 				// This fails for a node that has exited. If one still runs, its start fails.
 				_ = forEachNode(nodes, func(node string) error { return c.Kill(ctx, node) })
 				return restartNodes(ctx, c, nodes)
 			},
-			restarts: erred,
+			restarts: nodesWithErrors,
 		}
 	}
 }
@@ -137,7 +137,7 @@ func holdFirstNode(ctx context.Context, c systems.Cluster, nodes []string, await
 	var mu sync.Mutex
 	err = forEachMachine(c, nodes, func(i int, m systems.Machine) error {
 		defer cancel()
-		held, err := await(ctx, m)
+		releaseNode, err := await(ctx, m)
 		if err != nil {
 			return err
 		}
@@ -145,9 +145,9 @@ func holdFirstNode(ctx context.Context, c systems.Cluster, nodes []string, await
 		defer mu.Unlock()
 		if release == nil {
 			node = nodes[i]
-			release = held
+			release = releaseNode
 		} else {
-			held()
+			releaseNode()
 		}
 		return nil
 	})

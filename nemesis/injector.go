@@ -90,24 +90,24 @@ func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *ac
 			err = errRunEnded
 		}
 	}()
-	asked := time.Now()
+	started := time.Now()
 	a := aim{rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: event, keyLeaders: p.KeyLeaders, key: step.fault.key}
 	var overlaps bool
 	if a.spared, overlaps, err = p.unavailableNodes(step.fault.action, event); err != nil || ctx.Err() != nil {
 		return nil, err
 	}
-	leads := p.Elections.lastLeader()
+	leaderName := p.Elections.lastLeader()
 	a.leader = func(ctx context.Context) (_ string, err error) {
 		// An event cannot wait for an answer, and a broken cluster may have none.
-		if leads == "" || (event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader)) {
+		if leaderName == "" || (event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader)) {
 			if overlaps {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, briefLeaderTimeout)
 				defer cancel()
 			}
-			leads, err = leader(ctx, p.Cluster)
+			leaderName, err = leader(ctx, p.Cluster)
 		}
-		return leads, err
+		return leaderName, err
 	}
 	if a.nodes, err = resolveNodes(ctx, p.Cluster, step.nodes, a.leader); err == nil {
 		err = cmp.Or(step.fault.checkCount(len(a.nodes), systems.ShapeOf(p.Cluster)), step.fault.checkNamedNodes(p.Cluster, a.nodes))
@@ -121,11 +121,11 @@ func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *ac
 	}
 	step.amount = cmp.Or(d.amount, a.amount)
 	if step.event == nil && step.fault.takes != nil {
-		step.nodes = relativeNames(leaderAndFollowers(p.Cluster), d.Targets, leads)
+		step.nodes = relativeNames(leaderAndFollowers(p.Cluster), d.Targets, leaderName)
 	}
 	step.description = d.What
 	d.Deposes = d.Deposes || (d.DeposesKeys && p.anyLeadsKey(d.Targets))
-	return &activeFault{Disruption: d, step: step, record: d.recorded(step.fault), planningTime: time.Since(asked), healed: make(chan struct{})}, nil
+	return &activeFault{Disruption: d, step: step, record: d.recorded(step.fault), planningTime: time.Since(started), healed: make(chan struct{})}, nil
 }
 
 // knownLeader returns the last leader, even if it leads no more.
@@ -146,8 +146,8 @@ func (p *injector) unavailableNodes(a action, event string) (nodes []string, ove
 		if a.exclusive || other.exclusive {
 			return nil, true, fmt.Errorf("it cannot begin while %s is in force", f.record.Name)
 		}
-		back := !f.endedAt.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.endedAt) >= assumedSpawnTime)
-		if !back && (a.name == other.name || (a.stopsNodes && other.stopsNodes)) {
+		isRunningAgain := !f.endedAt.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.endedAt) >= assumedSpawnTime)
+		if !isRunningAgain && (a.name == other.name || (a.stopsNodes && other.stopsNodes)) {
 			nodes = append(nodes, f.Targets...)
 		}
 	}

@@ -27,7 +27,7 @@ func keyLeadersNeeded(s systems.Shape) error {
 }
 
 // chooseKeyLeader chooses the leader of a key. who names it together with its keys.
-func (a aim) chooseKeyLeader(ctx context.Context) (node, who string, err error) {
+func (a aim) chooseKeyLeader(ctx context.Context) (node, subject string, err error) {
 	if a.keyLeaders == nil {
 		return "", "", ErrNoLeader
 	}
@@ -59,21 +59,21 @@ func (a aim) chooseKeyLeader(ctx context.Context) (node, who string, err error) 
 		return "", "", errNoTarget
 	}
 	node = chosen[0]
-	led := english.List(keysOf[node])
+	ledKeys := english.List(keysOf[node])
 	if n := len(keysOf[node]); n > maxKeysInMessage {
-		led = fmt.Sprint(n, " keys")
+		ledKeys = fmt.Sprint(n, " keys")
 	}
-	return node, node + ", the leader of " + led + ",", nil
+	return node, node + ", the leader of " + ledKeys + ",", nil
 }
 
 // nodesLeadingMostKeys returns the nodes that lead most keys, apart from those that are spared.
 func nodesLeadingMostKeys(keysOf map[string][]string, spared []string) []string {
 	nodes := without(slices.Sorted(maps.Keys(keysOf)), spared...)
-	most := 0
+	maxKeys := 0
 	for _, node := range nodes {
-		most = max(most, len(keysOf[node]))
+		maxKeys = max(maxKeys, len(keysOf[node]))
 	}
-	return slices.DeleteFunc(nodes, func(node string) bool { return len(keysOf[node]) < most })
+	return slices.DeleteFunc(nodes, func(node string) bool { return len(keysOf[node]) < maxKeys })
 }
 
 // anyLeadsKey reports whether one of some nodes is known to lead a key.
@@ -95,9 +95,9 @@ func (s Settings) addKeyLeaderFaults(faults []Fault) []Fault {
 	if s.Shape == nil || !s.Shape.KeyLeaders {
 		return faults
 	}
-	return append(faults, filterFaults(Catalog(s), func(twin Fault) bool {
-		return twin.target == AtKeyLeader &&
-			slices.ContainsFunc(faults, func(f Fault) bool { return f.target == AtLeader && f.Action() == twin.Action() })
+	return append(faults, filterFaults(Catalog(s), func(candidate Fault) bool {
+		return candidate.target == AtKeyLeader &&
+			slices.ContainsFunc(faults, func(f Fault) bool { return f.target == AtLeader && f.Action() == candidate.Action() })
 	})...)
 }
 

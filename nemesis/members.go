@@ -91,13 +91,13 @@ func rollingUpgrade() Fault {
 	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 		last, err := a.leader(ctx)
 		nodes := restartOrder(c, last)
-		done := 0
+		upgraded := 0
 		return Disruption{
 			Targets: nodes,
 			What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("restarted in turn, in the other version"),
 			Begin: func(ctx context.Context) error {
-				for ; done < len(nodes) && (done == 0 || sleepUntil(ctx, time.Now().Add(restBetweenNodes))); done++ {
-					if err := upgradeAndRestart(ctx, c, nodes[done]); err != nil {
+				for ; upgraded < len(nodes) && (upgraded == 0 || sleepUntil(ctx, time.Now().Add(restBetweenNodes))); upgraded++ {
+					if err := upgradeAndRestart(ctx, c, nodes[upgraded]); err != nil {
 						return err
 					}
 				}
@@ -105,15 +105,15 @@ func rollingUpgrade() Fault {
 			},
 			End: func(context.Context) error { return nil },
 			NoEffect: func() string {
-				if done < len(nodes) {
-					return fmt.Sprintf("the run ended after %d of %d nodes were upgraded", done, len(nodes))
+				if upgraded < len(nodes) {
+					return fmt.Sprintf("the run ended after %d of %d nodes were upgraded", upgraded, len(nodes))
 				}
 				return ""
 			},
 		}, err
 	}
-	inTurn := action{name: "upgrade", family: Members, traits: histories.Restarts, onRequest: true, exclusive: true}
-	return Fault{name: "rolling-upgrade", available: upgradeNeeded, plan: plan, action: inTurn}
+	upgradeAction := action{name: "upgrade", family: Members, traits: histories.Restarts, onRequest: true, exclusive: true}
+	return Fault{name: "rolling-upgrade", available: upgradeNeeded, plan: plan, action: upgradeAction}
 }
 
 func upgradeAndRestart(ctx context.Context, c systems.Cluster, node string) error {

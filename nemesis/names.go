@@ -15,19 +15,19 @@ const noFaults = "none"
 // names of faults count only if the word selects nothing else, so they hide no fault of a system's own.
 func (s Settings) selectFaults(word string) []Fault {
 	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.alias} {
-		meant := func(f Fault) bool {
+		matches := func(f Fault) bool {
 			// The word "rolling" meant rolling-upgrade before there was a rolling restart.
 			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further() && !f.Rolls())
 		}
-		some := filterFaults(All(s), meant)
-		if len(some) == 0 {
-			some = filterFaults(Catalog(s), meant)
+		found := filterFaults(All(s), matches)
+		if len(found) == 0 {
+			found = filterFaults(Catalog(s), matches)
 		}
-		if i := slices.IndexFunc(some, func(f Fault) bool { return nameOf(f) == word }); i >= 0 {
-			return some[i : i+1]
+		if i := slices.IndexFunc(found, func(f Fault) bool { return nameOf(f) == word }); i >= 0 {
+			return found[i : i+1]
 		}
-		if len(some) > 0 || word == "" {
-			return some
+		if len(found) > 0 || word == "" {
+			return found
 		}
 	}
 	return nil
@@ -59,13 +59,13 @@ func Canonical(list string, s Settings) string {
 	items := strings.Split(list, ",")
 	for i, item := range items {
 		word, _, _ := strings.Cut(strings.TrimSpace(item), " ")
-		some := s.selectFaults(word)
+		selected := s.selectFaults(word)
 		switch {
-		case len(some) == 0:
-		case word == some[0].alias():
-			items[i] = strings.Replace(item, word, some[0].name, 1)
-		case word == some[0].action.alias:
-			items[i] = strings.Replace(item, word, some[0].action.name, 1)
+		case len(selected) == 0:
+		case word == selected[0].alias():
+			items[i] = strings.Replace(item, word, selected[0].name, 1)
+		case word == selected[0].action.alias:
+			items[i] = strings.Replace(item, word, selected[0].action.name, 1)
 		}
 	}
 	return strings.Join(items, ",")
@@ -106,8 +106,8 @@ func Meant(word string, s Settings) string {
 
 // suggestForScript is like Meant for a script, which takes only whole names.
 func (s Settings) suggestForScript(word string) string {
-	if some := s.selectFaults(word); len(some) > 0 {
-		return some[0].name
+	if selected := s.selectFaults(word); len(selected) > 0 {
+		return selected[0].name
 	}
 	return suggest.Closest(word, append(s.fullNames(), awaitWord))
 }

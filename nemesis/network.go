@@ -109,14 +109,14 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 		a.amount = directions[a.rng.IntN(2)]
 	}
 	node := chosen[0]
-	deaf := a.amount == directions[0]
+	cutsIncoming := a.amount == directions[0]
 	what := node + " is heard by no other node, but hears them"
-	if deaf {
+	if cutsIncoming {
 		what = node + " hears no other node, but is heard"
 	}
 	var links []link
 	for _, other := range append(others(c, node), dependencies(c)...) {
-		if deaf {
+		if cutsIncoming {
 			links = append(links, link{other, node})
 		} else {
 			links = append(links, link{node, other})
@@ -200,7 +200,7 @@ func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 }
 
 // chooseLinkFromLeader chooses the link from the leader to one of the nodes, and how late it is to be.
-func (a aim) chooseLinkFromLeader(ctx context.Context, nodes []string) (from, to string, late time.Duration, err error) {
+func (a aim) chooseLinkFromLeader(ctx context.Context, nodes []string) (from, to string, delay time.Duration, err error) {
 	if from, err = a.leader(ctx); err != nil {
 		return "", "", 0, err
 	}
@@ -208,6 +208,6 @@ func (a aim) chooseLinkFromLeader(ctx context.Context, nodes []string) (from, to
 	if len(chosen) == 0 {
 		return "", "", 0, errNoTarget
 	}
-	late, err = time.ParseDuration(a.amount)
-	return from, chosen[0], late, err
+	delay, err = time.ParseDuration(a.amount)
+	return from, chosen[0], delay, err
 }

@@ -47,23 +47,23 @@ type noRoleError systems.NodeRole
 func (e noRoleError) Error() string { return "no node has the role " + string(e) }
 
 // roleNeeded returns an error unless at least one node, and at least least, have a role.
-func roleNeeded(s systems.Shape, role systems.NodeRole, least int) error {
+func roleNeeded(s systems.Shape, role systems.NodeRole, minNodes int) error {
 	switch have := s.Roles.Of(role); {
 	case have == 0:
 		return noRoleError(role)
-	case have < least:
-		return fmt.Errorf("needs at least %d nodes with the role %s, the cluster has %d", least, role, have)
+	case have < minNodes:
+		return fmt.Errorf("needs at least %d nodes with the role %s, the cluster has %d", minNodes, role, have)
 	}
 	return nil
 }
 
 // awaitStoreLeader asks for the leader of a cluster's store, repeatedly during an election.
 func awaitStoreLeader(ctx context.Context, c systems.Cluster) (string, error) {
-	ask := systems.AbilitiesOf(c).StoreLeader
-	if ask == nil {
+	storeLeader := systems.AbilitiesOf(c).StoreLeader
+	if storeLeader == nil {
 		return "", errNoTarget
 	}
-	return awaitLeader(ctx, ask)
+	return awaitLeader(ctx, storeLeader)
 }
 
 // storeFailoverCheck returns a function that reports whether another server than old leads the store.
@@ -105,18 +105,18 @@ func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []stri
 		groups = append(slices.Clip(groups), all)
 	}
 	for _, node := range candidates {
-		var open, full bool
+		var hasRoom, isFull bool
 		for _, group := range groups {
 			if !slices.Contains(group, node) {
 				continue
 			}
 			if len(group)-len(without(group, taken...)) < q.size(len(group)) {
-				open = true
+				hasRoom = true
 			} else {
-				full = true
+				isFull = true
 			}
 		}
-		if open && (q.atLeast || !full) {
+		if hasRoom && (q.atLeast || !isFull) {
 			taken = append(taken, node)
 		}
 	}
@@ -126,11 +126,11 @@ func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []stri
 // maxNodes returns how many nodes take returns at most. The majorities of three controllers and of four
 // brokers are five nodes together, one more than a majority of seven.
 func (q quota) maxNodes(s systems.Shape) int {
-	most := q.size(s.Nodes)
+	limit := q.size(s.Nodes)
 	if q.atLeast && s.Roles.Controllers > 0 && s.Roles.Brokers > 0 {
-		most = max(most, min(s.Nodes, q.size(s.Roles.Controllers)+q.size(s.Roles.Brokers)))
+		limit = max(limit, min(s.Nodes, q.size(s.Roles.Controllers)+q.size(s.Roles.Brokers)))
 	}
-	return most
+	return limit
 }
 
 // eligibleNodes returns the nodes that a script may name for the fault.
@@ -148,9 +148,9 @@ func (f Fault) eligibleNodes(c systems.Cluster) []string {
 
 // checkNamedNodes returns an error if the fault cannot hit one of some nodes.
 func (f Fault) checkNamedNodes(c systems.Cluster, nodes []string) error {
-	can := f.eligibleNodes(c)
-	if wrong := without(nodes, can...); len(wrong) > 0 && len(can) > 0 {
-		return fmt.Errorf("it cannot hit %s: expected %s", wrong[0], systems.Either(can))
+	eligible := f.eligibleNodes(c)
+	if wrong := without(nodes, eligible...); len(wrong) > 0 && len(eligible) > 0 {
+		return fmt.Errorf("it cannot hit %s: expected %s", wrong[0], systems.Either(eligible))
 	}
 	return nil
 }

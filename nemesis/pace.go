@@ -76,8 +76,8 @@ func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 	s := p.Succession
 	return func(yield func(Window) bool) {
 		start := p.Healthy
-		for first, some := true, true; some; {
-			some = false
+		for first, needsAnotherRound := true, true; needsAnotherRound; {
+			needsAnotherRound = false
 			for _, i := range shuffleFaultOrder(s.Pace.Faults, p.Rand) {
 				for _, f := range s.withLeaseProbe(s.Pace.Faults[i]) {
 					if !first && start+s.expectedLength(f) > s.End {
@@ -87,7 +87,7 @@ func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 						return
 					}
 					first = false
-					some = !s.Pace.Once
+					needsAnotherRound = !s.Pace.Once
 					start = time.Since(p.start)
 				}
 			}
@@ -124,11 +124,11 @@ func (p *Pace) alignWithWrite(ctx context.Context, f Fault, rng *rand.Rand) {
 	ctx, cancel := context.WithTimeout(ctx, writeWaitTimeout)
 	defer cancel()
 	part := 1.0
-	odds := 0.75
+	chanceOfPendingWrite := 0.75
 	if f.action.stopsNodes {
-		odds = 1 - odds
+		chanceOfPendingWrite = 1 - chanceOfPendingWrite
 	}
-	if rng.Float64() < odds {
+	if rng.Float64() < chanceOfPendingWrite {
 		part = 0.5 + 0.4*rng.Float64()
 	}
 	p.AwaitWrite(ctx, part)

@@ -36,19 +36,19 @@ func deletePod(c systems.Cluster, h actionArgs) Disruption {
 		End:      func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
 		restarts: func() []string { return h.nodes },
 	}
-	return d.adjustForKubernetes(c, func(back systems.Comeback) bool { return back.DeleteWipes })
+	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
 
 // adjustForKubernetes adapts a disruption that ends its targets to the way in which Kubernetes brings them back.
-func (d Disruption) adjustForKubernetes(c systems.Cluster, wipes func(systems.Comeback) bool) Disruption {
-	comeback := systems.AbilitiesOf(c).Comeback
-	if comeback == nil {
+func (d Disruption) adjustForKubernetes(c systems.Cluster, losesData func(systems.Comeback) bool) Disruption {
+	comebackOf := systems.AbilitiesOf(c).Comeback
+	if comebackOf == nil {
 		return d
 	}
 	for _, node := range d.Targets {
-		back := comeback(node)
-		d.Healing = max(d.Healing, back.Delay+healTimeout*time.Duration(len(d.Targets)))
-		d.wipes = d.wipes || wipes(back)
+		comeback := comebackOf(node)
+		d.Healing = max(d.Healing, comeback.Delay+healTimeout*time.Duration(len(d.Targets)))
+		d.wipes = d.wipes || losesData(comeback)
 	}
 	return d
 }

@@ -27,16 +27,16 @@ func folderPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 
 func tornPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 	d := losePower(c, h, systems.PowerCut{Tear: true, Seed: h.rng.Uint64()}, "and of an unsynced write only a part is kept")
-	cut := d.Begin
+	cutPower := d.Begin
 	losses := d.losses
 	d.Begin = func(ctx context.Context) error {
-		soon, cancel := context.WithTimeout(ctx, tearTimeout)
+		waitCtx, cancel := context.WithTimeout(ctx, tearTimeout)
 		defer cancel()
 		// Any error but the timeout comes again from the cut.
-		if _, release, err := holdFirstNode(soon, c, h.nodes, awaitTear); err == nil {
+		if _, release, err := holdFirstNode(waitCtx, c, h.nodes, awaitTear); err == nil {
 			defer release()
 		}
-		return cut(ctx)
+		return cutPower(ctx)
 	}
 	d.NoEffect = func() string {
 		if slices.ContainsFunc(losses(), func(l histories.DiskLoss) bool { return l.Dropped.Files > 0 }) {

@@ -28,7 +28,7 @@ func killNodes(c systems.Cluster, h actionArgs) Disruption {
 		End:      func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
 		restarts: func() []string { return h.nodes },
 	}
-	return d.adjustForKubernetes(c, func(back systems.Comeback) bool { return back.KillWipes })
+	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.KillWipes })
 }
 
 // killGracePeriod is how long a kill goes on after its context has ended. A kill searches all processes for the

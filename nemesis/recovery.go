@@ -16,10 +16,10 @@ func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool 
 		return true
 	}
 	for ctx.Err() == nil {
-		before, busy := p.faultActivity()
-		if busy != nil {
+		before, healing := p.faultActivity()
+		if healing != nil {
 			select {
-			case <-busy:
+			case <-healing:
 			case <-ctx.Done():
 			}
 			continue
@@ -43,7 +43,7 @@ func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool 
 
 // faultActivity returns how many faults have begun. If one is about to be healed although the script's clock
 // stands, busy is closed when that has happened. Otherwise it is nil.
-func (p *injector) faultActivity() (begun int, busy <-chan struct{}) {
+func (p *injector) faultActivity() (begun int, healed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, f := range p.unhealed {

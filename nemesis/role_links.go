@@ -19,8 +19,8 @@ func bothRolesNeeded(s systems.Shape) error {
 }
 
 func loseRole(name string, role systems.NodeRole) action {
-	strike := func(c systems.Cluster, h actionArgs) Disruption {
+	cutOffFromRole := func(c systems.Cluster, h actionArgs) Disruption {
 		return cutOff(c, h, systems.NodesOf(c, role), "cut off from the "+string(role)+"s")
 	}
-	return action{name: name, available: bothRolesNeeded, excludesStoreTargets: true, cutsFromRole: role, disrupt: strike}
+	return action{name: name, available: bothRolesNeeded, excludesStoreTargets: true, cutsFromRole: role, disrupt: cutOffFromRole}
 }

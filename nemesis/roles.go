@@ -19,9 +19,9 @@ const (
 )
 
 // parseRank returns 0 for the leader, and N for follower-N.
-func parseRank(word string) (rank int, isRole bool) {
-	number, follows := strings.CutPrefix(word, followerPrefix)
-	if rank, err := strconv.Atoi(number); follows && err == nil && rank > 0 {
+func parseRank(word string) (rank int, isRelative bool) {
+	number, isFollower := strings.CutPrefix(word, followerPrefix)
+	if rank, err := strconv.Atoi(number); isFollower && err == nil && rank > 0 {
 		return rank, true
 	}
 	return 0, word == leaderWord
@@ -53,8 +53,8 @@ func resolveWatchedNodes(ctx context.Context, c systems.Cluster, word string, le
 	case word == wildcard:
 		return c.Nodes(), nil
 	case word == string(AtFollower):
-		leads, err := leader(ctx)
-		return without(leaderAndFollowers(c), leads), cmp.Or(err, nodesNeeded(2)(systems.Shape{Nodes: len(leaderAndFollowers(c))}))
+		leaderName, err := leader(ctx)
+		return without(leaderAndFollowers(c), leaderName), cmp.Or(err, nodesNeeded(2)(systems.Shape{Nodes: len(leaderAndFollowers(c))}))
 	}
 	role := systems.NodeRole(word)
 	return systems.NodesOf(c, role), roleNeeded(systems.ShapeOf(c), role, 1)
@@ -67,19 +67,19 @@ func withLeaderFirst(all []string, leader string) []string {
 // resolveNodes returns the nodes that have some names or roles, each once.
 func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader func(context.Context) (string, error)) (nodes []string, err error) {
 	all := nodesInRankOrder(c)
-	var leads string
+	var leaderName string
 	for _, node := range words {
 		if !slices.Contains(systems.Breakable(c), node) {
-			rank, isRole := parseRank(node)
-			if !isRole || rank >= len(all) {
+			rank, isRelative := parseRank(node)
+			if !isRelative || rank >= len(all) {
 				return nil, fmt.Errorf("no node %q", node)
 			}
-			if leads == "" {
-				if leads, err = leader(ctx); err != nil {
+			if leaderName == "" {
+				if leaderName, err = leader(ctx); err != nil {
 					return nil, err
 				}
 			}
-			node = withLeaderFirst(all, leads)[rank]
+			node = withLeaderFirst(all, leaderName)[rank]
 		}
 		if !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
@@ -92,14 +92,14 @@ func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader
 // servers of a store.
 func relativeNames(all, nodes []string, leader string) (words []string) {
 	for _, node := range nodes {
-		role := leaderWord
+		name := leaderWord
 		if node != leader {
-			role = followerPrefix + strconv.Itoa(slices.Index(withLeaderFirst(all, leader), node))
+			name = followerPrefix + strconv.Itoa(slices.Index(withLeaderFirst(all, leader), node))
 		}
-		if leader == "" || slices.Contains(all, role) || !slices.Contains(all, node) {
-			role = node
+		if leader == "" || slices.Contains(all, name) || !slices.Contains(all, node) {
+			name = node
 		}
-		words = append(words, role)
+		words = append(words, name)
 	}
 	return words
 }

@@ -53,10 +53,10 @@ func (r RollingRestartResult) Err() error {
 }
 
 func rollingRestart() Fault {
-	inTurn := terminateAction()
-	inTurn.exclusive = true
-	inTurn.isRollingRestart = true
-	return Fault{name: RollingRestart, action: inTurn, available: signalsNeeded, plan: planRollingRestart}
+	restartAction := terminateAction()
+	restartAction.exclusive = true
+	restartAction.isRollingRestart = true
+	return Fault{name: RollingRestart, action: restartAction, available: signalsNeeded, plan: planRollingRestart}
 }
 
 // Rolls reports whether the fault is RollingRestart, which lasts as long as the cluster needs.
@@ -103,16 +103,16 @@ func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 		if result.NotInSync != nil || ctx.Err() != nil {
 			break
 		}
-		turn := p.nodeRestartFault(whole, i)
-		p.injectFault(ctx, turn)
-		p.endFault(ctx, turn)()
-		if turn.failedToBegin || turn.failedToHeal {
+		restart := p.nodeRestartFault(whole, i)
+		p.injectFault(ctx, restart)
+		p.endFault(ctx, restart)()
+		if restart.failedToBegin || restart.failedToHeal {
 			whole.failedToBegin = true // the error of the turn explains it
 			return
 		}
 		sleepUntil(ctx, time.Now().Add(restBetweenNodes))
 		if p.AwaitVictims != nil {
-			p.AwaitVictims(ctx, turn.record)
+			p.AwaitVictims(ctx, restart.record)
 		}
 		result.NotInSync = p.awaitInSync(ctx, []string{node})
 		p.awaitFirstWrite(ctx)
@@ -159,12 +159,12 @@ func (p *injector) awaitInSync(ctx context.Context, nodes []string) error {
 	}
 	deadline := time.Now().Add(limit)
 	for _, node := range nodes {
-		for lacks := inSync(ctx, node); lacks != nil; lacks = inSync(ctx, node) {
+		for notInSync := inSync(ctx, node); notInSync != nil; notInSync = inSync(ctx, node) {
 			if !sleepUntil(ctx, time.Now().Add(inSyncPollInterval)) {
 				return nil
 			}
 			if time.Now().After(deadline) {
-				return fmt.Errorf("%s did not catch up within %v: %w", node, limit, lacks)
+				return fmt.Errorf("%s did not catch up within %v: %w", node, limit, notInSync)
 			}
 		}
 	}

@@ -146,9 +146,9 @@ func Overlapping(windows []Window, faults []Fault, more int, shape systems.Shape
 	}
 	for _, w := range windows {
 		s = append(s, w.toStep())
-		half := func() time.Duration { return time.Duration(rng.Int64N(int64(w.End-w.Start+1) / 2)) }
+		randomUpToHalf := func() time.Duration { return time.Duration(rng.Int64N(int64(w.End-w.Start+1) / 2)) }
 		for range more {
-			s = append(s, Window{faults[rng.IntN(len(faults))], w.Start + half(), w.End - half()}.toStep())
+			s = append(s, Window{faults[rng.IntN(len(faults))], w.Start + randomUpToHalf(), w.End - randomUpToHalf()}.toStep())
 		}
 	}
 	s.sort()

@@ -33,19 +33,19 @@ func (s Script) boundaries() (all []stepBoundary) {
 // late, everything after it is as late.
 func (p *injector) runScript(ctx context.Context) {
 	var (
-		wait   sync.WaitGroup
-		origin = p.start
-		open   = map[int]*activeFault{}
+		wait    sync.WaitGroup
+		origin  = p.start
+		inForce = map[int]*activeFault{}
 	)
-	cues, dropCues := context.WithCancel(context.Background())
-	defer dropCues()
-	moments := p.Script.boundaries()
-	for i, m := range moments {
+	eventsCtx, stopAwaitingEvents := context.WithCancel(context.Background())
+	defer stopAwaitingEvents()
+	boundaries := p.Script.boundaries()
+	for i, m := range boundaries {
 		step, due := p.Script[m.step], sleepUntil(ctx, origin.Add(m.at))
 		switch {
 		case m.isEnd:
-			if f := open[m.step]; f != nil {
-				delete(open, m.step)
+			if f := inForce[m.step]; f != nil {
+				delete(inForce, m.step)
 				if !due && !f.rolls { // a rolling restart has said how far it came
 					p.reportMissedStep(step, errors.New("the run ended while it was in force"))
 				}
@@ -62,7 +62,7 @@ func (p *injector) runScript(ctx context.Context) {
 				origin = time.Now().Add(-m.at)
 			}
 		case step.event != nil:
-			wait.Go(func() { p.runTriggeredStep(ctx, cues, step) })
+			wait.Go(func() { p.runTriggeredStep(ctx, eventsCtx, step) })
 		default:
 			for p.mustWaitForHealing(step) && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
 			}
@@ -71,15 +71,15 @@ func (p *injector) runScript(ctx context.Context) {
 			if err != nil {
 				p.reportMissedStep(step, err)
 			} else {
-				open[m.step] = f
+				inForce[m.step] = f
 			}
 		}
-		if due && step.awaits == Recovered && len(open) == 0 && p.Enough != nil && (i+1 == len(moments) || p.Enough()) {
-			dropCues()
+		if due && step.awaits == Recovered && len(inForce) == 0 && p.Enough != nil && (i+1 == len(boundaries) || p.Enough()) {
+			stopAwaitingEvents()
 			break
 		}
 	}
-	for _, f := range open {
+	for _, f := range inForce {
 		<-ctx.Done()
 		wait.Go(p.endFault(ctx, f))
 	}
@@ -88,10 +88,10 @@ func (p *injector) runScript(ctx context.Context) {
 
 // runTriggeredStep carries out a step that waits for an event. It delays no other step. It is left out if
 // wanted is over first.
-func (p *injector) runTriggeredStep(ctx, wanted context.Context, step Step) {
+func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
 	waiting, cancel := context.WithTimeout(ctx, cmp.Or(step.event.timeout, maxScriptTime))
 	defer cancel()
-	defer context.AfterFunc(wanted, cancel)()
+	defer context.AfterFunc(eventsCtx, cancel)()
 	node, release, err := p.awaitEvent(waiting, step.event)
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return // the line allows that

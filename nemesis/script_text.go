@@ -88,12 +88,12 @@ func (w *lineWords) next() (word string) {
 }
 
 // parseTimeClause reads a word and the time after it.
-func (w *lineWords) parseTimeClause(least time.Duration) (time.Duration, error) {
-	after := w.next()
+func (w *lineWords) parseTimeClause(minimum time.Duration) (time.Duration, error) {
+	keyword := w.next()
 	word := w.next()
 	d, err := time.ParseDuration(word)
-	if err != nil || d < least || d > maxScriptTime {
-		return 0, fmt.Errorf("expected a time such as 3s or 500ms after %q, found %.40q", after, word)
+	if err != nil || d < minimum || d > maxScriptTime {
+		return 0, fmt.Errorf("expected a time such as 3s or 500ms after %q, found %.40q", keyword, word)
 	}
 	return d, nil
 }
@@ -163,12 +163,12 @@ func (s Step) checkShape(shape systems.Shape) error {
 		return err
 	}
 	for i, word := range s.nodes {
-		switch rank, isRole := parseRank(word); {
+		switch rank, isRelative := parseRank(word); {
 		case slices.Contains(s.nodes[:i], word):
 			return fmt.Errorf("%.40s is named twice", word)
-		case isRole && shape.Leaderless:
+		case isRelative && shape.Leaderless:
 			return fmt.Errorf("the leader is not known; use the name of a node instead of %s", word)
-		case isRole && rank >= shape.Nodes:
+		case isRelative && rank >= shape.Nodes:
 			return fmt.Errorf("%s needs at least %d nodes, the cluster has %d", word, rank+1, shape.Nodes)
 		}
 	}

@@ -41,16 +41,16 @@ func standbysNeeded(s systems.Shape) error {
 }
 
 func cutOffStandbys(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	leads, err := a.leader(ctx)
+	leaderName, err := a.leader(ctx)
 	if err != nil {
 		return Disruption{}, err
 	}
-	standbys := without(others(c, leads), a.spared...)
+	standbys := without(others(c, leaderName), a.spared...)
 	if len(standbys) == 0 {
 		return Disruption{}, errNoTarget
 	}
 	d := isolateNodes(c, actionArgs{nodes: standbys})
-	d.What = "all instances but the leader " + leads + " are cut off, to outlast their leases; then the leader is killed"
+	d.What = "all instances but the leader " + leaderName + " are cut off, to outlast their leases; then the leader is killed"
 	return d, nil
 }
 
@@ -85,8 +85,8 @@ func (s *Succession) timeToOutlastLease() time.Duration {
 // replaced, but no longer than the cut lasted.
 func (p *injector) killLeaderAfter(ctx context.Context, cut *activeFault) {
 	if p.Script == nil { // a script's clock stands meanwhile
-		stood := p.clockStoppedFor
-		defer func() { p.clockStoppedFor = stood + time.Since(cut.endedAt) }()
+		stoppedBefore := p.clockStoppedFor
+		defer func() { p.clockStoppedFor = stoppedBefore + time.Since(cut.endedAt) }()
 	}
 	if cut.failedToBegin || !sleepUntil(ctx, time.Now().Add(reconnectTime)) {
 		return

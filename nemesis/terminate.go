@@ -65,7 +65,7 @@ func terminateNodes(c systems.Cluster, h actionArgs) Disruption {
 		shutdownTimeouts: func() []*systems.ShutdownTimeoutError { return timeouts },
 	}
 	// Kubernetes shuts a server down by deleting its pod.
-	return d.adjustForKubernetes(c, func(back systems.Comeback) bool { return back.DeleteWipes })
+	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
 
 // reportShutdownTimeouts tells the history and the caller which targets of a fault had to be killed.

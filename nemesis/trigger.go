@@ -107,12 +107,12 @@ func (e *Elections) awaitElection(ctx context.Context, nodes []string, nth int) 
 }
 
 // awaitLogLine returns the node that logs the nth matching line from now on.
-func awaitLogLine(ctx context.Context, nodes []string, log func(node string) string, sign *regexp.Regexp, nth int) (string, error) {
+func awaitLogLine(ctx context.Context, nodes []string, log func(node string) string, pattern *regexp.Regexp, nth int) (string, error) {
 	if log == nil {
 		return "", errors.New("the nodes' logs are not known")
 	}
 	logs := make([]*bufio.Reader, len(nodes))
-	begun := make([]string, len(nodes))
+	partialLines := make([]string, len(nodes))
 	for i, node := range nodes {
 		f, err := os.Open(log(node))
 		if err != nil {
@@ -128,16 +128,16 @@ func awaitLogLine(ctx context.Context, nodes []string, log func(node string) str
 		for i, node := range nodes {
 			for {
 				text, err := logs[i].ReadString('\n')
-				begun[i] += text
+				partialLines[i] += text
 				if err != nil {
 					break
 				}
-				if sign.MatchString(begun[i][:len(begun[i])-1]) {
+				if pattern.MatchString(partialLines[i][:len(partialLines[i])-1]) {
 					if nth--; nth == 0 {
 						return node, nil
 					}
 				}
-				begun[i] = ""
+				partialLines[i] = ""
 			}
 		}
 	}

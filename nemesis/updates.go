@@ -76,7 +76,7 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 		return Disruption{}, errNoTarget
 	}
 	by := can.Updates().By
-	var set interceptors
+	var installed interceptors
 	return Disruption{
 		Targets: brokers,
 		What:    u.describe(by, controller, brokers),
@@ -87,12 +87,12 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 					l = link{broker, controller}
 				}
 				what := systems.Catch{Pattern: can.UpdatePattern(controller, broker), Drop: u.drops}
-				err = cmp.Or(err, set.add(catch(l.from, l.to, what)))
+				err = cmp.Or(err, installed.add(catch(l.from, l.to, what)))
 			}
 			return err
 		},
-		NoEffect: func() string { return set.noEffectReason("no update was seen on the link") },
-		End:      set.release,
+		NoEffect: func() string { return installed.noEffectReason("no update was seen on the link") },
+		End:      installed.release,
 	}, nil
 }
 

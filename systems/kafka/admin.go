@@ -26,9 +26,9 @@ func (a *admin) request(ctx context.Context, q kmsg.Request) (_ kmsg.Response, e
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.client == nil {
-		patience := a.access.scaleTimeout(connectTimeout)
-		a.client, err = kgo.NewClient(append(a.access.options(patience), kgo.SeedBrokers(a.seeds...), kgo.ConnIdleTimeout(adminIdleTimeout),
-			kgo.RequestTimeoutOverhead(patience), kgo.RequestRetries(2), kgo.RetryTimeout(a.access.scaleTimeout(askTimeout)))...)
+		timeout := a.access.scaleTimeout(connectTimeout)
+		a.client, err = kgo.NewClient(append(a.access.options(timeout), kgo.SeedBrokers(a.seeds...), kgo.ConnIdleTimeout(adminIdleTimeout),
+			kgo.RequestTimeoutOverhead(timeout), kgo.RequestRetries(2), kgo.RetryTimeout(a.access.scaleTimeout(askTimeout)))...)
 		if err != nil {
 			return nil, err
 		}

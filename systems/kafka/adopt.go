@@ -201,14 +201,14 @@ func (q *adoptedQuorum) readQuorumStateFiles(ctx context.Context) (latest quorum
 
 // requestQuorumState asks a broker, where files are unreadable as in pods without faults. The files come first,
 // since a broker passes this request on to a controller that may be cut off, and holds up those of clients.
-func (q *adoptedQuorum) requestQuorumState(ctx context.Context, unreadable error) (quorumState, error) {
+func (q *adoptedQuorum) requestQuorumState(ctx context.Context, readErr error) (quorumState, error) {
 	ids := slices.Sorted(maps.Keys(q.at))
 	b := q.broker(ids[q.failedRequests.Load()%int64(len(ids))])
 	defer b.Close()
 	p, err := b.describeQuorum(ctx)
 	if err != nil {
 		q.failedRequests.Add(1)
-		return quorumState{}, errors.Join(fmt.Errorf("%s does not name the leader of the quorum: %w", b.to, err), unreadable)
+		return quorumState{}, errors.Join(fmt.Errorf("%s does not name the leader of the quorum: %w", b.to, err), readErr)
 	}
 	return quorumState{LeaderID: int64(p.LeaderID), LeaderEpoch: int64(p.LeaderEpoch)}, nil
 }

@@ -11,7 +11,7 @@ import (
 func narrowByEnvironments(shape systems.Shape, environments []map[string]string) systems.Shape {
 	var roles systems.RoleSizes
 	var withZooKeeper, voters int
-	isEncrypted := true
+	allUseTLS := true
 	for _, environment := range environments {
 		config := configFromEnvironment(environment)
 		processRoles := splitSetting(config["process.roles"])
@@ -26,10 +26,10 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 				}
 			}
 			voters = max(voters, len(splitSetting(config["controller.quorum.voters"])))
-			isEncrypted = isEncrypted && usesTLS(controllerSecurity(config))
+			allUseTLS = allUseTLS && usesTLS(controllerSecurity(config))
 		case config["zookeeper.connect"] != "":
 			withZooKeeper++
-			isEncrypted = isEncrypted && encryptsPushes(config)
+			allUseTLS = allUseTLS && encryptsPushes(config)
 		default:
 			return shape
 		}
@@ -47,7 +47,7 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 	shape.Nodes = nodes
 	shape.Roles = roles
 	shape.Pushed = roles.Brokers
-	if isEncrypted {
+	if allUseTLS {
 		shape.Updates.WhyHidden = hiddenByTLS
 	}
 	return shape

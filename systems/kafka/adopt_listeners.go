@@ -60,14 +60,14 @@ func probeListener(ctx context.Context, access *Access, address string) (listene
 	if err != nil {
 		return listenerInfo{}, access.explainBrokerFailure(ctx, address, err)
 	}
-	g := listenerInfo{advertised: map[int32]string{}}
+	info := listenerInfo{advertised: map[int32]string{}}
 	for _, other := range r.Brokers {
-		g.advertised[other.NodeID] = net.JoinHostPort(other.Host, strconv.Itoa(int(other.Port)))
+		info.advertised[other.NodeID] = net.JoinHostPort(other.Host, strconv.Itoa(int(other.Port)))
 	}
 	if secure, ok := b.lastUsed.Conn.(*tls.Conn); ok {
-		g.certificate = secure.ConnectionState().PeerCertificates[0]
+		info.certificate = secure.ConnectionState().PeerCertificates[0]
 	}
-	return g, nil
+	return info, nil
 }
 
 // checkServesClients returns nil if a broker's listener accepts the clients.
@@ -76,7 +76,7 @@ func (k *Existing) checkServesClients(ctx context.Context, address string) error
 	if err != nil {
 		return err
 	}
-	g, err := probeListener(ctx, access.nameless(), address)
+	info, err := probeListener(ctx, access.nameless(), address)
 	if err != nil {
 		return err
 	}
@@ -85,18 +85,18 @@ func (k *Existing) checkServesClients(ctx context.Context, address string) error
 	if k.greetings == nil {
 		k.greetings = map[string]listenerInfo{}
 	}
-	k.greetings[address] = g
+	k.greetings[address] = info
 	return nil
 }
 
 // takeListenerInfo returns the greeting that serves has just got at an address, or else a new one.
 func (k *Existing) takeListenerInfo(ctx context.Context, access *Access, address string) (listenerInfo, error) {
 	k.mu.Lock()
-	g, known := k.greetings[address]
+	info, known := k.greetings[address]
 	delete(k.greetings, address)
 	k.mu.Unlock()
 	if known {
-		return g, nil
+		return info, nil
 	}
 	return probeListener(ctx, access.nameless(), address)
 }
@@ -108,24 +108,24 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 	if err != nil {
 		return err
 	}
-	g, err := k.takeListenerInfo(ctx, access, address)
+	info, err := k.takeListenerInfo(ctx, access, address)
 	if err != nil {
 		return err
 	}
-	if len(g.advertised) == 0 {
+	if len(info.advertised) == 0 {
 		return errors.New("the broker has not joined its cluster")
 	}
-	all := slices.Sorted(maps.Values(g.advertised))
+	all := slices.Sorted(maps.Values(info.advertised))
 	own := slices.DeleteFunc(slices.Clone(all), func(at string) bool { return site.Locate(at) != container })
 	if len(own) != 1 {
 		return fmt.Errorf("its listener advertises %s, of which %d lead to this container instead of one; in advertised.listeners, give each broker the name of its container, or localhost and its published port",
 			strings.Join(all, ", "), len(own))
 	}
-	if way, _ := site.Reach(own[0]); way != address {
+	if route, _ := site.Reach(own[0]); route != address {
 		_, err = probeListener(ctx, access.within(site), own[0])
 	} else if access.tls != access.anyName {
 		host, _, _ := net.SplitHostPort(own[0])
-		err = explainCertificate(verifyName(*g.certificate, host))
+		err = explainCertificate(verifyName(*info.certificate, host))
 	}
 	if err != nil {
 		return fmt.Errorf("at %s, which it advertises: %w", own[0], err)
@@ -136,27 +136,27 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 // findCommonListener returns the addresses of the brokers, by their ids, and the node that has
 // told them. The nodes may have been found at different listeners, so it chooses the one that leads to most
 // containers. The names in certificates are not checked.
-func findCommonListener(ctx context.Context, access *Access, site systems.Site) (best map[int32]string, toldBy string, err error) {
-	most := 0
+func findCommonListener(ctx context.Context, access *Access, site systems.Site) (best map[int32]string, reportedBy string, err error) {
+	bestCount := 0
 	for _, node := range site.Nodes() {
-		g, failed := probeListener(ctx, access.nameless(), site.ClientAddr(node))
-		err = cmp.Or(err, failed)
+		info, probeErr := probeListener(ctx, access.nameless(), site.ClientAddr(node))
+		err = cmp.Or(err, probeErr)
 		containers := map[string]bool{}
-		for _, at := range g.advertised {
+		for _, at := range info.advertised {
 			containers[site.Locate(at)] = true
 		}
 		delete(containers, "")
-		if len(containers) > most {
-			best = g.advertised
-			toldBy = node
-			most = len(containers)
+		if len(containers) > bestCount {
+			best = info.advertised
+			reportedBy = node
+			bestCount = len(containers)
 		}
-		if most >= len(site.Nodes()) {
+		if bestCount >= len(site.Nodes()) {
 			break
 		}
 	}
 	if best == nil {
 		return nil, "", cmp.Or(err, errors.New("no broker advertises an address of its container"))
 	}
-	return best, toldBy, nil
+	return best, reportedBy, nil
 }

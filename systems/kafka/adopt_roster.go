@@ -28,35 +28,35 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	if err != nil {
 		return nil, err
 	}
-	var all []systems.RosterEntry
-	asked := int32(-1)
+	var members []systems.RosterEntry
+	queriedID := int32(-1)
 	for _, id := range slices.Sorted(maps.Keys(advertised)) {
-		all = append(all, systems.RosterEntry{Name: fmt.Sprint("broker ", id), Role: "broker", Addresses: []string{advertised[id]}, Node: true})
+		members = append(members, systems.RosterEntry{Name: fmt.Sprint("broker ", id), Role: "broker", Addresses: []string{advertised[id]}, Node: true})
 		if site.Locate(advertised[id]) == node {
-			asked = id
+			queriedID = id
 		}
 	}
 	b := brokerAt(access, site.ClientAddr(node))
 	defer b.Close()
-	config, err := b.describeConfig(ctx, asked)
+	config, err := b.describeConfig(ctx, queriedID)
 	if isPermanentRefusal(err) { // the containers that the brokers have dialled have to do
-		return all, nil
+		return members, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the settings of broker %d: %w", asked, err)
+		return nil, fmt.Errorf("the settings of broker %d: %w", queriedID, err)
 	}
 	if config["process.roles"] == "" {
 		for _, address := range systems.Spread(site, zooKeeperAddresses(config)...) {
-			all = append(all, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
+			members = append(members, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
 		}
-		return all, nil
+		return members, nil
 	}
 	voters := b.voterAddresses(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
 		// A controller that is also a broker has one id for both.
-		all = append(all, systems.RosterEntry{Name: fmt.Sprint("controller ", id), Role: "controller", Addresses: []string{voters[id]}, Container: site.Locate(advertised[id])})
+		members = append(members, systems.RosterEntry{Name: fmt.Sprint("controller ", id), Role: "controller", Addresses: []string{voters[id]}, Container: site.Locate(advertised[id])})
 	}
-	return all, nil
+	return members, nil
 }
 
 // describeConfig returns the settings of the broker, which has an id.
@@ -69,9 +69,9 @@ func (b *broker) describeConfig(ctx context.Context, id int32, only ...string) (
 		return nil, err
 	}
 	config := map[string]string{}
-	for _, of := range r.Resources {
-		err = kerr.ErrorForCode(of.ErrorCode)
-		for _, c := range of.Configs {
+	for _, resource := range r.Resources {
+		err = kerr.ErrorForCode(resource.ErrorCode)
+		for _, c := range resource.Configs {
 			if c.Value != nil {
 				config[c.Name] = *c.Value
 			}

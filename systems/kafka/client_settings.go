@@ -44,26 +44,26 @@ func (s clientSettings) parseProperties(file []byte) error {
 	if err != nil || bytes.Contains(text, []byte{0}) {
 		return errors.New("expected a text file with key=value on each line")
 	}
-	marked := !bytes.Equal(text, file) // it names its encoding
-	whole := ""
+	hasByteOrderMark := !bytes.Equal(text, file) // it names its encoding
+	logicalLine := ""
 	for i, line := range append(lineEnd.Split(string(text), -1), "") {
 		line = strings.TrimLeft(line, " \t\f")
 		switch {
-		case whole == "" && (line == "" || line[0] == '#' || line[0] == '!'):
+		case logicalLine == "" && (line == "" || line[0] == '#' || line[0] == '!'):
 			continue
-		case (whole != "" && securitySettingStart.MatchString(line) && !strings.HasPrefix(whole, jaasConfig)) || (whole != "" && strings.HasPrefix(line, "security.protocol")):
+		case (logicalLine != "" && securitySettingStart.MatchString(line) && !strings.HasPrefix(logicalLine, jaasConfig)) || (logicalLine != "" && strings.HasPrefix(line, "security.protocol")):
 			return fmt.Errorf(`line %d ends in \, which makes %s a part of its value: remove it, or write \\`, i, firstWord.FindString(line))
 		case (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1:
-			whole += line[:len(line)-1]
+			logicalLine += line[:len(line)-1]
 			continue
 		}
-		whole += line
+		logicalLine += line
 		// Java reads Latin-1, and librdkafka UTF-8. Only Java has JAAS.
-		if !utf8.ValidString(whole) || (!marked && strings.HasPrefix(whole, jaasConfig)) {
-			whole, _ = charmap.ISO8859_1.NewDecoder().String(whole) // every byte has a meaning
+		if !utf8.ValidString(logicalLine) || (!hasByteOrderMark && strings.HasPrefix(logicalLine, jaasConfig)) {
+			logicalLine, _ = charmap.ISO8859_1.NewDecoder().String(logicalLine) // every byte has a meaning
 		}
 		loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
-		p, err := loader.LoadBytes([]byte(propertyEscape.ReplaceAllStringFunc(whole, joinSurrogates)))
+		p, err := loader.LoadBytes([]byte(propertyEscape.ReplaceAllStringFunc(logicalLine, joinSurrogates)))
 		if err != nil { // which may quote the value
 			return fmt.Errorf(`line %d: expected key=value, with four hexadecimal digits after each \u; write \\ for a backslash`, i+1)
 		}
@@ -73,7 +73,7 @@ func (s clientSettings) parseProperties(file []byte) error {
 			}
 			s[name] = strings.TrimFunc(value, func(r rune) bool { return r <= ' ' }) // as Kafka does
 		}
-		whole = ""
+		logicalLine = ""
 	}
 	return nil
 }

@@ -33,12 +33,12 @@ func (c *connection) receiveResponses() {
 	defer close(c.responses)
 	r := bufio.NewReader(c)
 	for {
-		answer, err := protocol.ReadFrame(r, maxResponseSize)
+		response, err := protocol.ReadFrame(r, maxResponseSize)
 		if err != nil {
 			return
 		}
 		select {
-		case c.responses <- answer:
+		case c.responses <- response:
 		default:
 			return // two answers to one request
 		}
@@ -98,9 +98,9 @@ func (cs *connections) sharesPool() bool { return cs.access != nil && cs.access.
 func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byte, timeout time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, protocol.ErrTimeout)
 	defer cancel()
-	if over := cs.timedOutRequests[to]; over != nil { // so that a client occupies only one connection to a broker
+	if finished := cs.timedOutRequests[to]; finished != nil { // so that a client occupies only one connection to a broker
 		select {
-		case <-over:
+		case <-finished:
 		case <-ctx.Done():
 		}
 	}
@@ -114,13 +114,13 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 		return nil, err
 	}
 	select {
-	case answer, open := <-c.responses:
+	case response, open := <-c.responses:
 		if !open {
 			return nil, protocol.ErrReset
 		}
 		cs.lastUsed = c
 		cs.pool.put(c)
-		return answer, nil
+		return response, nil
 	case <-ctx.Done():
 	}
 	if cs.access.secured() {

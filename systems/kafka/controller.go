@@ -50,10 +50,10 @@ func (c *Cluster) controllerFromZooKeeper(ctx context.Context) (string, int64, e
 	if err != nil {
 		return "", 0, err
 	}
-	number := values[0]
+	epochText := values[0]
 	data := values[1]
 	var controller struct{ BrokerID int }
-	epoch, err := strconv.ParseInt(string(number), 10, 64)
+	epoch, err := strconv.ParseInt(string(epochText), 10, 64)
 	if err = errors.Join(err, json.Unmarshal(data, &controller)); err != nil {
 		return "", 0, fmt.Errorf("the controller in ZooKeeper: %w", err)
 	}
@@ -66,13 +66,13 @@ func (c *Cluster) readZnodes(ctx context.Context, paths ...string) (values [][]b
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	servers := c.store.Nodes()
-	turn := c.unanswered.Load()
+	failures := c.unanswered.Load()
 	defer func() {
 		if err != nil {
-			c.unanswered.CompareAndSwap(turn, turn+1)
+			c.unanswered.CompareAndSwap(failures, failures+1)
 		}
 	}()
-	s, err := zookeeper.OpenSession([]string{c.store.ClientAddr(servers[turn%int64(len(servers))])}, nil, askTimeout, nil)
+	s, err := zookeeper.OpenSession([]string{c.store.ClientAddr(servers[failures%int64(len(servers))])}, nil, askTimeout, nil)
 	if err != nil {
 		return nil, err
 	}

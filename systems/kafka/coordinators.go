@@ -67,22 +67,22 @@ func (e tooFewBrokersError) Error() string { return string(e) }
 func (e *existing) awaitCoordinator(ctx context.Context, c coordinatorKind, config map[string]string) error {
 	brokers := len(e.at)
 	advice := fmt.Sprintf("set %s=%d in the brokers", c.factorSetting, brokers)
-	factor, unknown := strconv.Atoi(config[c.factorSetting])
-	if unknown == nil && factor > brokers {
+	factor, parseErr := strconv.Atoi(config[c.factorSetting])
+	if parseErr == nil && factor > brokers {
 		err := c.checkExists(ctx, e.request) // the topic may be from a time with more brokers
 		if errors.Is(err, kerr.CoordinatorNotAvailable) {
 			return tooFewBrokersError(fmt.Sprintf("the topic for %s needs %d brokers, and the cluster has %d; %s", c.subject, factor, brokers, advice))
 		}
 	}
-	inDoubt := unknown != nil && brokers < defaultReplicationFactor
-	patience := coordinatorTimeout
-	if inDoubt {
-		patience = e.access.scaleTimeout(smallClusterTimeout)
+	mayBeTooSmall := parseErr != nil && brokers < defaultReplicationFactor
+	timeout := coordinatorTimeout
+	if mayBeTooSmall {
+		timeout = e.access.scaleTimeout(smallClusterTimeout)
 	}
-	patient, cancel := context.WithTimeout(ctx, patience)
+	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := c.awaitExists(patient, e, e.request)
-	if inDoubt && ctx.Err() == nil && errors.Is(err, kerr.CoordinatorNotAvailable) {
+	err := c.awaitExists(waitCtx, e, e.request)
+	if mayBeTooSmall && ctx.Err() == nil && errors.Is(err, kerr.CoordinatorNotAvailable) {
 		return tooFewBrokersError(fmt.Sprintf("the topic for %s needs %d brokers by default, and the cluster has %d; %s", c.subject, defaultReplicationFactor, brokers, advice))
 	}
 	return err
@@ -94,14 +94,14 @@ func (t *ownTopic) awaitCoordinators(ctx context.Context) error {
 	e := t.cluster
 	config, _ := e.config(ctx, slices.Min(slices.Collect(maps.Keys(e.at)))) // the user may lack the permission
 	err := e.awaitCoordinator(ctx, groupCoordinator, config)
-	lacking := "groups and transactions" // which commit the offsets of a group
+	untested := "groups and transactions" // which commit the offsets of a group
 	t.noGroups = err != nil
 	if err == nil {
 		t.groups = []string{t.group(systems.GroupMember), t.group(systems.Transactor)}
 	}
 	if err == nil && t.settings.Transactions == "true" {
 		err = e.awaitCoordinator(ctx, transactionCoordinator, config)
-		lacking = "transactions"
+		untested = "transactions"
 	}
 	if _, tooFew := errors.AsType[tooFewBrokersError](err); !tooFew {
 		return err
@@ -110,6 +110,6 @@ func (t *ownTopic) awaitCoordinators(ctx context.Context) error {
 		return fmt.Errorf("--transactions true: %w", err)
 	}
 	t.settings.Transactions = "false"
-	t.leftOut = fmt.Sprintf("%s were not tested: %v", lacking, err)
+	t.leftOut = fmt.Sprintf("%s were not tested: %v", untested, err)
 	return nil
 }

@@ -36,13 +36,13 @@ var releaseVersion = regexp.MustCompile(`^\d+(\.\d+)+$`)
 // Get downloads the jars of a Kafka that supports the mode into the cache that Find searches,
 // unless they are there. say is called before anything that takes a while.
 func Get(ctx context.Context, mode Mode, say func(string)) error {
-	usual := defaultReleases[mode]
-	version := cmp.Or(os.Getenv(usual.variable), usual.version)
+	defaults := defaultReleases[mode]
+	version := cmp.Or(os.Getenv(defaults.variable), defaults.version)
 	if !releaseVersion.MatchString(version) || !has(version, mode) || usualMode(version) != mode {
-		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", usual.variable, version, mode, usual.version)
+		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", defaults.variable, version, mode, defaults.version)
 	}
 	if _, err := GetVersion(ctx, mode, version, say); err != nil {
-		return fmt.Errorf("%w\n%s chooses another version, and KAFKA_HOME an unpacked release", err, usual.variable)
+		return fmt.Errorf("%w\n%s chooses another version, and KAFKA_HOME an unpacked release", err, defaults.variable)
 	}
 	return nil
 }
@@ -73,17 +73,17 @@ func cachedJars(version string) (release.Jars, error) {
 	if err != nil {
 		return release.Jars{}, err
 	}
-	usual := defaultReleases[usualMode(version)]
+	defaults := defaultReleases[usualMode(version)]
 	jars := release.Jars{
 		Title: "Kafka " + version, Folder: filepath.Join(cache, "stalemate", "kafka-"+version, "libs"),
 		Roots: []packages.Artifact{
 			{Group: "org.apache.kafka", Name: "kafka_2.13", Version: version},
 			{Group: "org.apache.kafka", Name: "kafka-tools", Version: version},
-			usual.logging,
+			defaults.logging,
 		},
 	}
-	if version == usual.version {
-		jars.Pins = usual.pins
+	if version == defaults.version {
+		jars.Pins = defaults.pins
 	}
 	return jars, nil
 }

@@ -33,24 +33,24 @@ type handshakeLimiter struct {
 }
 
 // semaphoreFor returns those with one broker.
-func (h *handshakeLimiter) semaphoreFor(address string, most int) chan struct{} {
+func (h *handshakeLimiter) semaphoreFor(address string, limit int) chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.semaphores == nil {
 		h.semaphores = map[string]chan struct{}{}
 	}
-	if cap(h.semaphores[address]) != most { // the first are from before the pace was known
-		h.semaphores[address] = make(chan struct{}, most)
+	if cap(h.semaphores[address]) != limit { // the first are from before the pace was known
+		h.semaphores[address] = make(chan struct{}, limit)
 	}
 	return h.semaphores[address]
 }
 
 // startTLS begins TLS on a connection to the broker that advertises an address.
 func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
-	running := a.handshakes.semaphoreFor(address, a.maxConcurrentHandshakes())
+	semaphore := a.handshakes.semaphoreFor(address, a.maxConcurrentHandshakes())
 	select {
-	case running <- struct{}{}:
-		defer func() { <-running }()
+	case semaphore <- struct{}{}:
+		defer func() { <-semaphore }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -58,11 +58,11 @@ func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (n
 	config.ServerName, _, _ = net.SplitHostPort(address) // it was dialled
 	if !config.InsecureSkipVerify {
 		config.InsecureSkipVerify = true // the chain and the name are checked here instead
-		config.VerifyConnection = func(of tls.ConnectionState) error {
-			if err := a.anyName.VerifyConnection(of); err != nil {
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			if err := a.anyName.VerifyConnection(state); err != nil {
 				return err
 			}
-			return verifyName(*of.PeerCertificates[0], config.ServerName)
+			return verifyName(*state.PeerCertificates[0], config.ServerName)
 		}
 	}
 	secure := tls.Client(conn, config)

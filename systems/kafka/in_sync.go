@@ -26,11 +26,11 @@ func (c *Cluster) InSync(ctx context.Context, node string) error {
 	id := protocol.ID(node)
 	brokers := c.options.BrokerIDs()
 	isBroker := slices.Contains(brokers, id)
-	asked := id
+	queried := id
 	if !isBroker {
-		asked = brokers[0]
+		queried = brokers[0]
 	}
-	b := &broker{newRequests(c.addresses(), nil, "admin"), asked, askTimeout}
+	b := &broker{newRequests(c.addresses(), nil, "admin"), queried, askTimeout}
 	defer b.Close()
 	if isBroker {
 		return b.checkOwnReplicas(ctx)
@@ -50,10 +50,10 @@ func (a *adopted) InSync(ctx context.Context, node string) error {
 
 func (a *adopted) checkNodeInSync(ctx context.Context, number int32) error {
 	brokers := slices.Sorted(maps.Keys(a.at))
-	own := slices.IndexFunc(brokers, func(id protocol.ID) bool { return id.Number() == number })
-	b := a.broker(brokers[max(own, 0)]) // any broker can be asked about a controller
+	brokerIndex := slices.IndexFunc(brokers, func(id protocol.ID) bool { return id.Number() == number })
+	b := a.broker(brokers[max(brokerIndex, 0)]) // any broker can be asked about a controller
 	defer b.Close()
-	if own >= 0 {
+	if brokerIndex >= 0 {
 		if err := b.checkOwnReplicas(ctx); err != nil {
 			return err
 		}

@@ -46,9 +46,9 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 		if err != nil {
 			return err
 		}
-		for _, of := range r.(*kmsg.DescribeConfigsResponse).Resources {
-			err = denied(kerr.ErrorForCode(of.ErrorCode))
-			for _, c := range of.Configs {
+		for _, resource := range r.(*kmsg.DescribeConfigsResponse).Resources {
+			err = denied(kerr.ErrorForCode(resource.ErrorCode))
+			for _, c := range resource.Configs {
 				if c.Name == minInSyncSetting && c.Value != nil {
 					value = *c.Value
 				}
@@ -61,10 +61,10 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 
 // Remarks reports the settings in force.
 func (t *ownTopic) Remarks() []string {
-	from := map[bool]string{true: "from the cluster", false: "from a flag"}
+	originIfInherited := map[bool]string{true: "from the cluster", false: "from a flag"}
 	o := &t.cluster.options
 	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s=%s (%s) and %s=%s (%s)", t.cluster.copies(),
-		minInSyncSetting, cmp.Or(t.minInSync, "unknown"), from[o.MinInSync == 0], uncleanElectionSetting, cmp.Or(t.cluster.unclean, "unknown"), from[o.UncleanElection == ""])}
+		minInSyncSetting, cmp.Or(t.minInSync, "unknown"), originIfInherited[o.MinInSync == 0], uncleanElectionSetting, cmp.Or(t.cluster.unclean, "unknown"), originIfInherited[o.UncleanElection == ""])}
 	if t.cluster.unclean == "true" && o.UncleanElection == "" {
 		remarks = append(remarks, uncleanAdvice)
 	}

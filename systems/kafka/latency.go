@@ -29,11 +29,11 @@ func (p brokerLatency) slowerOf(other brokerLatency) brokerLatency {
 }
 
 // scaleTimeout returns a limit that is usual for a cluster nearby, or a longer one if the brokers are slow.
-func (a *Access) scaleTimeout(usual time.Duration) time.Duration {
+func (a *Access) scaleTimeout(timeout time.Duration) time.Duration {
 	if a == nil {
-		return usual
+		return timeout
 	}
-	return max(usual, 3*a.pace.readTimeout())
+	return max(timeout, 3*a.pace.readTimeout())
 }
 
 // measureLatency returns the pace of a broker, and the requests that it supports.

@@ -45,25 +45,25 @@ func newLeaderWatch(l *logs) *leaderWatch {
 
 // currentLeaders returns the leader of each partition. It fails if no broker answers.
 func (w *leaderWatch) currentLeaders(ctx context.Context) ([]systems.Leader, error) {
-	answers, asked := w.queryBrokers(context.WithoutCancel(ctx))
-	var enough <-chan time.Time // nil until a broker has answered
-	failed := errors.New("no broker says who leads")
-	for asked > 0 {
+	results, outstanding := w.queryBrokers(context.WithoutCancel(ctx))
+	var stopWaiting <-chan time.Time // nil until a broker has answered
+	errs := errors.New("no broker says who leads")
+	for outstanding > 0 {
 		select {
-		case err := <-answers:
-			asked--
-			failed = errors.Join(failed, err)
-			if err == nil && enough == nil {
-				enough = time.After(slowBrokerTimeout)
+		case err := <-results:
+			outstanding--
+			errs = errors.Join(errs, err)
+			if err == nil && stopWaiting == nil {
+				stopWaiting = time.After(slowBrokerTimeout)
 			}
-		case <-enough:
-			asked = 0
+		case <-stopWaiting:
+			outstanding = 0
 		case <-ctx.Done():
-			asked = 0
+			outstanding = 0
 		}
 	}
-	if enough == nil {
-		return nil, errors.Join(failed, ctx.Err())
+	if stopWaiting == nil {
+		return nil, errors.Join(errs, ctx.Err())
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -71,16 +71,16 @@ func (w *leaderWatch) currentLeaders(ctx context.Context) ([]systems.Leader, err
 }
 
 // queryBrokers asks the brokers that are not busy. An answer counts even if it comes late.
-func (w *leaderWatch) queryBrokers(ctx context.Context) (_ <-chan error, asked int) {
+func (w *leaderWatch) queryBrokers(ctx context.Context) (_ <-chan error, sent int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	answers := make(chan error, len(w.brokers))
+	results := make(chan error, len(w.brokers))
 	for id, b := range w.brokers {
 		if w.busy[id] {
 			continue
 		}
 		w.busy[id] = true
-		asked++
+		sent++
 		w.pending.Go(func() {
 			r, err := b.metadataOf(ctx, w.topic)
 			w.mu.Lock()
@@ -89,10 +89,10 @@ func (w *leaderWatch) queryBrokers(ctx context.Context) (_ <-chan error, asked i
 				w.mergeMetadata(r)
 			}
 			w.busy[id] = false
-			answers <- err
+			results <- err
 		})
 	}
-	return answers, asked
+	return results, sent
 }
 
 func (w *leaderWatch) mergeMetadata(r *kmsg.MetadataResponse) {

@@ -49,14 +49,14 @@ func (p *pool) take(ctx context.Context, access *Access, address string) (*conne
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	lent := p.enqueueWaiter(access, address)
+	waiter := p.enqueueWaiter(access, address)
 	select {
-	case l := <-lent:
-		return l.connection, l.err
+	case result := <-waiter:
+		return result.connection, result.err
 	case <-p.ctx.Done():
 		return nil, net.ErrClosed
 	case <-ctx.Done():
-		p.cancelWaiter(address, lent)
+		p.cancelWaiter(address, waiter)
 		return nil, context.Cause(ctx)
 	}
 }
@@ -69,45 +69,45 @@ func (p *pool) enqueueWaiter(access *Access, address string) chan connectionResu
 		p.brokers[address] = new(brokerPool)
 	}
 	s := p.brokers[address]
-	lent := make(chan connectionResult, 1)
-	s.waiting = append(s.waiting, lent)
+	waiter := make(chan connectionResult, 1)
+	s.waiting = append(s.waiting, waiter)
 	for len(s.idle) > 0 {
 		c := s.idle[len(s.idle)-1]
 		s.idle = s.idle[:len(s.idle)-1]
 		if !c.isClosed() && time.Since(c.idleSince) < idleTimeout {
 			s.deliver(connectionResult{connection: c})
-			return lent
+			return waiter
 		}
 		_ = c.Close() // it carries nothing
 	}
 	p.dialForWaiters(access, address)
-	return lent
+	return waiter
 }
 
 // cancelWaiter undoes a request.
-func (p *pool) cancelWaiter(address string, lent chan connectionResult) {
+func (p *pool) cancelWaiter(address string, waiter chan connectionResult) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.brokers[address]
-	s.waiting = slices.DeleteFunc(s.waiting, func(other chan connectionResult) bool { return other == lent })
+	s.waiting = slices.DeleteFunc(s.waiting, func(other chan connectionResult) bool { return other == waiter })
 	select {
-	case l := <-lent:
-		if l.err == nil {
-			s.deliver(l)
+	case result := <-waiter:
+		if result.err == nil {
+			s.deliver(result)
 		}
 	default:
 	}
 }
 
 // deliver passes a loan to the oldest request, or keeps its connection.
-func (s *brokerPool) deliver(l connectionResult) {
+func (s *brokerPool) deliver(result connectionResult) {
 	switch {
 	case len(s.waiting) > 0:
-		s.waiting[0] <- l
+		s.waiting[0] <- result
 		s.waiting = s.waiting[1:]
-	case l.err == nil:
-		l.idleSince = time.Now()
-		s.idle = append(s.idle, l.connection)
+	case result.err == nil:
+		result.idleSince = time.Now()
+		s.idle = append(s.idle, result.connection)
 	}
 }
 
@@ -154,9 +154,9 @@ func (p *pool) put(c *connection) {
 // putWhenAnswered discards the answer that is due on a connection, and then takes it back. If none comes
 // within limit, it ends the connection. The result is closed after either.
 func (p *pool) putWhenAnswered(c *connection, limit time.Duration) <-chan struct{} {
-	over := make(chan struct{})
+	finished := make(chan struct{})
 	go func() {
-		defer close(over)
+		defer close(finished)
 		select {
 		case _, open := <-c.responses:
 			if open {
@@ -166,5 +166,5 @@ func (p *pool) putWhenAnswered(c *connection, limit time.Duration) <-chan struct
 			_ = c.Close() // it is given up
 		}
 	}()
-	return over
+	return finished
 }

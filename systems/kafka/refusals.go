@@ -60,10 +60,10 @@ func (a *Access) discoverRequirements(ctx context.Context, address string) (list
 
 func (a *Access) probeRequirements(ctx context.Context, address string, withTLS bool) (listenerRequirements, error) {
 	r := listenerRequirements{tls: withTLS}
-	stranger := &Access{site: a.site, handshakes: new(handshakeLimiter)}
+	anonymous := &Access{site: a.site, handshakes: new(handshakeLimiter)}
 	askedForCertificate := false
 	if withTLS {
-		stranger.tls = &tls.Config{
+		anonymous.tls = &tls.Config{
 			InsecureSkipVerify: true, // the answers only choose the advice
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 				askedForCertificate = true
@@ -75,7 +75,7 @@ func (a *Access) probeRequirements(ctx context.Context, address string, withTLS 
 		}
 	}
 	var supported kmsg.Response
-	conn, err := stranger.connect(ctx, address)
+	conn, err := anonymous.connect(ctx, address)
 	if err == nil {
 		defer conn.Close()
 		defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
@@ -110,23 +110,23 @@ func (a *Access) explainBrokerFailure(ctx context.Context, address string, err e
 
 // explainFailure is like explain. If allowController is set, the listener may belong to a controller.
 func (a *Access) explainFailure(ctx context.Context, address string, err error, allowController bool) error {
-	failed, _ := errors.AsType[*net.OpError](err)
-	if a == nil || ctx.Err() != nil || errors.Is(err, protocol.ErrTimeout) || (failed != nil && failed.Op == "dial") {
+	netErr, _ := errors.AsType[*net.OpError](err)
+	if a == nil || ctx.Err() != nil || errors.Is(err, protocol.ErrTimeout) || (netErr != nil && netErr.Op == "dial") {
 		return err
 	}
-	r, unknown := a.discoverRequirements(ctx, address)
-	if unknown == nil && r.isController && !allowController {
+	r, probeErr := a.discoverRequirements(ctx, address)
+	if probeErr == nil && r.isController && !allowController {
 		return errControllerListener
 	}
-	denied := explainCertificate(err)
-	if denied == nil && unknown == nil {
-		denied = a.checkRequirements(r)
+	refusal := explainCertificate(err)
+	if refusal == nil && probeErr == nil {
+		refusal = a.checkRequirements(r)
 	}
-	if denied != nil && r.needsOtherCertificate {
-		return unknownListenerError{denied}
+	if refusal != nil && r.needsOtherCertificate {
+		return unknownListenerError{refusal}
 	}
-	if denied != nil {
-		return denied
+	if refusal != nil {
+		return refusal
 	}
 	if rejected, ok := errors.AsType[rejectedLoginError](err); ok {
 		return a.explainLogin(rejected)

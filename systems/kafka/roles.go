@@ -62,11 +62,11 @@ func (a *adopted) StoreLeader(ctx context.Context) (leader string, err error) {
 	var newest zookeeper.Status
 	for name, advertised := range a.zooKeeperServers {
 		var status zookeeper.Status
-		address, failed := a.site.Reach(advertised)
-		if failed == nil {
-			status, failed = zookeeper.AskWithin(ctx, address, max(time.Second/2, 4*a.access.pace.roundTrip))
+		address, queryErr := a.site.Reach(advertised)
+		if queryErr == nil {
+			status, queryErr = zookeeper.AskWithin(ctx, address, max(time.Second/2, 4*a.access.pace.roundTrip))
 		}
-		err = errors.Join(err, failed)
+		err = errors.Join(err, queryErr)
 		if status.Leads() && status.Zxid >= newest.Zxid {
 			leader = name
 			newest = status

@@ -19,7 +19,7 @@ func (k *System) Software() []systems.Software {
 	find := func(ctx context.Context) (systems.Installed, error) {
 		in, err := Find(ctx, k.Mode, "", "")
 		found := systems.Installed{Version: in.Version, Where: in.Libs}
-		if usual, _ := zookeeper.FindJava(ctx, ""); err == nil && usual.Java != in.Java {
+		if defaultJava, _ := zookeeper.FindJava(ctx, ""); err == nil && defaultJava.Java != in.Java {
 			found.Note = fmt.Sprintf("needs Java %d, so it runs on %s", minJava(in.Version), in.Java)
 		}
 		return found, err

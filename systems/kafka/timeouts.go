@@ -30,10 +30,10 @@ func (t timeouts) moveTakeoverTime() time.Duration {
 // timeoutsFromConfig returns the timeouts in the settings of a broker. Those that it lacks have Kafka's defaults.
 // The session of KRaft is the controller's to decide, whose settings are taken to be the same.
 func timeoutsFromConfig(config map[string]string, mode Mode) timeouts {
-	setting := func(name string, usual time.Duration) time.Duration {
+	setting := func(name string, fallback time.Duration) time.Duration {
 		ms, err := strconv.ParseInt(config[name], 10, 32)
 		if err != nil || ms <= 0 {
-			return usual
+			return fallback
 		}
 		return time.Duration(ms) * time.Millisecond
 	}

@@ -27,27 +27,27 @@ type tokenSource struct {
 func (t *tokenSource) get(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	token := t.token
-	until := t.refreshAt
+	refreshAt := t.refreshAt
 	t.mu.Unlock()
-	if time.Now().Before(until) {
+	if time.Now().Before(refreshAt) {
 		return oauth.Auth{Token: token}, nil
 	}
-	got, err := t.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: forceJSONTransport{}}))
+	fresh, err := t.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: forceJSONTransport{}}))
 	// The answer and the URL may contain secrets.
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
 		err = errors.New(refused.Response.Status)
 		if code := refused.Response.StatusCode; code == http.StatusBadRequest || code == http.StatusUnauthorized { // RFC 6749, 5.2
 			err = rejectedLoginError("the server of tokens answers " + refused.Response.Status)
 		}
-	} else if whole := (*url.Error)(nil); errors.As(err, &whole) {
-		err = whole.Err
+	} else if urlErr := (*url.Error)(nil); errors.As(err, &urlErr) {
+		err = urlErr.Err
 	}
 	if err != nil {
 		return oauth.Auth{}, fmt.Errorf("sasl.oauthbearer.token.endpoint.url returned no token: %w", err)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.token, t.refreshAt = got.AccessToken, time.Now().Add(max(0, time.Until(got.Expiry))/2)
+	t.token, t.refreshAt = fresh.AccessToken, time.Now().Add(max(0, time.Until(fresh.Expiry))/2)
 	return oauth.Auth{Token: t.token}, nil
 }
 

@@ -119,17 +119,17 @@ func (a *topicAdmin) connect(id protocol.ID, timeout time.Duration) *broker {
 // broker that is cut off has an old view, and it would hold a request for the controller until the cut heals.
 func (a *topicAdmin) fetchViews(ctx context.Context) []brokerView {
 	views := make([]brokerView, len(a.addresses))
-	var asking sync.WaitGroup
+	var wait sync.WaitGroup
 	for i, id := range slices.Sorted(maps.Keys(a.addresses)) {
-		asking.Go(func() {
+		wait.Go(func() {
 			b := a.connect(id, askTimeout)
 			defer b.Close()
-			if answer, err := b.metadataOf(ctx, append(a.idleTopicNames(), a.clientsTopic)...); err == nil {
-				views[i] = brokerView{id, answer}
+			if response, err := b.metadataOf(ctx, append(a.idleTopicNames(), a.clientsTopic)...); err == nil {
+				views[i] = brokerView{id, response}
 			}
 		})
 	}
-	asking.Wait()
+	wait.Wait()
 	views = slices.DeleteFunc(views, func(v brokerView) bool { return v.MetadataResponse == nil })
 	listedBy := map[int32]int{}
 	for _, view := range views {

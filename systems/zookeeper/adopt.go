@@ -43,9 +43,9 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 		return nil, err
 	}
 	a := &adopted{Adopted: hosts, access: access}
-	patient, cancel := context.WithTimeout(ctx, roster.FormationTimeout)
+	waitCtx, cancel := context.WithTimeout(ctx, roster.FormationTimeout)
 	defer cancel()
-	roles, err := awaitRoles(patient, "one leader", a.queryRoles, Roles.AllServe, hosts.Died)
+	roles, err := awaitRoles(waitCtx, "one leader", a.queryRoles, Roles.AllServe, hosts.Died)
 	if err != nil {
 		return nil, fmt.Errorf("expected all servers of one ensemble: %w", err)
 	}

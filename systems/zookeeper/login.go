@@ -163,15 +163,15 @@ func (w rawConn) call(op int32, body []byte) ([]byte, error) {
 	if _, err := w.Write(withLength(append(request, body...))); err != nil {
 		return nil, err
 	}
-	answer, err := w.readPacket()
+	response, err := w.readPacket()
 	if err != nil {
 		return nil, err
 	}
-	switch int32(binary.BigEndian.Uint32(answer[responseHeaderSize-4:])) {
+	switch int32(binary.BigEndian.Uint32(response[responseHeaderSize-4:])) {
 	case codeLoginRequired, codeAuthFailed:
 		return nil, errLoginRequired
 	}
-	return answer[responseHeaderSize:], nil
+	return response[responseHeaderSize:], nil
 }
 
 func (w rawConn) logInWithDigest(access *systems.Credentials) error {
@@ -225,12 +225,12 @@ func (s *saslSocket) Read(b []byte) (int, error) {
 
 func (s *saslSocket) logIn() error {
 	w := rawConn{s.Conn}
-	grant, err := w.readPacket()
+	connectResponse, err := w.readPacket()
 	if err != nil {
 		return err
 	}
-	s.unread = io.MultiReader(bytes.NewReader(withLength(grant)), s.Conn)
-	if sessionID := binary.BigEndian.Uint64(grant[responseHeaderSize-8:]); sessionID == 0 { // the session has expired
+	s.unread = io.MultiReader(bytes.NewReader(withLength(connectResponse)), s.Conn)
+	if sessionID := binary.BigEndian.Uint64(connectResponse[responseHeaderSize-8:]); sessionID == 0 { // the session has expired
 		return nil
 	}
 	err = w.logInWithSASL(s.access)

@@ -19,13 +19,13 @@ type digestMD5 struct {
 var quotedDirective = regexp.MustCompile(`(\w+)="([^"]*)"`)
 
 func newDigestMD5(challenge, user, password string) digestMD5 {
-	told := map[string]string{}
+	directives := map[string]string{}
 	for _, match := range quotedDirective.FindAllStringSubmatch(challenge, -1) {
-		told[match[1]] = match[2]
+		directives[match[1]] = match[2]
 	}
 	return digestMD5{
-		user: user, password: password, realm: told["realm"], uri: "zookeeper/zk-sasl-md5",
-		serverNonce: told["nonce"], clientNonce: rand.Text(),
+		user: user, password: password, realm: directives["realm"], uri: "zookeeper/zk-sasl-md5",
+		serverNonce: directives["nonce"], clientNonce: rand.Text(),
 	}
 }
 

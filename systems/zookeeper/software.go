@@ -52,12 +52,12 @@ func describeJars(context.Context) (systems.Installed, error) {
 
 // getJars downloads the default version, unless the user has selected a ZooKeeper or a suitable one is installed.
 func getJars(ctx context.Context, say func(string)) error {
-	in, missing := FindJars("")
-	if os.Getenv("ZOOKEEPER_HOME") != "" || (missing == nil && in.isSuitable()) {
-		return missing
+	in, findErr := FindJars("")
+	if os.Getenv("ZOOKEEPER_HOME") != "" || (findErr == nil && in.isSuitable()) {
+		return findErr
 	}
 	_, err := getVersion(ctx, defaultVersion, "", say)
-	if err != nil && missing == nil && ctx.Err() == nil {
+	if err != nil && findErr == nil && ctx.Err() == nil {
 		say(fmt.Sprintf("%v\nRuns will use the installed ZooKeeper %s instead.", err, in.Version))
 		return nil
 	}

@@ -43,8 +43,8 @@ func (z *znodeTree) memberTimeout() time.Duration {
 
 // Expiry adds a tick for a follower to report the session's last request, and one for rounding.
 func (z *znodeTree) Expiry() time.Duration {
-	least, _ := time.ParseDuration(z.options.Set.Value("minSessionTimeout") + "ms")
-	return max(z.memberTimeout(), least) + 2*z.options.TickTime
+	minTimeout, _ := time.ParseDuration(z.options.Set.Value("minSessionTimeout") + "ms")
+	return max(z.memberTimeout(), minTimeout) + 2*z.options.TickTime
 }
 
 func (z *znodeTree) Create(ctx context.Context, folders []string) error {

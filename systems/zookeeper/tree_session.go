@@ -147,7 +147,7 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	if c.Epoch > 0 {
 		steps = slices.Insert(steps, 0, any(&zk.CheckVersionRequest{Path: r.znode(tree.Election), Version: int32(c.Epoch)}))
 	}
-	answers, err := await(ctx, func(context.Context) ([]zk.MultiResponse, error) { return t.session.Multi(steps...) })
+	results, err := await(ctx, func(context.Context) ([]zk.MultiResponse, error) { return t.session.Multi(steps...) })
 	switch {
 	case errors.Is(err, zk.ErrBadVersion):
 		return 0, 0, fmt.Errorf("%w: %w", tree.ErrRefused, tree.ErrFenced)
@@ -158,9 +158,9 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	case err != nil:
 		return 0, 0, err
 	}
-	for _, a := range answers {
-		if a.Stat != nil {
-			return a.Stat.Mzxid, int64(a.Stat.Version), nil
+	for _, result := range results {
+		if result.Stat != nil {
+			return result.Stat.Mzxid, int64(result.Stat.Version), nil
 		}
 	}
 	return 0, 0, errors.New("the answer has no result of setData")

@@ -79,7 +79,7 @@ func withoutTornReads(events []histories.Event, truth []protocol.Change) []histo
 
 func groupReadsByPartition(events []histories.Event, truth []protocol.Change) map[string]*partitionReads {
 	partitions := map[string]*partitionReads{}
-	note := func(key string, leader, epoch int32) *partitionReads {
+	addLeader := func(key string, leader, epoch int32) *partitionReads {
 		p := partitions[key]
 		if p == nil {
 			p = &partitionReads{leaders: map[int32][]int32{}, committed: map[leaderInEpoch]bool{}}
@@ -92,7 +92,7 @@ func groupReadsByPartition(events []histories.Event, truth []protocol.Change) ma
 		return p
 	}
 	for _, c := range truth {
-		p := note(c.Partition.String(), c.Leader, c.Epoch)
+		p := addLeader(c.Partition.String(), c.Leader, c.Epoch)
 		p.committed[leaderInEpoch{c.Leader, c.Epoch}] = true
 	}
 	final := finalReadsIndex(events)
@@ -113,7 +113,7 @@ func groupReadsByPartition(events []histories.Event, truth []protocol.Change) ma
 		}
 		key, _ := e.Key.AsString()
 		invoked := invocations[e.Process.Client]
-		p := note(key, leader, epoch)
+		p := addLeader(key, leader, epoch)
 		p.reads = append(p.reads, leaderRead{
 			completionIndex: i, node: e.Node, path: e.Path, leaderInEpoch: leaderInEpoch{leader, epoch},
 			invokedAt: events[invoked].Time, completedAt: e.Time, isFinal: invoked > final,

@@ -35,8 +35,8 @@ func wasNeverServed(client systems.Client) bool {
 func (w *Workload) borrowReaders() {
 	for i := w.firstReader; i < len(w.agents); i++ {
 		reader := &w.agents[i]
-		isAlike := func(a workloads.Agent) bool { return a.Node == reader.Node && a.Path == reader.Path }
-		if !slices.ContainsFunc(w.finalReaders(), isAlike) {
+		hasSameNodeAndPath := func(a workloads.Agent) bool { return a.Node == reader.Node && a.Path == reader.Path }
+		if !slices.ContainsFunc(w.finalReaders(), hasSameNodeAndPath) {
 			reader.Client = &borrowedClient{Client: reader.Client, servedKeys: map[string]bool{}}
 			w.borrowed = append(w.borrowed, *reader)
 		}

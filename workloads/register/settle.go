@@ -73,12 +73,12 @@ func (w *Workload) checkAgreement(ctx context.Context) (string, error) {
 	for i, v := range views {
 		difference := w.findDifference(views[0], v)
 		mayDiffer := i >= len(w.finals) && slices.Contains(w.options.Unpromised, v.Path)
-		isUp := slices.ContainsFunc(views, func(other readerView) bool { return slices.Contains(other.servers, v.Node) })
+		nodeIsUp := slices.ContainsFunc(views, func(other readerView) bool { return slices.Contains(other.servers, v.Node) })
 		switch {
 		case cmp.Or(v.failure, v.refusal, difference) == nil:
 		case mayDiffer:
 			tolerated = errTolerableDifference
-		case v.failure != nil, v.refusal != nil && !isUp:
+		case v.failure != nil, v.refusal != nil && !nodeIsUp:
 			failures = append(failures, cmp.Or(v.failure, v.refusal))
 		case difference != nil:
 			firstDifference = cmp.Or(firstDifference, difference)

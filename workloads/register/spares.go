@@ -22,8 +22,8 @@ func (w *Workload) Spares(ctx context.Context, count int, paths []string, open w
 	if w.options.NoSpareWriters {
 		writers = 0
 	}
-	alone := w.oneWriter()
-	if alone {
+	hasOwnRegister := w.oneWriter()
+	if hasOwnRegister {
 		if err := w.create(ctx, writers); err != nil {
 			return nil, err
 		}
@@ -32,7 +32,7 @@ func (w *Workload) Spares(ctx context.Context, count int, paths []string, open w
 		next := w.options.nextKey(0, 1)
 		return func(rng *rand.Rand) systems.Op {
 			key := o.Keys + i
-			if !alone {
+			if !hasOwnRegister {
 				key = next(rng)
 			}
 			return systems.Op{F: w.kind.write, Key: workloads.KeyName(key)}
