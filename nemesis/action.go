@@ -10,32 +10,47 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// action is what a fault does to its nodes. With a target it is a Fault.
+// Most faults combine an action, such as kill or isolate, with a target, such as the leader or a
+// minority. For example, the action "kill" at the target "leader" is the Fault "kill-leader". This
+// file defines actions, and builds faults from them. target.go defines the targets.
+
+// action is what a fault does to the nodes that its target has chosen.
 type action struct {
-	name      string
-	alias     string // accepted in place of name, if not ""
-	family    Family
-	traits    histories.Traits
+	name   string
+	alias  string // another accepted name, or ""
+	family Family
+	// traits tell the checker what the action does to a node. The history records them.
+	traits histories.Traits
+	// available returns why the action is impossible in a cluster of some shape, or nil.
 	available func(systems.Shape) error
-	hardware  systems.Hardware // that nodes must be started with
-	// deposes is true if it costs a leader its role, and stops if its nodes do not run meanwhile.
+	// hardware is the simulated disk or clock that nodes must be started with.
+	hardware systems.Hardware
+	// deposes is true if a leader that is hit loses its role. stopsNodes is true if the nodes do
+	// not run while the fault is in force.
 	deposes, stopsNodes bool
-	// exclusive is true if it hits one node, and nothing else may be broken meanwhile.
+	// exclusive is true if the action hits only one node, and must not overlap with another fault.
 	exclusive bool
-	// onRequest is true if it breaks what servers may assume, or needs further settings.
+	// onRequest is true if the action is used only when the user names it, because it breaks what
+	// servers may assume, or needs further settings.
 	onRequest bool
-	// expiresLeases is true of ExpireStandbys.
+	// expiresLeases is true only for ExpireStandbys.
 	expiresLeases bool
-	// isRollingRestart is true of RollingRestart.
+	// isRollingRestart is true only for RollingRestart.
 	isRollingRestart bool
-	// excludesStoreTargets is true if it separates a node from the store, or from all but the store.
+	// excludesStoreTargets is true if the action cannot be aimed at the servers that the nodes
+	// depend on, such as Kafka's ZooKeeper, which are called the store. For example, lose-store
+	// cuts a node off from these servers.
 	excludesStoreTargets bool
-	// cutsFromRole is the role from whose nodes it separates a node, if it is only one.
+	// cutsFromRole is set if the action cuts a node off from just one role. A target within that
+	// role then needs at least two nodes.
 	cutsFromRole systems.NodeRole
-	// amount is the default of its argument. checkAmount is nil if it has none.
+	// amount is the default of the action's argument, such as "200ms". checkAmount validates an
+	// argument, and is nil if the action takes none.
 	amount      string
 	checkAmount func(string) error
-	disrupt     func(systems.Cluster, actionArgs) Disruption
+	// disrupt returns the Disruption that applies the action to some nodes. Nothing happens until
+	// its Begin is called.
+	disrupt func(systems.Cluster, actionArgs) Disruption
 }
 
 // killTraits are the traits of an action that kills nodes and starts them again.
@@ -50,11 +65,11 @@ const (
 	Processes Family = "processes"
 	Disks     Family = "disks"
 	Clocks    Family = "clocks"
-	Members   Family = "members" // who they are, and which version they run
+	Members   Family = "members" // the membership, and the version that members run
 	Own       Family = "own"     // see Settings.Own
 )
 
-// assignTo returns the actions as members of the family.
+// assignTo sets the family of the actions, and returns them.
 func (f Family) assignTo(actions ...action) []action {
 	for i := range actions {
 		actions[i].family = f
@@ -62,15 +77,15 @@ func (f Family) assignTo(actions ...action) []action {
 	return actions
 }
 
-// actionArgs is what an action is applied to.
+// actionArgs are the arguments of one use of an action.
 type actionArgs struct {
 	nodes   []string
-	subject string // the nodes, as the subject of a sentence
+	subject string // names the nodes in a sentence, such as "leader n1"
 	amount  string
 	rng     *rand.Rand
 }
 
-// describeAs returns the sentence that the nodes are in some state.
+// describeAs returns a sentence such as "leader n1 is paused" for the state "paused".
 func (h actionArgs) describeAs(state string) string {
 	if len(h.nodes) > 1 {
 		return h.subject + " are " + state
@@ -78,7 +93,7 @@ func (h actionArgs) describeAs(state string) string {
 	return h.subject + " is " + state
 }
 
-// faultsAt returns a fault for each of the targets.
+// faultsAt returns a fault for each of the targets that the action can be aimed at.
 func (a action) faultsAt(targets []target) (faults []Fault) {
 	for _, t := range targets {
 		if (a.exclusive && t.several) || (a.excludesStoreTargets && t.role == systems.Store) {
@@ -98,7 +113,9 @@ func (a action) faultsAt(targets []target) (faults []Fault) {
 			}
 			d := a.disrupt(c, actionArgs{nodes, who, aim.amount, aim.rng})
 			d.Deposes = f.deposes
-			if a.deposes && t.role == systems.Store && t.plain == AtLeader && len(systems.NodesOf(c, systems.Store)) > 2 { // fewer can elect no successor
+			// Let the fault last until the store has a new leader. With fewer than three servers,
+			// it cannot elect one.
+			if a.deposes && t.role == systems.Store && t.plain == AtLeader && len(systems.NodesOf(c, systems.Store)) > 2 {
 				d.replaced = storeFailoverCheck(c, nodes[0])
 			}
 			return d, nil
@@ -108,7 +125,7 @@ func (a action) faultsAt(targets []target) (faults []Fault) {
 	return faults
 }
 
-// forEachNode calls do for all nodes at once.
+// forEachNode calls do for all nodes in parallel, and joins the errors.
 func forEachNode(nodes []string, do func(node string) error) error {
 	errs := make([]error, len(nodes))
 	var wait sync.WaitGroup

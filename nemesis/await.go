@@ -12,26 +12,29 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A line such as "at 2s for 10s await failover" stops the clock of a script until the cluster has
-// reached a state, or for 10 s. Faults that are in force stay in force. So a script keeps the pace
-// of the cluster, and does the same on a faster or slower machine.
+// This file implements the "await" lines of a fault script. A line such as "at 2s for 10s await
+// failover" stops the script's clock until the cluster has reached a state, or for at most 10 s.
+// Faults that are in force stay in force meanwhile. So a script follows the speed of the cluster,
+// and does the same on a faster or slower machine.
+//
+// The methods of injector, which runs the faults of one Nemesis.Run, do the waiting.
 
-// State is what a line of a script can await.
+// State is a state of the cluster that a line of a script can wait for.
 type State string
 
 // The states.
 const (
-	// Written is just after a write was acknowledged.
+	// Written is reached just after a write was acknowledged.
 	Written State = "write"
-	// Writing is after that, while another write is under way.
+	// Writing is reached after Written, while another write is in flight.
 	Writing State = "pending-write"
-	// Elected is when the next leader is noticed.
+	// Elected is reached when the next leader is noticed.
 	Elected State = "election"
-	// FailedOver is when a successor of the present leader has acknowledged a write. After a fault at
-	// the leader of a key, it is about that leader.
+	// FailedOver is reached when a successor of the current leader has acknowledged a write. After
+	// a fault at the leader of a key, such as a Kafka partition, it refers to that leader.
 	FailedOver State = "failover"
-	// Recovered is when the faults so far have healed, and a write was acknowledged since. If it is not
-	// reached, the script ends.
+	// Recovered is reached when the faults so far have healed, and a write was acknowledged since.
+	// If it is not reached in time, the script ends.
 	Recovered State = "recovery"
 )
 
@@ -40,16 +43,20 @@ func States() []State { return []State{Written, Writing, Elected, FailedOver, Re
 
 const (
 	awaitWord = "await"
-	// defaultAwaitTimeout is how long a line without a length waits.
+	// defaultAwaitTimeout applies to an await line without "for".
 	defaultAwaitTimeout = 20 * time.Second
-	// pendingWriteFraction is the part of its usual time that a pending write has taken.
+	// pendingWriteFraction defines Writing: a write has been in flight for this fraction of the
+	// usual time of a write.
 	pendingWriteFraction = 0.7
 )
 
-// Writes tells a nemesis what becomes of the clients' writes.
+// Writes lets a nemesis observe the clients' writes.
 type Writes interface {
-	// AwaitWrite is like Pace.AwaitWrite, and Replaced like Succession.Replaced.
+	// AwaitWrite returns when the next write has been in flight for a part of its usual time, or,
+	// if part is 1, when it is acknowledged.
 	AwaitWrite(ctx context.Context, part float64)
+	// Replaced reports whether everything that a node led has a successor that has acknowledged a
+	// write.
 	Replaced(leader string) bool
 }
 
@@ -62,7 +69,8 @@ func (s State) OfLeader() bool { return s == Elected || s == FailedOver }
 // Awaits returns the state that the step awaits, or "" if it is a fault.
 func (s Step) Awaits() State { return s.awaits }
 
-// Patience returns for how long the script may await states and events, besides its Length.
+// Patience returns how much longer than its Length the script may take, because it waits for states
+// and events.
 func (s Script) Patience() (sum time.Duration) {
 	for _, step := range s {
 		if step.awaits != "" {
@@ -77,6 +85,7 @@ func (s Script) Patience() (sum time.Duration) {
 	return sum
 }
 
+// parseAwait parses the rest of a line after the word "await" into step.
 func (s Settings) parseAwait(step Step, w lineWords) (Step, error) {
 	switch step.awaits = State(w.next()); {
 	case !slices.Contains(States(), step.awaits) && step.awaits != "":
@@ -89,8 +98,8 @@ func (s Settings) parseAwait(step Step, w lineWords) (Step, error) {
 	return step, nil
 }
 
-// awaitState carries out a step that awaits a state. It is no miss if the state is not reached,
-// unless it is Recovered.
+// awaitState runs an await line. If the state is not reached in time, the script just goes on. The
+// exception is Recovered: the line is then reported as missed, and the script ends.
 func (p *injector) awaitState(ctx context.Context, step Step) {
 	p.mu.Lock()
 	if p.Played != nil {
@@ -110,7 +119,8 @@ func (p *injector) awaitState(ctx context.Context, step Step) {
 	}
 }
 
-// waitForState returns when a state is reached, the run is over or the limit has passed. It reports whether the limit has.
+// waitForState blocks until the state is reached, the limit has passed or the run is over. It
+// reports whether the limit has passed.
 func (p *injector) waitForState(run context.Context, state State, limit time.Duration) (expired bool) {
 	if state == Recovered {
 		return !p.awaitRecovery(run, limit)
@@ -135,8 +145,9 @@ func (p *injector) waitForState(run context.Context, state State, limit time.Dur
 	return ctx.Err() != nil && run.Err() == nil
 }
 
-// leaderBeingDeposed returns the leader whose failover a script awaits. That is the cluster's, unless the latest
-// fault at a leader that is in force hit the leader of a key.
+// leaderBeingDeposed returns the leader whose failover a script waits for. If the latest deposing
+// fault in force has hit the leader of a key, it is that node. Otherwise it is the cluster's last
+// known leader.
 func (p *injector) leaderBeingDeposed() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

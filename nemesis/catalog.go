@@ -7,16 +7,21 @@ import (
 	"sync"
 )
 
-// hardwareActions lists the actions beyond the basic ones.
+// This file lists all faults, and parses the value of --faults. Most faults combine an action with
+// a target, as in kill-leader. The basic faults are network and process faults at the two usual
+// targets, "leader" and "node". The catalog adds all other actions, and the further targets such as
+// "minority" and "broker".
+
+// hardwareActions lists the actions that need a simulated disk or clock.
 func hardwareActions() []action { return slices.Concat(diskActions(), clockActions()) }
 
-// clusterTriggers lists the events that a cluster itself reports.
+// clusterTriggers lists the events that a cluster itself reports, and that a script can wait for.
 func clusterTriggers() []trigger { return diskTriggers() }
 
 func basicActions() []action { return slices.Concat(networkActions(), processActions()) }
 
-// All lists the basic faults, which hit one node or split the network, and the system's own.
-// Catalog has the others too.
+// All lists the basic faults, which hit one node or split the network, and the faults that only
+// this system has (Settings.Own). Despite its name, it is a subset of Catalog.
 func All(s Settings) (faults []Fault) {
 	if s.Delay <= 0 {
 		s.Delay = DefaultDelay
@@ -30,7 +35,7 @@ func All(s Settings) (faults []Fault) {
 	return slices.Concat(faults, networkFaults(s), s.Own)
 }
 
-// Catalog lists every fault. One of the system's own hides another of the same name.
+// Catalog lists every fault. A fault in Settings.Own hides a general fault of the same name.
 func Catalog(s Settings) []Fault {
 	faults := All(s)
 	taken := faultNames(faults)
@@ -44,8 +49,8 @@ func Catalog(s Settings) []Fault {
 	return faults
 }
 
-// extendedFaults lists every action at every target. There are hundreds, and no setting changes them, so
-// they are made once.
+// extendedFaults lists every action at every target, and the special faults that All lacks. There
+// are hundreds, and no setting changes them, so they are built once.
 var extendedFaults = sync.OnceValue(func() (all []Fault) {
 	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
 	for _, a := range slices.Concat(basicActions(), hardwareActions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), []action{terminateAction()}) {
@@ -64,11 +69,13 @@ func faultNames(faults []Fault) (names []string) {
 	return names
 }
 
+// filterFaults returns the faults for which keep is true. It modifies its argument.
 func filterFaults(faults []Fault, keep func(Fault) bool) []Fault {
 	return slices.DeleteFunc(faults, func(f Fault) bool { return !keep(f) })
 }
 
-// Summary lists faults for people, with the further targets named only once.
+// Summary lists the names of faults for a help text. To stay short, it names each further target
+// only once, at the end, and not with every action.
 func Summary(faults []Fault) string {
 	var plain, further []string
 	for _, f := range faults {
@@ -85,13 +92,16 @@ func Summary(faults []Fault) string {
 	return strings.Join(plain, ", ") + " (instead of -node also " + strings.Join(further, ", ") + ")"
 }
 
-// Parse converts a comma-separated list of names into faults. An empty list and "none"
-// mean no fault. The first words of a name select the faults that begin with them, so
-// "kill" means kill-leader and kill-node, unless it is the whole name of a fault. Other targets than
-// these two need the whole name. "partition" is another name of the action "isolate".
+// Parse converts a comma-separated list of names into faults. An empty list and "none" mean no
+// fault.
 //
-// If keys have leaders of their own, "kill-leader" means kill-key-leader too. That name may be followed
-// by a space and a key. Other faults may be followed by their amount, as in "clock-fast 1.05x".
+// The first words of a name select all faults that begin with them, unless they are the whole name
+// of a fault. So "kill" means kill-leader and kill-node. Other targets than these two need the
+// whole name. "partition" is an alias of the action "isolate".
+//
+// If keys have leaders of their own, as Kafka's partitions do, "kill-leader" means kill-key-leader
+// too. That name may be followed by a space and a key. Other faults may be followed by their
+// amount, as in "clock-fast 1.05x".
 func Parse(list string, s Settings) ([]Fault, error) {
 	if list = strings.TrimSpace(list); list == "" || list == noFaults {
 		return nil, nil

@@ -12,6 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file has the actions that skew a node's clock. Each is combined with a target to make a
+// fault, such as clock-ahead-leader.
+
 func clockActions() []action {
 	return Clocks.assignTo(
 		clockJump("ahead", 1).withHardware(systems.ClockAhead), clockJump("behind", -1).withHardware(systems.ClockBehind),
@@ -19,13 +22,17 @@ func clockActions() []action {
 	)
 }
 
+// clockJump returns the action that moves clocks by its amount, forward if sign is 1 and back if it
+// is -1.
 func clockJump(word string, sign time.Duration) action {
 	return action{name: "clock-" + word, onRequest: true, amount: "1m", checkAmount: checkDuration, disrupt: func(c systems.Cluster, h actionArgs) Disruption {
-		offset, _ := time.ParseDuration(h.amount) // it was checked
+		offset, _ := time.ParseDuration(h.amount) // validated by checkAmount
 		return skewClocks(c, h, sign*offset, 1, h.amount+" "+word)
 	}}
 }
 
+// clockRate returns the action that multiplies the rate of clocks by its amount if exponent is 1,
+// and divides the rate by it if exponent is -1.
 func clockRate(word string, exponent float64) action {
 	check := func(amount string) error {
 		_, err := parseFactor(amount)
@@ -37,6 +44,8 @@ func clockRate(word string, exponent float64) action {
 	}}
 }
 
+// skewClocks returns a disruption that adds an offset to the nodes' clocks and multiplies their
+// rate. state describes that in words.
 func skewClocks(c systems.Cluster, h actionArgs, offset time.Duration, rate float64, state string) Disruption {
 	heals := make([]func() error, len(h.nodes))
 	return Disruption{
@@ -66,6 +75,7 @@ func checkDuration(amount string) error {
 	return nil
 }
 
+// parseFactor parses an amount such as "4x".
 func parseFactor(amount string) (float64, error) {
 	factor, err := strconv.ParseFloat(strings.TrimSuffix(amount, "x"), 64)
 	if err != nil || !(factor > 1 && factor <= 1000) {

@@ -10,7 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// connectionActions break the connections of a node, and leave its links intact.
+// connectionActions returns the actions that break a node's open TCP connections. Unlike a network
+// partition, they let the node reconnect at once. Each is combined with a target to make a fault,
+// such as reset-connections-leader.
+//
+// The functions below return a Disruption, whose Begin starts the fault, and whose End stops it.
+// Its NoEffect tells the run if the fault met no traffic.
 func connectionActions() []action {
 	return Network.assignTo(
 		action{name: "reset-connections", amount: "500ms", checkAmount: checkDuration, available: connectionsNeeded, disrupt: resetConnections},
@@ -18,7 +23,8 @@ func connectionActions() []action {
 	)
 }
 
-// forEachPeer calls do for each of some nodes with each other server.
+// forEachPeer calls do for every pair of one of the nodes and another server. That includes the
+// servers that the cluster depends on, such as Kafka's ZooKeeper.
 func forEachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAbilities, node, peer string) error) error {
 	conns := systems.LinkAbilitiesOf(c.Links())
 	if conns.Reset == nil {
@@ -33,9 +39,10 @@ func forEachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAb
 	return errors.Join(errs...)
 }
 
-// resetConnections resets the connections between nodes and the other servers, again and again.
+// resetConnections resets the connections between the nodes and all other servers, repeatedly. The
+// action's amount is the interval.
 func resetConnections(c systems.Cluster, h actionArgs) Disruption {
-	interval, _ := time.ParseDuration(h.amount) // it was checked
+	interval, _ := time.ParseDuration(h.amount) // validated by checkAmount
 	var (
 		total    int
 		repeater sync.WaitGroup
@@ -74,8 +81,9 @@ func resetConnections(c systems.Cluster, h actionArgs) Disruption {
 	}
 }
 
-// holdConnections keeps back what nodes send next on their connections, and makes them connect
-// again. What was kept arrives when the fault ends, after all that they have sent since.
+// holdConnections holds back the next messages that the nodes send on their connections, and makes
+// the nodes reconnect. The held messages arrive when the fault ends, after everything that was sent
+// since.
 func holdConnections(c systems.Cluster, h actionArgs) Disruption {
 	var holds interceptors
 	return Disruption{
@@ -91,13 +99,15 @@ func holdConnections(c systems.Cluster, h actionArgs) Disruption {
 	}
 }
 
-// interceptors are what one fault has put on links, to take messages off them.
+// interceptors tracks the interceptors that one fault has installed on network links, to hold back
+// or drop messages.
 type interceptors struct {
 	counts   []func() int
 	releases []func()
 }
 
-// add takes the results of a call that sets a trap, and returns its error.
+// add takes the results of a call that installs an interceptor, and returns that call's error.
+// caught returns how many messages it has intercepted, and release removes it.
 func (t *interceptors) add(caught func() int, release func(), err error) error {
 	if err == nil {
 		t.counts = append(t.counts, caught)
@@ -106,7 +116,7 @@ func (t *interceptors) add(caught func() int, release func(), err error) error {
 	return err
 }
 
-// noEffectReason returns why, or "" if a trap has caught something.
+// noEffectReason returns "" if any message was intercepted, and otherwise why.
 func (t *interceptors) noEffectReason(why string) string {
 	if slices.ContainsFunc(t.counts, func(caught func() int) bool { return caught() > 0 }) {
 		return ""
@@ -114,6 +124,7 @@ func (t *interceptors) noEffectReason(why string) string {
 	return why
 }
 
+// release removes all interceptors. It has the signature of Disruption.End.
 func (t *interceptors) release(context.Context) error {
 	for _, release := range t.releases {
 		release()

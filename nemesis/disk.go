@@ -11,6 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file has the actions that break a node's simulated disk, and the event "fsync", for which a
+// script can wait. Each action is combined with a target to make a fault, such as slow-disk-leader.
+// power.go implements the power losses.
+
 func diskActions() []action {
 	const powerLossTraits = killTraits | histories.CutsPower
 	return Disks.assignTo(
@@ -25,7 +29,7 @@ func diskActions() []action {
 	)
 }
 
-// wipeDisk kills nodes and later restarts them as they were installed.
+// wipeDisk kills nodes, and later restarts them without their data.
 func wipeDisk(c systems.Cluster, h actionArgs) Disruption {
 	d := killNodes(c, h)
 	d.What = h.describeAs("killed, to be started again with an empty disk")
@@ -33,19 +37,23 @@ func wipeDisk(c systems.Cluster, h actionArgs) Disruption {
 		if err := forEachMachine(c, h.nodes, func(_ int, m systems.Machine) error { return m.Wipe() }); err != nil {
 			return errors.Join(err, ErrLeftBroken)
 		}
-		defer systems.FlushDisks(c, h.nodes) // as after their first start
+		// Sync the files of the fresh start, as is done after a node's first start.
+		defer systems.FlushDisks(c, h.nodes)
 		return restartNodes(ctx, c, h.nodes)
 	}
 	return d
 }
 
 func slowDisk(c systems.Cluster, h actionArgs) Disruption {
-	delay, _ := time.ParseDuration(h.amount) // it was checked
+	delay, _ := time.ParseDuration(h.amount) // validated by checkAmount
 	return diskFault(systems.DiskFault{Delay: delay}, "takes "+h.amount+" longer for each sync")(c, h)
 }
 
-// diskFault breaks the disks of running nodes. A node that got an error may have exited, be about to,
-// or have stopped serving for good, so it is always restarted afterwards.
+// diskFault returns the function that applies f to the disks of running nodes. does completes the
+// sentence "n1 is on a disk that".
+//
+// A node that got an I/O error may have exited, be about to exit, or have stopped serving for good.
+// So such a node is always restarted when the fault ends.
 func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArgs) Disruption {
 	return func(c systems.Cluster, h actionArgs) Disruption {
 		var disks brokenDisks
@@ -74,7 +82,8 @@ func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArg
 			End: func(ctx context.Context) error {
 				disks.heal()
 				nodes := nodesWithErrors()
-				// This fails for a node that has exited. If one still runs, its start fails.
+				// Ignore errors: Kill fails for a node that has already exited. If a node is still
+				// running afterwards, its restart reports that.
 				_ = forEachNode(nodes, func(node string) error { return c.Kill(ctx, node) })
 				return restartNodes(ctx, c, nodes)
 			},
@@ -83,7 +92,7 @@ func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArg
 	}
 }
 
-// brokenDisks are disks with one fault in force.
+// brokenDisks are the disks on which one fault is in force.
 type brokenDisks []brokenDisk
 
 type brokenDisk struct {
@@ -92,7 +101,8 @@ type brokenDisk struct {
 	heal          func()
 }
 
-// breakDisks returns the disks that it broke, even with an error.
+// breakDisks applies f to the nodes' disks. Even with an error it returns the disks that it did
+// break, so that the caller can heal them.
 func breakDisks(c systems.Cluster, nodes []string, f systems.DiskFault) (brokenDisks, error) {
 	disks := make(brokenDisks, len(nodes))
 	err := forEachMachine(c, nodes, func(i int, m systems.Machine) error {
@@ -109,6 +119,7 @@ func (b brokenDisks) heal() {
 	}
 }
 
+// affectedNodes returns the nodes that have made a system call which the fault affected.
 func (b brokenDisks) affectedNodes() (nodes []string) {
 	for _, d := range b {
 		if d.affectedCalls() > 0 {
@@ -125,12 +136,15 @@ func diskTriggers() []trigger {
 	return []trigger{{name: fsyncEvent, available: hardwareNeeded(systems.Disks), await: awaitSync}}
 }
 
-// awaitSync holds the first of the nodes that reaches its nth sync of a file.
+// awaitSync waits until one of the nodes reaches its nth sync of a file that matches pattern. That
+// sync blocks until release is called.
 func awaitSync(ctx context.Context, c systems.Cluster, nodes []string, pattern string, nth int) (node string, release func(), err error) {
 	return holdFirstNode(ctx, c, nodes, func(ctx context.Context, m systems.Machine) (func(), error) { return m.AwaitSync(ctx, pattern, nth) })
 }
 
-// holdFirstNode lets all nodes wait for a sync, and holds the first that reaches it.
+// holdFirstNode calls await for all nodes in parallel. await blocks its node at some point, and
+// returns a function that lets it go on. holdFirstNode returns the first node to get there, with
+// that function. It releases any other node at once, and cancels the remaining waits.
 func holdFirstNode(ctx context.Context, c systems.Cluster, nodes []string, await func(context.Context, systems.Machine) (func(), error)) (node string, release func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

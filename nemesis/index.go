@@ -7,18 +7,21 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Entry is a line in a list of faults for people.
+// This file has the descriptions of faults that "stalemate help faults" prints. Most faults combine
+// an action with a target, as in kill-leader, so actions and targets are described separately.
+
+// Entry is one line of the help on faults.
 type Entry struct {
-	// Name is that of an action, of a fault that has no target, or of a target.
+	// Name is the name of an action, of a target, or of a fault that has no target.
 	Name string
-	// About says what it does. It may be empty.
+	// About is the description. It may be empty.
 	About string
-	// Targets are those of an action.
+	// Targets lists the targets that an action can be aimed at, or the targets within a role.
 	Targets []string
 }
 
-// actionDescriptions say what an action does to each of its targets, or what a fault without a
-// target does.
+// actionDescriptions say what an action does to a node ("it"), or what a fault without a target
+// does.
 var actionDescriptions = map[string]string{
 	"isolate":    "partitions it from all other servers; clients still reach it; also called partition",
 	"lose-store": "partitions it from ZooKeeper or the Sentinels",
@@ -87,7 +90,8 @@ var roleDescriptions = map[systems.NodeRole]string{
 	systems.Store:      "a server of the cluster's ZooKeeper",
 }
 
-// About says what the fault does, whatever its target. It is empty for a system's own.
+// About says what the fault does, whatever its target. It is empty for a fault that only one system
+// has.
 func (f Fault) About() string {
 	return cmp.Or(actionDescriptions[f.name], actionDescriptions[f.Action()])
 }
@@ -113,7 +117,7 @@ func Index(faults []Fault) (entries []Entry) {
 	return entries
 }
 
-// TargetIndex returns an entry for each target that needs no roles.
+// TargetIndex returns an entry for each target that does not depend on roles such as broker.
 func TargetIndex() (entries []Entry) {
 	for _, t := range slices.Concat(usualTargets, furtherTargets) {
 		entries = append(entries, Entry{Name: string(t.name), About: targetDescriptions[t.name]})
@@ -121,8 +125,9 @@ func TargetIndex() (entries []Entry) {
 	return entries
 }
 
-// RoleIndex returns an entry for each role that the faults are aimed at, with the further targets
-// within that role. Its last entry is for the leader of a key, if one of the faults is aimed at that.
+// RoleIndex returns an entry for each role, such as broker, that one of the faults is aimed at. It
+// lists the targets within that role, such as broker-minority. The last entry is for the leader of
+// a key, if one of the faults is aimed at that.
 func RoleIndex(faults []Fault) (entries []Entry) {
 	for _, role := range systems.NodeRoles() {
 		var targets []string

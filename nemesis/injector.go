@@ -15,61 +15,81 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// healTimeout limits how long undoing a disruption may take for each of its nodes, even after the
-// run was cancelled.
+// This file takes one fault through its life:
+//
+//  1. planStep chooses the nodes, which gives an activeFault.
+//  2. injectFault records its start in the history, and puts it in force.
+//  3. endFault marks it as ended, and returns a function that heals it.
+//
+// A fault is "in force" from 2 to 3, and "unhealed" until that function has returned, which may
+// take as long as a restart. The callers decide when each stage happens: runScript for a script,
+// and playWindows for faults at random times, which are called windows.
+
+// healTimeout limits how long healing a fault may take for each of its nodes. Healing goes on even
+// after the run was cancelled.
 const healTimeout = 30 * time.Second
 
 // DefaultRestartWithin is the default of Nemesis.RestartWithin.
 const DefaultRestartWithin = healTimeout
 
-// assumedSpawnTime is after how long a node that is being restarted is taken to run.
+// assumedSpawnTime is how long after the start of its restart a node's process is assumed to exist,
+// so that another fault can hit it.
 const assumedSpawnTime = 2 * time.Second
 
-// briefLeaderTimeout is how long a leader is looked for during other faults, which last that much longer.
+// briefLeaderTimeout limits the search for the leader while other faults are active, since the
+// search prolongs them.
 const briefLeaderTimeout = time.Second
 
-// injector begins and ends the faults of one Run, and keeps those that overlap from undoing each
+// injector begins and ends the faults of one Run, and keeps overlapping faults from undoing each
 // other.
 type injector struct {
 	*Nemesis
 	start time.Time
 	stop  context.CancelFunc
-	// clockStoppedFor is how long windows took to begin. A script's clock stands meanwhile, so the times that
-	// are stored for windows leave it out.
+	// clockStoppedFor is the total time that windows have taken to begin. A run saves its windows
+	// as a script for replay, and a script's clock stands still while a fault begins, so the saved
+	// times leave this out.
 	clockStoppedFor time.Duration
 
-	// beginLock is full while a fault chooses its targets and begins. That takes time, and waiting for
-	// a mutex would stop the clock of testing/synctest.
+	// beginLock is held while a fault chooses its targets and begins. It is a channel because that
+	// takes time, and waiting for a mutex would stop the clock of testing/synctest.
 	beginLock chan struct{}
 
 	mu              sync.Mutex
-	unhealed        []*activeFault // not healed yet
-	begunCount      int            // faults so far
-	failedToRecover bool           // the script has ended with ErrNotRecovered
+	unhealed        []*activeFault
+	begunCount      int  // faults that have begun so far
+	failedToRecover bool // the script has ended with ErrNotRecovered
 	errs            []error
 }
 
-// activeFault is a fault that has begun.
+// activeFault is a fault whose targets have been chosen, from then until it is healed.
 type activeFault struct {
 	Disruption
-	step          Step // as it is carried out
+	// step is the line of a script that would repeat the fault, with the nodes and the length that
+	// it really had.
+	step Step
+	// record is what the history says about the fault.
 	record        histories.Fault
 	planningTime  time.Duration // how long it took to choose its targets
-	failedToBegin bool          // to begin
-	begunAt       time.Time     // when Begin returned
-	endedAt       time.Time     // when healing began; guarded by mu, like disturbed
-	// healedDuringOtherFault is true if another fault was in force while it was being healed.
+	failedToBegin bool
+	begunAt       time.Time // when Begin returned
+	endedAt       time.Time // when healing began, or zero; guarded by injector.mu
+	// healedDuringOtherFault is true if another fault was in force while this one was being healed.
+	// It is guarded by injector.mu.
 	healedDuringOtherFault bool
-	// failedToHeal is valid once the function that end returns has run.
+	// failedToHeal is valid once the function that endFault returns has run.
 	failedToHeal bool
-	// isPartOfOther is true if another fault has brought it about, whose step repeats both.
+	// isPartOfOther is true if this is one stage of a larger fault, such as a rolling restart. Only
+	// the larger fault is saved for replay.
 	isPartOfOther bool
-	healed        chan struct{} // closed when it is no longer live
+	healed        chan struct{} // closed when healing has finished
 }
 
 var errRunEnded = errors.New("the run ended before it")
 
-// beginStep begins a step of a script. event is the node at which its cue occurred, if it has one.
+// beginStep plans a step and injects its fault. event is the node at which the event that the step
+// waited for occurred, or "". An error means that nothing was injected. If the injection itself
+// fails, beginStep stops the run, and the caller must still end the fault.
 func (p *injector) beginStep(ctx context.Context, step Step, event string) (*activeFault, error) {
 	p.beginLock <- struct{}{}
 	defer func() { <-p.beginLock }()
@@ -83,7 +103,7 @@ func (p *injector) beginStep(ctx context.Context, step Step, event string) (*act
 	return f, err
 }
 
-// planStep chooses the targets of a step.
+// planStep chooses the nodes for a step's fault, without changing the cluster.
 func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *activeFault, err error) {
 	defer func() {
 		if ctx.Err() != nil {
@@ -98,7 +118,9 @@ func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *ac
 	}
 	leaderName := p.Elections.lastLeader()
 	a.leader = func(ctx context.Context) (_ string, err error) {
-		// An event cannot wait for an answer, and a broken cluster may have none.
+		// Prefer the last known leader in two cases. A fault that an event has triggered must begin
+		// at once, and during other faults the cluster may have no leader. A fault at the leader
+		// itself still queries the cluster in the second case.
 		if leaderName == "" || (event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader)) {
 			if overlaps {
 				var cancel context.CancelFunc
@@ -128,7 +150,8 @@ func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *ac
 	return &activeFault{Disruption: d, step: step, record: d.recorded(step.fault), planningTime: time.Since(started), healed: make(chan struct{})}, nil
 }
 
-// knownLeader returns the last leader, even if it leads no more.
+// knownLeader returns the last leader that was seen, even if it no longer leads. It queries the
+// cluster only if none was seen.
 func (p *injector) knownLeader(ctx context.Context) (string, error) {
 	if node := p.Elections.lastLeader(); node != "" {
 		return node, nil
@@ -136,8 +159,10 @@ func (p *injector) knownLeader(ctx context.Context) (string, error) {
 	return leader(ctx, p.Cluster)
 }
 
-// unavailableNodes returns the nodes that an action cannot hit now: those that it has hit already, and if it
-// stops nodes, those that do not run.
+// unavailableNodes returns the nodes that an action cannot hit now: the nodes on which the same
+// action is unhealed and, if the action stops nodes, the nodes that are stopped already. overlaps
+// reports whether any fault is unhealed. It fails if that fault or this action must not overlap
+// with others.
 func (p *injector) unavailableNodes(a action, event string) (nodes []string, overlaps bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,8 +179,12 @@ func (p *injector) unavailableNodes(a action, event string) (nodes []string, ove
 	return nodes, len(p.unhealed) > 0, nil
 }
 
+// injectFault records the start of a fault in the history, and puts the fault in force. It sets
+// f.failedToBegin if that fails.
 func (p *injector) injectFault(ctx context.Context, f *activeFault) {
-	if p.Script == nil { // a script keeps its times, since it is as late when it is played again
+	// For a window, note the time at which a replay must begin it. A script's step keeps its own
+	// time, since a replay has the same delays.
+	if p.Script == nil {
 		f.step.at = time.Since(p.start) - p.clockStoppedFor - f.planningTime
 		defer func() { p.clockStoppedFor = f.begunAt.Sub(p.start) - f.step.at }()
 	}
@@ -184,7 +213,9 @@ func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 	p.recordError(f.record.Name, err)
 }
 
-// endFault ends a fault, and returns the function that heals it.
+// endFault marks a fault as ended, and notes whether it had any effect. It returns the function
+// that heals the fault, which the caller must run. That may take long, so a script runs it in the
+// background.
 func (p *injector) endFault(ctx context.Context, f *activeFault) (heal func()) {
 	if f.rolls {
 		p.endRollingRestart(f)
@@ -234,16 +265,18 @@ func (p *injector) endFault(ctx context.Context, f *activeFault) (heal func()) {
 	}
 }
 
-// healingTimeout returns how long ending a disruption may take.
+// healingTimeout returns how long healing a disruption may take.
 func (p *injector) healingTimeout(d Disruption) time.Duration {
 	nodes := time.Duration(max(1, len(d.Targets)))
 	if d.restarts == nil || p.RestartWithin == 0 {
 		return cmp.Or(d.Healing, healTimeout*nodes)
 	}
-	// Healing may have room for more than the restarts, such as for the back-off of Kubernetes.
+	// Replace only the part of d.Healing that is meant for restarts. The rest covers other delays,
+	// such as the back-off of Kubernetes.
 	return max(0, d.Healing-healTimeout*nodes) + p.RestartWithin*nodes
 }
 
+// undoFault reverses a fault. It leaves a link broken if another fault in force needs that.
 func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
 	if f.links != nil && !f.step.fault.action.exclusive {
 		p.mu.Lock()
@@ -254,12 +287,13 @@ func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if down, ok := errors.AsType[*RestartError](err); ok && !down.Exited && f.healedDuringOtherFault {
-		return nil // it runs, and other faults may be why it does not serve
+		// The node runs, and the other faults may be why it does not serve yet.
+		return nil
 	}
 	return err
 }
 
-// disruptionsInForce and watch must be called with mu held.
+// disruptionsInForce returns the faults that have not ended yet. The caller must hold p.mu.
 func (p *injector) disruptionsInForce() (all []Disruption) {
 	for _, f := range p.unhealed {
 		if f.endedAt.IsZero() {
@@ -269,6 +303,8 @@ func (p *injector) disruptionsInForce() (all []Disruption) {
 	return all
 }
 
+// notifyWatcher passes a description of all unhealed faults to Nemesis.Watch. The caller must hold
+// p.mu.
 func (p *injector) notifyWatcher() {
 	var what []string
 	for _, f := range p.unhealed {
@@ -279,7 +315,8 @@ func (p *injector) notifyWatcher() {
 	}
 }
 
-// recordError keeps the error of a fault, unless it is nil.
+// recordError saves a fault's error for the result of Run, unless it is nil. It stops the run if
+// the cluster was left broken.
 func (p *injector) recordError(fault string, err error) {
 	if err == nil {
 		return

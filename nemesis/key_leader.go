@@ -13,12 +13,18 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// keyLeaderTarget is the leader of the key that the fault names, or else the node that leads most keys.
+// In some systems each key has a leader of its own, besides the leader of the whole cluster. For
+// example, each Kafka partition is a key that one broker leads, while the controller leads the
+// cluster. This file implements the target "key-leader", as in the fault kill-key-leader.
+
+// keyLeaderTarget selects the leader of the key that the user has named, or else the node that
+// leads the most keys. chooseKeyLeader makes that choice.
 var keyLeaderTarget = target{name: AtKeyLeader}
 
-// maxKeysInMessage is how many keys a sentence names.
+// maxKeysInMessage is how many keys a message lists by name.
 const maxKeysInMessage = 4
 
+// keyLeadersNeeded returns an error if a cluster of this shape has no leaders of keys.
 func keyLeadersNeeded(s systems.Shape) error {
 	if !s.KeyLeaders {
 		return errors.New("the clients of this workload use no key that has a leader of its own")
@@ -26,12 +32,18 @@ func keyLeadersNeeded(s systems.Shape) error {
 	return nil
 }
 
-// chooseKeyLeader chooses the leader of a key. who names it together with its keys.
+// chooseKeyLeader returns the node that a fault should hit. The receiver holds the inputs of that
+// choice. If the user has named a key (a.key), the result is that key's leader. Otherwise it is one
+// of the nodes that lead the most keys. Nodes that other faults have already hit (a.spared) are
+// never chosen.
+//
+// subject names the node for the fault's description, as in "b2, the leader of t-0 and t-3,".
 func (a aim) chooseKeyLeader(ctx context.Context) (node, subject string, err error) {
 	if a.keyLeaders == nil {
 		return "", "", ErrNoLeader
 	}
 	var leaders map[string]string
+	// Poll until some key has a leader. Only awaitLeader's retries are needed, not its result.
 	_, err = awaitLeader(ctx, func(context.Context) (string, error) {
 		leaders = a.keyLeaders()
 		if len(leaders) == 0 {
@@ -54,6 +66,7 @@ func (a aim) chooseKeyLeader(ctx context.Context) (node, subject string, err err
 		}
 		candidates = []string{leaders[a.key]}
 	}
+	// a.one picks one candidate, or none if all of them are spared.
 	chosen := a.one(candidates)
 	if len(chosen) == 0 {
 		return "", "", errNoTarget
@@ -66,7 +79,8 @@ func (a aim) chooseKeyLeader(ctx context.Context) (node, subject string, err err
 	return node, node + ", the leader of " + ledKeys + ",", nil
 }
 
-// nodesLeadingMostKeys returns the nodes that lead most keys, apart from those that are spared.
+// nodesLeadingMostKeys returns the nodes that lead the highest number of keys, ignoring the nodes
+// in spared. keysOf maps each node to the keys that it leads.
 func nodesLeadingMostKeys(keysOf map[string][]string, spared []string) []string {
 	nodes := without(slices.Sorted(maps.Keys(keysOf)), spared...)
 	maxKeys := 0
@@ -76,7 +90,7 @@ func nodesLeadingMostKeys(keysOf map[string][]string, spared []string) []string 
 	return slices.DeleteFunc(nodes, func(node string) bool { return len(keysOf[node]) < maxKeys })
 }
 
-// anyLeadsKey reports whether one of some nodes is known to lead a key.
+// anyLeadsKey reports whether one of the nodes is known to lead a key.
 func (n *Nemesis) anyLeadsKey(nodes []string) bool {
 	if n.KeyLeaders == nil {
 		return false
@@ -89,8 +103,8 @@ func (n *Nemesis) anyLeadsKey(nodes []string) bool {
 	return false
 }
 
-// addKeyLeaderFaults adds, for each fault at the leader of the cluster, the same action at the leader of
-// a key.
+// addKeyLeaderFaults appends, for each fault at the cluster's leader, the same action at the leader
+// of a key. For example, kill-leader adds kill-key-leader. It adds nothing if keys have no leaders.
 func (s Settings) addKeyLeaderFaults(faults []Fault) []Fault {
 	if s.Shape == nil || !s.Shape.KeyLeaders {
 		return faults
@@ -101,14 +115,16 @@ func (s Settings) addKeyLeaderFaults(faults []Fault) []Fault {
 	})...)
 }
 
-// shuffleFaultOrder returns the order in which faults are used once each. Those at the leader of a key come first,
-// since a short run that has time for one fault tests most with such a one.
+// shuffleFaultOrder returns the indexes of the faults in random order, for one round in which each
+// is used once. Faults at the leader of a key come first, because they test the most if a short run
+// has time for only one fault. ExpireStandbys comes last, because its length is derived from the
+// failovers that the other faults cause.
 func shuffleFaultOrder(faults []Fault, rng *rand.Rand) []int {
 	var first, rest, last []int
 	for _, i := range rng.Perm(len(faults)) {
 		if faults[i].target == AtKeyLeader {
 			first = append(first, i)
-		} else if faults[i].action.expiresLeases { // whose length follows from the others
+		} else if faults[i].action.expiresLeases {
 			last = append(last, i)
 		} else {
 			rest = append(rest, i)

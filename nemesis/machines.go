@@ -7,7 +7,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// HardwareFor returns what nodes must be started with for the actions and triggers with these names.
+// Disk and clock faults work only on nodes that were started with a simulated disk or clock, which
+// this package calls hardware. A systems.Machine controls the hardware of one node. This file has
+// the helpers that such faults share.
+
+// HardwareFor returns the hardware that nodes must be started with, given the names of the actions
+// and events that a run uses, such as "slow-disk" and "fsync".
 func HardwareFor(names []string) (h systems.Hardware) {
 	for _, a := range hardwareActions() {
 		if slices.Contains(names, a.name) {
@@ -20,13 +25,14 @@ func HardwareFor(names []string) (h systems.Hardware) {
 	return h
 }
 
-// withHardware returns the action for clusters that have some hardware.
+// withHardware returns a copy of the action that is available only in clusters with this hardware.
 func (a action) withHardware(h systems.Hardware) action {
 	a.hardware = h
 	a.available = hardwareNeeded(h)
 	return a
 }
 
+// hardwareNeeded returns a check that fails for clusters whose nodes cannot have this hardware.
 func hardwareNeeded(h systems.Hardware) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if err := nodesNeeded(1)(s); err != nil {
@@ -36,7 +42,7 @@ func hardwareNeeded(h systems.Hardware) func(systems.Shape) error {
 	}
 }
 
-// forEachMachine calls do for the machines of all nodes at once, with each node's index.
+// forEachMachine calls do in parallel for the machine of each node, with the node's index in nodes.
 func forEachMachine(c systems.Cluster, nodes []string, do func(int, systems.Machine) error) error {
 	return forEachNode(nodes, func(node string) error {
 		m := systems.MachineOf(c, node)

@@ -11,8 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file has the faults that change a cluster's membership or version, as an operator would:
+// remove, replace, upgrade and rolling-upgrade. The first three are actions, which are combined
+// with a target, as in remove-leader.
+
 const (
-	// nodeChangeTimeout limits a change of the members. It is finished even if the run is cancelled.
+	// nodeChangeTimeout limits one call of changeNode.
 	nodeChangeTimeout = time.Minute
 )
 
@@ -24,6 +28,7 @@ func memberActions() []action {
 	)
 }
 
+// membersNeeded returns an error unless the membership of a cluster of this shape can be changed.
 func membersNeeded(s systems.Shape) error {
 	if !s.Reconfigurable {
 		return errors.New("members can be changed only in etcd, and in ZooKeeper with --set reconfigEnabled=true; a Go test needs Cluster.AddMember and RemoveMember")
@@ -31,6 +36,7 @@ func membersNeeded(s systems.Shape) error {
 	return nodesNeeded(3)(s)
 }
 
+// upgradeNeeded returns an error unless the user has named a version to upgrade to.
 func upgradeNeeded(s systems.Shape) error {
 	if !s.Upgradable {
 		return errors.New("it needs --upgrade-to, which etcd and ZooKeeper have")
@@ -38,7 +44,10 @@ func upgradeNeeded(s systems.Shape) error {
 	return nil
 }
 
-// changeNode uses an ability that only some clusters have, and lets it finish.
+// changeNode calls an optional operation of the cluster, such as RemoveMember, for one node. do is
+// nil if the cluster lacks it. The call is completed even if the run is cancelled. If it fails, the
+// state of the cluster is unknown, so the error includes ErrLeftBroken, which stops all further
+// faults.
 func changeNode(ctx context.Context, do func(ctx context.Context, node string) error, node string) error {
 	if do == nil {
 		return errors.ErrUnsupported
@@ -51,7 +60,8 @@ func changeNode(ctx context.Context, do func(ctx context.Context, node string) e
 	return nil
 }
 
-// removeMember takes a running node out of the configuration, while clients go on using it.
+// removeMember takes a running node out of the configuration, while clients go on using it. The end
+// of the fault adds it again.
 func removeMember(c systems.Cluster, h actionArgs) Disruption {
 	return Disruption{
 		Targets: h.nodes,
@@ -63,7 +73,8 @@ func removeMember(c systems.Cluster, h actionArgs) Disruption {
 	}
 }
 
-// replaceMember does what an operator does about a lost machine.
+// replaceMember does what an operator does about a lost machine. The node is killed and removed,
+// and the end of the fault adds it again without its data.
 func replaceMember(c systems.Cluster, h actionArgs) Disruption {
 	d := removeMember(c, h)
 	removal := d.Begin
@@ -77,6 +88,7 @@ func replaceMember(c systems.Cluster, h actionArgs) Disruption {
 	return d
 }
 
+// upgradeNodes shuts nodes down. The end of the fault starts them in the version of --upgrade-to.
 func upgradeNodes(c systems.Cluster, h actionArgs) Disruption {
 	d := killNodes(c, h)
 	d.What = h.describeAs("shut down, to be started in the other version")
@@ -86,7 +98,8 @@ func upgradeNodes(c systems.Cluster, h actionArgs) Disruption {
 	return d
 }
 
-// rollingUpgrade upgrades one node after another, the leader last.
+// rollingUpgrade returns the fault that upgrades one node after another, the leader last. All of
+// that happens in Begin, so End has nothing to undo.
 func rollingUpgrade() Fault {
 	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 		last, err := a.leader(ctx)
@@ -116,6 +129,7 @@ func rollingUpgrade() Fault {
 	return Fault{name: "rolling-upgrade", available: upgradeNeeded, plan: plan, action: upgradeAction}
 }
 
+// upgradeAndRestart upgrades one node, and waits until it serves again.
 func upgradeAndRestart(ctx context.Context, c systems.Cluster, node string) error {
 	if err := changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node); err != nil {
 		return err

@@ -8,15 +8,22 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// noFaults is the list that names no fault.
+// This file looks up faults by name, and suggests a name after a typing error. A full name usually
+// joins an action and a target, as in isolate-leader. Some actions have an alias, as in
+// partition-leader. The list in --faults also accepts prefixes such as "isolate", but a script
+// accepts only full names.
+
+// noFaults is the value of --faults that selects no fault.
 const noFaults = "none"
 
-// selectFaults returns the faults that a word in a list stands for, as Parse describes it. The other
-// names of faults count only if the word selects nothing else, so they hide no fault of a system's own.
+// selectFaults returns the faults that one word of a list stands for, by the rules of Parse. It
+// tries aliases only if no real name matches, so that an alias never hides a fault that the system
+// defines itself.
 func (s Settings) selectFaults(word string) []Fault {
 	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.alias} {
 		matches := func(f Fault) bool {
-			// The word "rolling" meant rolling-upgrade before there was a rolling restart.
+			// A prefix selects only the targets "leader" and "node". It never selects
+			// rolling-restart, since "rolling" meant rolling-upgrade before that fault existed.
 			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further() && !f.Rolls())
 		}
 		found := filterFaults(All(s), matches)
@@ -33,7 +40,7 @@ func (s Settings) selectFaults(word string) []Fault {
 	return nil
 }
 
-// findFault returns the fault whose whole name, or else whose other name, is the word.
+// findFault returns the fault in catalog whose full name, or else whose alias, is the word.
 func findFault(word string, catalog []Fault) (Fault, bool) {
 	i := slices.IndexFunc(catalog, func(f Fault) bool { return f.name == word })
 	if i < 0 && word != "" {
@@ -45,7 +52,8 @@ func findFault(word string, catalog []Fault) (Fault, bool) {
 	return catalog[i], true
 }
 
-// alias returns the second name that is accepted for the fault, or "". It is never recorded.
+// alias returns the fault's second full name, such as partition-leader, or "". Histories never
+// record an alias.
 func (f Fault) alias() string {
 	if f.action.alias == "" {
 		return ""
@@ -53,8 +61,8 @@ func (f Fault) alias() string {
 	return f.action.alias + "-" + string(f.target)
 }
 
-// Canonical returns a list for Parse that has the same meaning, and uses only the names that
-// histories record: partition-leader becomes isolate-leader. The rest of the list is unchanged.
+// Canonical replaces the aliases in a list for Parse by the names that histories record:
+// partition-leader becomes isolate-leader. The rest of the list is unchanged.
 func Canonical(list string, s Settings) string {
 	items := strings.Split(list, ",")
 	for i, item := range items {
@@ -71,7 +79,8 @@ func Canonical(list string, s Settings) string {
 	return strings.Join(items, ",")
 }
 
-// fullNames lists both names of each fault. Those that the cluster can have come first.
+// fullNames lists the name and the alias of every fault. The faults that are possible in the
+// cluster come first.
 func (s Settings) fullNames() []string {
 	var possible, others []string
 	for _, f := range Catalog(s) {
@@ -84,7 +93,7 @@ func (s Settings) fullNames() []string {
 	return append(possible, others...)
 }
 
-// shortNames lists the words that stand for faults in a list, but not in a script.
+// shortNames lists the prefixes that a list accepts, such as "kill".
 func (s Settings) shortNames() []string {
 	var short []string
 	for _, f := range Catalog(s) {
@@ -99,12 +108,13 @@ func (s Settings) shortNames() []string {
 	return short
 }
 
-// Meant returns the word of a list for Parse that was probably meant by an unknown one, or "".
+// Meant returns the word that the user probably meant by an unknown word in a list for Parse, or
+// "".
 func Meant(word string, s Settings) string {
 	return suggest.Closest(word, slices.Concat(s.fullNames(), s.shortNames(), []string{noFaults}))
 }
 
-// suggestForScript is like Meant for a script, which takes only whole names.
+// suggestForScript is like Meant for a script, which accepts only full names.
 func (s Settings) suggestForScript(word string) string {
 	if selected := s.selectFaults(word); len(selected) > 0 {
 		return selected[0].name
@@ -112,7 +122,8 @@ func (s Settings) suggestForScript(word string) string {
 	return suggest.Closest(word, append(s.fullNames(), awaitWord))
 }
 
-// unknownFaultError returns the error about a word that names no fault. meant is what to suggest, or "".
+// unknownFaultError returns the error for a word that names no fault. meant is the name to suggest,
+// or "".
 func (s Settings) unknownFaultError(word, meant string) error {
 	hint := suggest.See("stalemate help faults")
 	switch {

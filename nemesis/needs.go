@@ -8,8 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// nodesNeeded returns an error if a fault needs more nodes. The similar functions do the
-// same for other requirements.
+// The functions in this file decide whether a fault is possible in a cluster, from the cluster's
+// systems.Shape, before the cluster is started. Each check returns nil, or an error that tells the
+// user what is missing. They are used as Fault.available.
+
+// nodesNeeded returns a check for at least n nodes that a run is allowed to break.
 func nodesNeeded(n int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if s.Foreign {
@@ -22,7 +25,7 @@ func nodesNeeded(n int) func(systems.Shape) error {
 	}
 }
 
-// leaderNeeded adds the requirement that the cluster can report its leader.
+// leaderNeeded returns a check that the cluster can report its leader, and passes the check also.
 func leaderNeeded(also func(systems.Shape) error) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if s.Leaderless {
@@ -32,6 +35,7 @@ func leaderNeeded(also func(systems.Shape) error) func(systems.Shape) error {
 	}
 }
 
+// linksNeeded returns a check for a minimum number of nodes whose network links can be cut.
 func linksNeeded(nodes int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if s.Links == systems.Unbreakable && !s.Foreign {
@@ -42,6 +46,7 @@ func linksNeeded(nodes int) func(systems.Shape) error {
 	}
 }
 
+// delaysNeeded checks that links can be slowed down, and not only cut.
 func delaysNeeded(s systems.Shape) error {
 	if s.Links == systems.OnlyCut {
 		return errors.New("links can be cut but not slowed in this deployment; use --on local")
@@ -49,6 +54,7 @@ func delaysNeeded(s systems.Shape) error {
 	return linksNeeded(2)(s)
 }
 
+// connectionsNeeded checks that single connections on a link can be reset or held.
 func connectionsNeeded(s systems.Shape) error {
 	if s.Links == systems.OnlyCut {
 		return errors.New("links can be cut in this deployment, but single connections cannot be broken; use --on local")
@@ -56,6 +62,8 @@ func connectionsNeeded(s systems.Shape) error {
 	return linksNeeded(2)(s)
 }
 
+// dependenciesNeeded checks that the nodes depend on other servers, such as Kafka's ZooKeeper, from
+// which they can be cut off.
 func dependenciesNeeded(s systems.Shape) error {
 	if s.Servers == 0 {
 		return errors.New("the nodes depend on no other servers; use isolate")
@@ -63,6 +71,8 @@ func dependenciesNeeded(s systems.Shape) error {
 	return linksNeeded(2)(s)
 }
 
+// pushesNeeded checks that late-push is possible: a controller must push its decisions to other
+// nodes, over links that can delay a single message.
 func pushesNeeded(s systems.Shape) error {
 	if s.WhyUnbreakable != "" && s.Roles.Brokers > 0 {
 		return linksNeeded(2)(s)

@@ -12,6 +12,16 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file has the network faults. A link is the network path from one server to another, in one
+// direction. These faults never cut the links of clients. The nodes of a cluster may depend on
+// further servers, such as Kafka's ZooKeeper, which are called its dependencies or its store.
+//
+// The functions here only plan a fault. Each returns a Disruption, whose Begin breaks the links,
+// and whose End heals them. An aim holds the inputs for choosing nodes: the random source, the
+// leader, and any nodes that a script has named.
+
+// networkActions returns the actions that cut nodes off. Each is combined with a target to make a
+// fault, such as isolate-leader.
 func networkActions() []action {
 	return Network.assignTo(
 		action{name: "isolate", alias: "partition", traits: histories.Cuts, available: linksNeeded(2), deposes: true, disrupt: isolateNodes},
@@ -20,7 +30,9 @@ func networkActions() []action {
 	)
 }
 
-// networkFaults returns the faults that choose links rather than nodes.
+// networkFaults returns the faults that have no target, because they choose links rather than
+// nodes. The field takes returns the minimum and the maximum number of nodes that a script may
+// name.
 func networkFaults(s Settings) []Fault {
 	faults := []Fault{
 		{name: "cut-one-way", available: linksNeeded(2), plan: cutOneWay, takes: oneNode, action: action{checkAmount: checkDirection}},
@@ -36,13 +48,13 @@ func networkFaults(s Settings) []Fault {
 	return faults
 }
 
-// BreaksLinks reports whether an action cuts or slows links between nodes.
+// BreaksLinks reports whether the action with this name cuts or slows links between nodes.
 func BreaksLinks(name string) bool {
 	return slices.ContainsFunc(append(networkActions(), roleLinkActions()...), func(a action) bool { return a.name == name }) ||
 		slices.Contains(faultNames(append(networkFaults(Settings{}), updateFaults()...)), name) || name == ExpireStandbys
 }
 
-// directions are the amounts of cut-one-way.
+// directions are the possible arguments of cut-one-way.
 var directions = []string{"in", "out"}
 
 func checkDirection(word string) error {
@@ -59,23 +71,23 @@ func checkDelay(word string) error {
 	return nil
 }
 
-// isolateNodes disconnects each node from all others and from the servers that they depend on,
-// in both directions. Clients can still reach it, and a leader continues to answer them
-// until it notices.
+// isolateNodes disconnects each node from all others and from the store, in both directions.
+// Clients can still reach the node, and a leader continues to answer them until it notices.
 func isolateNodes(c systems.Cluster, h actionArgs) Disruption {
 	d := cutOff(c, h, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
 	return d.withStoreName(c, h, " and from the other instances")
 }
 
-// loseStore and losePeers disconnect one node from one half of what isolate disconnects
-// it from. With loseStore a leader loses its role, but can still reach everyone; with
-// losePeers it keeps its role, but no other node hears from it.
+// loseStore disconnects nodes from the store only. A leader then loses its role, but can still
+// reach all other nodes.
 func loseStore(c systems.Cluster, h actionArgs) Disruption {
 	d := cutOff(c, h, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
 	return d.withStoreName(c, h, "")
 }
 
-// withStoreName names the store from which instances are cut off, if it has a name. rest follows that name.
+// withStoreName rewrites the description to name the store, as in "cut off from etcd", followed by
+// rest. It does so only if the cluster gives its store a name, as an application's election does,
+// and no server of the store is itself a target.
 func (d Disruption) withStoreName(c systems.Cluster, h actionArgs, rest string) Disruption {
 	hitsOnlyInstances := len(without(h.nodes, systems.NodesOf(c, systems.Store)...)) == len(h.nodes)
 	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && hitsOnlyInstances {
@@ -85,10 +97,14 @@ func (d Disruption) withStoreName(c systems.Cluster, h actionArgs, rest string) 
 	return d
 }
 
+// losePeers disconnects nodes from the other nodes, but not from the store. A leader then keeps its
+// role, but no other node hears from it.
 func losePeers(c systems.Cluster, h actionArgs) Disruption {
 	return cutOff(c, h, c.Nodes(), "cut off from all other nodes, not from the servers they depend on")
 }
 
+// cutOff cuts the links between each chosen node and the servers in from, in both directions. state
+// describes the result, as in "n1 is <state>".
 func cutOff(c systems.Cluster, h actionArgs, from []string, state string) Disruption {
 	var links []link
 	for _, node := range h.nodes {
@@ -128,8 +144,7 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 }
 
 // splitInHalves splits the nodes of each role into a majority and a minority that cannot reach each
-// other. The servers that the nodes depend on are on the majority's side. The minority is the
-// target.
+// other. The store is on the majority's side. The history records the minority as the target.
 func splitInHalves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
 	minority := a.nodes
@@ -144,8 +159,8 @@ func splitInHalves(_ context.Context, c systems.Cluster, a aim) (Disruption, err
 	return onLinks(c, between(minority, append(majority, dependencies(c)...)), minority, what, systems.Links.Cut), nil
 }
 
-// splitWithBridge splits the nodes into two sides that are connected only through one node, which
-// both sides can reach. Both sides are the target.
+// splitWithBridge splits the nodes into two sides that cannot reach each other, and one node that
+// both sides can reach. The history records both sides as the target.
 func splitWithBridge(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
 	middle := nodes[0]
@@ -160,8 +175,8 @@ func splitWithBridge(_ context.Context, c systems.Cluster, a aim) (Disruption, e
 	return onLinks(c, between(left, right), rest, what, systems.Links.Cut), nil
 }
 
-// slowLink delays what the leader sends to one follower. Nothing breaks and no node
-// notices; the follower is merely late. The follower is the target.
+// slowLink delays what the leader sends to one follower. Nothing breaks and no node notices; the
+// follower is merely late. The history records the follower as the target.
 func slowLink(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	from, to, delay, err := a.chooseLinkFromLeader(ctx, c.Nodes())
 	if err != nil {
@@ -173,9 +188,9 @@ func slowLink(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 	return d, nil
 }
 
-// latePush delays one push of the leader to another node. After the leader has timed out
-// waiting for the answer, it sends the push again, followed by its later decisions; the
-// first copy arrives last.
+// latePush delays one push, which is a request in which the leader sends its decisions to another
+// node. After the leader has timed out waiting for the response, it sends the push again, followed
+// by its later decisions. The first copy arrives last.
 func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	can := systems.AbilitiesOf(c)
 	if can.Pushed == nil {
@@ -199,7 +214,8 @@ func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 	}, nil
 }
 
-// chooseLinkFromLeader chooses the link from the leader to one of the nodes, and how late it is to be.
+// chooseLinkFromLeader chooses the link from the leader to one of the other nodes. It also returns
+// the fault's amount as the delay.
 func (a aim) chooseLinkFromLeader(ctx context.Context, nodes []string) (from, to string, delay time.Duration, err error) {
 	if from, err = a.leader(ctx); err != nil {
 		return "", "", 0, err

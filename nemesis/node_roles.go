@@ -8,12 +8,20 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// roleTargets returns the targets that stay within one role. The name of the role alone is any one
-// of its nodes, as in kill-broker. The others put it before a plain target, as in kill-store-leader.
+// In some clusters, nodes have roles: controller, broker, or store, which is a server that the
+// nodes depend on, such as Kafka's ZooKeeper. A target is the rule by which a fault chooses its
+// nodes, such as "leader" or "minority". This file adds targets that stay within one role, and
+// takes minorities and majorities within each role.
+
+// roleTargets returns the targets that stay within one role. The name of the role alone means any
+// one of its nodes, as in kill-broker. The other targets put the role before a plain target, as in
+// kill-store-leader.
 func roleTargets() (all []target) {
 	for _, role := range systems.NodeRoles() {
 		for _, t := range slices.Concat(usualTargets, furtherTargets) {
-			if role != systems.Broker || !t.byRole() { // brokers lead keys, not each other
+			// There is no broker-leader or broker-follower, since brokers lead keys and not each
+			// other.
+			if role != systems.Broker || !t.byRole() {
 				all = append(all, t.withinRole(role))
 			}
 		}
@@ -21,7 +29,7 @@ func roleTargets() (all []target) {
 	return all
 }
 
-// withinRole returns the target that chooses in the same way, among the nodes of a role.
+// withinRole returns the target that chooses like t, but only among the nodes of a role.
 func (t target) withinRole(role systems.NodeRole) target {
 	plain := t
 	t.role = role
@@ -32,7 +40,9 @@ func (t target) withinRole(role systems.NodeRole) target {
 	}
 	if role == systems.Store && plain.byRole() {
 		t.title = "the store's " + plain.title
-		t.takes = nil // its servers have no names such as follower-1, and may have changed places
+		// A script cannot name these nodes. Names such as follower-1 do not cover the store, and
+		// its servers may have changed roles when the script is replayed.
+		t.takes = nil
 	}
 	if t.takes != nil {
 		t.takes = func(s systems.Shape) (least, most int) { return plain.takes(systems.Shape{Nodes: s.Roles.Of(role)}) }
@@ -40,13 +50,13 @@ func (t target) withinRole(role systems.NodeRole) target {
 	return t
 }
 
-// noRoleError is a role that no node has. It rules out hundreds of faults in most clusters, so its text
-// is made only if somebody reads it.
+// noRoleError says that no node has a role. It rules out hundreds of faults in most clusters, so it
+// is a type whose text is built only if somebody reads it.
 type noRoleError systems.NodeRole
 
 func (e noRoleError) Error() string { return "no node has the role " + string(e) }
 
-// roleNeeded returns an error unless at least one node, and at least least, have a role.
+// roleNeeded returns an error if no node has the role, or fewer than minNodes have it.
 func roleNeeded(s systems.Shape, role systems.NodeRole, minNodes int) error {
 	switch have := s.Roles.Of(role); {
 	case have == 0:
@@ -57,7 +67,7 @@ func roleNeeded(s systems.Shape, role systems.NodeRole, minNodes int) error {
 	return nil
 }
 
-// awaitStoreLeader asks for the leader of a cluster's store, repeatedly during an election.
+// awaitStoreLeader returns the leader of the cluster's store. It retries during an election.
 func awaitStoreLeader(ctx context.Context, c systems.Cluster) (string, error) {
 	storeLeader := systems.AbilitiesOf(c).StoreLeader
 	if storeLeader == nil {
@@ -66,7 +76,7 @@ func awaitStoreLeader(ctx context.Context, c systems.Cluster) (string, error) {
 	return awaitLeader(ctx, storeLeader)
 }
 
-// storeFailoverCheck returns a function that reports whether another server than old leads the store.
+// storeFailoverCheck returns a function that reports whether the store has a leader other than old.
 func storeFailoverCheck(c systems.Cluster, old string) func(context.Context) bool {
 	return func(ctx context.Context) bool {
 		leader, err := awaitStoreLeader(ctx, c)
@@ -74,8 +84,8 @@ func storeFailoverCheck(c systems.Cluster, old string) func(context.Context) boo
 	}
 }
 
-// roleGroups returns the nodes of each role, or all nodes as one group if they have no roles. A node
-// may be in several groups. The store is not among the nodes.
+// roleGroups returns the controllers, the brokers and the remaining nodes, leaving out empty
+// groups. A node may be both controller and broker. The store's servers are in no group.
 func roleGroups(c systems.Cluster) (groups [][]string) {
 	rest := c.Nodes()
 	for _, role := range []systems.NodeRole{systems.Controller, systems.Broker} {
@@ -90,17 +100,21 @@ func roleGroups(c systems.Cluster) (groups [][]string) {
 	return groups
 }
 
-// A quota says how many nodes of each group are taken.
+// quota says how many nodes a fault takes from each group, such as a majority.
 type quota struct {
+	// size returns that number for a group of some size.
 	size func(nodes int) int
-	// atLeast says what to do with a node that is in two groups, of which one has its share already.
-	// It is taken for a majority, which every group has to lose, and not for a minority.
+	// atLeast is true if size is a lower bound, as for a majority, and false if it is an upper
+	// bound, as for a minority. That matters for a node in two groups, of which only one has
+	// reached its quota: the node is taken only if atLeast is true.
 	atLeast bool
 }
 
-// chooseNodes returns the first of the candidates that fill the quota.
+// chooseNodes goes through the candidates in order, and takes each that the quota of its groups has
+// room for.
 func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []string) {
-	if !q.atLeast { // it is also no more than that share of all nodes
+	// An upper bound also applies to all nodes together.
+	if !q.atLeast {
 		all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(groups...))))
 		groups = append(slices.Clip(groups), all)
 	}
@@ -123,8 +137,9 @@ func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []stri
 	return taken
 }
 
-// maxNodes returns how many nodes take returns at most. The majorities of three controllers and of four
-// brokers are five nodes together, one more than a majority of seven.
+// maxNodes returns the most nodes that chooseNodes can return in a cluster. That can exceed the
+// quota of the whole cluster: majorities of three controllers and of four brokers are five nodes
+// together, while a majority of seven is four.
 func (q quota) maxNodes(s systems.Shape) int {
 	limit := q.size(s.Nodes)
 	if q.atLeast && s.Roles.Controllers > 0 && s.Roles.Brokers > 0 {
@@ -146,7 +161,7 @@ func (f Fault) eligibleNodes(c systems.Cluster) []string {
 	return c.Nodes()
 }
 
-// checkNamedNodes returns an error if the fault cannot hit one of some nodes.
+// checkNamedNodes returns an error if one of the nodes that a script names is not eligible.
 func (f Fault) checkNamedNodes(c systems.Cluster, nodes []string) error {
 	eligible := f.eligibleNodes(c)
 	if wrong := without(nodes, eligible...); len(wrong) > 0 && len(eligible) > 0 {

@@ -6,8 +6,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// NewAtLeader is like New, for a fault that is meant to depose the leader. plan is told who leads,
-// once an election that is in progress has ended.
+// NewAtLeader is like New, for a system's own fault that is meant to depose the leader, such as a
+// command from the user's experiment file. Each time the fault is used, plan is called with the
+// current leader, and returns what to do to it. If an election is in progress, the fault waits for
+// its result first.
 func NewAtLeader(name string, plan func(c systems.Cluster, leader string) (Disruption, error)) Fault {
 	return Fault{
 		name: name, action: action{family: Own, exclusive: true}, target: AtLeader, deposes: true,

@@ -7,44 +7,53 @@ import (
 	"time"
 )
 
-// Pace makes faults follow each other as quickly as the cluster allows. It measures how long each
-// kind of fault takes to depose the leader, and derives the length of faults and rests from that.
+// Pace injects faults as quickly as the cluster allows, and not at fixed times. It measures each
+// fault's failover time, which runs from the start of the fault until a new leader acknowledges a
+// write. From that it derives how long later faults last, and how long the cluster rests between
+// them. A Pace is used as Succession.Pace.
 type Pace struct {
 	// Faults are injected in random order. Each is used once before any is used again.
 	Faults []Fault
-	// For is the length of a fault whose effect has not been measured, and Rest the pause after it.
-	// A derived length is at most For, and a derived pause at most Nemesis.Healthy.
+	// For is the length of a fault whose failover time is not known yet, and Rest is the pause
+	// after such a fault. For also limits the derived length of a fault that is not aimed at the
+	// leader. A derived pause is at most Nemesis.Healthy.
 	For, Rest time.Duration
 	// FixedRest makes every pause as long as Rest.
 	FixedRest bool
-	// Once ends the faults when each has been used.
+	// Once ends the faults after each has been used once.
 	Once bool
 	// Steady returns for how long the same leader has acknowledged writes without a break.
 	Steady func() time.Duration
-	// AwaitWrite returns when the next write has taken a part of the usual time, or with 1 when it is
-	// acknowledged.
+	// AwaitWrite returns when the next write has been in flight for a part of its usual time, or,
+	// if part is 1, when it is acknowledged.
 	AwaitWrite func(ctx context.Context, part float64)
 	// AwaitTick, if not nil, returns just after the leader has checked that it has a majority.
 	AwaitTick func(ctx context.Context)
 }
 
 const (
+	// minTimeAfterFailover is the least time that a fault goes on after the new leader's first
+	// write.
 	minTimeAfterFailover = 100 * time.Millisecond
-	minRest              = 250 * time.Millisecond
-	// A fault at another node than the leader lasts for this many failovers, so that the node is
-	// given up and falls behind.
+	// minRest is the shortest derived pause between two faults.
+	minRest = 250 * time.Millisecond
+	// failoversPerNodeFault is the length, in failover times, of a fault that is not aimed at the
+	// leader. That is long enough for the cluster to give the node up, and for the node to fall
+	// behind.
 	failoversPerNodeFault = 4
-	// writeWaitTimeout is how long a fault waits for a write.
+	// writeWaitTimeout is how long the start of a fault waits for a write.
 	writeWaitTimeout = 200 * time.Millisecond
 )
 
-// pacedTimeAfterFailover is overlap for a cluster whose failover took so long.
+// pacedTimeAfterFailover returns how long a fault goes on after the new leader's first write: half
+// of the failover time, within limits.
 func pacedTimeAfterFailover(failover time.Duration) time.Duration {
 	return min(max(failover/2, minTimeAfterFailover), timeAfterFailover)
 }
 
-// failoverTime returns how long a fault last took to depose its leader; 0 if that is not known. For a fault
-// at another node it is the longest time that the same action took at any leader.
+// failoverTime returns the last measured failover time of a fault, or 0 if there is none. A fault
+// that is not aimed at the leader causes no failover, so it gets the longest time that the same
+// action took at any leader.
 func (s *Succession) failoverTime(f Fault) (longest time.Duration) {
 	if f.deposes {
 		return s.failoverTimes[f.name]
@@ -71,7 +80,9 @@ func (s *Succession) expectedLength(f Fault) time.Duration {
 	}
 }
 
-// pacedWindows yields each window when it is due, for as long as faults end before Succession.End.
+// pacedWindows yields the faults one at a time, each with its planned start and end. The caller
+// injects and heals a fault before it takes the next. After the first fault, any that would end
+// after Succession.End is skipped, and the sequence ends when none fits.
 func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 	s := p.Succession
 	return func(yield func(Window) bool) {
@@ -95,14 +106,16 @@ func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 	}
 }
 
-// restAfterFault leaves the cluster alone after a fault, and reports whether the run goes on. A node that
-// returns may cause another election, so the rest counts from when the leader is steady.
+// restAfterFault leaves the cluster alone after a fault, and reports whether the run goes on. A
+// node that returns may cause another election, so the pause is extended, up to Pace.Rest, until
+// one leader has been steady for its whole length.
 func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 	s := p.Succession
 	healed := time.Now()
 	rest := s.Pace.Rest
 	if failover := s.failoverTime(after); failover > 0 && !s.Pace.FixedRest {
-		// Chance keeps the faults from meeting the cluster's timers in the same phase each time.
+		// The random part keeps faults from meeting the cluster's timers in the same phase each
+		// time.
 		rest = min(p.Healthy, max(failover, minRest)+time.Duration(p.Rand.Int64N(int64(failover/2)+1)))
 	}
 	for time.Since(healed) < rest || (s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest) {
@@ -113,10 +126,13 @@ func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 	return true
 }
 
-// alignWithWrite returns at one of two moments at which the loss of the leader leaves work undone. Just
-// after a write was acknowledged, the followers do not know that it is committed. Before that, their
-// answers are on the way to the leader. The second moment suits a partition best, which keeps these
-// answers back until it heals.
+// alignWithWrite delays the start of a fault until a moment at which losing the leader leaves work
+// undone. It chooses one of two at random:
+//
+//   - Just after a write was acknowledged, when the followers do not know yet that it is committed.
+//     This is more likely for a fault that stops the leader.
+//   - Shortly before that, while the followers' acknowledgements are on their way to the leader.
+//     This is more likely for a network partition, which holds them back until it heals.
 func (p *Pace) alignWithWrite(ctx context.Context, f Fault, rng *rand.Rand) {
 	if p.AwaitTick != nil && !f.action.stopsNodes {
 		p.AwaitTick(ctx)

@@ -9,9 +9,19 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// DeletePod is the action that deletes pods. Their servers get the usual time to shut down.
+// This file has the action delete-pod, for clusters in Kubernetes. An action is combined with a
+// target to make a fault, such as delete-pod-leader. One use of a fault is a Disruption, whose
+// Begin breaks the chosen nodes, and whose End heals them.
+//
+// The file also adapts the other actions that stop a node, since Kubernetes decides when and how
+// such a node comes back.
+
+// DeletePod is the name of the action that deletes a node's pod. The server gets the pod's usual
+// grace period to shut down.
 const DeletePod = "delete-pod"
 
+// podActions returns the action delete-pod. It stops its nodes, so a leader loses its role. It is
+// used only on request, which means that the user has to name it.
 func podActions() []action {
 	return Processes.assignTo(action{
 		name: DeletePod, alias: "delete", traits: histories.Restarts,
@@ -19,6 +29,7 @@ func podActions() []action {
 	})
 }
 
+// podsNeeded returns an error unless the cluster runs in Kubernetes.
 func podsNeeded(s systems.Shape) error {
 	if !s.Pods {
 		return errors.New("it needs pods of Kubernetes, which --pods names")
@@ -26,6 +37,8 @@ func podsNeeded(s systems.Shape) error {
 	return nil
 }
 
+// deletePod returns the disruption that deletes the pods of the chosen nodes. Its End waits until
+// the pods that replace them serve.
 func deletePod(c systems.Cluster, h actionArgs) Disruption {
 	d := Disruption{
 		Targets: h.nodes,
@@ -39,7 +52,14 @@ func deletePod(c systems.Cluster, h actionArgs) Disruption {
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
 
-// adjustForKubernetes adapts a disruption that ends its targets to the way in which Kubernetes brings them back.
+// adjustForKubernetes adapts a disruption that stops its targets, if they are pods. Otherwise it
+// returns d unchanged. It makes two changes:
+//
+//   - Healing may take longer, by the time that Kubernetes may wait before it restarts a pod.
+//   - If a pod comes back without its data, the history records the fault as one that wipes disks.
+//
+// A pod may keep its data when its process is killed, and lose it when it is deleted. So the caller
+// passes losesData, which picks the field of systems.Comeback that applies to its action.
 func (d Disruption) adjustForKubernetes(c systems.Cluster, losesData func(systems.Comeback) bool) Disruption {
 	comebackOf := systems.AbilitiesOf(c).Comeback
 	if comebackOf == nil {

@@ -10,21 +10,32 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// TornPowerLoss is the action of a power loss in the middle of a write.
+// This file has the actions that simulate a power loss. A kill alone keeps everything that a node
+// has written, since the operating system still has it. A power loss also drops what the node has
+// not synced to its simulated disk.
+//
+// Each action returns a Disruption, whose Begin cuts the power of the chosen nodes, and whose End
+// restarts them. Its NoEffect tells the run if the power loss was no worse than a kill.
+
+// TornPowerLoss is the name of the action that cuts the power in the middle of a write, so that
+// only the first part of that write is kept.
 const TornPowerLoss = "torn-power-loss"
 
-// tearTimeout is how long that action waits for a write that it can tear. Servers sync so soon after
-// writing that a moment chosen blindly would rarely have one.
+// tearTimeout is how long that action waits for a write that it can tear. Servers sync so soon
+// after writing that there would rarely be an unsynced write at a random moment.
 const tearTimeout = 2 * time.Second
 
 func powerLoss(c systems.Cluster, h actionArgs) Disruption {
 	return losePower(c, h, systems.PowerCut{}, "and what was not synced is lost")
 }
 
+// folderPowerLoss also undoes the unsynced creations, renames and deletions of files.
 func folderPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 	return losePower(c, h, systems.PowerCut{Names: true}, "and what was not synced is lost, also names in folders")
 }
 
+// tornPowerLoss waits until one of the nodes is about to sync a write that can be torn, blocks it
+// there, and cuts the power.
 func tornPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 	d := losePower(c, h, systems.PowerCut{Tear: true, Seed: h.rng.Uint64()}, "and of an unsynced write only a part is kept")
 	cutPower := d.Begin
@@ -32,7 +43,8 @@ func tornPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 	d.Begin = func(ctx context.Context) error {
 		waitCtx, cancel := context.WithTimeout(ctx, tearTimeout)
 		defer cancel()
-		// Any error but the timeout comes again from the cut.
+		// Ignore errors. After a timeout the power is cut anyway, and cutPower reports any other
+		// error again.
 		if _, release, err := holdFirstNode(waitCtx, c, h.nodes, awaitTear); err == nil {
 			defer release()
 		}
@@ -49,6 +61,7 @@ func tornPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 
 var errOnlyPlainPowerLoss = errors.New("its disk has only the plain power-loss")
 
+// awaitTear waits for a write that can be torn, and blocks the node until release is called.
 func awaitTear(ctx context.Context, m systems.Machine) (release func(), err error) {
 	if await := systems.MachineAbilitiesOf(m).AwaitTear; await != nil {
 		return await(ctx)
@@ -56,8 +69,9 @@ func awaitTear(ctx context.Context, m systems.Machine) (release func(), err erro
 	return nil, errOnlyPlainPowerLoss
 }
 
-// losePower kills nodes and drops what they have not synced. All disks stop before the first node
-// is killed, so that none syncs in answer to the death of another.
+// losePower returns the disruption that kills nodes and drops what they have not synced. effect
+// completes its description. All disks are stopped before the first node is killed, so that no node
+// can sync in reaction to the death of another.
 func losePower(c systems.Cluster, h actionArgs, how systems.PowerCut, effect string) Disruption {
 	d := killNodes(c, h)
 	killAll := d.Begin

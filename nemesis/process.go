@@ -12,6 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// processActions returns the actions that pause and kill a node's process. Each is combined with a
+// target to make a fault, such as kill-leader. The functions below return a Disruption, whose Begin
+// breaks the chosen nodes, and whose End heals them.
 func processActions() []action {
 	return Processes.assignTo(
 		action{name: "pause", traits: histories.Pauses, available: nodesNeeded(1), deposes: true, stopsNodes: true, disrupt: pauseNodes},
@@ -19,7 +22,7 @@ func processActions() []action {
 	)
 }
 
-// killNodes stops nodes without warning and later restarts them with the data on their disks.
+// killNodes stops nodes without warning, and later restarts them with the data on their disks.
 func killNodes(c systems.Cluster, h actionArgs) Disruption {
 	d := Disruption{
 		Targets:  h.nodes,
@@ -31,12 +34,12 @@ func killNodes(c systems.Cluster, h actionArgs) Disruption {
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.KillWipes })
 }
 
-// killGracePeriod is how long a kill goes on after its context has ended. A kill searches all processes for the
-// descendants of its node, which can take many seconds on a busy machine.
+// killGracePeriod is how long a kill may go on after its context is done. A kill searches all
+// processes for the descendants of its node, which can take many seconds on a busy machine.
 const killGracePeriod = healTimeout
 
-// killDespiteCancel kills a node, even if the run ends meanwhile. A node that is still dying could not be
-// restarted, and the run would fail.
+// killDespiteCancel kills a node, even if the run ends meanwhile. A node that is still dying could
+// not be restarted, and the run would fail.
 func killDespiteCancel(c systems.Cluster, ctx context.Context, node string) error {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -45,26 +48,27 @@ func killDespiteCancel(c systems.Cluster, ctx context.Context, node string) erro
 	return c.Kill(longer, node)
 }
 
-// pauseNodes suspends nodes and later resumes them, as if nothing had happened in between,
-// like a long garbage collection or a suspended virtual machine. The others only notice
-// if it lasts longer than their timeouts.
+// pauseNodes suspends nodes and later resumes them, like a long garbage collection or a suspended
+// virtual machine. The other nodes notice only if the pause lasts longer than their timeouts.
 func pauseNodes(c systems.Cluster, h actionArgs) Disruption {
 	return Disruption{Targets: h.nodes, What: h.describeAs("paused"), Begin: h.onEachNode(c, systems.Cluster.Pause), End: h.onEachNode(c, systems.Cluster.Resume)}
 }
 
+// onEachNode returns a function for Disruption.Begin or End that calls do for all nodes in
+// parallel.
 func (h actionArgs) onEachNode(c systems.Cluster, do func(systems.Cluster, context.Context, string) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		return forEachNode(h.nodes, func(node string) error { return do(c, ctx, node) })
 	}
 }
 
-// RestartError reports nodes that were started after a fault and did not serve. It is an
+// RestartError reports nodes that were restarted after a fault and did not serve again. It wraps
 // ErrLeftBroken.
 type RestartError struct {
 	Fault string
 	Nodes []string
-	// Exited is true if a node has ended by itself; the others may only lack a quorum.
-	// Otherwise they did not serve within Waited.
+	// Exited is true if one of the nodes has exited by itself. The other nodes may then only lack a
+	// quorum. If it is false, the nodes did not serve within Waited.
 	Exited bool
 	Waited time.Duration
 	Err    error
@@ -76,8 +80,8 @@ func (e *RestartError) Error() string {
 
 func (e *RestartError) Unwrap() []error { return []error{e.Err, ErrLeftBroken} }
 
-// restartNodes starts nodes and waits until they serve. They start at once, since each may need the
-// others for a quorum.
+// restartNodes starts nodes and waits until they serve. It starts them in parallel, since each may
+// need the others for a quorum. It returns a RestartError if a node exits or the time runs out.
 func restartNodes(ctx context.Context, c systems.Cluster, nodes []string) error {
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
@@ -100,7 +104,7 @@ func restartNodes(ctx context.Context, c systems.Cluster, nodes []string) error 
 		return err
 	})
 	if !failed.Exited && !errors.Is(failed.Err, context.DeadlineExceeded) {
-		return failed.Err // nil, or no doing of the nodes
+		return failed.Err // nil, or an error that the nodes did not cause
 	}
 	slices.Sort(failed.Nodes)
 	failed.Waited = time.Since(begun)

@@ -6,11 +6,20 @@ import (
 	"time"
 )
 
-// ErrNotRecovered is why a script ends at a line that awaits Recovered.
+// This file implements the line "await recovery" of a fault script. It checks that the cluster
+// accepts writes again after the faults before that line have healed. The receiver, injector, runs
+// the faults of one Nemesis.Run.
+
+// ErrNotRecovered is reported for such a line if the cluster does not recover. The script ends
+// there.
 var ErrNotRecovered = errors.New("no write succeeded after the faults had ended")
 
 // awaitRecovery reports whether a write is acknowledged after the faults so far have healed. The
-// limit counts from the last of them, since a restart may take long, and so may an event.
+// limit counts from the moment at which the last of them has healed, since a restart may take long.
+// A fault that an event triggers during the wait starts the wait over.
+//
+// If the limit passes, it tries a write at every node, and then lets Nemesis.Overdue extend the
+// wait.
 func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 	if p.Writes == nil {
 		return true
@@ -41,8 +50,10 @@ func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool 
 	return true // the run has ended, which says nothing about the cluster
 }
 
-// faultActivity returns how many faults have begun. If one is about to be healed although the script's clock
-// stands, busy is closed when that has happened. Otherwise it is nil.
+// faultActivity returns how many faults have begun so far. If some fault will heal without a
+// further line of the script, it also returns a channel that is closed once that has happened. Such
+// a fault is either being healed already, or was triggered by an event and has a length. Otherwise
+// the channel is nil.
 func (p *injector) faultActivity() (begun int, healed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,14 +11,20 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A script names nodes by role: leader, and follower-1, follower-2 and so on for the others, in
-// the order of Cluster.Nodes. If a broker leads, the brokers come first.
+// A fault script can name nodes relative to the current leader, as in "at 3s for 5s kill-node
+// follower-1", so that it does the same whichever node was elected. This file translates between
+// such relative names and real nodes. It also resolves the node in an event clause, such as "on
+// leader fsync".
+
+// The relative names are "leader", and "follower-1", "follower-2" and so on for the other nodes, in
+// the order of Cluster.Nodes. If the cluster's leader is a broker, the brokers are numbered first.
 const (
 	leaderWord     = "leader"
 	followerPrefix = "follower-"
 )
 
-// parseRank returns 0 for the leader, and N for follower-N.
+// parseRank returns the rank of a relative name: 0 for leader, and N for follower-N. The second
+// result is false for any other word.
 func parseRank(word string) (rank int, isRelative bool) {
 	number, isFollower := strings.CutPrefix(word, followerPrefix)
 	if rank, err := strconv.Atoi(number); isFollower && err == nil && rank > 0 {
@@ -27,7 +33,8 @@ func parseRank(word string) (rank int, isRelative bool) {
 	return 0, word == leaderWord
 }
 
-// leaderAndFollowers returns the leader and its followers.
+// leaderAndFollowers returns the nodes among which the cluster's leader is chosen: the brokers if
+// the leader is a broker, and otherwise all nodes.
 func leaderAndFollowers(c systems.Cluster) []string {
 	if brokerLeads := systems.AbilitiesOf(c).BrokerLeads; brokerLeads != nil && brokerLeads() {
 		return systems.NodesOf(c, systems.Broker)
@@ -35,17 +42,19 @@ func leaderAndFollowers(c systems.Cluster) []string {
 	return c.Nodes()
 }
 
-// nodesInRankOrder returns all nodes in the order in which followers are numbered.
+// nodesInRankOrder returns all nodes, in the order in which followers are numbered.
 func nodesInRankOrder(c systems.Cluster) []string {
 	return slices.Concat(leaderAndFollowers(c), without(c.Nodes(), leaderAndFollowers(c)...))
 }
 
-// isGroupWord reports whether a word after "on" stands for several nodes: all, the followers, or a role.
+// isGroupWord reports whether the word after "on" in a script stands for several nodes: "*" for
+// all, "follower" for all followers, or a role such as "broker".
 func isGroupWord(word string) bool {
 	return word == wildcard || word == string(AtFollower) || slices.Contains(systems.NodeRoles(), systems.NodeRole(word))
 }
 
-// resolveWatchedNodes returns the nodes that a word after "on" stands for. The name of a node hides a group.
+// resolveWatchedNodes returns the nodes at which a step waits for its event, given the word after
+// "on". If a node has the same name as a group, the word means that node.
 func resolveWatchedNodes(ctx context.Context, c systems.Cluster, word string, leader func(context.Context) (string, error)) ([]string, error) {
 	switch {
 	case !isGroupWord(word) || slices.Contains(systems.Breakable(c), word):
@@ -64,7 +73,8 @@ func withLeaderFirst(all []string, leader string) []string {
 	return append([]string{leader}, without(all, leader)...)
 }
 
-// resolveNodes returns the nodes that have some names or roles, each once.
+// resolveNodes converts real and relative names into nodes, without duplicates. It calls leader
+// only if there is a relative name.
 func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader func(context.Context) (string, error)) (nodes []string, err error) {
 	all := nodesInRankOrder(c)
 	var leaderName string
@@ -88,8 +98,9 @@ func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader
 	return nodes, nil
 }
 
-// relativeNames is the inverse of resolve. If the leader is not known, nodes keep their names. So do the
-// servers of a store.
+// relativeNames is the inverse of resolveNodes, for saving a fault as a line of a script. all has
+// the leader and its followers. A node keeps its real name if the leader is unknown, if the node is
+// not in all, or if its relative name is the real name of some node.
 func relativeNames(all, nodes []string, leader string) (words []string) {
 	for _, node := range nodes {
 		name := leaderWord

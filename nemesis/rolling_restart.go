@@ -11,30 +11,39 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A rolling restart is one line of a schedule, but the history records a fault for each node. Checks and spare clients
-// take the targets of a fault to be out of service, and all nodes but one serve at any time.
+// This file implements the fault rolling-restart, which restarts one node after another as an
+// operator would, and waits for each to catch up. The methods of injector, which runs the faults of
+// one Nemesis.Run, do the work.
+//
+// It is one line of a fault script, but the history records a separate fault for each node. The
+// checker and the clients assume that the targets of a fault are out of service, and here all nodes
+// but one serve at any time.
 
 // RollingRestart is the name of the fault that terminates and restarts each node in turn.
 const RollingRestart = "rolling-restart"
 
 const (
-	// inSyncTimeout is how long a restarted node may take to catch up, unless Nemesis.RestartWithin is longer.
+	// inSyncTimeout is how long a restarted node may take to catch up, unless Nemesis.RestartWithin
+	// is longer.
 	inSyncTimeout      = time.Minute
 	inSyncPollInterval = 200 * time.Millisecond
-	// firstWriteTimeout is how long a rolling restart waits for a write after each node. Some workloads have none.
+	// firstWriteTimeout is how long a rolling restart waits for a write after each node. Some
+	// workloads have none.
 	firstWriteTimeout = 10 * time.Second
-	// restBetweenNodes lets the run notice what a restart has changed. A process can be back within milliseconds, and
-	// would then still be taken for the leader.
+	// restBetweenNodes gives the run time to notice what a restart has changed. A process can be
+	// back within milliseconds, and would then still be taken for the leader.
 	restBetweenNodes = time.Second
-	// leaderLookupTimeout is how long a rolling restart looks for the leader. Some systems cannot tell theirs.
+	// leaderLookupTimeout is how long a rolling restart looks for the leader. Some systems cannot
+	// report one.
 	leaderLookupTimeout = 3 * time.Second
 )
 
 // RollingRestartResult says how far a rolling restart has come.
 type RollingRestartResult struct {
-	// Restarted is how many of its Nodes were restarted and have rejoined.
+	// Restarted is how many nodes were restarted and have caught up, and Nodes how many there are.
 	Restarted, Nodes int
-	// NotInSync says which node did not catch up, if that has stopped it. Otherwise only the end of the run can have.
+	// NotInSync says which node did not catch up, if that stopped the rolling restart. If it is nil
+	// and nodes are left, the run ended first.
 	NotInSync error
 }
 
@@ -62,6 +71,8 @@ func rollingRestart() Fault {
 // Rolls reports whether the fault is RollingRestart, which lasts as long as the cluster needs.
 func (f Fault) Rolls() bool { return f.action.isRollingRestart }
 
+// planRollingRestart only fixes the order of the nodes. The disruption cannot be begun directly:
+// the injector recognises it, and calls runRollingRestart instead.
 func planRollingRestart(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderLookupTimeout)
 	defer cancel()
@@ -76,8 +87,8 @@ func planRollingRestart(ctx context.Context, c systems.Cluster, a aim) (Disrupti
 	}, nil
 }
 
-// restartOrder returns the order in which operators restart nodes: controllers after the other nodes, and the leader
-// last, so that it changes only once.
+// restartOrder returns the order in which operators restart nodes: controllers after the other
+// nodes, and the leader last, so that it changes only once.
 func restartOrder(c systems.Cluster, leader string) []string {
 	controllers := systems.NodesOf(c, systems.Controller)
 	rank := func(node string) int {
@@ -94,11 +105,12 @@ func restartOrder(c systems.Cluster, leader string) []string {
 	return nodes
 }
 
-// runRollingRestart carries out a whole rolling restart. It takes the place of beginning the fault, so a script's clock stands
-// meanwhile, and no other fault begins.
+// runRollingRestart restarts all targets of whole in order. injectFault calls it in place of Begin,
+// so the script's clock stands still meanwhile, and no other fault begins.
 func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 	result := RollingRestartResult{Nodes: len(whole.Targets)}
-	result.NotInSync = p.awaitInSync(ctx, whole.Targets) // an earlier fault may have left one behind
+	// An earlier fault may have left a node behind.
+	result.NotInSync = p.awaitInSync(ctx, whole.Targets)
 	for i, node := range whole.Targets {
 		if result.NotInSync != nil || ctx.Err() != nil {
 			break
@@ -107,7 +119,7 @@ func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 		p.injectFault(ctx, restart)
 		p.endFault(ctx, restart)()
 		if restart.failedToBegin || restart.failedToHeal {
-			whole.failedToBegin = true // the error of the turn explains it
+			whole.failedToBegin = true // the restart's own error is already recorded
 			return
 		}
 		sleepUntil(ctx, time.Now().Add(restBetweenNodes))
@@ -128,7 +140,8 @@ func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 	}
 }
 
-// endRollingRestart records the step that repeats a rolling restart. Its turns have healed themselves.
+// endRollingRestart saves the rolling restart as one step for replay. Its individual restarts are
+// healed already.
 func (p *injector) endRollingRestart(whole *activeFault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -146,7 +159,8 @@ func (p *injector) nodeRestartFault(whole *activeFault, i int) *activeFault {
 	return &activeFault{Disruption: d, step: whole.step, record: d.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
 }
 
-// awaitInSync returns an error if one of the nodes does not catch up in time. The end of the run is no error.
+// awaitInSync returns an error if one of the nodes does not catch up in time. It returns nil if the
+// run ends first, or if the system cannot tell.
 func (p *injector) awaitInSync(ctx context.Context, nodes []string) error {
 	inSync := systems.AbilitiesOf(p.Cluster).InSync
 	if inSync == nil {

@@ -12,22 +12,30 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Script is a schedule as data. Its faults may overlap, name their targets and wait for events.
-// ParseScript reads one.
+// Script is a fault schedule, as in a file for --schedule. Unlike faults at random times, its
+// faults may overlap, name their nodes and wait for events. ParseScript reads one, and describes
+// the syntax.
 type Script []Step
 
-// Step is one fault of a script.
+// Step is one line of a script: a fault, or a wait for a state of the cluster.
 type Step struct {
 	fault Fault
-	// at is when it begins, or begins to wait for on. If length is 0, it lasts until the end.
-	at, length  time.Duration
-	amount      string
-	nodes       []string // names and roles; if there are none, the fault chooses
-	event       *eventCondition
-	awaits      State  // instead of a fault; length is then a limit
-	position    string // file and line
-	line        int
-	description string // it did, if it was carried out
+	// at is when the fault begins or, if it has an event, when it begins to wait for that. length
+	// is how long it lasts; 0 means until the end of the run.
+	at, length time.Duration
+	// amount is the fault's argument, such as "200ms", or "" for the default.
+	amount string
+	// nodes has real names, or relative ones such as follower-1. If it is empty, the fault chooses.
+	nodes []string
+	// event is the line's "on" clause, or nil.
+	event *eventCondition
+	// awaits is set in place of fault on an "await" line. length is then the time limit.
+	awaits State
+	// "file:line", for messages
+	position string
+	line     int
+	// description says what the fault did, if the step was saved from a run.
+	description string
 }
 
 // String returns the step as a line of a script.
@@ -61,7 +69,8 @@ func (s Step) What() string {
 	return strings.Join(words, " ")
 }
 
-// String returns the text of the script, in order of time.
+// String returns the text of the script, in order of time. A step that was saved from a run has its
+// description as a comment.
 func (s Script) String() string {
 	var b strings.Builder
 	s = slices.Clone(s)
@@ -76,7 +85,8 @@ func (s Script) String() string {
 	return b.String()
 }
 
-// Fault returns the step's fault. If the step awaits a state, that has no name and cannot be planned.
+// Fault returns the step's fault. For an "await" line it is the zero Fault, which has no name and
+// cannot be planned.
 func (s Step) Fault() Fault { return s.fault }
 
 // At returns when the step begins, or begins to wait for its event.
@@ -93,7 +103,7 @@ func (s Step) Event() string {
 	return s.event.kind
 }
 
-// Length returns when the last fault ends, if none is late.
+// Length returns when the last fault ends, if no step is delayed.
 func (s Script) Length() (length time.Duration) {
 	for _, step := range s {
 		length = max(length, step.at)
@@ -104,7 +114,8 @@ func (s Script) Length() (length time.Duration) {
 	return length
 }
 
-// CheckNodes returns an error if the script names a node that is not among these.
+// CheckNodes returns an error if the script names a node that is not among the given ones, or a
+// follower-N for which there are too few.
 func (s Script) CheckNodes(nodes []string) error {
 	for _, step := range s {
 		words := step.nodes
@@ -121,7 +132,8 @@ func (s Script) CheckNodes(nodes []string) error {
 	return nil
 }
 
-// checkOverlaps refuses a fault that has to be alone and is not. The steps are in order of time.
+// checkOverlaps returns an error if a fault that must not overlap with others does. It can check
+// only steps with a fixed time. The script must be sorted.
 func (s Script) checkOverlaps() error {
 	for i, first := range s {
 		for _, next := range s[i+1:] {
@@ -136,8 +148,9 @@ func (s Script) checkOverlaps() error {
 	return nil
 }
 
-// Overlapping returns a script with the windows, and with more faults within each: they begin in
-// its first half and end in its second.
+// Overlapping converts windows, which are faults that follow one another, into a script in which
+// faults overlap. To each window it adds more faults, chosen at random from faults. These begin in
+// the first half of the window, and end in the second.
 func Overlapping(windows []Window, faults []Fault, more int, shape systems.Shape, rng *rand.Rand) (s Script, err error) {
 	for _, f := range faults {
 		if f.action.exclusive || shape.OneFault {

@@ -10,16 +10,24 @@ import (
 	"time"
 )
 
-// stepBoundary is the beginning or the end of a step.
+// This file runs a Script, which is a list of faults with their times, such as "at 3s for 5s
+// kill-leader". Each line is a Step. Most steps begin at their time. A step with "on" begins when
+// an event occurs, and a step with "await" stops the script's clock until the cluster reaches a
+// state. injector.go starts and heals the individual faults.
+
+// stepBoundary is the start or the end of a step, at a time on the script's clock.
 type stepBoundary struct {
-	at    time.Duration
+	at time.Duration
+	// step is an index into the script.
 	step  int
 	isEnd bool
 }
 
-// boundaries returns the moments that have a time, in order. At one time, ends come first.
+// boundaries returns the starts of all steps, and the ends of the faults that have a fixed time, in
+// order. If one fault ends when a later one starts, the end comes first.
 func (s Script) boundaries() (all []stepBoundary) {
-	for i, step := range s { // which are in order, so that a stable sort is enough
+	// The steps are sorted by start, so the stable sort below keeps such an end first.
+	for i, step := range s {
 		all = append(all, stepBoundary{step.at, i, false})
 		if step.event == nil && step.awaits == "" && step.length > 0 {
 			all = append(all, stepBoundary{step.at + step.length, i, true})
@@ -29,8 +37,9 @@ func (s Script) boundaries() (all []stepBoundary) {
 	return all
 }
 
-// runScript keeps the order of the script's moments on a machine of any speed: if a fault begins
-// late, everything after it is as late.
+// runScript runs the script, and returns when all its faults have healed. It keeps the order of the
+// boundaries on a machine of any speed: if one fault begins late, everything after it is delayed by
+// as much. origin is the real time of the script's time 0, and moves with each delay.
 func (p *injector) runScript(ctx context.Context) {
 	var (
 		wait    sync.WaitGroup
@@ -46,10 +55,11 @@ func (p *injector) runScript(ctx context.Context) {
 		case m.isEnd:
 			if f := inForce[m.step]; f != nil {
 				delete(inForce, m.step)
-				if !due && !f.rolls { // a rolling restart has said how far it came
+				if !due && !f.rolls { // a rolling restart reports its own progress
 					p.reportMissedStep(step, errors.New("the run ended while it was in force"))
 				}
-				if step.fault.action.expiresLeases { // its further steps come before the next line
+				// Ending this fault also kills the leader, which must happen before the next line.
+				if step.fault.action.expiresLeases {
 					p.endFault(ctx, f)()
 					origin = time.Now().Add(-m.at)
 				} else {
@@ -74,11 +84,14 @@ func (p *injector) runScript(ctx context.Context) {
 				inForce[m.step] = f
 			}
 		}
+		// Once the cluster has recovered and no fault is in force, the caller may end the script
+		// early.
 		if due && step.awaits == Recovered && len(inForce) == 0 && p.Enough != nil && (i+1 == len(boundaries) || p.Enough()) {
 			stopAwaitingEvents()
 			break
 		}
 	}
+	// Faults without a length last until the end of the run.
 	for _, f := range inForce {
 		<-ctx.Done()
 		wait.Go(p.endFault(ctx, f))
@@ -86,15 +99,16 @@ func (p *injector) runScript(ctx context.Context) {
 	wait.Wait()
 }
 
-// runTriggeredStep carries out a step that waits for an event. It delays no other step. It is left out if
-// wanted is over first.
+// runTriggeredStep runs a step that waits for an event. It is called in its own goroutine, so it
+// delays no other step. The step is silently left out if its "within" limit passes, or eventsCtx is
+// done, before the event occurs.
 func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
 	waiting, cancel := context.WithTimeout(ctx, cmp.Or(step.event.timeout, maxScriptTime))
 	defer cancel()
 	defer context.AfterFunc(eventsCtx, cancel)()
 	node, release, err := p.awaitEvent(waiting, step.event)
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
-		return // the line allows that
+		return
 	}
 	var f *activeFault
 	if err == nil {
@@ -113,8 +127,9 @@ func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
 	p.endFault(ctx, f)()
 }
 
-// mustWaitForHealing reports whether a step has to wait for a fault that is being healed. It does not wait
-// for nodes that the faults in force may keep from serving.
+// mustWaitForHealing reports whether a step has to wait for an earlier fault that is still being
+// healed, such as a node that is restarting. It does not wait for a node that the faults in force
+// may keep from serving, because they have hit that node too, or at least half of the cluster.
 func (p *injector) mustWaitForHealing(step Step) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -135,11 +150,11 @@ func (p *injector) mustWaitForHealing(step Step) bool {
 	return 2*len(broken) < len(p.Cluster.Nodes()) && slices.ContainsFunc(healing, func(node string) bool { return !broken[node] })
 }
 
-// reportMissedStep reports a step of a file that was not carried out as it is written.
+// reportMissedStep tells the caller that a line of the script was not run as written.
 func (p *injector) reportMissedStep(step Step, why error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.failedToRecover { // which explains all later lines
+	if p.failedToRecover { // that failure explains all later lines
 		return
 	}
 	p.failedToRecover = errors.Is(why, ErrNotRecovered)

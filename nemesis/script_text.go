@@ -15,25 +15,30 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// wildcard stands for any node or key of an event.
+// This file parses the text of a fault script, as in a file for --schedule.
+
+// wildcard matches any node or key of an event.
 const wildcard = "*"
 
-// withinWord limits how long a fault waits for its event.
+// withinWord introduces the limit on how long a fault waits for its event.
 const withinWord = "within"
 
-// maxScriptTime keeps sums of times far from overflowing.
+// maxScriptTime is the longest time that a script may give. It keeps sums of times far from
+// overflowing.
 const maxScriptTime = 10000 * time.Hour
 
+// commentPattern matches a comment. Within a line, "#" before a digit is a count, as in "#2", and
+// starts none.
 var commentPattern = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
 
-// ParseScript reads a script. Errors begin with name and the line. Each line is a fault, in the
-// notation of the simulator:
+// ParseScript reads a script. Errors begin with name and the line number. Each line has one of two
+// forms:
 //
 //	at TIME [for TIME] FAULT [AMOUNT] [NODE...] [on NODE EVENT [KEY] [#N] [within TIME]]  # comment
 //	at TIME [for TIME] await STATE
 //
-// A node is a name, leader or follower-N, and after "on" also *, follower or a role. A fault at the
-// leader of a key takes a key instead of nodes.
+// A node is a real name, "leader" or "follower-N". After "on" it may also be "*", "follower" or a
+// role such as "broker". A fault at the leader of a key takes a key instead of nodes.
 func ParseScript(text []byte, name string, s Settings) (Script, error) {
 	script, err := ParseSteps(text, name, s)
 	switch {
@@ -45,8 +50,8 @@ func ParseScript(text []byte, name string, s Settings) (Script, error) {
 	return script, script.checkOverlaps()
 }
 
-// ParseSteps is like ParseScript for a script that is only looked at. It may be empty, and any of its
-// faults may overlap.
+// ParseSteps is like ParseScript for a script that is only inspected, and not run. It accepts an
+// empty script, and does not check which faults overlap.
 func ParseSteps(text []byte, name string, s Settings) (script Script, err error) {
 	lines, err := textlines.Split(text)
 	if err != nil {
@@ -70,7 +75,7 @@ func ParseSteps(text []byte, name string, s Settings) (script Script, err error)
 	return script, nil
 }
 
-// lineWords are the rest of a line.
+// lineWords are the words of a line that have not been parsed yet.
 type lineWords []string
 
 func (w lineWords) peek() string {
@@ -87,7 +92,7 @@ func (w *lineWords) next() (word string) {
 	return word
 }
 
-// parseTimeClause reads a word and the time after it.
+// parseTimeClause consumes a keyword and the duration after it, such as "for 5s".
 func (w *lineWords) parseTimeClause(minimum time.Duration) (time.Duration, error) {
 	keyword := w.next()
 	word := w.next()
@@ -98,7 +103,9 @@ func (w *lineWords) parseTimeClause(minimum time.Duration) (time.Duration, error
 	return d, nil
 }
 
-// parseStep reads a line. basic is All(s). The whole catalog would take longer to copy than a line to read.
+// parseStep parses one line. basic is All(s). It is searched first, and extendedFaults second,
+// since building the whole Catalog would take longer than parsing the line. If s.Shape describes
+// the cluster, a fault that is impossible there is an error.
 func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	if w.peek() != "at" {
 		return step, fmt.Errorf("expected a line such as \"at 3s for 5s kill-leader\", found %.40q", w.peek())
@@ -120,7 +127,9 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 		return step, s.unknownFaultError(name, s.suggestForScript(name))
 	}
 	step.fault = fault
-	if fault.Rolls() && step.length == 0 { // it ends by itself, and takes no time on the script's clock
+	// A rolling restart ends by itself, and takes no time on the script's clock. A length of 0
+	// would mean that it lasts until the end.
+	if fault.Rolls() && step.length == 0 {
 		step.length = time.Millisecond
 	}
 	if check := step.fault.action.checkAmount; check != nil && len(w) > 0 {
@@ -157,7 +166,7 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	return step, nil
 }
 
-// checkShape returns why the step is not possible in a cluster.
+// checkShape returns an error if the step is not possible in a cluster of this shape.
 func (s Step) checkShape(shape systems.Shape) error {
 	if err := s.fault.Available(shape); err != nil {
 		return err
@@ -175,6 +184,7 @@ func (s Step) checkShape(shape systems.Shape) error {
 	return s.fault.checkCount(len(s.nodes), shape)
 }
 
+// parseEventClause parses the words after "on".
 func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 	on := &eventCondition{node: w.next(), kind: w.next(), key: wildcard, nth: 1}
 	if n := len(w) - 2; n >= 0 && w[n] == withinWord {
@@ -200,7 +210,8 @@ func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 	return on, nil
 }
 
-// resolveEvent finds out how the event of a cue is noticed.
+// resolveEvent checks that the event can be observed in this cluster, and fills in how: by a
+// trigger of the cluster, or by a pattern for log lines. An election needs neither.
 func (s Settings) resolveEvent(on *eventCondition) (err error) {
 	known := append([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs))...)
 	for _, t := range clusterTriggers() {

@@ -9,20 +9,26 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A standby is an instance that waits for the lead. It often has a lease or a session too, which holds its place in a
-// queue. One that does not notice when that expires may later take the lead without any right to it. Faults at the
-// leader never show this, so the fault expire-standbys has three steps:
+// This file implements the fault expire-standbys, for applications that elect a leader through a
+// store such as ZooKeeper or etcd.
+//
+// A standby is an instance that waits to become leader. It often has a lease or a session too,
+// which holds its place in a queue. A standby that does not notice when its lease expires may later
+// act as leader without any right to. Faults at the leader never show this bug, so this fault has
+// three stages:
 //
 //  1. It cuts off all standbys for longer than a lease.
-//  2. It heals the cut, and gives them time to reconnect.
+//  2. It heals the network, and gives them time to reconnect.
 //  3. It kills the leader.
 
 // ExpireStandbys is the name of that fault.
 const ExpireStandbys = "expire-standbys"
 
-// reconnectTime is the length of the second step.
+// reconnectTime is the length of the second stage.
 const reconnectTime = 3 * time.Second
 
+// expireStandbys returns that fault. Its plan covers only the first stage. When that ends, the
+// injector, which runs all faults, calls killLeaderAfter for the other two.
 func expireStandbys() Fault {
 	return Fault{
 		name: ExpireStandbys, available: standbysNeeded, plan: cutOffStandbys,
@@ -33,6 +39,8 @@ func expireStandbys() Fault {
 // ExpiresLeases reports whether the fault has to outlast a lease, as ExpireStandbys does.
 func (f Fault) ExpiresLeases() bool { return f.action.expiresLeases }
 
+// standbysNeeded returns an error unless the cluster is an application's election, with links that
+// can be cut.
 func standbysNeeded(s systems.Shape) error {
 	if !s.Election {
 		return errors.New("only the election of an application has standbys")
@@ -40,6 +48,7 @@ func standbysNeeded(s systems.Shape) error {
 	return linksNeeded(2)(s)
 }
 
+// cutOffStandbys plans the first stage.
 func cutOffStandbys(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	leaderName, err := a.leader(ctx)
 	if err != nil {
@@ -54,13 +63,16 @@ func cutOffStandbys(ctx context.Context, c systems.Cluster, a aim) (Disruption, 
 	return d, nil
 }
 
+// basicFault returns the fault with this name from All.
 func basicFault(name string) Fault {
 	f, _ := findFault(name, All(Settings{}))
 	return f
 }
 
-// withLeaseProbe returns a fault that is due, after a partition of the leader if it has to learn how long a lease is.
-// A kill would not tell, since a closed connection may free the lead at once.
+// withLeaseProbe returns the faults to inject when f is due. That is usually just f. But
+// expire-standbys must know how long a lease is, so isolate-leader comes before it unless that
+// fault's failover has been measured already. A kill would not measure the lease, since a closed
+// connection may release the leadership at once.
 func (s *Succession) withLeaseProbe(f Fault) []Fault {
 	if !f.action.expiresLeases {
 		return []Fault{f}
@@ -71,8 +83,8 @@ func (s *Succession) withLeaseProbe(f Fault) []Fault {
 	return []Fault{f}
 }
 
-// timeToOutlastLease returns a time that is longer than a lease. Clients commonly renew theirs after a third of it, so a
-// failover may have taken only two thirds.
+// timeToOutlastLease estimates from the measured failovers a time that is longer than a lease.
+// Clients commonly renew a lease after a third of it, so a failover may have taken only two thirds.
 func (s *Succession) timeToOutlastLease() time.Duration {
 	longest := time.Duration(0)
 	for _, failover := range s.failoverTimes {
@@ -81,10 +93,12 @@ func (s *Succession) timeToOutlastLease() time.Duration {
 	return max(s.Pace.For, longest*3/2+2*time.Second)
 }
 
-// killLeaderAfter plays the second and the third step, after the cut has healed. The leader stays dead until it is
-// replaced, but no longer than the cut lasted.
+// killLeaderAfter runs the second and the third stage, after the network partition cut has healed.
+// The leader stays dead until it is replaced, but no longer than the partition lasted.
 func (p *injector) killLeaderAfter(ctx context.Context, cut *activeFault) {
-	if p.Script == nil { // a script's clock stands meanwhile
+	// Leave these stages out of the times that are saved for replay, since a script's clock stands
+	// still during them.
+	if p.Script == nil {
 		stoppedBefore := p.clockStoppedFor
 		defer func() { p.clockStoppedFor = stoppedBefore + time.Since(cut.endedAt) }()
 	}
@@ -104,5 +118,7 @@ func (p *injector) killLeaderAfter(ctx context.Context, cut *activeFault) {
 	}
 	p.awaitOverlaps(ctx) // two standbys may both have taken over
 	p.endFault(ctx, kill)()
-	sleepUntil(ctx, time.Now().Add(reconnectTime)) // in which it may take the lead beside a standby that has no right to it
+	// Give the restarted instance time to become leader, beside a standby that leads without any
+	// right to.
+	sleepUntil(ctx, time.Now().Add(reconnectTime))
 }

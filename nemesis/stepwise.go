@@ -11,11 +11,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Stepwise takes the place of Run for a caller that decides when each fault begins, such as between two
-// requests of a client.
+// Stepwise is an alternative to Run for a caller that decides itself when each fault begins, such
+// as between two requests of a client.
 //
-// begin ignores the time and the event of a step, and returns when its fault is in force. That lasts as long as the
-// step says. end heals what is left, and returns what Run would. They must not be called at the same time.
+// begin injects a step's fault, and returns once the fault is in force. It ignores the step's start
+// time and event. The fault heals in the background after the step's length, or at end if it has
+// none. end heals all remaining faults, and returns the errors that Run would return. begin and end
+// must not be called concurrently.
 func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end func() error) {
 	ctx, stop := context.WithCancel(ctx)
 	p := &injector{Nemesis: n, start: time.Now(), stop: stop, beginLock: make(chan struct{}, 1)}
@@ -47,7 +49,8 @@ func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end fun
 
 var errNoFault = errors.New("the step awaits a state, and has no fault")
 
-// Plan is like that of the step's fault, with the nodes and the amount that the step names.
+// Plan is like Fault.Plan, but uses the nodes and the amount that the step names. It chooses the
+// targets, and does not change the cluster.
 func (s Step) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (_ Disruption, err error) {
 	if s.awaits != "" {
 		return Disruption{}, errNoFault

@@ -5,23 +5,28 @@ import (
 	"time"
 )
 
-// Succession makes a fault that is aimed at the leader outlast its window until the leader is
-// replaced. Later faults begin later.
+// Succession keeps a fault at the leader in force until the failover is complete, even if that
+// takes longer than the fault's planned time, which is called its window. Later faults are delayed
+// accordingly. A fault that healed before a new leader took over could not show stale reads from
+// the old one.
 type Succession struct {
-	// Replaced reports whether all that a node led has a successor that has acknowledged a write.
+	// Replaced reports whether everything that a node led has a successor that has acknowledged a
+	// write.
 	Replaced func(leader string) bool
-	// Limit is how long such a fault lasts at most, and End the time, counted like a window's,
-	// beyond which none is prolonged.
+	// Limit is the longest that such a fault lasts. No fault is prolonged beyond End, which counts
+	// from the start of Run.
 	Limit, End time.Duration
-	// Pace, if not nil, takes the place of the windows. A fault then ends soon after the leader is
+	// Pace, if not nil, replaces Nemesis.Windows. A fault then ends soon after the leader is
 	// replaced.
 	Pace *Pace
-	// AwaitOverlaps, if not nil, returns once no two leaders overlap in a way that is still to be measured. It is
-	// called before each fault is healed, and again before the next one. End then only limits when a fault may begin,
-	// so the caller has to keep its clients working until Run returns.
+	// AwaitOverlaps, if not nil, lets the caller measure overlaps: the time for which an old leader
+	// still acts beside its successor. It returns once no overlap is still being measured. It is
+	// called before each fault is healed, and again before the next fault. End then only limits
+	// when a fault may begin, so the caller has to keep its clients working until Run returns.
 	AwaitOverlaps func(context.Context)
 
-	failoverTimes map[string]time.Duration // by the last fault of each name that deposed a leader
+	// failoverTimes has the last measured failover time, by the name of the fault.
+	failoverTimes map[string]time.Duration
 	// hasDelayedEnd has the names of the faults whose wait for overlaps was added to End.
 	hasDelayedEnd map[string]bool
 }
@@ -29,8 +34,9 @@ type Succession struct {
 // measuresOverlaps reports whether faults wait for overlaps. s may be nil.
 func (s *Succession) measuresOverlaps() bool { return s != nil && s.AwaitOverlaps != nil }
 
-// holdFault keeps a fault in force until its overlaps are measured. The first wait of each kind of fault postpones End,
-// so that one long wait does not take the turn of the other kinds. s may be nil.
+// holdFault keeps a fault in force until its overlaps are measured. The first such wait for each
+// fault name postpones End by its length, so that one long wait does not use up the time of the
+// other faults. s may be nil.
 func (s *Succession) holdFault(ctx context.Context, name string) {
 	if !s.measuresOverlaps() {
 		return
@@ -46,21 +52,23 @@ func (s *Succession) holdFault(ctx context.Context, name string) {
 	}
 }
 
-// timeAfterFailover is how long a fault goes on after the successor's first write, so that the old leader
-// has something to miss.
+// timeAfterFailover is how long a fault goes on after the successor's first write, so that there
+// are writes for the old leader to miss.
 const timeAfterFailover = time.Second
 
-// hasTimeForFailover reports whether a fault that begins now is likely to depose the leader in time. The
-// windows are counted from start.
+// hasTimeForFailover reports whether a fault that begins now is likely to cause a failover before
+// End. start is the start of Run.
 func (s *Succession) hasTimeForFailover(fault string, start time.Time) bool {
 	return s.failoverTimes[fault] == 0 || time.Since(start)+s.failoverTimes[fault] <= s.End
 }
 
-// failoverPollInterval is how often a fault looks whether it has deposed the leader.
+// failoverPollInterval is how often a fault checks whether the leader has been replaced.
 const failoverPollInterval = 10 * time.Millisecond
 
-// awaitFailover waits until a fault that has just hit the leader has deposed it, and returns when the fault
-// may end. planned is the end of its window.
+// awaitFailover waits until the leader that f has just hit is replaced, records how long that took,
+// and waits a little longer. It gives up at the time limit. It returns the time at which the fault
+// may end, which may be in the past. planned is the end of the fault's window, and start is the
+// start of Run.
 func (s *Succession) awaitFailover(ctx context.Context, start time.Time, f *activeFault, planned time.Time) time.Time {
 	limit := s.Limit
 	if !s.measuresOverlaps() {
@@ -76,7 +84,7 @@ func (s *Succession) awaitFailover(ctx context.Context, start time.Time, f *acti
 	for !replaced(limited) {
 		if !sleepUntil(limited, time.Now().Add(failoverPollInterval)) {
 			if s.Pace != nil && s.failoverTimes[name] > 0 {
-				return time.Now() // its window was only an estimate
+				return time.Now() // with a Pace, the window was only an estimate
 			}
 			return planned
 		}

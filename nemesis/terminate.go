@@ -9,10 +9,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Terminate is the action that shuts nodes down with SIGTERM, and starts them again.
+// Terminate is the name of the action that shuts nodes down with SIGTERM, and starts them again.
 //
-// A node goes on serving while it shuts down. So the action lacks the trait histories.Kills, and it is in force
-// only when the node has exited: the shutdown lies between the two events that start the fault.
+// A node goes on serving while it shuts down, so the action lacks the trait histories.Kills. A
+// history has two events for the start of a fault, one before Begin and one after it. The shutdown
+// lies between them, and the fault is in force only once the node has exited.
 const Terminate = "terminate"
 
 func terminateAction() action {
@@ -22,6 +23,7 @@ func terminateAction() action {
 	}
 }
 
+// signalsNeeded returns an error unless the cluster's nodes can be sent SIGTERM.
 func signalsNeeded(s systems.Shape) error {
 	if err := nodesNeeded(1)(s); err != nil {
 		return err
@@ -32,13 +34,16 @@ func signalsNeeded(s systems.Shape) error {
 	return nil
 }
 
+// terminateNodes returns the disruption for Terminate. A node that does not exit within its grace
+// period is killed. That is reported, but is no error of the fault.
 func terminateNodes(c systems.Cluster, h actionArgs) Disruption {
 	var (
 		mu       sync.Mutex
 		timeouts []*systems.ShutdownTimeoutError
 	)
 	terminateNode := func(ctx context.Context, node string) error {
-		// A shutdown cannot be taken back, so it goes on if the run ends. The node's grace period limits it.
+		// A shutdown cannot be taken back, so it goes on if the run ends. The node's grace period
+		// limits it.
 		err := systems.AbilitiesOf(c).Terminate(context.WithoutCancel(ctx), node)
 		if timeout, ok := errors.AsType[*systems.ShutdownTimeoutError](err); ok {
 			mu.Lock()
@@ -68,7 +73,8 @@ func terminateNodes(c systems.Cluster, h actionArgs) Disruption {
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
 
-// reportShutdownTimeouts tells the history and the caller which targets of a fault had to be killed.
+// reportShutdownTimeouts notes which targets of a fault ignored SIGTERM and had to be killed. It
+// adds that to the fault's description in the history, and calls Nemesis.ShutdownTimedOut.
 func (p *injector) reportShutdownTimeouts(f *activeFault) {
 	if f.shutdownTimeouts == nil {
 		return

@@ -10,8 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The faults of this file break nothing. They are what an operator of Kafka does to topics, and they find
-// bugs when they meet another fault: for example, a broker that is away misses the deletion of a topic.
+// This file has the faults that do what an operator of Kafka does to topics. They break nothing by
+// themselves, and find bugs when they overlap with another fault. For example, a broker that is
+// down misses the deletion of a topic.
 
 // The names of the faults that change topics.
 const (
@@ -24,11 +25,12 @@ const (
 const Topics Family = "topics"
 
 const (
-	// topicChangeTimeout is how long the beginning of a fault waits for a controller. All later
-	// lines of a schedule wait too, so other faults stay in force meanwhile.
+	// topicChangeTimeout is how long the start of a fault waits for a controller. All later lines
+	// of a script wait too, so other faults stay in force meanwhile.
 	topicChangeTimeout = 45 * time.Second
-	// topicRestoreTimeout is how long the end of a fault may take. Kafka with ZooKeeper neither deletes a
-	// replica nor adds one on a broker that is down, so this includes the restart of a broker.
+	// topicRestoreTimeout is how long the end of a fault may take. Kafka with ZooKeeper neither
+	// deletes a replica nor adds one on a broker that is down, so this includes the restart of a
+	// broker.
 	topicRestoreTimeout = 3 * time.Minute
 )
 
@@ -46,6 +48,8 @@ func topicFaults() []Fault {
 
 var errNoTopicAdmin = errors.New("only real Kafka has topics that can be changed")
 
+// topicAdminNeeded returns a check that the cluster is a real Kafka with at least this many
+// brokers.
 func topicAdminNeeded(brokers int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		switch {
@@ -60,8 +64,8 @@ func topicAdminNeeded(brokers int) func(systems.Shape) error {
 	}
 }
 
-// Prepare creates what some faults need in a cluster before the first fault begins. For example, a broker
-// can only miss the deletion of a topic that it knew before it was cut off.
+// Prepare creates what some faults need in a cluster before the first fault begins. For example, a
+// broker can only miss the deletion of a topic that it knew before it was cut off.
 func Prepare(ctx context.Context, c systems.Cluster, faults []Fault) error {
 	if !slices.ContainsFunc(faults, func(f Fault) bool { return f.Family() == Topics }) {
 		return nil
@@ -81,6 +85,8 @@ func topicAdminOf(c systems.Cluster) (systems.TopicAdmin, error) {
 	return get(), nil
 }
 
+// planRecreation plans recreate-topic. It deletes only the idle topics, which Prepare has created
+// and no client uses, since a deletion of the clients' topic would look like lost data.
 func planRecreation(_ context.Context, c systems.Cluster, _ aim) (Disruption, error) {
 	admin, err := topicAdminOf(c)
 	if err != nil {
@@ -96,6 +102,8 @@ func planRecreation(_ context.Context, c systems.Cluster, _ aim) (Disruption, er
 	return d, nil
 }
 
+// planReassignment plans reassign-partitions, which moves all replicas off one broker. If no other
+// broker can take a replica, it is dropped, and the end of the fault adds it again.
 func planReassignment(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	admin, broker, err := topicAdminAndBroker(c, a)
 	if err != nil {
@@ -111,6 +119,8 @@ func planReassignment(_ context.Context, c systems.Cluster, a aim) (Disruption, 
 	return d, nil
 }
 
+// planCancellation plans cancel-reassignment, which starts to move the replicas off one broker and
+// cancels that at once.
 func planCancellation(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	admin, broker, err := topicAdminAndBroker(c, a)
 	if err != nil {
@@ -123,6 +133,8 @@ func planCancellation(_ context.Context, c systems.Cluster, a aim) (Disruption, 
 	return d, nil
 }
 
+// topicAdminAndBroker returns the cluster's TopicAdmin, and chooses the broker whose replicas are
+// moved.
 func topicAdminAndBroker(c systems.Cluster, a aim) (admin systems.TopicAdmin, broker string, err error) {
 	admin, err = topicAdminOf(c)
 	if err != nil {
@@ -135,8 +147,10 @@ func topicAdminAndBroker(c systems.Cluster, a aim) (admin systems.TopicAdmin, br
 	return admin, chosen[0], nil
 }
 
-// topicChange returns a disruption that begins with a change of topics. If the cluster does not accept the
-// change, as when another fault has left it without a controller, the disruption has no effect and the run goes on.
+// topicChange returns a disruption that begins by calling change. If the cluster does not accept
+// the change, as when another fault has left it without a controller, the disruption has no effect
+// and the run goes on. Only a systems.DeniedError, such as for a missing permission, is an error of
+// the fault.
 func topicChange(what string, change func(context.Context) error) Disruption {
 	var whyNoEffect string
 	return Disruption{

@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Runs of earlier releases have only the names, and must be read as those of today are.
+// Runs of earlier releases record only the names of faults. The traits that are derived from a name
+// must equal the traits that a run records today.
 func TestNamesOfReleasedFaultsSuggestTheirTraits(t *testing.T) {
 	for _, f := range Catalog(Settings{}) {
 		guessed := histories.FaultSpans([]histories.Event{{F: "start-" + f.Name()}})[0].Traits

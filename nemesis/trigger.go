@@ -15,34 +15,40 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// trigger is a kind of event that a cluster reports, and that a fault can wait for.
+// A line of a fault script can wait for an event, as in "kill-node on * election #2". This file
+// waits for the three kinds of events: elections, lines in a node's log, and triggers, which the
+// cluster reports itself.
+
+// trigger is a kind of event that the cluster reports itself, such as a node's fsync.
 type trigger struct {
 	name      string
 	available func(systems.Shape) error
-	// await returns where the nth event at any of the nodes took place. It may hold that node
-	// until release, which may be nil, is called.
+	// await waits for the nth such event at one of the nodes, and returns that node. It may block
+	// the node until release is called, so that the fault hits at exactly that point. release may
+	// be nil.
 	await func(ctx context.Context, c systems.Cluster, nodes []string, key string, nth int) (node string, release func(), err error)
 }
 
-// The events that the nemesis notices itself, besides systems.Signs.
+// The events that the nemesis observes itself. A system can also give names to log patterns, in
+// systems.Signs.
 const (
 	electionEvent = "election"
 	logLineEvent  = "log"
 )
 
-// eventPollInterval is how often elections and logs are looked at while a fault waits for them.
+// eventPollInterval is how often elections and logs are checked while a fault waits for them.
 const eventPollInterval = 2 * time.Millisecond
 
-// eventCondition is the event that a step waits for.
+// eventCondition is the clause "on NODE EVENT [KEY] [#N] [within TIME]" of a script's line.
 type eventCondition struct {
 	node, kind, key string
 	nth             int
-	timeout         time.Duration  // after which the step is left out; 0 for never
-	logPattern      *regexp.Regexp // if it is a line in a log
-	trigger         trigger        // if the cluster reports it
+	timeout         time.Duration  // the step is skipped after this long; 0 for never
+	logPattern      *regexp.Regexp // set if the event is a line in a log
+	trigger         trigger        // set if the cluster reports the event
 }
 
-// awaitEvent is like trigger.awaitEvent for any cue.
+// awaitEvent waits for an event of any kind. Its results mean the same as for trigger.await.
 func (p *injector) awaitEvent(ctx context.Context, on *eventCondition) (node string, release func(), err error) {
 	nodes, err := resolveWatchedNodes(ctx, p.Cluster, on.node, p.knownLeader)
 	if err != nil {
@@ -59,13 +65,15 @@ func (p *injector) awaitEvent(ctx context.Context, on *eventCondition) (node str
 	return node, nil, err
 }
 
-// Elections tells a nemesis who leads.
+// Elections collects the cluster's leaders from the history while it is being recorded, so that a
+// nemesis knows who leads without querying the cluster. The zero value is ready for use.
 type Elections struct {
 	mu      sync.Mutex
 	leaders []string
 }
 
-// Observe takes an event of the history that is being recorded.
+// Observe must be called with each event of the history. It ignores all but the start of a term of
+// the cluster's leader.
 func (e *Elections) Observe(event histories.Event) {
 	if event.Process == histories.Cluster && event.Key.IsNil() && len(histories.Terms([]histories.Event{event})) > 0 {
 		e.mu.Lock()
@@ -84,6 +92,7 @@ func (e *Elections) Leaders() []string {
 	return slices.Clip(e.leaders)
 }
 
+// lastLeader returns the latest leader, or "". e may be nil.
 func (e *Elections) lastLeader() string {
 	if all := e.Leaders(); len(all) > 0 {
 		return all[len(all)-1]
@@ -91,7 +100,8 @@ func (e *Elections) lastLeader() string {
 	return ""
 }
 
-// awaitElection returns the winner of the nth election that one of the nodes wins from now on.
+// awaitElection waits for the nth election from now on that one of the nodes wins, and returns the
+// winner.
 func (e *Elections) awaitElection(ctx context.Context, nodes []string, nth int) (string, error) {
 	seen := max(1, len(e.Leaders())) // the first leader was elected before the run
 	for sleepUntil(ctx, time.Now().Add(eventPollInterval)) {
@@ -106,7 +116,8 @@ func (e *Elections) awaitElection(ctx context.Context, nodes []string, nth int) 
 	return "", ctx.Err()
 }
 
-// awaitLogLine returns the node that logs the nth matching line from now on.
+// awaitLogLine follows the nodes' log files from their current end, and returns the node that logs
+// the nth matching line. log returns the path of a node's log.
 func awaitLogLine(ctx context.Context, nodes []string, log func(node string) string, pattern *regexp.Regexp, nth int) (string, error) {
 	if log == nil {
 		return "", errors.New("the nodes' logs are not known")

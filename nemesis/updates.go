@@ -10,11 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// An update tells a broker what the controller has decided. With ZooKeeper the controller pushes it, and with
-// KRaft the broker fetches it. The faults of this file hit only that request, so both designs meet the same fault.
+// This file has the faults that drop or reorder Kafka's metadata updates. An update tells a broker
+// what the controller has decided. With ZooKeeper the controller pushes it, and with KRaft the
+// broker fetches it. These faults hit only that one request, so that both designs can be tested
+// with the same fault.
 //
-// A partition would not do. In KRaft, clients reach the controller through the brokers, so a controller that
-// is cut off from them has nothing to decide.
+// A network partition would not do. With KRaft, clients reach the controller through the brokers,
+// so a controller that is cut off from the brokers has nothing to decide.
 
 // The names of the faults that hit updates.
 const (
@@ -26,8 +28,8 @@ const (
 // updateFault describes one of these faults.
 type updateFault struct {
 	name           string
-	drops          bool // rather than keeps some until it ends
-	hitsAllBrokers bool // it hits every broker
+	drops          bool // if false, it holds some updates until it ends
+	hitsAllBrokers bool
 }
 
 func updateFaults() (faults []Fault) {
@@ -47,6 +49,8 @@ func updateFaults() (faults []Fault) {
 
 var errNoUpdates = errors.New("no controller sends updates to brokers; only Kafka and its models have them")
 
+// updatesNeeded returns an error unless the cluster has updates that can be recognised on the
+// network.
 func updatesNeeded(s systems.Shape) error {
 	switch {
 	case s.Updates.By == "":
@@ -57,7 +61,8 @@ func updatesNeeded(s systems.Shape) error {
 	return leaderNeeded(connectionsNeeded)(s)
 }
 
-// plan aims at the node that is the controller now. The updates of a successor pass.
+// plan intercepts the updates of the node that is the controller now. The updates of a successor
+// pass.
 func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	can := systems.AbilitiesOf(c)
 	catch := systems.LinkAbilitiesOf(c.Links()).CatchMessages
@@ -96,6 +101,7 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 	}, nil
 }
 
+// describe returns the sentence that the history records for the fault.
 func (u updateFault) describe(by systems.UpdateMethod, controller string, brokers []string) string {
 	requests := fmt.Sprintf("pushes of %s to %s", controller, english.List(brokers))
 	if by == systems.ByFetch {

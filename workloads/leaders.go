@@ -8,10 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// FollowLeaders records who leads each of some keys, now and whenever that changes, until end is
-// called. ask returns their leaders in the same order, with "" for a key that has none. The leaders
-// steer faults and explain a verdict. They decide nothing, so an error only leaves a gap. An answer
-// must show that the leader has no successor yet, since it bounds the time of the next takeover.
+// FollowLeaders records in the history which node leads each of the keys, such as Kafka's
+// partitions. It does so now and whenever a leader changes, until end is called.
+//
+// ask is polled for the current leaders. It returns them in the order of keys, with "" for a key
+// that has none. It must not name a leader that already has a successor, since each answer is taken
+// as proof that the next takeover happened later.
+//
+// The recorded leaders are used to aim faults and to explain a verdict, but do not decide it. So an
+// error from ask only leaves a gap in the record.
 func FollowLeaders(rec *histories.Recorder, keys []histories.Value, ask func(context.Context) ([]string, error)) (end func()) {
 	return roles.FollowKeys(rec, keys, systems.Leadership{Leaders: roles.FromNames(ask)})
 }

@@ -6,7 +6,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The optional abilities that each type has.
+// These assertions list the optional interfaces that each type implements. A run discovers them by
+// type assertion, so a method with a wrong signature would otherwise turn a feature off silently.
+//
+// System starts a Kafka of its own, and Cluster is the result. Existing connects to the user's
+// Kafka. Its result is existing if the user gave addresses, and adopted (with KRaft, adoptedQuorum)
+// if the user gave containers or pods. logs and ownTopic are the topic that a run's clients use.
 var (
 	_ systems.Adopting = (*Existing)(nil)
 	_ systems.Marked   = (*Existing)(nil)

@@ -9,8 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// admin sends each request to the broker that is in charge of it. It keeps its connections until a
-// request fails, after which it forgets all that it knew of the cluster.
+// admin is a franz-go client for administrative requests to the user's cluster, such as creating a
+// topic. It routes each request to the broker that is responsible for it. The client is created on
+// first use, and discarded after any failed request, so that the next request starts with new
+// connections and fresh metadata.
 type admin struct {
 	seeds  []string
 	access *Access
@@ -19,7 +21,7 @@ type admin struct {
 	client *kgo.Client
 }
 
-// adminIdleTimeout is less than the ten minutes after which brokers close an idle connection.
+// adminIdleTimeout is shorter than the ten minutes after which brokers close an idle connection.
 const adminIdleTimeout = 5 * time.Minute
 
 func (a *admin) request(ctx context.Context, q kmsg.Request) (_ kmsg.Response, err error) {

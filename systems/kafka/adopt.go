@@ -16,6 +16,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file connects a run to a Kafka cluster in the user's own containers or pods, which the
+// project calls adopting the cluster. It maps Kafka's node ids to containers, so that faults can
+// hit them, and finds the active controller of a KRaft cluster. adopt_controller.go does the latter
+// for a cluster with ZooKeeper.
+
 // Adoption implements systems.Adopting.
 func (k *Existing) Adoption() systems.Adoption {
 	return systems.Adoption{
@@ -26,30 +31,38 @@ func (k *Existing) Adoption() systems.Adoption {
 	}
 }
 
-// adopted is a cluster in containers of the user. Its nodes are the containers of the brokers, and
-// of the controllers that are no brokers.
+// adopted is a Kafka cluster in the user's containers. Its nodes are named after the containers of
+// the brokers and of any dedicated controllers. The embedded existing talks to Kafka, and the
+// embedded systems.Adopted controls the containers.
 type adopted struct {
 	*existing
 	systems.Adopted
-	site       systems.Site
-	nodes      []string
-	containers map[int32]string // by node id
-	// controllers are the nodes that can be the controller, with what marks their messages to brokers.
+	// site translates the addresses that Kafka advertises into containers.
+	site  systems.Site
+	nodes []string
+	// containers maps Kafka's node ids to containers.
+	containers map[int32]string
+	// controllers has an entry for each node that can become the active controller. The pattern
+	// matches the messages in which that node sends metadata to brokers.
 	controllers map[string]systems.Pattern
-	// zooKeeperServers has the advertised address of each server of ZooKeeper, by its container.
+	// zooKeeperServers maps the container of each ZooKeeper server to its advertised address.
 	zooKeeperServers map[string]string
 
-	// lastController is the latest one that Leader has found, with ZooKeeper.
+	// lastController is the controller that Leader found last. It is unused with KRaft.
 	lastController atomic.Pointer[knownController]
 
 	roleConnections roleConnections
 	pushHolds       pushHolds
-	// pushesUseTLS is set if TLS hides which requests of the controller are pushes.
+	// pushesUseTLS is set if a controller with ZooKeeper reaches the brokers over TLS. Faults then
+	// cannot tell its metadata pushes from other requests.
 	pushesUseTLS bool
-	// votersUseTLS is the same for the fetches from the controllers of KRaft.
+	// votersUseTLS is set if brokers fetch from the KRaft controllers over TLS, which hides the
+	// metadata fetches in the same way.
 	votersUseTLS bool
 }
 
+// adopt implements systems.Adoption.Connect. It fails if the cluster has a broker outside the given
+// containers.
 func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	a := &adopted{
 		Adopted: hosts, site: systems.SiteOf(hosts), nodes: hosts.Nodes(),
@@ -74,7 +87,8 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 		}
 		a.containers[id.Number()] = name
 	}
-	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.at)))) // without it, Kafka's defaults count
+	// If the settings cannot be read, Kafka's defaults are assumed.
+	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.at))))
 	k.timeouts = timeoutsFromConfig(config, k.Mode)
 	if k.Mode == KRaft {
 		q := &adoptedQuorum{adopted: a, quorumStateFiles: map[string]string{}, voters: map[string]string{}}
@@ -99,13 +113,14 @@ func (a *adopted) Close() error {
 	return errors.Join(a.existing.Close(), a.Adopted.Close())
 }
 
-// Nodes lists the containers of the brokers, and then those of the other controllers.
+// Nodes lists the containers of the brokers, followed by the containers of any dedicated
+// controllers.
 func (a *adopted) Nodes() []string { return slices.Clone(a.nodes) }
 
 // ClientAddr returns where clients reach a broker.
 func (a *adopted) ClientAddr(node string) string { return a.Adopted.ClientAddr(node) }
 
-// Aliases implements systems.Aliased.
+// Aliases implements systems.Aliased. It maps broker names such as b1 to containers.
 func (a *adopted) Aliases() map[string]string {
 	aliases := map[string]string{}
 	for id := range a.at {
@@ -114,19 +129,25 @@ func (a *adopted) Aliases() map[string]string {
 	return aliases
 }
 
-// adoptedQuorum is such a cluster with KRaft.
+// adoptedQuorum is an adopted cluster that uses KRaft.
 type adoptedQuorum struct {
 	*adopted
-	quorumStateFiles map[string]string // the quorum-state of each broker's container
-	discoveryErr     error             // why the leader cannot be found
-	// voters has the address of each controller, by its container. plainVoters is set if these need no login or TLS.
-	voters             map[string]string
+	// quorumStateFiles maps each broker's container to the path of its quorum-state file, in which
+	// Kafka stores the result of the last controller election.
+	quorumStateFiles map[string]string
+	// discoveryErr is the error of discoverControllers. If it is set, Reign returns it.
+	discoveryErr error
+	// voters maps each controller's container to its advertised address.
+	voters map[string]string
+	// votersArePlaintext is set if the controllers' listener needs neither TLS nor a login.
 	votersArePlaintext bool
-	// failedRequests counts the failures of reportedState, after each of which it asks another broker.
+	// failedRequests counts the failures of requestQuorumState, which uses the count to move on to
+	// the next broker.
 	failedRequests atomic.Int64
 }
 
-// discoverControllers finds the controllers, and where the brokers keep the state of the quorum.
+// discoverControllers reads the brokers' settings to find the controllers and the quorum-state
+// files. It adds the containers of dedicated controllers to the nodes.
 func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 	var config map[string]string
 	ids := slices.Sorted(maps.Keys(q.at))
@@ -157,7 +178,8 @@ func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 	return nil
 }
 
-// Reign implements systems.Reigning, as Cluster.Reign does.
+// Reign implements systems.Reigning. It returns the container of the active controller, and the
+// epoch in which that controller was elected.
 func (q *adoptedQuorum) Reign(ctx context.Context) (leader string, epoch int64, err error) {
 	if q.discoveryErr != nil {
 		return "", 0, q.discoveryErr
@@ -177,7 +199,8 @@ func (q *adoptedQuorum) Reign(ctx context.Context) (leader string, epoch int64, 
 	return leader, state.LeaderEpoch, nil
 }
 
-// readQuorumStateFiles returns the newest election that the brokers have stored. It fails if no file can be read.
+// readQuorumStateFiles returns the election with the highest epoch in the brokers' quorum-state
+// files. It fails only if none of the files can be read.
 func (q *adoptedQuorum) readQuorumStateFiles(ctx context.Context) (latest quorumState, err error) {
 	nodes := slices.Sorted(maps.Keys(q.quorumStateFiles))
 	texts := make([][]byte, len(nodes))
@@ -199,8 +222,10 @@ func (q *adoptedQuorum) readQuorumStateFiles(ctx context.Context) (latest quorum
 	return latest, nil
 }
 
-// requestQuorumState asks a broker, where files are unreadable as in pods without faults. The files come first,
-// since a broker passes this request on to a controller that may be cut off, and holds up those of clients.
+// requestQuorumState sends DescribeQuorum to a broker. It is the fallback for when no quorum-state
+// file can be read, as in pods of a run without faults; readErr says why. The files are preferred
+// because the broker forwards this request to a controller that may be cut off, and the clients'
+// forwarded requests then queue up behind it.
 func (q *adoptedQuorum) requestQuorumState(ctx context.Context, readErr error) (quorumState, error) {
 	ids := slices.Sorted(maps.Keys(q.at))
 	b := q.broker(ids[q.failedRequests.Load()%int64(len(ids))])
@@ -213,7 +238,7 @@ func (q *adoptedQuorum) requestQuorumState(ctx context.Context, readErr error) (
 	return quorumState{LeaderID: int64(p.LeaderID), LeaderEpoch: int64(p.LeaderEpoch)}, nil
 }
 
-// Leader names the active controller.
+// Leader returns the container of the active controller.
 func (q *adoptedQuorum) Leader(ctx context.Context) (string, error) {
 	leader, _, err := q.Reign(ctx)
 	return leader, err

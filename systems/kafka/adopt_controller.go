@@ -7,32 +7,36 @@ import (
 	"sync"
 )
 
-// This file finds the controller of a user's cluster with ZooKeeper. It asks the brokers, since ZooKeeper may need a
-// login of its own, or run outside the containers.
+// This file finds the active controller of a ZooKeeper-based cluster in the user's containers. It
+// queries the brokers, since ZooKeeper may need a login of its own, or run outside the containers.
 //
-// A broker names the last controller that it has heard from, so a deposed controller that is cut off goes on naming
-// itself. A majority settles that. But one of two brokers is no majority, and its answer counts only by what it said before:
+// A broker names the last controller that it has heard from, so a deposed controller that is cut
+// off goes on naming itself. If a majority of the brokers agree, that decides. If exactly half of
+// them agree, as one of two brokers does, their earlier answers decide. For example, in three
+// successive searches:
 //
-//	b1 says b1, b2 says b1   b1 is the controller
-//	b1 says b1, b2 says b2   b2 has replaced b1, since a broker never goes back to an earlier controller
-//	b1 says b1, b2 is silent b1 has never heard of b2, so its answer is no news
+//	b1 says b1, b2 says b1     b1 is the controller
+//	b1 says b1, b2 says b2     b2 has replaced b1, since a broker never returns to an older one
+//	b1 says b1, b2 is silent   no result: b1 has never named b2, so its answer may be outdated
 
-// noController stands for the answer of a broker that is silent, or has not heard from any controller yet.
+// noController stands for the answer of a broker that is silent, or has not heard from any
+// controller yet.
 const noController int32 = -1
 
-// controllerVotes has the controller that each broker names, by the broker's id.
+// controllerVotes maps the id of each broker that has answered to the controller that it names.
 type controllerVotes map[int32]int32
 
-// knownController is the latest controller that was found.
+// knownController is the result of a successful search for the controller.
 type knownController struct {
 	id int32
-	// namedBy are the brokers that have named it since then.
+	// namedBy is the set of brokers that have named this controller since it was found.
 	namedBy map[int32]bool
 }
 
-// Leader names the controller of a cluster with ZooKeeper.
+// Leader returns the container of the active controller of a cluster with ZooKeeper.
 func (a *adopted) Leader(ctx context.Context) (string, error) {
-	// All answers below are newer than those in known, even if another call runs at the same time.
+	// Load known before querying, so that every new answer is more recent than the answers in
+	// known, even if another call runs at the same time.
 	known := a.lastController.Load()
 	found := a.queryController(ctx, known)
 	if found == nil || a.containers[found.id] == "" {
@@ -42,7 +46,8 @@ func (a *adopted) Leader(ctx context.Context) (string, error) {
 	return a.containers[found.id], nil
 }
 
-// queryController asks all brokers, and returns as soon as their answers show a controller. It returns nil if they do not.
+// queryController queries all brokers in parallel, and returns as soon as their answers identify a
+// controller. It returns nil if they do not.
 func (a *adopted) queryController(ctx context.Context, known *knownController) *knownController {
 	ctx, cancel := context.WithTimeout(ctx, a.access.scaleTimeout(watchTimeout))
 	var asking sync.WaitGroup
@@ -72,8 +77,8 @@ func (a *adopted) queryController(ctx context.Context, known *knownController) *
 	return nil
 }
 
-// decideController returns the controller that the votes so far show in a cluster of so many brokers, or nil. known is
-// the one that was found before these brokers were asked, or nil.
+// decideController returns the controller that the votes so far identify, or nil if they are not
+// enough. brokers is the size of the cluster. known is the result of the previous search, or nil.
 func (votes controllerVotes) decideController(known *knownController, brokers int) *knownController {
 	voters := map[int32]map[int32]bool{} // by the controller that they name
 	for broker, id := range votes {
@@ -92,14 +97,16 @@ func (votes controllerVotes) decideController(known *knownController, brokers in
 			return known.withVotes(id, namedBy)
 		}
 	}
-	// The other half may still report a successor, so this has to wait for all answers.
+	// Half of the brokers can also confirm the known controller, but only once all have answered or
+	// timed out, because the other half may still report a successor.
 	if known != nil && len(votes) == brokers && 2*len(voters[known.id]) == brokers && known.isConfirmedBy(voters[known.id]) {
 		return known.withVotes(known.id, voters[known.id])
 	}
 	return nil
 }
 
-// isReplacedBy reports whether some brokers that name a controller have all named the known one before.
+// isReplacedBy reports whether the given brokers, which now name the controller id, all named k
+// before. If so, id must be the newer controller. k may be nil.
 func (k *knownController) isReplacedBy(id int32, brokers map[int32]bool) bool {
 	if k == nil || id == k.id {
 		return false
@@ -112,14 +119,16 @@ func (k *knownController) isReplacedBy(id int32, brokers map[int32]bool) bool {
 	return true
 }
 
-// isConfirmedBy reports whether it is enough that these brokers still name the controller. Its own word is not enough
-// once another broker has followed it, since that one may have taken over in the meantime.
+// isConfirmedBy reports whether k is still the controller, given that these brokers, which are half
+// of the cluster, still name it. The controller's own vote is not enough once another broker has
+// named it, since that broker may have taken over in the meantime.
 func (k *knownController) isConfirmedBy(brokers map[int32]bool) bool {
 	isOnlyItself := func(some map[int32]bool) bool { return len(some) == 1 && some[k.id] }
 	return !isOnlyItself(brokers) || isOnlyItself(k.namedBy)
 }
 
-// withVotes returns what is known once some brokers have named a controller.
+// withVotes returns the new state after the brokers in namedBy have named the controller id.
+// Earlier votes are kept if the controller is the same. k may be nil.
 func (k *knownController) withVotes(id int32, namedBy map[int32]bool) *knownController {
 	next := &knownController{id: id, namedBy: maps.Clone(namedBy)}
 	if k != nil && k.id == id {

@@ -6,8 +6,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// narrowByEnvironments implements systems.Adoption.Narrow. It leaves the shape as it is unless the variables of every
-// server show its roles, since a server may also have its settings in a file.
+// This file infers the layout of the user's cluster from the environment variables of its
+// containers, before they start. A fault that the cluster cannot have is then refused early.
+
+// narrowByEnvironments implements systems.Adoption.Narrow. shape is a first guess at the cluster,
+// and environments has the variables of each server. The result has the real number of brokers and
+// controllers, and says how metadata reaches the brokers.
+//
+// The guess is returned unchanged unless the variables of every server show its roles, since a
+// server may also have its settings in a file.
 func narrowByEnvironments(shape systems.Shape, environments []map[string]string) systems.Shape {
 	var roles systems.RoleSizes
 	var withZooKeeper, voters int
@@ -53,8 +60,9 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 	return shape
 }
 
-// configFromEnvironment returns the settings in the variables of a container. The images of Confluent and Apache spell process.roles
-// as KAFKA_PROCESS_ROLES, and Bitnami's images as KAFKA_CFG_PROCESS_ROLES. If both are set, Bitnami's spelling wins.
+// configFromEnvironment converts a container's environment variables into Kafka settings. The
+// images of Confluent and Apache spell process.roles as KAFKA_PROCESS_ROLES, and Bitnami's images
+// as KAFKA_CFG_PROCESS_ROLES. If both are set, Bitnami's spelling wins.
 func configFromEnvironment(environment map[string]string) map[string]string {
 	config := map[string]string{}
 	for _, prefix := range []string{"KAFKA_", "KAFKA_CFG_"} {
@@ -67,7 +75,7 @@ func configFromEnvironment(environment map[string]string) map[string]string {
 	return config
 }
 
-// splitSetting returns the items of a setting that is a list, or nil if it is empty.
+// splitSetting returns the items of a comma-separated setting, or nil if it is empty.
 func splitSetting(value string) (items []string) {
 	for item := range strings.SplitSeq(value, ",") {
 		if item = strings.TrimSpace(item); item != "" {

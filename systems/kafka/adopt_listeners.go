@@ -19,16 +19,21 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// A broker has several listeners, and each tells clients the addresses that all brokers advertise for
-// it. This file finds a listener whose addresses lead to the containers.
+// This file finds a listener through which a run can use a Kafka in the user's containers. A broker
+// may have several listeners. Each one tells its clients the addresses that all brokers advertise
+// for that listener, and a run needs addresses that it can map back to containers.
+//
+// A systems.Site does that mapping. An Access has the client's TLS and login settings. The first
+// probes use access.nameless(), which skips the check of the certificate's host name, since the
+// advertised name is not known yet.
 
-// brokerAt returns the broker at an address. It has to be closed.
+// brokerAt returns a client for the broker at an address. The caller must close it.
 func brokerAt(access *Access, address string) *broker {
 	const name = "broker"
 	return &broker{newRequests(map[protocol.ID]string{name: address}, access, watcherName), name, connectTimeout}
 }
 
-// clusterMetadata asks a broker about the cluster, and about no topic.
+// clusterMetadata requests the list of brokers and the controller, without any topics.
 func (b *broker) clusterMetadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
 	q := kmsg.NewPtrMetadataRequest()
 	q.Version = metadataVersion
@@ -36,13 +41,14 @@ func (b *broker) clusterMetadata(ctx context.Context) (*kmsg.MetadataResponse, e
 	return q.RequestWith(ctx, b)
 }
 
-// listenerInfo is what a listener tells a client that it accepts.
+// listenerInfo is what a client learns from a listener that accepts it.
 type listenerInfo struct {
-	advertised  map[int32]string  // by the ids of the brokers
+	advertised  map[int32]string  // the address of each broker, by id
 	certificate *x509.Certificate // nil without TLS
 }
 
-// probeListener returns the greeting of the listener at an address, or why clients cannot use it.
+// probeListener connects to the listener at an address and requests the cluster's metadata. The
+// error explains why clients cannot use the listener.
 func probeListener(ctx context.Context, access *Access, address string) (listenerInfo, error) {
 	b := brokerAt(access, address)
 	defer b.Close()
@@ -70,7 +76,8 @@ func probeListener(ctx context.Context, access *Access, address string) (listene
 	return info, nil
 }
 
-// checkServesClients returns nil if a broker's listener accepts the clients.
+// checkServesClients implements systems.Adoption.Serves. It returns nil if the listener at an
+// address accepts our clients, and caches the listener's answer for takeListenerInfo.
 func (k *Existing) checkServesClients(ctx context.Context, address string) error {
 	access, err := k.access()
 	if err != nil {
@@ -89,7 +96,8 @@ func (k *Existing) checkServesClients(ctx context.Context, address string) error
 	return nil
 }
 
-// takeListenerInfo returns the greeting that serves has just got at an address, or else a new one.
+// takeListenerInfo returns the answer that checkServesClients has cached for an address, and
+// removes it from the cache. If there is none, it probes the listener again.
 func (k *Existing) takeListenerInfo(ctx context.Context, access *Access, address string) (listenerInfo, error) {
 	k.mu.Lock()
 	info, known := k.greetings[address]
@@ -101,8 +109,9 @@ func (k *Existing) takeListenerInfo(ctx context.Context, access *Access, address
 	return probeListener(ctx, access.nameless(), address)
 }
 
-// checkListenerUsable returns nil if a listener advertises exactly one address that leads back to its container, and
-// clients can use that.
+// checkListenerUsable implements systems.Adoption.Usable. It returns nil if exactly one of the
+// addresses that the listener advertises leads back to its own container, and clients can connect
+// to that address.
 func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, container, address string) error {
 	access, err := k.access()
 	if err != nil {
@@ -121,6 +130,8 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 		return fmt.Errorf("its listener advertises %s, of which %d lead to this container instead of one; in advertised.listeners, give each broker the name of its container, or localhost and its published port",
 			strings.Join(all, ", "), len(own))
 	}
+	// If the advertised address leads to another port than the one just probed, probe that port
+	// too. Otherwise only the host name in the certificate is still unchecked.
 	if route, _ := site.Reach(own[0]); route != address {
 		_, err = probeListener(ctx, access.within(site), own[0])
 	} else if access.tls != access.anyName {
@@ -133,9 +144,10 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 	return nil
 }
 
-// findCommonListener returns the addresses of the brokers, by their ids, and the node that has
-// told them. The nodes may have been found at different listeners, so it chooses the one that leads to most
-// containers. The names in certificates are not checked.
+// findCommonListener chooses one listener for the whole cluster, since different nodes may have
+// been discovered through different listeners. It takes the listener whose advertised addresses
+// lead to the most containers, and returns these addresses by broker id, together with the node
+// that reported them. Host names in certificates are not checked.
 func findCommonListener(ctx context.Context, access *Access, site systems.Site) (best map[int32]string, reportedBy string, err error) {
 	bestCount := 0
 	for _, node := range site.Nodes() {

@@ -15,7 +15,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// listMembers lists the brokers, and the controllers or the servers of ZooKeeper that their settings name.
+// This file queries a Kafka in the user's containers for its own list of members, which package
+// systems calls a roster. A run uses the list to decide which containers belong to the cluster.
+
+// listMembers implements systems.Adoption.Roster. It lists the brokers, and then the KRaft
+// controllers or the ZooKeeper servers that one broker's settings name.
 func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	given, err := k.access()
 	if err != nil {
@@ -39,7 +43,9 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	b := brokerAt(access, site.ClientAddr(node))
 	defer b.Close()
 	config, err := b.describeConfig(ctx, queriedID)
-	if isPermanentRefusal(err) { // the containers that the brokers have dialled have to do
+	// Without access to the settings, list only the brokers. The other members are then taken from
+	// the connections that the brokers have opened.
+	if isPermanentRefusal(err) {
 		return members, nil
 	}
 	if err != nil {
@@ -59,7 +65,8 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	return members, nil
 }
 
-// describeConfig returns the settings of the broker, which has an id.
+// describeConfig returns the broker's settings, or only the named ones. id must be the broker's own
+// id.
 func (b *broker) describeConfig(ctx context.Context, id int32, only ...string) (map[string]string, error) {
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.Version = 2 // Kafka 4 has dropped version 0
@@ -80,7 +87,8 @@ func (b *broker) describeConfig(ctx context.Context, id int32, only ...string) (
 	return config, err
 }
 
-// zooKeeperAddresses returns the addresses in a broker's zookeeper.connect, such as "a:2181,b/kafka".
+// zooKeeperAddresses returns each host:port in a broker's zookeeper.connect. For example,
+// "a:2181,b/kafka" gives a:2181 and b:2181.
 func zooKeeperAddresses(config map[string]string) (addresses []string) {
 	servers, _, _ := strings.Cut(config["zookeeper.connect"], "/")
 	for _, server := range strings.FieldsFunc(servers, func(r rune) bool { return r == ',' || r == ' ' }) {
@@ -92,8 +100,9 @@ func zooKeeperAddresses(config map[string]string) (addresses []string) {
 	return addresses
 }
 
-// voterAddresses returns the addresses of the controllers: those of a static quorum, such as 1@a:9093, or
-// else those that the quorum reports.
+// voterAddresses returns the addresses of the KRaft controllers by id. A static quorum lists them
+// in controller.quorum.voters, as in 1@a:9093. For a dynamic quorum they come from DescribeQuorum,
+// and the result is empty if that request fails.
 func (b *broker) voterAddresses(ctx context.Context, config map[string]string) map[int32]string {
 	addresses := map[int32]string{}
 	for voter := range strings.SplitSeq(config["controller.quorum.voters"], ",") {
@@ -106,7 +115,7 @@ func (b *broker) voterAddresses(ctx context.Context, config map[string]string) m
 		return addresses
 	}
 	q := describeQuorumRequest()
-	q.Version = 2 // it came with dynamic quorums, and has their addresses
+	q.Version = 2 // the first version that returns addresses
 	if r, err := q.RequestWith(ctx, b); err == nil {
 		for _, n := range r.Nodes {
 			for _, l := range n.Listeners {

@@ -8,8 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// brokerWorkloads returns the workloads on leaders and data, and one that has the clients of both.
-// Only brokers that follow one log promise one order of leaders.
+// brokerWorkloads describes the three workloads whose clients talk to single brokers:
+//
+//   - leaders moves the leaders of partitions, and reads from each broker who leads.
+//   - data produces to partitions, and checks whether a fetch returns the newest value.
+//   - mixed runs the clients of both.
+//
+// Each workload lists its read paths, which are the ways in which clients read, with the
+// consistency level that each path promises. Reads of who leads promise "ordered-lag" only with
+// KRaft, where all brokers follow one log. With ZooKeeper they promise nothing.
 func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 	both := systems.BrokerWorkloads(Paths(), func(protocol.ReadPath) string {
 		if m == KRaft {
@@ -22,19 +29,23 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 		if path.Name != string(protocol.ReadRole) {
 			continue
 		}
-		// A broker applies a batch of changes to its metadata at once, but to its roles one partition after another.
+		// The path role shows which partitions a broker acts as leader for. A broker applies a
+		// batch of changes to its metadata at once, but to its roles one partition after another,
+		// so this path is ordered only within each partition.
 		leaders.Paths[i].OrderedPerKey = true
 		if m == KRaft {
 			leaders.Paths[i].Across = "monotonic-reads"
 		}
 	}
 	data.KeyLeaders = true
-	// Each partition is a log of its own. A broker that is cut off serves old data of a partition that has a new leader,
-	// while it rightly takes new writes to another, in which it is the only replica in sync.
+	// Data is ordered only within a partition too, since each partition is a log of its own. A
+	// broker that is cut off serves old data of a partition that has a new leader, while it rightly
+	// accepts new writes to another partition, in which it is the only in-sync replica.
 	data.Paths[0].OrderedPerKey = true
 	mixed = systems.Workload{
 		Name: "mixed", Model: leaders.Model, Paths: slices.Concat(leaders.Paths, data.Paths), KeyLeaders: true, Extends: leaders.Name,
-		LeaderOnly: histories.LeaderOnly{Paths: data.LeaderOnly.Paths}, // any broker takes the writes that move leaders
+		// Only the data paths need the leader. Any broker accepts a request to move a leader.
+		LeaderOnly: histories.LeaderOnly{Paths: data.LeaderOnly.Paths},
 	}
 	return leaders, data, mixed
 }

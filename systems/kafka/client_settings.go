@@ -16,20 +16,27 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// clientSettings are the settings of a Kafka client by name. Errors quote their values only
-// through shown, since a mistake may put a password anywhere.
+// This file parses the Java properties file of --command-config, which is the file that Kafka's own
+// tools use. It follows Java's rules for encodings, escapes and JAAS, so that a file which works
+// with those tools works here too.
+
+// clientSettings are the settings of a Kafka client, by name. Error messages must quote a value
+// only through abbreviateValue, since a mistake in the file may put a password anywhere.
 type clientSettings map[string]string
 
 var (
 	lineEnd = regexp.MustCompile(`\r\n?|\n`)
-	// propertyEscape matches an escape in a properties file; the submatches are a pair of surrogates.
+	// propertyEscape matches an escape sequence in a properties file. If that is a UTF-16 surrogate
+	// pair, the two submatches are its halves.
 	propertyEscape = regexp.MustCompile(`\\u((?i)d[89ab][0-9a-f]{2})\\u((?i)d[c-f][0-9a-f]{2})|\\.`)
-	// securitySettingStart matches what can only be meant as the beginning of a line.
+	// securitySettingStart matches the start of a security setting. In a continuation line, it
+	// shows that the previous line ends in a backslash by mistake.
 	securitySettingStart = regexp.MustCompile(`^(security\.protocol|sasl\.[a-z.]+|ssl\.[a-z.]+)\s*[=:]`)
 	firstWord            = regexp.MustCompile(`^["']?[\w.-]*`)
 )
 
-// abbreviateValue returns the first word of a text.
+// abbreviateValue returns only the first word of a text, so that an error can quote it without
+// revealing a password that follows.
 func abbreviateValue(text string) string {
 	if word := firstWord.FindString(text); word != text {
 		return word + "…"
@@ -37,14 +44,15 @@ func abbreviateValue(text string) string {
 	return text
 }
 
-// parseProperties parses a Java properties file. Continued lines are joined here, since the library does
-// that only within values, and only for Unix's line ends.
+// parseProperties adds the settings in a Java properties file to s. It joins continuation lines
+// itself, since the properties library does that only within values, and only for Unix line
+// endings.
 func (s clientSettings) parseProperties(file []byte) error {
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), file)
 	if err != nil || bytes.Contains(text, []byte{0}) {
 		return errors.New("expected a text file with key=value on each line")
 	}
-	hasByteOrderMark := !bytes.Equal(text, file) // it names its encoding
+	hasByteOrderMark := !bytes.Equal(text, file)
 	logicalLine := ""
 	for i, line := range append(lineEnd.Split(string(text), -1), "") {
 		line = strings.TrimLeft(line, " \t\f")
@@ -58,13 +66,15 @@ func (s clientSettings) parseProperties(file []byte) error {
 			continue
 		}
 		logicalLine += line
-		// Java reads Latin-1, and librdkafka UTF-8. Only Java has JAAS.
+		// Java reads the file as Latin-1, and librdkafka as UTF-8. Assume Latin-1 if the line is
+		// not valid UTF-8, or if it is the JAAS setting, which only Java has, and no byte order
+		// mark says otherwise.
 		if !utf8.ValidString(logicalLine) || (!hasByteOrderMark && strings.HasPrefix(logicalLine, jaasConfig)) {
-			logicalLine, _ = charmap.ISO8859_1.NewDecoder().String(logicalLine) // every byte has a meaning
+			logicalLine, _ = charmap.ISO8859_1.NewDecoder().String(logicalLine) // cannot fail
 		}
 		loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
 		p, err := loader.LoadBytes([]byte(propertyEscape.ReplaceAllStringFunc(logicalLine, joinSurrogates)))
-		if err != nil { // which may quote the value
+		if err != nil { // err is dropped, since it may quote a password
 			return fmt.Errorf(`line %d: expected key=value, with four hexadecimal digits after each \u; write \\ for a backslash`, i+1)
 		}
 		for name, value := range p.Map() {
@@ -78,10 +88,12 @@ func (s clientSettings) parseProperties(file []byte) error {
 	return nil
 }
 
-// isInvisible reports whether a character is one that web pages leave in what is copied from them.
+// isInvisible reports whether r is a no-break space, a zero-width space or a byte order mark. These
+// often end up in text that is copied from a web page.
 func isInvisible(r rune) bool { return strings.ContainsRune("\u00a0\u200b\ufeff", r) }
 
-// joinSurrogates decodes a character that Java writes as two escapes, which the library would lose.
+// joinSurrogates decodes an escaped UTF-16 surrogate pair, which the properties library would
+// corrupt. It returns any other escape unchanged.
 func joinSurrogates(escape string) string {
 	m := propertyEscape.FindStringSubmatch(escape)
 	if m[1] == "" {
@@ -95,12 +107,12 @@ func joinSurrogates(escape string) string {
 const jaasConfig = "sasl.jaas.config"
 
 var (
-	// jaasToken matches a comment, a text in quotes, a word or a sign.
+	// jaasToken matches a comment, a quoted string, a word or a punctuation mark.
 	jaasToken  = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^\s=;"']+|\S`)
 	jaasEscape = regexp.MustCompile(`(?s)\\([0-3][0-7]{2}|[0-7]{1,2}|.)`)
 )
 
-// jaasOptions returns the options of the login module.
+// jaasOptions returns the name="value" options in sasl.jaas.config, such as username and password.
 func (s clientSettings) jaasOptions() (map[string]string, error) {
 	var tokens []string
 	for _, t := range jaasToken.FindAllString(s[jaasConfig], -1) {
@@ -108,7 +120,8 @@ func (s clientSettings) jaasOptions() (map[string]string, error) {
 			tokens = append(tokens, t)
 		}
 	}
-	for len(tokens) > 0 && (len(tokens) == 1 || tokens[1] != "=") { // the module and its flag
+	// Skip the name of the login module and its flag, such as "required".
+	for len(tokens) > 0 && (len(tokens) == 1 || tokens[1] != "=") {
 		tokens = tokens[1:]
 	}
 	options := map[string]string{}
@@ -121,7 +134,8 @@ func (s clientSettings) jaasOptions() (map[string]string, error) {
 	return options, nil
 }
 
-// unquoteJAAS returns the text of a token, with the escapes of Java's StreamTokenizer.
+// unquoteJAAS removes the quotes from a token, and decodes its escapes as Java's StreamTokenizer
+// does.
 func unquoteJAAS(token string) string {
 	if len(token) < 2 || (token[0] != '"' && token[0] != '\'') {
 		return token
@@ -139,7 +153,8 @@ func unquoteJAAS(token string) string {
 
 var pemBorder = regexp.MustCompile(`\s*(-----(?:BEGIN|END) [A-Z0-9 ]+-----)\s*`)
 
-// restorePEMLineBreaks restores the line breaks that PEM needs, and that a continued value has lost.
+// restorePEMLineBreaks puts the BEGIN and END markers of PEM text on lines of their own. A value
+// that is continued over several lines of a properties file has lost its line breaks.
 func restorePEMLineBreaks(pem string) []byte {
 	return []byte(pemBorder.ReplaceAllString(pem, "\n$1\n"))
 }

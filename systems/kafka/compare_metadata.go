@@ -16,9 +16,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
-// This file says where each kind of cluster has the copies of its metadata, for the comparison at the end of a run.
+// Kafka keeps several copies of its metadata: one in each broker, and the authoritative one in
+// ZooKeeper or in the KRaft metadata log. At the end of a run, package kafkacompare compares them.
+// This file tells that package which copies it can reach, and how.
+//
+// That depends on the kind of cluster. A run starts a Cluster itself, reaches existing at addresses
+// that the user gives, and finds adopted (with KRaft, adoptedQuorum) in the user's containers.
 
-// CompareMetadata compares the brokers with ZooKeeper or the metadata log. It is for package experiment.
+// CompareMetadata compares the brokers with ZooKeeper or the metadata log. It is exported only for
+// package experiment.
 func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
 	copies := newBrokerCopies(c.addresses(), nil, Topic)
 	if c.options.Mode == KRaft {
@@ -37,7 +43,8 @@ func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 	return kafkacompare.CompareSettled(ctx, copies, o)
 }
 
-// CompareMetadata compares only the brokers. The user has named no other address, so none is dialled.
+// CompareMetadata compares the brokers only with each other. The user has given no address of
+// ZooKeeper or of a controller, so neither is contacted.
 func (e *existing) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
 	copies := e.brokerCopies(o.Run)
 	store := "ZooKeeper (watch kafka --zookeeper compares it)"
@@ -48,7 +55,8 @@ func (e *existing) CompareMetadata(ctx context.Context, o kafkameta.SettledOptio
 	return kafkacompare.CompareSettled(ctx, copies, o)
 }
 
-// CompareMetadata also compares ZooKeeper, if it is among the containers and lets anybody read.
+// CompareMetadata compares the brokers with each other, and with ZooKeeper if that runs in the
+// user's containers and can be read without a login.
 func (a *adopted) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
 	copies := a.containerCopies(o.Run)
 	servers, chroot, err := a.findZooKeeper(ctx)
@@ -61,7 +69,8 @@ func (a *adopted) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 	return kafkacompare.CompareSettled(ctx, copies, o)
 }
 
-// findZooKeeper returns where this program reaches the servers of ZooKeeper, and the chroot of the brokers.
+// findZooKeeper returns the addresses at which this program reaches the ZooKeeper servers, and the
+// chroot path in the brokers' zookeeper.connect.
 func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot string, err error) {
 	if len(a.zooKeeperServers) == 0 {
 		return nil, "", errors.New("its servers were not found among the containers")
@@ -88,13 +97,14 @@ func (a *adopted) findZooKeeper(ctx context.Context) (servers []string, chroot s
 	return servers, strings.TrimSuffix(path.Clean("/"+chroot), "/"), nil
 }
 
-// CompareMetadata also compares the metadata log, if the controllers' listener lets anybody read.
+// CompareMetadata compares the brokers with each other, and with the metadata log if the
+// controllers' listener needs neither TLS nor a login.
 func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.SettledOptions) *kafkameta.Settled {
 	copies := q.containerCopies(o.Run)
 	switch {
 	case len(q.voters) == 0:
 		copies.NotCompared = []string{"the metadata log (its controllers were not found among the containers)"}
-	case !q.votersArePlaintext: // the login of clients is not meant for that listener
+	case !q.votersArePlaintext: // the clients' credentials are not meant for that listener
 		copies.NotCompared = []string{"the metadata log (the controllers' listener needs TLS or a login)"}
 	default:
 		addControllers(&copies, slices.Sorted(maps.Values(q.voters)), &Access{site: q.site})
@@ -102,7 +112,8 @@ func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.Settled
 	return kafkacompare.CompareSettled(ctx, copies, o)
 }
 
-// containerCopies names the brokers as the history does: by their containers.
+// containerCopies is like brokerCopies, but names the brokers after their containers, as the run's
+// history does.
 func (a *adopted) containerCopies(run string) kafkacompare.Cluster {
 	copies := a.brokerCopies(run)
 	copies.BrokerNames = a.containers
@@ -114,7 +125,8 @@ func (e *existing) brokerCopies(run string) kafkacompare.Cluster {
 	return newBrokerCopies(e.at, e.access, ownPrefix+run)
 }
 
-// newBrokerCopies describes some brokers. The main topic's name is a prefix of every topic that the run creates.
+// newBrokerCopies describes the copies in the brokers at the given addresses. The name of every
+// topic that the run creates begins with mainTopic.
 func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string) kafkacompare.Cluster {
 	copies := kafkacompare.Cluster{Brokers: map[int32]string{}}
 	copies.BrokerNames = map[int32]string{}
@@ -129,6 +141,7 @@ func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string
 	return copies
 }
 
+// addControllers adds the metadata log of these KRaft controllers to the comparison.
 func addControllers(copies *kafkacompare.Cluster, addresses []string, access *Access) {
 	copies.Controllers = addresses
 	copies.ConnectController = func(address string) kafkacompare.Connection {
@@ -136,6 +149,7 @@ func addControllers(copies *kafkacompare.Cluster, addresses []string, access *Ac
 	}
 }
 
+// addZooKeeper adds the ZooKeeper ensemble with these servers to the comparison.
 func addZooKeeper(copies *kafkacompare.Cluster, servers []string) {
 	ensemble := zookeeper.NewSystem()
 	ensemble.Addresses = servers

@@ -11,24 +11,29 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
+// This file sends raw request frames to brokers, over connections that it borrows from a pool
+// (pool.go). Faults make many requests time out, so it takes care that a late response is never
+// mistaken for the response to a later request.
+
 const (
-	// lateResponseTimeout is how long a connection is kept for an answer that nobody waits for any more.
+	// lateResponseTimeout is how long a connection is kept open for the response to a request that
+	// has timed out.
 	lateResponseTimeout = 10 * time.Second
-	// maxResponseSize is the maximum size of an answer, in bytes.
+	// maxResponseSize is in bytes.
 	maxResponseSize = 16 << 20
 )
 
-// connection carries one request at a time to a broker. No request is sent while an earlier one is
-// unanswered, so a late answer cannot be taken for that of another.
+// connection is a connection to a broker with at most one request in flight.
 type connection struct {
 	net.Conn
-	address       string
-	responses     chan []byte // closed when the connection has ended
+	address   string
+	responses chan []byte // closed when the connection has ended
+	// setupDuration is how long it took to connect, including TLS and the login.
 	setupDuration time.Duration
 	idleSince     time.Time
 }
 
-// receiveResponses reads answers until the connection ends.
+// receiveResponses passes each response to c.responses until the connection ends.
 func (c *connection) receiveResponses() {
 	defer close(c.responses)
 	r := bufio.NewReader(c)
@@ -40,12 +45,13 @@ func (c *connection) receiveResponses() {
 		select {
 		case c.responses <- response:
 		default:
-			return // two answers to one request
+			return // the broker sent two responses to one request
 		}
 	}
 }
 
-// isClosed reports whether an idle connection has ended. Nothing else comes unasked.
+// isClosed reports whether an idle connection can no longer be used. A broker sends nothing without
+// a request, so anything on the channel means that.
 func (c *connection) isClosed() bool {
 	select {
 	case <-c.responses:
@@ -55,7 +61,7 @@ func (c *connection) isClosed() bool {
 	}
 }
 
-// send sends a frame. The connection is of no use after an error.
+// send writes a request frame. The connection cannot be used after an error.
 func (c *connection) send(frame []byte, deadline time.Time) error {
 	err := c.SetWriteDeadline(deadline)
 	if err == nil {
@@ -70,18 +76,21 @@ func (c *connection) send(frame []byte, deadline time.Time) error {
 	return nil
 }
 
-// connections are how one client reaches brokers. It sends one request at a time.
+// connections is one client's access to all brokers. The client sends one request at a time.
 type connections struct {
 	addresses map[protocol.ID]string
 	access    *Access // nil for brokers that require nothing
 	pool      *pool
-	// timedOutRequests has a channel for each broker that has let a request time out. It is closed once that
-	// request is over.
+	// timedOutRequests has a channel for each broker at which a request has timed out on a
+	// connection that was kept. The channel is closed once the late response has arrived, or the
+	// connection has been given up.
 	timedOutRequests map[protocol.ID]<-chan struct{}
-	lastUsed         *connection // that has answered
+	// lastUsed is the connection that delivered the latest response.
+	lastUsed *connection
 }
 
-// newConnections returns those of a client. They are its own, unless the clients of the cluster share a pool.
+// newConnections returns the connections for a new client. They come from the cluster's shared pool
+// if access has one, and otherwise from a private pool.
 func newConnections(addresses map[protocol.ID]string, access *Access) connections {
 	cs := connections{addresses: addresses, access: access, timedOutRequests: map[protocol.ID]<-chan struct{}{}}
 	if cs.sharesPool() {
@@ -94,11 +103,14 @@ func newConnections(addresses map[protocol.ID]string, access *Access) connection
 
 func (cs *connections) sharesPool() bool { return cs.access != nil && cs.access.shared != nil }
 
-// exchange sends a frame that begins with its length, and returns that of the answer without it.
+// exchange sends a request frame to a broker, and returns the response. The request includes its
+// length prefix, and the response does not.
 func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byte, timeout time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, protocol.ErrTimeout)
 	defer cancel()
-	if finished := cs.timedOutRequests[to]; finished != nil { // so that a client occupies only one connection to a broker
+	// Wait for the previous request, so that a client never occupies more than one connection to a
+	// broker.
+	if finished := cs.timedOutRequests[to]; finished != nil {
 		select {
 		case <-finished:
 		case <-ctx.Done():
@@ -123,10 +135,12 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 		return response, nil
 	case <-ctx.Done():
 	}
+	// The request has timed out. Keep the connection only if a new one would need a TLS handshake
+	// or a login.
 	if cs.access.secured() {
 		cs.timedOutRequests[to] = cs.pool.putWhenAnswered(c, cs.access.scaleTimeout(lateResponseTimeout))
 	} else {
-		_ = c.Close() // a new one costs less than the wait
+		_ = c.Close()
 	}
 	return nil, context.Cause(ctx)
 }

@@ -12,7 +12,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
-// Reign implements systems.Reigning: it names the active controller.
+// This file finds the active controller of a cluster that the run has started itself. It does not
+// rely on the brokers' answers, which may be stale during a fault.
+
+// Reign implements systems.Reigning. It returns the active controller and its epoch.
 func (c *Cluster) Reign(ctx context.Context) (leader string, epoch int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout)
 	defer cancel()
@@ -22,11 +25,14 @@ func (c *Cluster) Reign(ctx context.Context) (leader string, epoch int64, err er
 	return c.controllerFromQuorumState()
 }
 
-// quorumState is what a node has stored of the last election.
+// quorumState is the part of a KRaft node's quorum-state file that records the last election.
 type quorumState struct{ LeaderID, LeaderEpoch int64 }
 
-// controllerFromQuorumState reads what the nodes have stored of the last election. A request to a
-// broker would not do: it is passed on to the old leader, and holds up those of clients.
+// controllerFromQuorumState returns the leader with the highest epoch in the nodes' quorum-state
+// files. It fails if that controller is stopped or paused. Controller cN has the node id 3000+N.
+//
+// It reads files because a broker would forward a DescribeQuorum request to the old leader, and the
+// clients' forwarded requests would queue up behind it.
 func (c *Cluster) controllerFromQuorumState() (leader string, epoch int64, err error) {
 	for _, id := range c.ids {
 		var state quorumState
@@ -42,10 +48,11 @@ func (c *Cluster) controllerFromQuorumState() (leader string, epoch int64, err e
 	return leader, epoch, nil
 }
 
-// controllerFromZooKeeper asks ZooKeeper, because a broker that is cut off goes on naming the
-// controller that it last heard of.
+// controllerFromZooKeeper reads the controller and its epoch from ZooKeeper. A broker that is cut
+// off would go on naming the controller that it last heard of.
 func (c *Cluster) controllerFromZooKeeper(ctx context.Context) (string, int64, error) {
-	// In this order, an election in between cannot give the new epoch to the old controller.
+	// Read the epoch first. An election between the two reads then cannot pair the new epoch with
+	// the old controller.
 	values, err := c.readZnodes(ctx, "/controller_epoch", "/controller")
 	if err != nil {
 		return "", 0, err
@@ -60,8 +67,9 @@ func (c *Cluster) controllerFromZooKeeper(ctx context.Context) (string, int64, e
 	return fmt.Sprint("b", controller.BrokerID), epoch, nil
 }
 
-// readZnodes reads znodes in order, from one server of ZooKeeper. If that server fails, the next call
-// asks another. A server that is cut off opens no session, so it gives no old answers.
+// readZnodes reads znodes in the given order, in a new session with one ZooKeeper server. If that
+// fails, the next call uses the next server. A server that is cut off opens no new session, so it
+// cannot return old values.
 func (c *Cluster) readZnodes(ctx context.Context, paths ...string) (values [][]byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()

@@ -16,7 +16,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// Leadership implements systems.Governed: it is that of the active controller.
+// This file lets a run query each node for whether it believes that it is the active controller. A
+// node that still believes so after a successor was elected is a deposed leader. Each kind of
+// cluster provides a systems.Leadership with two functions: Leaders returns the real controller,
+// and Roles returns one node's own belief.
+
+// Leadership implements systems.Governed for a cluster that the run has started.
 func (c *Cluster) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(c.Reign), Nodes: c.NodesOf(systems.Controller),
@@ -30,7 +35,7 @@ func (c *Cluster) Leadership() systems.Leadership {
 	}
 }
 
-// Leadership implements systems.Governed.
+// Leadership implements systems.Governed for the user's containers with ZooKeeper.
 func (a *adopted) Leadership() systems.Leadership {
 	ids := map[string]protocol.ID{}
 	for id := range a.at {
@@ -44,12 +49,12 @@ func (a *adopted) Leadership() systems.Leadership {
 	}
 }
 
-// Leadership implements systems.Governed.
+// Leadership implements systems.Governed for the user's containers with KRaft.
 func (q *adoptedQuorum) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(q.Reign), Nodes: slices.Sorted(maps.Keys(q.voters)),
 		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
-			if !q.votersArePlaintext { // the login of clients is not meant for that listener
+			if !q.votersArePlaintext { // the clients' credentials are not meant for that listener
 				return q.roleFromQuorumState(ctx, node)
 			}
 			return q.roleConnections.get(protocol.ID(node), q.voters[node], &Access{site: q.site}).queryQuorumRole(ctx)
@@ -57,8 +62,9 @@ func (q *adoptedQuorum) Leadership() systems.Leadership {
 	}
 }
 
-// roleFromQuorumState reads what a controller that is also a broker has stored of the last election. That can only show
-// that it does not lead, since the file stays as it is when a leader resigns or is paused.
+// roleFromQuorumState reads the quorum-state file of a node that is both controller and broker. The
+// file can only show that the node does not lead. If it names the node itself, the role is unknown,
+// since the file does not change when a leader resigns or is paused.
 func (q *adoptedQuorum) roleFromQuorumState(ctx context.Context, node string) ([]systems.OwnRole, error) {
 	if q.quorumStateFiles[node] == "" {
 		return nil, errors.ErrUnsupported
@@ -72,7 +78,8 @@ func (q *adoptedQuorum) roleFromQuorumState(ctx context.Context, node string) ([
 	return []systems.OwnRole{{Known: q.containers[int32(state.LeaderID)] != node}}, err
 }
 
-// queryQuorumRole asks a controller of KRaft to describe the quorum, which only its leader does.
+// queryQuorumRole sends DescribeQuorum to a KRaft controller. Only a controller that believes it
+// leads answers without an error.
 func (b *broker) queryQuorumRole(ctx context.Context) ([]systems.OwnRole, error) {
 	p, err := b.describeQuorum(ctx)
 	switch {
@@ -84,10 +91,13 @@ func (b *broker) queryQuorumRole(ctx context.Context) ([]systems.OwnRole, error)
 	return []systems.OwnRole{{Known: true, Leads: true, Epoch: histories.At(int64(p.LeaderEpoch))}}, nil
 }
 
-// queryControllerRole asks a broker with ZooKeeper whether it is the active controller. Its metadata would only name
-// the last one that it has heard from. So it is asked to validate a request that names a topic twice. Only the
-// controller looks far enough to find that mistake, and it does so without ZooKeeper. A request that
-// needs ZooKeeper, such as CreatePartitions, would block all threads of a controller that is cut off.
+// queryControllerRole finds out whether a ZooKeeper-based broker believes that it is the active
+// controller. Its metadata would only name the last controller that it has heard from.
+//
+// So this sends a validate-only CreateTopics request that names one topic twice. The controller
+// rejects the duplicate with INVALID_REQUEST, and any other broker answers NOT_CONTROLLER. Neither
+// needs ZooKeeper for that. A request that does, such as CreatePartitions, would block all request
+// threads of a controller that is cut off.
 func (b *broker) queryControllerRole(ctx context.Context) ([]systems.OwnRole, error) {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic = "stalemate-role"
@@ -107,8 +117,9 @@ func (b *broker) queryControllerRole(ctx context.Context) ([]systems.OwnRole, er
 	return []systems.OwnRole{{Known: leads || code == kerr.NotController.Code, Leads: leads}}, nil
 }
 
-// forwardsToController reports whether a broker may have passed on the controller's answer as its own. All do so
-// once the migration to KRaft is enabled. If the user may not read the setting, its default counts.
+// forwardsToController reports whether the broker forwards requests to the controller, so that its
+// response says nothing about its own role. Every broker does once the migration to KRaft is
+// enabled. If the setting cannot be read, the result is false, which is Kafka's default.
 func (b *broker) forwardsToController(ctx context.Context) bool {
 	const setting = "zookeeper.metadata.migration.enable"
 	config, _ := b.describeConfig(ctx, b.to.Number(), setting)

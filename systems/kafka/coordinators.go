@@ -15,12 +15,19 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// coordinatorKind is a kind of coordinator. Kafka creates an internal topic for it when it is asked for
-// one for the first time, unless it has fewer brokers than that topic needs.
+// Consumer groups and transactions each need a coordinator, which keeps its state in an internal
+// topic. Kafka creates that topic on the first FindCoordinator request, but never if the cluster
+// has fewer brokers than the topic's replication factor. This file waits for the coordinators of
+// the user's cluster before clients start, and tells a slow cluster from one that is too small.
+
+// coordinatorKind describes the group coordinator or the transaction coordinator.
 type coordinatorKind struct {
-	subject       string
-	keyType       int8   // in FindCoordinator
-	factorSetting string // the setting with the replication factor of its topic
+	// subject is what it coordinates, for messages.
+	subject string
+	// keyType identifies it in a FindCoordinator request.
+	keyType int8
+	// factorSetting names the setting with the replication factor of its topic.
+	factorSetting string
 }
 
 var (
@@ -29,18 +36,19 @@ var (
 )
 
 const (
-	// defaultReplicationFactor is the default of both settings.
+	// defaultReplicationFactor is Kafka's default for both internal topics.
 	defaultReplicationFactor = 3
-	// coordinatorTimeout is how long an existing cluster may take to create the topic, and doubtTime how long
-	// one is waited for that may have too few brokers.
-	coordinatorTimeout  = time.Minute
+	// coordinatorTimeout is how long the cluster may take to create an internal topic.
+	coordinatorTimeout = time.Minute
+	// smallClusterTimeout replaces coordinatorTimeout if the replication factor cannot be read, and
+	// the cluster is too small for the default.
 	smallClusterTimeout = 10 * time.Second
 )
 
-// requestFunc is a function that sends a request to the broker that is in charge of it.
+// requestFunc sends a request to the broker that is responsible for it.
 type requestFunc func(context.Context, kmsg.Request) (kmsg.Response, error)
 
-// checkExists returns nil if a broker is such a coordinator.
+// checkExists returns nil if the cluster has a coordinator of this kind.
 func (c coordinatorKind) checkExists(ctx context.Context, request requestFunc) error {
 	q := kmsg.NewPtrFindCoordinatorRequest()
 	q.CoordinatorKey = ownPrefix + "any"
@@ -52,24 +60,25 @@ func (c coordinatorKind) checkExists(ctx context.Context, request requestFunc) e
 	return denied(kerr.ErrorForCode(r.(*kmsg.FindCoordinatorResponse).ErrorCode))
 }
 
-// awaitExists waits until a broker is such a coordinator.
+// awaitExists waits until the cluster has a coordinator of this kind.
 func (c coordinatorKind) awaitExists(ctx context.Context, cluster interface{ Died() error }, request requestFunc) error {
 	return systems.Await(ctx, cluster, "a coordinator of "+c.subject, func() error { return c.checkExists(ctx, request) })
 }
 
-// tooFewBrokersError says why a cluster cannot have a coordinator.
+// tooFewBrokersError says that the cluster is too small for a coordinator, and what to change.
 type tooFewBrokersError string
 
 func (e tooFewBrokersError) Error() string { return string(e) }
 
-// awaitCoordinator returns tooFewBrokers if waiting is of no use. config are the settings of a broker,
-// as far as it tells them.
+// awaitCoordinator waits for a coordinator. It returns a tooFewBrokersError if the cluster is too
+// small ever to have one. config has a broker's settings, and is empty if they could not be read.
 func (e *existing) awaitCoordinator(ctx context.Context, c coordinatorKind, config map[string]string) error {
 	brokers := len(e.at)
 	advice := fmt.Sprintf("set %s=%d in the brokers", c.factorSetting, brokers)
 	factor, parseErr := strconv.Atoi(config[c.factorSetting])
 	if parseErr == nil && factor > brokers {
-		err := c.checkExists(ctx, e.request) // the topic may be from a time with more brokers
+		// Try once, since the topic may have been created when the cluster had more brokers.
+		err := c.checkExists(ctx, e.request)
 		if errors.Is(err, kerr.CoordinatorNotAvailable) {
 			return tooFewBrokersError(fmt.Sprintf("the topic for %s needs %d brokers, and the cluster has %d; %s", c.subject, factor, brokers, advice))
 		}
@@ -88,13 +97,14 @@ func (e *existing) awaitCoordinator(ctx context.Context, c coordinatorKind, conf
 	return err
 }
 
-// awaitCoordinators waits for the coordinators that the topic's clients need. What the cluster is too small for
-// is left out, unless the user has asked for it.
+// awaitCoordinators waits for the coordinators that the topic's clients need. If the cluster is too
+// small for one, the clients that need it are left out, and the run's remarks say so. That is an
+// error only if the user has explicitly asked for transactions.
 func (t *ownTopic) awaitCoordinators(ctx context.Context) error {
 	e := t.cluster
 	config, _ := e.config(ctx, slices.Min(slices.Collect(maps.Keys(e.at)))) // the user may lack the permission
 	err := e.awaitCoordinator(ctx, groupCoordinator, config)
-	untested := "groups and transactions" // which commit the offsets of a group
+	untested := "groups and transactions" // transactions commit a group's offsets
 	t.noGroups = err != nil
 	if err == nil {
 		t.groups = []string{t.group(systems.GroupMember), t.group(systems.Transactor)}

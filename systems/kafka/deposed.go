@@ -2,8 +2,12 @@ package kafka
 
 import "github.com/stalemate-io/stalemate/systems"
 
-// deposedPartitionLeader says what a broker does once another leads its partition. setting decides when
-// that happens.
+// This file has the explanations that a report prints when it finds a deposed leader in Kafka: a
+// node that has been replaced, and still answers with old data. Each says why that happens, and
+// which setting matters.
+
+// deposedPartitionLeader explains the stale reads of a broker whose partition has a new leader.
+// setting names the timeout after which the broker is replaced.
 func deposedPartitionLeader(setting string) systems.Failover {
 	return systems.Failover{
 		Why: "A broker holds no lease: it serves a partition until the controller's news of a successor reaches it. " +
@@ -13,7 +17,8 @@ func deposedPartitionLeader(setting string) systems.Failover {
 	}
 }
 
-// deposedController says what a broker does that was also the controller. setting decides when it is replaced.
+// deposedController explains the stale metadata of a broker that was the controller. setting names
+// the timeout after which the controller is replaced.
 func deposedController(setting string) systems.Failover {
 	return systems.Failover{
 		Why: "A broker tells clients who leads from its own copy of the metadata, even if it was the controller and has been replaced. " +
@@ -23,8 +28,8 @@ func deposedController(setting string) systems.Failover {
 	}
 }
 
-// failovers returns what deposed leaders do in a cluster that a run starts. With KRaft, its controllers
-// serve no clients.
+// failovers returns the explanations for a cluster that the run starts itself. With KRaft there is
+// none for controllers, because these are separate nodes that serve no clients.
 func (k *System) failovers() (controller, partition systems.Failover) {
 	if k.Mode == KRaft {
 		return systems.Failover{}, deposedPartitionLeader("broker.session.timeout.ms (--session-timeout)")
@@ -33,8 +38,9 @@ func (k *System) failovers() (controller, partition systems.Failover) {
 	return deposedController(setting), deposedPartitionLeader(setting)
 }
 
-// failovers returns what deposed leaders do in an existing cluster, which may be of either kind. With
-// KRaft, a node may be both a controller and a broker.
+// failovers returns the explanations for the user's cluster. They name the settings of both KRaft
+// and ZooKeeper, since the cluster may use either. They also cover KRaft controllers, which may be
+// brokers at the same time.
 func (*Existing) failovers() (controller, partition systems.Failover) {
 	const withZooKeeper = " (with ZooKeeper, zookeeper.session.timeout.ms)"
 	return deposedController("controller.quorum.fetch.timeout.ms" + withZooKeeper), deposedPartitionLeader("broker.session.timeout.ms" + withZooKeeper)

@@ -11,9 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 )
 
-// formatMetadataLog returns the files, by their paths in a controller's folder, with which Kafka's storage
-// tool begins a metadata log. They turn on the features that a new cluster of this version has,
-// such as eligible leader replicas. Without them, Kafka starts with all features off.
+// formatMetadataLog runs "kafka-storage format" once in a temporary folder, and returns the
+// checkpoint files that it wrote, as a map from the path in a controller's folder to the content.
+// It returns nil for a cluster with ZooKeeper.
+//
+// These files turn on the features that a new cluster of this version has, such as eligible leader
+// replicas. Without them, Kafka would start with all features off.
 func (c *Cluster) formatMetadataLog(ctx context.Context, voters []string) (map[string]string, error) {
 	if c.options.Mode != KRaft {
 		return nil, nil
@@ -44,7 +47,8 @@ func (c *Cluster) formatMetadataLog(ctx context.Context, voters []string) (map[s
 	return files, err
 }
 
-// toolCommand returns the command that runs one of Kafka's tools: its class, and its arguments.
+// toolCommand returns the command that runs one of Kafka's tools in a small JVM. args are the
+// tool's main class, followed by its arguments.
 func (in Installation) toolCommand(image string, args ...string) places.Command {
 	return in.command(image, append([]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, args...))
 }

@@ -13,7 +13,10 @@ import (
 	"github.com/stalemate-io/stalemate/places/packages"
 )
 
-// The jars of the default versions.
+// This file downloads Kafka's jars through Maven into the user's cache folder, as "stalemate doctor
+// --get kafka" does.
+
+// The pins of the default versions: the SHA-256 checksum of each of their jars.
 var (
 	//go:embed jars-3.9.2.sha256
 	zooKeeperModePins string
@@ -21,8 +24,9 @@ var (
 	kraftModePins string
 )
 
-// defaultReleases are what Get downloads for each mode: a version, unless the environment variable
-// names another, its pinned jars, and the binding without which it writes no log.
+// defaultReleases says what Get downloads for each mode. version is the default, and variable names
+// the environment variable that overrides it. pins are the checksums for the default version.
+// logging is the SLF4J binding, without which Kafka writes no log.
 var defaultReleases = map[Mode]struct {
 	variable, version, pins string
 	logging                 packages.Artifact
@@ -47,7 +51,7 @@ func Get(ctx context.Context, mode Mode, say func(string)) error {
 	return nil
 }
 
-// GetVersion is like Get for a given version, and returns its folder.
+// GetVersion is like Get for a given version, and returns the folder of that version.
 func GetVersion(ctx context.Context, mode Mode, version string, say func(string)) (string, error) {
 	if !releaseVersion.MatchString(version) || !has(version, mode) {
 		return "", fmt.Errorf("expected a version for %s, such as %s", mode, defaultReleases[mode].version)
@@ -67,7 +71,8 @@ func GetVersion(ctx context.Context, mode Mode, version string, say func(string)
 	return folder, os.WriteFile(complete, nil, 0o644)
 }
 
-// cachedJars describes the jars of a version in the cache. They need not be there.
+// cachedJars describes where the jars of a version belong in the cache, and how to download them.
+// It does not check whether they are there.
 func cachedJars(version string) (release.Jars, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -88,7 +93,8 @@ func cachedJars(version string) (release.Jars, error) {
 	return jars, nil
 }
 
-// verifyCached returns an error if a version in the cache is pinned, and one of its jars is damaged.
+// verifyCached returns an error if a cached jar does not match its checksum. Only the default
+// versions have checksums.
 func verifyCached(version string) error {
 	jars, err := cachedJars(version)
 	if err != nil {

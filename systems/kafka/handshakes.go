@@ -10,15 +10,19 @@ import (
 	"time"
 )
 
-// A broker does the work of a TLS handshake in the threads that serve its other connections. Many at once
-// keep a small broker from answering anybody, so clients take turns. To resume sessions would hardly help:
-// each of these threads accepts only its own tickets.
+// This file performs TLS handshakes with brokers, and limits how many run at once.
+//
+// A broker does the work of a handshake in the network threads that also serve its other
+// connections, so many handshakes at once keep a small broker from answering anybody. TLS session
+// resumption would hardly help, because each of these threads accepts only its own tickets.
 
-// roundTripPerHandshake is the round trip for which one more handshake at a time is allowed. Those with a
-// distant broker spend their time on the way.
+// roundTripPerHandshake scales the limit with the distance to the broker: each 20 ms of round-trip
+// time allows one more concurrent handshake. A handshake with a distant broker spends most of its
+// time in the network, and not in the broker.
 const roundTripPerHandshake = 20 * time.Millisecond
 
-// maxConcurrentHandshakes returns how many connections to one broker may be set up at the same time.
+// maxConcurrentHandshakes returns how many connections to one broker may be set up at the same
+// time. There is no limit without TLS.
 func (a *Access) maxConcurrentHandshakes() int {
 	if a == nil || a.tls == nil {
 		return math.MaxInt
@@ -26,26 +30,29 @@ func (a *Access) maxConcurrentHandshakes() int {
 	return 1 + int(a.pace.roundTrip/roundTripPerHandshake)
 }
 
-// handshakeLimiter are those that the clients of a cluster have in progress.
+// handshakeLimiter limits the concurrent handshakes of all clients of a cluster.
 type handshakeLimiter struct {
 	mu         sync.Mutex
-	semaphores map[string]chan struct{} // by address, with an element for each
+	semaphores map[string]chan struct{} // by broker address
 }
 
-// semaphoreFor returns those with one broker.
+// semaphoreFor returns the semaphore for one broker. It holds one element for each handshake in
+// progress.
 func (h *handshakeLimiter) semaphoreFor(address string, limit int) chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.semaphores == nil {
 		h.semaphores = map[string]chan struct{}{}
 	}
-	if cap(h.semaphores[address]) != limit { // the first are from before the pace was known
+	// The limit changes once the round-trip time has been measured.
+	if cap(h.semaphores[address]) != limit {
 		h.semaphores[address] = make(chan struct{}, limit)
 	}
 	return h.semaphores[address]
 }
 
-// startTLS begins TLS on a connection to the broker that advertises an address.
+// startTLS performs the TLS handshake on a new connection. address is the one that the broker
+// advertises, and its host is checked against the certificate.
 func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
 	semaphore := a.handshakes.semaphoreFor(address, a.maxConcurrentHandshakes())
 	select {
@@ -55,9 +62,9 @@ func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (n
 		return nil, ctx.Err()
 	}
 	config := a.tls.Clone()
-	config.ServerName, _, _ = net.SplitHostPort(address) // it was dialled
+	config.ServerName, _, _ = net.SplitHostPort(address) // valid, since it was dialled
 	if !config.InsecureSkipVerify {
-		config.InsecureSkipVerify = true // the chain and the name are checked here instead
+		config.InsecureSkipVerify = true // replaced by VerifyConnection below
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			if err := a.anyName.VerifyConnection(state); err != nil {
 				return err
@@ -69,8 +76,9 @@ func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (n
 	return secure, secure.HandshakeContext(ctx)
 }
 
-// verifyName checks a certificate's name as Kafka's own clients do. Unlike Go, they take the common name if
-// there is no alternative DNS name. It never stands for an IP address.
+// verifyName checks a certificate's host name as Kafka's own clients do. Unlike Go, they fall back
+// to the common name if the certificate has no DNS name among its subject alternative names. The
+// common name never matches an IP address.
 func verifyName(certificate x509.Certificate, host string) error {
 	if len(certificate.DNSNames) == 0 {
 		certificate.DNSNames = []string{certificate.Subject.CommonName}

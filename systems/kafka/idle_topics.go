@@ -14,15 +14,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// There is an idle topic for each broker, with replicas on that broker and the next. So whichever broker is away, it
-// has replicas of some idle topics and none of another. Both cases matter. With ZooKeeper, the deletion of a topic
-// waits for the brokers that have its replicas, and goes on without all other brokers.
+// This file creates and deletes the idle topics, which no client uses. The fault recreate-topic
+// deletes these instead of the clients' topic, since a deletion of that topic would look like lost
+// data.
+//
+// There is one idle topic for each broker, with replicas on that broker and, if there are more than
+// two brokers, on the next. So whichever broker is down, it has replicas of some idle topics and
+// none of another. Both cases matter: with ZooKeeper, the deletion of a topic waits for the brokers
+// that have its replicas, but not for any other broker.
 
-// idleTopicPrefix returns what the names of the idle topics begin with.
+// idleTopicPrefix returns the common prefix of the names of a run's idle topics.
 func idleTopicPrefix(clientsTopic string) string { return clientsTopic + "-idle" }
 
-// idleAssignments returns the replicas with which each idle topic is created. They leave out at least one of
-// several brokers, so that a reassignment can add a replica.
+// idleAssignments returns the replicas of each idle topic, by the topic's name. If there are
+// several brokers, each topic leaves out at least one, so that a reassignment can add a replica.
 func (a *topicAdmin) idleAssignments() map[string][]int32 {
 	ids := slices.Sorted(maps.Values(a.brokerIDs))
 	assignments := map[string][]int32{}
@@ -38,7 +43,8 @@ func (a *topicAdmin) idleAssignments() map[string][]int32 {
 
 func (a *topicAdmin) idleTopicNames() []string { return slices.Sorted(maps.Keys(a.idleAssignments())) }
 
-// findIdleTopics lists the idle topics that a killed run has left beside the topic of its clients.
+// findIdleTopics lists the idle topics that belong to clientsTopic. It is used to clean up after a
+// run that was killed.
 func (e *existing) findIdleTopics(ctx context.Context, clientsTopic string) (names []string, err error) {
 	response, err := e.request(ctx, kmsg.NewPtrMetadataRequest())
 	if err != nil {
@@ -52,7 +58,8 @@ func (e *existing) findIdleTopics(ctx context.Context, clientsTopic string) (nam
 	return names, nil
 }
 
-// Prepare implements systems.TopicAdmin.
+// Prepare implements systems.TopicAdmin. It creates the idle topics, and waits until every broker
+// knows them.
 func (a *topicAdmin) Prepare(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
@@ -79,12 +86,13 @@ func (a *topicAdmin) allBrokersKnowIdleTopics(ctx context.Context) bool {
 	return len(views) == len(a.addresses)
 }
 
-// errBeingRecreated is why a second re-creation that overlaps with the first has no effect.
+// errBeingRecreated is returned for a deletion that overlaps with an earlier recreate-topic fault.
 var errBeingRecreated = errors.New("the idle topics have not been created again since their last deletion")
 
 // DeleteIdleTopics implements systems.TopicAdmin.
 func (a *topicAdmin) DeleteIdleTopics(ctx context.Context) error {
-	if !a.mu.TryLock() { // a creation can wait for minutes
+	// CreateIdleTopics may hold the lock for minutes
+	if !a.mu.TryLock() {
 		return errBeingRecreated
 	}
 	defer a.mu.Unlock()
@@ -96,6 +104,7 @@ func (a *topicAdmin) DeleteIdleTopics(ctx context.Context) error {
 	return err
 }
 
+// requestDeletion returns once a controller has accepted the deletion of all idle topics.
 func (a *topicAdmin) requestDeletion(ctx context.Context) error {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.Version = 4
@@ -108,7 +117,8 @@ func (a *topicAdmin) requestDeletion(ctx context.Context) error {
 		}
 		for _, t := range response.Topics {
 			err := kerr.ErrorForCode(t.ErrorCode)
-			// With ZooKeeper, a timeout means that the topic is marked for deletion, and some replica still exists.
+			// With ZooKeeper, a timeout means that the topic is marked for deletion, and some
+			// replica still exists.
 			isPending := a.mode == ZooKeeper && errors.Is(err, kerr.RequestTimedOut)
 			if err != nil && !isPending && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 				return err
@@ -118,8 +128,9 @@ func (a *topicAdmin) requestDeletion(ctx context.Context) error {
 	})
 }
 
-// CreateIdleTopics implements systems.TopicAdmin. The topics have two partitions and one in turn, so a broker that
-// keeps the partitions of a deleted topic lists one too many.
+// CreateIdleTopics implements systems.TopicAdmin. Successive calls alternate between two partitions
+// and one. A broker that wrongly keeps the partitions of a deleted topic then lists one too many,
+// which the comparison of metadata at the end of the run notices.
 func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -130,7 +141,9 @@ func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
 	missing := a.idleAssignments()
 	err := a.tryBrokers(ctx, func(b *broker, view brokerView) error {
 		err := b.createTopics(ctx, missing, partitions)
-		// An earlier try may have timed out and then succeeded. With ZooKeeper, the old topic may also still await its deletion.
+		// A topic may exist because an earlier attempt timed out and then succeeded. With
+		// ZooKeeper, it may also be the old topic, whose deletion is still pending. The number of
+		// partitions tells the two apart.
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			maps.DeleteFunc(missing, func(topic string, _ []int32) bool {
 				listed := len(view.partitionsOf(topic))
@@ -150,7 +163,9 @@ func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
 	return nil
 }
 
-// createTopics creates topics whose partitions all have the same replicas. It takes those that it has created out of the map.
+// createTopics creates the topics in replicasOf, with the same replicas for all partitions of a
+// topic. It deletes each topic that it has created from the map, so that the caller can retry the
+// rest.
 func (b *broker) createTopics(ctx context.Context, replicasOf map[string][]int32, partitions int) error {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Version = 5
@@ -174,7 +189,8 @@ func (b *broker) createTopics(ctx context.Context, replicasOf map[string][]int32
 	return firstRefusal
 }
 
-// topicWithReplicas describes a topic to create, given the replicas of each partition.
+// topicWithReplicas describes a topic for a CreateTopics request, given the replicas of each
+// partition.
 func topicWithReplicas(name string, assignment [][]int32) kmsg.CreateTopicsRequestTopic {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic = name

@@ -12,8 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// A restarted node answers requests well before it has caught up. An operator restarts the next one only when no
-// partition is under-replicated any more, since the cluster could otherwise lose its last in-sync replica.
+// This file tells a rolling restart when a restarted node has caught up. A node answers requests
+// well before that. An operator restarts the next node only when no partition is under-replicated
+// any more, since a partition could otherwise lose its last in-sync replica.
 
 var (
 	_ systems.Resyncing = (*Cluster)(nil)
@@ -21,7 +22,9 @@ var (
 	_ systems.Resyncing = (*adoptedQuorum)(nil)
 )
 
-// InSync implements systems.Resyncing.
+// InSync implements systems.Resyncing for a cluster that the run has started. It returns nil once a
+// broker is back in the in-sync replica set (ISR) of all its partitions, or once a KRaft controller
+// has the whole metadata log.
 func (c *Cluster) InSync(ctx context.Context, node string) error {
 	id := protocol.ID(node)
 	brokers := c.options.BrokerIDs()
@@ -38,7 +41,8 @@ func (c *Cluster) InSync(ctx context.Context, node string) error {
 	return b.checkVoterCaughtUp(ctx, int32(c.at[id].number))
 }
 
-// InSync implements systems.Resyncing. A container may have both a broker and a controller.
+// InSync implements systems.Resyncing for the user's containers. If a container has both a broker
+// and a controller, both must have caught up.
 func (a *adopted) InSync(ctx context.Context, node string) error {
 	for number, container := range a.containers {
 		if container == node {
@@ -51,7 +55,8 @@ func (a *adopted) InSync(ctx context.Context, node string) error {
 func (a *adopted) checkNodeInSync(ctx context.Context, number int32) error {
 	brokers := slices.Sorted(maps.Keys(a.at))
 	brokerIndex := slices.IndexFunc(brokers, func(id protocol.ID) bool { return id.Number() == number })
-	b := a.broker(brokers[max(brokerIndex, 0)]) // any broker can be asked about a controller
+	// For a dedicated controller, query the first broker.
+	b := a.broker(brokers[max(brokerIndex, 0)])
 	defer b.Close()
 	if brokerIndex >= 0 {
 		if err := b.checkOwnReplicas(ctx); err != nil {
@@ -64,8 +69,9 @@ func (a *adopted) checkNodeInSync(ctx context.Context, number int32) error {
 	return b.checkVoterCaughtUp(ctx, number)
 }
 
-// checkOwnReplicas returns an error unless the broker is registered, and in the ISR of each partition that it has a
-// replica of. It goes by the broker's own metadata, which cannot be older than its restart.
+// checkOwnReplicas returns an error unless the broker is registered, and is in the ISR of every
+// partition of which it has a replica. It uses the broker's own metadata, which cannot date from
+// before the restart.
 func (b *broker) checkOwnReplicas(ctx context.Context) error {
 	allTopics := kmsg.NewPtrMetadataRequest()
 	allTopics.Version = metadataVersion
@@ -90,7 +96,9 @@ func checkReplicasOf(broker int32, metadata *kmsg.MetadataResponse) error {
 	return nil
 }
 
-// checkVoterCaughtUp returns an error if a node is a voter of KRaft's quorum, and lacks committed records of the metadata log.
+// checkVoterCaughtUp returns an error if the node is a voter of the KRaft quorum, and lacks
+// committed records of the metadata log. It returns nil if the cluster refuses to describe its
+// quorum, since waiting would not help.
 func (b *broker) checkVoterCaughtUp(ctx context.Context, node int32) error {
 	quorum, err := b.describeQuorum(ctx)
 	if isPermanentRefusal(err) {

@@ -11,21 +11,27 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The settings of a topic that decide what it may lose. In an existing cluster, the topic inherits
-// those that are not given.
+// A topic that a run creates in the user's cluster inherits the cluster's defaults for any setting
+// that no flag gives. This file finds out the effective values of the two settings that decide
+// whether the topic can lose data, and reports them in the remarks that accompany the run's result.
+// The type existing is the user's cluster, and ownTopic is the run's topic in it.
+
+// The topic settings that decide whether acknowledged messages can be lost.
 const (
 	minInSyncSetting       = "min.insync.replicas"
 	uncleanElectionSetting = "unclean.leader.election.enable"
 )
 
-// uncleanAdvice is for a topic that has inherited unclean elections, of which the user may not be aware.
+// uncleanAdvice warns the user that the topic has inherited unclean leader elections.
 const uncleanAdvice = "the cluster allows unclean elections: a replica that lacks acknowledged messages may become leader, " +
 	"and those messages are then lost. To prevent that, set " + uncleanElectionSetting + "=false"
 
-// queryUncleanElection returns whether a new topic would have unclean elections; empty if the cluster does
-// not tell. It asks the controller, which decides that, and creates nothing.
+// queryUncleanElection returns the value of unclean.leader.election.enable that a new topic would
+// have. The controller applies that setting, so this sends it a validate-only CreateTopics request.
+// If the response lacks the setting, the result is the value of the flag, which may be empty.
 func (e *existing) queryUncleanElection(ctx context.Context) string {
-	made, _ := e.createTopic(ctx, ownPrefix+"any", 1, true) // the real creation reports errors
+	// Errors are reported later, when the real topic is created.
+	made, _ := e.createTopic(ctx, ownPrefix+"any", 1, true)
 	for _, c := range made.Configs {
 		if c.Name == uncleanElectionSetting && c.Value != nil {
 			return *c.Value
@@ -34,8 +40,8 @@ func (e *existing) queryUncleanElection(ctx context.Context) string {
 	return e.options.UncleanElection
 }
 
-// queryMinInSync returns the topic's min.insync.replicas; empty if the cluster does not tell. It asks
-// a broker, since brokers enforce it and may have another default than the controller.
+// queryMinInSync returns the topic's min.insync.replicas, or "" if it cannot be read. It queries a
+// broker, since brokers enforce this setting and may have another default than the controller.
 func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 	ctx, cancel := context.WithTimeout(ctx, t.access.scaleTimeout(connectTimeout))
 	defer cancel()
@@ -59,7 +65,8 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 	return value
 }
 
-// Remarks reports the settings in force.
+// Remarks implements systems.Remarking. It reports the topic's effective settings, where each came
+// from, and any clients that were left out.
 func (t *ownTopic) Remarks() []string {
 	originIfInherited := map[bool]string{true: "from the cluster", false: "from a flag"}
 	o := &t.cluster.options
@@ -74,8 +81,8 @@ func (t *ownTopic) Remarks() []string {
 	return remarks
 }
 
-// Remarks reports the same for the topic that Topic created. Until then, it reports what users should
-// know in advance.
+// Remarks implements systems.Remarking. Once the run's topic exists, it returns that topic's
+// remarks. Before that, it only warns if the topic could not be deleted afterwards.
 func (e *existing) Remarks() []string {
 	switch {
 	case e.topic != nil:

@@ -14,24 +14,32 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// slowBrokerTimeout is how long the other brokers are waited for once one has answered.
+// slowBrokerTimeout is how long to wait for the other brokers once one has responded.
 const slowBrokerTimeout = 50 * time.Millisecond
 
-// leaderWatch asks all brokers who leads the partitions of a topic, and keeps the answers with the
-// newest leader epoch. A broker that is cut off names old leaders, and one that is paused none.
+// leaderWatch tracks the real leader of each partition of a topic during a run. No single broker
+// can be trusted for that: one that is cut off names old leaders, and one that is paused does not
+// respond. So it queries all brokers, and keeps the answer with the highest leader epoch.
 type leaderWatch struct {
 	topic   string
 	brokers map[protocol.ID]*broker
+	// pending counts the requests in flight.
 	pending sync.WaitGroup
 
-	mu   sync.Mutex
-	busy map[protocol.ID]bool // has not answered the last question yet
-	// leaders have the epoch in which each was first seen, since a change of the replicas raises it too.
+	mu sync.Mutex
+	// busy is true for a broker that has not responded to its last request yet.
+	busy map[protocol.ID]bool
+	// leaders has the leader of each partition, with the epoch in which that leader was first seen.
+	// A change of replicas raises the epoch too, and must not look like a new election.
 	leaders []systems.Leader
-	epochs  []int32 // the newest
-	vacant  []bool  // it has had no leader since
+	// epochs has the highest leader epoch seen for each partition.
+	epochs []int32
+	// vacant is true for a partition that has been without a leader since its entry in leaders. Its
+	// next leader then counts as newly elected, even if it is the same broker.
+	vacant []bool
 }
 
+// newLeaderWatch returns a leaderWatch for the topic l. The caller must close it.
 func newLeaderWatch(l *logs) *leaderWatch {
 	w := &leaderWatch{
 		topic: l.topic, brokers: map[protocol.ID]*broker{}, busy: map[protocol.ID]bool{},
@@ -43,7 +51,8 @@ func newLeaderWatch(l *logs) *leaderWatch {
 	return w
 }
 
-// currentLeaders returns the leader of each partition. It fails if no broker answers.
+// currentLeaders queries the brokers, and returns the leader of each partition, by partition index.
+// It fails if no broker responds.
 func (w *leaderWatch) currentLeaders(ctx context.Context) ([]systems.Leader, error) {
 	results, outstanding := w.queryBrokers(context.WithoutCancel(ctx))
 	var stopWaiting <-chan time.Time // nil until a broker has answered
@@ -70,7 +79,9 @@ func (w *leaderWatch) currentLeaders(ctx context.Context) ([]systems.Leader, err
 	return slices.Clone(w.leaders), nil
 }
 
-// queryBrokers asks the brokers that are not busy. An answer counts even if it comes late.
+// queryBrokers sends a Metadata request to each broker that is not busy. It returns a channel with
+// one result for each request, and the number of requests. A response is merged even if the caller
+// has stopped waiting.
 func (w *leaderWatch) queryBrokers(ctx context.Context) (_ <-chan error, sent int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -95,6 +106,8 @@ func (w *leaderWatch) queryBrokers(ctx context.Context) (_ <-chan error, sent in
 	return results, sent
 }
 
+// mergeMetadata updates the leaders from one broker's response, and ignores partitions for which
+// the broker has an old epoch. The caller must hold w.mu.
 func (w *leaderWatch) mergeMetadata(r *kmsg.MetadataResponse) {
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
@@ -102,7 +115,9 @@ func (w *leaderWatch) mergeMetadata(r *kmsg.MetadataResponse) {
 			if i < 0 || i >= len(w.leaders) || p.LeaderEpoch < w.epochs[i] {
 				continue
 			}
-			if p.Leader < 0 { // in the same epoch, a broker says so of a leader whose address it lacks
+			// "No leader" counts only in a new epoch. In a known epoch, a broker also says so if it
+			// merely lacks the leader's address.
+			if p.Leader < 0 {
 				w.vacant[i] = w.vacant[i] || p.LeaderEpoch > w.epochs[i]
 			} else if node := brokerName(p.Leader); node != w.leaders[i].Node || w.vacant[i] {
 				w.leaders[i] = systems.Leader{Node: node, Epoch: histories.At(int64(p.LeaderEpoch))}

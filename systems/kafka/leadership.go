@@ -11,12 +11,17 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// LogLeadership implements systems.GovernedLogs.
+// This file lets a run query each broker for the partitions that it believes it leads. A broker
+// that still believes so after a successor was elected is a deposed leader. The type logs is the
+// topic that the run's clients use, with one log for each partition.
+
+// LogLeadership implements systems.GovernedLogs, for all partitions of the topic.
 func (l *logs) LogLeadership() systems.Leadership {
 	return l.leadershipOf(protocol.Partitions(l.topic, l.count))
 }
 
-// leadershipOf returns the questions about some partitions of the topic.
+// leadershipOf returns the two queries about the leaders of some partitions of the topic. Leaders
+// returns the real leaders, and Roles returns one broker's own belief.
 func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership {
 	return systems.Leadership{
 		Nodes: l.Nodes(),
@@ -36,8 +41,9 @@ func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership 
 	}
 }
 
-// queryPartitionRoles asks a broker where some partitions end. It tells a consumer only of those that it serves as
-// leader, whatever its metadata says.
+// queryPartitionRoles returns, for each partition, whether the broker acts as its leader. It sends
+// ListOffsets as a consumer, which a broker answers only for the partitions that it serves as
+// leader, whatever its metadata says. After an unexpected error code, the role is unknown.
 func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitions []protocol.Partition) ([]systems.OwnRole, error) {
 	r, err := endOffsetsRequest(topic, -1, partitions...).RequestWith(ctx, b)
 	if err != nil {
@@ -51,7 +57,8 @@ func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitio
 				continue
 			}
 			switch p.ErrorCode {
-			case 0, kerr.OffsetNotAvailable.Code: // a new leader does not know the end yet
+			case 0, kerr.OffsetNotAvailable.Code:
+				// The error comes from a new leader whose high watermark has not caught up yet.
 				roles[i] = systems.OwnRole{Known: true, Leads: true}
 			case kerr.NotLeaderForPartition.Code, kerr.UnknownTopicOrPartition.Code:
 				roles[i] = systems.OwnRole{Known: true}
@@ -61,7 +68,8 @@ func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitio
 	return roles, nil
 }
 
-// endOffsetsRequest returns the request for the high watermarks of some partitions. The leader epoch -1 stands for any.
+// endOffsetsRequest returns a ListOffsets request for the high watermarks of some partitions. A
+// leaderEpoch of -1 turns off the broker's check of the epoch.
 func endOffsetsRequest(topic string, leaderEpoch int32, partitions ...protocol.Partition) *kmsg.ListOffsetsRequest {
 	t := kmsg.NewListOffsetsRequestTopic()
 	t.Topic = topic
@@ -79,9 +87,11 @@ func endOffsetsRequest(topic string, leaderEpoch int32, partitions ...protocol.P
 	return q
 }
 
-// roleConnections keep a connection to each node that is asked for its role.
+// roleConnections keeps a client for each node whose role is polled, so that polls reuse their
+// connections. The zero value is ready for use.
 type roleConnections struct{ byNode systems.PerNode[*broker] }
 
+// get returns the client for a node, and creates it on first use.
 func (a *roleConnections) get(id protocol.ID, address string, access *Access) *broker {
 	b, _ := a.byNode.Get(string(id), func() (*broker, error) {
 		return &broker{newRequests(map[protocol.ID]string{id: address}, access, watcherName), id, access.scaleTimeout(askTimeout)}, nil

@@ -9,15 +9,18 @@ import (
 )
 
 const (
-	// setupTimeout limits the handshake of TLS and the login. They go on when the request that needed them
-	// has timed out, since a slow broker would otherwise finish none.
+	// setupTimeout limits the setup of a connection, including TLS and the login. The setup
+	// continues after the request that needed it has timed out, since a slow broker would otherwise
+	// never complete one.
 	setupTimeout = 30 * time.Second
-	// idleTimeout is how long a connection is used after its last answer. A firewall may forget it silently.
+	// idleTimeout is how long an idle connection is reused. A firewall may silently drop older
+	// ones.
 	idleTimeout = time.Minute
 )
 
-// pool lends connections for one request each. Clients that share one need far fewer handshakes and
-// logins, which can take all the time of a small broker.
+// pool is a pool of connections to brokers. A client takes a connection for one request, and puts
+// it back after the response. Clients that share a pool need far fewer TLS handshakes and logins,
+// which can otherwise use up all the CPU time of a small broker.
 type pool struct {
 	ctx   context.Context
 	close context.CancelFunc // ends all connections
@@ -26,14 +29,15 @@ type pool struct {
 	brokers map[string]*brokerPool // by address
 }
 
-// brokerPool is the connections to one broker that nobody uses, and the requests that wait for one.
+// brokerPool is the part of a pool that belongs to one broker.
 type brokerPool struct {
-	idle      []*connection           // the one that was used last is at the end
-	waiting   []chan connectionResult // the oldest comes first
+	idle    []*connection           // the most recently used is last
+	waiting []chan connectionResult // callers of take, oldest first
+	// settingUp counts the connections that are being opened.
 	settingUp int
 }
 
-// connectionResult is a connection, or why none could be set up.
+// connectionResult is what a waiter receives: a connection, or the error of opening one.
 type connectionResult struct {
 	*connection
 	err error
@@ -44,7 +48,8 @@ func newPool() *pool {
 	return &pool{ctx: ctx, close: cancel, brokers: map[string]*brokerPool{}}
 }
 
-// take returns the first connection to an address that is free: an old one or a new one.
+// take returns a connection to an address: an idle one if there is any, or else the first that is
+// put back or newly opened.
 func (p *pool) take(ctx context.Context, access *Access, address string) (*connection, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -61,7 +66,8 @@ func (p *pool) take(ctx context.Context, access *Access, address string) (*conne
 	}
 }
 
-// enqueueWaiter returns the channel on which a loan will come.
+// enqueueWaiter returns the channel on which the caller will receive a connection. It delivers an
+// idle connection at once, and closes expired ones on the way.
 func (p *pool) enqueueWaiter(access *Access, address string) chan connectionResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,13 +84,14 @@ func (p *pool) enqueueWaiter(access *Access, address string) chan connectionResu
 			s.deliver(connectionResult{connection: c})
 			return waiter
 		}
-		_ = c.Close() // it carries nothing
+		_ = c.Close() // no request is in flight on it
 	}
 	p.dialForWaiters(access, address)
 	return waiter
 }
 
-// cancelWaiter undoes a request.
+// cancelWaiter removes a waiter that has given up. If a connection was delivered to it in the
+// meantime, that connection is passed on.
 func (p *pool) cancelWaiter(address string, waiter chan connectionResult) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -99,7 +106,8 @@ func (p *pool) cancelWaiter(address string, waiter chan connectionResult) {
 	}
 }
 
-// deliver passes a loan to the oldest request, or keeps its connection.
+// deliver passes a result to the oldest waiter. If nobody waits, a connection becomes idle, and an
+// error is dropped. The caller must hold the pool's mutex.
 func (s *brokerPool) deliver(result connectionResult) {
 	switch {
 	case len(s.waiting) > 0:
@@ -111,7 +119,8 @@ func (s *brokerPool) deliver(result connectionResult) {
 	}
 }
 
-// dialForWaiters begins to set up connections for the requests that wait. mu must be locked.
+// dialForWaiters starts to open one connection for each waiter, up to the limit on concurrent
+// handshakes. The caller must hold p.mu.
 func (p *pool) dialForWaiters(access *Access, address string) {
 	s := p.brokers[address]
 	for p.ctx.Err() == nil && s.settingUp < min(len(s.waiting), access.maxConcurrentHandshakes()) {
@@ -120,6 +129,7 @@ func (p *pool) dialForWaiters(access *Access, address string) {
 	}
 }
 
+// dialAndDeliver opens one connection and delivers the result. It runs in its own goroutine.
 func (p *pool) dialAndDeliver(access *Access, address string) {
 	ctx, cancel := context.WithTimeout(p.ctx, setupTimeout)
 	defer cancel()
@@ -138,21 +148,23 @@ func (p *pool) dialAndDeliver(access *Access, address string) {
 			c.receiveResponses()
 		}()
 		s.deliver(connectionResult{connection: c})
-	case ctx.Err() == nil: // requests have timeouts of their own
+	case ctx.Err() == nil:
+		// A setup that timed out is not reported, since each waiter has a timeout of its own.
 		s.deliver(connectionResult{err: err})
 	}
 	p.dialForWaiters(access, address)
 }
 
-// put takes back a connection whose request was answered.
+// put returns a connection to the pool after its response has arrived.
 func (p *pool) put(c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.brokers[c.address].deliver(connectionResult{connection: c})
 }
 
-// putWhenAnswered discards the answer that is due on a connection, and then takes it back. If none comes
-// within limit, it ends the connection. The result is closed after either.
+// putWhenAnswered takes a connection whose request has timed out. In the background, it discards
+// the late response and then returns the connection to the pool. If no response arrives within
+// limit, it closes the connection. The returned channel is closed in either case.
 func (p *pool) putWhenAnswered(c *connection, limit time.Duration) <-chan struct{} {
 	finished := make(chan struct{})
 	go func() {
@@ -163,7 +175,7 @@ func (p *pool) putWhenAnswered(c *connection, limit time.Duration) <-chan struct
 				p.put(c)
 			}
 		case <-time.After(limit):
-			_ = c.Close() // it is given up
+			_ = c.Close()
 		}
 	}()
 	return finished

@@ -8,24 +8,34 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// updateMetadataPattern marks the request with which a controller pushes metadata: its key follows its length.
+// This file holds back a push on the network links between containers, for the fault late-push. A
+// push is the UpdateMetadata request with which a ZooKeeper-based controller sends metadata to a
+// broker.
+
+// updateMetadataPattern matches an UpdateMetadata request by its API key, which follows the four
+// bytes of the request's length.
 var updateMetadataPattern = systems.Pattern{Offset: 4, Bytes: []byte{0, keyUpdateMetadata}}
 
-// pushHolds hold back pushes between containers, whose links carry packets. The controller's end of the
-// connection is then reset. So it goes on at once, and not after controller.socket.timeout.ms.
+// pushHolds tracks the holds that are set on links. A hold keeps back a matching message, and
+// resets the controller's end of the connection. So the controller reconnects and goes on at once,
+// and not only after controller.socket.timeout.ms.
 type pushHolds struct {
-	mu       sync.Mutex
-	byBroker map[string][]linkHold // by the broker that they are for
+	mu sync.Mutex
+	// byBroker has the holds of the latest holdNextPush for each receiving broker.
+	byBroker map[string][]linkHold
 }
 
-// linkHold is a call of systems.Intercepting.HoldMessage.
+// linkHold is a hold on one link, as returned by systems.Intercepting.HoldMessage. held returns how
+// many messages it has caught.
 type linkHold struct {
 	held   func() int
 	cancel func()
 }
 
-// holdNextPush is like systems.Pushing.HoldPush. It covers every node that can be the controller by then, and
-// controllers has the pattern of each one's pushes.
+// holdNextPush delays the next push to the broker to by d, and cancels any earlier holds for that
+// broker. A d of 0 only cancels. The controller may change before the push is sent, so it sets a
+// hold on the link from every node in controllers, which maps each possible controller to the
+// pattern of its pushes.
 func (t *pushHolds) holdNextPush(links systems.Links, controllers map[string]systems.Pattern, to string, d time.Duration) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,7 +59,7 @@ func (t *pushHolds) holdNextPush(links systems.Links, controllers map[string]sys
 	return nil
 }
 
-// hasHeldPush reports whether a push to a broker was caught.
+// hasHeldPush reports whether the latest holds for a broker have caught a push.
 func (t *pushHolds) hasHeldPush(to string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

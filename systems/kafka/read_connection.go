@@ -11,8 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// ReadConnection reads metadata from one broker or controller, one request at a time. It refuses every request that
-// could change the cluster, so a mistake in its caller cannot harm production.
+// ReadConnection reads metadata from one broker or controller, one request at a time. "stalemate
+// watch" and the comparison at the end of a run use it. It refuses every request that could change
+// the cluster, so a mistake in its caller cannot harm production.
 type ReadConnection struct {
 	node    *broker
 	address string
@@ -25,14 +26,15 @@ func NewReadConnection(address string, access *Access, requestTimeout time.Durat
 	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address}
 }
 
-// Request sends a request in the version that is set in it. If the client's settings are the cause of a failure, the
-// error is a systems.DeniedError.
+// Request sends a request in the version that is set in it. If the client's settings are the cause
+// of a failure, the error is a systems.DeniedError.
 func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
 	if !isReadOnly(request) {
 		return nil, fmt.Errorf("refused to send %s, because it could change the cluster", kmsg.NameForKey(request.Key()))
 	}
 	response, err := c.node.Request(ctx, request)
-	if errors.Is(err, protocol.ErrReset) { // brokers reset connections whose login has expired
+	// Retry once, since a broker resets a connection whose login has expired.
+	if errors.Is(err, protocol.ErrReset) {
 		response, err = c.node.Request(ctx, request)
 	}
 	if err != nil {
@@ -41,13 +43,14 @@ func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kms
 	return response, nil
 }
 
-// Versions returns the requests that the node supports, in which versions.
+// Versions returns the node's ApiVersions response, which lists the requests and versions that it
+// supports.
 func (c *ReadConnection) Versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
 	return requestVersions(ctx, c)
 }
 
-// Leads says for some partitions whether the broker serves them as their leader, whatever its metadata says. It leaves
-// out those for which the answer does not show that.
+// Leads reports, by partition index, whether the broker acts as the leader of each partition,
+// whatever its metadata says. Partitions for which the response is inconclusive are left out.
 func (c *ReadConnection) Leads(ctx context.Context, topic string, indexes []int32) (map[int32]bool, error) {
 	var partitions []protocol.Partition
 	for _, index := range indexes {
@@ -69,8 +72,9 @@ func (c *ReadConnection) Leads(ctx context.Context, topic string, indexes []int3
 // Close ends the connection.
 func (c *ReadConnection) Close() error { return c.node.Close() }
 
-// isReadOnly reports whether a request changes nothing. A fetch with the id of a replica is not harmless: the leader
-// would count it as that replica's acknowledgement, and could commit records that no majority has.
+// isReadOnly reports whether a request cannot change the cluster. A fetch qualifies only without a
+// replica id: the leader would count it as that replica's acknowledgement, and could commit records
+// that no majority has.
 func isReadOnly(request kmsg.Request) bool {
 	switch r := request.(type) {
 	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest, *kmsg.DescribeLogDirsRequest:

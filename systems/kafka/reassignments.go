@@ -13,18 +13,25 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// reassignment has the replicas that some partitions are to have. Nil replicas cancel a partition's reassignment.
+// This file moves the replicas of a run's topics off one broker, for the faults reassign-partitions
+// and cancel-reassignment.
+
+// reassignment maps partitions to the replicas that they should have. A nil list cancels the
+// partition's reassignment.
 type reassignment map[protocol.Partition][]int32
 
 // replicaMove is the plan to move the replicas off one broker.
 type replicaMove struct {
-	// replaced has the partitions in which another broker takes the replica, and dropped those that no other broker can take.
+	// replaced has the partitions in which another broker takes over the replica. dropped has the
+	// partitions that simply lose the replica, because no other live broker is free to take it.
 	replaced, dropped reassignment
-	// originalReplicas has the replicas that the dropped partitions have now.
+	// originalReplicas has the current replicas of the partitions in dropped, so that they can be
+	// restored.
 	originalReplicas reassignment
 }
 
-// planMove plans to move the replicas of the run's topics off a broker.
+// planMove plans to move the replicas of the run's topics off the broker from, based on one
+// broker's view of the cluster.
 func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
 	move := replicaMove{replaced: reassignment{}, dropped: reassignment{}, originalReplicas: reassignment{}}
 	replicationFactors := map[string]int{a.clientsTopic: a.replicationFactor}
@@ -34,7 +41,8 @@ func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
 	for topic, replicationFactor := range replicationFactors {
 		for _, p := range view.partitionsOf(topic) {
 			position := slices.Index(p.Replicas, from)
-			// A partition with more replicas is being reassigned, and lists both its old and its new ones.
+			// Skip a partition with extra replicas. It is already being reassigned, and lists both
+			// its old and its new replicas.
 			if position < 0 || len(p.Replicas) > replicationFactor {
 				continue
 			}
@@ -44,7 +52,9 @@ func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
 			case len(free) > 0:
 				move.replaced[partition] = slices.Clone(p.Replicas)
 				move.replaced[partition][position] = free[int(p.Partition)%len(free)]
-			case len(p.Replicas) > max(2, a.minInSync): // the rest must still take writes, and survive the loss of a broker
+			case len(p.Replicas) > max(2, a.minInSync):
+				// The remaining replicas must still accept writes, and survive the loss of a
+				// broker.
 				move.dropped[partition] = slices.Delete(slices.Clone(p.Replicas), position, position+1)
 				move.originalReplicas[partition] = p.Replicas
 			}
@@ -53,11 +63,11 @@ func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
 	return move
 }
 
-// planMoveOff plans a move with the view that is most likely to be up to date.
+// planMoveOff calls planMove with the broker's view that is most likely to be up to date.
 func (a *topicAdmin) planMoveOff(ctx context.Context, node string) (replicaMove, error) {
 	var move replicaMove
 	err := a.tryBrokers(ctx, func(_ *broker, view brokerView) error {
-		if len(view.partitionsOf(a.clientsTopic)) == 0 { // it has only just started
+		if len(view.partitionsOf(a.clientsTopic)) == 0 { // this broker has only just started
 			return kerr.UnknownTopicOrPartition
 		}
 		move = a.planMove(view, a.brokerIDs[node])
@@ -82,6 +92,7 @@ func (a *topicAdmin) MoveReplicas(ctx context.Context, node string) (restore fun
 	return restore, a.tryBrokers(ctx, func(b *broker, _ brokerView) error { return b.reassignSome(ctx, all) })
 }
 
+// restoreReplicas gives partitions their dropped replicas back.
 func (a *topicAdmin) restoreReplicas(ctx context.Context, replicas reassignment) error {
 	if len(replicas) == 0 {
 		return nil
@@ -96,9 +107,10 @@ func (a *topicAdmin) restoreReplicas(ctx context.Context, replicas reassignment)
 	return nil
 }
 
-// MoveReplicasAndCancel implements systems.TopicAdmin. A throttle would keep the reassignments in progress for
-// longer, but its rate is a setting of the brokers, which may be the user's. Without one, the cancellation still comes
-// first as a rule: the new replica must create its log and fetch before it is in sync.
+// MoveReplicasAndCancel implements systems.TopicAdmin. The cancellation usually arrives before the
+// reassignment finishes, because the new replica must first create its log and catch up. A
+// replication throttle would make that more certain, but its rate is a broker setting, and the
+// brokers may belong to the user.
 func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) error {
 	move, err := a.planMoveOff(ctx, node)
 	if err != nil {
@@ -116,7 +128,8 @@ func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) err
 		if err := b.reassignSome(ctx, move.replaced); err != nil {
 			return err
 		}
-		b.timeout = launchTimeout // this broker has just reached the controller, so only ctx limits the wait for it
+		// This broker has just reached the controller, so wait for it as long as ctx allows.
+		b.timeout = launchTimeout
 		cancelErr = b.reassignSome(ctx, cancellation)
 		return nil
 	})
@@ -131,8 +144,8 @@ func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) err
 	return nil
 }
 
-// reassignSome succeeds if the controller accepts the change of at least one partition. Another fault may
-// have deleted the other partitions, or taken their new brokers down.
+// reassignSome succeeds if the controller accepts the change of at least one partition. Another
+// fault may have deleted the other partitions, or taken their new brokers down.
 func (b *broker) reassignSome(ctx context.Context, replicas reassignment) error {
 	accepted, refusal := b.alterReassignments(ctx, replicas)
 	if accepted > 0 {
@@ -141,8 +154,8 @@ func (b *broker) reassignSome(ctx context.Context, replicas reassignment) error 
 	return refusal
 }
 
-// alterReassignments starts or cancels reassignments (KIP-455). It returns how many of them the controller has accepted,
-// and an error unless that is all of them.
+// alterReassignments starts or cancels reassignments (KIP-455). It returns the number of partitions
+// whose change the controller has accepted, and an error if any was not accepted.
 func (b *broker) alterReassignments(ctx context.Context, replicas reassignment) (accepted int, refusal error) {
 	response, err := reassignmentRequest(replicas).RequestWith(ctx, b)
 	if err != nil {

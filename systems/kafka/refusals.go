@@ -18,26 +18,31 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// A listener hangs up without a word if a client lacks TLS or a login. This file finds out what it
-// requires. That needs no password, and none is sent.
+// This file turns a failed connection to a broker into advice for the user. If a client lacks TLS
+// or a login, a Kafka listener just closes the connection without a reason. So this file probes the
+// listener to find out what it requires, compares that with the client's settings, and says which
+// lines to add to them. The probes never send a password.
 
 // listenerRequirements are what a listener requires of its clients.
 type listenerRequirements struct {
 	tls bool
-	// needsOtherCertificate is set if it accepts no certificate that the client has. Nothing else is known then.
+	// needsOtherCertificate is set if the listener demands a client certificate, and the client has
+	// none that it accepts. The fields below are unknown in that case.
 	needsOtherCertificate bool
-	mechanisms            []string // of SASL; empty if it takes no login
-	isController          bool     // it is not for clients at all
+	mechanisms            []string // the SASL mechanisms; empty if it takes no login
+	isController          bool     // it belongs to a KRaft controller, and serves no clients
 }
 
 var errControllerListener = errors.New("this is the listener of a controller")
 
-// isControllerListener reports whether the supported requests are those of a controller's listener.
+// isControllerListener reports whether an ApiVersions response comes from a controller's listener,
+// which supports no Produce requests.
 func isControllerListener(supported *kmsg.ApiVersionsResponse) bool {
 	return len(supported.ApiKeys) > 0 && maxAPIVersion(supported, kmsg.Produce) < 0
 }
 
-// maxAPIVersion returns the newest version of a request that a broker supports, or -1.
+// maxAPIVersion returns the newest version of a request that a broker supports, or -1 if it does
+// not support the request.
 func maxAPIVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
 	for _, k := range supported.ApiKeys {
 		if k.ApiKey == request.Int16() {
@@ -47,7 +52,8 @@ func maxAPIVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 
 	return -1
 }
 
-// discoverRequirements asks a listener in the client's way, and then in the other: with or without TLS.
+// discoverRequirements probes a listener with TLS if the client uses TLS, and otherwise without. If
+// that fails, it tries the opposite.
 func (a *Access) discoverRequirements(ctx context.Context, address string) (listenerRequirements, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -58,13 +64,15 @@ func (a *Access) discoverRequirements(ctx context.Context, address string) (list
 	return r, nil
 }
 
+// probeRequirements connects once without a login, and finds out what the listener requires. An
+// error suggests that withTLS was the wrong choice.
 func (a *Access) probeRequirements(ctx context.Context, address string, withTLS bool) (listenerRequirements, error) {
 	r := listenerRequirements{tls: withTLS}
 	anonymous := &Access{site: a.site, handshakes: new(handshakeLimiter)}
 	askedForCertificate := false
 	if withTLS {
 		anonymous.tls = &tls.Config{
-			InsecureSkipVerify: true, // the answers only choose the advice
+			InsecureSkipVerify: true, // safe, since the result only selects the advice
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 				askedForCertificate = true
 				if a.hasCertificate() {
@@ -89,7 +97,7 @@ func (a *Access) probeRequirements(ctx context.Context, address string, withTLS 
 		return r, err
 	}
 	r.isController = isControllerListener(supported.(*kmsg.ApiVersionsResponse))
-	// The refusal of a mechanism lists those that the listener has.
+	// Request a mechanism that does not exist. The refusal lists the supported ones.
 	hello, err := exchange(conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: "WHICH"})
 	if err != nil {
 		return r, err
@@ -102,13 +110,14 @@ func (a *Access) probeRequirements(ctx context.Context, address string, withTLS 
 
 func (a *Access) hasCertificate() bool { return a.tls != nil && len(a.tls.Certificates) > 0 }
 
-// explainBrokerFailure returns a systems.DeniedError in place of the error of a first request to a listener, if the
-// client's settings are its cause.
+// explainBrokerFailure takes the error of the first request to a broker's listener. If the client's
+// settings are the cause, it returns a systems.DeniedError with advice instead.
 func (a *Access) explainBrokerFailure(ctx context.Context, address string, err error) error {
 	return a.explainFailure(ctx, address, err, false)
 }
 
-// explainFailure is like explain. If allowController is set, the listener may belong to a controller.
+// explainFailure is like explainBrokerFailure. If allowController is set, it is no error that the
+// listener belongs to a controller. Timeouts and failures to dial are returned unchanged.
 func (a *Access) explainFailure(ctx context.Context, address string, err error, allowController bool) error {
 	netErr, _ := errors.AsType[*net.OpError](err)
 	if a == nil || ctx.Err() != nil || errors.Is(err, protocol.ErrTimeout) || (netErr != nil && netErr.Op == "dial") {
@@ -137,7 +146,8 @@ func (a *Access) explainFailure(ctx context.Context, address string, err error, 
 	return err
 }
 
-// explainCertificate returns nil unless the client did not accept the broker's certificate.
+// explainCertificate returns a systems.DeniedError with advice if err says that the client rejected
+// the broker's certificate. Otherwise it returns nil.
 func explainCertificate(err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return &systems.DeniedError{
@@ -157,8 +167,8 @@ func explainCertificate(err error) error {
 	return nil
 }
 
-// rejectedLoginError is the reason that a broker, or the server of tokens, gives for refusing a client's
-// credentials.
+// rejectedLoginError is the reason that a broker, or an OAuth token endpoint, gives for refusing
+// the client's credentials.
 type rejectedLoginError string
 
 func (r rejectedLoginError) Error() string { return string(r) }
@@ -176,19 +186,21 @@ func (a *Access) explainLogin(reason rejectedLoginError) error {
 	}
 }
 
-// settingsMismatchError says that a listener is for clients with other settings.
+// settingsMismatchError says that a listener is meant for clients with other security settings.
 type settingsMismatchError string
 
 func (m settingsMismatchError) Error() string      { return string(m) }
 func (settingsMismatchError) Is(target error) bool { return target == systems.ErrOtherClients }
 
-// unknownListenerError is the refusal of a listener that may be a controller's, since it has answered nothing.
+// unknownListenerError wraps a refusal that came before any response. The listener may then belong
+// to a controller, and not be meant for clients at all.
 type unknownListenerError struct{ error }
 
 func (u unknownListenerError) Unwrap() error      { return u.error }
 func (unknownListenerError) Is(target error) bool { return target == systems.ErrUnknownPort }
 
-// checkRequirements returns a systems.DeniedError if the client does not meet the requirements.
+// checkRequirements returns nil if the client's settings meet the listener's requirements.
+// Otherwise it returns a systems.DeniedError whose advice has the lines to put into the settings.
 func (a *Access) checkRequirements(r listenerRequirements) error {
 	var needs, lines []string
 	if r.tls && a.tls == nil {
@@ -235,6 +247,7 @@ func (a *Access) checkRequirements(r listenerRequirements) error {
 	return &systems.DeniedError{Err: cause, Advice: configAdvice(lines, closing)}
 }
 
+// securityProtocol returns the value of security.protocol for a combination of TLS and SASL.
 func securityProtocol(withTLS, withLogin bool) string {
 	name := "PLAINTEXT"
 	if withTLS {
@@ -251,7 +264,8 @@ var (
 	keyLines   = []string{"ssl.keystore.location=PEM_JKS_OR_P12_FILE", "ssl.keystore.password=PASSWORD_IF_ANY"}
 )
 
-// loginLines returns the settings of a login, the mechanism first.
+// loginLines returns example settings for a login with a SASL mechanism. The first line sets the
+// mechanism.
 func loginLines(mechanism string) []string {
 	const modules = jaasConfig + "=org.apache.kafka.common.security."
 	lines := []string{"sasl.mechanism=" + mechanism}
@@ -264,7 +278,8 @@ func loginLines(mechanism string) []string {
 	return append(lines, modules+`scram.ScramLoginModule required username="USER" password="PASSWORD";`)
 }
 
-// configAdvice returns the advice to write some lines.
+// configAdvice returns the advice to add some lines to the client's settings. closing ends the
+// sentence.
 func configAdvice(lines []string, closing string) string {
 	return "write into the file of --command-config:\n    " + strings.Join(lines, "\n    ") + "\n" + closing
 }

@@ -12,7 +12,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
-// roleSizes returns how many nodes have each role. With ZooKeeper, every broker can be the controller.
+// This file says which nodes are brokers, controllers and ZooKeeper servers, so that a fault such
+// as kill-broker can choose among them. Package systems calls ZooKeeper the store. Cluster is a
+// Kafka that the run has started, and adopted is one in the user's containers.
+
+// roleSizes returns how many nodes have each role. With ZooKeeper, every broker can become the
+// controller, and o.Controllers is the number of ZooKeeper servers.
 func (o Options) roleSizes() systems.RoleSizes {
 	if o.Mode == ZooKeeper {
 		return systems.RoleSizes{Controllers: o.Brokers, Brokers: o.Brokers, Stores: o.Controllers}
@@ -33,7 +38,7 @@ func (c *Cluster) NodesOf(role systems.NodeRole) []string {
 	return nil
 }
 
-// StoreLeader names the leader of ZooKeeper.
+// StoreLeader returns the leader of the ZooKeeper ensemble, or errors.ErrUnsupported with KRaft.
 func (c *Cluster) StoreLeader(ctx context.Context) (string, error) {
 	if c.store == nil {
 		return "", errors.ErrUnsupported
@@ -54,7 +59,8 @@ func (a *adopted) NodesOf(role systems.NodeRole) []string {
 	return nil
 }
 
-// StoreLeader names the leader of ZooKeeper. If a deposed one still claims to lead, the newer counts.
+// StoreLeader returns the container of ZooKeeper's leader. If a deposed leader still claims to
+// lead, the server with the higher zxid wins.
 func (a *adopted) StoreLeader(ctx context.Context) (leader string, err error) {
 	if len(a.zooKeeperServers) == 0 {
 		return "", errors.ErrUnsupported

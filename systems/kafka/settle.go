@@ -15,14 +15,19 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// describeQuorumRequest returns a request for the state of the metadata log.
+// This file checks whether a cluster has settled after the last fault, so that the run can make its
+// final reads. A stale final read counts as divergence, so no change of leader may still be on its
+// way to a broker.
+
+// describeQuorumRequest returns a request for the state of the KRaft metadata log.
 func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	return q
 }
 
-// CaughtUp implements systems.CatchingUp.
+// CaughtUp implements systems.CatchingUp. It returns nil if no reassignment is in progress, and
+// every broker has the latest metadata.
 func (c *Cluster) CaughtUp(ctx context.Context) error {
 	if err := checkNoReassignment(ctx, c.request, Topic); err != nil {
 		return err
@@ -33,7 +38,8 @@ func (c *Cluster) CaughtUp(ctx context.Context) error {
 	return c.eachBroker(ctx, c.checkBrokerMatchesZooKeeper)
 }
 
-// CaughtUp implements systems.CatchingUp, as far as the cluster tells. Its ZooKeeper is not asked.
+// CaughtUp implements systems.CatchingUp for the user's cluster. With ZooKeeper it checks only the
+// reassignments, since the run does not connect to the user's ZooKeeper.
 func (e *existing) CaughtUp(ctx context.Context) error {
 	if err := checkNoReassignment(ctx, e.request, e.topic.topic); err != nil || e.options.Mode != KRaft {
 		return err
@@ -41,13 +47,14 @@ func (e *existing) CaughtUp(ctx context.Context) error {
 	return checkMetadataLogApplied(ctx, e.at, e.access)
 }
 
-// isPermanentRefusal reports whether an error is one that asking again would not change.
+// isPermanentRefusal reports whether a request failed for lack of permission or support, which a
+// retry would not change.
 func isPermanentRefusal(err error) bool {
 	return errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.UnsupportedVersion)
 }
 
-// checkNoReassignment returns an error while a partition of a topic is being reassigned, since the end of
-// that changes its leader epoch.
+// checkNoReassignment returns an error while a partition of the topic is being reassigned, since
+// the end of a reassignment changes the partition's leader epoch.
 func checkNoReassignment(ctx context.Context, request requestFunc, topic string) error {
 	r, err := request(ctx, kmsg.NewPtrListPartitionReassignmentsRequest())
 	if err != nil {
@@ -65,11 +72,12 @@ func checkNoReassignment(ctx context.Context, request requestFunc, topic string)
 	return nil
 }
 
-// checkMetadataLogApplied returns an error unless every broker has applied the metadata log up to its high watermark.
+// checkMetadataLogApplied returns an error unless every broker has applied the metadata log up to
+// its high watermark.
 //
-// Each broker is asked for the high watermark, and forwards that request to the controller. It
-// forwards one request at a time. So the moves that clients gave up on are done by then, and cannot
-// change a leader during the final reads.
+// It requests the high watermark through each broker, which forwards the request to the controller.
+// A broker forwards one request at a time, so this also flushes any earlier requests to move a
+// leader whose clients have timed out. These then cannot change a leader during the final reads.
 func checkMetadataLogApplied(ctx context.Context, at map[protocol.ID]string, access *Access) error {
 	brokers := map[protocol.ID]*broker{}
 	for id := range at {
@@ -88,8 +96,11 @@ func checkMetadataLogApplied(ctx context.Context, at map[protocol.ID]string, acc
 	})
 }
 
-// awaitOffset waits a moment for a broker to apply the metadata log up to an offset. A broker of Kafka 3 learns that a record
-// is committed only with the next record, so it is always behind the newest high watermark.
+// awaitOffset waits up to a second for the broker to apply the metadata log up to an offset. A
+// broker reports its offset as FinalizedFeaturesEpoch in ApiVersions.
+//
+// The wait is needed because a Kafka 3 broker learns that a record is committed only with the next
+// record, so it is always behind the newest high watermark.
 func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 	const tries, pause = 10, 100 * time.Millisecond
 	for try := 1; ; try++ {
@@ -103,7 +114,8 @@ func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 	}
 }
 
-// describeQuorum returns the state of the metadata log. The broker asks the controller for it.
+// describeQuorum returns the state of the metadata log. A broker forwards the request to the active
+// controller.
 func (b *broker) describeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
 	r, err := describeQuorumRequest().RequestWith(ctx, b)
 	if err != nil {
@@ -131,7 +143,8 @@ func (b *broker) metadataHighWatermark(ctx context.Context) (int64, error) {
 	return p.HighWatermark, nil
 }
 
-// checkBrokerMatchesZooKeeper returns an error unless a broker knows each partition in the leader epoch that ZooKeeper has.
+// checkBrokerMatchesZooKeeper returns an error if the broker has an older leader epoch for some
+// partition than ZooKeeper has.
 func (c *Cluster) checkBrokerMatchesZooKeeper(ctx context.Context, id protocol.ID) error {
 	var paths []string
 	for _, p := range c.options.TopicPartitions() {

@@ -5,7 +5,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
-// Signs implements systems.Logging. Snapshots are those of the metadata log.
+// This file has regular expressions for lines in Kafka's logs.
+
+// Signs implements systems.Logging. It returns the log lines that show events which a run counts,
+// and which a fault can wait for. The two snapshot events refer to the KRaft metadata log.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
 		systems.Snapshot:         "Successfully wrote snapshot",
@@ -15,7 +18,9 @@ func (*System) Signs() systems.Signs {
 	}
 }
 
-// phrases are about the leaders of partitions, and about the controller. Only ZooKeeper logs our probes.
+// phrases match the log lines that a report quotes about a deposed leader: a partition's leader or
+// the controller steps down or takes over. Probes are lines that our own polling causes. Only
+// ZooKeeper logs any.
 var phrases = systems.Phrases{
 	StepDown: []string{`Follower (\S+) starts at leader epoch`, `\] Resigned`, "Renouncing the leadership"},
 	TakeOver: []string{`Leader (\S+) (?:with topic id \S+ )?starts at leader epoch`, "successfully elected as the controller", "Becoming the active controller"},

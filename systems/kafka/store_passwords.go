@@ -13,10 +13,12 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// This file makes the libraries for JKS and PKCS#12 treat passwords as Java does.
+// This file makes the Go libraries for JKS and PKCS#12 key stores treat passwords as Java does, so
+// that a store which works with Kafka's own tools works here too.
 
-// withJKSPassword calls open with a password in each encoding, until one fits. The library takes each byte for a
-// character. So Java's stores need Latin-1, and those that the library wrote itself need UTF-8.
+// withJKSPassword calls open with the password in Latin-1 and, if that fails, in UTF-8. The library
+// treats each byte as one character. So stores that Java wrote need Latin-1, and stores that the
+// library wrote need UTF-8.
 func withJKSPassword(password string, open func(encoded []byte) error) error {
 	if latin1, err := charmap.ISO8859_1.NewEncoder().Bytes([]byte(password)); err == nil && open(latin1) == nil {
 		return nil
@@ -24,7 +26,8 @@ func withJKSPassword(password string, open func(encoded []byte) error) error {
 	return open([]byte(password))
 }
 
-// wrongJKSPasswordError is like wrongPassword, but does not call a password wrong that could not be tried.
+// wrongJKSPasswordError is like wrongPasswordError. But a password with characters outside Latin-1
+// may be right and still fail, so the error then says that instead.
 func (s clientSettings) wrongJKSPasswordError(setting string) error {
 	if _, err := charmap.ISO8859_1.NewEncoder().String(s[setting]); err != nil {
 		return fmt.Errorf("for JKS, only Latin-1 is supported in %s; convert the file with keytool -importkeystore -deststoretype pkcs12", setting)
@@ -32,7 +35,7 @@ func (s clientSettings) wrongJKSPasswordError(setting string) error {
 	return s.wrongPasswordError(setting)
 }
 
-// pkcs12File is the structure PFX of RFC 7292.
+// pkcs12File is the PFX structure of RFC 7292.
 type pkcs12File struct {
 	Version int
 	Safe    struct {
@@ -50,8 +53,8 @@ type pkcs12File struct {
 
 var sha256ID = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}
 
-// withChecksum adds a checksum to a PKCS#12 file that has none, since the library takes no password for such a
-// file. It returns any other content unchanged.
+// withChecksum adds a checksum (MAC) to a PKCS#12 file that has none, since the library refuses a
+// password for such a file. It returns any other content unchanged.
 func withChecksum(content []byte, password string) []byte {
 	var file pkcs12File
 	if _, err := asn1.Unmarshal(content, &file); err != nil || file.Checksum.MAC.Digest != nil {
@@ -68,7 +71,7 @@ func withChecksum(content []byte, password string) []byte {
 	return completed
 }
 
-// checksumKey derives a key as in appendix B.2 of RFC 7292, with one iteration and no salt.
+// checksumKey derives the MAC key as in appendix B.2 of RFC 7292, with one iteration and no salt.
 func checksumKey(password string) []byte {
 	const purposeMAC = 3
 	var encoded []byte

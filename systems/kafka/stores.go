@@ -16,20 +16,23 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// The settings of the two stores begin with these.
+// This file reads the trust store and the key store that a Kafka client's settings name. Java
+// accepts them as PEM, JKS or PKCS#12, and this file converts all three to PEM for crypto/tls.
+
+// The prefixes of the settings for the two stores.
 const (
 	trustStore = "ssl.truststore"
 	keyStore   = "ssl.keystore"
 )
 
-// What files of each format begin with.
+// The first bytes of a file in each binary format.
 var (
 	jksMagic    = []byte{0xfe, 0xed, 0xfe, 0xed}
 	pkcs12Magic = []byte{0x30} // a sequence of ASN.1
 )
 
-// readStoreAsPEM returns the file that a setting names as PEM. Its content shows whether it is PEM, JKS or
-// PKCS#12. store is trustStore or keyStore.
+// readStoreAsPEM reads the file that a setting names, and returns its content as PEM. The format is
+// detected from the content. store is trustStore or keyStore.
 func (s clientSettings) readStoreAsPEM(store, setting string) ([]byte, error) {
 	file := s[setting]
 	content, err := os.ReadFile(file)
@@ -55,7 +58,8 @@ func (s clientSettings) readStoreAsPEM(store, setting string) ([]byte, error) {
 	return content, nil
 }
 
-// wrongPasswordError returns the error for a password that does not open a store or a key.
+// wrongPasswordError returns the error for a store or a key that the password in a setting does not
+// open.
 func (s clientSettings) wrongPasswordError(setting string) error {
 	if s[setting] == "" {
 		return fmt.Errorf("it needs a password: add %s=PASSWORD to the file of --command-config", setting)
@@ -63,11 +67,14 @@ func (s clientSettings) wrongPasswordError(setting string) error {
 	return fmt.Errorf("the password in %s is wrong, or the file is damaged", setting)
 }
 
+// convertJKS converts a JKS file to PEM. A trust store gives its trusted certificates, and a key
+// store gives its first private key, followed by that key's certificate chain.
 func (s clientSettings) convertJKS(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
 	jks := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
 	err := withJKSPassword(password, func(encoded []byte) error { return jks.Load(bytes.NewReader(content), encoded) })
-	// Only the checksum at the end needs the password. Java skips it if a trust store has none.
+	// A trust store needs its password only for the checksum at the end of the file. Like Java,
+	// skip that check if no password is set.
 	unchecked := store == trustStore && password == "" && len(jks.Aliases()) > 0
 	if err != nil && !unchecked {
 		return nil, s.wrongJKSPasswordError(store + ".password")
@@ -98,7 +105,8 @@ func (s clientSettings) convertJKS(store string, content []byte) ([]byte, error)
 
 var errNoKey = errors.New("it has no private key; certificates to trust belong in ssl.truststore.location")
 
-// trustedCertificates returns what Java trusts in a store: its certificates, and the first one of each key.
+// trustedCertificates returns, as PEM, what Java trusts in a store: its certificate entries, and
+// the first certificate in the chain of each private key.
 func trustedCertificates(jks keystore.KeyStore) []byte {
 	text := []byte{} // nil would stand for the certificates of this machine
 	for _, alias := range jks.Aliases() {
@@ -112,6 +120,8 @@ func trustedCertificates(jks keystore.KeyStore) []byte {
 	return text
 }
 
+// convertPKCS12 converts a PKCS#12 file to PEM. A trust store gives all its certificates, and a key
+// store gives its private key, followed by the certificates.
 func (s clientSettings) convertPKCS12(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
 	content = withChecksum(content, password)
@@ -137,7 +147,8 @@ func (s clientSettings) convertPKCS12(store string, content []byte) ([]byte, err
 		return nil, err
 	}
 	text := keyAsPEM(encoded)
-	for i, own := range certificates { // the key's own has to come first
+	// The certificate that belongs to the key has to come first.
+	for i, own := range certificates {
 		if _, err := tls.X509KeyPair(certificateAsPEM(own.Raw), text); err == nil {
 			return slices.Concat(text, certificateAsPEM(own.Raw), certificatesAsPEM(slices.Delete(certificates, i, i+1))), nil
 		}

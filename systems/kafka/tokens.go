@@ -14,8 +14,9 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 )
 
-// tokenSource gets tokens with a client's own credentials. All connections share one for the first half
-// of its life, since a broker may close a connection when its token ends.
+// tokenSource fetches OAuth tokens for SASL/OAUTHBEARER with the client credentials flow. All
+// connections share a token for the first half of its lifetime only, since a broker may close a
+// connection when its token expires.
 type tokenSource struct {
 	clientcredentials.Config
 
@@ -24,6 +25,8 @@ type tokenSource struct {
 	refreshAt time.Time
 }
 
+// get returns the cached token, or fetches a new one. If the endpoint refuses the credentials, the
+// error wraps a rejectedLoginError.
 func (t *tokenSource) get(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	token := t.token
@@ -33,7 +36,7 @@ func (t *tokenSource) get(ctx context.Context) (oauth.Auth, error) {
 		return oauth.Auth{Token: token}, nil
 	}
 	fresh, err := t.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: forceJSONTransport{}}))
-	// The answer and the URL may contain secrets.
+	// Keep the response body and the URL out of the error, since they may contain secrets.
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
 		err = errors.New(refused.Response.Status)
 		if code := refused.Response.StatusCode; code == http.StatusBadRequest || code == http.StatusUnauthorized { // RFC 6749, 5.2
@@ -51,7 +54,8 @@ func (t *tokenSource) get(ctx context.Context) (oauth.Auth, error) {
 	return oauth.Auth{Token: t.token}, nil
 }
 
-// forceJSONTransport has every answer read as JSON. Package oauth2 takes text/plain for a form.
+// forceJSONTransport labels every response as JSON. Package oauth2 would parse a JSON response with
+// the type text/plain as a form.
 type forceJSONTransport struct{}
 
 func (forceJSONTransport) RoundTrip(q *http.Request) (*http.Response, error) {

@@ -24,19 +24,23 @@ var (
 	_ systems.Administered = (*adopted)(nil)
 )
 
-// topicAdmin implements systems.TopicAdmin. This file has how it reaches the controller while brokers are cut off or
-// down. idle_topics.go and reassignments.go have what it asks the controller to do.
+// topicAdmin implements systems.TopicAdmin, for the faults that delete topics and reassign
+// partitions. This file gets a request to the controller while brokers are cut off or down. The
+// requests themselves are in reassignments.go, and in idle_topics.go for the idle topics, which
+// exist only to be changed and which no client uses.
 type topicAdmin struct {
 	mode      Mode
 	addresses map[protocol.ID]string
 	access    *Access
-	// brokerIDs has Kafka's id of each node that is a broker.
+	// brokerIDs maps the name of each broker's node to its Kafka id.
 	brokerIDs map[string]int32
-	// clientsTopic has replicationFactor replicas, of which at least minInSync must stay.
+	// clientsTopic is the topic that the run's clients use. replicationFactor and minInSync are its
+	// settings.
 	clientsTopic      string
 	replicationFactor int
 	minInSync         int
 
+	// mu guards the fields below, and is held while idle topics are created or deleted.
 	mu sync.Mutex
 	// idlePartitions is how many partitions the idle topics had when they were last created.
 	idlePartitions       int
@@ -65,7 +69,8 @@ func (a *adopted) TopicAdmin() systems.TopicAdmin {
 		return t.admin
 	}
 	minInSync, err := strconv.Atoi(t.minInSync)
-	if err != nil { // the setting could not be read, so no replica is dropped
+	// The setting could not be read. Assume the maximum, so that no replica is ever dropped.
+	if err != nil {
 		minInSync = a.copies()
 	}
 	t.admin = &topicAdmin{
@@ -78,13 +83,13 @@ func (a *adopted) TopicAdmin() systems.TopicAdmin {
 	return t.admin
 }
 
-// brokerView is what one broker knows about the cluster and the topics of the run.
+// brokerView is one broker's Metadata response about the cluster and the run's topics.
 type brokerView struct {
 	broker protocol.ID
 	*kmsg.MetadataResponse
 }
 
-// liveBrokers returns the ids of the brokers that are up according to the view, in order.
+// liveBrokers returns the sorted ids of the brokers that this broker lists as up.
 func (v brokerView) liveBrokers() (ids []int32) {
 	for _, b := range v.Brokers {
 		ids = append(ids, b.NodeID)
@@ -104,9 +109,10 @@ func (v brokerView) partitionsOf(topic string) []kmsg.MetadataResponseTopicParti
 }
 
 const (
-	// controllerTimeout is how long the controller may take for a change of topics, and
-	// adminRequestTimeout how long a broker may take to pass on its answer.
-	controllerTimeout   = 3 * time.Second
+	// controllerTimeout is how long the controller may take to change a topic.
+	controllerTimeout = 3 * time.Second
+	// adminRequestTimeout adds the time that a broker needs to forward the request and the
+	// response.
 	adminRequestTimeout = controllerTimeout + askTimeout
 	adminRetryInterval  = 250 * time.Millisecond
 )
@@ -115,8 +121,9 @@ func (a *topicAdmin) connect(id protocol.ID, timeout time.Duration) *broker {
 	return &broker{newRequests(a.addresses, a.access, "admin"), id, a.access.scaleTimeout(timeout)}
 }
 
-// fetchViews returns the views of the brokers that answer. The brokers that most others list as up come first, because a
-// broker that is cut off has an old view, and it would hold a request for the controller until the cut heals.
+// fetchViews requests metadata from all brokers, and returns the views that arrive. The brokers
+// that are listed as up in the most views come first. That puts a broker that is cut off last: its
+// view is old, and it would hold a request for the controller until the partition heals.
 func (a *topicAdmin) fetchViews(ctx context.Context) []brokerView {
 	views := make([]brokerView, len(a.addresses))
 	var wait sync.WaitGroup
@@ -143,8 +150,9 @@ func (a *topicAdmin) fetchViews(ctx context.Context) []brokerView {
 	return views
 }
 
-// tryBrokers calls change for one broker after another, until it succeeds or ctx is over. With ZooKeeper only the
-// controller accepts a change, and with KRaft any broker that reaches the controller.
+// tryBrokers calls change for one broker after another, in rounds, until it succeeds, is refused
+// for good, or ctx is done. With ZooKeeper only the controller accepts a change, and with KRaft any
+// broker that reaches the controller does.
 func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, brokerView) error) error {
 	reason := errors.New("no broker reaches one")
 	timeout := adminRequestTimeout
@@ -162,7 +170,9 @@ func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, broker
 				reason = fmt.Errorf("%s: %w", view.broker, err)
 			}
 		}
-		if hasTimedOut { // a busy controller has a long queue, and each try starts at its end
+		// A busy controller has a long queue, and each retry starts at its end. So wait longer next
+		// time.
+		if hasTimedOut {
 			timeout *= 3
 		}
 		if !sleep.For(ctx, adminRetryInterval) {
@@ -171,7 +181,8 @@ func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, broker
 	}
 }
 
-// markPermanentRefusal makes a systems.DeniedError of each refusal that another try would not change.
+// markPermanentRefusal wraps an error in a systems.DeniedError if a retry would not change it. It
+// returns other errors, and nil, unchanged.
 func markPermanentRefusal(err error) error {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):

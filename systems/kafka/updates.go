@@ -2,13 +2,20 @@ package kafka
 
 import "github.com/stalemate-io/stalemate/systems"
 
+// This file tells the faults drop-updates and reorder-updates how to recognise a metadata update on
+// the network. With ZooKeeper, an update is an UpdateMetadata request that the controller pushes to
+// a broker. With KRaft, it is a Fetch request from a broker to the controller.
+//
+// Cluster is a Kafka that the run has started. adopted is one in the user's containers, and
+// adoptedQuorum is the same with KRaft.
+
 var (
 	_ systems.Updating = (*Cluster)(nil)
 	_ systems.Updating = (*adopted)(nil)
 	_ systems.Updating = (*adoptedQuorum)(nil)
 )
 
-// keyFetch is the key of the request with which a broker of KRaft reads the metadata log.
+// keyFetch is the API key of a Fetch request.
 const keyFetch = 1
 
 func (m Mode) updates() systems.Updates {
@@ -18,6 +25,7 @@ func (m Mode) updates() systems.Updates {
 	return systems.Updates{By: systems.ByFetch}
 }
 
+// updatePattern matches the request that carries updates, by its API key.
 func (m Mode) updatePattern() systems.Pattern {
 	if m == ZooKeeper {
 		return updateMetadataPattern
@@ -33,6 +41,7 @@ func (c *Cluster) UpdatePattern(_, _ string) systems.Pattern { return c.options.
 
 const hiddenByTLS = "the brokers and the controller use TLS between them, which hides the updates among other requests"
 
+// Updates implements systems.Updating. With TLS, it also says why updates cannot be recognised.
 func (a *adopted) Updates() systems.Updates {
 	updates := a.options.Mode.updates()
 	if a.pushesUseTLS || a.votersUseTLS {
@@ -41,9 +50,11 @@ func (a *adopted) Updates() systems.Updates {
 	return updates
 }
 
+// UpdatePattern implements systems.Updating.
 func (a *adopted) UpdatePattern(_, _ string) systems.Pattern { return ZooKeeper.updatePattern() }
 
-// UpdatePattern names the controller's port, since a node with both roles also serves the fetches of replicas.
+// UpdatePattern implements systems.Updating. The pattern includes the controller's port, since a
+// node that is also a broker receives the fetches of partition replicas on another port.
 func (q *adoptedQuorum) UpdatePattern(controller, _ string) systems.Pattern {
 	pattern := KRaft.updatePattern()
 	pattern.ToPort = responsePattern(q.voters[controller]).FromPort

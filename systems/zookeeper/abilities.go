@@ -5,7 +5,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The optional abilities that each type has.
+// These assertions list the optional interfaces that each type implements. A run discovers them by
+// type assertion, so a method with a wrong signature would otherwise turn a feature off silently.
+//
+// System has the settings. There are three kinds of ensemble: a run starts an Ensemble itself,
+// reaches a Remote at addresses that the user gives, and finds adopted in the user's containers or
+// pods. running wraps any of the three for the run.
 var (
 	_ systems.Adopting   = (*System)(nil)
 	_ systems.Marked     = (*System)(nil)

@@ -10,11 +10,16 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/secured"
 )
 
+// This file connects a run to a ZooKeeper ensemble in the user's own containers or pods, which the
+// project calls adopting the ensemble.
+
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
 	return systems.Adoption{CheckFiles: s.Access.CheckFiles, Port: 2181, Serves: s.checkServesClients, Connect: s.adopt, Roster: s.listMembers, FixedRoster: true}
 }
 
+// checkServesClients implements systems.Adoption.Serves. It returns nil if the server at an address
+// answers the srvr command and has a quorum. Otherwise the error says what to change.
 func (s *System) checkServesClients(ctx context.Context, address string) error {
 	access, err := s.credentials()
 	if err != nil {
@@ -30,13 +35,15 @@ func (s *System) checkServesClients(ctx context.Context, address string) error {
 	return secured.Explain(ctx, access, address, err)
 }
 
-// adopted is an ensemble in containers of the user.
+// adopted is an ensemble in the user's containers. The embedded systems.Adopted controls them.
 type adopted struct {
 	systems.Adopted
 	access  *systems.Credentials
 	version string
 }
 
+// adopt implements systems.Adoption.Connect. It waits until all servers serve under one leader,
+// reads the ensemble's timeouts, and finds out how clients must log in.
 func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 	access, err := s.credentials()
 	if err != nil {
@@ -58,14 +65,18 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	return &running{ensemble: a, died: hosts.Died, access: chosen}, nil
 }
 
+// queryStatus sends the srvr command to one server.
 func (a *adopted) queryStatus(ctx context.Context, node string) (Status, error) {
 	return ask(ctx, a.access, a.ClientAddr(node))
 }
 
+// queryRoles sends the srvr command to all servers.
 func (a *adopted) queryRoles(ctx context.Context) Roles { return askAll(ctx, a.Nodes(), a.queryStatus) }
 
 func (a *adopted) Leader(ctx context.Context) (string, error) { return leader(ctx, a.queryRoles) }
 
+// Claim implements systems.Claiming. It reports whether a server believes that it leads, and in
+// which epoch.
 func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
 	return claimFromStatus(a.queryStatus(ctx, node))
 }

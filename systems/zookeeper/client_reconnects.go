@@ -5,20 +5,22 @@ import (
 	"time"
 )
 
-// reconnectInterval is the time between two attempts of any sessions to reach one server.
+// reconnectInterval is the minimum time between two attempts to reconnect to one server, counted
+// over all sessions.
 const reconnectInterval = 8 * time.Millisecond
 
-// reconnectLimiter lets the sessions of one server take turns at reconnecting, and wakes them all when one
-// has succeeded. A run has dozens of them. A server that does not serve logs a stack trace for
-// each attempt, which would slow down its start and its elections. The zero value is ready for use.
+// reconnectLimiter spaces out the attempts of sessions to reconnect to one server, and wakes all
+// waiting sessions as soon as one has succeeded. A run has dozens of sessions. A server without a
+// quorum logs a stack trace for each attempt, so unlimited attempts would slow down its start and
+// its elections. The zero value is ready for use.
 type reconnectLimiter struct {
 	mu          sync.Mutex
-	lastAttempt time.Time     // the latest turn that was given out
+	lastAttempt time.Time     // the time of the latest reserved attempt
 	wakeUp      chan struct{} // closed when a session has connected
 }
 
-// reserveAttempt returns how long a session has to wait, which is at least a pause, and a channel that ends
-// the wait early.
+// reserveAttempt reserves the next free time for an attempt. It returns how long the session must
+// wait, which is at least pause, and a channel that is closed if it may stop waiting early.
 func (t *reconnectLimiter) reserveAttempt(pause time.Duration) (time.Duration, <-chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -30,7 +32,7 @@ func (t *reconnectLimiter) reserveAttempt(pause time.Duration) (time.Duration, <
 	return wait, t.wakeUp
 }
 
-// wakeAll ends all waits.
+// wakeAll is called when a session has connected. It ends the wait of all other sessions.
 func (t *reconnectLimiter) wakeAll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

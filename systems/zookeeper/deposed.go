@@ -5,7 +5,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// deposedLeader says what a leader does once it is replaced.
+// deposedLeader is the explanation that a report prints when a ZooKeeper leader has been replaced,
+// and still answered with old data.
 var deposedLeader = systems.Failover{
 	Why: "A leader answers getData and sync from its own memory, and counts its followers only once per tick. For a " +
 		"fresh read, first send a write or a version check, which needs a majority.",
@@ -14,5 +15,6 @@ var deposedLeader = systems.Failover{
 	Fault: "isolate-leader",
 }
 
-// WriteBlocksReads implements systems.Blocking.
+// WriteBlocksReads implements systems.Blocking. Before ZooKeeper 3.6, a leader answers no read
+// while a write waits for its commit. A write to a deposed leader would then hide its stale reads.
 func (r *running) WriteBlocksReads() bool { return fourletter.WriteBlocksReads(r.Version()) }

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Inspector asks single servers of an ensemble that somebody else runs.
+// Inspector queries individual servers of an ensemble that the user runs. "stalemate watch" and the
+// comparison of Kafka's metadata use it to read what each server holds.
 type Inspector struct {
 	addresses   []string
 	access      login
@@ -13,7 +14,7 @@ type Inspector struct {
 	quietLeader string
 }
 
-// Inspect returns an Inspector for the Addresses of the system, once a server lets clients in.
+// Inspect returns an Inspector for s.Addresses, once one of the servers accepts a client.
 func (s *System) Inspect(ctx context.Context) (*Inspector, error) {
 	r, err := s.connect(ctx)
 	if err != nil {
@@ -22,21 +23,23 @@ func (s *System) Inspect(ctx context.Context) (*Inspector, error) {
 	return &Inspector{addresses: r.Nodes(), access: r.access, root: r.path, quietLeader: r.quietLeader}, nil
 }
 
-// QuietLeader returns the address of a leader with leaderServes=no, which Servers leaves out, or "".
+// QuietLeader returns the address of a leader that serves no clients because of leaderServes=no, or
+// "" if there is none. Servers leaves that address out.
 func (i *Inspector) QuietLeader() string { return i.quietLeader }
 
-// Servers returns the client addresses.
+// Servers returns the addresses at which the servers accept clients.
 func (i *Inspector) Servers() []string { return slices.Clone(i.addresses) }
 
-// Root returns the path that followed the last address, or "".
+// Root returns the chroot path after the last address, such as /kafka in "a:2181,b:2181/kafka", or
+// "".
 func (i *Inspector) Root() string { return i.root }
 
-// Send sends a four letter word to a server, and returns its answer.
+// Send sends a four-letter command such as srvr to a server, and returns the response.
 func (i *Inspector) Send(ctx context.Context, server, word string) (string, error) {
 	return fourLetterWord(ctx, i.access.Credentials, server, word)
 }
 
-// Open returns a session with one server, which can read znodes of any size.
+// Open opens a session with one server. The session can read znodes of any size.
 func (i *Inspector) Open(ctx context.Context, server string) (*Session, error) {
 	s := newSession([]string{server}, i.access)
 	s.answerLimit = 0

@@ -13,10 +13,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The library has no SASL, and does not know the error with which a server demands a login. This file
-// speaks the few requests that both take.
+// This file logs in to ZooKeeper. The client library, go-zookeeper, supports no SASL, and does not
+// know the error code with which a server demands a login. So this file sends the few requests that
+// are needed over a raw connection. It first probes which kind of login a server wants, and then
+// adds SASL to the library's connections if necessary.
 
-// The types of requests, and the errors of answers.
+// Opcodes and error codes of ZooKeeper's protocol.
 const (
 	opExists = 3
 	opAuth   = 100
@@ -33,18 +35,21 @@ var (
 	errNoDigestMD5   = errors.New("the server requires a login, but takes no password: it lacks a JAAS file or zookeeper.fips-mode=false, or uses Kerberos, which is not supported")
 )
 
-// login says how clients log in. The zero value is for servers that require nothing.
+// login says how clients log in. With credentials and neither flag, they use ZooKeeper's auth
+// scheme "digest". The zero value is for servers that require nothing.
 type login struct {
 	*systems.Credentials
-	// requiresSASL is set if they use SASL with DIGEST-MD5, and not the scheme digest.
+	// requiresSASL is set if clients must use SASL with DIGEST-MD5 instead of the scheme "digest".
 	requiresSASL bool
-	// acceptsSASL is set if they use both, since a server knows their user for SASL without requiring a login.
-	// An ACL may then name either.
+	// acceptsSASL is set if the server requires no login, but knows the user for SASL. Clients then
+	// log in both ways, since an ACL may name either identity.
 	acceptsSASL bool
 }
 
-// chooseLogin returns how a server lets clients in, or a DeniedError. SASL is tried in a session of its
-// own, since a server closes the connection of a user that it knows only for the scheme digest.
+// chooseLogin finds out how the server at an address accepts clients. It tries no login, then SASL,
+// and then the scheme "digest". If none works, it returns a systems.DeniedError with advice. Each
+// attempt has its own session, since a server closes the connection after a failed SASL login, even
+// if it knows the user for "digest".
 func chooseLogin(ctx context.Context, access *systems.Credentials, address string) (login, error) {
 	err := trySession(ctx, access, address, func(rawConn) error { return nil })
 	if !errors.Is(err, errLoginRequired) {
@@ -67,7 +72,7 @@ func chooseLogin(ctx context.Context, access *systems.Credentials, address strin
 	return login{Credentials: access}, err
 }
 
-// acceptsSASL reports whether a server that requires no login knows the user for SASL.
+// acceptsSASL reports whether a SASL login succeeds at a server that requires no login.
 func acceptsSASL(ctx context.Context, access *systems.Credentials, address string) bool {
 	if access == nil || access.User == "" {
 		return false
@@ -77,7 +82,8 @@ func acceptsSASL(ctx context.Context, access *systems.Credentials, address strin
 	return trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) }) == nil
 }
 
-// awaitLogin is like chooseLogin for the first of some servers that answers. They may be in an election.
+// awaitLogin calls chooseLogin for the servers until one of them answers. It retries for a while,
+// since they may be in an election.
 func awaitLogin(ctx context.Context, access *systems.Credentials, addresses []string) (chosen login, err error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -87,13 +93,13 @@ func awaitLogin(ctx context.Context, access *systems.Credentials, addresses []st
 			return err
 		})
 	})
-	if denied, ok := errors.AsType[*systems.DeniedError](err); ok { // without the errors of servers that are down
+	if denied, ok := errors.AsType[*systems.DeniedError](err); ok { // drops the errors of servers that are down
 		return chosen, denied
 	}
 	return chosen, err
 }
 
-// trySession returns nil if a server answers a request in a new session, after logIn.
+// trySession opens a session, calls logIn, and returns nil if the server then answers a request.
 func trySession(ctx context.Context, access *systems.Credentials, address string, logIn func(rawConn) error) error {
 	conn, err := access.Dial(ctx, "tcp", address)
 	if err != nil {
@@ -112,19 +118,22 @@ func trySession(ctx context.Context, access *systems.Credentials, address string
 	if _, err := w.call(opExists, append(withLength([]byte("/")), noWatch)); err != nil {
 		return err
 	}
-	_, _ = w.call(opClose, nil) // or else the session expires
+	_, _ = w.call(opClose, nil) // if this fails, the session expires by itself
 	return nil
 }
 
-// rawConn is a connection on which nobody else sends requests.
+// rawConn speaks ZooKeeper's protocol directly, one request at a time. The library must not use the
+// connection meanwhile.
 type rawConn struct{ net.Conn }
 
-// withLength returns bytes after their number, as packets, strings and buffers are sent.
+// withLength prefixes b with its length, which is how the protocol encodes packets, strings and
+// buffers.
 func withLength(b []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...)
 }
 
-// readPacket returns the content of the next packet, which has at least as many bytes as a header.
+// readPacket reads the next packet, and returns it without its length. The result has at least
+// responseHeaderSize bytes.
 func (w rawConn) readPacket() ([]byte, error) {
 	var size uint32
 	if err := binary.Read(w, binary.BigEndian, &size); err != nil {
@@ -138,10 +147,11 @@ func (w rawConn) readPacket() ([]byte, error) {
 	return content, err
 }
 
-// responseHeaderSize is the size of the id of the request, the zxid and the error. The answer to a request for a
-// session begins with as many bytes: a version, the timeout and the session's id.
+// responseHeaderSize covers the request id, the zxid and the error code. The response to a connect
+// request begins with just as many bytes: the protocol version, the timeout and the session id.
 const responseHeaderSize = 16
 
+// beginSession sends a connect request for a new session, and waits for the response.
 func (w rawConn) beginSession() error {
 	const timeout = 10 * time.Second
 	request := make([]byte, 4+8) // the version, and the last zxid
@@ -155,9 +165,10 @@ func (w rawConn) beginSession() error {
 	return err
 }
 
-// call sends a request, and returns the body of its answer. Only a refusal of the login is an error of the server.
+// call sends a request, and returns the body of the response. It returns errLoginRequired if the
+// server demands or rejects a login, and ignores all other error codes.
 func (w rawConn) call(op int32, body []byte) ([]byte, error) {
-	const id = 0 // which the library does not begin with
+	const id = 0 // the library's own ids begin at 1
 	request := binary.BigEndian.AppendUint32(nil, id)
 	request = binary.BigEndian.AppendUint32(request, uint32(op))
 	if _, err := w.Write(withLength(append(request, body...))); err != nil {
@@ -182,6 +193,8 @@ func (w rawConn) logInWithDigest(access *systems.Credentials) error {
 	return err
 }
 
+// logInWithSASL performs a DIGEST-MD5 login, and verifies that the server knows the password too.
+// It returns errNoDigestMD5 if the server does not offer that mechanism.
 func (w rawConn) logInWithSASL(access *systems.Credentials) error {
 	challenge, err := w.exchangeSASLToken("")
 	switch {
@@ -198,19 +211,22 @@ func (w rawConn) logInWithSASL(access *systems.Credentials) error {
 	return err
 }
 
-// exchangeSASLToken sends a token of SASL, and returns that of the server.
+// exchangeSASLToken sends one SASL token, and returns the server's token.
 func (w rawConn) exchangeSASLToken(token string) (string, error) {
 	body, err := w.call(opSASL, withLength([]byte(token)))
 	return string(body[min(4, len(body)):]), err
 }
 
-// saslSocket logs in between the server's grant of a session and the library's reading of it. So each
-// connection of a session is logged in before its first request.
+// saslSocket adds a SASL login to a connection of the library. Its first Read intercepts the
+// server's connect response, logs in, and only then passes that response on. So every connection of
+// a session is logged in before the library sends its first request.
 type saslSocket struct {
 	net.Conn
-	access    *systems.Credentials
+	access *systems.Credentials
+	// onRefused is called if the server rejects the password or the mechanism.
 	onRefused func(error)
-	// unread is nil before the grant. Afterwards it has the grant, and then what the server sends.
+	// unread is nil until the connect response has arrived. It then yields that response, followed
+	// by the rest of the connection.
 	unread io.Reader
 }
 

@@ -15,20 +15,25 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// formerPrefix begins the names of folders, beside a server's data folder, with the data of the
-// servers that it has replaced.
+// This file implements the faults that change an ensemble while it runs: removing, replacing and
+// upgrading a server. The type running wraps an ensemble for a run. These faults work only if the
+// run has started the ensemble itself, in which case running.ours is set.
+
+// formerPrefix starts the name of a folder, next to a server's data folder, that keeps the data of
+// a server which it has replaced.
 const formerPrefix = places.FormerPrefix
 
 // reconfigTimeout limits one attempt to change the members.
 const reconfigTimeout = 5 * time.Second
 
-// isReconfigurable reports whether members can change. The leader then hands its own list of addresses
-// to all servers, so there can be no proxies between them.
+// isReconfigurable reports whether dynamic reconfiguration is enabled.
 func (o Options) isReconfigurable() bool {
 	return strings.EqualFold(o.Set.Value("reconfigEnabled"), "true")
 }
 
-// Links returns the links between the servers, nil if none can be broken.
+// Links returns the network links between the servers, or nil if faults cannot break them. Proxies
+// cannot be combined with reconfiguration, because the leader then sends its own list of addresses
+// to all servers.
 func (e Ensemble) Links() systems.Links {
 	if e.Proxied() && e.options.isReconfigurable() {
 		return nil
@@ -36,6 +41,7 @@ func (e Ensemble) Links() systems.Links {
 	return e.Group.Links()
 }
 
+// serverID returns a server's myid.
 func (e *Ensemble) serverID(node string) string {
 	return strconv.Itoa(slices.Index(e.Nodes(), node) + 1)
 }
@@ -48,7 +54,8 @@ func (r *running) RemoveMember(ctx context.Context, node string) error {
 	return r.ours.reconfigure(ctx, node, nil, []string{r.ours.serverID(node)})
 }
 
-// AddMember implements systems.Reconfiguring.
+// AddMember implements systems.Reconfiguring. If the server was killed, it is first restarted
+// without its data, as a replacement machine would be.
 func (r *running) AddMember(ctx context.Context, node string) error {
 	e := r.ours
 	if e == nil {
@@ -56,7 +63,8 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 	}
 	n := e.Members[node]
 	if n.Asleep() == places.ErrStopped && n.Died() == nil {
-		if err := r.RemoveMember(ctx, node); err != nil { // a voter must not lose its data
+		// Make sure that it has no vote. A voter that loses its data could lose committed writes.
+		if err := r.RemoveMember(ctx, node); err != nil {
 			return err
 		}
 		if err := e.startEmpty(ctx, n); err != nil {
@@ -71,7 +79,8 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 	return err
 }
 
-// startEmpty starts a server without its data. They are kept, since they show what was committed.
+// startEmpty starts a server without its data. The old data is moved aside and kept, since its
+// transaction log shows the checker what was committed.
 func (e *Ensemble) startEmpty(ctx context.Context, n *places.Node) error {
 	systems.FlushDisks(e, []string{n.Name})
 	former, err := os.MkdirTemp(n.Dir, formerPrefix)
@@ -85,7 +94,8 @@ func (e *Ensemble) startEmpty(ctx context.Context, n *places.Node) error {
 	return e.Start(ctx, n.Name)
 }
 
-// reconfigure changes the members through another server than node. The request can be repeated.
+// reconfigure adds and removes members, through a server other than node. It retries until the
+// request succeeds, which is safe because the request is idempotent.
 func (e *Ensemble) reconfigure(ctx context.Context, node string, joining, leaving []string) error {
 	other := slices.DeleteFunc(e.Nodes(), func(name string) bool { return name == node })[0]
 	return systems.Await(ctx, e, "the membership of "+node+" to change", func() error {
@@ -100,7 +110,8 @@ func (e *Ensemble) reconfigure(ctx context.Context, node string, joining, leavin
 	})
 }
 
-// Upgrade implements systems.Upgrading.
+// Upgrade implements systems.Upgrading. It shuts a server down, so that its next start runs the
+// version of --upgrade-to.
 func (r *running) Upgrade(ctx context.Context, node string) error {
 	if r.upgraded == nil {
 		return errors.ErrUnsupported
@@ -109,11 +120,14 @@ func (r *running) Upgrade(ctx context.Context, node string) error {
 	return n.Change(ctx, func(c *places.Command) { *c = r.upgraded.command(n) })
 }
 
-// newRunning returns an ensemble that we launched, with what its upgrades need.
+// newRunning wraps an ensemble that the run has started. With --upgrade-to, it also finds the other
+// version, and closes the ensemble if that fails.
 func (s *System) newRunning(ctx context.Context, e *Ensemble, from map[string]string) (_ systems.Running, err error) {
 	r := &running{ensemble: e, ours: e, died: e.Died, dataDirs: e.DataDirs, from: from}
 	if hours, _ := strconv.Atoi(s.Set.Value("autopurge.purgeInterval")); hours > 0 {
-		r.dataDirs = nil // every start purges logs, whose writes would seem lost
+		// With autopurge, every start deletes old transaction logs. They must not be checked then,
+		// since the purged writes would seem lost.
+		r.dataDirs = nil
 	}
 	if s.upgradeTo == "" {
 		return r, nil
@@ -132,7 +146,8 @@ func (s *System) newRunning(ctx context.Context, e *Ensemble, from map[string]st
 	return r, nil
 }
 
-// ServerGroup returns the servers that Start has started, so that the nodes of another system can depend on them.
+// ServerGroup returns the servers that the run has started, so that the nodes of another system can
+// depend on them.
 func (r *running) ServerGroup() *places.Group { return r.ours.Group }
 
 // Terminate implements systems.Terminating.

@@ -12,7 +12,11 @@ import (
 	"github.com/stalemate-io/stalemate/places/packages"
 )
 
-// defaultVersion is what doctor --get downloads, and defaultPins are its jars.
+// This file finds the ZooKeeper release that a run should use, and downloads its jars through Maven
+// into the user's cache folder if necessary.
+
+// defaultVersion is the version that "stalemate doctor --get" downloads. defaultPins has the
+// SHA-256 checksums of its jars.
 const defaultVersion = "3.8.4"
 
 //go:embed jars-3.8.4.sha256
@@ -20,7 +24,8 @@ var defaultPins string
 
 var releaseVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-alpha|-beta)?$`)
 
-// cachedJars describes the jars of a version in the cache. They need not be there.
+// cachedJars describes where the jars of a version belong in the cache, and how to download them.
+// It does not check whether they are there.
 func cachedJars(version string) (release.Jars, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -30,7 +35,7 @@ func cachedJars(version string) (release.Jars, error) {
 		Title: "ZooKeeper " + version, Folder: filepath.Join(cache, "stalemate", "zookeeper-"+version, "lib"),
 		Roots: []packages.Artifact{
 			{Group: "org.apache.zookeeper", Name: "zookeeper", Version: version},
-			// Servers need these, and the jar does not ask for them.
+			// A server needs these too, but Maven does not fetch them as dependencies.
 			{Group: "io.dropwizard.metrics", Name: "metrics-core", Version: "4.1.12.1"},
 			{Group: "org.xerial.snappy", Name: "snappy-java", Version: "1.1.10.5"},
 			{Group: "org.slf4j", Name: "slf4j-api", Version: "2.0.13"},
@@ -43,7 +48,8 @@ func cachedJars(version string) (release.Jars, error) {
 	return jars, nil
 }
 
-// getVersion returns the folder of a version in the cache. It downloads the version unless it is there and intact.
+// getVersion returns the folder of a version in the cache. It downloads the version unless it is
+// there and intact.
 func getVersion(ctx context.Context, version, java string, say func(string)) (string, error) {
 	jars, err := cachedJars(version)
 	if err != nil {
@@ -57,7 +63,8 @@ func getVersion(ctx context.Context, version, java string, say func(string)) (st
 	return home, jars.Download(ctx, say)
 }
 
-// resolveReleaseHome returns the folder of a release, which is given as a folder or as a version.
+// resolveReleaseHome returns the folder of a release that the user has given either as a folder or
+// as a version. A version is downloaded if necessary.
 func resolveReleaseHome(ctx context.Context, folderOrVersion, java string) (string, error) {
 	if !releaseVersion.MatchString(folderOrVersion) {
 		return filepath.Abs(folderOrVersion)
@@ -65,7 +72,8 @@ func resolveReleaseHome(ctx context.Context, folderOrVersion, java string) (stri
 	return getVersion(ctx, folderOrVersion, java, func(string) {})
 }
 
-// findRelease is like Find for a release as in resolveReleaseHome, or for Home if there is none.
+// findRelease returns the installation for a release, which is a folder or a version. If release is
+// empty, it uses s.Home.
 func (s *System) findRelease(ctx context.Context, release string) (in Installation, err error) {
 	home := s.Home
 	if release != "" {

@@ -16,28 +16,33 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
+// This file queries the ZooKeeper servers in the user's containers for their own list of members,
+// which package systems calls a roster. A run uses the list to decide which containers belong to
+// the ensemble, and refuses containers of different ensembles.
+
 // configZnode lists the servers, since version 3.5. Anyone may read it, unless its ACL was changed.
 const configZnode = "/zookeeper/config"
 
-// errNoServerList reports servers that do not tell which others there are.
+// errNoServerList is returned if no server reveals the configuration.
 var errNoServerList = fmt.Errorf("no server lists the ensemble, which takes version 3.5, and the right to read %s or conf in 4lw.commands.whitelist: %w",
 	configZnode, errors.ErrUnsupported)
 
-// configuredServer is a server in a configuration.
+// configuredServer is one server.N line of a configuration.
 type configuredServer struct {
-	addresses  []string // for the other servers
+	addresses  []string // at which the other servers reach it
 	isObserver bool
 }
 
-// ensembleView is the ensemble as one node tells it.
+// ensembleView is the configuration that one node reports.
 type ensembleView struct {
 	node         string
 	isStandalone bool
-	idByte       uint8 // the lowest byte of the server's id
+	idByte       uint8 // the lowest byte of this node's own server id
 	servers      map[int64]configuredServer
 }
 
-// listMembers implements systems.Adoption.Roster.
+// listMembers implements systems.Adoption.Roster. It queries every node that serves clients, and
+// merges their configurations.
 func (s *System) listMembers(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
 	access, err := s.credentials()
 	if err != nil {
@@ -59,6 +64,8 @@ func (s *System) listMembers(ctx context.Context, site systems.Site) ([]systems.
 	return mergeViews(site, views)
 }
 
+// queryView reads one node's configuration from configZnode, or with the conf command if that znode
+// is missing, empty or forbidden.
 func queryView(ctx context.Context, access login, node, address string) (ensembleView, error) {
 	status, err := ask(ctx, access.Credentials, address)
 	if err != nil || status.Mode == ModeStandalone {
@@ -79,18 +86,19 @@ func queryView(ctx context.Context, access login, node, address string) (ensembl
 	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNoAuth) || (err == nil && config == "") {
 		config, err = fourLetterWord(ctx, access.Credentials, address, "conf")
 	}
-	// A server puts its id into the highest byte of the ids of its sessions.
+	// The highest byte of a session id is the lowest byte of the server's id.
 	return ensembleView{node: node, idByte: uint8(session.SessionID() >> 56), servers: parseServers(config)}, err
 }
 
 var (
 	// serverLine matches a line such as server.1=zoo1:2888:3888:participant;0.0.0.0:2181.
 	serverLine = regexp.MustCompile(`(?m)^server\.(\d+)=([^;\s]+)`)
-	// quorumAddress matches the host and the first port of an address in it. Several are separated by |.
+	// quorumAddress matches the host and the quorum port of each address in such a line. A line may
+	// have several addresses, separated by |.
 	quorumAddress = regexp.MustCompile(`(?:^|\|)((?:\[[^\]]*\]|[^:|]*):\d+)`)
 )
 
-// parseServers parses a configuration, and returns its servers by their ids.
+// parseServers returns the servers in a configuration, by id.
 func parseServers(config string) map[int64]configuredServer {
 	servers := map[int64]configuredServer{}
 	for _, line := range serverLine.FindAllStringSubmatch(config, -1) {
@@ -104,7 +112,9 @@ func parseServers(config string) map[int64]configuredServer {
 	return servers
 }
 
-// mergeViews combines the views. They differ, since a server often lists itself as 0.0.0.0.
+// mergeViews combines the nodes' configurations into one list of members. They differ even within
+// one ensemble, since a server often lists itself as 0.0.0.0. It fails if two nodes belong to
+// different ensembles.
 func mergeViews(site systems.Site, views []ensembleView) ([]systems.RosterEntry, error) {
 	for i, v := range views {
 		for _, earlier := range views[:i] {
@@ -133,6 +143,7 @@ func mergeViews(site systems.Site, views []ensembleView) ([]systems.RosterEntry,
 		if servers[id].isObserver {
 			e.Role = ModeObserver
 		}
+		// An address such as localhost does not identify a container, so go by the server id.
 		if len(e.Addresses) == 0 {
 			e.Addresses = servers[id].addresses
 			e.Container = nodeWithServerID(views, id)
@@ -142,7 +153,9 @@ func mergeViews(site systems.Site, views []ensembleView) ([]systems.RosterEntry,
 	return entries, nil
 }
 
-// areInDifferentEnsembles reports whether two nodes are certain to belong to different ensembles.
+// areInDifferentEnsembles reports whether two nodes certainly belong to different ensembles. That
+// is so if one is standalone, if they place the same server id in different containers, or if their
+// lists have no id in common.
 func areInDifferentEnsembles(site systems.Site, a, b ensembleView) bool {
 	if a.isStandalone || b.isStandalone {
 		return true
@@ -160,7 +173,8 @@ func areInDifferentEnsembles(site systems.Site, a, b ensembleView) bool {
 	return !shared && len(a.servers) > 0 && len(b.servers) > 0
 }
 
-// nodeWithServerID returns the node at which a server answers, if there is exactly one.
+// nodeWithServerID returns the node that runs the server with this id, or "" unless exactly one
+// node matches.
 func nodeWithServerID(views []ensembleView, id int64) string {
 	views = slices.DeleteFunc(slices.Clone(views), func(v ensembleView) bool { return v.idByte != uint8(id) })
 	if len(views) != 1 {

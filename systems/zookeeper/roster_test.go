@@ -52,7 +52,8 @@ func TestTimeoutsFollowFromTheTick(t *testing.T) {
 	}
 }
 
-// adoptedEnsemble takes the servers for those of a user. They list each other at local addresses.
+// adoptedEnsemble treats the servers as if a user ran them. They list each other at local
+// addresses.
 func adoptedEnsemble(t *testing.T, e *Ensemble) {
 	s, site := NewSystem(), rostertest.Of(e)
 	site.Expect(t, s, "zk1 server, zk2 server, zk3 server")

@@ -11,12 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file tells "stalemate doctor" how to find and download what a run of ZooKeeper needs.
+
 // Software implements systems.Installing.
 func (*System) Software() []systems.Software {
 	return []systems.Software{JavaSoftware(), JarsSoftware()}
 }
 
-// JavaSoftware returns Java, which other systems need too.
+// JavaSoftware describes Java. It is exported because other systems need Java too.
 func JavaSoftware() systems.Software {
 	return systems.Software{
 		Name: Java.Name, Title: "Java", Required: true,
@@ -28,11 +30,12 @@ func JavaSoftware() systems.Software {
 	}
 }
 
-// JarsSoftware returns ZooKeeper itself, which other systems need too.
+// JarsSoftware describes ZooKeeper's jars. It is exported because other systems need ZooKeeper too.
 func JarsSoftware() systems.Software {
 	return systems.Software{Name: Jars.Name, Title: "ZooKeeper", Required: true, Find: describeJars, Get: getJars}
 }
 
+// describeJars finds the installed ZooKeeper, and returns its version and location.
 func describeJars(context.Context) (systems.Installed, error) {
 	in, err := FindJars("")
 	if err != nil {
@@ -50,7 +53,8 @@ func describeJars(context.Context) (systems.Installed, error) {
 	return found, nil
 }
 
-// getJars downloads the default version, unless the user has selected a ZooKeeper or a suitable one is installed.
+// getJars downloads the default version, unless ZOOKEEPER_HOME selects a ZooKeeper or a suitable
+// one is installed. If the download fails and any ZooKeeper is installed, it only warns.
 func getJars(ctx context.Context, say func(string)) error {
 	in, findErr := FindJars("")
 	if os.Getenv("ZOOKEEPER_HOME") != "" || (findErr == nil && in.isSuitable()) {
@@ -64,12 +68,13 @@ func getJars(ctx context.Context, say func(string)) error {
 	return err
 }
 
-// Releases implements systems.Versioned.
+// Releases implements systems.Versioned. It names the settings that select a ZooKeeper release.
 func (*System) Releases() systems.Releases {
 	return systems.Releases{Program: "zookeeper", Image: "zookeeper-image", Tag: "zookeeper:"}
 }
 
-// ImageToPull implements systems.Pulling.
+// ImageToPull implements systems.Pulling. It returns the image that a run in containers would have
+// to pull, or "" if Docker already has it or cannot be queried.
 func (*System) ImageToPull(ctx context.Context) string {
 	engine, err := docker.Connect(ctx)
 	if err != nil {

@@ -7,15 +7,20 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// DataOf implements systems.Tidy.
+// This file removes the znodes that a run has created in the user's ensemble. "stalemate clean"
+// uses it after a run was killed. All znodes of a run are below one root, which is derived from the
+// run's name.
+
+// DataOf implements systems.Tidy. It describes a run's data for a message to the user.
 func (r *running) DataOf(run string) string {
 	return "the znodes of " + r.Registers(run, "").(*Registers).root
 }
 
-// RemoveData implements systems.Tidy.
+// RemoveData implements systems.Tidy. It deletes a run's znodes through any server that answers,
+// and reports whether there were any.
 func (r *running) RemoveData(ctx context.Context, run string) (bool, error) {
 	keys := r.Registers(run, "").(*Registers)
-	var found atomic.Bool // a request may outlive the wait for it
+	var found atomic.Bool // found is atomic because the callback may still be running after a timeout.
 	err := systems.OnAny(ctx, keys.servers, func(ctx context.Context, server Server) error {
 		return keys.once(ctx, server, func(ctx context.Context, s *Session) error {
 			if _, _, err := s.Children(keys.root); err == nil {

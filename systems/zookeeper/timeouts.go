@@ -13,7 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// assumedSyncLimit is that of ZooKeeper's sample configuration, and the largest of the common images.
+// This file finds out an ensemble's tickTime and syncLimit, which decide how long a failover takes.
+// A run uses them to keep a fault in force until the leader has been replaced.
+
+// assumedSyncLimit is used if the real syncLimit is unknown. It is the value in ZooKeeper's sample
+// configuration, and the largest default among the common images.
 const assumedSyncLimit = 5
 
 // timeouts are the settings that decide how soon an ensemble replaces its leader.
@@ -22,15 +26,17 @@ type timeouts struct {
 	syncLimit int // 0 if it is not known
 }
 
-// syncTimeout returns how long the servers wait for each other, or 0 if that is not known.
+// syncTimeout returns how long the leader and its followers wait for each other before they give
+// up, or 0 if that is unknown.
 func (t timeouts) syncTimeout() time.Duration { return time.Duration(t.syncLimit) * t.tick }
 
-// takeoverTime returns how long it takes to replace a silent leader. The election gets one tick.
+// takeoverTime returns how long it takes to replace a silent leader: syncLimit ticks to notice, and
+// one for the election.
 func (t timeouts) takeoverTime() time.Duration {
 	return time.Duration(cmp.Or(t.syncLimit, assumedSyncLimit)+1) * t.tick
 }
 
-// Tick implements systems.Ticking.
+// Tick implements systems.Ticking. It returns the ensemble's tickTime.
 func (r *running) Tick(ctx context.Context) time.Duration {
 	if r.ours != nil {
 		return r.ours.options.TickTime
@@ -38,8 +44,10 @@ func (r *running) Tick(ctx context.Context) time.Duration {
 	return queryTimeouts(ctx, r.access.Credentials, r.ClientAddr(r.Nodes()[0])).tick
 }
 
-// queryTimeouts asks a server of somebody else. Most do not allow the word conf, but their tick shows in
-// the sessions that they grant: from 2 to 20 ticks, unless that is set otherwise.
+// queryTimeouts finds out the timeouts of a server that the user runs. It tries the conf command,
+// which most servers do not allow. Otherwise it infers tickTime from the shortest and the longest
+// session timeout that the server grants, which are 2 and 20 ticks by default. If their ratio is
+// different, it assumes DefaultTickTime.
 func queryTimeouts(ctx context.Context, access *systems.Credentials, address string) timeouts {
 	answer, _ := fourLetterWord(ctx, access, address, "conf")
 	if t := parseTimeouts(answer); t.tick > 0 {
@@ -53,7 +61,7 @@ func queryTimeouts(ctx context.Context, access *systems.Credentials, address str
 	return timeouts{tick: DefaultTickTime}
 }
 
-// parseTimeouts parses the answer to conf. What it lacks is 0.
+// parseTimeouts parses the response to the conf command. Missing values are 0.
 func parseTimeouts(conf string) (t timeouts) {
 	for line := range strings.Lines(conf) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
@@ -68,7 +76,8 @@ func parseTimeouts(conf string) (t timeouts) {
 	return t
 }
 
-// The packets that begin and end a session. The library does not tell which timeout it was granted.
+// The packets that open and close a session. They are sent directly, because the client library
+// does not expose the timeout that the server granted.
 type (
 	connectRequest struct {
 		Length, Version int32
@@ -84,8 +93,8 @@ type (
 
 const closeOperation = -11
 
-// negotiateSessionTimeout returns the timeout that a server grants a session that asks for some milliseconds,
-// or 0 if it grants none.
+// negotiateSessionTimeout opens a session with the requested timeout, and closes it again. It
+// returns the timeout that the server granted, or 0 after any error.
 func negotiateSessionTimeout(ctx context.Context, access *systems.Credentials, address string, milliseconds int32) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 4*askTimeout)
 	defer cancel()

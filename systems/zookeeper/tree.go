@@ -14,8 +14,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// coordinationWorkload describes the workload on trees. A run leaves sessions to expire, so it is not for
-// ensembles that somebody else runs.
+// This file implements tree.Tree for ZooKeeper. That is the interface of the workload
+// "coordination", in which clients create and delete znodes in a few folders, watch these folders,
+// and run an election. tree_session.go has the sessions.
+
+// coordinationWorkload describes that workload. It leaves sessions to expire, so it is offered only
+// for ensembles that the run starts itself.
 func coordinationWorkload() systems.Workload {
 	return systems.Workload{
 		Name: "coordination", Model: "coordination", Places: []systems.Place{systems.Processes, systems.Containers},
@@ -23,30 +27,37 @@ func coordinationWorkload() systems.Workload {
 	}
 }
 
-// znodeTree is the tree of one run. It shares its root with the run's registers.
+// znodeTree is the folders of one run. They are below the same root znode as the run's registers,
+// whose servers and helper methods it reuses.
 type znodeTree struct {
-	registers       *Registers
-	options         Options
+	registers *Registers
+	options   Options
+	// closingSessions counts the sessions that are being closed in the background.
 	closingSessions sync.WaitGroup
 }
 
+// Tree implements tree.System.
 func (r *running) Tree(run string) tree.Tree {
 	return &znodeTree{registers: r.registers(run), options: r.ours.options}
 }
 
 func (z *znodeTree) Nodes() []string { return z.registers.Nodes() }
 
-// memberTimeout lets some sessions outlast an election, and others expire during a fault.
+// memberTimeout is the session timeout of the clients that change the tree. It is about as long as
+// a failover, so that some sessions survive an election and others expire during a fault.
 func (z *znodeTree) memberTimeout() time.Duration {
 	return time.Duration(z.options.SyncLimit+1) * z.options.TickTime
 }
 
-// Expiry adds a tick for a follower to report the session's last request, and one for rounding.
+// Expiry returns how long a healthy ensemble may take to expire an abandoned session. To the
+// session timeout, it adds one tick for a follower to report the session's last request, and one
+// because ZooKeeper rounds expiry times up to a tick.
 func (z *znodeTree) Expiry() time.Duration {
 	minTimeout, _ := time.ParseDuration(z.options.Set.Value("minSessionTimeout") + "ms")
 	return max(z.memberTimeout(), minTimeout) + 2*z.options.TickTime
 }
 
+// Create creates the root and empty folders below it, through any server that answers.
 func (z *znodeTree) Create(ctx context.Context, folders []string) error {
 	r := z.registers
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
@@ -68,6 +79,8 @@ func (z *znodeTree) Create(ctx context.Context, folders []string) error {
 	return nil
 }
 
+// Open begins a session on the given server. The session moves on to the next server if its own
+// fails, unless it is an auditor's, which must read one particular server.
 func (z *znodeTree) Open(server string, role tree.Role) (tree.Session, error) {
 	all := z.registers.servers
 	home := slices.IndexFunc(all, func(s Server) bool { return s.Name == server })
@@ -82,6 +95,7 @@ func (z *znodeTree) Open(server string, role tree.Role) (tree.Session, error) {
 	return z.openSession(servers, timeout)
 }
 
+// Close waits for the sessions that are still being closed.
 func (z *znodeTree) Close() error {
 	z.closingSessions.Wait()
 	return nil

@@ -15,30 +15,36 @@ import (
 	"github.com/stalemate-io/stalemate/internal/tree"
 )
 
-// treeSession is a session that the library cannot replace by a new one when it expires.
+// treeSession implements tree.Session, which is one client of the workload "coordination". It
+// stands for exactly one ZooKeeper session. The client library would silently open a new session
+// after an expiry, so treeSession abandons the connection instead.
 type treeSession struct {
 	session *Session
 	owner   *znodeTree
 	servers []Server
 	id      string
-	watches map[string]childWatch // by folder
+	// watches has the watch that the last Read of each folder has set.
+	watches map[string]childWatch
 
 	expired    atomic.Bool
 	attachment atomic.Pointer[serverAttachment]
-	// watchGaps counts the connections that did not begin by setting the watches again. The library
-	// lets other requests overtake that one, and their answers may then come before a notification.
+	// watchGaps counts the connections whose first request did not restore the watches. The library
+	// lets other requests overtake setWatches after a reconnect. Their responses may then arrive
+	// before a notification, which is not the server's fault, so a watch that spans such a gap is
+	// not checked.
 	watchGaps atomic.Int64
 }
 
-// serverAttachment is the time of a session with one server.
+// serverAttachment says to which server a session last connected, and when.
 type serverAttachment struct {
 	server string
 	since  time.Time
 }
 
+// childWatch is a watch on the children of a folder.
 type childWatch struct {
 	fired     <-chan zk.Event
-	watchGaps int64 // when it was set
+	watchGaps int64 // treeSession.watchGaps when the watch was set
 }
 
 var errNotConnected = fmt.Errorf("%w: the session is not connected", tree.ErrRefused)
@@ -58,6 +64,7 @@ func (z *znodeTree) openSession(servers []Server, timeout time.Duration) (tree.S
 	return t, nil
 }
 
+// handleEvent receives the library's events, and tracks the state of the session.
 func (t *treeSession) handleEvent(e zk.Event) {
 	switch {
 	case e.Type != zk.EventSession:
@@ -70,14 +77,17 @@ func (t *treeSession) handleEvent(e zk.Event) {
 	}
 }
 
-// treeSocket is a connection of a treeSession.
+// treeSocket wraps one connection of a treeSession, to count gaps in its watches and to shorten the
+// handshake.
 type treeSocket struct {
 	net.Conn
-	packets          int // the library writes one at a time, and the first is the handshake
-	watchGaps        *atomic.Int64
-	handshakeTimeout time.Duration // with the handshake; 0 for the library's own
+	packets   int // written so far; the first is the handshake
+	watchGaps *atomic.Int64
+	// 0 keeps the library's own timeout
+	handshakeTimeout time.Duration
 }
 
+// wrap is called for each new connection of the session.
 func (t *treeSession) wrap(c net.Conn) net.Conn {
 	socket := &treeSocket{Conn: c, watchGaps: &t.watchGaps}
 	if len(t.servers) > 1 {
@@ -86,8 +96,9 @@ func (t *treeSession) wrap(c net.Conn) net.Conn {
 	return socket
 }
 
-// SetReadDeadline shortens the first deadline. The library would wait for a paused server's
-// handshake for many times the session's timeout, and so all clients would gather there.
+// SetReadDeadline shortens the first deadline, which applies to the handshake. The library would
+// wait for a paused server for many times the session timeout, so all clients would end up stuck at
+// that server.
 func (c *treeSocket) SetReadDeadline(t time.Time) error {
 	if c.handshakeTimeout > 0 {
 		t = time.Now().Add(c.handshakeTimeout)
@@ -96,7 +107,8 @@ func (c *treeSocket) SetReadDeadline(t time.Time) error {
 	return c.Conn.SetReadDeadline(t)
 }
 
-// Write counts a lapse unless the first request sets watches.
+// Write counts a gap unless the first request after the handshake is setWatches. The library writes
+// each packet with one call.
 func (c *treeSocket) Write(packet []byte) (int, error) {
 	const opcodeAt, setWatches = 8, 101
 	if c.packets++; c.packets == 2 && binary.BigEndian.Uint32(packet[opcodeAt:]) != setWatches {
@@ -107,6 +119,7 @@ func (c *treeSocket) Write(packet []byte) (int, error) {
 
 func (t *treeSession) isConnected() bool { return t.session.State() == zk.StateHasSession }
 
+// Await waits until the session is connected or has expired, or ctx is done.
 func (t *treeSession) Await(ctx context.Context) (id string, expired bool) {
 	for !t.isConnected() && !t.expired.Load() && ctx.Err() == nil {
 		time.Sleep(reconnectPause / 5)
@@ -126,7 +139,10 @@ func (t *treeSession) Uptime() time.Duration {
 	return 0
 }
 
-// Change sends a multi, as Kafka does. Only setData returns a zxid, so each multi has one.
+// Change creates or deletes a znode in one multi request, and returns the zxid of that transaction
+// and, for an election, the new epoch. Only setData returns a zxid, so every multi includes one. If
+// c has an epoch, a version check on the election's folder fences the change, as Kafka's controller
+// does.
 func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch int64, err error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return 0, 0, errNotConnected
@@ -140,7 +156,7 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	steps := []any{create, set}
 	switch {
 	case c.Elect:
-		set.Path, set.Data = r.znode(c.Folder), []byte(t.id) // its version is the epoch
+		set.Path, set.Data = r.znode(c.Folder), []byte(t.id) // the folder's version is the epoch
 	case c.Delete:
 		steps = []any{set, &zk.DeleteRequest{Path: create.Path, Version: -1}}
 	}
@@ -166,6 +182,8 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	return 0, 0, errors.New("the answer has no result of setData")
 }
 
+// Read lists a folder and sets a new watch on it. The result also says whether the previous Read
+// left a watch that the server had to honour, and whether that watch has fired.
 func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return tree.Listing{}, errNotConnected
@@ -192,6 +210,8 @@ func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, er
 	return a.Listing, nil
 }
 
+// Inspect syncs, and then lists a folder with the data and the stat of every child, so that servers
+// can be compared. It fails if the folder changes meanwhile.
 func (t *treeSession) Inspect(ctx context.Context, folder string) (tree.Listing, error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return tree.Listing{}, errNotConnected
@@ -221,7 +241,7 @@ func (t *treeSession) Inspect(ctx context.Context, folder string) (tree.Listing,
 	})
 }
 
-// describeZnode returns the data and the stat of a znode as text.
+// describeZnode returns a znode's data and stat as text, and the stat itself.
 func (t *treeSession) describeZnode(path string) (string, *zk.Stat, error) {
 	data, s, err := t.session.Get(path)
 	if errors.Is(err, zk.ErrNoNode) {
@@ -233,8 +253,8 @@ func (t *treeSession) describeZnode(path string) (string, *zk.Stat, error) {
 		data, s.Czxid, s.Mzxid, s.Pzxid, s.Ctime, s.Mtime, s.Version, s.Cversion, s.Aversion, uint64(s.EphemeralOwner)), s, nil
 }
 
-// Move waits for the library to notice, so that no request is queued before the one that sets the
-// watches again.
+// Move drops the connection, so that the session continues on the next server. It waits briefly for
+// the library to notice, so that no request is queued before the one that restores the watches.
 func (t *treeSession) Move() {
 	t.session.disconnect()
 	for n := 0; n < 20 && t.isConnected(); n++ {
@@ -242,6 +262,8 @@ func (t *treeSession) Move() {
 	}
 }
 
+// End closes the session in the background. If orderly is false, it does not tell the server, which
+// has to expire the session.
 func (t *treeSession) End(orderly bool) {
 	if !orderly {
 		t.session.Abandon()

@@ -8,11 +8,18 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// findStoredWrites returns which of the changes in a merged history the store has kept. Brokers only cache who leads, so a
-// change that all of them lack need not be lost.
+// In this workload, a write changes the leader of a partition, and a read returns the leader and
+// epoch from one broker's cache. If no broker ever returns a write, it may be lost, or it may only
+// have failed to reach the caches. This file tells the checker which is the case, by looking at the
+// store: ZooKeeper or the metadata log.
+
+// findStoredWrites returns the partitions whose state in the store is known, and the acknowledged
+// writes to them that the store lacks. events is the history after Merge, and truth has the
+// committed changes in order.
 //
-// The truth may be only what clients saw (see Observed), which says nothing about the store by itself. A partition then
-// counts only if a final read returned its newest change, and no epoch of it had two leaders.
+// If the store could not be read, truth has only the changes that clients saw (see Observed), which
+// proves nothing about the store by itself. A partition then counts as known only if a final read
+// returned its newest change, and none of its epochs had two leaders.
 func findStoredWrites(events []histories.Event, truth []protocol.Change) (has histories.StoreHas) {
 	changes := map[string][]protocol.Change{}
 	committed := map[string]bool{}
@@ -44,10 +51,12 @@ func findStoredWrites(events []histories.Event, truth []protocol.Change) (has hi
 	return has
 }
 
-// valuesOfFinalReads returns the keys and values, joined by id, that reads returned after the system had settled.
+// valuesOfFinalReads returns the set of id(key, value) for the final reads, which are made after
+// all faults have healed.
 func valuesOfFinalReads(events []histories.Event) map[string]bool {
 	values := map[string]bool{}
-	isFinal := map[int]bool{} // by process, since a read that began earlier may end later
+	// Go by the invocation, since a read that began before the final reads may end among them.
+	isFinal := map[int]bool{}
 	for _, e := range events[finalReadsIndex(events):] {
 		switch {
 		case !e.Process.IsClient() || e.F != "read":

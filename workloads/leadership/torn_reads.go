@@ -8,41 +8,52 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// A Kafka broker keeps the leader and the leader epoch of a partition in two variables. It answers on the path role by
-// reading them one after the other, without a lock. During a change from b1/11 to b3/12, it can therefore answer
+// This file removes torn reads from a history of Kafka before it is checked, since they would cause
+// a false report of split brain.
+//
+// A read on the path "role" asks a broker which leader and leader epoch it acts on for a partition.
+// The broker keeps these in two variables, and reads one after the other without a lock. During a
+// change from leader b1 in epoch 11 to b3 in epoch 12, it can therefore answer
 //
 //	b3/11   if it becomes a follower, since it then sets the leader first, or
-//	b1/12   if it becomes the leader, since it then sets the epoch first, or if the change comes between the two reads.
+//	b1/12   if it becomes the leader, since it then sets the epoch first, or if the change
+//	        happens between its two reads.
 //
-// Such a torn read looks like two leaders in one epoch, but the broker never acted on it. An answer that conflicts with
-// another about its epoch counts as torn only if all of this is true:
+// Such a torn read looks like two leaders in one epoch, but the broker never acted on it. An answer
+// that conflicts with another about its epoch counts as torn only if all of this is true:
 //
-//   - The system did not commit it, and no other broker or path returned it.
-//   - Another leader of its epoch is confirmed: it was committed, or returned on another path, or by two brokers.
-//   - The broker returned it only in one unbroken sequence of answers, which took at most maxTornDuration.
-//   - It is not a final read, and the broker's epochs before and after it are in order.
-//   - It names a leader from a change that the broker applied between its previous answer and its next one.
+//   - The system did not commit it, and no other broker or read path returned it.
+//   - Another leader of its epoch is confirmed: it was committed, or returned on another path, or
+//     returned by two brokers.
+//   - The broker returned it only in one unbroken sequence of answers, which took at most
+//     maxTornDuration.
+//   - It is not one of the final reads, which follow the last fault, and the broker's epochs before
+//     and after it are in order.
+//   - It names a leader from a change that the broker applied between its previous answer and its
+//     next one.
 //
-// So two leaders in one epoch still count if the wrong one lasts, comes back, spreads, or comes from nowhere.
+// So two leaders in one epoch are still reported if the wrong answer lasts, comes back, spreads to
+// other brokers, or has no such explanation.
 
-// maxTornDuration limits for how long a broker can repeat a torn answer. Only a thread that is descheduled between two
-// assignments makes it last, which on a busy machine takes some tens of milliseconds.
+// maxTornDuration limits how long a broker can repeat a torn answer. It lasts only while a thread
+// is descheduled between the two assignments, which on a busy machine takes some tens of
+// milliseconds.
 const maxTornDuration = time.Second
 
-// leaderInEpoch says who leads in an epoch.
+// leaderInEpoch is a broker id and a leader epoch, such as b3/12.
 type leaderInEpoch struct{ leader, epoch int32 }
 
 // leaderRead is a successful read of who leads a partition.
 type leaderRead struct {
-	completionIndex int // the index of its completion
+	completionIndex int // in the history's events
 	node, path      string
 	leaderInEpoch
-	// invokedAt and answered are the times of its two events.
+	// invokedAt and completedAt are times in the history, in nanoseconds.
 	invokedAt, completedAt int64
 	isFinal                bool
 }
 
-// partitionReads has what is known about the leaders of one partition.
+// partitionReads has the reads and the committed changes of one partition.
 type partitionReads struct {
 	// reads are in the order of their completion.
 	reads []leaderRead
@@ -52,8 +63,10 @@ type partitionReads struct {
 	lastEpoch int32
 }
 
-// withoutTornReads returns events in which each torn read has failed. It looks for them only if the history declares
-// the path role as ordered per key, as the runs of real Kafka do. truth may be nil.
+// withoutTornReads returns the events with each torn read turned into a failed read. It does not
+// modify its argument. It looks for torn reads only if the history declares the path "role" as
+// ordered per key, as runs of real Kafka do. truth has the changes that the system committed, and
+// may be nil.
 func withoutTornReads(events []histories.Event, truth []protocol.Change) []histories.Event {
 	if !slices.Contains(histories.PathsOrderedPerKey(events), string(protocol.ReadRole)) {
 		return events
@@ -77,6 +90,7 @@ func withoutTornReads(events []histories.Event, truth []protocol.Change) []histo
 	return events
 }
 
+// groupReadsByPartition collects the successful operations and the committed changes, by partition.
 func groupReadsByPartition(events []histories.Event, truth []protocol.Change) map[string]*partitionReads {
 	partitions := map[string]*partitionReads{}
 	addLeader := func(key string, leader, epoch int32) *partitionReads {
@@ -96,7 +110,7 @@ func groupReadsByPartition(events []histories.Event, truth []protocol.Change) ma
 		p.committed[leaderInEpoch{c.Leader, c.Epoch}] = true
 	}
 	final := finalReadsIndex(events)
-	invocations := map[int]int{} // the index of the last one, by process
+	invocations := map[int]int{} // the index of each client's latest invocation
 	for i := range events {
 		e := &events[i]
 		if !e.Process.IsClient() {
@@ -122,7 +136,8 @@ func groupReadsByPartition(events []histories.Event, truth []protocol.Change) ma
 	return partitions
 }
 
-// finalReadsIndex returns the index of the last event that begins final reads, or len(events) if there is none.
+// finalReadsIndex returns the index of the last event that marks the start of the final reads, or
+// len(events) if there is none.
 func finalReadsIndex(events []histories.Event) int {
 	name := FinalReads().F
 	for i, e := range slices.Backward(events) {
@@ -133,7 +148,8 @@ func finalReadsIndex(events []histories.Event) int {
 	return len(events)
 }
 
-// findTornReads returns the indexes of the events that complete torn reads.
+// findTornReads returns the indexes of the events that complete torn reads. It applies the first
+// two rules at the top of this file, and isTorn applies the others.
 func (p *partitionReads) findTornReads() (events []int) {
 	conflicting := map[leaderInEpoch][]leaderRead{}
 	for _, a := range p.reads {
@@ -156,12 +172,13 @@ func (p *partitionReads) findTornReads() (events []int) {
 	return events
 }
 
-// areRoleReadsOfOneBroker reports whether some answers all came from one broker, on the path role.
+// areRoleReadsOfOneBroker reports whether all the reads came from one broker, on the path "role".
 func areRoleReadsOfOneBroker(answers []leaderRead) bool {
 	return !slices.ContainsFunc(answers, func(a leaderRead) bool { return a.node != answers[0].node || a.path != string(protocol.ReadRole) })
 }
 
-// isTorn applies the last three rules above to all answers of one broker that have one leader and one epoch.
+// isTorn applies the last three rules at the top of this file. same has all reads in which one
+// broker returned the suspect leader and epoch.
 func (p *partitionReads) isTorn(same []leaderRead) bool {
 	first := same[0]
 	last := same[len(same)-1]
@@ -170,7 +187,8 @@ func (p *partitionReads) isTorn(same []leaderRead) bool {
 			return false
 		}
 	}
-	// Without an answer before or after, the broker may have applied any change, also one that nobody has seen yet.
+	// Without an answer before or after, the broker may have applied any change, also one that
+	// nobody has seen yet.
 	epochBefore := int32(0)
 	epochAfter := p.lastEpoch + 1
 	for _, a := range p.reads {
@@ -181,13 +199,14 @@ func (p *partitionReads) isTorn(same []leaderRead) bool {
 		case a.invokedAt > last.completedAt:
 			epochAfter = min(epochAfter, a.epoch)
 		case a.invokedAt > first.completedAt && a.completedAt < last.invokedAt:
-			return false // the broker returned to this answer
+			return false // another answer interrupted the sequence
 		}
 	}
 	if epochBefore > first.epoch || epochAfter < first.epoch {
 		return false
 	}
-	// A broker that has just started, or that drops its replica, has no leader to begin or to end with.
+	// "No leader" needs no explaining change. It is the state before a broker's first change, and
+	// after it drops its replica.
 	if first.leader == protocol.NoLeader {
 		return true
 	}
@@ -196,7 +215,8 @@ func (p *partitionReads) isTorn(same []leaderRead) bool {
 	return hasNewLeader || hasOldLeader
 }
 
-// mayHaveLed reports whether a broker led in one of a range of epochs, or nobody knows who led in one of them.
+// mayHaveLed reports whether the broker led in one of the epochs from..to, inclusive, or the leader
+// of one of them is unknown.
 func (p *partitionReads) mayHaveLed(broker, from, to int32) bool {
 	for epoch := from; epoch <= to; epoch++ {
 		if leaders := p.leaders[epoch]; len(leaders) == 0 || slices.Contains(leaders, broker) {

@@ -45,7 +45,8 @@ func checkMerged(t *testing.T, events []histories.Event, truth []protocol.Change
 	return v
 }
 
-// wantDivergent checks a script both with the store's changes, and with those that the clients saw.
+// wantDivergent checks a script twice: with the store's changes, and with the changes that the
+// clients saw.
 func wantDivergent(t *testing.T, want bool, truth []protocol.Change, story ...string) {
 	t.Helper()
 	events := notation.Events(t, story...)

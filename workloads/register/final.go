@@ -10,8 +10,16 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// borrowedClient is a reader of the load that makes final reads too. It remembers which keys it was
-// served, since a path need not serve every key on every node.
+// This file makes the final reads: after the last fault has healed, it reads every register on
+// every node and read path, and records the results. A path is a way to read, such as ZooKeeper's
+// get or sync. A final read that is stale shows that a node is stuck, and not just lagging.
+//
+// Some paths have dedicated clients for this, in Workload.finals. For each other path and node, one
+// of the ordinary readers is "borrowed": it takes part in the load, and makes the final reads
+// afterwards. A workloads.Agent is a client together with its node and path.
+
+// borrowedClient wraps an ordinary reader that also makes final reads. It remembers which keys it
+// has read successfully, since a node need not serve every key on every path.
 type borrowedClient struct {
 	systems.Client
 	servedKeys map[string]bool
@@ -31,7 +39,7 @@ func wasNeverServed(client systems.Client) bool {
 	return isBorrowed && len(c.servedKeys) == 0
 }
 
-// borrowReaders chooses a reader of the load for each node and path that has no final reader yet.
+// borrowReaders chooses an ordinary reader for each node and path that has no final reader yet.
 func (w *Workload) borrowReaders() {
 	for i := w.firstReader; i < len(w.agents); i++ {
 		reader := &w.agents[i]
@@ -43,14 +51,18 @@ func (w *Workload) borrowReaders() {
 	}
 }
 
+// finalReaders returns the dedicated final readers, followed by the borrowed ones.
 func (w *Workload) finalReaders() []workloads.Agent { return slices.Concat(w.finals, w.borrowed) }
 
-// Final reads every register on every node and path, and records these as the run's last
-// operations. settled reports whether Settle succeeded.
+// Final reads every register on every node and path, and records these reads as the run's last
+// operations. settled says whether Settle succeeded. If the state changes during the reads, they
+// are repeated.
 func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.recordFinalReads(ctx, settled, fields) })
 }
 
+// recordFinalReads makes one round of final reads, after an event that marks their start and
+// carries the given fields. A borrowed reader that has never been served gives up after one key.
 func (w *Workload) recordFinalReads(ctx context.Context, settled bool, fields []histories.Field) {
 	event := workloads.FinalReads(settled)
 	event.Extra = append(event.Extra, fields...)
@@ -71,8 +83,9 @@ func (w *Workload) recordFinalReads(ctx context.Context, settled bool, fields []
 	wait.Wait()
 }
 
-// readFromOwnNode reads a register. A borrowed reader may take the nodes in turn, so it reads again until its
-// own node answers, or another one does for the second time.
+// readFromOwnNode reads register k with send. A borrowed reader may send successive reads to
+// different nodes. So it repeats the read until its own node answers, or another node answers for
+// the second time.
 func (w *Workload) readFromOwnNode(reader workloads.Agent, k int, send func(systems.Op) systems.Outcome) systems.Outcome {
 	_, isBorrowed := reader.Client.(*borrowedClient)
 	var others []string

@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// followLeaders records who leads each register, if they have leaders of their own.
+// followLeaders records in the history which node leads each register, until end is called. It does
+// nothing unless the system has a separate leader for each key, as a sharded store does.
 func (w *Workload) followLeaders() (end func()) {
 	names := make([]string, w.options.Keys)
 	keys := make([]histories.Value, len(names))

@@ -14,13 +14,21 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// errTolerableDifference is a difference that is waited out, but may stay in a system that has settled. A path may
-// promise nothing, and a node that serves one path may refuse another in its new role.
+// This file waits for the nodes to agree on all registers, before the run makes its final reads
+// (final.go). It reads through the same clients, but records nothing.
+//
+// There is one such reader for each node and read path, which is a way to read, such as ZooKeeper's
+// get or sync. A reader is either dedicated, and then must succeed, or borrowed from the ordinary
+// load, and then may be on a path that its node does not serve.
+
+// errTolerableDifference is a difference that Settle waits out, but does not report if it remains.
+// A path may promise no consistency at all, and a node whose role has changed may now refuse a path
+// that it used to serve.
 var errTolerableDifference = errors.New("some reads are refused, or differ on a path that promises nothing")
 
-// Settle reads every register on every node and path until all return the same version, or the
-// same value if there are no versions, and that has lasted. If the time is up, it returns the remaining
-// difference.
+// Settle reads every register on every node and path until all return the same version, or the same
+// value if there are no versions, and that agreement has lasted for a while. If the time is up, it
+// returns the remaining difference as an error.
 func (w *Workload) Settle(ctx context.Context) error {
 	err := w.agreement.Await(ctx)
 	if errors.Is(err, errTolerableDifference) {
@@ -29,13 +37,13 @@ func (w *Workload) Settle(ctx context.Context) error {
 	return err
 }
 
-// registerState is what a read shows about the progress of a node.
+// registerState is the result of one read.
 type registerState struct {
 	version histories.Version
 	value   histories.Value
 }
 
-// equals compares versions, or values if a path returns no versions.
+// equals compares versions if both reads have one, and otherwise values.
 func (s registerState) equals(other registerState) bool {
 	_, known := s.version.Get()
 	_, otherKnown := other.version.Get()
@@ -52,17 +60,20 @@ func (s registerState) String() string {
 	return "value " + s.value.String()
 }
 
-// readerView is what one reader sees.
+// readerView has the results of one reader's reads of all registers.
 type readerView struct {
 	workloads.Agent
-	states  map[int]registerState // by key
+	states  map[int]registerState // by the register's index
 	servers []string              // the nodes that answered
-	// failure and refusal are why states are missing. A refusal came at once, on the path of a borrowed reader.
+	// failure and refusal say why states are missing. A refusal is an error that a borrowed reader
+	// got at once, for a key that it could read before. A failure is a timeout, or any error of a
+	// dedicated reader.
 	failure, refusal error
 }
 
-// checkAgreement queries every node once and returns the common state, or the difference. Elements that can only be
-// removed are removed, until nothing is left.
+// checkAgreement reads all registers once with every reader. It returns the first reader's state as
+// text, and an error unless all readers agree. A queue cannot be compared, since reading removes
+// its elements, so it is drained instead.
 func (w *Workload) checkAgreement(ctx context.Context) (string, error) {
 	if w.kind.consumes {
 		return "", w.drainQueues(ctx)
@@ -89,8 +100,10 @@ func (w *Workload) checkAgreement(ctx context.Context) (string, error) {
 	return fmt.Sprint(views[0].states), cmp.Or(errors.Join(failures...), firstDifference, tolerated)
 }
 
-// agreeOnAnotherPath reports whether all nodes answer, and agree on the path of some borrowed readers. The
-// cluster then works, and a replica that is behind is for the run to judge, whichever path comes first.
+// agreeOnAnotherPath reports whether every dedicated reader gets an answer for every register, and
+// the borrowed readers of at least one path agree. Setup then starts the run although the nodes
+// disagree on the path of the dedicated readers. The cluster evidently works, so a replica that is
+// behind is a finding for the checker, and no reason to refuse the run.
 func (w *Workload) agreeOnAnotherPath(ctx context.Context) bool {
 	if w.kind.consumes || len(w.borrowed) == 0 {
 		return false
@@ -106,7 +119,8 @@ func (w *Workload) agreeOnAnotherPath(ctx context.Context) bool {
 	return !slices.ContainsFunc(views[:len(w.finals)], isIncomplete) && slices.ContainsFunc(borrowed, othersAgree)
 }
 
-// readAllViews returns the views of finalReaders.
+// readAllViews calls readView for all of finalReaders in parallel, and returns the views in that
+// order.
 func (w *Workload) readAllViews(ctx context.Context) []readerView {
 	readers := w.finalReaders()
 	views := make([]readerView, len(readers))
@@ -118,7 +132,8 @@ func (w *Workload) readAllViews(ctx context.Context) []readerView {
 	return views
 }
 
-// findDifference returns the first difference among the registers that both readers have seen.
+// findDifference returns an error for the first register that both readers have read, with
+// different results.
 func (w *Workload) findDifference(first, second readerView) error {
 	for k := range w.keys {
 		a, inFirst := first.states[k]
@@ -130,7 +145,7 @@ func (w *Workload) findDifference(first, second readerView) error {
 	return nil
 }
 
-// readView reads every register without recording that.
+// readView reads every register with one reader, without recording the reads.
 func (w *Workload) readView(ctx context.Context, reader workloads.Agent) readerView {
 	v := readerView{Agent: reader, states: map[int]registerState{}}
 	borrowed, isBorrowed := reader.Client.(*borrowedClient)
@@ -139,13 +154,15 @@ func (w *Workload) readView(ctx context.Context, reader workloads.Agent) readerV
 		ctx, cancel := context.WithTimeout(ctx, w.load.Patience())
 		defer cancel()
 		o := reader.Client.Invoke(ctx, op)
-		deadline, _ := ctx.Deadline() // a connection may notice it before ctx does
+		// Do not use ctx.Err, since a connection may notice the deadline before ctx does.
+		deadline, _ := ctx.Deadline()
 		timedOut = time.Until(deadline) <= 0
 		return o
 	}
 	for k := range w.keys {
 		o := w.readFromOwnNode(reader, k, send)
-		if o.Type != histories.OK && k > 0 { // the node has answered before, so its answers are kept
+		// Retry once after the first register, so that one error does not waste the earlier reads.
+		if o.Type != histories.OK && k > 0 {
 			o = w.readFromOwnNode(reader, k, send)
 		}
 		if o.Type == histories.OK {
@@ -167,7 +184,8 @@ func (w *Workload) readView(ctx context.Context, reader workloads.Agent) readerV
 	return v
 }
 
-// drainQueues removes everything that is left, and records it.
+// drainQueues reads each queue until it is empty. These reads are recorded, since they remove
+// elements.
 func (w *Workload) drainQueues(ctx context.Context) error {
 	f := w.finals[0]
 	sender := w.load.Sender(f.Client, f.Node)

@@ -8,12 +8,14 @@ import (
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
-// Spares opens count more clients of each kind at each node, after Setup. They are not part of the
-// load: the caller sends their operations. Close closes them.
+// Spares opens spare clients: count readers for each node and path, and count writers for each node
+// that accepts writes. They stay idle during the ordinary load. The caller sends their operations,
+// to query the old and the new leader during a failover, when the ordinary clients may be blocked.
+// Call Spares after Setup. Close closes the clients.
 //
-// Their writes are unconditional, so that they need no read first. If each register has one writer,
-// each spare writer gets a register of its own. A queue has no spare readers, since they would
-// empty it.
+// Their writes are unconditional, so that they need no read first. If each register may have only
+// one writer, each spare writer gets a new register of its own. A queue has no spare readers, since
+// they would empty it.
 func (w *Workload) Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error) {
 	o, writing := w.options.Options, w.writingNodes()
 	o.Clients = count
