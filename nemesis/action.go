@@ -86,11 +86,11 @@ type actionArgs struct {
 }
 
 // describeAs returns a sentence such as "leader n1 is paused" for the state "paused".
-func (h actionArgs) describeAs(state string) string {
-	if len(h.nodes) > 1 {
-		return h.subject + " are " + state
+func (args actionArgs) describeAs(state string) string {
+	if len(args.nodes) > 1 {
+		return args.subject + " are " + state
 	}
-	return h.subject + " is " + state
+	return args.subject + " is " + state
 }
 
 // faultsAt returns a fault for each of the targets that the action can be aimed at.

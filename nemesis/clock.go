@@ -25,9 +25,9 @@ func clockActions() []action {
 // clockJump returns the action that moves clocks by its amount, forward if sign is 1 and back if it
 // is -1.
 func clockJump(word string, sign time.Duration) action {
-	return action{name: "clock-" + word, onRequest: true, amount: "1m", checkAmount: checkDuration, disrupt: func(c systems.Cluster, h actionArgs) Disruption {
-		offset, _ := time.ParseDuration(h.amount) // validated by checkAmount
-		return skewClocks(c, h, sign*offset, 1, h.amount+" "+word)
+	return action{name: "clock-" + word, onRequest: true, amount: "1m", checkAmount: checkDuration, disrupt: func(c systems.Cluster, args actionArgs) Disruption {
+		offset, _ := time.ParseDuration(args.amount) // validated by checkAmount
+		return skewClocks(c, args, sign*offset, 1, args.amount+" "+word)
 	}}
 }
 
@@ -38,21 +38,21 @@ func clockRate(word string, exponent float64) action {
 		_, err := parseFactor(amount)
 		return err
 	}
-	return action{name: "clock-" + word, onRequest: true, amount: "4x", checkAmount: check, disrupt: func(c systems.Cluster, h actionArgs) Disruption {
-		factor, _ := parseFactor(h.amount)
-		return skewClocks(c, h, 0, math.Pow(factor, exponent), fmt.Sprintf("%v times too %s", factor, word))
+	return action{name: "clock-" + word, onRequest: true, amount: "4x", checkAmount: check, disrupt: func(c systems.Cluster, args actionArgs) Disruption {
+		factor, _ := parseFactor(args.amount)
+		return skewClocks(c, args, 0, math.Pow(factor, exponent), fmt.Sprintf("%v times too %s", factor, word))
 	}}
 }
 
 // skewClocks returns a disruption that adds an offset to the nodes' clocks and multiplies their
 // rate. state describes that in words.
-func skewClocks(c systems.Cluster, h actionArgs, offset time.Duration, rate float64, state string) Disruption {
-	heals := make([]func() error, len(h.nodes))
+func skewClocks(c systems.Cluster, args actionArgs, offset time.Duration, rate float64, state string) Disruption {
+	heals := make([]func() error, len(args.nodes))
 	return Disruption{
-		Targets: h.nodes,
-		What:    h.describeAs("on a clock that is " + state),
+		Targets: args.nodes,
+		What:    args.describeAs("on a clock that is " + state),
 		Begin: func(context.Context) error {
-			return forEachMachine(c, h.nodes, func(i int, m systems.Machine) (err error) {
+			return forEachMachine(c, args.nodes, func(i int, m systems.Machine) (err error) {
 				heals[i], err = m.SkewClock(offset, rate)
 				return err
 			})

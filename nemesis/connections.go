@@ -41,15 +41,15 @@ func forEachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAb
 
 // resetConnections resets the connections between the nodes and all other servers, repeatedly. The
 // action's amount is the interval.
-func resetConnections(c systems.Cluster, h actionArgs) Disruption {
-	interval, _ := time.ParseDuration(h.amount) // validated by checkAmount
+func resetConnections(c systems.Cluster, args actionArgs) Disruption {
+	interval, _ := time.ParseDuration(args.amount) // validated by checkAmount
 	var (
 		total    int
 		repeater sync.WaitGroup
 		cancel   = func() {}
 	)
 	reset := func() error {
-		return forEachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
+		return forEachPeer(c, args.nodes, func(conns systems.LinkAbilities, node, peer string) error {
 			n, err := conns.Reset(node, peer)
 			total += n
 			return err
@@ -57,8 +57,8 @@ func resetConnections(c systems.Cluster, h actionArgs) Disruption {
 	}
 	stop := func() { cancel(); repeater.Wait() }
 	return Disruption{
-		Targets: h.nodes,
-		What:    "the connections between " + h.subject + " and the other servers are reset every " + h.amount,
+		Targets: args.nodes,
+		What:    "the connections between " + args.subject + " and the other servers are reset every " + args.amount,
 		Begin: func(ctx context.Context) error {
 			if err := reset(); err != nil {
 				return err
@@ -84,13 +84,13 @@ func resetConnections(c systems.Cluster, h actionArgs) Disruption {
 // holdConnections holds back the next messages that the nodes send on their connections, and makes
 // the nodes reconnect. The held messages arrive when the fault ends, after everything that was sent
 // since.
-func holdConnections(c systems.Cluster, h actionArgs) Disruption {
+func holdConnections(c systems.Cluster, args actionArgs) Disruption {
 	var holds interceptors
 	return Disruption{
-		Targets: h.nodes,
-		What:    "the next messages of " + h.subject + " are held, to arrive after later ones on new connections",
+		Targets: args.nodes,
+		What:    "the next messages of " + args.subject + " are held, to arrive after later ones on new connections",
 		Begin: func(context.Context) error {
-			return forEachPeer(c, h.nodes, func(conns systems.LinkAbilities, node, peer string) error {
+			return forEachPeer(c, args.nodes, func(conns systems.LinkAbilities, node, peer string) error {
 				return holds.add(conns.Hold(node, peer))
 			})
 		},

@@ -30,23 +30,23 @@ func diskActions() []action {
 }
 
 // wipeDisk kills nodes, and later restarts them without their data.
-func wipeDisk(c systems.Cluster, h actionArgs) Disruption {
-	d := killNodes(c, h)
-	d.What = h.describeAs("killed, to be started again with an empty disk")
+func wipeDisk(c systems.Cluster, args actionArgs) Disruption {
+	d := killNodes(c, args)
+	d.What = args.describeAs("killed, to be started again with an empty disk")
 	d.End = func(ctx context.Context) error {
-		if err := forEachMachine(c, h.nodes, func(_ int, m systems.Machine) error { return m.Wipe() }); err != nil {
+		if err := forEachMachine(c, args.nodes, func(_ int, m systems.Machine) error { return m.Wipe() }); err != nil {
 			return errors.Join(err, ErrLeftBroken)
 		}
 		// Sync the files of the fresh start, as is done after a node's first start.
-		defer systems.FlushDisks(c, h.nodes)
-		return restartNodes(ctx, c, h.nodes)
+		defer systems.FlushDisks(c, args.nodes)
+		return restartNodes(ctx, c, args.nodes)
 	}
 	return d
 }
 
-func slowDisk(c systems.Cluster, h actionArgs) Disruption {
-	delay, _ := time.ParseDuration(h.amount) // validated by checkAmount
-	return diskFault(systems.DiskFault{Delay: delay}, "takes "+h.amount+" longer for each sync")(c, h)
+func slowDisk(c systems.Cluster, args actionArgs) Disruption {
+	delay, _ := time.ParseDuration(args.amount) // validated by checkAmount
+	return diskFault(systems.DiskFault{Delay: delay}, "takes "+args.amount+" longer for each sync")(c, args)
 }
 
 // diskFault returns the function that applies f to the disks of running nodes. does completes the
@@ -55,7 +55,7 @@ func slowDisk(c systems.Cluster, h actionArgs) Disruption {
 // A node that got an I/O error may have exited, be about to exit, or have stopped serving for good.
 // So such a node is always restarted when the fault ends.
 func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArgs) Disruption {
-	return func(c systems.Cluster, h actionArgs) Disruption {
+	return func(c systems.Cluster, args actionArgs) Disruption {
 		var disks brokenDisks
 		nodesWithErrors := func() []string {
 			if !f.Failing && !f.Full {
@@ -64,10 +64,10 @@ func diskFault(f systems.DiskFault, does string) func(systems.Cluster, actionArg
 			return disks.affectedNodes()
 		}
 		return Disruption{
-			Targets: h.nodes,
-			What:    h.describeAs("on a disk that " + does),
+			Targets: args.nodes,
+			What:    args.describeAs("on a disk that " + does),
 			Begin: func(context.Context) (err error) {
-				disks, err = breakDisks(c, h.nodes, f)
+				disks, err = breakDisks(c, args.nodes, f)
 				return err
 			},
 			NoEffect: func() string {

@@ -62,25 +62,27 @@ func changeNode(ctx context.Context, do func(ctx context.Context, node string) e
 
 // removeMember takes a running node out of the configuration, while clients go on using it. The end
 // of the fault adds it again.
-func removeMember(c systems.Cluster, h actionArgs) Disruption {
+func removeMember(c systems.Cluster, args actionArgs) Disruption {
 	return Disruption{
-		Targets: h.nodes,
-		What:    h.describeAs("removed from the cluster, to be added again"),
+		Targets: args.nodes,
+		What:    args.describeAs("removed from the cluster, to be added again"),
 		Begin: func(ctx context.Context) error {
-			return changeNode(ctx, systems.AbilitiesOf(c).RemoveMember, h.nodes[0])
+			return changeNode(ctx, systems.AbilitiesOf(c).RemoveMember, args.nodes[0])
 		},
-		End: func(ctx context.Context) error { return changeNode(ctx, systems.AbilitiesOf(c).AddMember, h.nodes[0]) },
+		End: func(ctx context.Context) error {
+			return changeNode(ctx, systems.AbilitiesOf(c).AddMember, args.nodes[0])
+		},
 	}
 }
 
 // replaceMember does what an operator does about a lost machine. The node is killed and removed,
 // and the end of the fault adds it again without its data.
-func replaceMember(c systems.Cluster, h actionArgs) Disruption {
-	d := removeMember(c, h)
+func replaceMember(c systems.Cluster, args actionArgs) Disruption {
+	d := removeMember(c, args)
 	removal := d.Begin
-	d.What = h.describeAs("killed and removed, to be replaced by an empty member")
+	d.What = args.describeAs("killed and removed, to be replaced by an empty member")
 	d.Begin = func(ctx context.Context) error {
-		if err := c.Kill(ctx, h.nodes[0]); err != nil {
+		if err := c.Kill(ctx, args.nodes[0]); err != nil {
 			return err
 		}
 		return removal(ctx)
@@ -89,11 +91,11 @@ func replaceMember(c systems.Cluster, h actionArgs) Disruption {
 }
 
 // upgradeNodes shuts nodes down. The end of the fault starts them in the version of --upgrade-to.
-func upgradeNodes(c systems.Cluster, h actionArgs) Disruption {
-	d := killNodes(c, h)
-	d.What = h.describeAs("shut down, to be started in the other version")
+func upgradeNodes(c systems.Cluster, args actionArgs) Disruption {
+	d := killNodes(c, args)
+	d.What = args.describeAs("shut down, to be started in the other version")
 	d.Begin = func(ctx context.Context) error {
-		return forEachNode(h.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node) })
+		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node) })
 	}
 	return d
 }

@@ -73,45 +73,45 @@ func checkDelay(word string) error {
 
 // isolateNodes disconnects each node from all others and from the store, in both directions.
 // Clients can still reach the node, and a leader continues to answer them until it notices.
-func isolateNodes(c systems.Cluster, h actionArgs) Disruption {
-	d := cutOff(c, h, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
-	return d.withStoreName(c, h, " and from the other instances")
+func isolateNodes(c systems.Cluster, args actionArgs) Disruption {
+	d := cutOff(c, args, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
+	return d.withStoreName(c, args, " and from the other instances")
 }
 
 // loseStore disconnects nodes from the store only. A leader then loses its role, but can still
 // reach all other nodes.
-func loseStore(c systems.Cluster, h actionArgs) Disruption {
-	d := cutOff(c, h, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
-	return d.withStoreName(c, h, "")
+func loseStore(c systems.Cluster, args actionArgs) Disruption {
+	d := cutOff(c, args, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
+	return d.withStoreName(c, args, "")
 }
 
 // withStoreName rewrites the description to name the store, as in "cut off from etcd", followed by
 // rest. It does so only if the cluster gives its store a name, as an application's election does,
 // and no server of the store is itself a target.
-func (d Disruption) withStoreName(c systems.Cluster, h actionArgs, rest string) Disruption {
-	hitsOnlyInstances := len(without(h.nodes, systems.NodesOf(c, systems.Store)...)) == len(h.nodes)
+func (d Disruption) withStoreName(c systems.Cluster, args actionArgs, rest string) Disruption {
+	hitsOnlyInstances := len(without(args.nodes, systems.NodesOf(c, systems.Store)...)) == len(args.nodes)
 	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && hitsOnlyInstances {
 		d.cutFrom = name()
-		d.What = h.describeAs("cut off from " + d.cutFrom + rest)
+		d.What = args.describeAs("cut off from " + d.cutFrom + rest)
 	}
 	return d
 }
 
 // losePeers disconnects nodes from the other nodes, but not from the store. A leader then keeps its
 // role, but no other node hears from it.
-func losePeers(c systems.Cluster, h actionArgs) Disruption {
-	return cutOff(c, h, c.Nodes(), "cut off from all other nodes, not from the servers they depend on")
+func losePeers(c systems.Cluster, args actionArgs) Disruption {
+	return cutOff(c, args, c.Nodes(), "cut off from all other nodes, not from the servers they depend on")
 }
 
 // cutOff cuts the links between each chosen node and the servers in from, in both directions. state
 // describes the result, as in "n1 is <state>".
-func cutOff(c systems.Cluster, h actionArgs, from []string, state string) Disruption {
+func cutOff(c systems.Cluster, args actionArgs, from []string, state string) Disruption {
 	var links []link
-	for _, node := range h.nodes {
+	for _, node := range args.nodes {
 		from = without(from, node)
 		links = append(links, between([]string{node}, from)...)
 	}
-	return onLinks(c, links, h.nodes, h.describeAs(state), systems.Links.Cut)
+	return onLinks(c, links, args.nodes, args.describeAs(state), systems.Links.Cut)
 }
 
 // cutOneWay makes one node unable to receive or unable to send: all its links are cut in

@@ -25,19 +25,19 @@ const TornPowerLoss = "torn-power-loss"
 // after writing that there would rarely be an unsynced write at a random moment.
 const tearTimeout = 2 * time.Second
 
-func powerLoss(c systems.Cluster, h actionArgs) Disruption {
-	return losePower(c, h, systems.PowerCut{}, "and what was not synced is lost")
+func powerLoss(c systems.Cluster, args actionArgs) Disruption {
+	return losePower(c, args, systems.PowerCut{}, "and what was not synced is lost")
 }
 
 // folderPowerLoss also undoes the unsynced creations, renames and deletions of files.
-func folderPowerLoss(c systems.Cluster, h actionArgs) Disruption {
-	return losePower(c, h, systems.PowerCut{Names: true}, "and what was not synced is lost, also names in folders")
+func folderPowerLoss(c systems.Cluster, args actionArgs) Disruption {
+	return losePower(c, args, systems.PowerCut{Names: true}, "and what was not synced is lost, also names in folders")
 }
 
 // tornPowerLoss waits until one of the nodes is about to sync a write that can be torn, blocks it
 // there, and cuts the power.
-func tornPowerLoss(c systems.Cluster, h actionArgs) Disruption {
-	d := losePower(c, h, systems.PowerCut{Tear: true, Seed: h.rng.Uint64()}, "and of an unsynced write only a part is kept")
+func tornPowerLoss(c systems.Cluster, args actionArgs) Disruption {
+	d := losePower(c, args, systems.PowerCut{Tear: true, Seed: args.rng.Uint64()}, "and of an unsynced write only a part is kept")
 	cutPower := d.Begin
 	losses := d.losses
 	d.Begin = func(ctx context.Context) error {
@@ -45,7 +45,7 @@ func tornPowerLoss(c systems.Cluster, h actionArgs) Disruption {
 		defer cancel()
 		// Ignore errors. After a timeout the power is cut anyway, and cutPower reports any other
 		// error again.
-		if _, release, err := holdFirstNode(waitCtx, c, h.nodes, awaitTear); err == nil {
+		if _, release, err := holdFirstNode(waitCtx, c, args.nodes, awaitTear); err == nil {
 			defer release()
 		}
 		return cutPower(ctx)
@@ -72,20 +72,20 @@ func awaitTear(ctx context.Context, m systems.Machine) (release func(), err erro
 // losePower returns the disruption that kills nodes and drops what they have not synced. effect
 // completes its description. All disks are stopped before the first node is killed, so that no node
 // can sync in reaction to the death of another.
-func losePower(c systems.Cluster, h actionArgs, how systems.PowerCut, effect string) Disruption {
-	d := killNodes(c, h)
+func losePower(c systems.Cluster, args actionArgs, how systems.PowerCut, effect string) Disruption {
+	d := killNodes(c, args)
 	killAll := d.Begin
-	losses := make([]histories.DiskLoss, len(h.nodes))
-	d.What = h.describeAs("without power, " + effect)
+	losses := make([]histories.DiskLoss, len(args.nodes))
+	d.What = args.describeAs("without power, " + effect)
 	d.Begin = func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTimeout)
 		defer cancel()
-		off, err := breakDisks(c, h.nodes, systems.DiskFault{Off: true})
+		off, err := breakDisks(c, args.nodes, systems.DiskFault{Off: true})
 		defer off.heal()
 		if err := errors.Join(err, killAll(ctx)); err != nil {
 			return err
 		}
-		return forEachMachine(c, h.nodes, func(i int, m systems.Machine) (err error) {
+		return forEachMachine(c, args.nodes, func(i int, m systems.Machine) (err error) {
 			switch lose := systems.MachineAbilitiesOf(m).LosePower; {
 			case lose != nil:
 				losses[i], err = lose(ctx, how)

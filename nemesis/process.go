@@ -23,13 +23,13 @@ func processActions() []action {
 }
 
 // killNodes stops nodes without warning, and later restarts them with the data on their disks.
-func killNodes(c systems.Cluster, h actionArgs) Disruption {
+func killNodes(c systems.Cluster, args actionArgs) Disruption {
 	d := Disruption{
-		Targets:  h.nodes,
-		What:     h.describeAs("killed, to be started again"),
-		Begin:    h.onEachNode(c, killDespiteCancel),
-		End:      func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
-		restarts: func() []string { return h.nodes },
+		Targets:  args.nodes,
+		What:     args.describeAs("killed, to be started again"),
+		Begin:    args.onEachNode(c, killDespiteCancel),
+		End:      func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
+		restarts: func() []string { return args.nodes },
 	}
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.KillWipes })
 }
@@ -50,15 +50,15 @@ func killDespiteCancel(c systems.Cluster, ctx context.Context, node string) erro
 
 // pauseNodes suspends nodes and later resumes them, like a long garbage collection or a suspended
 // virtual machine. The other nodes notice only if the pause lasts longer than their timeouts.
-func pauseNodes(c systems.Cluster, h actionArgs) Disruption {
-	return Disruption{Targets: h.nodes, What: h.describeAs("paused"), Begin: h.onEachNode(c, systems.Cluster.Pause), End: h.onEachNode(c, systems.Cluster.Resume)}
+func pauseNodes(c systems.Cluster, args actionArgs) Disruption {
+	return Disruption{Targets: args.nodes, What: args.describeAs("paused"), Begin: args.onEachNode(c, systems.Cluster.Pause), End: args.onEachNode(c, systems.Cluster.Resume)}
 }
 
 // onEachNode returns a function for Disruption.Begin or End that calls do for all nodes in
 // parallel.
-func (h actionArgs) onEachNode(c systems.Cluster, do func(systems.Cluster, context.Context, string) error) func(context.Context) error {
+func (args actionArgs) onEachNode(c systems.Cluster, do func(systems.Cluster, context.Context, string) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return forEachNode(h.nodes, func(node string) error { return do(c, ctx, node) })
+		return forEachNode(args.nodes, func(node string) error { return do(c, ctx, node) })
 	}
 }
 

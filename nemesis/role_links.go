@@ -25,8 +25,8 @@ func bothRolesNeeded(s systems.Shape) error {
 
 // loseRole returns the action that cuts nodes off from all nodes with the given role.
 func loseRole(name string, role systems.NodeRole) action {
-	cutOffFromRole := func(c systems.Cluster, h actionArgs) Disruption {
-		return cutOff(c, h, systems.NodesOf(c, role), "cut off from the "+string(role)+"s")
+	cutOffFromRole := func(c systems.Cluster, args actionArgs) Disruption {
+		return cutOff(c, args, systems.NodesOf(c, role), "cut off from the "+string(role)+"s")
 	}
 	return action{name: name, available: bothRolesNeeded, excludesStoreTargets: true, cutsFromRole: role, disrupt: cutOffFromRole}
 }

@@ -49,19 +49,19 @@ func (p *injector) runScript(ctx context.Context) {
 	eventsCtx, stopAwaitingEvents := context.WithCancel(context.Background())
 	defer stopAwaitingEvents()
 	boundaries := p.Script.boundaries()
-	for i, m := range boundaries {
-		step, due := p.Script[m.step], sleepUntil(ctx, origin.Add(m.at))
+	for i, boundary := range boundaries {
+		step, due := p.Script[boundary.step], sleepUntil(ctx, origin.Add(boundary.at))
 		switch {
-		case m.isEnd:
-			if f := inForce[m.step]; f != nil {
-				delete(inForce, m.step)
+		case boundary.isEnd:
+			if f := inForce[boundary.step]; f != nil {
+				delete(inForce, boundary.step)
 				if !due && !f.rolls { // a rolling restart reports its own progress
 					p.reportMissedStep(step, errors.New("the run ended while it was in force"))
 				}
 				// Ending this fault also kills the leader, which must happen before the next line.
 				if step.fault.action.expiresLeases {
 					p.endFault(ctx, f)()
-					origin = time.Now().Add(-m.at)
+					origin = time.Now().Add(-boundary.at)
 				} else {
 					wait.Go(p.endFault(ctx, f))
 				}
@@ -69,7 +69,7 @@ func (p *injector) runScript(ctx context.Context) {
 		case step.awaits != "":
 			if due {
 				p.awaitState(ctx, step)
-				origin = time.Now().Add(-m.at)
+				origin = time.Now().Add(-boundary.at)
 			}
 		case step.event != nil:
 			wait.Go(func() { p.runTriggeredStep(ctx, eventsCtx, step) })
@@ -77,11 +77,11 @@ func (p *injector) runScript(ctx context.Context) {
 			for p.mustWaitForHealing(step) && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
 			}
 			f, err := p.beginStep(ctx, step, "")
-			origin = time.Now().Add(-m.at)
+			origin = time.Now().Add(-boundary.at)
 			if err != nil {
 				p.reportMissedStep(step, err)
 			} else {
-				inForce[m.step] = f
+				inForce[boundary.step] = f
 			}
 		}
 		// Once the cluster has recovered and no fault is in force, the caller may end the script

@@ -36,7 +36,7 @@ func signalsNeeded(s systems.Shape) error {
 
 // terminateNodes returns the disruption for Terminate. A node that does not exit within its grace
 // period is killed. That is reported, but is no error of the fault.
-func terminateNodes(c systems.Cluster, h actionArgs) Disruption {
+func terminateNodes(c systems.Cluster, args actionArgs) Disruption {
 	var (
 		mu       sync.Mutex
 		timeouts []*systems.ShutdownTimeoutError
@@ -57,16 +57,16 @@ func terminateNodes(c systems.Cluster, h actionArgs) Disruption {
 		return nil
 	}
 	d := Disruption{
-		Targets: h.nodes,
-		What:    h.describeAs("shut down with SIGTERM, to be started again"),
+		Targets: args.nodes,
+		What:    args.describeAs("shut down with SIGTERM, to be started again"),
 		Begin: func(ctx context.Context) error {
 			if systems.AbilitiesOf(c).Terminate == nil {
 				return errors.ErrUnsupported
 			}
-			return forEachNode(h.nodes, func(node string) error { return terminateNode(ctx, node) })
+			return forEachNode(args.nodes, func(node string) error { return terminateNode(ctx, node) })
 		},
-		End:              func(ctx context.Context) error { return restartNodes(ctx, c, h.nodes) },
-		restarts:         func() []string { return h.nodes },
+		End:              func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
+		restarts:         func() []string { return args.nodes },
 		shutdownTimeouts: func() []*systems.ShutdownTimeoutError { return timeouts },
 	}
 	// Kubernetes shuts a server down by deleting its pod.
