@@ -22,8 +22,9 @@ const noFaults = "none"
 func (s Settings) selectFaults(word string) []Fault {
 	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.alias} {
 		matches := func(f Fault) bool {
-			// A prefix selects only the targets "leader" and "node". It never selects
-			// rolling-restart, since "rolling" meant rolling-upgrade before that fault existed.
+			// A prefix never selects a fault with another target than "leader" or "node". Nor does
+			// it select rolling-restart, since "rolling" meant rolling-upgrade before that fault
+			// existed.
 			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further() && !f.Rolls())
 		}
 		found := filterFaults(All(s), matches)

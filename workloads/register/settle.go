@@ -15,7 +15,8 @@ import (
 )
 
 // This file waits for the nodes to agree on all registers, before the run makes its final reads
-// (final.go). It reads through the same clients, but records nothing.
+// (final.go). It reads through the same clients as the final reads, but does not record these reads
+// in the history.
 //
 // There is one such reader for each node and read path, which is a way to read, such as ZooKeeper's
 // get or sync. A reader is either dedicated, and then must succeed, or borrowed from the ordinary
