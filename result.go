@@ -66,6 +66,7 @@ func (r *Result) String() string {
 	judged := reports.Judged{Name: r.judged.Subject.Name, Verdict: r.Verdict, Ruling: r.judged.Ruling}
 	if run := r.judged.Subject.Run; run != nil {
 		judged.Name = run.Info.Name
+		judged.System = run.Info.System
 	}
 	_ = judged.Text(&text, reports.TextOptions{Width: 100, Brief: true}) // a Builder does not fail
 	if r.judged.Notice != "" {

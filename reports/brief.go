@@ -71,7 +71,7 @@ func (j *Judged) warningsAfterOpening() []checker.Note {
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {
 		isReason := reason != nil && n == *reason && !j.isUndecidedAfterCrash()
-		return isReason || isCondition(v, n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+		return isReason || isCondition(n) || n.Code == checker.CodeMomentMissed || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
 	return slices.DeleteFunc(warningNotes(v), inOpening)
 }

@@ -45,7 +45,7 @@ func Confirmed(v *checker.Verdict) string {
 func (j *Judged) lead() []string {
 	v := j.Verdict
 	o := j.Opening()
-	parts := slices.Concat([]string{j.result() + ": " + o.Sentence}, o.Reservations(), []string{o.More}, o.paragraphs())
+	parts := slices.Concat(o.lines(j.nameWithTrouble()), o.Reservations(), []string{o.More}, o.paragraphs())
 	for i := range parts {
 		parts[i] = inert.Line(parts[i])
 	}

@@ -18,16 +18,20 @@ import (
 // forElection makes the headline of an election.
 func (h *headline) forElection() {
 	v := h.Verdict
-	h.said = statement{lead: h.electionClause()}
+	h.said = h.electionStatement()
 	h.reserveCrashes()
 	if !h.decidedBy(checker.AboutOutages) {
 		h.addSentence(h.outageSentence())
 	}
 	switch {
 	case h.final.Answer == checker.Holds:
-		h.allowed = strings.TrimSpace(h.electionCaveat() + " " + h.electionGap())
+		h.allowed = h.electionCaveat()
+		if h.allowed != "" {
+			h.addNextStep(h.allowed)
+		}
+		h.electionAdvice = h.electionGap()
 	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader):
-		h.allowed = h.overlapAdvice()
+		h.electionAdvice = h.overlapAdvice()
 	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && v.Levels[checker.None] == checker.Holds:
 		h.addSentence("A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time")
 	}
@@ -43,7 +47,7 @@ func (j *Judged) electionCaveat() string {
 	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
 	switch {
 	case !isLimited && j.needsExcuse():
-		return "That is safe only if each resource checks the token. To fail on it, use --fail-on stale-leader."
+		return "That is safe only if each resource checks the token. " + addFlagToFail(failOn(checker.AboutStaleLeader))
 	case j.isByWork() && len(v.Episodes) > 0:
 		return "It was judged by work alone. That is safe only if works shows all that a leader does."
 	}
@@ -55,7 +59,7 @@ func (j *Judged) electionGap() string {
 	v := j.Verdict
 	var gaps []string
 	if v.WhyUntested() != "" {
-		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. To fail on that, use --fail-on untested.")
+		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+addFlagToFail(failOn(checker.AboutUntested)))
 	}
 	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {
 		gaps = append(gaps, "The waiting instances were not tested: none took over after its own lease had expired. The fault expire-standbys tests that.")
@@ -115,30 +119,30 @@ func (j *Judged) overlapAdvice() string {
 	return strings.Join(advice, " ")
 }
 
-// electionClause says why an election has its result. It begins with the verb.
-func (j *Judged) electionClause() string {
+// electionStatement says why an election has its result.
+func (j *Judged) electionStatement() statement {
 	v := j.Verdict
 	f := j.Ruling.Deciding(v)
 	ofRun := slices.IndexFunc(v.Doubts, func(n checker.Note) bool { return n.Code != checker.CodeNotDecided })
 	switch {
 	case f == nil && j.isByWork() && !j.needsExcuse():
-		return "had no double work: " + j.Final().Reason
+		return statement{finding: j.Final().Reason, lead: "had no double work"}
 	case f == nil && len(v.Episodes) == 0 && j.needsExcuse():
-		return "may have had two leaders at once: " + j.Final().Reason
+		return statement{finding: j.Final().Reason, lead: "may have had two leaders at once"}
 	case f == nil && len(v.Episodes) == 0:
-		return "had one leader at a time: " + j.Final().Reason
+		return statement{finding: j.Final().Reason, lead: "had one leader at a time"}
 	case f == nil, f.About == checker.AboutOneLeader && f.Answer == checker.Violated:
 		atOnce := "two"
 		if crowd := j.Incident().Takeover.Crowd; crowd != nil && crowd.AtOnce > 2 {
 			atOnce = strconv.Itoa(crowd.AtOnce)
 		}
-		return "had " + atOnce + " leaders at once: " + j.Final().Reason
+		return statement{finding: j.Final().Reason, lead: "had " + atOnce + " leaders at once"}
 	case f.Answer == checker.Undecided && ofRun >= 0:
-		return "is undecided: " + v.Doubts[ofRun].Text
+		return statement{finding: v.Doubts[ofRun].Text, lead: "is undecided"}
 	case f.Answer == checker.Undecided && f.From == policy.Promise:
-		return "is undecided: " + f.Why
+		return statement{finding: f.Why, lead: "is undecided"}
 	}
-	return j.addedClause(f)
+	return j.addedStatement(f)
 }
 
 // election writes what follows the opening.

@@ -19,7 +19,8 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p := newPrinter(o)
 	final := finalOfLogs(r)
 	summary, reservations := logsHeadline(r, final)
-	p.headline(final.Answer, r.Verdict == forensics.Divergent, statement{lead: summary}, reservations)
+	p.firstLine(logsLabel(r, final.Answer), summary)
+	p.reservations(reservations)
 	p.differences(r.Differences)
 	p.input(r.Input)
 	shown, left := map[forensics.Kind]int{}, 0

@@ -19,12 +19,31 @@ func finalOfLogs(r *forensics.Report) checker.Final {
 	return checker.Final{Answer: cmp.Or(answers[r.Verdict], checker.Holds)}
 }
 
+// logsLabel returns the words with which every report on servers' logs begins.
+func logsLabel(r *forensics.Report, answer checker.Answer) string {
+	return resultLabel(answer, logsPassBut(r, answer))
+}
+
+// logsPassBut is like [Judged.PassesBut] for servers' logs.
+func logsPassBut(r *forensics.Report, answer checker.Answer) string {
+	switch {
+	case answer != checker.Holds:
+		return ""
+	case r.Verdict == forensics.Divergent:
+		return butDivergent
+	case hasStaleLeader(r):
+		return butStaleLeader
+	}
+	return ""
+}
+
+func hasStaleLeader(r *forensics.Report) bool {
+	return r.Counts[forensics.Deposed]+r.Counts[forensics.StaleLeader] > 0
+}
+
 // logsHeadline returns the sentence that follows the result, and the reservations. Reports of earlier releases have no Summary.
 func logsHeadline(r *forensics.Report, final checker.Final) (summary string, reservations []string) {
 	summary = cmp.Or(r.Summary, r.Reason, r.Because, "the verdict is "+logsVerdict(r))
-	if final.Answer == checker.Holds && r.Verdict == forensics.Divergent {
-		summary += ", but nothing was required that forbids it"
-	}
 	if final.Answer == checker.Undecided && r.Verdict == forensics.OneOrder {
 		summary += ", but that does not show what was required"
 	}
@@ -61,12 +80,15 @@ func conditionsOnLogs(r *forensics.Report, final checker.Final) (clauses []strin
 			clauses = append(clauses, name+" is undecided: "+required.Why)
 		}
 	}
-	const toFail = ". To fail on it, use --fail-on stale-leader"
+	if logsPassBut(r, final.Answer) == butDivergent {
+		clauses = append(clauses, "nothing that was required forbids a divergence. "+addFlagToFail(failOn(checker.AboutDivergence)))
+	}
+	toFail := ". " + addFlagToFail(failOn(checker.AboutStaleLeader))
 	switch {
 	case final.Answer == checker.Undecided && r.Verdict == forensics.Undecided && r.Counts[forensics.StaleLeader] > 0:
 		clauses = append(clauses, "a stale leader may hold other data, which these files do not show"+toFail)
-	case final.Answer != checker.Violated && r.Counts[forensics.Deposed]+r.Counts[forensics.StaleLeader] > 0:
-		clauses = append(clauses, "a stale leader is no divergence, and nothing was required that forbids it"+toFail)
+	case final.Answer != checker.Violated && hasStaleLeader(r):
+		clauses = append(clauses, "a stale leader is no divergence, and nothing that was required forbids it"+toFail)
 	case final.Answer == checker.Holds && r.Divergences() == 0 && (r.Verdict == forensics.OrderedLag || r.Counts[forensics.UncleanElection]+r.Counts[forensics.DroppedRecords] > 0):
 		clauses = append(clauses, "that proves no divergence: one order of changes explains what these nodes wrote")
 	}
@@ -81,7 +103,7 @@ func (j *JudgedLogs) headline() (summary string, reservations []string) {
 // lead returns the lines with which a report for machines begins.
 func (j *JudgedLogs) lead() []string {
 	summary, reservations := j.headline()
-	return append([]string{Result(j.Ruling.Answer) + ": " + summary}, reservations...)
+	return append([]string{logsLabel(j.Report, j.Ruling.Answer) + ": " + summary}, reservations...)
 }
 
 // logsVerdict returns the verdict in words.

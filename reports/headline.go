@@ -14,9 +14,18 @@ import (
 
 // Opening is what every report for people begins with, in this order.
 type Opening struct {
+	// Label is the result with what a pass must not hide, such as "FAIL" or "PASS, but divergent".
+	Label string
+	// Finding follows the label and a colon. It says what happened, and has no full stop.
+	Finding string
+	// NextStep says what to do about the finding, such as which flag would fail on it. It may be empty.
+	NextStep string
+	// Judgement follows the name of what was judged: "has ordered lag and breaks its promise (linearizable)."
+	Judgement string
+
 	// Result is PASS, FAIL, CRASHED or UNDECIDED. Reports write UNDECIDED for CRASHED, as the exit code has it.
 	Result string
-	// Sentence says why the result is what it is, with "It" as its subject. More explains it.
+	// Sentence has the judgement and the finding in one sentence, with "It" as its subject. More explains it.
 	Sentence, More string
 	// Incident may be nil. Why says why it happened, if that is known.
 	Incident *checker.Incident
@@ -30,6 +39,8 @@ type Opening struct {
 	Untested string
 	// Assumed names the assumptions about leaders that the result rests on, and what would replace them.
 	Assumed string
+	// Afterword is the last paragraph. It has what [Opening.Closing] adds to NextStep and Judgement.
+	Afterword string
 
 	// reservations has one on each line. A slice would break programs that compare Openings.
 	reservations string
@@ -37,6 +48,14 @@ type Opening struct {
 
 // Reservations returns sentences about what else the reader must know. Each gets a line of its own, after Sentence.
 func (o Opening) Reservations() []string { return withoutEmpty(strings.Split(o.reservations, "\n")...) }
+
+// FirstLine returns the label and the finding as a sentence.
+func (o Opening) FirstLine() string { return o.Label + ": " + sentenceEnd(o.Finding) }
+
+// lines returns the sentences of the headline in their order, for a history with a name.
+func (o Opening) lines(name string) []string {
+	return withoutEmpty(o.FirstLine(), o.NextStep, name+" "+o.Judgement)
+}
 
 // Opening returns what the reports begin with. There has to be a verdict.
 func (j *Judged) Opening() Opening {
@@ -49,23 +68,39 @@ func (j *Judged) Opening() Opening {
 	return h.opening()
 }
 
-// A headline is one sentence that says why the result is what it is. Reservations follow on lines
-// of their own, and then the sentences that explain it.
+// A headline gives the finding, what to do about it, and then how the history was judged:
+//
+//	PASS, but divergent: b2 skipped the move of t-10 to b1.
+//	Add --fail-on divergence to fail on this.
+//	store/latest is divergent on path broker, and passes because no consistency level was required.
+//
+// Reservations follow on lines of their own, and then the sentences that explain it.
 type headline struct {
 	*Judged
 	final checker.Final
-	// said follows the name of what was judged, and has no full stop.
-	said               statement
-	reservations, more []string
-	allowed, untested  string
+	said  statement
+	// nextSteps, reservations and more hold whole sentences.
+	nextSteps, reservations, more []string
+	// allowed and untested are as in Opening. electionAdvice is too long for nextSteps, and follows the story.
+	allowed, untested, electionAdvice string
 	// brief leaves out the reason if the incident tells it.
 	brief bool
 }
 
 func (h *headline) opening() Opening {
 	o := Opening{
-		Result: ResultOf(h.answer(), h.Verdict), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "),
-		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested, Assumed: assumedText(h.final),
+		Label:     h.label(),
+		Finding:   strings.TrimSuffix(h.said.finding, "."),
+		NextStep:  strings.Join(h.nextSteps, " "),
+		Judgement: sentenceEnd(h.said.judgement()),
+		Result:    ResultOf(h.answer(), h.Verdict),
+		Sentence:  "It " + sentenceEnd(h.said.String()),
+		More:      strings.Join(h.more, " "),
+		Incident:  h.Incident(),
+		Allowed:   joinSentences(h.allowed, h.electionAdvice),
+		Untested:  h.untested,
+		Assumed:   assumedText(h.final),
+		Afterword: joinSentences(h.electionAdvice, h.untested),
 	}
 	for _, sentence := range h.reservations {
 		o.reservations += strings.ReplaceAll(sentence, "\n", " ") + "\n"
@@ -93,13 +128,15 @@ func (h *headline) opening() Opening {
 // paragraphs returns what follows the sentences of the headline.
 func (o Opening) paragraphs() []string {
 	if o.Incident == nil {
-		return withoutEmpty(o.Assumed, o.Closing())
+		return withoutEmpty(o.Assumed, o.Afterword)
 	}
-	return withoutEmpty(o.Incident.Text, o.Why, o.Besides, o.Assumed, o.Closing())
+	return withoutEmpty(o.Incident.Text, o.Why, o.Besides, o.Assumed, o.Afterword)
 }
 
 // Closing returns Allowed and Untested as one paragraph.
-func (o Opening) Closing() string { return strings.Join(withoutEmpty(o.Allowed, o.Untested), " ") }
+func (o Opening) Closing() string { return joinSentences(o.Allowed, o.Untested) }
+
+func joinSentences(sentences ...string) string { return strings.Join(withoutEmpty(sentences...), " ") }
 
 func withoutEmpty(texts ...string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
@@ -118,13 +155,12 @@ func (p *printer) opening(j *Judged) {
 	if e := o.Incident; e != nil && e.IsOnlyStory() && !e.Divergence.IsTold() && o.Besides == "" { // it has only a picture to add
 		o.Incident = nil
 	}
-	said := h.said
-	said.lead = clean(j.Name) + " " + said.lead
-	if j.answer() == checker.Holds && j.Verdict.Metadata.Differs() {
-		p.passButDivergentMetadata(j, o.Reservations())
-	} else {
-		p.headline(j.answer(), j.PassesDivergent(), said, o.Reservations())
+	p.firstLine(o.Label, o.Finding)
+	if o.NextStep != "" {
+		p.wrap("", 0, o.NextStep)
 	}
+	p.judgement(j.nameWithTrouble(), h.said)
+	p.reservations(o.Reservations())
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
 	p.metadataDifferences(j.Verdict)
@@ -132,19 +168,23 @@ func (p *printer) opening(j *Judged) {
 	p.printParagraphs(o.paragraphs())
 }
 
-// headline writes the first lines about a history, a run or logs. Colours are added after the lines were broken,
-// since they take no space.
-func (p *printer) headline(answer checker.Answer, isDivergent bool, said statement, reservations []string) {
-	said.lead = Result(answer) + ": " + said.lead
-	// A line break takes the place of one space, so the parts keep their lengths.
-	text := Wrap(sentenceEnd(said.String()), p.TextOptions)
+// firstLine writes the result and the finding about a history, a run or logs. Colours are added after the lines were
+// broken, since they take no space. A line break takes the place of one space, so the parts keep their lengths.
+func (p *printer) firstLine(label, finding string) {
+	text := Wrap(label+": "+sentenceEnd(finding), p.TextOptions)
+	p.paint(labelColor(label), text[:len(label)])
+	p.WriteString(text[len(label):])
+}
+
+// judgement writes the name of a history and how it was judged, with the class in its colour.
+func (p *printer) judgement(name string, said statement) {
+	said.lead = clean(name) + " " + said.lead
+	text := Wrap(sentenceEnd(said.judgement()), p.TextOptions)
 	from := len(Wrap(said.lead, p.TextOptions))
 	to := from + len(said.class)
-	p.result(answer, isDivergent)
-	p.WriteString(text[len(Result(answer)):from])
+	p.WriteString(text[:from])
 	p.paint(wordColor(said.class), text[from:to])
 	p.WriteString(text[to:])
-	p.reservations(reservations)
 }
 
 func (p *printer) reservations(sentences []string) {
@@ -165,7 +205,7 @@ func newHeadline(j *Judged, brief bool) *headline {
 	v := j.Verdict
 	switch {
 	case j.isUndecidedAfterCrash():
-		h.said = statement{lead: "had a crash: " + crashClause(v)}
+		h.said = statement{finding: crashClause(v), lead: "had a crash"}
 		h.addSentence("No broken promise was found")
 		h.reserve(outageClause(v), j.limits())
 	case v.Election != nil:
@@ -177,6 +217,12 @@ func newHeadline(j *Judged, brief bool) *headline {
 	default:
 		h.failOrDoubt()
 	}
+	if h.said.finding == "" {
+		h.said.finding = cmp.Or(h.final.Reason, "no reason was recorded")
+	}
+	h.explainMissedTrouble()
+	h.explainKnownBehaviour()
+	h.suggestLowerPromise()
 	h.reserveMetadata()
 	for _, n := range former.Notes(v.Warnings, v.Notes) {
 		if IsInOpening(n) && n.Code != checker.CodeAssumed {
@@ -205,9 +251,9 @@ func assumptionSentences(v *checker.Verdict) (sentences []string) {
 // forAddedRequirement makes the headline of a history whose answer follows from a requirement besides the promises.
 func (h *headline) forAddedRequirement(f *policy.Finding) {
 	v := h.Verdict
-	h.said = statement{lead: h.addedClause(f)}
+	h.said = h.addedStatement(f)
 	if h.incidentIsReason() {
-		h.said.lead = "breaks " + requirementWords(f) + ": " + h.incidentClause()
+		h.said.finding = h.incidentClause()
 	}
 	switch rest := h.withoutAdded(); {
 	case f.About == checker.AboutInvariant && rest.answer() != checker.Violated:
@@ -221,8 +267,7 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 	if f.Outage == nil {
 		h.addSentence(h.outageSentence())
 	}
-	isTheFinding := func(condition string) bool { return condition == f.Why }
-	h.reserve(slices.DeleteFunc(misleadingConditions(v), isTheFinding)...)
+	h.reserve(misleadingConditions(v)...)
 	if v.Unfinished != nil {
 		h.reserve(v.Unfinished.String())
 	}
@@ -230,6 +275,9 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 		h.untested = Untested(v)
 	}
 }
+
+// addNextStep adds a sentence on what to do about the finding.
+func (h *headline) addNextStep(sentence string) { h.nextSteps = append(h.nextSteps, sentence) }
 
 // addSentence adds a sentence that begins as it should, unless it is empty.
 func (h *headline) addSentence(sentence string) {
@@ -260,16 +308,7 @@ func (h *headline) failOrDoubt() {
 	case h.incidentIsReason():
 		h.forIncident()
 	case isViolated && (v.Tested != nil || h.breaksOneOfSeveralPaths()):
-		what, how := h.brokenPromises()
-		if found := cmp.Or(h.lossClause(), h.toldProofClause()); found != "" {
-			h.addSentence(asSentence(what))
-			what = found
-		}
-		if h.brief && h.story() != nil && !breaksStrongerLevel(v) { // the story says how
-			how = ""
-		}
-		h.said = h.finalStatement(" and breaks a promise" + prefixed(": ", what))
-		h.addSentence(reasonSentence(how, v))
+		h.forBrokenPaths()
 	case isViolated && h.breaksItsOnlyLevel():
 		h.forProof()
 	case isViolated && h.decidedBy(checker.AboutLog) && h.lossClause() != "" && len(h.Paths()) == 1:
@@ -289,11 +328,26 @@ func (h *headline) failOrDoubt() {
 	h.untested = Untested(v)
 }
 
+// forBrokenPaths makes the headline of a run or of several paths, if no incident shows why a promise is broken.
+func (h *headline) forBrokenPaths() {
+	v := h.Verdict
+	what, how := h.brokenPromises()
+	found := cmp.Or(h.lossClause(), h.toldProofClause())
+	if f := h.Ruling.Deciding(v); found == "" && breaksStrongerLevel(v) && f != nil && f.Level != "" {
+		found = h.proofClause(f.Level)
+	}
+	h.said = h.finalStatement(" and breaks a promise"+prefixed(": ", what), cmp.Or(found, how))
+	storySaysHow := h.brief && h.story() != nil && !breaksStrongerLevel(v)
+	if found != "" && !storySaysHow {
+		h.addSentence(reasonSentence(how, v))
+	}
+}
+
 // forIncident makes the headline of a history whose incident breaks a promise.
 func (h *headline) forIncident() {
 	what, how := h.brokenPromises()
 	if h.hasPaths() {
-		h.said = h.finalStatement(": " + h.incidentClause() + ", although " + what)
+		h.said = h.finalStatement(", although "+what, h.incidentClause())
 	} else {
 		h.said = h.brokenPromiseStatement(h.incidentClause())
 	}
@@ -312,7 +366,8 @@ func (h *headline) forProof() {
 	}
 	h.said = h.brokenPromiseStatement(found)
 	switch {
-	case h.brief && found != "": // the proof tells the rest
+	case found == "": // the reason becomes the finding
+	case h.brief: // the proof tells the rest
 	case v.LostText() != "":
 		h.addSentence(reasonSentence(v.ReasonBesidesLoss, v))
 	default:
@@ -396,32 +451,32 @@ func (j *Judged) statement() statement {
 	only := j.Paths()[0]
 	switch {
 	case final.Answer == checker.Holds && !j.hasPaths() && !j.Excused() && !j.NothingPromised() && breaksStrongerLevel(j.Verdict):
-		return j.finalStatement(fmt.Sprintf(" and keeps its promise (%s), but %s", only.Required, final.Reason))
+		return j.finalStatement(fmt.Sprintf(" and keeps its promise (%s)", only.Required), fmt.Sprintf("%s held, but %s", only.Required, final.Reason))
 	case final.Answer == checker.Holds:
-		return j.finalStatement(j.keptClause() + ": " + final.Reason)
+		return j.finalStatement(j.keptClause(), final.Reason)
 	case final.Answer == checker.Violated && (j.decidedBy(checker.AboutStaleness) || j.decidedBy(checker.AboutP99Staleness)):
-		return j.finalStatement(" and is staler than allowed: " + final.Reason)
+		return j.finalStatement(" and is staler than allowed", final.Reason)
 	case final.Answer == checker.Violated && len(j.Paths()) > 1:
-		return j.finalStatement(" and breaks a promise: " + final.Reason)
+		return j.finalStatement(" and breaks a promise", final.Reason)
 	case final.Answer == checker.Violated:
 		return j.brokenPromiseStatement(final.Reason)
 	case final.Class == checker.ClassUndecided:
-		return j.finalStatement(": " + final.Reason)
+		return j.finalStatement("", final.Reason)
 	case j.NothingPromised(): // so only a doubt can have left it undecided
-		return j.finalStatement(", and the test is incomplete: " + final.Reason)
+		return j.finalStatement(", and the test is incomplete", final.Reason)
 	case j.hasPaths():
-		return j.finalStatement(", while a promise is undecided: " + final.Reason)
+		return j.finalStatement(", while a promise is undecided", final.Reason)
 	}
-	return j.finalStatement(fmt.Sprintf(", while its promise (%s) is undecided: %s", only.Required, final.Reason))
+	return j.finalStatement(fmt.Sprintf(", while its promise (%s) is undecided", only.Required), final.Reason)
 }
 
 // brokenPromiseStatement is about a history with one path. why may be empty.
 func (j *Judged) brokenPromiseStatement(why string) statement {
 	required := j.Paths()[0].Required
 	if j.ClassWord() == notLinearizable && required == checker.Linearizable {
-		return j.finalStatement(", which breaks its promise" + prefixed(": ", why))
+		return j.finalStatement(", which breaks its promise", why)
 	}
-	return j.finalStatement(fmt.Sprintf(" and breaks its promise (%s)%s", required, prefixed(": ", why)))
+	return j.finalStatement(fmt.Sprintf(" and breaks its promise (%s)", required), why)
 }
 
 // keptClause returns what follows the class of a history that passes.
@@ -430,7 +485,7 @@ func (j *Judged) keptClause() string {
 	case j.Excused():
 		return ", with only anomalies that the policy allows"
 	case j.NothingPromised():
-		return ", and promised nothing"
+		return ", and no consistency level was required"
 	case j.hasPaths():
 		return " and keeps its promises"
 	}
@@ -438,6 +493,6 @@ func (j *Judged) keptClause() string {
 }
 
 // finalStatement returns the statement that begins with the final class.
-func (j *Judged) finalStatement(rest string) statement {
-	return statementOf(j.ClassWord(), j.Final().Class, rest)
+func (j *Judged) finalStatement(rest, finding string) statement {
+	return statementOf(j.ClassWord(), j.Final().Class, rest, finding)
 }

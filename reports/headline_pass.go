@@ -3,49 +3,112 @@ package reports
 import (
 	"cmp"
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 )
+
+// What a pass must not hide. Each follows "PASS, but".
+const (
+	butDivergent   = "divergent"
+	butLostWrites  = "lost writes"
+	butTwoLeaders  = "two leaders"
+	butStaleLeader = "a stale leader"
+	butUntested    = "untested"
+)
+
+// PassesBut is like Finding, but empty unless the history passes.
+func (j *Judged) PassesBut() string {
+	switch {
+	case j.answer() != checker.Holds:
+		return ""
+	case j.PassesDivergent():
+		return butDivergent
+	}
+	return Finding(j.Verdict)
+}
+
+// Finding names what a pass must not hide, to follow "PASS, but". It is empty if a verdict has nothing of that kind.
+func Finding(v *checker.Verdict) string {
+	switch {
+	case v.Verdict == checker.ClassDivergent, v.Metadata.Differs(), v.Final != nil && v.Final.Class == checker.ClassDivergent:
+		return butDivergent
+	case v.JudgeLoss().Status == checker.LossProven:
+		return butLostWrites
+	case v.Verdict == checker.ClassTwoLeaders:
+		return butTwoLeaders
+	case HadDeposedLeader(v):
+		return butStaleLeader
+	case missedTrouble(v) != nil:
+		return butUntested
+	}
+	return ""
+}
+
+// label returns the words with which every report on a history begins.
+func (j *Judged) label() string { return resultLabel(j.answer(), j.PassesBut()) }
+
+// resultLabel returns a result with what it must not hide, such as "PASS, but divergent". but may be empty.
+func resultLabel(answer checker.Answer, but string) string {
+	return Result(answer) + prefixed(", but ", but)
+}
+
+// labelColor returns the colour of a label. Only a plain pass is green.
+func labelColor(label string) string { return cmp.Or(wordColor(label), yellow) }
+
+// addFlagToFail returns the sentence that names the flag with which the finding of a pass is a failure.
+func addFlagToFail(flag string) string { return "Add " + flag + " to fail on this." }
+
+// failOn returns the flag that fails on a condition.
+func failOn(condition checker.About) string { return "--fail-on " + string(condition) }
 
 // forPass makes the headline of a history that keeps what is required.
 func (h *headline) forPass() {
 	v := h.Verdict
 	h.reserveCrashes()
 	h.reserve(reservationsOfPass(v)...)
-	if v.Metadata.Differs() {
-		h.forDivergentMetadata()
-		return
-	}
-	if found := h.findingClause(); found != "" {
-		h.said = h.finalStatement(h.unrequiredClause() + ": " + found)
-		h.allowed = h.allowanceSentence()
-		h.untested = Untested(v)
-		return
-	}
-	h.reserve(cmp.Or(untestedClause(v), singleFailoverClause(v)))
-	if v.Tested == nil || h.final.Class == checker.ClassLinearizable {
+	switch found := h.findingClause(); {
+	case v.Metadata.Differs():
+		h.reserve(v.LostText())
+		h.passWithFinding(", and passes because nothing required the metadata to agree", v.Metadata.Finding(), failOn(checker.AboutDivergence))
+	case found != "" && h.PassesBut() != butUntested:
+		h.passWithFinding(h.whyAllowedClause(), found, h.failingFlag())
+	default:
 		h.said = h.statement()
-		return
+		h.reserve(cmp.Or(untestedClause(v), singleFailoverClause(v)))
 	}
-	h.said = h.finalStatement(h.keptClause())
-	h.addSentence(reasonSentence(h.final.Reason, v))
 }
 
-// unrequiredClause follows the word "divergent" in a pass, and says why that is no failure. For other classes it is empty.
-func (h *headline) unrequiredClause() string {
+// passWithFinding makes the headline of a history in which something went wrong that nothing forbids.
+func (h *headline) passWithFinding(whyAllowed, finding, failingFlag string) {
+	h.said = h.finalStatement(whyAllowed, finding)
+	h.addNextStep(addFlagToFail(failingFlag))
+	h.allowed = "It " + sentenceEnd(h.said.judgement()) + " " + addFlagToFail(failingFlag)
+	h.untested = Untested(h.Verdict)
+}
+
+// whyAllowedClause follows the class of a history that passes, and says why its finding is no failure.
+func (h *headline) whyAllowedClause() string {
 	path := h.divergentPath()
-	switch {
-	case h.final.Class != checker.ClassDivergent:
-		return ""
-	case h.Excused():
-		return ", which the policy allows"
-	case path != nil && path.Required == checker.None:
-		return " on path " + path.Name + ", of which nothing was required"
-	case h.NothingPromised():
-		return ", but nothing was required"
+	where := ""
+	if path != nil {
+		where = " on path " + path.Name
 	}
-	return ", but nothing was required that forbids it"
+	switch {
+	case h.Excused():
+		return where + ", and passes only because the policy allows these anomalies"
+	case h.NothingPromised():
+		return where + ", and passes because no consistency level was required"
+	case path != nil && path.Required == checker.None:
+		return where + ", and passes because no consistency level was required of that path"
+	case h.Ruling.Policy != "":
+		return where + ", which the policy allows"
+	case path != nil:
+		return where + fmt.Sprintf(", which the promise of that path (%s) allows", path.Required)
+	case !h.hasPaths():
+		return fmt.Sprintf(", which its promise (%s) allows", h.Paths()[0].Required)
+	}
+	return ", which its promises allow"
 }
 
 // singleFailoverClause warns of a run that had only one chance to show a stale leader.
@@ -70,27 +133,46 @@ func (h *headline) findingClause() string {
 			clause += prefixed(", such as ", story.LostChange)
 		}
 		return clause
-	case divergent && incident != nil && incident.Divergence.IsTold() && !incident.DeposedLeader && !breaksStrongerLevel(v):
-		return incident.Divergence.Summary
-	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():
-		return incident.Summary()
-	case divergent && incident != nil && incident.DeposedLeader && h.divergentPath() != nil:
-		return incident.Summary() + prefixed(" on path ", incident.Path)
-	case divergent && breaksStrongerLevel(v) && h.proofClause(checker.Linearizable) != "":
-		return h.proofClause(checker.Linearizable)
-	case divergent && (incident == nil || incident.ContradictoryReads == 0 || breaksStrongerLevel(v)):
-		return h.final.Reason
-	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):
-		return h.incidentClause()
+	case divergent:
+		return h.divergenceClause()
+	case HadDeposedLeader(v):
+		episodes := h.Episodes()
+		return episodes[slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.DeposedLeader })].Summary()
+	case incident == nil || breaksStrongerLevel(v):
+		return ""
+	case h.final.Class == checker.ClassOrderedLag:
+		return h.incidentClause() + ", but one order of the writes explains all reads"
 	}
-	return ""
+	return h.incidentClause()
 }
 
-// divergentPath returns the incident's path if that is divergent, or else the first named path that is, or nil.
+// divergenceClause says how a history diverges. That need not be the incident, which may only show stale reads.
+func (h *headline) divergenceClause() string {
+	if breaksStrongerLevel(h.Verdict) {
+		return cmp.Or(h.proofClause(checker.Linearizable), h.final.Reason)
+	}
+	episodes := h.Episodes()
+	i := worstDivergence(episodes)
+	if i < 0 {
+		return h.final.Reason
+	}
+	worst := episodes[i]
+	switch {
+	case worst.Divergence.IsTold():
+		return worst.Divergence.Summary
+	case worst.ContradictoryReads > 0 && (worst.DeposedLeader || worst.Kind == checker.EpisodeContradiction):
+		worst.StaleReads = 0 // so that the summary names the contradictory reads
+		return worst.Summary()
+	}
+	return h.final.Reason
+}
+
+// divergentPath returns the path of the worst divergence, or else the first named path that is divergent, or nil.
 func (j *Judged) divergentPath() (found *PathAnswer) {
-	incident := j.Incident()
+	episodes := j.Episodes()
+	worst := worstDivergence(episodes)
 	for _, p := range j.Paths() {
-		isPreferred := found == nil || (incident != nil && incident.Path == p.Name)
+		isPreferred := found == nil || (worst >= 0 && episodes[worst].Path == p.Name)
 		if isPreferred && p.Name != "" && p.Verdict.Verdict == checker.ClassDivergent {
 			found = &p
 		}
@@ -98,42 +180,19 @@ func (j *Judged) divergentPath() (found *PathAnswer) {
 	return found
 }
 
-// allowanceSentence says why a finding is no failure, and which flag would make it one.
-func (h *headline) allowanceSentence() string {
-	if h.Excused() {
-		return "It passes only because the policy allows these anomalies."
-	}
-	text := "The promises allow this"
-	paths := h.Paths()
-	switch {
-	case h.NothingPromised():
-		text = "Nothing was promised"
-	case h.Ruling.Policy != "":
-		text = "The policy allows this"
-	case !h.hasPaths():
-		text = fmt.Sprintf("The promise (%s) allows this", paths[0].Required)
-	case h.divergentPath() != nil:
-		text += ": " + h.divergentPath().Promised()
-	}
-	return fmt.Sprintf("%s. To fail on it, %s.", text, h.failingFlag())
-}
-
-// failingFlag returns how to make the finding of a pass a failure.
+// failingFlag returns the flag that makes the finding of a pass a failure. It names no other condition: a healthy
+// Kafka, for example, never diverges but does have stale leaders.
 func (h *headline) failingFlag() string {
 	v := h.Verdict
-	var conditions []string
-	if HadDeposedLeader(v) {
-		conditions = append(conditions, string(checker.AboutStaleLeader))
+	switch {
+	case v.JudgeLoss().Status == checker.LossProven && !h.onlyCachesLack():
+		return failOn(checker.AboutLostWrites)
+	case h.final.Class == checker.ClassDivergent:
+		return failOn(checker.AboutDivergence)
+	case HadDeposedLeader(v):
+		return failOn(checker.AboutStaleLeader)
 	}
-	loss := v.JudgeLoss().Status
-	losesWrites := loss == checker.LossProven && !h.onlyCachesLack()
-	if losesWrites || loss == checker.LossSuspected {
-		conditions = append(conditions, string(checker.AboutLostWrites))
-	}
-	if h.final.Class == checker.ClassDivergent && !losesWrites {
-		conditions = append(conditions, string(checker.AboutDivergence))
-	}
-	return cmp.Or(prefixed("use --fail-on ", strings.Join(conditions, ",")), "check it again with --require "+string(checker.Linearizable))
+	return "--require " + string(checker.Linearizable)
 }
 
 // reservationsOfPass returns what the user must know about a pass, the gravest first.

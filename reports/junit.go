@@ -60,6 +60,9 @@ func junitOf(j *Judged) junit.Suite {
 		{Name: "engine", Value: string(v.Engine)}, {Name: "policy", Value: j.Ruling.Policy}, {Name: "operations", Value: fmt.Sprint(v.Operations)},
 		{Name: "reads", Value: fmt.Sprint(v.Reads)}, {Name: "stale_reads", Value: fmt.Sprint(v.StaleReads)},
 	}
+	if trouble := troubleOf(v); trouble != nil {
+		facts = append(facts, junit.Property{Name: "trouble", Value: trouble.Name})
+	}
 	if text := clean(crashText(v)); text != "" {
 		s.Add(junit.Case{Name: "no server crashes", Class: s.Name, Error: &junit.Result{Type: "crashed", Message: Crashed + ": " + text, Text: text}})
 	}

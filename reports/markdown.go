@@ -85,7 +85,7 @@ func (m *markdown) overview(all []Judged) {
 			said = append(said, fmt.Sprintf("%d %s", counts[word], word))
 		}
 	}
-	m.part(fmt.Sprintf("## stalemate: %s\n\n| history | | verdict | why |\n|---|---|---|---|\n", strings.Join(said, ", ")))
+	m.part(fmt.Sprintf("## stalemate: %s\n\n| result | finding | history | verdict |\n|---|---|---|---|\n", strings.Join(said, ", ")))
 	for i := range all {
 		j := &all[i]
 		name := subject(j)
@@ -93,15 +93,17 @@ func (m *markdown) overview(all []Judged) {
 			name += " (" + j.Name + ")"
 		}
 		if j.Err != nil {
-			m.part(fmt.Sprintf("| %s | **ERROR** | | %s |\n", inline(name), inline(j.Err.Error())))
+			m.part(fmt.Sprintf("| **ERROR** | %s | %s | |\n", inline(j.Err.Error()), inline(name)))
 			continue
 		}
-		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(name), strong(j.result()), inline(j.listedWord()), inline(j.listedReason())))
+		o := j.Opening()
+		finding := joinSentences(sentenceEnd(o.Finding), joinSentences(j.listedRemarks(o)...))
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", strong(o.Label), inline(finding), inline(name), inline(j.listedWord())))
 	}
 	m.part("\n")
 }
 
-// subject says what was judged: the system of a run with its faults, or else the name of a history.
+// subject says what was judged: the system of a run with its trouble or faults, or else the name of a history.
 func subject(j *Judged) string {
 	if j.System == "" {
 		return j.Name
@@ -109,6 +111,9 @@ func subject(j *Judged) string {
 	name := j.title()
 	if j.Verdict == nil || j.Verdict.Tested == nil {
 		return name
+	}
+	if note := troubleNote(j.Verdict); note != "" {
+		return name + note
 	}
 	var faults []string
 	for _, f := range j.Verdict.Tested.Faults {
@@ -126,24 +131,23 @@ func subject(j *Judged) string {
 
 // judged is the section of one history.
 func (m *markdown) judged(j *Judged) {
-	result := j.result()
-	if j.PassesDivergent() {
-		result += ", but divergent"
-	}
-	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
-		result += ", with an outage"
-	}
-	if j.Err == nil && j.Verdict.Unfinished != nil {
-		result += ", " + UnfinishedWord(j.Verdict.Unfinished)
-	}
-	m.part(fmt.Sprintf("## %s: %s\n\n", result, inline(subject(j))))
 	if j.Err != nil {
-		m.part(inline(j.Err.Error()) + "\n\n")
+		m.part(fmt.Sprintf("## %s: %s\n\n%s\n\n", j.result(), inline(subject(j)), inline(j.Err.Error())))
 		return
 	}
 	o := j.Opening()
+	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
+		o.Label += ", with an outage"
+	}
+	if j.Verdict.Unfinished != nil {
+		o.Label += ", " + UnfinishedWord(j.Verdict.Unfinished)
+	}
+	lines := o.lines(subject(j))
+	m.part("## " + inline(lines[0]) + "\n\n")
+	for _, line := range lines[1:] {
+		m.part(inline(line) + "\n\n")
+	}
 	paragraphs := o.paragraphs()
-	m.part(inline(o.Sentence) + "\n\n")
 	m.reservations(o.Reservations())
 	m.metadataDifferences(j.Verdict)
 	if o.Incident != nil {

@@ -67,31 +67,6 @@ func (j *Judged) isDecidedByMetadata() bool {
 	return f != nil && f.IsBrokenByMetadata()
 }
 
-// forDivergentMetadata makes the headline of a run that passes with a difference in the metadata.
-func (h *headline) forDivergentMetadata() {
-	h.said = h.finalStatement(": " + h.Verdict.Metadata.Finding())
-	h.allowed = "The run passes, because nothing required the metadata to agree. Add --fail-on divergence to fail on this."
-	h.reserve(h.Verdict.LostText())
-	h.untested = Untested(h.Verdict)
-}
-
-// passButDivergentMetadata writes that headline for a terminal. It is no plain pass, from its first word on.
-func (p *printer) passButDivergentMetadata(j *Judged, reservations []string) {
-	const result = "PASS, but divergent"
-	text := Wrap(fmt.Sprintf("%s: in %s, %s.", result, clean(j.Name), j.Verdict.Metadata.Finding()), p.TextOptions)
-	p.paint(yellow, text[:len(result)])
-	p.WriteString(text[len(result):])
-	p.reservations(reservations)
-}
-
-// butDivergent follows the word PASS if something has diverged.
-func (j *Judged) butDivergent() string {
-	if j.Verdict.Metadata.Differs() {
-		return "but the metadata is DIVERGENT"
-	}
-	return "but the history is DIVERGENT"
-}
-
 // reserveMetadata adds what the comparison has found or missed, unless the first sentence says it.
 func (h *headline) reserveMetadata() {
 	m := h.Verdict.Metadata

@@ -126,24 +126,24 @@ func wholeFaultClause(v *checker.Verdict) string {
 	return ""
 }
 
-// limitClause says what became of a limit on outages that did not hold, beginning with the verb.
-func (j *Judged) limitClause() string {
+// limitStatement says what became of a limit on outages that did not hold.
+func (j *Judged) limitStatement() statement {
 	v := j.Verdict
 	l := j.Ruling.OutageLimit()
-	if l.Kept != checker.Violated {
-		return fmt.Sprintf("is not shown to keep the limit of %v on outages: %s", l.Limit, l.Reason) + prefixed("; ", wholeFaultClause(v))
-	}
 	reason := l.Reason + prefixed("; ", wholeFaultClause(v))
+	if l.Kept != checker.Violated {
+		return statement{finding: reason, lead: fmt.Sprintf("is not shown to keep the limit of %v on outages", l.Limit)}
+	}
 	if all := longestFirst(v); len(all) > 0 && all[0].Unexplained() != nil {
 		reason = wholeFaultClause(v)
 	}
-	return fmt.Sprintf("breaks the limit of %v on outages: %s", l.Limit, reason)
+	return statement{finding: reason, lead: fmt.Sprintf("breaks the limit of %v on outages", l.Limit)}
 }
 
 // outageSentence returns what a headline says about outages; "" if it says nothing.
 func (j *Judged) outageSentence() string {
 	if limit := j.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
-		return "It " + j.limitClause() + "."
+		return "It " + j.limitStatement().String() + "."
 	}
 	return asSentence(outageClause(j.Verdict))
 }

@@ -111,20 +111,22 @@ func (p *printer) policyHead(name string, a checker.Answer) {
 	p.WriteByte('\n')
 }
 
-// addedClause says what became of a requirement that adds to the promises and was not met. It begins with the verb.
-func (j *Judged) addedClause(f *policy.Finding) string {
-	verb := "is not shown to meet"
+// addedStatement says what became of a requirement that adds to the promises and was not met.
+func (j *Judged) addedStatement(f *policy.Finding) statement {
+	said := statement{finding: f.Why, lead: "breaks " + requirementWords(f)}
 	switch {
 	case f.Outage != nil:
-		return j.limitClause()
+		return j.limitStatement()
 	case f.About == checker.AboutInvariant:
-		return "ended because " + f.Why
-	case f.Answer == checker.Violated && f.About == checker.AboutDivergence && !f.IsBrokenByMetadata():
-		return "breaks " + requirementWords(f) + ": " + cmp.Or(j.storyClause(), f.Why)
-	case f.Answer == checker.Violated:
-		verb = "breaks"
+		said.lead = "ended because an invariant was broken"
+	case f.Answer != checker.Violated:
+		said.lead = "is not shown to meet " + requirementWords(f)
+	case f.About == checker.AboutDivergence && !f.IsBrokenByMetadata():
+		said.finding = cmp.Or(j.storyClause(), f.Why)
+	case f.About == checker.AboutUntested && j.Verdict.Election == nil:
+		said.finding = "stale-leader reads were not tested: " + f.Why
 	}
-	return verb + " " + requirementWords(f) + ": " + f.Why
+	return said
 }
 
 // requirementWords names a requirement and its source.

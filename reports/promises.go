@@ -74,7 +74,7 @@ func Promised(p PathVerdict) string { return promisedBy(p).Promised() }
 // PromisedPath returns what a path promised, and what it is.
 func PromisedPath(p PathVerdict) string {
 	v := p.Verdict
-	found := statementOf(VerdictWord(v), v.Verdict, ": "+Reason(v)).String()
+	found := statementOf(VerdictWord(v), v.Verdict, "", Reason(v)).String()
 	subject := ""
 	if v.OnlyExpected != "" && v.Promise == v.OnlyExpected { // the sentence begins with the users
 		subject = "it "

@@ -176,7 +176,7 @@ func (s *sarifMaker) add(j *Judged) {
 		return
 	}
 	v := j.Verdict
-	s.notify("note", j.result()+": "+j.Name+" "+sentenceEnd(newHeadline(j, false).said.String()))
+	s.notify("note", joinSentences(j.Opening().lines(j.nameWithTrouble())...))
 	s.incident(j)
 	s.metadata(j)
 	if text := crashText(v); text != "" {
@@ -185,7 +185,7 @@ func (s *sarifMaker) add(j *Judged) {
 	if v.Unfinished != nil {
 		s.notify("warning", j.Name+": "+asSentence(v.Unfinished.String()))
 	}
-	if text := conditionText(v); text != "" {
+	if text := j.conditionText(); text != "" {
 		s.notify("warning", j.Name+": "+text)
 	}
 	if text := outageClause(v); text != "" {

@@ -17,9 +17,12 @@ func reasonSentence(reason string, v *checker.Verdict) string {
 	return sentenceEnd(capital.UnlessName(reason, v))
 }
 
-// statement says what a history is. It is kept in parts, so that the class can get its colour.
+// statement is a result in words. The headline begins with the finding. The other parts follow the name of the history
+// on a later line, and are kept apart so that the class can get its colour.
 type statement struct {
-	// lead comes before the class, and ends with the verb.
+	// finding says what happened, such as "n1 served stale reads".
+	finding string
+	// lead comes before the class, and begins with the verb.
 	lead string
 	// class is a VerdictWord, or "" if the statement names none.
 	class string
@@ -27,14 +30,19 @@ type statement struct {
 }
 
 // statementOf returns the statement that begins with a class, given in words too.
-func statementOf(word string, class checker.Class, rest string) statement {
+func statementOf(word string, class checker.Class, rest, finding string) statement {
+	verb := "is"
 	if class == checker.ClassOrderedLag {
-		return statement{"has", word, rest}
+		verb = "has"
 	}
-	return statement{"is", word, rest}
+	return statement{finding: finding, lead: verb, class: word, rest: rest}
 }
 
-func (s statement) String() string { return s.lead + prefixed(" ", s.class) + s.rest }
+// judgement returns the statement without its finding, such as "has ordered lag and keeps its promise".
+func (s statement) judgement() string { return s.lead + prefixed(" ", s.class) + s.rest }
+
+// String returns the whole statement as one clause that begins with the verb.
+func (s statement) String() string { return s.judgement() + prefixed(": ", s.finding) }
 
 // sentenceEnd ends a text with a full stop, unless it is empty.
 func sentenceEnd(s string) string {

@@ -97,29 +97,3 @@ func (j *Judged) lossClause() string {
 	}
 	return j.storyClause()
 }
-
-// PassesBut is like Finding, but empty unless the history passes.
-func (j *Judged) PassesBut() string {
-	switch {
-	case j.answer() != checker.Holds:
-		return ""
-	case j.PassesDivergent():
-		return "divergent"
-	}
-	return Finding(j.Verdict)
-}
-
-// Finding names what a pass must not hide, to follow "PASS, but". It is empty if a verdict has nothing of that kind.
-func Finding(v *checker.Verdict) string {
-	switch {
-	case v.Verdict == checker.ClassDivergent, v.Metadata.Differs(), v.Final != nil && v.Final.Class == checker.ClassDivergent:
-		return "divergent"
-	case v.JudgeLoss().Status == checker.LossProven:
-		return "with lost writes"
-	case v.Verdict == checker.ClassTwoLeaders:
-		return "with two leaders"
-	case HadDeposedLeader(v):
-		return "with a stale leader"
-	}
-	return ""
-}

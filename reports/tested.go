@@ -126,7 +126,7 @@ func (j *Judged) Caveats() string {
 // limits is Caveats without the crashes and the outage.
 func (j *Judged) limits() string {
 	v := j.Verdict
-	untested := strings.TrimSpace(conditionText(v) + " " + Untested(v))
+	untested := strings.TrimSpace(j.conditionText() + " " + Untested(v))
 	if v.Unfinished == nil {
 		return untested
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
-	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 
@@ -70,17 +69,27 @@ func Wrap(text string, o TextOptions) string {
 	return p.String()
 }
 
-// Line writes the result in one line, for a list of several.
+// Line writes the result for a list of several: one line with the finding and the name, and below it what else the
+// reader must know.
 func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	p := newPrinter(o)
-	p.result(j.answer(), j.PassesDivergent())
-	p.WriteString("  " + clean(j.Name) + ": ")
-	p.word(j.listedWord())
-	p.WriteString(": " + clean(j.listedReason()) + "\n")
+	opening := j.Opening()
+	p.paint(labelColor(opening.Label), opening.Label)
+	p.WriteString(": " + clean(opening.Finding) + "  [" + clean(j.nameWithTrouble()) + "]\n")
+	p.reservations(j.listedRemarks(opening))
 	for _, note := range j.Verdict.Input {
-		p.wrap("      input: ", len("      input: "), note)
+		p.wrap("  - input: ", 4, note)
 	}
 	return p.flush(w)
+}
+
+// listedRemarks returns what follows the finding in a list. A plain pass needs no next step there.
+func (j *Judged) listedRemarks(o Opening) []string {
+	nextStep := o.NextStep
+	if o.Label == Result(checker.Holds) {
+		nextStep = ""
+	}
+	return withoutEmpty(nextStep, j.Caveats())
 }
 
 // listedWord is the class for a list, where it follows the result and must agree with it.
@@ -88,25 +97,10 @@ func (j *Judged) listedWord() string {
 	switch {
 	case j.decidedBy(checker.AboutOutages):
 		return "outage"
-	case j.Verdict.Election != nil:
-		return j.ClassWord()
-	case j.decidingAdded() != nil:
+	case j.Verdict.Election == nil && j.decidingAdded() != nil:
 		return string(j.decidingAdded().About)
-	case j.PassesDivergent():
-		return "divergent, which is allowed"
 	}
 	return j.ClassWord()
-}
-
-// listedReason returns the reason that follows listedWord, and what was not tested.
-func (j *Judged) listedReason() string {
-	if f := j.decidingAdded(); f != nil && (j.Verdict.Election == nil || f.From != policy.Promise) {
-		return "it " + j.addedClause(f) + prefixed(". ", strings.Join(withoutEmpty(assumedText(j.Final()), crashText(j.Verdict), j.limits()), " "))
-	}
-	if clause := j.storyClause(); clause != "" && !j.Verdict.Metadata.Differs() && (j.PassesDivergent() || (j.incidentIsReason() && j.Incident().Diverges())) {
-		return clause + prefixed(". ", j.Caveats())
-	}
-	return j.Final().Reason + prefixed(". ", j.Caveats())
 }
 
 // Result returns the result of a check: PASS, FAIL or UNDECIDED.
@@ -156,15 +150,6 @@ func breaksStrongerLevel(v *checker.Verdict) bool {
 	return subjectOf(v) == checker.OfMessages
 }
 
-// result writes the result in its colour. A pass with a divergence is not green.
-func (p *printer) result(answer checker.Answer, isDivergent bool) {
-	if answer == checker.Holds && isDivergent {
-		p.paint(yellow, Result(answer))
-	} else {
-		p.word(Result(answer))
-	}
-}
-
 // word writes an answer or a class in its colour.
 func (p *printer) word(word string) { p.paint(wordColor(word), word) }
 
@@ -182,35 +167,28 @@ func wordColor(word string) string {
 }
 
 // Ending returns the result and the promises that it is based on, for the end of a long text. A brief
-// text has just said these.
+// text has just said these, so its ending repeats the finding that a pass must not hide.
 func (j *Judged) Ending(o TextOptions) string {
 	reason := j.endingReason()
-	if o.Brief && j.PassesDivergent() {
-		reason = j.butDivergent()
+	if o.Brief && j.PassesBut() != "" {
+		reason = j.Opening().Finding
 	}
 	p := newPrinter(o)
-	line := newPrinter(o)
-	result := j.result()
-	line.wrap(result+strings.Repeat(" ", max(2, labelWidth-len(result))), labelWidth, reason)
-	p.result(j.answer(), j.PassesDivergent())
-	p.WriteString(line.String()[len(result):])
+	p.firstLine(j.label(), reason)
 	return strings.TrimSuffix(p.String(), "\n")
 }
 
 func (j *Judged) endingReason() string {
 	v := j.Verdict
 	if v.Election != nil {
-		return "it " + j.electionClause()
+		return "it " + j.electionStatement().String()
 	}
 	reason := "every promise was kept"
 	if j.Excused() {
 		reason += ", apart from what the policy allows"
 	}
 	if j.NothingPromised() {
-		reason = "nothing was promised"
-	}
-	if j.PassesDivergent() {
-		reason += ", " + j.butDivergent()
+		reason = "no consistency level was required"
 	}
 	if Untested(v) != "" {
 		reason += "; stale-leader reads were not tested"
@@ -224,7 +202,7 @@ func (j *Judged) endingReason() string {
 		reason += prefixed(": ", strings.Join(names, ", "))
 	}
 	if f := j.decidingAdded(); f != nil {
-		reason = "it " + j.addedClause(f)
+		reason = "it " + j.addedStatement(f).String()
 	} else {
 		reason += prefixed("; ", outageClause(v))
 	}

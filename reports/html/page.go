@@ -45,6 +45,7 @@ type pageView struct {
 	RecordsBehind   string
 	Metadata        reports.MetadataSection
 	PassesBut       string // what a pass has found
+	Trouble         string // the name of the trouble that was run
 	PromiseKept     string // holds, violated or undecided
 	Log             string // what the system's own log adds
 	Facts           []fact
@@ -191,7 +192,9 @@ func (p *pageView) sentence(in Input) {
 	v := in.Verdict
 	j := in.judged()
 	p.Opening = j.Opening()
-	p.Result = reports.Result(j.Final().Answer)
+	if v.Tested != nil && v.Tested.Trouble != nil {
+		p.Trouble = v.Tested.Trouble.Name
+	}
 	p.PromiseKept = string(j.Final().Answer)
 	if reports.ListsRequirements(j.Ruling) {
 		p.RequirementRows = reports.RequirementTable(j.Ruling).Rows()

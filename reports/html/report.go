@@ -36,10 +36,14 @@ type Input struct {
 }
 
 func (in Input) judged() *reports.Judged {
+	j := &reports.Judged{Name: in.Name, Verdict: in.Verdict, Ruling: in.Ruling}
 	if in.Ruling == nil {
-		return reports.ByPromises(in.Name, in.Verdict)
+		j = reports.ByPromises(in.Name, in.Verdict)
 	}
-	return &reports.Judged{Name: in.Name, Verdict: in.Verdict, Ruling: in.Ruling}
+	if in.Info != nil {
+		j.System = in.Info.System
+	}
+	return j
 }
 
 // MaxDrawn is the maximum number of operations in a page. For a longer history, the

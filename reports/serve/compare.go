@@ -73,11 +73,14 @@ var rank = map[checker.Class]int{checker.ClassLinearizable: 0, checker.ClassOrde
 // sentence returns what changed.
 func (v *compareView) sentence() string {
 	a, b := v.Sides[0].Verdict, v.Sides[1].Verdict
-	switch {
-	case a == nil || b == nil:
+	if a == nil || b == nil {
 		return "One of the runs was not checked yet."
-	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b) && resultOf(a).Word != resultOf(b).Word:
-		return fmt.Sprintf("Both runs are judged %s, but the result is %s on the left and %s on the right.", reports.VerdictWord(a), resultOf(a).Word, resultOf(b).Word)
+	}
+	left := resultOf(v.Sides[0].Info.System, a).Word
+	right := resultOf(v.Sides[1].Info.System, b).Word
+	switch {
+	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b) && left != right:
+		return fmt.Sprintf("Both runs are judged %s, but the result is “%s” on the left and “%s” on the right.", reports.VerdictWord(a), left, right)
 	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b):
 		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(a), fateOf(a).Clause())
 	case a.Verdict == b.Verdict:

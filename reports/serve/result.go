@@ -1,31 +1,38 @@
 package serve
 
 import (
-	"strings"
-
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
-// result is the final answer about a run. A run may keep every promise, and yet fail by a flag or a policy.
+// result is the final answer about a run, in the words of every other report. A run may keep every promise, and yet
+// fail by a flag or a policy.
 type result struct {
-	Requirement, Reason string
-	// Word is such as PASS, and Colour the fate whose colour it has.
+	// Word is the label of the headline, such as "PASS, but divergent", and Colour the fate whose colour it has.
 	Word   string
 	Colour fate
+	// Finding, NextStep and Judgement are as in reports.Opening.
+	Finding, NextStep, Judgement string
+	// Caveats says what else the reader must know, such as what was not tested.
+	Caveats string
+	// Trouble is the name of the trouble that was run, or empty.
+	Trouble string
 }
 
-func resultOf(v *checker.Verdict) result {
-	final := v.Final
-	if final == nil { // earlier releases stored none
-		final = new(reports.ByPromises("", v).Final())
+// resultOf returns the result of a run of a system.
+func resultOf(system string, v *checker.Verdict) result {
+	j := reports.ByStoredAnswer("", v)
+	j.System = system
+	opening := j.Opening()
+	r := result{
+		Word: opening.Label, Colour: newFate(true, j.Ruling.Answer),
+		Finding: opening.Finding, NextStep: opening.NextStep, Judgement: opening.Judgement, Caveats: j.Caveats(),
 	}
-	r := result{final.Requirement, strings.TrimSuffix(final.Reason, "."), reports.Result(final.Answer), newFate(true, final.Answer)}
-	if final.Answer == checker.Holds && reports.Finding(v) != "" {
+	if j.PassesBut() != "" {
 		r.Colour = keptWithFinding
 	}
-	if e := v.Incident; e != nil && e.Divergence.IsTold() && final.Answer == checker.Holds {
-		r.Reason = e.Divergence.Summary
+	if v.Tested != nil && v.Tested.Trouble != nil {
+		r.Trouble = v.Tested.Trouble.Name
 	}
 	return r
 }

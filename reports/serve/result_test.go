@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -18,7 +19,7 @@ func TestAPassWithAFindingIsNotGreen(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := resultOf(v); got.Word != "PASS" || got.Colour != want {
+		if got := resultOf("", v); !strings.HasPrefix(got.Word, "PASS") || got.Colour != want {
 			t.Errorf("%s: got %s in the colour %s, want PASS in %s", story, got.Word, got.Colour, want)
 		}
 	}

@@ -131,7 +131,7 @@ func (s *store) entry(id string) *entry {
 		if err != nil {
 			e.Err = err.Error()
 		} else {
-			e.Info, e.Verdict = r.Info, summarize(r.Verdict)
+			e.Info, e.Verdict = r.Info, summarize(r.Info.System, r.Verdict)
 		}
 		s.mu.Lock()
 		s.known[id] = e
@@ -168,7 +168,7 @@ func (s *store) busy(id string) bool {
 	return false
 }
 
-func summarize(v *checker.Verdict) *summary {
+func summarize(system string, v *checker.Verdict) *summary {
 	if v == nil {
 		return nil
 	}
@@ -182,7 +182,7 @@ func summarize(v *checker.Verdict) *summary {
 	asked, _ := cmp.Or(v.Tested, &checker.Tested{}).OldLeaderReads()
 	return &summary{
 		Deposed: slices.Compact(deposed), Untested: reports.Untested(v) != "", Asked: asked, Unfinished: v.Unfinished,
-		Result: resultOf(v), Badge: finalBadge(v), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
+		Result: resultOf(system, v), Badge: finalBadge(v), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
 		Measured: v.Measured, LowerBounds: v.LowerBounds, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
 	}
 }

@@ -71,7 +71,7 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 
 // restore is like conclude for a stored verdict whose final answer stands.
 func (r *Result) restore() {
-	r.Ruling = rulingIn(r.Verdict)
+	r.Ruling = reports.ByStoredAnswer(r.Subject.Name, r.Verdict).Ruling
 	r.addSubject()
 	if len(r.Subject.Doubts) > 0 {
 		withhold(r.Ruling, withoutDoubts, r.Verdict, r.Subject.Doubts)

@@ -1,0 +1,64 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// suggestLowerPromise explains a failure that users do not expect. Flags such as --max-staleness add to the promises
+// and do not replace them, so a history can keep the user's limit of 2 s and still fail for not being linearizable.
+// It names a flag only if this very history would pass with it.
+func (h *headline) suggestLowerPromise() {
+	v := h.Verdict
+	if h.answer() != checker.Violated || v.Election != nil || len(v.Doubts) > 0 {
+		return
+	}
+	var held, broken []string
+	for _, f := range h.Ruling.Findings {
+		isDefault := f.From == policy.Promise
+		switch {
+		case isDefault && f.Level != "" && f.Counts() == checker.Violated:
+			broken = append(broken, string(f.Level))
+		case f.Counts() != checker.Holds:
+			return
+		case !isDefault && f.Level == "":
+			held = append(held, strconv.Quote(f.Asked))
+		}
+	}
+	if len(held) == 0 || len(broken) == 0 {
+		return
+	}
+	held = unique(held)
+	requirements := "requirement"
+	if len(held) > 1 {
+		requirements = "requirements"
+	}
+	h.addNextStep(fmt.Sprintf("Your %s %s held, and only the default promise (%s) failed.", requirements, english.List(held), english.List(unique(broken))))
+	where := ""
+	if h.hasPaths() {
+		where = " on every path"
+	}
+	if h.onlyLags() {
+		h.addNextStep(fmt.Sprintf("Add --require %s to allow stale reads%s.", checker.OrderedLag, where))
+	} else {
+		h.addNextStep(fmt.Sprintf("Add --require %s to drop the promise%s.", checker.None, where))
+	}
+}
+
+// onlyLags reports whether all reads keep ordered lag, on each path and together, and also by the system's own log.
+func (j *Judged) onlyLags() bool {
+	v := j.Verdict
+	if j.Final().Class != checker.ClassOrderedLag || breaksStrongerLevel(v) {
+		return false
+	}
+	paths := Paths(v)
+	if v.WithLog != nil && v.WithLog.Judgement != nil {
+		paths = append(paths, Paths(v.WithLog.Judgement)...)
+	}
+	return !slices.ContainsFunc(paths, func(p PathVerdict) bool { return p.Verdict.Levels[checker.OrderedLag] != checker.Holds })
+}

@@ -1,0 +1,83 @@
+package reports
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// This file names the trouble of a run, and explains a run whose faults did not trigger it.
+
+// troubleOf returns the trouble that was run, or nil.
+func troubleOf(v *checker.Verdict) *checker.TestedTrouble {
+	if v == nil || v.Tested == nil {
+		return nil
+	}
+	return v.Tested.Trouble
+}
+
+// troubleNote follows the name of a run. It is empty if the run had no trouble.
+func troubleNote(v *checker.Verdict) string {
+	if trouble := troubleOf(v); trouble != nil {
+		return " (trouble " + trouble.Name + ")"
+	}
+	return ""
+}
+
+func (j *Judged) nameWithTrouble() string { return j.Name + troubleNote(j.Verdict) }
+
+// missedTrouble returns the trouble of a run if its faults did not hit at the right moment, or else nil.
+func missedTrouble(v *checker.Verdict) *checker.TestedTrouble {
+	if trouble := troubleOf(v); trouble != nil && !trouble.MomentCame {
+		return trouble
+	}
+	return nil
+}
+
+// isMissedTroubleTheFinding reports whether a run missed its trouble, and has nothing more important to report.
+func (j *Judged) isMissedTroubleTheFinding() bool {
+	switch {
+	case missedTrouble(j.Verdict) == nil, j.isUndecidedAfterCrash():
+		return false
+	case j.answer() == checker.Holds:
+		return j.PassesBut() == butUntested
+	case j.decidingAdded() != nil:
+		return j.decidedBy(checker.AboutUntested)
+	}
+	doubt := j.firstDoubt()
+	return doubt != nil && doubt.Code == checker.CodeMomentMissed
+}
+
+// explainMissedTrouble adds to the headline that a run did not trigger its trouble, and what to do about it.
+func (h *headline) explainMissedTrouble() {
+	v := h.Verdict
+	switch {
+	case missedTrouble(v) == nil:
+	case h.isMissedTroubleTheFinding():
+		h.said.finding = missedTroubleClause(v)
+		h.addNextStep(missedTroubleAdvice(v))
+		if h.answer() == checker.Holds {
+			h.addNextStep(addFlagToFail(failOn(checker.AboutUntested)))
+		}
+	default:
+		h.reserve(missedTroubleSentences(v))
+	}
+}
+
+func missedTroubleClause(v *checker.Verdict) string {
+	return "the faults did not trigger the trouble " + missedTrouble(v).Name
+}
+
+// missedTroubleAdvice says what should have happened, and how to try again. A simulated run has searched for a better
+// seed, and its text names one. On real nodes, where the miss is a doubt, the timing is a matter of luck.
+func missedTroubleAdvice(v *checker.Verdict) string {
+	advice := asSentence(missedTrouble(v).Text)
+	if slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeMomentMissed }) {
+		advice += " That takes lucky timing, so run it again with another --seed."
+	}
+	return advice
+}
+
+func missedTroubleSentences(v *checker.Verdict) string {
+	return asSentence(missedTroubleClause(v)) + " " + missedTroubleAdvice(v)
+}
