@@ -29,9 +29,9 @@ func (h *headline) forElection() {
 		if h.allowed != "" {
 			h.addNextStep(h.allowed)
 		}
-		h.electionAdvice = h.electionGap()
+		h.laterAdvice = h.electionGap()
 	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader):
-		h.electionAdvice = h.overlapAdvice()
+		h.laterAdvice = h.overlapAdvice()
 	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && v.Levels[checker.None] == checker.Holds:
 		h.addSentence("A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time")
 	}
@@ -47,7 +47,7 @@ func (j *Judged) electionCaveat() string {
 	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
 	switch {
 	case !isLimited && j.needsExcuse():
-		return "That is safe only if each resource checks the token. " + addFlagToFail(failOn(checker.AboutStaleLeader))
+		return "That is safe only if each resource checks the token. " + howToFailOn(checker.AboutStaleLeader)
 	case j.isByWork() && len(v.Episodes) > 0:
 		return "It was judged by work alone. That is safe only if works shows all that a leader does."
 	}
@@ -59,7 +59,7 @@ func (j *Judged) electionGap() string {
 	v := j.Verdict
 	var gaps []string
 	if v.WhyUntested() != "" {
-		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+addFlagToFail(failOn(checker.AboutUntested)))
+		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+howToFailOn(checker.AboutUntested))
 	}
 	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {
 		gaps = append(gaps, "The waiting instances were not tested: none took over after its own lease had expired. The fault expire-standbys tests that.")

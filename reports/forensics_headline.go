@@ -81,9 +81,9 @@ func conditionsOnLogs(r *forensics.Report, final checker.Final) (clauses []strin
 		}
 	}
 	if logsPassBut(r, final.Answer) == butDivergent {
-		clauses = append(clauses, "nothing that was required forbids a divergence. "+addFlagToFail(failOn(checker.AboutDivergence)))
+		clauses = append(clauses, "nothing that was required forbids a divergence. "+howToFailOn(checker.AboutDivergence))
 	}
-	toFail := ". " + addFlagToFail(failOn(checker.AboutStaleLeader))
+	toFail := ". " + howToFailOn(checker.AboutStaleLeader)
 	switch {
 	case final.Answer == checker.Undecided && r.Verdict == forensics.Undecided && r.Counts[forensics.StaleLeader] > 0:
 		clauses = append(clauses, "a stale leader may hold other data, which these files do not show"+toFail)

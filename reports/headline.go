@@ -81,8 +81,8 @@ type headline struct {
 	said  statement
 	// nextSteps, reservations and more hold whole sentences.
 	nextSteps, reservations, more []string
-	// allowed and untested are as in Opening. electionAdvice is too long for nextSteps, and follows the story.
-	allowed, untested, electionAdvice string
+	// allowed and untested are as in Opening. laterAdvice is too long or too minor for nextSteps, and follows the story.
+	allowed, untested, laterAdvice string
 	// brief leaves out the reason if the incident tells it.
 	brief bool
 }
@@ -97,10 +97,10 @@ func (h *headline) opening() Opening {
 		Sentence:  "It " + sentenceEnd(h.said.String()),
 		More:      strings.Join(h.more, " "),
 		Incident:  h.Incident(),
-		Allowed:   joinSentences(h.allowed, h.electionAdvice),
+		Allowed:   joinSentences(h.allowed, h.laterAdvice),
 		Untested:  h.untested,
 		Assumed:   assumedText(h.final),
-		Afterword: joinSentences(h.electionAdvice, h.untested),
+		Afterword: joinSentences(h.laterAdvice, h.untested),
 	}
 	for _, sentence := range h.reservations {
 		o.reservations += strings.ReplaceAll(sentence, "\n", " ") + "\n"

@@ -30,12 +30,12 @@ var kafkaBehaviour = knownBehaviour{
 var knownBehaviours = map[string]knownBehaviour{
 	"zookeeper": {
 		product:          "ZooKeeper",
-		staleLeaderPaths: []string{"sync", "get"},
+		staleLeaderPaths: []string{"sync", "get", "watch"},
 		staleLeaderFix:   "For a fresh read, do a write or a version check before the get, since sync asks no quorum. Test that with --read check.",
 	},
 	"etcd": {
 		product:          "etcd",
-		staleLeaderPaths: []string{"serializable", "any"},
+		staleLeaderPaths: []string{"serializable", "any", "watch"},
 		staleLeaderFix:   "For a fresh read, use linearizable reads instead of serializable ones. Test that with --read linearizable.",
 	},
 	"redis": {
@@ -51,7 +51,7 @@ var knownBehaviours = map[string]knownBehaviour{
 	},
 	"nats": {
 		product:          "NATS",
-		staleLeaderPaths: []string{"leader", "get"},
+		staleLeaderPaths: []string{"leader", "get", "watch"},
 		staleLeaderFix:   "Let clients remember the highest revision and refuse older ones, and write with the revision that was read (Update).",
 	},
 	"kafka":       kafkaBehaviour,

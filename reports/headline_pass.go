@@ -56,11 +56,10 @@ func resultLabel(answer checker.Answer, but string) string {
 // labelColor returns the colour of a label. Only a plain pass is green.
 func labelColor(label string) string { return cmp.Or(wordColor(label), yellow) }
 
-// addFlagToFail returns the sentence that names the flag with which the finding of a pass is a failure.
-func addFlagToFail(flag string) string { return "Add " + flag + " to fail on this." }
-
-// failOn returns the flag that fails on a condition.
-func failOn(condition checker.About) string { return "--fail-on " + string(condition) }
+// howToFailOn returns the sentence that names the flag with which the finding of a pass is a failure.
+func howToFailOn(condition checker.About) string {
+	return "Add --fail-on " + string(condition) + " to fail on this."
+}
 
 // forPass makes the headline of a history that keeps what is required.
 func (h *headline) forPass() {
@@ -70,20 +69,24 @@ func (h *headline) forPass() {
 	switch found := h.findingClause(); {
 	case v.Metadata.Differs():
 		h.reserve(v.LostText())
-		h.passWithFinding(", and passes because nothing required the metadata to agree", v.Metadata.Finding(), failOn(checker.AboutDivergence))
-	case found != "" && h.PassesBut() != butUntested:
-		h.passWithFinding(h.whyAllowedClause(), found, h.failingFlag())
-	default:
+		h.passWithFinding(", and passes because nothing required the metadata to agree", v.Metadata.Finding(), checker.AboutDivergence)
+	case found == "" || h.PassesBut() == butUntested:
 		h.said = h.statement()
 		h.reserve(cmp.Or(untestedClause(v), singleFailoverClause(v)))
+	case h.PassesBut() == "": // mere lag is what most healthy systems show
+		h.said = h.finalStatement(h.whyAllowedClause(), found)
+		h.laterAdvice = "To fail on stale reads, add --require " + string(checker.Linearizable) + "."
+		h.untested = Untested(v)
+	default:
+		h.passWithFinding(h.whyAllowedClause(), found, h.failingCondition())
 	}
 }
 
 // passWithFinding makes the headline of a history in which something went wrong that nothing forbids.
-func (h *headline) passWithFinding(whyAllowed, finding, failingFlag string) {
+func (h *headline) passWithFinding(whyAllowed, finding string, condition checker.About) {
 	h.said = h.finalStatement(whyAllowed, finding)
-	h.addNextStep(addFlagToFail(failingFlag))
-	h.allowed = "It " + sentenceEnd(h.said.judgement()) + " " + addFlagToFail(failingFlag)
+	h.addNextStep(howToFailOn(condition))
+	h.allowed = "It " + sentenceEnd(h.said.judgement()) + " " + howToFailOn(condition)
 	h.untested = Untested(h.Verdict)
 }
 
@@ -180,19 +183,16 @@ func (j *Judged) divergentPath() (found *PathAnswer) {
 	return found
 }
 
-// failingFlag returns the flag that makes the finding of a pass a failure. It names no other condition: a healthy
-// Kafka, for example, never diverges but does have stale leaders.
-func (h *headline) failingFlag() string {
-	v := h.Verdict
+// failingCondition returns the condition of --fail-on that fails on the finding of a pass. The headline names no other:
+// a healthy Kafka, for example, never loses writes but does have stale leaders.
+func (h *headline) failingCondition() checker.About {
 	switch {
-	case v.JudgeLoss().Status == checker.LossProven && !h.onlyCachesLack():
-		return failOn(checker.AboutLostWrites)
-	case h.final.Class == checker.ClassDivergent:
-		return failOn(checker.AboutDivergence)
-	case HadDeposedLeader(v):
-		return failOn(checker.AboutStaleLeader)
+	case h.Verdict.JudgeLoss().Status == checker.LossProven && !h.onlyCachesLack():
+		return checker.AboutLostWrites
+	case h.PassesBut() == butStaleLeader:
+		return checker.AboutStaleLeader
 	}
-	return "--require " + string(checker.Linearizable)
+	return checker.AboutDivergence
 }
 
 // reservationsOfPass returns what the user must know about a pass, the gravest first.

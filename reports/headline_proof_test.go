@@ -21,9 +21,8 @@ func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 		}
 		text := briefText(t, v)
 		headline, rest, _ := strings.Cut(text, "\n\n")
-		headline = strings.Join(strings.Fields(headline), " ")
-		_, found, _ := strings.Cut(strings.TrimSuffix(headline, "."), "breaks its promise (linearizable): ")
-		if strings.Count(headline, ": ") > 2 || strings.Contains(headline, ";") {
+		found := ByPromises("", v).Opening().Finding
+		if strings.Count(found, ": ") > 1 || strings.Contains(headline, ";") {
 			t.Fatalf("seed %d: the headline is no plain sentence:\n%s", seed, text)
 		}
 		if !breaksStrongerLevel(v) {
@@ -48,13 +47,13 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 		}
 		passes++
 		text := briefText(t, v)
-		headline, rest, _ := strings.Cut(text, "\n\n")
-		_, found, _ := strings.Cut(strings.Join(strings.Fields(headline), " "), " is divergent, but nothing was required that forbids it: ")
+		_, rest, _ := strings.Cut(text, "\n\n")
+		found := ByPromises("", v).Opening().Finding
 		if found == "" || strings.Contains(found, ":") || !strings.Contains(rest, "\n"+titleOfProof(v, found)) || !strings.Contains(rest, "levels  weakest broken: ") {
 			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
 		}
 		isOfIsolation := func(a checker.Anomaly) bool { return a.Kind.Breaks(checker.Serializable) }
-		if found == titleInSentence(checker.KindFork)+"." && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
+		if found == titleInSentence(checker.KindFork) && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
 			t.Fatalf("seed %d: want an anomaly of isolation as the proof:\n%s", seed, text)
 		}
 	}

@@ -87,7 +87,7 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 	}
 }
 
-func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
+func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 	const (
 		fresh   = "1: a invoke write x 1; 1: a ok write x 1; 2: a invoke read x nil; 2: a ok read x 1"
 		regress = fresh + "; 1: a invoke write x 2; 1: a ok write x 2; 2: a invoke read x nil; 2: a ok read x 2; 2: a invoke read x nil; 2: a ok read x 1"
@@ -107,28 +107,29 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 			v.Outages = []checker.Outage{{Of: checker.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []checker.OutageFault{fault}}}
 		}
 	}
-	const passes = "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."
+	const passes = "PASS: every read saw the newest acknowledged write.\nrun is linearizable and keeps its promise."
+	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this.\n"
 	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
 		change func(*checker.Verdict)
 		want   string
 	}{
-		{fresh, nil, "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
+		{fresh, nil, passes},
 		{"a leads; " + fresh, nil, passes + "\n  - Stale-leader reads were not tested: the leader never changed."},
 		{fresh, func(v *checker.Verdict) { v.Warn(checker.CodePowerLossMild, "spared") },
 			passes + "\n  - The loss of unsynced data was not fully tested."},
 		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
 		{fresh, outage(checker.MajorityNo, 7000), withOutage},
-		{fresh, outage(checker.MajorityNo, 24000), "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
-		{regress, unpromised, "PASS: run is divergent, but nothing was required: a went back from x = 2 to 1."},
-		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run is divergent, which the policy allows: a went back from x = 2 to 1."},
-		{regress, nil, "FAIL: run is divergent and breaks its promise (linearizable): a went back from x = 2 to 1."},
-		{regress, crash, "FAIL: run is divergent and breaks its promise (linearizable): a went back from x = 2 to 1.\n  - a ended by itself."},
-		{fresh, crash, "UNDECIDED: run had a crash: a ended by itself."},
-		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: run is undecided: no fault took effect."},
+		{fresh, outage(checker.MajorityNo, 24000), passes},
+		{regress, unpromised, divergent + "run is divergent, and passes because no consistency level was required."},
+		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, divergent + "run is divergent, and passes only because the policy allows these anomalies."},
+		{regress, nil, "FAIL: a went back from x = 2 to 1.\nrun is divergent and breaks its promise (linearizable)."},
+		{regress, crash, "FAIL: a went back from x = 2 to 1.\nrun is divergent and breaks its promise (linearizable).\n  - a ended by itself."},
+		{fresh, crash, "UNDECIDED: a ended by itself.\nrun had a crash."},
+		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect.\nrun is undecided."},
 		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
-			"FAIL: run breaks the limit of 1ms on outages: no write, or no read, succeeded for 100 ms."},
+			"FAIL: no write, or no read, succeeded for 100 ms.\nrun breaks the limit of 1ms on outages."},
 	} {
 		v := judgedSteps(t, test.steps)
 		if test.change != nil {

@@ -57,7 +57,7 @@ func (h *headline) explainMissedTrouble() {
 		h.said.finding = missedTroubleClause(v)
 		h.addNextStep(missedTroubleAdvice(v))
 		if h.answer() == checker.Holds {
-			h.addNextStep(addFlagToFail(failOn(checker.AboutUntested)))
+			h.addNextStep(howToFailOn(checker.AboutUntested))
 		}
 	default:
 		h.reserve(missedTroubleSentences(v))

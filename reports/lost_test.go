@@ -18,7 +18,7 @@ func TestAPassLeadsWithLostWrites(t *testing.T) {
 	if err := Text(&b, "run", v, TextOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"PASS: run is divergent, but nothing was required that forbids it: 1 of 9 acknowledged writes is lost", "lost writes     1 of 9 acknowledged"} {
+	for _, want := range []string{"PASS, but divergent: 1 of 9 acknowledged writes is lost.\nAdd --fail-on lost-writes to fail on this.", "lost writes     1 of 9 acknowledged"} {
 		if !strings.Contains(strings.ReplaceAll(b.String(), "\n", " "), want) {
 			t.Errorf("it does not say %q:\n%s", want, b.String())
 		}
@@ -40,7 +40,7 @@ func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 		},
 	}
 	var b strings.Builder
-	want := "PASS: run is divergent, but nothing was required that forbids it: watch: two orders.  The promises allow this: path watch promised monotonic-reads. To fail on it, use"
+	want := "PASS, but divergent: watch: two orders. Add --fail-on divergence to fail on this. run is divergent on path watch, which the promise of that path (monotonic-reads) allows."
 	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.HasPrefix(strings.ReplaceAll(b.String(), "\n", " "), want) {
 		t.Errorf("%v; want %q:\n%s", err, want, b.String())
 	}

@@ -83,13 +83,13 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	return p.flush(w)
 }
 
-// listedRemarks returns what follows the finding in a list. A plain pass needs no next step there.
+// listedRemarks returns what follows the finding in a list. No story follows there, so it also says how stale reads were.
 func (j *Judged) listedRemarks(o Opening) []string {
-	nextStep := o.NextStep
-	if o.Label == Result(checker.Holds) {
-		nextStep = ""
+	staleness := ""
+	if final := j.Final(); final.Class == checker.ClassOrderedLag && j.decidingAdded() == nil && o.Finding != final.Reason {
+		staleness = reasonSentence(final.Reason, j.Verdict)
 	}
-	return withoutEmpty(nextStep, j.Caveats())
+	return withoutEmpty(o.NextStep, staleness, j.Caveats())
 }
 
 // listedWord is the class for a list, where it follows the result and must agree with it.

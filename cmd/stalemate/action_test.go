@@ -132,7 +132,7 @@ func TestTheScriptOfPipelines(t *testing.T) {
 		"what was broken":      {"check good.jsonl --require linearizable", 1, "exit-code=1\nanswer=broken\n", "FAIL", true},
 		"what is no input":     {"check missing.jsonl", 254, "exit-code=254\nanswer=usage\n", "ERROR", true},
 		"what is never a word": {"check $(touch${IFS}hacked);touch hacked", 254, "exit-code=254\nanswer=usage\n", "", true},
-		"an experiment file":   {"run own.yaml", 0, "exit-code=0\nanswer=held\n", "## PASS: own", true},
+		"an experiment file":   {"run own.yaml", 0, "exit-code=0\nanswer=held\n", "## PASS: ", true},
 		"a comparison":         {"compare --seeds 1 --load 5s --settle 5s", 0, "exit-code=0\nanswer=held\njunit=stalemate-reports/junit.xml\n", "every promise held", true},
 		"another command":      {"version", 0, "exit-code=0\nanswer=held\n", "", false},
 		"nothing":              {"", 2, "", "", false},

@@ -38,7 +38,7 @@ func TestTheFirstWordOnLogsIsTheAnswerInEachFormat(t *testing.T) {
 		"srvr-stale-then-healed --fail-on stale-leader": "FAIL: two leaders",
 		"srvr-emptied":                                  "UNDECIDED: srvr-emptied/zk1.txt went back",
 		"srvr-two-ensembles --fail-on divergence":       "UNDECIDED: more than one leader",
-		"logs-deposed --timeout 1h":                     "PASS: broker 1 was a deposed leader",
+		"logs-deposed --timeout 1h":                     "PASS, but a stale leader: broker 1 was a deposed leader",
 		"logs-deposed --fail-on stale-leader":           "FAIL: broker 1 was a deposed leader",
 		"logs-deposed --fail-on lost-writes":            "UNDECIDED: broker 1 was a deposed leader",
 		"logs-still-leading --fail-on stale-leader":     "FAIL: broker 1 was a deposed leader of orders-0, and still leads",

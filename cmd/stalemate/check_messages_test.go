@@ -20,8 +20,8 @@ func TestCheckSaysWhichPromiseOfAQueueBroke(t *testing.T) {
 {:process 1 :type :ok :f :drain :value [2]}
 `
 	for require, want := range map[string]string{
-		"at-least-once": "breaks its promise (at-least-once): an acknowledged message was lost. An acknowledged message was lost (lost-write)",
-		"at-most-once":  "breaks its promise (at-most-once): a message came twice. A message came twice (duplicate)",
+		"at-least-once": "FAIL: an acknowledged message was lost. standard input is divergent and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
+		"at-most-once":  "FAIL: a message came twice. standard input is divergent and breaks its promise (at-most-once). A message came twice (duplicate)",
 	} {
 		out, code := stalemate(t, history, "check", "-", "--require", require)
 		if text := strings.Join(strings.Fields(out), " "); code != exitViolated || !strings.Contains(text, want) {
@@ -58,7 +58,7 @@ func TestCheckJudgesLogs(t *testing.T) {
 			code    int
 			want    string
 		}{
-			{"exactly-once", exitViolated, "breaks its promise (exactly-once): message "},
+			{"exactly-once", exitViolated, "FAIL: message "},
 			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged and then lost."},
 			{"exactly-once", exitViolated, "An acknowledged message was lost (lost-write)"},
 			{"at-least-once", exitViolated, "to log 3 through b1, acknowledged at 0.001 s at offset 0, and it was never polled, though client 1 read past it"},

@@ -48,7 +48,8 @@ func headlineAgrees(t *testing.T, out string, code int) {
 	t.Helper()
 	headline, _, _ := strings.Cut(out, "\n\n")
 	headline = strings.Join(strings.Fields(headline), " ")
-	result, _, _ := strings.Cut(headline, ":")
+	label, _, _ := strings.Cut(headline, ":")
+	result, _, _ := strings.Cut(label, ", but ")
 	never := map[int][]string{
 		exitHolds:     {"and breaks", "is undecided"},
 		exitViolated:  {"and keeps", "is linearizable", "is undecided and", "only anomalies"},

@@ -32,8 +32,8 @@ type guideScene struct {
 }
 
 const (
-	anyVerdict = `(?m)^(PASS|FAIL): `
-	passes     = `(?m)^PASS: `
+	anyVerdict = `(?m)^(PASS|FAIL)[:,] `
+	passes     = `(?m)^PASS[:,] `
 	fails      = `(?m)^FAIL: `
 	shortHunt  = "--time 15s --shrink-for 0 --repeat 0"
 )

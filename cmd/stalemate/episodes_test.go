@@ -36,7 +36,7 @@ func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
 	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", store)
-	if code != exitHolds || !strings.Contains(out, "but the history is DIVERGENT") {
+	if code != exitHolds || !strings.Contains(out, "PASS, but divergent: ") {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
 	for format, mark := range map[string]string{"html": "PASS, but divergent", "markdown": "PASS, but divergent", "junit": "contradictory read", "sarif": `"warning"`} {

@@ -35,7 +35,7 @@ func TestTheTimeLimitEndsReading(t *testing.T) {
 		{"check - --timeout 300ms", large.String(), ""},
 		{"report - --timeout 50ms", small, ""},
 		{"check small.jsonl --log pipe --timeout 50ms", "", ""},
-		{"check pipe small.jsonl --timeout 500ms", "", "PASS  small.jsonl"}, // each history has the time anew
+		{"check pipe small.jsonl --timeout 500ms", "", "[small.jsonl]"}, // each history has the time anew
 	} {
 		stdin, writer, err := os.Pipe()
 		if err != nil {

@@ -311,7 +311,7 @@ func leavePage(c *cobra.Command, r *reported, quiet bool) {
 }
 
 // close writes the end of the text on a run: where the report is, and which command to type next.
-// It repeats the result after a long text, and for a pass that hides a divergence.
+// It repeats the result after a long text, and for a pass with a finding, such as a divergence.
 func (r *reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
 	next := serve
 	if r.Answer() != checker.Holds && style.Brief {
@@ -323,7 +323,7 @@ func (r *reported) close(out io.Writer, file, serve string, style reports.TextOp
 		next += "\n        " + r.next
 	}
 	fmt.Fprintln(out)
-	if !style.Brief || r.named().PassesDivergent() {
+	if !style.Brief || r.named().PassesBut() != "" {
 		fmt.Fprintln(inert.Raw(out), r.named().Ending(style))
 	}
 	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)

@@ -95,8 +95,8 @@ echo '{"level":"fatal","msg":"entry 7 is missing"}'; echo bye; exit 5
 		code int
 		want string
 	}{
-		{"run x.yaml --time 3s --faults none", exitFailed, "UNDECIDED: store/"},
-		{"check store/latest", exitUndecided, "UNDECIDED: store/"},
+		{"run x.yaml --time 3s --faults none", exitFailed, "UNDECIDED: "},
+		{"check store/latest", exitUndecided, "UNDECIDED: "},
 		{"report store/latest -o - --format json", exitHolds, `"crashes"`},
 		{"report store/latest -o - --format markdown", exitHolds, "## UNDECIDED: "},
 		{"report store/latest -o - --format html", exitHolds, "<title>UNDECIDED: "},

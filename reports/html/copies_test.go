@@ -75,9 +75,9 @@ func TestAVerdictWithoutStoriesStillHasAPicture(t *testing.T) {
 func TestAPassWithAFindingIsNotGreen(t *testing.T) {
 	const start = "default every=1s; a leads; 0: a write x 1; b leads; 0: b write x 2"
 	for story, want := range map[string]string{
-		"1: b read x 2":                `result-holds">PASS<`,
-		"1: a read x 1; a claims":      `result-undecided">PASS, but with a stale leader<`,
-		"1: c read x 2; 1: c read x 1": `result-undecided">PASS, but divergent<`,
+		"1: b read x 2":                `result-holds">PASS:<`,
+		"1: a read x 1; a claims":      `result-undecided">PASS, but a stale leader:<`,
+		"1: c read x 2; 1: c read x 1": `result-undecided">PASS, but divergent:<`,
 	} {
 		in := Input{History: notation.History(t, start, story), Options: checker.Options{Promise: checker.None}}
 		var err error

@@ -1,0 +1,61 @@
+package reports
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
+	const failover = "default every=1s; a leads; 0: a write x 1; start-isolate a; b leads; 0: b write x 2; "
+	deposedOn := func(path string) string { return failover + "1: a read x 1 path=" + path + "; a claims" }
+	lostOn := func(path string) string {
+		return "default every=1s; a leads; 0: a write x 1 version=1; 0: a write x 2 version=2; start-isolate a; b leads; " +
+			"1: b read x 1 version=1 path=" + path + "; 1: b write x 3 version=2; 1: b read x 3 version=2 path=" + path
+	}
+	failOnStaleLeader := policy.Flags{FailOn: []checker.About{checker.AboutStaleLeader}}
+	for _, test := range []struct {
+		name, system, steps string
+		promise             checker.Level
+		flags               policy.Flags
+		faultTraits         histories.Traits
+		wantFix             string // empty if the failure is not known behaviour
+	}{
+		{name: "sync at a deposed leader", system: "zookeeper", steps: deposedOn("sync"), wantFix: "version check"},
+		{name: "a stale leader of a partition", system: "kafka-kraft", steps: deposedOn("fetch"), promise: checker.OrderedLag, flags: failOnStaleLeader, wantFix: "leader epoch"},
+		{name: "a serializable read", system: "etcd", steps: deposedOn("serializable"), promise: checker.OrderedLag, flags: failOnStaleLeader, wantFix: "linearizable reads"},
+		{name: "an old primary", system: "postgres", steps: deposedOn("primary"), wantFix: "fence"},
+		{name: "a write lost in a failover", system: "redis", steps: lostOn("master"), wantFix: "WAIT"},
+
+		{name: "a write lost after a kill", system: "redis", steps: lostOn("master"), faultTraits: histories.Kills},
+		{name: "a lost write", system: "zookeeper", steps: lostOn("sync")},
+		{name: "a divergence beside the deposed leader", system: "zookeeper", steps: deposedOn("sync") + "; 2: c read x 2 path=sync; 2: c read x 1 path=sync"},
+		{name: "a stale follower", system: "zookeeper", steps: failover + "1: c read x 1 path=sync"},
+		{name: "a stale read after a quorum", system: "zookeeper", steps: deposedOn("check")},
+		{name: "another path is stale too", system: "zookeeper", steps: deposedOn("sync") + "; 2: c read x 1 path=check"},
+		{name: "a limit is broken too", system: "zookeeper", steps: deposedOn("sync"), flags: policy.Flags{MaxOverlap: time.Millisecond}},
+		{name: "a linearizable read", system: "etcd", steps: deposedOn("linearizable")},
+		{name: "somebody's own system", system: "shop", steps: deposedOn("sync")},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			h := script.History(t, test.steps)
+			v, err := checker.Check(h, checker.Options{Promise: test.promise})
+			if err != nil {
+				t.Fatal(err)
+			}
+			v.Tested = checker.NewTested(h)
+			v.Tested.Faults[0].Traits |= test.faultTraits
+			j := Judged{System: test.system, Verdict: v, Ruling: (*policy.Policy)(nil).Rule(v, policy.Request{Flags: test.flags})}
+			o := j.Opening()
+			isKnown := strings.Contains(o.Finding, "known behaviour")
+			if o.Label != "FAIL" || isKnown != (test.wantFix != "") || !strings.Contains(o.NextStep, test.wantFix) {
+				t.Errorf("want a failure with the fix %q, got %q", test.wantFix, o.lines("run"))
+			}
+		})
+	}
+}

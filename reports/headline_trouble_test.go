@@ -1,0 +1,35 @@
+package reports
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+func TestEveryReportNamesTheTroubleAndSaysIfItWasMissed(t *testing.T) {
+	const steps = "1: a write x 1; 2: a read x 1"
+	const missed = "the run shows no moment at which an update is lost"
+	for _, test := range []struct {
+		name   string
+		change func(*checker.Verdict)
+		want   []string
+	}{
+		{"triggered", func(v *checker.Verdict) { v.Tested.Trouble.MomentCame = true }, nil},
+		{"missed in the simulator", func(v *checker.Verdict) { v.Warn(checker.CodeMomentMissed, missed) },
+			[]string{"PASS, but untested: the faults did not trigger the trouble lost-push", "Add --fail-on untested to fail on this."}},
+		{"missed on real nodes", func(v *checker.Verdict) { v.Doubt(checker.CodeMomentMissed, missed) },
+			[]string{"UNDECIDED: the faults did not trigger the trouble lost-push", "with another --seed"}},
+	} {
+		v := judgedSteps(t, steps)
+		v.Tested.Trouble = &checker.TestedTrouble{Name: "lost-push", Text: missed}
+		test.change(v)
+		for format, text := range everyReport(t, v) {
+			for _, want := range append(test.want, "(trouble lost-push)") {
+				if !strings.Contains(text, want) {
+					t.Errorf("%s: %s lacks %q: %s", test.name, format, want, text)
+				}
+			}
+		}
+	}
+}
