@@ -307,6 +307,8 @@ func (h *headline) failOrDoubt() {
 	switch {
 	case h.incidentIsReason():
 		h.forIncident()
+	case isViolated && (h.decidedBy(checker.AboutStaleness) || h.decidedBy(checker.AboutP99Staleness)):
+		h.forStalenessLimit()
 	case isViolated && (v.Tested != nil || h.breaksOneOfSeveralPaths()):
 		h.forBrokenPaths()
 	case isViolated && h.breaksItsOnlyLevel():
@@ -326,6 +328,17 @@ func (h *headline) failOrDoubt() {
 		h.reserve(v.Unfinished.String())
 	}
 	h.untested = Untested(v)
+}
+
+// forStalenessLimit makes the headline of a history whose reads were staler than a limit allows.
+func (h *headline) forStalenessLimit() {
+	f := h.Ruling.Deciding(h.Verdict)
+	limit := ""
+	if f.Limit > 0 {
+		limit = " (" + f.Asked + ", from " + f.From + ")"
+	}
+	h.said = h.finalStatement(" and breaks a limit"+limit, "reads"+prefixed(" on path ", f.Path)+" were staler than allowed")
+	h.addSentence(reasonSentence(h.final.Reason, h.Verdict))
 }
 
 // forBrokenPaths makes the headline of a run or of several paths, if no incident shows why a promise is broken.

@@ -106,7 +106,7 @@ func (m *markdown) overview(all []Judged) {
 // subject says what was judged: the system of a run with its trouble or faults, or else the name of a history.
 func subject(j *Judged) string {
 	if j.System == "" {
-		return j.Name
+		return j.nameWithTrouble()
 	}
 	name := j.title()
 	if j.Verdict == nil || j.Verdict.Tested == nil {

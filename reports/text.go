@@ -86,7 +86,7 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 // listedRemarks returns what follows the finding in a list. No story follows there, so it also says how stale reads were.
 func (j *Judged) listedRemarks(o Opening) []string {
 	staleness := ""
-	if final := j.Final(); final.Class == checker.ClassOrderedLag && j.decidingAdded() == nil && o.Finding != final.Reason {
+	if final := j.Final(); final.Class == checker.ClassOrderedLag && j.decidingAdded() == nil && !strings.HasSuffix(final.Reason, o.Finding) {
 		staleness = reasonSentence(final.Reason, j.Verdict)
 	}
 	return withoutEmpty(o.NextStep, staleness, j.Caveats())

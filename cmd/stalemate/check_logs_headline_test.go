@@ -64,7 +64,7 @@ func TestWhatIsSaidOfOtherSavedFiles(t *testing.T) {
 	}{
 		{"check quorum-status.txt", exitFailed, "quorum-status.txt:2, the output of kafka-metadata-quorum is not read; bring server.log"},
 		{"check line-without-time.log", exitFailed, "line-without-time.log:1; bring whole lines"},
-		{"check phantom-sequential.jsonl --require sequential", exitViolated, "(sequential): client 1's view had 9, which nobody wrote."},
+		{"check phantom-sequential.jsonl --require sequential", exitViolated, "FAIL: client 1's view had 9, which nobody wrote."},
 		{"check two-quorums --report json=logs.json", exitUndecided, "bring server.log and controller.log"},
 		{"diff logs.json logs.json", exitUsage, "this is a report on servers' logs"},
 	} {

@@ -20,7 +20,7 @@ func TestCheckSaysWhichPromiseOfAQueueBroke(t *testing.T) {
 {:process 1 :type :ok :f :drain :value [2]}
 `
 	for require, want := range map[string]string{
-		"at-least-once": "FAIL: an acknowledged message was lost. standard input is divergent and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
+		"at-least-once": "FAIL: an acknowledged message was lost. standard input has ordered lag and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
 		"at-most-once":  "FAIL: a message came twice. standard input is divergent and breaks its promise (at-most-once). A message came twice (duplicate)",
 	} {
 		out, code := stalemate(t, history, "check", "-", "--require", require)

@@ -245,7 +245,7 @@ func TestAVerdictThatCannotBeWrittenIsNoPass(t *testing.T) {
 		}
 		for _, args := range [][]string{{"check", run.Dir}, {"check", run.Dir, run.Dir}} {
 			out, code := stalemate(t, "", args...)
-			if code != want || !strings.Contains(out, "ordered lag") || !strings.Contains(out, "the verdict could not be written") {
+			if code != want || !strings.Contains(out, "served stale reads") || !strings.Contains(out, "the verdict could not be written") {
 				t.Errorf("%s, %d times: exit code %d, want %d and the verdict:\n%s", promise, len(args)-1, code, want, out)
 			}
 		}

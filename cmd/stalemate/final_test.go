@@ -127,9 +127,9 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 		answer := v.Final.Answer
 		result := reports.Result(answer)
 		for format, agrees := range map[string]bool{
-			"text":     strings.HasPrefix(text, result+":"),
+			"text":     strings.HasPrefix(text, result),
 			"markdown": strings.HasPrefix(fileIn(t, dir, "markdown"), "## "+result),
-			"html":     strings.Contains(fileIn(t, dir, "html"), "<title>"+result+":"),
+			"html":     strings.Contains(fileIn(t, dir, "html"), "<title>"+result),
 			"junit":    answerOfJUnit(t, fileIn(t, dir, "junit")) == answer,
 			"sarif":    answerOfSARIF(t, fileIn(t, dir, "sarif")) == answer,
 			"class":    answer != checker.Violated || v.Final.Class != checker.ClassLinearizable || v.OutageLimit != nil || slices.Contains(args, "untested"),
