@@ -19,7 +19,7 @@ func withLogText(v *checker.Verdict) string {
 	said := "the same verdict"
 	if differs(v) {
 		logged := ByPromises("", w.Judgement).statement()
-		said = logged.class + logged.rest
+		said = logged.class + logged.rest + prefixed(": ", logged.finding)
 	}
 	if len(w.Anomalies) > 0 {
 		said = "BROKEN: the log contradicts what clients were told; apart from that, " + said

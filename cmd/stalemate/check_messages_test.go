@@ -21,7 +21,7 @@ func TestCheckSaysWhichPromiseOfAQueueBroke(t *testing.T) {
 `
 	for require, want := range map[string]string{
 		"at-least-once": "FAIL: an acknowledged message was lost. standard input has ordered lag and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
-		"at-most-once":  "FAIL: a message came twice. standard input is divergent and breaks its promise (at-most-once). A message came twice (duplicate)",
+		"at-most-once":  "FAIL: a message came twice. standard input has ordered lag and breaks its promise (at-most-once). A message came twice (duplicate)",
 	} {
 		out, code := stalemate(t, history, "check", "-", "--require", require)
 		if text := strings.Join(strings.Fields(out), " "); code != exitViolated || !strings.Contains(text, want) {
