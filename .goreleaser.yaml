@@ -18,12 +18,8 @@ archives:
       - goos: windows
         formats: [zip]
     files:
-      - LICENSE
-      - README.md
-      - CHANGELOG.md
-      - UPGRADING.md
-      # The manual, at the paths by which help and messages name its pages.
-      - docs
+      # make/release.mk lists what is in the manual, which includes the licence.
+      - {src: bin/manual, dst: .}
       - src: bin/completions/*
         dst: completions
         strip_parent: true
@@ -40,10 +36,7 @@ nfpms:
     contents:
       - src: LICENSE
         dst: /usr/share/doc/stalemate/copyright
-      - {src: docs, dst: /usr/share/doc/stalemate/docs, type: tree}
-      - {src: README.md, dst: /usr/share/doc/stalemate/README.md}
-      - {src: CHANGELOG.md, dst: /usr/share/doc/stalemate/CHANGELOG.md}
-      - {src: UPGRADING.md, dst: /usr/share/doc/stalemate/UPGRADING.md}
+      - {src: bin/manual, dst: /usr/share/doc/stalemate, type: tree}
       - src: bin/completions/stalemate.bash
         dst: /usr/share/bash-completion/completions/stalemate
       - src: bin/completions/stalemate.fish

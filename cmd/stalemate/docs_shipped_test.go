@@ -1,51 +1,122 @@
 package main
 
 import (
+	"os"
+	"path"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
 )
+
+// shippedPaths lists the files and folders that releases contain besides the program.
+type shippedPaths []string
+
+// readShippedPaths returns what "make manual" copies to bin/manual, from where releases take it.
+func readShippedPaths(t *testing.T) shippedPaths {
+	t.Helper()
+	list := regexp.MustCompile(`(?m)^MANUAL := (.+)$`).FindStringSubmatch(makefiles(t))
+	if list == nil {
+		t.Fatal("no makefile sets MANUAL")
+	}
+	return strings.Fields(list[1])
+}
+
+// contain reports whether a file or folder of the repository is in a release.
+func (paths shippedPaths) contain(file string) bool {
+	if _, err := os.Stat(filepath.Join(root, file)); err != nil {
+		return false
+	}
+	return slices.ContainsFunc(paths, func(shipped string) bool {
+		return file == shipped || strings.HasPrefix(file, shipped+"/")
+	})
+}
+
+func TestReleasesContainTheManual(t *testing.T) {
+	t.Parallel()
+	config := fileIn(t, root, ".goreleaser.yaml")
+	for kind, entry := range map[string]string{
+		"archives": "- {src: bin/manual, dst: .}",
+		"packages": "- {src: bin/manual, dst: /usr/share/doc/stalemate, type: tree}",
+	} {
+		if !strings.Contains(config, entry) {
+			t.Errorf("the %s in .goreleaser.yaml lack the entry %q", kind, entry)
+		}
+	}
+	shipped := readShippedPaths(t)
+	for _, file := range shipped {
+		if !shipped.contain(file) {
+			t.Errorf("MANUAL in make/release.mk lists %s, which does not exist", file)
+		}
+	}
+}
 
 // Whoever installs a release has no clone in which to look a page up.
 func TestReleasesContainThePagesThatHelpNames(t *testing.T) {
 	t.Parallel()
-	var release struct {
-		Archives []struct{ Files []yaml.Node } // each is a path, or a mapping that moves files
-		Packages []struct {
-			Contents []struct{ Src, Dst string }
-		} `yaml:"nfpms"`
-	}
-	if err := yaml.Unmarshal([]byte(fileIn(t, root, ".goreleaser.yaml")), &release); err != nil {
-		t.Fatal(err)
-	}
-	archived, packaged := map[string]bool{}, map[string]bool{}
-	for _, file := range release.Archives[0].Files {
-		archived[file.Value] = true
-	}
-	for _, file := range release.Packages[0].Contents {
-		packaged[file.Src] = file.Dst == "/usr/share/doc/stalemate/"+file.Src
-	}
-
+	shipped := readShippedPaths(t)
 	pageName := regexp.MustCompile(`\w+/[\w/-]+\.md\b`)
-	named := map[string]bool{}
+	named := 0
 	walk(newRoot(), func(c *cobra.Command) {
 		for _, page := range pageName.FindAllString(c.Long+"\n"+c.Flags().FlagUsages(), -1) {
-			named[page] = true
+			named++
+			if !shipped.contain(page) {
+				t.Errorf("the help of %s names %s, which releases lack", c.CommandPath(), page)
+			}
 		}
 	})
-	if len(named) == 0 {
+	if named == 0 {
 		t.Fatal("help names no page")
 	}
-	for page := range named {
-		folder, _, _ := strings.Cut(page, "/")
-		if !archived[page] && !archived[folder] {
-			t.Errorf("help names %s, which the archives in .goreleaser.yaml lack", page)
+}
+
+// Pages are shipped whole, so TestLinksInDocumentsLeadSomewhere has checked the anchors of these links.
+func TestReleasesContainWhatTheirPagesLinkTo(t *testing.T) {
+	t.Parallel()
+	shipped := readShippedPaths(t)
+	links := 0
+	for _, d := range documents(t) {
+		if !shipped.contain(d.path) {
+			continue
 		}
-		if !packaged[page] && !packaged[folder] {
-			t.Errorf("help names %s, which the packages in .goreleaser.yaml lack", page)
+		for _, m := range link.FindAllStringSubmatch(d.text, -1) {
+			file, _, _ := strings.Cut(m[1], "#")
+			if file == "" || strings.Contains(file, "://") {
+				continue
+			}
+			links++
+			if !shipped.contain(path.Join(path.Dir(d.path), file)) {
+				t.Errorf("%s: the link %s is dead in a release; name the file without a link, or add it to MANUAL in make/release.mk", d.path, m[1])
+			}
 		}
+	}
+	if links == 0 {
+		t.Fatal("no shipped page has a link")
+	}
+}
+
+func TestReleasesContainTheExamplesThatCommandsUse(t *testing.T) {
+	t.Parallel()
+	shipped := readShippedPaths(t)
+	used := 0
+	for _, d := range documents(t) {
+		for _, line := range d.lines {
+			for word := range strings.FieldsSeq(line) {
+				if !strings.HasPrefix(word, "examples/") || path.Ext(word) == "" {
+					continue
+				}
+				used++
+				file := strings.TrimRight(word, ".,:")
+				if !shipped.contain(file) {
+					t.Errorf("%s: %q uses %s, which releases lack", d.path, line, file)
+				}
+			}
+		}
+	}
+	if used == 0 {
+		t.Fatal("no command uses an example")
 	}
 }
