@@ -101,15 +101,13 @@ func TestReleasesContainWhatTheirPagesLinkTo(t *testing.T) {
 func TestReleasesContainTheExamplesThatCommandsUse(t *testing.T) {
 	t.Parallel()
 	shipped := readShippedPaths(t)
+	exampleFile := regexp.MustCompile(`(?:^|\s)(examples/[\w/-]+\.\w+)`)
 	used := 0
 	for _, d := range documents(t) {
 		for _, line := range d.lines {
-			for word := range strings.FieldsSeq(line) {
-				if !strings.HasPrefix(word, "examples/") || path.Ext(word) == "" {
-					continue
-				}
+			for _, m := range exampleFile.FindAllStringSubmatch(line, -1) {
 				used++
-				file := strings.TrimRight(word, ".,:")
+				file := m[1]
 				if !shipped.contain(file) {
 					t.Errorf("%s: %q uses %s, which releases lack", d.path, line, file)
 				}
