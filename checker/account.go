@@ -10,8 +10,8 @@ import (
 )
 
 // accountOf returns who acted as leader when in a history of the model. o gives the initial values.
-func (m Model) accountOf(h *histories.History, o *Options) *leaders.Account {
-	return leaders.NewAccount(h, m.rolesIn(h), o.indexOf(h, m), m.described().leaders)
+func (m Model) accountOf(h *histories.History, o *Options) *leaders.Timeline {
+	return leaders.NewTimeline(h, m.rolesIn(h), o.indexOf(h, m), m.described().leaders)
 }
 
 // sharedAccount keeps the account of a history, so that its episodes and its failovers need only one.
@@ -19,11 +19,11 @@ type sharedAccount struct {
 	mu      sync.Mutex
 	h       *histories.History
 	model   Model
-	account *leaders.Account
+	account *leaders.Timeline
 }
 
 // accountOf is like Model.accountOf.
-func (o *Options) accountOf(h *histories.History, m Model) *leaders.Account {
+func (o *Options) accountOf(h *histories.History, m Model) *leaders.Timeline {
 	s := o.account
 	if s == nil || h != s.h {
 		return m.accountOf(h, o)
@@ -53,10 +53,10 @@ func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMea
 	stale = slices.Clip(stale)
 	for i := range int32(len(ops)) {
 		read := &ops[i]
-		if isListed[i] || (path != order.EveryPath && read.Path != path) || (isMeasured && !account.MayBeStaleByOtherPath(read)) {
+		if isListed[i] || (path != order.EveryPath && read.Path != path) || (isMeasured && !account.FirstReads.MayBeStaleByOtherPath(read)) {
 			continue
 		}
-		if missed := values.FirstMissed(read); missed != nil && missed.Precedes(read) && !account.Blame(read, missed).IsCleared() {
+		if missed := values.FirstMissed(read); missed != nil && missed.Precedes(read) && !account.Blamer.Blame(read, missed).IsCleared() {
 			stale = append(stale, order.NewStaleRead(c.h, read, missed))
 		}
 	}

@@ -98,7 +98,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	c.withIgnoredVersions = withIgnoredVersions
 	c.clients = recorded.ClientOrderOf(h)
 	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.leaders) })
-	c.account = sync.OnceValue(func() *leaders.Account { return o.accountOf(given, Model{d}) })
+	c.account = sync.OnceValue(func() *leaders.Timeline { return o.accountOf(given, Model{d}) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}
@@ -219,7 +219,7 @@ type check struct {
 	options *Options
 	faults  []recorded.Fault
 	scopes  func() *leaders.Scopes
-	account func() *leaders.Account
+	account func() *leaders.Timeline
 	// clients is about the whole history. Its indexes do not fit a part.
 	clients recorded.ClientOrder
 	// versions reports whether the system returned any.

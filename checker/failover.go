@@ -71,8 +71,8 @@ func (f *Failover) forConditions() leaders.Failover {
 }
 
 // setFailovers adds the failovers of a history with times, in order. v has its episodes.
-func (v *Verdict) setFailovers(h *histories.History, d *descriptor, account *leaders.Account) {
-	if !account.NamesLeaders() {
+func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *leaders.Timeline) {
+	if !timeline.NamesLeaders() {
 		return
 	}
 	var measured []bool
@@ -88,9 +88,9 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, account *lea
 			wrong[int32(e.LastEvent)] = leaders.WrongReads{}
 		}
 	}
-	overlaps := account.MeasureOverlaps(wrong)
-	unmeasured, cleared := account.Unmeasured(measured)
-	v.MissingLeader = account.MissingLeader()
+	overlaps := timeline.Failovers.MeasureOverlaps(wrong)
+	unmeasured, cleared := timeline.OpenReads.FindUnmeasured(measured)
+	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
 	v.Failovers = nil
 	for _, f := range overlaps.Failovers {
@@ -98,7 +98,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, account *lea
 	}
 	v.LeaderBasis = &LeaderBasis{
 		Cleared: v.leaderBasis().Cleared | cleared, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
-		Unmeasured: unmeasured, UnknownNodes: account.HasUnknownNodes(),
+		Unmeasured: unmeasured, UnknownNodes: timeline.HasUnknownNodes(),
 	}
 }
 

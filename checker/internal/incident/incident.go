@@ -28,7 +28,7 @@ type Cluster struct {
 	Faults  []recorded.Fault
 	Roles   *recorded.Roles
 	// Account returns the account of the whole history, also if History has only some of its paths.
-	Account func() *leaders.Account
+	Account func() *leaders.Timeline
 	// ValuesAreLeaders is set for the model Leadership, and OfRegisters if each read returns the value of one key.
 	ValuesAreLeaders, OfRegisters bool
 	// HasVersions is set if the system returned any.

@@ -63,7 +63,7 @@ type nodeAndPath struct{ node, path string }
 // grouping puts the wrong reads of a history into periods.
 type grouping struct {
 	*Cluster
-	account  *leaders.Account
+	account  *leaders.Timeline
 	stranded *strandedFinder // nil unless the history is one of registers
 	open     map[periodKey]*Period
 	periods  []*Period
@@ -81,7 +81,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		g.stranded = newStrandedFinder(c.History, a, c.stories, c.HasVersions)
 	}
 	for _, r := range reads {
-		b := a.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
+		b := a.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
 		// MissingTakeover may mean only that another node knew more than the leader. Stranded writes explain that too.
 		mayBeDeposed := !b.IsCleared() && b.Doubt.Missing != leaders.MissingTakeover
 		if mayBeDeposed || !g.addStranded(r, b) {
@@ -106,7 +106,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		p.staysWrong = lastUnrecovered[nodeAndPath{p.Node, p.Path}] >= p.FirstEvent
 		p.classify()
 		if p.lastOpen != nil {
-			p.Open = a.Describe(p.lastOpen, p.doubt)
+			p.Open = a.OpenReads.Describe(p.lastOpen, p.doubt)
 		}
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
@@ -186,13 +186,13 @@ func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
 		if lost != nil {
 			p.takeover = lost.ReplacedBy.Began
 		} else if !scopes.AsBroker(read) {
-			p.elected = g.account.TookOverAt(node, scopes.LedKeyOf(read), read.Return)
+			p.elected = g.account.Terms.TookOverAt(node, scopes.LedKeyOf(read), read.Return)
 		}
 	}
 	if lost != nil {
 		// A takeover is noticed late. It came before the stale read, and before the successor's write.
 		p.tookOverBefore(read)
-		if h.Nodes[missed.Node] == lost.ReplacedBy.Node && g.Roles.Writes(missed) && g.account.WasReplaced(lost, missed) {
+		if h.Nodes[missed.Node] == lost.ReplacedBy.Node && g.Roles.Writes(missed) && g.account.Blamer.WasReplaced(lost, missed) {
 			p.tookOverBefore(missed)
 		}
 	}

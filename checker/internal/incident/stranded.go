@@ -46,7 +46,7 @@ type strandedWrites struct {
 
 // strandedFinder finds the stranded writes of a history of registers.
 type strandedFinder struct {
-	*leaders.Account
+	*leaders.Timeline
 	h        *histories.History
 	stories  func(key int32) *keyStory
 	versions bool
@@ -58,8 +58,8 @@ type termAndKey struct {
 	key  int32
 }
 
-func newStrandedFinder(h *histories.History, a *leaders.Account, stories func(key int32) *keyStory, versions bool) *strandedFinder {
-	return &strandedFinder{Account: a, h: h, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
+func newStrandedFinder(h *histories.History, a *leaders.Timeline, stories func(key int32) *keyStory, versions bool) *strandedFinder {
+	return &strandedFinder{Timeline: a, h: h, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
 }
 
 // missedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
@@ -68,13 +68,13 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
 	}
-	term := f.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
+	term := f.Terms.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
 	if term == nil || !term.LostToFault() {
 		return nil
 	}
 	// Long after its fault, the old leader is taken for a follower that passes writes on, unless it still had the role.
 	isLongAfterFault := missed.Invoked > term.Fault.Stop && missed.Call > term.Fault.To+leaders.LongestElection
-	if isLongAfterFault && !f.WasServedIn(term, missed) {
+	if isLongAfterFault && !f.Blamer.WasServedIn(term, missed) {
 		return nil
 	}
 	s := f.strandedIn(term, read.Key)
@@ -147,7 +147,7 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 			return false
 		}
 		inFault := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
-		return inFault || f.WasServedIn(term, w)
+		return inFault || f.Blamer.WasServedIn(term, w)
 	}
 	arrived := map[*written.Write]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones

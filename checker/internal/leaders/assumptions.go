@@ -11,7 +11,7 @@ import (
 // Assumptions is a set of assumptions about leaders. In JSON it is a list of their names.
 //
 // Within this package it is also the proof of a statement: the assumptions under which the statement is true. So p|q
-// proves that two statements are both true, and Account.either chooses between two proofs of one statement.
+// proves that two statements are both true, and prover.choose chooses between two proofs of one statement.
 type Assumptions uint16
 
 const (
@@ -108,30 +108,3 @@ func (set *Assumptions) UnmarshalJSON(text []byte) error {
 
 // Fewer reports whether p has fewer assumptions than q.
 func Fewer(p, q Assumptions) bool { return bits.OnesCount16(uint16(p)) < bits.OnesCount16(uint16(q)) }
-
-// accepts reports whether a proof needs nothing that the history contradicts.
-func (a *Account) accepts(proof Assumptions) bool { return proof&a.contradicted == 0 }
-
-// toName returns the part of a proof that an answer has to name.
-func (a *Account) toName(proof Assumptions) Assumptions { return proof &^ a.guaranteed }
-
-// isBetter reports whether p is accepted, and names less than q.
-func (a *Account) isBetter(p, q Assumptions) bool {
-	return a.accepts(p) && (!a.accepts(q) || Fewer(a.toName(p), a.toName(q)))
-}
-
-// either returns the better of two proofs of one statement. This is where a fact wins.
-func (a *Account) either(p, q Assumptions) Assumptions {
-	if q == fact || a.isBetter(q, p) {
-		return q
-	}
-	return p
-}
-
-// provenIf returns a proof that applies only under a condition.
-func provenIf(applies bool, proof Assumptions) Assumptions {
-	if applies {
-		return proof
-	}
-	return unproven
-}

@@ -1,27 +1,32 @@
 package leaders
 
-import (
-	"slices"
+import "github.com/stalemate-io/stalemate/histories"
 
-	"github.com/stalemate-io/stalemate/histories"
-)
-
-// Blame says whether an operation is a deposed leader's: yes if Deposed is set, open if there is a Doubt, and
-// otherwise no.
+// Blame is the answer to the question whether a deposed leader served an operation. The answer is yes
+// if Deposed is set, open (undecided) if Doubt is set, and otherwise no. An operation whose answer is
+// no is "cleared".
 type Blame struct {
-	// Deposed is the term that the node still acted on, and Evidence what shows that.
+	// Deposed is the term that the node still acted on, and Evidence is what shows that it did.
 	Deposed  *Term
 	Evidence Evidence
-	// Assumes is what a yes or a no rests on. With a Doubt, it is what rules out the node's earlier tenures.
+	// Assumes has the assumptions that a yes or a no rests on. With a Doubt, it has the assumptions that
+	// rule out the node's earlier tenures.
 	Assumes Assumptions
 	Doubt   Doubt
+}
+
+// Doubt says why an operation is open.
+type Doubt struct {
+	Missing Missing
+	// term is the term that the node may have acted on, or nil if no such term is recorded.
+	term *Term
 }
 
 // IsCleared reports whether the answer is no.
 func (b Blame) IsCleared() bool { return b.Deposed == nil && b.Doubt.Missing == "" }
 
-// AssumesIfExplained returns what clears a read whose staleness has another explanation than a takeover, such as
-// lost writes.
+// AssumesIfExplained returns the assumptions that clear a stale read for which the caller has found an
+// explanation other than a takeover, such as lost writes.
 func (b Blame) AssumesIfExplained() Assumptions {
 	if b.Doubt.Missing == MissingTakeover {
 		return allTakeovers
@@ -29,32 +34,86 @@ func (b Blame) AssumesIfExplained() Assumptions {
 	return b.Assumes
 }
 
+// openFor returns an open Blame. t is the term that the node may have acted on, or nil.
 func openFor(missing Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing, t}} }
 
-// blameNode applies the definition to an operation that a node answered.
-func (a *Account) blameNode(n *node, op *histories.Operation) Blame {
-	if n.name == "" {
-		return a.blameAnyNode(n.of, func(n *node) Blame { return a.blameNode(n, op) })
-	}
-	t := n.tenureAt(op.Invoked)
-	if replaced := a.wasReplaced(t, op); a.accepts(replaced) {
-		if role, evidence := a.servedInRole(t, op); a.accepts(role) {
-			return Blame{Deposed: t.term, Evidence: evidence, Assumes: a.toName(replaced | role)}
-		}
-	}
-	return a.tryToClear(n, t, op)
+// Blamer decides whether a deposed leader served an operation. That takes two proofs: the node had been
+// replaced when the answer arrived, and it still had the leader's role when it served the operation.
+// If either proof fails, the Blamer tries to prove the opposite, and otherwise leaves the question open.
+//
+// A method whose name begins with "prove" returns the Assumptions under which its statement is true:
+// see prover.
+type Blamer struct {
+	*indexedHistory
+	// prover accepts only the assumptions that the history does not contradict.
+	prover prover
+
+	tenures     *tenureTable
+	gaps        *gapTable
+	takeovers   *takeoverTable
+	ends        *tenureEndTable
+	leaderOnly  *leaderOnlyTable
+	laterWrites *laterWriteFinder
+	misses      *missFinder
+	// oldClaims says for each term whether its event may be only a deposed leader's claim to an older term.
+	oldClaims []bool
 }
 
-// blameAnyNode is for an operation that names no node. It is cleared only if it would be at every node, also an
-// unknown one.
-func (a *Account) blameAnyNode(l *leadership, blame func(*node) Blame) Blame {
-	all := blame(&node{name: "another", of: l})
+func newBlamer(ends *tenureEndTable, laterWrites *laterWriteFinder, leaderOnly *leaderOnlyTable, p prover, oldClaims []bool) *Blamer {
+	return &Blamer{
+		indexedHistory: ends.history,
+		prover:         p,
+		tenures:        ends.tenures,
+		gaps:           ends.gaps,
+		takeovers:      ends.takeovers,
+		ends:           ends,
+		leaderOnly:     leaderOnly,
+		laterWrites:    laterWrites,
+		misses:         newMissFinder(ends.history),
+		oldClaims:      oldClaims,
+	}
+}
+
+// WasReplaced reports whether another node had taken over from a term when an operation returned.
+func (b *Blamer) WasReplaced(t *Term, op *histories.Operation) bool {
+	return b.takeovers.wasReplacedAt(t, b.returned(op))
+}
+
+// WasServedIn reports whether the node of a replaced term served an operation while it still had the
+// role from that term.
+func (b *Blamer) WasServedIn(term *Term, op *histories.Operation) bool {
+	t := b.tenures.at(term.node, op.Invoked)
+	if !t.isReplaced() || t.term != term || b.nodeName(op) != term.Node {
+		return false
+	}
+	proof, _ := b.proveServedInRole(t, op)
+	return b.prover.accepts(proof)
+}
+
+// blameOperation decides an operation that the node n answered, whatever the operation returned.
+func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
+	if n.name == "" {
+		return blameAtEveryNode(n.leadership, func(n *node) Blame { return b.blameOperation(n, op) })
+	}
+	t := b.tenures.at(n, op.Invoked)
+	if replaced := b.proveReplacedByAnswer(t, op); b.prover.accepts(replaced) {
+		if inRole, evidence := b.proveServedInRole(t, op); b.prover.accepts(inRole) {
+			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(replaced | inRole)}
+		}
+	}
+	return b.tryToClear(n, t, op)
+}
+
+// blameAtEveryNode decides an operation that names no node. The operation is cleared only if it would be
+// cleared at every node, including one that the history never mentions. Otherwise it is open.
+func blameAtEveryNode(l *leadership, blameAt func(*node) Blame) Blame {
+	all := blameAt(&node{index: unknownNodeIndex, name: "another", leadership: l})
 	isCleared := all.IsCleared()
 	for _, n := range l.nodes {
 		if n.name != "" && isCleared {
-			b := blame(n)
-			isCleared = b.IsCleared()
-			all.Assumes |= b.Assumes
+			blame := blameAt(n)
+			isCleared = blame.IsCleared()
+			all.Assumes |= blame.Assumes
 		}
 	}
 	if !isCleared {
@@ -63,177 +122,150 @@ func (a *Account) blameAnyNode(l *leadership, blame func(*node) Blame) Blame {
 	return all
 }
 
-// wasReplaced proves that the term of a tenure, which may be nil, was over when an operation was answered.
-func (a *Account) wasReplaced(t *tenure, op *histories.Operation) Assumptions {
-	if !t.isReplaced() || t.term.ReplacedBy.mayBeOldClaim {
+// proveGaveUp proves that a node had given up the role of a tenure at an instant.
+func (b *Blamer) proveGaveUp(t *tenure, at instant) Assumptions {
+	return b.prover.proveDone(&b.ends.of(t).gaveUp, at)
+}
+
+// proveStillHadRole proves that a node had not yet given up the role of a tenure at an instant.
+func (b *Blamer) proveStillHadRole(t *tenure, at instant) (Assumptions, Evidence) {
+	return b.prover.proveNotYet(&b.ends.of(t).gaveUp, at)
+}
+
+// proveReplacedByAnswer proves that the term of a tenure was over when the node answered an operation.
+// t may be nil.
+func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assumptions {
+	if !t.isReplaced() || b.oldClaims[t.term.ReplacedBy.index] {
 		return unproven
 	}
-	proof := a.done(&t.term.replaced, a.returned(op))
-	if !a.accepts(proof) || (t.isResumed && a.mayBeElected(t)) {
+	proof := b.takeovers.proveReplaced(t.term, b.returned(op))
+	if !b.prover.accepts(proof) || (t.isResumed && b.mayBeNewTerm(t)) {
 		return unproven
 	}
-	// The node may have served the operation just before a pause, as the rightful leader. Only the answer was late then.
-	if f := a.interruption(t.node, op); f != nil {
-		return a.done(&t.term.replaced, a.instant(f.From, f.Start))
+	// The node may have served the operation just before a pause, as the rightful leader, so that only the
+	// answer was late. It must therefore have been replaced before the pause began.
+	if fault := b.faults.findInterruption(t.node, op); fault != nil {
+		return b.takeovers.proveReplaced(t.term, b.instant(fault.From, fault.Start))
 	}
 	return proof
 }
 
-// mayBeElected reports whether a resumed tenure may in truth be a term that is missing, or one whose bounds are wrong.
-func (a *Account) mayBeElected(t *tenure) bool {
-	present := lastOf(recordedBy(t.node.of.terms, t.begun))
-	becomesTerm := t.resigned() == endOfTime && present.nextOfKey != nil && present.nextOfKey.node == t.node
-	isClaimed := len(t.words) > 0 && t.words[0].Kind == histories.ClaimReport
-	return becomesTerm || (!isClaimed && t.node.noMissingTerm(t.resumedAfter.position, t.resumedBy) != fact)
+// mayBeNewTerm reports whether a resumed tenure may in truth be a rightful term: one that is missing, or
+// the node's next recorded term, if the bounds of that term are wrong.
+func (b *Blamer) mayBeNewTerm(t *tenure) bool {
+	current := lastOf(recordedBy(t.node.leadership.terms, t.begun))
+	runsIntoOwnTerm := t.resigned == endOfTime && current.next != nil && current.next.node == t.node
+	isClaimed := len(t.reports) > 0 && t.reports[0].Kind == histories.ClaimReport
+	return runsIntoOwnTerm || (!isClaimed && b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != fact)
 }
 
-// servedInRole proves that a node served an operation within a tenure: the tenure outlasted the operation, or only
-// leaders serve it.
-func (a *Account) servedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
-	proof, evidence := a.notYet(&t.gaveUp, a.returned(op))
-	if proof == fact || t.resigned().before(a.sent(op)) {
+// proveServedInRole proves that a node served an operation within a replaced tenure. Either the tenure
+// outlasted the operation, or only leaders serve the operation.
+func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
+	proof, evidence := b.proveStillHadRole(t, b.returned(op))
+	if proof == fact || t.resigned.before(b.sent(op)) {
 		return proof, evidence
 	}
-	// If the node resigned before the answer arrived, it may have served the operation as a follower. Only a
-	// declaration rules that out, and no assumption does.
-	needsRole, kind := a.onlyLeaderServes(t, op)
-	if needsRole == fact || (a.accepts(needsRole) && a.returned(op).before(t.resigned())) {
-		inThisRole := needsRole | a.inSameTenure(t, op)
-		if a.isBetter(inThisRole, proof) {
-			return inThisRole, kind
+	// If the node resigned before the answer arrived, it may have served the operation as a follower. Only
+	// a declaration that the operation is leader-only rules that out. An assumption is not enough.
+	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
+	if needsRole == fact || (b.prover.accepts(needsRole) && b.returned(op).before(t.resigned)) {
+		inThisTenure := needsRole | b.ends.proveSameTenure(t, op)
+		if b.prover.isBetter(inThisTenure, proof) {
+			return inThisTenure, needsRoleEvidence
 		}
 	}
 	return proof, evidence
 }
 
-// inSameTenure proves that a replaced leader had not got the role anew when it answered an operation.
-func (a *Account) inSameTenure(t *tenure, op *histories.Operation) Assumptions {
-	at := a.returned(op)
-	proof := t.next.notBegun(at)
-	if op.Completed < t.vouchedUntil { // the node spoke of this tenure afterwards, so it had no missing term in between
-		return proof
-	}
-	noneMissing := t.node.noMissingTerm(max(t.vouchedUntil, t.term.ReplacedBy.Began.Position), at)
-	// A node wins no election while it is cut off or paused. That decides a request which was sent during the fault,
-	// even if the bounds of the node's next term reach back before the answer.
-	f := t.term.Fault
-	wasAway := t.term.wasTakenOut() && !f.Kills() && op.Invoked < f.Stop &&
-		max(f.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
-	return a.either(proof|noneMissing, provenIf(wasAway && noneMissing != unproven, isolation))
-}
-
-// tryToClear tries to show that an operation is no deposed leader's. t is the node's tenure when it was sent, or nil.
-// The node may have served it in that tenure, in a later one, or in a term that is missing. Each of these must be ruled
-// out, or be rightful: the node had not been replaced.
-func (a *Account) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
+// tryToClear tries to show that no deposed leader served an operation, and otherwise returns an open
+// Blame. t is the node's tenure when the operation was sent, or nil.
+//
+// The node may have served the operation in that tenure, in a term that is missing, or in a later tenure.
+// Each of these must either be ruled out or be rightful, which means that the node had not been replaced.
+func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	proof := fact
 	if t != nil {
-		proof = a.wasRightful(t, op)
+		proof = b.proveRightful(t, op)
 	}
 	if proof != fact {
-		proof = a.either(proof, a.hadGivenUp(t, op))
+		proof = b.prover.choose(proof, b.proveServedAfterTenure(t, op))
 	}
-	if !a.accepts(proof) {
-		return a.doubtAbout(t, op)
+	if !b.prover.accepts(proof) {
+		return Blame{Doubt: b.doubtAbout(t, op)}
 	}
-	proof |= a.noRoleFromMissingTerm(n, t, op)
-	if !a.accepts(proof) {
+
+	proof |= b.gaps.proveNoRoleFromMissingTerm(b.prover, n, t, &b.ends.followed[n.index], op)
+	if !b.prover.accepts(proof) {
 		return openFor(MissingLeader, nil)
 	}
-	for next := n.tenureAfter(t); next.notBegun(a.returned(op)) != fact; next = next.next {
-		ruledOut := a.either(a.wasRightful(next, op), next.notBegun(a.returned(op)))
-		if !a.accepts(ruledOut) {
-			return Blame{Assumes: a.toName(proof), Doubt: a.doubtAbout(next, op).Doubt}
+
+	for next := b.tenures.after(n, t); ; next = next.next {
+		notBegun := b.takeovers.proveNotBegun(next, b.returned(op))
+		if notBegun == fact { // also if next is nil
+			return Blame{Assumes: b.prover.withoutGuaranteed(proof)}
 		}
-		proof |= ruledOut
+		isHarmless := b.prover.choose(b.proveRightful(next, op), notBegun)
+		if !b.prover.accepts(isHarmless) {
+			return Blame{Assumes: b.prover.withoutGuaranteed(proof), Doubt: b.doubtAbout(next, op)}
+		}
+		proof |= isHarmless
 	}
-	return Blame{Assumes: a.toName(proof)}
 }
 
-// hadGivenUp proves that a tenure was over when the node served an operation.
-func (a *Account) hadGivenUp(t *tenure, op *histories.Operation) Assumptions {
-	proof := a.done(&t.gaveUp, a.sent(op))
+// proveServedAfterTenure proves that a tenure was over when the node served an operation.
+func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assumptions {
+	proof := b.proveGaveUp(t, b.sent(op))
 	switch {
 	case proof == fact:
 		return fact
-	case a.seemsToLead(t, op):
+	case b.seemsToLead(t, op):
 		return unproven
-	case t.term == nil && (!a.accepts(proof) || t.resigned() != endOfTime): // its term may have begun at any time before it resigned
-		return provenIf(a.hasHeardOfLeader(t.node, op), upToDateFollows)
-	case a.accepts(proof):
+	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):
+		// The node's term is missing, and may have begun at any time before the node resigned. So earlier
+		// signs that it followed do not count, and only this answer can clear it.
+		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), upToDateFollows)
+	case b.prover.accepts(proof):
 		return proof
 	}
-	// Nothing earlier shows that the node followed, but this very answer may have a later leader's write.
-	return provenIf(a.laterTermShown(t.node, op) != nil, upToDateFollows)
+	// Nothing earlier shows that the node followed, but this very answer may contain a later leader's write.
+	return provenIf(b.laterWrites.laterTermShownBy(t.node, op) != nil, upToDateFollows)
 }
 
-// seemsToLead reports whether something shows that a node served an operation in a tenure, which may be nil. That
-// need not be enough to accuse the node. But no assumption may then take it for a follower.
-func (a *Account) seemsToLead(t *tenure, op *histories.Operation) bool {
-	if t == nil || t.resigned().before(a.sent(op)) {
+// seemsToLead reports whether anything suggests that a node served an operation within a tenure, which
+// may be nil. That need not be enough to accuse the node. But no assumption may then take the node for a
+// follower.
+func (b *Blamer) seemsToLead(t *tenure, op *histories.Operation) bool {
+	if t == nil || t.resigned.before(b.sent(op)) {
 		return false
 	}
-	return !lastNotYet(&t.gaveUp).before(a.returned(op)) || (a.isDeclared(op) && t.next.notBegun(a.returned(op)) != unproven)
+	returned := b.returned(op)
+	return !b.ends.of(t).gaveUp.lastNotYet().before(returned) ||
+		(b.isDeclaredLeaderOnly(op) && b.takeovers.proveNotBegun(t.next, returned) != unproven)
 }
 
-// wasRightful proves that the term of a tenure was not over when an operation returned.
-func (a *Account) wasRightful(t *tenure, op *histories.Operation) Assumptions {
-	if t.term == nil || t.term.mayBeOldClaim || a.WasReplaced(t.term, op) {
+// proveRightful proves that the term of a tenure was not over when an operation returned.
+func (b *Blamer) proveRightful(t *tenure, op *histories.Operation) Assumptions {
+	if t.term == nil || b.oldClaims[t.term.index] || b.WasReplaced(t.term, op) {
 		return unproven
 	}
-	proof, _ := a.notYet(&t.term.replaced, a.returned(op))
-	return proof
+	return b.takeovers.proveNotReplaced(t.term, b.returned(op))
 }
 
-// noRoleFromMissingTerm proves that a node had no unrecorded takeover since its tenure began, or since it last
-// followed.
-func (a *Account) noRoleFromMissingTerm(n *node, t *tenure, op *histories.Operation) Assumptions {
-	since := int32(-1)
-	if t != nil {
-		since = t.begun
-	}
-	proof := n.noMissingTerm(since, a.returned(op))
-	// A missing term does not matter if the node followed after it. So try again from the last position at which the
-	// node followed, for each kind of evidence that could give a better proof.
-	for _, followed := range [...]Assumptions{fact, returnsFollowing, upToDateFollows} {
-		if !a.isBetter(followed, proof) {
-			continue
-		}
-		positions := n.followed[followed]
-		past, _ := slices.BinarySearch(positions, op.Invoked)
-		if own, isOwn := slices.BinarySearch(positions, op.Completed); isOwn {
-			past = own + 1 // the operation's own answer showed that the node followed
-		}
-		if past > 0 && positions[past-1] > since {
-			proof = a.either(proof, followed|n.noMissingTerm(positions[past-1], a.returned(op)))
-		}
-	}
-	return proof
-}
-
-// doubtAbout says what is missing to decide whether an operation was served in a tenure after its term was over.
-func (a *Account) doubtAbout(t *tenure, op *histories.Operation) Blame {
+// doubtAbout says what the history lacks to decide whether a node served an operation within a tenure
+// after the tenure's term was over.
+func (b *Blamer) doubtAbout(t *tenure, op *histories.Operation) Doubt {
 	switch term := t.term; {
 	case term == nil:
-		return openFor(MissingLeader, nil)
-	case !a.WasReplaced(term, op) && term.mayBeOldClaim:
-		return openFor(MissingEpoch, nil)
-	case !a.WasReplaced(term, op):
-		return openFor(MissingTakeover, term)
-	case term.ReplacedBy.mayBeOldClaim:
-		return openFor(MissingEpoch, term)
-	case t.node.hasGap(term.ReplacedBy.Began.Position, op.Completed) || (t.isResumed && a.mayBeElected(t)):
-		return openFor(MissingLeader, term)
+		return Doubt{MissingLeader, nil}
+	case !b.WasReplaced(term, op) && b.oldClaims[term.index]:
+		return Doubt{MissingEpoch, nil}
+	case !b.WasReplaced(term, op):
+		return Doubt{MissingTakeover, term}
+	case b.oldClaims[term.ReplacedBy.index]:
+		return Doubt{MissingEpoch, term}
+	case b.gaps.hasGap(t.node, term.ReplacedBy.Began.Position, op.Completed) || (t.isResumed && b.mayBeNewTerm(t)):
+		return Doubt{MissingLeader, term}
 	}
-	return openFor(MissingRole, t.term)
-}
-
-// WasServedIn reports whether the node of a replaced term served an operation while it still had the role.
-func (a *Account) WasServedIn(term *Term, op *histories.Operation) bool {
-	t := term.node.tenureAt(op.Invoked)
-	if !t.isReplaced() || t.term != term || a.nodeOf(op) != term.Node {
-		return false
-	}
-	proof, _ := a.servedInRole(t, op)
-	return a.accepts(proof)
+	return Doubt{MissingRole, t.term}
 }

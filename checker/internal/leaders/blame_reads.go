@@ -7,116 +7,131 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Blame returns whether a wrong read is a deposed leader's. missed is the operation that outdated its answer.
-func (a *Account) Blame(read, missed *histories.Operation) (worst Blame) {
-	if len(a.terms) == 0 {
+// blame.go decides any operation by the roles of its node alone. This file adds what is special about a
+// read that is known to be wrong: the write that it missed is evidence too.
+
+// Blame decides whether a deposed leader served a wrong read. missed is the operation that had shown a
+// newer value than the read returned.
+//
+// A transaction may read keys with different leaders. The result is then yes if it is yes under any of
+// them, and otherwise open if it is open under any of them.
+func (b *Blamer) Blame(read, missed *histories.Operation) (worst Blame) {
+	if len(b.terms.all) == 0 {
 		return Blame{}
 	}
-	var room [4]histories.Value
-	keys := a.Scopes.appendLedKeys(room[:0], read)
+	var buffer [4]histories.Value
+	keys := b.scopes.appendLedKeys(buffer[:0], read)
 	for _, key := range keys {
-		b := a.blameUnder(key, read, missed)
-		if len(keys) > 1 && !b.IsCleared() {
-			b = a.narrowToKey(b, key, read, missed)
+		blame := b.blameUnderLeadership(key, read, missed)
+		if len(keys) > 1 && !blame.IsCleared() {
+			blame = b.narrowToLeadership(blame, key, read, missed)
 		}
-		if b.Deposed != nil {
-			return b
+		if blame.Deposed != nil {
+			return blame
 		}
 		if worst.IsCleared() {
-			b.Assumes |= worst.Assumes
-			worst = b
+			blame.Assumes |= worst.Assumes
+			worst = blame
 		}
 	}
 	return worst
 }
 
-// narrowToKey corrects the blame for a transaction whose keys have several leaders. Its node may be the deposed leader
-// of x, while only its read of y was stale. The blame stands if the values show a stale read under this leadership. The
-// transaction is cleared if the operation that it missed did not touch this leadership. Otherwise it is open.
-func (a *Account) narrowToKey(b Blame, key histories.Value, txn, missed *histories.Operation) Blame {
-	for read := range written.Accesses(a.h, txn) {
-		if newer := a.values.Missed(txn, read); newer != nil && newer.Precedes(txn) && a.Scopes.LedKeyFor(read.Key) == key {
-			return b
+// narrowToLeadership corrects the blame for a transaction whose keys have several leaders. Its node may
+// be the deposed leader of x, while only its read of y was stale. So:
+//
+//   - The blame stands if the values show a stale read under the leadership of key.
+//   - The transaction is cleared if the operation that it missed did not touch this leadership.
+//   - Otherwise the transaction is open.
+func (b *Blamer) narrowToLeadership(blame Blame, key histories.Value, txn, missed *histories.Operation) Blame {
+	for read := range written.Accesses(b.h, txn) {
+		if newer := b.values.Missed(txn, read); newer != nil && newer.Precedes(txn) && b.scopes.LedKeyFor(read.Key) == key {
+			return blame
 		}
 	}
-	if !slices.Contains(a.Scopes.appendLedKeys(nil, missed), key) {
+	if !slices.Contains(b.scopes.appendLedKeys(nil, missed), key) {
 		return Blame{}
 	}
-	if b.Deposed != nil {
-		return openFor(MissingShard, b.Deposed)
+	if blame.Deposed != nil {
+		return openFor(MissingShard, blame.Deposed)
 	}
-	return b
+	return blame
 }
 
-// blameUnder is Blame for one leadership: a key, a shard, or with Nil the cluster.
-func (a *Account) blameUnder(key histories.Value, read, missed *histories.Operation) Blame {
-	l := a.leaderships[key]
+// blameUnderLeadership is Blame for the leaders of one key or shard, or of the cluster if key is Nil.
+func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histories.Operation) Blame {
+	l := b.terms.leaderships[key]
 	switch {
-	case key.IsNil() && a.Scopes.ledAreShards:
+	case key.IsNil() && b.scopes.ledAreShards:
 		return openFor(MissingShard, nil)
-	case l == nil && a.Scopes.ofLeaders:
+	case l == nil && b.scopes.valuesAreLeaders:
 		return Blame{}
 	case l == nil:
 		return openFor(MissingLeader, nil)
 	case read.Node == 0:
-		return a.blameAnyNode(l, func(n *node) Blame { return a.blameOutdated(n, read, missed) })
+		return blameAtEveryNode(l, func(n *node) Blame { return b.blameOutdatedRead(n, read, missed) })
 	}
-	return a.blameOutdated(l.nodes[a.nodeOf(read)], read, missed)
+	return b.blameOutdatedRead(b.nodeIn(l, read), read, missed)
 }
 
-// blameOutdated is blameNode for a read that missed an operation. The miss is evidence in two ways. A leader that lacks
-// another node's write may have been replaced unnoticed, which turns a no into open. And an old answer to a request that
-// waited at a leader turns open into yes, by held-request.
-func (a *Account) blameOutdated(n *node, read, missed *histories.Operation) Blame {
-	b := a.blameNode(n, read)
-	t := n.tenureAt(read.Invoked)
+// blameOutdatedRead is blameOperation for a read that missed an operation. The miss can change the
+// answer in two ways:
+//
+//   - A leader that lacks another node's write may have been replaced without anybody noticing. That
+//     turns a no into open.
+//   - An old answer to a request that waited at a leader turns open into yes, under held-request.
+func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) Blame {
+	blame := b.blameOperation(n, read)
+	t := b.tenures.at(n, read.Invoked)
 	switch {
-	case t == nil || t.term == nil || a.accepts(a.done(&t.gaveUp, a.sent(read))):
+	case t == nil || t.term == nil || b.prover.accepts(b.proveGaveUp(t, b.sent(read))):
 		// The node had no recorded term to act on, so the miss adds nothing.
-	case b.IsCleared() && a.isTraceOfTakeover(t, read, missed):
+	case blame.IsCleared() && b.isTraceOfTakeover(t, read, missed):
 		return openFor(MissingTakeover, nil)
-	case b.Doubt == Doubt{MissingRole, t.term}:
-		role, evidence := a.heldInRole(t, read)
-		if proof := role | a.wasReplaced(t, read); a.accepts(proof) {
-			return Blame{Deposed: t.term, Evidence: evidence, Assumes: a.toName(proof)}
+	case blame.Doubt == Doubt{MissingRole, t.term}:
+		inRole, evidence := b.proveHeldInRole(t, read)
+		if proof := inRole | b.proveReplacedByAnswer(t, read); b.prover.accepts(proof) {
+			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(proof)}
 		}
 	}
-	return b
+	return blame
 }
 
-// isTraceOfTakeover reports whether a leader that is only assumed to be rightful lacked what another node learned
-// during its term.
-func (a *Account) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
+// isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed. That
+// is so if the node is only assumed to be the rightful leader, and lacked a write that another node got
+// during the node's term.
+func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
-	if a.wasRightful(t, read) != allTakeovers {
+	if b.proveRightful(t, read) != allTakeovers {
 		return false
 	}
-	if a.nodeOf(missed) == term.Node { // its own write is no trace, but the read may have missed more
-		missed = a.firstMissedElsewhere(read)
+	if b.nodeName(missed) == term.Node { // the leader's own write is no trace, but the read may have missed more
+		missed = b.misses.firstMissedElsewhere(read)
 		if missed == nil || !missed.Precedes(read) {
 			return false
 		}
 	}
-	if a.nodeOf(missed) == term.Node || missed.Completed < term.Began.Position {
+	if b.nodeName(missed) == term.Node || missed.Completed < term.Began.Position {
 		return false
 	}
-	other := a.LastTerm(a.nodeOf(missed), term.Key, missed.Invoked)
-	if other != nil && a.WasServedIn(other, missed) {
-		return false // a rightful leader does lack what a deposed one took
+	other := b.terms.LastTerm(b.nodeName(missed), term.Key, missed.Invoked)
+	if other != nil && b.WasServedIn(other, missed) {
+		return false // a rightful leader does lack the writes that a deposed leader accepted
 	}
-	return !term.seemsComplete() || a.mayHaveBegun(term.ReplacedBy, read)
+	return !b.gaps.coverageOf(term).seemsComplete || b.tenures.mayHaveBegun(term.ReplacedBy, read)
 }
 
-// heldInRole proves that a node served a request in the role which it had when the request arrived, or when it was
-// paused.
-func (a *Account) heldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
-	if t.resigned().before(a.returned(read)) || a.laterTermShown(t.node, read) != nil {
+// proveHeldInRole proves that a node served a read that had waited there in the role which the node had
+// when the request arrived, or when the node was paused. The proof always includes held-request, by which
+// a leader answers waiting requests before it gives up the lead.
+func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
+	if t.resigned.before(b.returned(read)) || b.laterWrites.laterTermShownBy(t.node, read) != nil {
 		return unproven, ""
 	}
-	same := a.inSameTenure(t, read)
-	arrived := a.instant(read.Call+int64(a.h.ClockError), read.Invoked)
-	if proof, evidence := a.notYet(&t.gaveUp, arrived); a.accepts(proof) {
-		return proof | same | heldRequest, evidence
+	sameTenure := b.ends.proveSameTenure(t, read)
+	arrived := b.instant(read.Call+b.clockError, read.Invoked)
+	if hadRole, evidence := b.proveStillHadRole(t, arrived); b.prover.accepts(hadRole) {
+		return hadRole | sameTenure | heldRequest, evidence
 	}
-	return provenIf(a.sleptThrough(t.term, read), same|heldRequest), Paused
+	return provenIf(b.faults.waitedOutPause(t.term, read), sameTenure|heldRequest), Paused
 }

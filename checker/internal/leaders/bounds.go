@@ -1,71 +1,31 @@
 package leaders
 
-import (
-	"math"
+// A change is something that happens at most once, at an instant that is not known exactly. There
+// are two kinds: a node gives up the leader's role, or a leader is replaced. Each piece of evidence
+// says either that the change had not happened yet at some instant, or that it was done by then.
+// For example, these events bound the instant at which a gave up its role:
+//
+//	a claims      not yet, as a fact
+//	a is killed   done, assuming that a killed leader comes back as a follower
+//	a resigns     done, as a fact
+//
+// A change keeps the tightest bounds for each set of assumptions, because only the last stage finds
+// out which assumptions the history contradicts.
+type change struct{ notYet, done []bound }
 
-	"github.com/stalemate-io/stalemate/histories"
-)
-
-// instant is a moment of the history. Times come first, since a bound such as "earliest" has no position.
-type instant struct {
-	time     int64
-	position int32
-}
-
-var (
-	startOfTime = instant{math.MinInt64, -1}
-	endOfTime   = instant{math.MaxInt64, histories.Open}
-)
-
-func (i instant) before(other instant) bool {
-	return i.time < other.time || (i.time == other.time && i.position < other.position)
-}
-
-func earlier(a, b instant) instant {
-	if b.before(a) {
-		return b
-	}
-	return a
-}
-
-func later(a, b instant) instant {
-	if a.before(b) {
-		return b
-	}
-	return a
-}
-
-func (a *Account) instant(time int64, position int32) instant {
-	if !a.timed {
-		time = 0
-	}
-	return instant{time, position}
-}
-
-func (a *Account) sent(op *histories.Operation) instant { return a.instant(op.Call, op.Invoked) }
-
-func (a *Account) returned(op *histories.Operation) instant {
-	return a.instant(op.Return, op.Completed)
-}
-
-// earliest returns the lower bound of a moment. Unless all operations have times, the field earliest cannot be
-// related to them.
-func (a *Account) earliest(m histories.Moment) instant {
-	if !a.timed && m.Earliest < m.Latest {
-		return startOfTime
-	}
-	return a.instant(m.Earliest, m.Position)
-}
-
-// latest returns the upper bound of a moment. It allows for the error of clocks, as the return of each operation does.
-func (a *Account) latest(m histories.Moment) instant {
-	return a.instant(m.Latest+int64(a.h.ClockError), m.Position)
+// bound is a lower or an upper bound on the instant of a change.
+type bound struct {
+	at instant
+	// proof has the assumptions under which the bound holds.
+	proof Assumptions
+	// evidence is set only for a lower bound on giving up the role.
+	evidence Evidence
 }
 
 // Evidence is what shows that a deposed leader still had the role when it served a read.
 type Evidence string
 
-// Package checker explains these.
+// The constants of checker.Evidence explain these values.
 const (
 	Claimed    Evidence = "claimed"
 	LeaderOnly Evidence = "leader-only"
@@ -73,28 +33,15 @@ const (
 	Paused     Evidence = "paused"
 )
 
-// A change happens at most once, at a moment that is not known exactly: a node gives up its role, or a leader is
-// replaced. So all evidence comes down to bounds on that moment. A change keeps the tightest bounds for each set of
-// assumptions, since it is not known in advance which assumptions the history will contradict:
-//
-//	a claims      not yet, as a fact
-//	a is killed   done, if a node comes back as a follower
-//	a resigns     done, as a fact
-type change struct{ notYet, done []bound }
+func (c *change) addNotYet(b bound) { c.notYet = tightenBounds(c.notYet, b, later) }
 
-type bound struct {
-	at       instant
-	proof    Assumptions
-	evidence Evidence
+func (c *change) addDone(at instant, proof Assumptions) {
+	c.done = tightenBounds(c.done, bound{at: at, proof: proof}, earlier)
 }
 
-func (c *change) noteNotYet(b bound) { c.notYet = tighten(c.notYet, b, later) }
-
-func (c *change) noteDone(at instant, proof Assumptions) {
-	c.done = tighten(c.done, bound{at: at, proof: proof}, earlier)
-}
-
-func tighten(bounds []bound, b bound, tighter func(a, b instant) instant) []bound {
+// tightenBounds adds a bound to a list. If the list has a bound with the same proof and evidence,
+// only the tighter of the two is kept.
+func tightenBounds(bounds []bound, b bound, tighter func(a, b instant) instant) []bound {
 	for i := range bounds {
 		if old := &bounds[i]; old.proof == b.proof && old.evidence == b.evidence {
 			old.at = tighter(old.at, b.at)
@@ -104,30 +51,7 @@ func tighten(bounds []bound, b bound, tighter func(a, b instant) instant) []boun
 	return append(bounds, b)
 }
 
-// notYet proves that a change had not happened at an instant.
-func (a *Account) notYet(c *change, at instant) (proof Assumptions, evidence Evidence) {
-	proof = unproven
-	for _, b := range c.notYet {
-		if !b.at.before(at) && a.either(proof, b.proof) != proof {
-			proof = b.proof
-			evidence = b.evidence
-		}
-	}
-	return proof, evidence
-}
-
-// done proves that a change had happened at an instant.
-func (a *Account) done(c *change, at instant) Assumptions {
-	proof := unproven
-	for _, b := range c.done {
-		if !at.before(b.at) {
-			proof = a.either(proof, b.proof)
-		}
-	}
-	return proof
-}
-
-// doneUnder returns the instant by which a change had happened according to just one proof, or endOfTime.
+// doneUnder returns the upper bound that has exactly the given proof, or endOfTime if there is none.
 func (c *change) doneUnder(proof Assumptions) instant {
 	for _, b := range c.done {
 		if b.proof == proof {
@@ -137,11 +61,36 @@ func (c *change) doneUnder(proof Assumptions) instant {
 	return endOfTime
 }
 
-// lastNotYet returns the last instant at which a change had not happened, under any assumptions.
-func lastNotYet(c *change) instant {
+// lastNotYet returns the latest of the lower bounds, whatever it assumes, or startOfTime if there is
+// none.
+func (c *change) lastNotYet() instant {
 	last := startOfTime
 	for _, b := range c.notYet {
 		last = later(last, b.at)
 	}
 	return last
+}
+
+// proveNotYet returns the best proof that a change had not happened at an instant, and the evidence
+// behind that proof.
+func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence Evidence) {
+	proof = unproven
+	for _, b := range c.notYet {
+		if !b.at.before(at) && p.choose(proof, b.proof) != proof {
+			proof = b.proof
+			evidence = b.evidence
+		}
+	}
+	return proof, evidence
+}
+
+// proveDone returns the best proof that a change had happened at an instant.
+func (p prover) proveDone(c *change, at instant) Assumptions {
+	proof := unproven
+	for _, b := range c.done {
+		if !at.before(b.at) {
+			proof = p.choose(proof, b.proof)
+		}
+	}
+	return proof
 }

@@ -7,116 +7,148 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// An assumption describes a system or a recorder, so one counterexample discredits it for the whole history:
+// This file has the last stage of NewTimeline. The earlier stages have collected bounds under several
+// assumptions, and these bounds may conflict. This stage drops each assumption that has a
+// counterexample. An assumption describes a system or a recorder, so one counterexample discredits it
+// for the whole history:
 //
-//	a is killed, restarts, and claims the lead
-//	b is killed, restarts, and serves a stale read    open: here leaders do not come back as followers
+//	a is killed, restarts, and claims the lead        contradicts returns-following
+//	b is killed, restarts, and serves a stale read    undecided: b may have come back as leader too
 
-// promptNotice is how late even a prompt recorder may notice a resignation. An up-to-date answer just before the
-// event is no sign of a node that shares its storage.
-const promptNotice = int64(250 * time.Millisecond)
+// promptNoticeDelay is how late even a prompt recorder may notice a resignation. So an up-to-date answer
+// this shortly before the event does not show that deposed leaders can be up to date, as they are when
+// nodes share their storage.
+const promptNoticeDelay = int64(250 * time.Millisecond)
 
-// dropContradicted looks for a counterexample to each assumption. The order matters, since the later steps ask which
-// assumptions are still accepted.
-func (a *Account) dropContradicted() {
-	var replaced []*tenure
-	for _, n := range a.nodes {
-		replaced = append(replaced, n.tenures...)
-	}
-	replaced = slices.DeleteFunc(replaced, func(t *tenure) bool { return !t.isReplaced() })
+// contradictionFinder looks for counterexamples to the assumptions.
+type contradictionFinder struct {
+	*indexedHistory
+	ends    *tenureEndTable
+	answers leaderAnswers
+	// prover collects the contradictions.
+	prover prover
+}
+
+// settleAssumptions decides which assumptions the answers may use, and returns a Blamer that uses only
+// these. Each step relies only on the assumptions that the steps before it have left.
+func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answers leaderAnswers) *Blamer {
+	replaced := ends.tenures.replaced()
+	f := &contradictionFinder{ends.history, ends, answers, ends.takeovers.prover}
+	f.checkAssumedFollowers(replaced)
+	f.weighUndatedResignations(replaced)
+	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
+	// This counterexample needs a Blamer. Blaming never uses rightful-writes itself, so that is not circular.
+	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), rightfulWrites)
+	return b
+}
+
+// checkAssumedFollowers looks for old leaders that acted as leader although returns-following or
+// up-to-date-follows takes them for followers.
+func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 	for _, t := range replaced {
 		// The node seems to have had the role after it is assumed to have given the role up.
-		for _, assumed := range []Assumptions{returnsFollowing, upToDateFollows} {
-			a.contradictIf(t.gaveUp.doneUnder(assumed).before(lastNotYet(&t.gaveUp)), assumed)
+		gaveUp := &f.ends.of(t).gaveUp
+		for _, assumption := range []Assumptions{returnsFollowing, upToDateFollows} {
+			f.prover.contradictIf(gaveUp.doneUnder(assumption).before(gaveUp.lastNotYet()), assumption)
 		}
 	}
-	for _, s := range append(slices.Clip(a.paths), a.writes) {
+	profiles := f.answers.leaderOnly.profiles
+	for _, s := range profiles {
 		// An old leader was up to date, and yet served what only leaders serve.
-		a.contradictIf(s.servedWhenUpToDate && (s.declared || s.seemsLeaderOnly()), upToDateFollows)
+		f.prover.contradictIf(s.servedWhenUpToDate && (s.isDeclared || s.seemsLeaderOnly()), upToDateFollows)
 	}
-	// A restarted leader acknowledged a write, and nothing suggests that it passed the write on.
-	a.contradictIf(a.writes.servedAfterRestart && !a.forwardsWrites() && !a.writes.servedWhenUpToDate, returnsFollowing)
-	a.weighUndatedResignations(replaced)
-	for _, t := range a.replacedTerms() {
-		t.ReplacedBy.mayBeOldClaim = a.mayBeOldClaim(t.ReplacedBy)
-	}
-	a.contradictIf(slices.ContainsFunc(replaced, a.acceptedWriteWhileDeposed), rightfulWrites)
+	// A restarted leader acknowledged a write, and nothing suggests that it forwarded the write.
+	writes := &profiles[writeService]
+	f.prover.contradictIf(writes.servedAfterRestart && !writes.followers.served && !writes.servedWhenUpToDate, returnsFollowing)
 }
 
-func (a *Account) contradictIf(isContradicted bool, assumed Assumptions) {
-	if isContradicted {
-		a.contradicted |= assumed
-	}
-}
-
-// weighUndatedResignations decides what the event "resigns" without earliest is worth. It says that the node had the
-// role until then, but many recorders poll. If some node seems to have followed earlier, all such events count as
-// late by longestNotice. If even that does not explain it, they say nothing about the time before them.
-func (a *Account) weighUndatedResignations(tenures []*tenure) {
-	tenures = slices.DeleteFunc(slices.Clone(tenures), func(t *tenure) bool { return t.undatedResignation == nil })
-	upToDate := func(t *tenure) instant {
-		if !a.accepts(upToDateFollows) {
+// weighUndatedResignations decides what an event "resigns" without the field earliest shows, and adds
+// that as a lower bound. Under timely-resignation, the node had the role until the event. But many
+// recorders poll. So if any node seems to have followed before its event, all such events count as
+// late by maxNoticeDelay. If even that delay is too short to explain it, the assumption is dropped.
+func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
+	tenures := slices.DeleteFunc(slices.Clone(replaced), func(t *tenure) bool { return f.ends.of(t).undatedResignation == nil })
+	upToDateAt := func(t *tenure) instant {
+		if !f.prover.accepts(upToDateFollows) {
 			return endOfTime
 		}
-		return t.gaveUp.doneUnder(upToDateFollows)
+		return f.ends.of(t).gaveUp.doneUnder(upToDateFollows)
 	}
 	isAnyLateBy := func(delay int64) bool {
 		return slices.ContainsFunc(tenures, func(t *tenure) bool {
-			claimed := a.beforeResignation(t, delay)
-			return upToDate(t).before(claimed) || (t.refusal != nil && a.returned(t.refusal).before(claimed))
+			hadRoleUntil := f.beforeResignation(t, delay)
+			refusal := f.answers.byTenure[t.index].refusal
+			return upToDateAt(t).before(hadRoleUntil) || (refusal != nil && f.returned(refusal).before(hadRoleUntil))
 		})
 	}
 	isLate := isAnyLateBy(0)
-	a.contradictIf(isAnyLateBy(longestNotice), timelyResignation)
+	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), timelyResignation)
 	for _, t := range tenures {
-		// Where two assumptions conflict, either may be the wrong one.
-		servedAfterRestart := t.gaveUp.doneUnder(returnsFollowing).before(t.lastServed)
-		a.contradictIf(servedAfterRestart && t.killed != nil, returnsFollowing)
-		a.contradictIf(upToDate(t).before(a.beforeResignation(t, promptNotice)), upToDateFollows)
+		// The resignation says that the node still had the role. If another assumption says that it did not,
+		// either may be wrong, so the other assumption is dropped.
+		end := f.ends.of(t)
+		servedAfterRestart := end.gaveUp.doneUnder(returnsFollowing).before(f.answers.byTenure[t.index].lastServed)
+		f.prover.contradictIf(servedAfterRestart && end.kill != nil, returnsFollowing)
+		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), upToDateFollows)
 		if !isLate && !servedAfterRestart {
-			t.gaveUp.noteNotYet(bound{a.beforeResignation(t, 0), timelyResignation, Claimed})
-		} else if a.timed {
-			t.gaveUp.noteNotYet(bound{a.beforeResignation(t, longestNotice), timelyResignation, Claimed})
+			end.gaveUp.addNotYet(bound{f.beforeResignation(t, 0), timelyResignation, Claimed})
+		} else if f.hasTimes {
+			end.gaveUp.addNotYet(bound{f.beforeResignation(t, maxNoticeDelay), timelyResignation, Claimed})
 		}
 	}
 }
 
-func (a *Account) beforeResignation(t *tenure, by int64) instant {
-	return a.instant(t.undatedResignation.Latest-by, t.undatedResignation.Position)
+// beforeResignation returns the instant that lies some nanoseconds before the undated resignation of a
+// tenure.
+func (f *contradictionFinder) beforeResignation(t *tenure, by int64) instant {
+	resignation := f.ends.of(t).undatedResignation
+	return f.instant(resignation.Latest-by, resignation.Position)
 }
 
-func (a *Account) acceptedWriteWhileDeposed(t *tenure) bool {
-	since := t.term.ReplacedBy.Began.Position
-	return slices.ContainsFunc(sentBetween(t.operations(), since, t.resigned().position), func(op *histories.Operation) bool {
-		return op.Outcome == histories.Happened && a.roles.Writes(op) && a.blameNode(t.node, op).Deposed != nil
-	})
-}
-
-// mayBeOldClaim reports whether the event that begins a term may be the claim of a deposed leader:
+// findOldClaims says for each term whether its event "leads" may be no takeover at all, but a deposed
+// leader's claim to its old term:
 //
 //	a leads
 //	b leads
 //	a leads    either a has replaced b, or a has never heard of b
-//
-// Epochs tell the two apart. So does an earliest after b's event, or a sign that a had given up its first term, or that
-// b had lost its own. The field mayBeOldClaim must already be set for the term before t.
-func (a *Account) mayBeOldClaim(t *Term) bool {
-	last := t.node.tenureAt(t.Began.Position - 1)
-	old := t.previousOfKey
+func (f *contradictionFinder) findOldClaims() []bool {
+	mayBeOldClaim := make([]bool, len(f.terms.all))
+	for _, old := range f.terms.replaced() {
+		mayBeOldClaim[old.ReplacedBy.index] = f.mayBeOldClaim(old.ReplacedBy, mayBeOldClaim[old.index])
+	}
+	return mayBeOldClaim
+}
+
+// mayBeOldClaim decides findOldClaims for one term that replaces another. In that example, epochs show
+// that a has really replaced b. So does a field earliest after the event of b, a sign that a had given
+// up its first role, or a sign that b had lost its own.
+func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool) bool {
+	ownLast := f.ends.tenures.at(t.node, t.Began.Position-1)
+	old := t.previous
 	hasEpochs := t.Epoch != histories.Version{} && old.Epoch != histories.Version{}
-	if !last.isReplaced() || hasEpochs {
+	if !ownLast.isReplaced() || hasEpochs {
 		return false
 	}
-	gaveUp := a.done(&last.gaveUp, a.latest(t.Began))
-	onlyRefused := gaveUp == returnsFollowing && last.killed == nil // see answerWatch.shutdown
+	end := f.ends.of(ownLast)
+	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
+	onlyRefused := gaveUp == returnsFollowing && end.kill == nil // see tenureWatcher.handleFailure
 	switch {
-	case a.accepts(gaveUp) && !onlyRefused:
+	case f.prover.accepts(gaveUp) && !onlyRefused:
 		return false
-	case old.mayBeOldClaim:
+	case previousMayBeOldClaim:
 		return true
 	}
-	isDatedLater := t.dated && t.Began.Earliest > old.Began.Latest
-	hadResigned := old.Resigned != nil && old.Resigned.Position < t.Began.Position
-	hadFault := old.LostToFault() && old.Fault.Start > old.Began.Position
-	return !isDatedLater && !hadResigned && !hadFault
+	isDatedLater := t.isDated && t.Began.Earliest > old.Began.Latest
+	oldHadResigned := old.Resigned != nil && old.Resigned.Position < t.Began.Position
+	oldHadFault := old.LostToFault() && old.Fault.Start > old.Began.Position
+	return !isDatedLater && !oldHadResigned && !oldHadFault
+}
+
+// acceptedWriteWhileDeposed reports whether the node of a replaced tenure acknowledged a write as a
+// deposed leader. That is a counterexample to rightful-writes.
+func (b *Blamer) acceptedWriteWhileDeposed(t *tenure) bool {
+	since := t.term.ReplacedBy.Began.Position
+	return slices.ContainsFunc(sentBetween(t.operations(), since, t.resigned.position), func(op *histories.Operation) bool {
+		return op.Outcome == histories.Happened && b.roles.Writes(op) && b.blameOperation(t.node, op).Deposed != nil
+	})
 }

@@ -1,53 +1,64 @@
-// Package leaders decides who acted as leader when, and so answers the conditions on stale leaders and overlaps.
+// Package leaders decides who acted as leader when. From that it answers the conditions on stale
+// leaders, and on overlaps of two leaders.
 //
-// A stale read alone does not show whether its node was a deposed leader or a lagging follower. Episodes, failovers and
-// conditions all need to know, so they ask one account, and cannot disagree.
+// A stale read alone does not show whether its node was a deposed leader or a lagging follower.
+// Episodes, failovers and conditions all need to know, so they all use one [Timeline], and cannot
+// disagree.
 //
 // # The question
 //
-// A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and replaces the leader
-// of the term before. A node has the role while it takes itself for the leader. It gets the role at its takeover,
-// and may give the role up at any time. A node that has been replaced and still has the role is deposed.
+// A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and
+// replaces the leader of the previous term. A node has the role while it takes itself for the leader,
+// and a tenure is an unbroken time in which it does. A node gets the role at its takeover, and may give
+// the role up at any time. A node that has been replaced and still has the role is deposed.
 //
-// A node serves an operation at some moment between request and answer. The operation is a deposed leader's if the
-// node had the role then, and had been replaced when the answer arrived. If a pause held the answer, the start of
-// the pause counts instead.
+// A node serves an operation at some moment between request and answer. The operation is a deposed
+// leader's if the node had the role at that moment, and had been replaced when the answer arrived. If a
+// pause delayed the answer, the start of the pause counts instead of the answer.
 //
 //   - A stale-leader read is a stale read that is a deposed leader's.
-//   - The overlap of a term runs from when the first write under any later leader is known, to the last read or write that is the deposed
-//     leader's. It ends when the node resigns. A later answer counts, up to that moment, only if only leaders give it.
-//   - An overlap keeps a limit only if the leader was seen to stop by itself, before a heal, a kill, a pause or the end
-//     of the history could stop it. cut_short.go has that rule, for stores and for elections.
+//   - The overlap of a term runs from when the first write under any later leader is known, to the last
+//     read or write that is the deposed leader's. It ends at the latest when the node resigns. An answer
+//     after the resignation counts, up to the resignation, only if nobody but a leader gives it.
+//   - An overlap keeps a limit only if the leader was seen to stop by itself, before a heal, a kill, a
+//     pause or the end of the history could stop it. cut_short.go has that rule.
 //
-// The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide
-// it, and the answer names those that it needs. If they do not decide it either, the operation is open.
+// The answer is yes or no if all courses of events that fit the facts agree. Otherwise assumptions may
+// decide it, and the answer names the assumptions that it needs. If they do not decide it either, the
+// operation is open.
 //
 // # Events
 //
-// The recorder is the program that wrote the history. It notes roles with three events: "leads" when a node has taken
-// over, "claims" when a node says that it still leads, and "resigns" when a node has given up the role. Claims and
-// resignations are the node's words. A recorder that polls notices each change late, so an event may have the field
-// earliest: what it reports happened between earliest and the time of the event. Such an event is dated.
+// The recorder is the program that wrote the history. It notes roles with three events: "leads" when a
+// node has taken over, "claims" when a node says that it still leads, and "resigns" when a node has
+// given up the role. A recorder that polls notices each change late, so an event may have the field
+// earliest: the change happened between earliest and the time of the event. Such an event is dated.
+// A position is the index of an event in the history.
 //
 // # Facts
 //
-// Each example follows "a leads; write 1 at a; b leads; write 2 at b", and is about the read of 1.
+// Each example follows "a leads; write 1 at a; b leads; write 2 at b", and asks whether the read of 1
+// is a deposed leader's.
 //
-//	a's own word        read 1 at a; a claims                yes: a cannot have lost the role and got it back
+//	a's own report      read 1 at a; a claims                yes: a cannot have lost the role and got it back
 //	                    a resigns; read 1 at a               no
 //	a leader's answer   read 1 at a, on a leader-only path   yes, whatever a returned before
-//	a refusal           a refuses that path; read 1 at a     open, even if a resigns just afterwards without earliest
+//	a refusal           a refuses that path; read 1 at a     open, even if an undated "a resigns" follows
 //	a's death           a is killed                          no overlap; a restart may bring the role back
 //
-// The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and the node's
-// last word. The events "claims" and "resigns" speak of the node's last recorded term. No term is missing between
-// consecutive epochs. Nor is one missing if the history lists its members and dates each "leads", unless the recorder
-// says that it polled. If a node is seen with the role after it resigned, it has resumed the role.
-// A kill that is only guessed from the name of a fault does not count if its target goes on answering (guessed_kills.go).
+// The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and
+// the node's last report. The events "claims" and "resigns" refer to the node's last recorded term. If a
+// node is seen with the role after it resigned, it has resumed the role.
+//
+// No term is missing between consecutive epochs. Nor is a term missing if the history lists its members
+// and dates each "leads", unless the recorder says that it polled.
+//
+// A kill that is only guessed from the name of a fault does not count if its target goes on answering
+// (guessed_kills.go).
 //
 // # Assumptions
 //
-// assumptions.go states each in a sentence.
+// assumptions.go states each assumption in a sentence. These examples continue the same history:
 //
 //	all-takeovers       read 1 at c                                        no: nothing suggests that c ever led
 //	timely-resignation  read 1 at a; a resigns, without earliest           yes
@@ -58,63 +69,89 @@
 //	isolation           a is cut off; b's write comes before "b leads"     b had taken over by then
 //	rightful-writes     the write of 2 names no node                       it went to b
 //
-// A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it (contradictions.go). An
-// assumption that the history guarantees for its system is used like any other, but not named.
+// A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it. An
+// assumption that the history guarantees for its system is used like any other, but is not named.
 //
 // # Proofs
 //
-// A function that "proves" a statement returns the [Assumptions] under which the statement is true. The result is
-// fact if it needs none, and unproven if nothing shows the statement. unproven does not mean that the statement is false.
+// A function whose name begins with "prove" returns the [Assumptions] under which its statement is true.
+// The result is fact if the statement needs none, and unproven if nothing shows the statement. unproven
+// does not mean that the statement is false.
 //
-//	p | q             proves that two statements are both true
-//	a.either(p, q)    is the better of two proofs of one statement
-//	a.accepts(p)      p needs nothing that the history contradicts, so an answer may rest on it
-//	p&unproven == 0   there is some evidence, although its assumptions may be contradicted
+//	p | q                 proves that two statements are both true
+//	prover.choose(p, q)   is the better of two proofs of one statement
+//	prover.accepts(p)     p needs nothing that the history contradicts, so an answer may rest on it
+//	hasEvidence(p)        there is some evidence, although its assumptions may be contradicted
 //
 // In names, "possible" is what the facts allow, and "likely" is what remains under all-takeovers.
+//
+// # Stages
+//
+// [NewTimeline] runs these stages. Each takes the results that it needs, and returns a type of its own.
+//
+//	stage               result            question                                    file
+//	indexHistory        indexedHistory    what was recorded, by leadership and node?  indexed_history.go
+//	indexFirstReads     FirstReadIndex    which writes were read before their ack?    first_reads.go
+//	findTenures         tenureTable       when did each node have the role?           tenures*.go
+//	surveyFollowers     followerSurvey    what do followers serve and refuse?         followers.go
+//	findGaps            gapTable          where may a term be missing?                gaps*.go
+//	boundTakeovers      takeoverTable     when was each leader replaced?              takeovers.go
+//	boundTenureEnds     tenureEndTable    when did it give up the role, by events?    tenure_ends.go
+//	surveyOldLeaders    []serviceProfile  when was it up to date, what did it serve?  old_leaders.go
+//	watchLeaderAnswers  leaderAnswers     what do its leader-only answers show?       leader_answers.go
+//	settleAssumptions   Blamer            which assumptions are contradicted?         contradictions.go
+//
+// A result does not change after its stage, with two exceptions. The last three stages each add their
+// evidence to the tenureEndTable, and watchLeaderAnswers may add gaps to the gapTable.
+//
+// These types then answer the callers' questions:
+//
+//	Terms          who was recorded as leader?                  terms.go
+//	Blamer         did a deposed leader serve this operation?   blame*.go
+//	OpenReads      why is that open, and what would decide it?  open_reads.go, unmeasured.go
+//	FailoverMeter  for how long did each old leader go on?      overlap*.go, failover*.go, tested.go
+//	Findings       does a condition or a limit hold?            conditions.go
+//
+// Findings needs only a verdict, and no Timeline. logs.go decides the same questions from servers' logs,
+// which have no operations. Tests compare the answers with internal/testing/reference, which tries every
+// course of events.
 //
 // # Thresholds
 //
 // These decide answers about a history with operations:
 //
-//	recorded.Reaction  100 ms  a fault may take this long to be felt; an operation that takes longer has waited
-//	promptNotice       250 ms  an up-to-date answer longer before an undated "resigns" contradicts up-to-date-follows
-//	longestNotice      1 s     a recorder may notice a takeover or a resignation this late
-//	nextRequest        200 ms  an old leader that leaves a request unanswered for longer has stopped
-//	longestLull        1 s     a leader that serves nothing for longer may have lost the role
-//	LongestElection    1 s     a takeover may come this long after the end of its fault, or before its earliest
-//	fewestPolls        3       this many claims in a term show that the recorder kept asking
-//	mostOfStretch      1/2     a fault that lasted this part of an election is preferred as the one that ended a term
+//	recorded.Reaction    100 ms  a fault may take this long to be felt; a slower operation has waited
+//	promptNoticeDelay    250 ms  an up-to-date answer longer before an undated "resigns" contradicts
+//	                             up-to-date-follows
+//	maxNoticeDelay       1 s     a recorder may notice a takeover or a resignation this late
+//	busyRequestInterval  200 ms  an old leader that leaves a request unanswered for longer has stopped
+//	maxHealthySilence    1 s     a leader that serves nothing for longer may have lost the role
+//	LongestElection      1 s     a takeover may come this long after its fault ends, or before its earliest
+//	minPolls             3       this many claims in a term show that the recorder kept asking
+//	minMajorityShare     1/2     a fault that lasted this part of an election is preferred as its cause
 //
 // These decide answers about servers' logs:
 //
-//	OrdinaryOverlap    1 s     a shorter overlap is a handover, or a death if a restart ended it
-//	ShortestOverlap    200 ms  the limit for a handover if the old leader had lost contact
+//	OrdinaryOverlap      1 s     a shorter overlap is a handover, or a death if a restart ended it
+//	ShortestOverlap      200 ms  the limit for a handover if the old leader had lost contact
 //
 // # Elections
 //
-// The history of an application's election has no operations, so the role itself counts. An instance acts as leader
-// while it has the role and is not paused, and whenever it records work. A kill ends the role. An overlap lasts for as
-// long as two or more instances act as leader.
+// The files election*.go check the leader election of an application, whose processes are called
+// instances. Such a history has no operations, so [MeasureElection] needs no Timeline, and the role itself
+// counts. An instance acts as leader while it has the role and is not paused, and whenever it records
+// work. A kill ends the role. An overlap lasts for as long as two or more instances act as leader.
 //
 // election_tenures.go and election_work.go find when each instance surely acted, and when it may have.
-// election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper bound. Only
-// tokens and work are compared pair by pair. These thresholds decide answers:
+// election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper
+// bound. Only tokens and work are compared pair by pair. These thresholds decide answers:
 //
-//	blurMS             1 s     an overlap that was not seen may be this long in a pass
-//	wakeTime           100 ms  a woken leader may take this long to resign
-//	recorded.Reaction  100 ms  work may come this long before its election, and a fault this long before its effect
-//	quietTime                  work has stopped after twice the longest time between two jobs (election_jobs.go)
-//	LongestElection    1 s     a fault that ended this long before a takeover may still have caused it, and a
-//	                           history whose first election comes this soon has no earlier leader
-//	mostRivals         8       with more leaders beside one, tokens excuse nothing
-//
-// # Where things are
-//
-// Read bounds.go, terms.go and tenures.go first. The other files use their words, and those of services.go, gaps.go
-// and sightings.go.
-//
-// account.go lists the passes that collect the evidence. blame.go applies the definition to one operation,
-// overlap.go to all, and conditions.go gives the answers. logs.go decides the same from servers' logs, which have no
-// operations. Tests compare the answers with internal/testing/reference, which tries every course of events.
+//	blurMS               1 s     an overlap that was not seen may be this long in a pass
+//	wakeTime             100 ms  a woken leader may take this long to resign
+//	recorded.Reaction    100 ms  work may come this long before its election, and a fault this long before
+//	                             its effect
+//	quietTime                    work has stopped after twice the longest time between two jobs
+//	LongestElection      1 s     a fault that ended this long before a takeover may still have caused it,
+//	                             and a history whose first election comes this soon has no earlier leader
+//	mostRivals           8       with more leaders beside one, tokens excuse nothing
 package leaders

@@ -16,14 +16,14 @@ type electionFaults struct {
 	ofStore   []*recorded.Fault
 }
 
-func (a *Account) electionFaults(instances []string) electionFaults {
+func newElectionFaults(faults faultList, instances []string) electionFaults {
 	isInstance := map[string]bool{}
 	for _, name := range instances {
 		isInstance[name] = true
 	}
 	var all, elsewhere []*recorded.Fault
-	for i := range a.faults {
-		f := &a.faults[i]
+	for i := range faults {
+		f := &faults[i]
 		if !f.Acted() {
 			continue
 		}

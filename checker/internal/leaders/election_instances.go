@@ -47,44 +47,44 @@ type sign struct {
 
 func (s sign) window() span { return span{s.at.Earliest, s.at.Latest} }
 
-// instances returns those that have any sign, by name.
-func (a *Account) instances() map[string]*instance {
+// collectInstances returns those that have any sign, by name.
+func collectInstances(h *histories.History, faults faultList, hasResignations bool) map[string]*instance {
 	all := map[string]*instance{}
 	add := func(name string, s sign) {
 		if all[name] == nil {
 			all[name] = &instance{name: name}
 		}
 		s.noticed = s.at.Latest
-		s.at.Latest += int64(a.h.ClockError)
+		s.at.Latest += int64(h.ClockError)
 		all[name].signs = append(all[name].signs, s)
 	}
 	kinds := map[histories.RoleReportKind]signKind{histories.ElectionReport: isElected, histories.ClaimReport: claimsRole, histories.ResignationReport: resignsRole}
-	for _, r := range a.h.RoleReports() {
+	for _, r := range h.RoleReports() {
 		// A recorder that notes resignations would have noted one, so only an epoch makes its second "leads" new.
-		isNewTerm := r.Kind == histories.ElectionReport && (!a.hasResignations || r.Epoch != histories.Version{})
+		isNewTerm := r.Kind == histories.ElectionReport && (!hasResignations || r.Epoch != histories.Version{})
 		add(r.Node, sign{kind: kinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited})
 	}
-	for _, w := range a.h.Work() {
+	for _, w := range h.Work() {
 		add(w.Node, sign{kind: doesWork, at: w.At, token: w.Token})
 	}
-	for i := range a.faults {
-		for _, name := range a.faults[i].Targets {
-			if in := all[name]; in != nil && a.faults[i].Acted() {
-				in.faults = append(in.faults, &a.faults[i])
+	for i := range faults {
+		for _, name := range faults[i].Targets {
+			if in := all[name]; in != nil && faults[i].Acted() {
+				in.faults = append(in.faults, &faults[i])
 			}
 		}
 	}
 	// Signs keep the order in which they were recorded, however late each of them was.
-	times := make(map[int32]int64, len(a.h.Faults))
-	for i := range a.h.Faults {
-		times[int32(a.h.Faults[i].Index)] = a.h.Faults[i].Time
+	times := make(map[int32]int64, len(h.Faults))
+	for i := range h.Faults {
+		times[int32(h.Faults[i].Index)] = h.Faults[i].Time
 	}
 	for _, in := range all {
 		slices.SortFunc(in.signs, func(a, b sign) int {
 			return cmp.Or(cmp.Compare(times[a.at.Position], times[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
 		})
 		in.faultIndex = newFaultIndex(in.faults)
-		in.findDeathsAndPauses(int64(a.h.ClockError))
+		in.findDeathsAndPauses(int64(h.ClockError))
 	}
 	return all
 }

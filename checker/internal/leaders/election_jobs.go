@@ -102,7 +102,9 @@ func (t *instanceTenure) addGaps(e *jobinterval.Estimator, undisturbed spans) {
 }
 
 // addIdle leaves out the first second, since a healthy leader may stall briefly, or wind down before it resigns.
-func addIdle(e *jobinterval.Estimator, idle int64) { e.AddIdle(time.Duration(idle - longestLull)) }
+func addIdle(e *jobinterval.Estimator, idle int64) {
+	e.AddIdle(time.Duration(idle - maxHealthySilence))
+}
 
 // findHindrances returns the times of the faults that began between the election and the last job, and hit the
 // instance or its store. nextFaultAt is when the next such fault began, or histories.OpenTime. A fault from before the

@@ -41,34 +41,34 @@ type MeasuredElection struct {
 
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
-	// The passes of NewAccount are about operations, and an election has none.
-	a := &Account{h: h, faults: faultsOf(h, h.RoleReports()), hasResignations: anyResigned(h.Terms()), guaranteed: assumptionsNamed(h.Guarantees())}
-	m := &MeasuredElection{Election: Election{Instances: a.h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
+	m := &MeasuredElection{Election: Election{Instances: h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
 	record := span{histories.OpenTime, 0}
-	for i := range a.h.Faults {
-		record.from = min(record.from, a.h.Faults[i].Time)
-		record.to = max(record.to, a.h.Faults[i].Time)
+	for i := range h.Faults {
+		record.from = min(record.from, h.Faults[i].Time)
+		record.to = max(record.to, h.Faults[i].Time)
 	}
 	m.Length = record.to - record.from
-	faults := a.electionFaults(m.Instances)
-	tenures := a.instanceTenures(record, faults)
+	allFaults := faultsOf(h, h.RoleReports())
+	faults := newElectionFaults(allFaults, m.Instances)
+	tenures := findInstanceTenures(h, record, allFaults, faults.ofStore)
 	for _, t := range tenures {
 		m.addTenure(t)
 	}
-	m.Assumes = a.toName(m.Assumes)
+	m.Assumes &^= assumptionsNamed(h.Guarantees())
 	m.OverlapsAssume = ofOverlap(m.Assumes)
-	m.addTakeovers(tenures, faults, record.to+int64(a.h.ClockError))
+	m.addTakeovers(tenures, faults, record.to+int64(h.ClockError))
 	m.addVacancies(tenures, faults, record.to)
 	return m
 }
 
-// instanceTenures returns those of all instances, in the order in which they were seen to begin.
-func (a *Account) instanceTenures(record span, faults electionFaults) (all []*instanceTenure) {
-	instances := a.instances()
+// findInstanceTenures returns those of all instances, in the order in which they were seen to begin.
+func findInstanceTenures(h *histories.History, record span, faults faultList, storeFaults []*recorded.Fault) (all []*instanceTenure) {
+	recordsResignations := hasResignations(h.Terms())
+	instances := collectInstances(h, faults, recordsResignations)
 	isLedFromStart := hasElectionBy(instances, record.from+LongestElection)
 	var assumes Assumptions
 	for _, in := range instances {
-		finder := tenureFinder{instance: in, record: record, hasResignations: a.hasResignations, isLedFromStart: isLedFromStart}
+		finder := tenureFinder{instance: in, record: record, hasResignations: recordsResignations, isLedFromStart: isLedFromStart}
 		all = append(all, finder.find()...)
 		assumes |= finder.assumes
 	}
@@ -77,7 +77,7 @@ func (a *Account) instanceTenures(record span, faults electionFaults) (all []*in
 		t.rank = i
 		t.assumes |= assumes
 	}
-	measureQuietTimes(all, faults.ofStore, record.to)
+	measureQuietTimes(all, storeFaults, record.to)
 	findDisturbances(all)
 	return all
 }

@@ -13,11 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A failover has a row for each read path, and one for writes. A row measures from the first write under a later leader
-// to the old leader's last answer. A positive result is an overlap. Any other is a margin: the old leader stopped that
-// long before the write. A margin is given only if clients went on asking, since a node that nobody asks is silent too.
+// This file turns what an old leader answered into the table of failovers. Each failover has a row for
+// each read path, and one for writes. A row measures from the first write under a later leader to the old
+// leader's last answer. A positive result is an overlap. Any other result is a margin: the old leader
+// stopped that long before the write. A margin is given only if clients went on sending requests, since
+// a node that gets no requests is silent too.
 
-// Failover has the fields of checker.Failover, which explains them.
+// Failover is one row. It has the fields of checker.Failover, which explains them.
 type Failover struct {
 	Old, New, Key, Path, FirstWriteUnder  string
 	FirstWriteMS, LastAnswerMS, OverlapMS *float64
@@ -29,151 +31,157 @@ type Failover struct {
 }
 
 const (
-	// marginFrom is how long before its trouble the reads at a leader begin to count for a margin. Clients that left
-	// it earlier say nothing about when it stopped.
-	marginFrom = int64(2 * time.Second)
-	// nextRequest is how soon a busy client sends another request.
-	nextRequest = 2 * recorded.Reaction
+	// marginWindow is how long before the fault or the takeover the reads at a leader begin to count for a
+	// margin. Clients that left the leader earlier say nothing about when it stopped.
+	marginWindow = int64(2 * time.Second)
+	// busyRequestInterval is how soon a busy client sends another request.
+	busyRequestInterval = 2 * recorded.Reaction
 )
 
-// failover collects the answers of a term's node after it may have been replaced.
-type failover struct {
+// failoverTally collects the answers that the node of one term gave after it may have been replaced.
+type failoverTally struct {
 	term *Term
-	// The overlap begins between possibleWrite and the last of firstWrites. Each may be missing.
+	// These say where the overlap begins: see firstWriteFinder. Each may be missing.
 	possibleWrite *histories.Operation
 	likelyWrite   provenWrite
-	firstWrites   []provenWrite
-	// Reads count from readsFrom on. No answer before quietUntil can be part of an overlap.
-	readsFrom, quietUntil int64
+	provenWrites  []provenWrite
+	// marginReadsFrom is the time from which reads count for a margin.
+	marginReadsFrom int64
+	// noOverlapBefore is the time before which no answer can be part of an overlap.
+	noOverlapBefore int64
 
-	paths  map[int16]*answers
-	writes answers
+	readsByPath map[int16]*rowTally
+	writes      rowTally
 }
 
-// answers is what became of the reads over one path, or of the writes.
-type answers struct {
-	// last is the last operation that the node answered as leader, or before the first write, and lastAt the time
-	// that counts. open is the last one that it may have answered as leader. Either may be nil.
-	last, open *histories.Operation
-	lastAt     int64
-	doubt      Doubt
-	// stopped is set if the node did not answer a later read as leader, which was sent right after last or before
-	// the first write.
-	stopped                 bool
+// rowTally collects the answers for one row: the reads of one path, or the writes.
+type rowTally struct {
+	// last is the last operation that the node answered as deposed leader, or before the first write under
+	// a later leader. It may be nil. lastAt is the time at which it counts.
+	last   *histories.Operation
+	lastAt int64
+	// open is the last operation that the node may have answered as deposed leader, or nil. doubt says why
+	// that is open.
+	open  *histories.Operation
+	doubt Doubt
+	// stopped is set if the node did not answer a later read as leader, and that read was sent right after
+	// last or before the first write. Only then is there a margin.
+	stopped bool
+	// staleReads counts the stale reads that the node served as deposed leader, and overlapping all that it
+	// answered as deposed leader after the first write.
 	staleReads, overlapping int
 	// staleFor is for how long the node is known to have served outdated values after it was replaced.
 	staleFor int64
 }
 
-func (a *Account) newFailover(t *Term) *failover {
-	f := &failover{
-		term: t, possibleWrite: a.possibleWrite(t), likelyWrite: a.likelyWrite(t), firstWrites: a.firstWrites(t),
-		readsFrom: math.MaxInt64, paths: map[int16]*answers{},
+func (m *FailoverMeter) newTally(t *Term) *failoverTally {
+	tally := &failoverTally{
+		term:            t,
+		possibleWrite:   m.firstWrites.possibleWrite(t),
+		likelyWrite:     m.firstWrites.likelyWrite(t),
+		provenWrites:    m.firstWrites.provenWrites(t),
+		marginReadsFrom: math.MaxInt64,
+		readsByPath:     map[int16]*rowTally{},
 	}
-	first := firstWrite(f.firstWrites)
-	// A sighting may prove a takeover before any other trace of it.
-	f.likelyWrite.Operation = written.FirstToComplete(f.likelyWrite.Operation, first)
-	f.possibleWrite = written.FirstToComplete(f.possibleWrite, first)
-	if write := cmp.Or(first, f.likelyWrite.Operation); write != nil && t.ReplacedBy != nil {
-		f.readsFrom = min(t.ReplacedBy.Began.Earliest, write.Return)
+	// The first read of an unacknowledged write may prove a takeover before any other trace of it.
+	proven := firstOf(tally.provenWrites)
+	tally.likelyWrite.Operation = written.FirstToComplete(tally.likelyWrite.Operation, proven)
+	tally.possibleWrite = written.FirstToComplete(tally.possibleWrite, proven)
+	if write := tally.provenOrLikelyWrite(); write != nil && t.ReplacedBy != nil {
+		failoverBegan := min(t.ReplacedBy.Began.Earliest, write.Return)
 		if t.Fault != nil {
-			f.readsFrom = min(f.readsFrom, t.Fault.From)
+			failoverBegan = min(failoverBegan, t.Fault.From)
 		}
-		f.readsFrom -= marginFrom
+		tally.marginReadsFrom = failoverBegan - marginWindow
 	}
-	f.quietUntil = lastNotYet(&t.replaced).time
-	if f.possibleWrite != nil {
-		f.quietUntil = min(f.quietUntil, f.possibleWrite.Return)
+	tally.noOverlapBefore = m.blamer.takeovers.boundsOf(t).replaced.lastNotYet().time
+	if tally.possibleWrite != nil {
+		tally.noOverlapBefore = min(tally.noOverlapBefore, tally.possibleWrite.Return)
 	}
-	return f
+	return tally
 }
 
-// answersLike returns the answers to which an operation belongs: the writes, or the reads of its path.
-func (m *measurement) answersLike(f *failover, op *histories.Operation) *answers {
+// provenOrLikelyWrite returns the first proven write under a later leader, or else the likely one, or nil.
+func (tally *failoverTally) provenOrLikelyWrite() *histories.Operation {
+	return cmp.Or(firstOf(tally.provenWrites), tally.likelyWrite.Operation)
+}
+
+// rowFor returns the row to which an operation belongs, and creates it if needed.
+func (m *FailoverMeter) rowFor(tally *failoverTally, op *histories.Operation) *rowTally {
 	if m.roles.Writes(op) {
-		return &f.writes
+		return &tally.writes
 	}
-	if f.paths[op.Path] == nil {
-		f.paths[op.Path] = &answers{}
+	if tally.readsByPath[op.Path] == nil {
+		tally.readsByPath[op.Path] = &rowTally{}
 	}
-	return f.paths[op.Path]
+	return tally.readsByPath[op.Path]
 }
 
-func (list *answers) noteLast(op *histories.Operation, at int64) {
-	if lastToReturn(list.last, op) == op {
-		list.last = op
-		list.lastAt = at
-		list.stopped = false
-	}
-}
-
-// noteDeposed notes an operation that the deposed leader answered at a time.
-func (f *failover) noteDeposed(m *measurement, op *histories.Operation, at int64, assumes Assumptions) {
-	list := m.answersLike(f, op)
-	list.noteLast(op, at)
-	if wrong := m.wrong[op.Completed]; wrong.StaleAsLeader > 0 && wrong.Key == f.term.KeyName() {
-		list.staleReads += wrong.StaleAsLeader
-		list.staleFor = max(list.staleFor, min(wrong.StaleFor, at-f.term.ReplacedBy.Began.Earliest))
-	}
-	if first := firstWrite(f.firstWrites); first != nil && first.Completed < op.Completed {
-		list.overlapping++
-	}
-	for _, write := range f.firstWrites {
-		m.Reached = keepLongest(m.Reached, assumes|m.toName(write.proof), at-write.Return)
+// updateLast makes an operation the row's last answer, unless the row has a later one.
+func (row *rowTally) updateLast(op *histories.Operation, at int64) {
+	if lastToReturn(row.last, op) == op {
+		row.last = op
+		row.lastAt = at
+		row.stopped = false
 	}
 }
 
-func (f *failover) noteOpen(m *measurement, op *histories.Operation, d Doubt) {
-	if f.likelyWrite.Operation == nil || op.Completed < f.likelyWrite.Completed {
+// addOpenAnswer adds an operation that the node may have answered as deposed leader.
+func (m *FailoverMeter) addOpenAnswer(tally *failoverTally, op *histories.Operation, d Doubt) {
+	if tally.likelyWrite.Operation == nil || op.Completed < tally.likelyWrite.Completed {
 		return
 	}
-	if list := m.answersLike(f, op); lastToReturn(list.open, op) == op {
-		list.open = op
-		list.doubt = d
+	if row := m.rowFor(tally, op); lastToReturn(row.open, op) == op {
+		row.open = op
+		row.doubt = d
 	}
 }
 
-// followRead looks for the margin by which a leader stopped in time. It decides no condition.
-func (m *measurement) followRead(f *failover, t *tenure, read *histories.Operation) {
-	write := cmp.Or(firstWrite(f.firstWrites), f.likelyWrite.Operation)
-	isEarly := read.Invoked < write.Completed
-	if !isEarly && f.paths[read.Path] == nil && !m.couldCatchOldLeader(f.term, read) {
+// addReadForMargin adds a read that no deposed leader is known to have answered. Such reads show by what
+// margin a leader stopped in time. The margin is only reported, and decides no condition.
+func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *histories.Operation) {
+	write := tally.provenOrLikelyWrite()
+	isBeforeWrite := read.Invoked < write.Completed
+	if !isBeforeWrite && tally.readsByPath[read.Path] == nil && !m.couldCatchOldLeader(tally.term, read) {
 		return
 	}
-	list := m.answersLike(f, read)
+	row := m.rowFor(tally, read)
 	isAnswered := read.Outcome == histories.Happened
 	switch {
-	case isAnswered && read.Completed < write.Completed && !m.accepts(m.done(&t.gaveUp, m.returned(read))):
-		list.noteLast(read, read.Return)
-	case isEarly || (list.last != nil && read.Call < list.lastAt+nextRequest):
+	case isAnswered && read.Completed < write.Completed && !m.blamer.prover.accepts(m.blamer.proveGaveUp(t, m.returned(read))):
+		row.updateLast(read, read.Return)
+	case isBeforeWrite || (row.last != nil && read.Call < row.lastAt+busyRequestInterval):
 		hadToWait := read.Return-read.Call > recorded.Reaction
-		list.stopped = list.stopped || !isAnswered || hadToWait || t.resigned().before(m.returned(read))
+		row.stopped = row.stopped || !isAnswered || hadToWait || t.resigned.before(m.returned(read))
 	}
 }
 
-func (m *measurement) rowsOf(f *failover) (rows []Failover) {
-	t := f.term
-	first := firstWrite(f.firstWrites)
+// failoverRows returns the rows of one failover. If there is nothing to measure, it returns a single row
+// that only names the leaders.
+func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
+	t := tally.term
+	first := firstOf(tally.provenWrites)
 	common := Failover{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName()}
 	if first != nil {
 		common.FirstWriteMS = words.KnownMS(first.Return)
-		under := m.termAt(t.node.of, m.returned(first))
-		if under.isAfter(t) && under.Node != common.New && m.nodeOf(first) != common.New {
+		// The successor may have been replaced in turn before any write succeeded.
+		under := m.blamer.takeovers.termAt(t.node.leadership, m.returned(first))
+		if under.isAfter(t) && under.Node != common.New && m.nodeName(first) != common.New {
 			common.FirstWriteUnder = under.Node
 		}
 	}
 	names := m.h.Paths
-	asked := m.testsOf(t, first)
-	for _, path := range slices.SortedFunc(maps.Keys(f.paths), func(a, b int16) int { return cmp.Compare(names[a], names[b]) }) {
-		row := m.withOverlap(common, f, f.paths[path])
+	testingReads := m.countTestingReads(t, first)
+	for _, path := range slices.SortedFunc(maps.Keys(tally.readsByPath), func(a, b int16) int { return cmp.Compare(names[a], names[b]) }) {
+		row := m.completeRow(common, tally, tally.readsByPath[path])
 		row.Path = names[path]
-		row.Reads = asked[path].reads
-		row.Answered = asked[path].answered
+		row.Reads = testingReads[path].reads
+		row.Answered = testingReads[path].answered
 		rows = append(rows, row)
 	}
-	if row := m.withOverlap(common, f, &f.writes); row.OverlapMS != nil || row.Open != nil {
+	if row := m.completeRow(common, tally, &tally.writes); row.OverlapMS != nil || row.Open != nil {
 		row.OfWrites = true
-		row.Writes = f.writes.overlapping
+		row.Writes = tally.writes.overlapping
 		rows = append(rows, row)
 	}
 	if len(rows) == 0 {
@@ -182,56 +190,65 @@ func (m *measurement) rowsOf(f *failover) (rows []Failover) {
 	return rows
 }
 
-// withOverlap completes a row. There is no margin if there may have been an overlap.
-func (m *measurement) withOverlap(row Failover, f *failover, list *answers) Failover {
-	row.StaleReads = list.staleReads
-	row.Open = m.openOverlap(f, list)
-	if list.last != nil {
-		row.LastAnswerMS = words.KnownMS(list.lastAt)
+// completeRow adds the overlap or the margin to a row, and says whether the test cut the overlap short.
+// A row gets no margin if there may have been an overlap.
+func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers *rowTally) Failover {
+	row.StaleReads = answers.staleReads
+	row.Open = m.describeOpenOverlap(tally, answers)
+	if answers.last != nil {
+		row.LastAnswerMS = words.KnownMS(answers.lastAt)
 	}
 	if row.LastAnswerMS != nil && row.FirstWriteMS != nil {
-		overlap := words.MS(list.lastAt - firstWrite(f.firstWrites).Return)
-		if overlap > 0 || (list.stopped && row.Open == nil) {
+		overlap := words.MS(answers.lastAt - firstOf(tally.provenWrites).Return)
+		if overlap > 0 || (answers.stopped && row.Open == nil) {
 			row.OverlapMS = &overlap
 		}
 	}
 	overlapped := row.OverlapMS != nil && *row.OverlapMS > 0
-	begin := cmp.Or(firstWrite(f.firstWrites), f.likelyWrite.Operation)
+	begin := tally.provenOrLikelyWrite()
 	if begin == nil || (!overlapped && row.Open == nil) {
 		return row
 	}
-	cut := m.findCutoff(f.term, begin, lastToReturn(list.last, list.open))
+	cut := m.findCutoff(tally.term, begin, lastToReturn(answers.last, answers.open))
 	row.CutBy = cut.by
 	row.FaultAgeMS = cut.faultAgeMS(begin.Return)
-	row.UntilHealed = overlapped && cut.by == CutByHeal && list.lastAt >= cut.at-nextRequest && cut.at > f.term.ReplacedBy.Began.Earliest
+	row.UntilHealed = overlapped && cut.by == CutByHeal && answers.lastAt >= cut.at-busyRequestInterval &&
+		cut.at > tally.term.ReplacedBy.Began.Earliest
 	return row
 }
 
-// openOverlap returns the operation that may make the overlap longer than it is known to be, or nil.
-func (m *measurement) openOverlap(f *failover, list *answers) *OpenRead {
-	op := lastToReturn(list.last, list.open)
-	likely := f.likelyWrite.Operation
-	first := firstWrite(f.firstWrites)
+// describeOpenOverlap describes the operation that may make a row's overlap longer than it is known to
+// be. It returns nil if there is none. Either end of the overlap may be uncertain.
+func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTally) *OpenRead {
+	op := lastToReturn(answers.last, answers.open)
+	likely := tally.likelyWrite.Operation
+	proven := firstOf(tally.provenWrites)
+	describe := func(op *histories.Operation, d Doubt, overlap int64) *OpenRead {
+		return m.openReads.describeWithOverlap(op, d, new(words.MS(overlap)))
+	}
 	switch {
-	case op == nil || !m.timed:
+	case op == nil || !m.hasTimes:
 		return nil
-	case first == nil && list.staleReads > 0: // it was a stale leader, but there is nothing to measure from
-		takeover := min(f.term.ReplacedBy.Began.Earliest, f.quietUntil)
-		return m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(op.Return-takeover)))
-	case list.staleFor > 0 && list.staleFor > op.Return-likely.Return:
-		// Its reads missed a write from before the first under a later leader, such as one of its own.
-		return m.describe(list.last, Doubt{MissingWrite, f.term}, new(words.MS(list.staleFor)))
+	case proven == nil && answers.staleReads > 0:
+		// The node was a stale leader, but there is no write to measure from.
+		takeover := min(tally.term.ReplacedBy.Began.Earliest, tally.noOverlapBefore)
+		return describe(op, Doubt{MissingWrite, tally.term}, op.Return-takeover)
+	case answers.staleFor > 0 && answers.staleFor > op.Return-likely.Return:
+		// Its reads missed a write from before the first write under a later leader, such as one of its own.
+		return describe(answers.last, Doubt{MissingWrite, tally.term}, answers.staleFor)
 	case likely == nil || op.Completed < likely.Completed:
 		return nil
-	case op == list.open:
-		return m.describe(op, list.doubt, new(words.MS(op.Return-likely.Return)))
-	case likely != first && m.ambiguousSightings[likely]:
-		open := m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(list.lastAt-likely.Return)))
+	case op == answers.open:
+		// The overlap may end later than is known.
+		return describe(op, answers.doubt, op.Return-likely.Return)
+	case likely != proven && m.firstReads.isAmbiguous[likely]:
+		open := describe(op, Doubt{MissingWrite, tally.term}, answers.lastAt-likely.Return)
 		open.Why = "the first write under a later leader was not acknowledged, and the read that may show it could also have returned an older write of the same value"
 		open.Remedy = "after each takeover, write a new value, or repeat a write until it is acknowledged"
 		return open
-	case likely != first: // the end of the overlap is known, but an earlier write may have begun it
-		return m.describe(op, Doubt{MissingTakeover, f.term}, new(words.MS(list.lastAt-likely.Return)))
+	case likely != proven:
+		// The end of the overlap is known, but an earlier write may have begun it.
+		return describe(op, Doubt{MissingTakeover, tally.term}, answers.lastAt-likely.Return)
 	}
 	return nil
 }

@@ -8,62 +8,128 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// LongestElection is how long an election may take. A fault that was healed this long before a takeover may still
-// have caused it.
+// This file answers questions about the faults of a history: which fault cost a leader the lead, and
+// whether a node was dead, paused or cut off during an operation. A fault "takes out" a node if it
+// kills it, pauses it or cuts it off from the cluster.
+
+// LongestElection is how long an election may take. A fault that was healed this long before a takeover
+// may still have caused it.
 const LongestElection = int64(time.Second)
 
-// faultsAround returns a part of the faults that has all that were in force between two positions.
-func (a *Account) faultsAround(from, to int32) []recorded.Fault {
-	faults := a.faults[sort.Search(len(a.faults), func(i int) bool { return a.faults[i].Reach > from }):]
+// faultList has the faults of a history, in the order in which they began.
+type faultList []recorded.Fault
+
+// around narrows the list by binary search. The result has all faults that were in force between two
+// positions, and possibly some others.
+func (all faultList) around(from, to int32) faultList {
+	faults := all[sort.Search(len(all), func(i int) bool { return all[i].Reach > from }):]
 	return faults[:sort.Search(len(faults), func(i int) bool { return faults[i].Start >= to })]
 }
 
-// firstFault returns the first fault that fits, among those that may have acted on a node between two positions. It
-// may return nil.
-func (a *Account) firstFault(n *node, from, to int32, fits func(*recorded.Fault) bool) *recorded.Fault {
-	faults := a.faultsAround(from, to)
+// findFirst returns the first matching fault that may have acted on a node between two positions, or nil.
+func (all faultList) findFirst(n *node, from, to int32, matches func(*recorded.Fault) bool) *recorded.Fault {
+	faults := all.around(from, to)
 	for i := range faults {
-		if f := &faults[i]; f.Overlaps(from, to) && f.Acted() && f.MayHit(n.name) && fits(f) {
+		if f := &faults[i]; f.Overlaps(from, to) && f.Acted() && f.MayHit(n.name) && matches(f) {
 			return f
 		}
 	}
 	return nil
 }
 
-// faultThatEnded returns the fault that cost a replaced leader the lead, or nil if none can have.
-func (a *Account) faultThatEnded(t *Term) *recorded.Fault {
+// findCauseOfTakeover returns the fault that cost a replaced leader the lead, or nil if no fault can
+// have done so.
+func (all faultList) findCauseOfTakeover(t *Term) *recorded.Fault {
 	takeover := t.ReplacedBy.Began
-	election := stretch{t.Began.Position, takeover.Position, takeover.Earliest - LongestElection, takeover.Latest}
-	return mostFeltFault(a.faultsAround(election.from, election.to), t.Node, election, func(f *recorded.Fault) bool {
+	election := window{t.Began.Position, takeover.Position, takeover.Earliest - LongestElection, takeover.Latest}
+	return mostDisruptiveFault(all.around(election.from, election.to), t.Node, election, func(f *recorded.Fault) bool {
 		return f.MayHit(t.Node) && f.Overlaps(election.from, election.to) && f.To >= election.since
 	})
 }
 
-// takesOut reports whether a fault kills, pauses or cuts off its targets.
+// findKillAt returns the kill that had left a node dead at a position, or nil.
+func (all faultList) findKillAt(n *node, position int32) *recorded.Fault {
+	return all.findFirst(n, position, position, func(f *recorded.Fault) bool {
+		return f.Kills() && f.Hits(n.name) && f.DeadFrom() <= position
+	})
+}
+
+// killsByTarget returns the kills that took effect, by the name of the node that they hit.
+func (all faultList) killsByTarget() map[string][]*recorded.Fault {
+	kills := map[string][]*recorded.Fault{}
+	for i := range all {
+		if f := &all[i]; f.Kills() && f.Acted() {
+			for _, name := range f.Targets {
+				kills[name] = append(kills[name], f)
+			}
+		}
+	}
+	return kills
+}
+
+// findInterruption returns the pause or kill that hit a node while an operation was under way there, or
+// nil. The node may then have served the operation long before the answer arrived.
+func (all faultList) findInterruption(n *node, op *histories.Operation) *recorded.Fault {
+	return all.findFirst(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
+		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
+		return wasSentBefore && f.DeadFrom() < op.Completed && f.Hits(n.name) && stopsProcess(f)
+	})
+}
+
+// waitedOutPause reports whether an operation waited for the end of the pause that ended a term. A
+// paused node cannot give up its role, so it wakes up as leader. The result is false if another fault
+// was in force when the pause began, since that fault may already have made the node step down.
+func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
+	f := t.Fault
+	if !t.LostToFault() || !f.Traits.Any(histories.Pauses) || f.Stop == histories.Open || op.Invoked > f.Stop {
+		return false
+	}
+	woke := healingFrom(f)
+	// The end of a pause may be recorded a little late, so an answer just before it counts too. But if
+	// that answer was quick, it came from the client's cache.
+	cameAtEnd := op.Completed > f.Stop || op.Return > min(woke, max(woke-recorded.Reaction, op.Call+recorded.Reaction))
+	hitsNode := func(other *recorded.Fault) bool { return other.Hits(t.Node) }
+	return op.Call <= woke && cameAtEnd && all.findFirst(t.node, f.Start, f.Start, hitsNode) == nil
+}
+
+// succeededWithoutTargets reports whether an acknowledged write ran entirely while a fault had taken
+// out other nodes than the write's. Those nodes cannot have committed the write.
+func (x *indexedHistory) succeededWithoutTargets(f *recorded.Fault, write *histories.Operation) bool {
+	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
+		(!x.hasTimes || (write.Call > feltAt(f) && write.Return < healingFrom(f)))
+	return isInForce && takesOut(f) && !f.Hits(x.nodeName(write))
+}
+
+// takesOut reports whether a fault really killed, paused or cut off its targets.
 func takesOut(f *recorded.Fault) bool { return f.Acted() && !f.Leaked && f.Verb() != "" }
 
+// stopsProcess reports whether a fault kills or pauses its targets.
 func stopsProcess(f *recorded.Fault) bool { return f.Kills() || f.Traits.Any(histories.Pauses) }
 
-// feltAt returns the time from which the targets of a fault surely felt it.
+// feltAt returns the time from which a fault surely affected its targets.
 func feltAt(f *recorded.Fault) int64 { return f.From + f.Beginning + recorded.Reaction }
 
-// healingFrom returns the time up to which a fault was surely in force.
+// healingFrom returns when the healing of a fault began. Up to then, the fault was surely in force.
 func healingFrom(f *recorded.Fault) int64 { return f.To - f.Healing }
 
-// LostToFault reports whether the term ended after a fault had hit its node.
+// LostToFault reports whether the term ended after a fault that is known to have hit its node.
 func (t *Term) LostToFault() bool { return t.Fault != nil && t.Fault.Hits(t.Node) }
 
-// wasTakenOut reports whether the term ended after its node was killed, paused or cut off. A fault from before the term
-// cannot have done that, even if its end is not recorded.
+// wasTakenOut reports whether the term ended after its node was killed, paused or cut off. A fault that
+// began before the term does not count, even if its end is not recorded, since the node was elected
+// in spite of it.
 func (t *Term) wasTakenOut() bool {
 	return t.LostToFault() && takesOut(t.Fault) && t.Fault.Start > t.Began.Position
 }
 
-// CutOffUntilReplaced reports whether a partition kept the node from its successor until the successor took over.
+// CutOffUntilReplaced reports whether a network partition separated the node from its successor until
+// the successor took over.
 func (t *Term) CutOffUntilReplaced() bool {
 	return t.wasCutOff() && t.ReplacedBy.Began.Position < t.Fault.Stop
 }
 
+// wasCutOff reports whether the fault that ended the term was a network partition between the node and
+// its successor.
 func (t *Term) wasCutOff() bool {
 	return t.LostToFault() && t.Fault.Traits.Any(histories.Cuts) && !t.Fault.Leaked && !t.Fault.Hits(t.ReplacedBy.Node)
 }
@@ -72,41 +138,4 @@ func (t *Term) wasCutOff() bool {
 func (t *Term) wasCutOffAt(op *histories.Operation) bool {
 	f := t.Fault
 	return t.wasTakenOut() && t.wasCutOff() && f.Overlaps(op.Completed, op.Completed) && op.Return <= healingFrom(f)
-}
-
-// bypassed reports whether a write succeeded without the targets of a fault that took them out.
-func (a *Account) bypassed(f *recorded.Fault, write *histories.Operation) bool {
-	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
-		(!a.timed || (write.Call > feltAt(f) && write.Return < healingFrom(f)))
-	return isInForce && takesOut(f) && !f.Hits(a.nodeOf(write))
-}
-
-// killAt returns the kill that had left a node dead at a position, or nil.
-func (a *Account) killAt(n *node, position int32) *recorded.Fault {
-	return a.firstFault(n, position, position, func(f *recorded.Fault) bool {
-		return f.Kills() && f.Hits(n.name) && f.DeadFrom() <= position
-	})
-}
-
-// interruption returns the pause or kill that began while an operation was under way at a node, or nil. The node may
-// have served the operation long before its answer arrived.
-func (a *Account) interruption(n *node, op *histories.Operation) *recorded.Fault {
-	return a.firstFault(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
-		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
-		return wasSentBefore && f.DeadFrom() < op.Completed && f.Hits(n.name) && stopsProcess(f)
-	})
-}
-
-// sleptThrough reports whether an operation waited out the pause that ended a term. A paused node cannot give up its
-// role, unless another fault has made it do so before.
-func (a *Account) sleptThrough(t *Term, op *histories.Operation) bool {
-	f := t.Fault
-	if !t.LostToFault() || !f.Traits.Any(histories.Pauses) || f.Stop == histories.Open || op.Invoked > f.Stop {
-		return false
-	}
-	woke := healingFrom(f)
-	// The end of a pause may be recorded a little late. But a quick answer before it came from the client's cache.
-	cameAtEnd := op.Completed > f.Stop || op.Return > min(woke, max(woke-recorded.Reaction, op.Call+recorded.Reaction))
-	hitsNode := func(other *recorded.Fault) bool { return other.Hits(t.Node) }
-	return op.Call <= woke && cameAtEnd && a.firstFault(t.node, f.Start, f.Start, hitsNode) == nil
 }

@@ -16,7 +16,7 @@ import (
 //	2 s start-kill-token a; 3 s a read at a fails; 5 s read at a; 9 s stop-kill-token   a supervisor restarted a
 
 // faultsOf returns the faults of a history, without the guessed kills that their targets have disproved.
-func faultsOf(h *histories.History, reports []histories.RoleReport) []recorded.Fault {
+func faultsOf(h *histories.History, reports []histories.RoleReport) faultList {
 	faults := recorded.Faults(h)
 	work := sync.OnceValue(h.Work)
 	for i := range faults {
@@ -33,8 +33,8 @@ func faultsOf(h *histories.History, reports []histories.RoleReport) []recorded.F
 // isDisproved reports whether a target of a kill showed a sign of life before any sign of its death.
 func isDisproved(kill *recorded.Fault, h *histories.History, reports []histories.RoleReport, work []histories.Work) bool {
 	// The kill may take effect a little after its event, and the restart a little before.
-	deadFrom := kill.From + kill.Beginning + longestNotice + int64(h.ClockError)
-	isWhileDead := func(from, to int64) bool { return from > deadFrom && to < healingFrom(kill)-longestNotice }
+	deadFrom := kill.From + kill.Beginning + maxNoticeDelay + int64(h.ClockError)
+	isWhileDead := func(from, to int64) bool { return from > deadFrom && to < healingFrom(kill)-maxNoticeDelay }
 
 	restartedBy := kill.Stop
 	showedRole := false

@@ -2,26 +2,48 @@ package leaders
 
 import (
 	"slices"
+	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// WrongReads describes the episode that a read ends.
+// FailoverMeter measures what each old leader did after it was replaced. The main figure is the overlap:
+// the time from the first write under a later leader to the last read or write that the old leader
+// answered as leader.
+type FailoverMeter struct {
+	*indexedHistory
+	blamer      *Blamer
+	firstReads  *FirstReadIndex
+	firstWrites *firstWriteFinder
+	openReads   *OpenReads
+	// lastEventTime is computed on first use, since only a history with an overlap needs it.
+	lastEventTime func() int64
+}
+
+func newFailoverMeter(b *Blamer, firstReads *FirstReadIndex, firstWrites *firstWriteFinder, openReads *OpenReads) *FailoverMeter {
+	lastEventTime := sync.OnceValue(func() int64 { return findLastEventTime(b.h) })
+	return &FailoverMeter{b.indexedHistory, b, firstReads, firstWrites, openReads, lastEventTime}
+}
+
+// WrongReads describes an episode of wrong reads that a deposed leader served, or may have served.
 type WrongReads struct {
-	// StaleAsLeader counts its stale reads if it is a deposed leader's, and Key is what that leader had led.
+	// StaleAsLeader counts its stale reads if a deposed leader served them, and is 0 if that is open.
 	StaleAsLeader int
-	Key           string
-	// StaleFor is the greatest age of these reads, in nanoseconds.
+	// Key is what that leader had led, as in Term.KeyName.
+	Key string
+	// StaleFor is the greatest staleness of these reads, in nanoseconds.
 	StaleFor int64
 }
 
-// Overlaps is the result of asking about every answer whether it was a deposed leader's.
+// Overlaps is the result of MeasureOverlaps.
 type Overlaps struct {
 	Failovers []Failover
-	// LateAnswer is the worst open operation that belongs to no recorded failover, or nil.
-	LateAnswer        *OpenRead
+	// LateAnswer is the open operation with the longest possible overlap among the operations that belong
+	// to no recorded failover, or nil.
+	LateAnswer *OpenRead
+	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest that
+	// each set rules out. They tell which assumptions an answer must name once the limit is known.
 	Reached, Excluded []OverlapBound
 }
 
@@ -44,198 +66,123 @@ func keepLongest(bounds []OverlapBound, assumes Assumptions, overlap int64) []Ov
 	return bounds
 }
 
-// measurement collects the overlaps of a history.
-type measurement struct {
-	*Account
-	Overlaps
-	wrong     map[int32]WrongReads
-	failovers map[*Term]*failover
+// overlapMeasurement is the state of one call of MeasureOverlaps.
+type overlapMeasurement struct {
+	*FailoverMeter
+	episodes map[int32]WrongReads
+	// tallies has an entry for each term.
+	tallies []*failoverTally
+	result  Overlaps
 }
 
-// MeasureOverlaps returns the failovers in order. Unless the history has times, they have no overlaps. wrong has
-// the episodes that are open or a deposed leader's, by the position at which their last read returned.
-func (a *Account) MeasureOverlaps(wrong map[int32]WrongReads) Overlaps {
-	m := &measurement{Account: a, wrong: wrong, failovers: map[*Term]*failover{}}
-	for _, t := range a.terms {
-		m.failovers[t] = a.newFailover(t)
+// MeasureOverlaps asks about every answer whether a deposed leader gave it, and returns the failovers in
+// order. They have overlaps only if the history has times. episodes has the episodes that are open or a
+// deposed leader's, by the position at which their last read returned.
+func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps {
+	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes}
+	for _, t := range m.terms.all {
+		measurement.tallies = append(measurement.tallies, m.newTally(t))
 	}
-	for _, n := range a.nodes {
-		m.measureNode(n)
+	for _, n := range m.nodes {
+		measurement.measureNode(n)
 	}
-	for _, t := range a.replacedTerms() {
+	result := measurement.result
+	for _, t := range m.terms.replaced() {
 		if t.ReplacedBy.Began.Latest != histories.UnknownTime {
-			m.Failovers = append(m.Failovers, m.rowsOf(m.failovers[t])...)
+			result.Failovers = append(result.Failovers, m.failoverRows(measurement.tallies[t.index])...)
 		}
 	}
-	return m.Overlaps
+	return result
 }
 
-func (m *measurement) measureNode(n *node) {
-	f := &failover{possibleWrite: m.firstWriteElsewhere(n, nil, startOfTime)} // for the time before the node's first term
-	for t, op := range n.operationsByTenure {
-		if t != nil && t.term != f.term {
-			f = m.failovers[t.term]
+// measureNode goes through the operations of one node, and adds each to the tallies.
+func (m *overlapMeasurement) measureNode(n *node) {
+	// This tally stands for the time before the node's first term.
+	tally := &failoverTally{possibleWrite: m.firstWrites.firstWriteElsewhere(n, nil, startOfTime)}
+	for t, op := range m.blamer.tenures.operationsWithTenures(n) {
+		if t != nil && t.term != tally.term {
+			tally = m.tallies[t.term.index]
 		}
-		var b Blame
-		mayOverlap := op.Outcome == histories.Happened && m.timed && op.Return >= f.quietUntil
-		if mayOverlap && m.serviceOf(op) != nil && !m.isSystemsOwn(op) {
-			b = m.blameAnswer(n, t, op)
-			m.noteAnswer(n, t, op, b, f.possibleWrite)
+		var blame Blame
+		mayOverlap := op.Outcome == histories.Happened && m.hasTimes && op.Return >= tally.noOverlapBefore
+		if mayOverlap && m.serviceOf(op) != noService && !m.isSystemWrite(op) {
+			blame = m.blameAnswer(n, t, op)
+			m.addAnswer(n, t, op, blame, tally.possibleWrite)
 		}
-		if t.isReplaced() && op.Call >= f.readsFrom && b.Deposed == nil && m.roles.Reads(op) {
-			m.followRead(f, t, op)
-		}
-	}
-}
-
-// blameAnswer says whether the answer of an operation counts as overlap. It corrects blameNode, which asks in which
-// role the node served the operation. An overlap runs to the answer, and the answer may come much later.
-func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
-	b := m.blameNode(n, op)
-	isSurelyCleared := b == Blame{}
-	switch {
-	case b.Deposed == nil && !isSurelyCleared && m.tookEffectInEarlierTenure(n, op):
-		return openFor(MissingLeader, nil)
-	case b.Doubt.Missing != "":
-		return m.reconsiderOpen(n, t, op, b)
-	case b.Deposed != nil && m.interruption(n, op) != nil:
-		// The node may have served the operation before the pause or kill, so the answer's time may overstate the overlap.
-		return m.reconsiderOpen(n, t, op, openFor(MissingRole, b.Deposed))
-	case b.IsCleared() && b.Assumes&allTakeovers != 0 && op.Return-op.Call > recorded.Reaction:
-		if missed := m.outdatedBy(n, op); missed != nil { // which may be the only trace of a takeover
-			return m.blameUnder(n.of.key, op, missed)
+		if t.isReplaced() && op.Call >= tally.marginReadsFrom && blame.Deposed == nil && m.roles.Reads(op) {
+			m.addReadForMargin(tally, t, op)
 		}
 	}
-	return b
 }
 
-// reconsiderOpen looks at what an open operation returned, and when. Most answers are open only because they came
-// between two questions to their node, and are just what a follower would have said.
-//
-// Each example follows "a leads; write 1 at a; b leads; write 2 at b":
-//
-//	read 2 at a    no overlap, by up-to-date-follows
-//	read 1 at a    open, even if the read was sent before the write of 2, and so is not stale
-func (m *measurement) reconsiderOpen(n *node, t *tenure, op *histories.Operation, open Blame) Blame {
-	if t != nil && open.Doubt.term == t.term && t.resigned().before(m.returned(op)) && !m.isDeclared(op) {
-		// The node may have had the role when it served the operation, but not when it answered.
-		answer := *op
-		answer.Call = op.Return
-		answer.Invoked = op.Completed
-		return m.tryToClear(n, t, &answer)
-	}
-	isInterrupted := m.interruption(n, op) != nil
-	// A leader that was paused before it was replaced may have served the operation in time.
-	isHeld := isInterrupted && t != nil && t.term != nil && !m.accepts(m.wasReplaced(t, op))
-	// The read that ends an episode is wrong, so nothing excuses it. Only held-request may still decide it.
-	_, endsEpisode := m.wrong[op.Completed]
+// addAnswer adds what the blame of an operation says about the overlaps. possibleWrite is the first write
+// from which the facts would let the operation count as overlap, or nil.
+func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operation, blame Blame, possibleWrite *histories.Operation) {
 	switch {
-	case endsEpisode && (isInterrupted || n.name == ""):
-		return open
-	case endsEpisode:
-		return m.blameOutdated(n, op, op)
-	case !isHeld && (!m.mayBeHarmless(n, t, op, open.Doubt) || m.outdatedBy(n, op) != nil):
-		return open
-	case m.roles.Writes(op):
-		return m.excuse(open, rightfulWrites)
+	case blame.Deposed != nil:
+		m.addDeposedAnswer(m.tallies[blame.Deposed.index], op, min(op.Return, t.resigned.time), blame.Assumes)
+	case blame.Doubt.term != nil && blame.Doubt.term.ReplacedBy != nil:
+		m.addOpenAnswer(m.tallies[blame.Doubt.term.index], op, blame.Doubt)
+	case blame.Doubt.Missing != "":
+		m.addLateAnswer(n, op, possibleWrite, blame.Doubt)
 	}
-	return m.excuse(open, upToDateFollows)
-}
-
-// excuse clears an open operation, if a proof is accepted.
-func (a *Account) excuse(open Blame, proof Assumptions) Blame {
-	if a.accepts(proof) {
-		return Blame{Assumes: open.Assumes | a.toName(proof)}
+	// Some assumptions cleared this answer, or moved the start of its overlap to a later write. Without
+	// them, the overlap might run from possibleWrite to this answer, so they are what excludes that overlap.
+	assumes := blame.Assumes
+	if blame.Deposed != nil {
+		assumes = m.tallies[blame.Deposed.index].likelyWrite.proof
+	} else if blame.Doubt.term != nil {
+		assumes |= m.tallies[blame.Doubt.term.index].likelyWrite.proof
 	}
-	return open
-}
-
-// mayBeHarmless reports whether an open operation has an innocent explanation: its node followed, or led in a term
-// of which no end is recorded. A node that is cut off follows nobody, and one that acknowledges a write follows only
-// if followers pass writes on.
-func (a *Account) mayBeHarmless(n *node, t *tenure, op *histories.Operation, d Doubt) bool {
-	last := n.tenureAt(op.Completed)
-	switch {
-	case a.isDeclared(op) && last != t && !a.accepts(a.wasRightful(last, op)): // it waited through a whole term
-		return false
-	case t == nil || d.term != t.term: // the doubt is about a later term, or a missing one
-		return true
-	case t.term != nil && !t.isReplaced():
-		// No successor is recorded. But if only leaders take writes, a trace shows that there was one.
-		return t.term.firstTrace == nil || !a.writes.declared || !a.seemsToLead(t, op)
-	case t.term == nil && op.Return < t.node.of.terms[0].Began.Earliest: // the recorder has only left out the first leader
-		return true
-	case a.seemsToLead(t, op):
-		return false
-	case t.term == nil || t.next.notBegun(a.returned(op)) == unproven: // the node may have led rightfully
-		return true
-	}
-	return !t.term.wasCutOffAt(op) && !a.WasServedIn(t.term, op) && (a.roles.Reads(op) || a.forwardsWrites())
-}
-
-// outdatedBy returns the operation that showed a newer write at another node well before a read's answer arrived, or
-// nil. The read need not be stale, since it may have waited. A node that has heard of the present leader is only slow.
-func (m *measurement) outdatedBy(n *node, read *histories.Operation) *histories.Operation {
-	if !m.roles.Reads(read) {
-		return nil
-	}
-	missed := m.firstMissedElsewhere(read)
-	switch {
-	case missed == nil, m.hasHeardOfLeader(n, read):
-		return nil
-	case missed.Precedes(read) || missed.Return < read.Return-recorded.Reaction:
-		return missed
-	}
-	return nil
-}
-
-// noteAnswer adds what the blame of an operation says about the overlaps. since is the first write from which the
-// facts would let it count, or nil.
-func (m *measurement) noteAnswer(n *node, t *tenure, op *histories.Operation, b Blame, since *histories.Operation) {
-	switch {
-	case b.Deposed != nil:
-		m.failovers[b.Deposed].noteDeposed(m, op, min(op.Return, t.resigned().time), b.Assumes)
-	case b.Doubt.term != nil && b.Doubt.term.ReplacedBy != nil:
-		m.failovers[b.Doubt.term].noteOpen(m, op, b.Doubt)
-	case b.Doubt.Missing != "":
-		m.noteLateAnswer(n, op, since, b.Doubt)
-	}
-	// Without its assumptions, any answer may be as late as the facts allow. That includes those about the first write.
-	assumes := b.Assumes
-	if b.Deposed != nil {
-		assumes = m.failovers[b.Deposed].likelyWrite.proof
-	} else if b.Doubt.term != nil {
-		assumes |= m.failovers[b.Doubt.term].likelyWrite.proof
-	}
-	if assumes = m.toName(assumes); assumes != fact && since != nil {
-		m.Excluded = keepLongest(m.Excluded, assumes, op.Return-since.Return)
+	assumes = m.blamer.prover.withoutGuaranteed(assumes)
+	if assumes != fact && possibleWrite != nil {
+		m.result.Excluded = keepLongest(m.result.Excluded, assumes, op.Return-possibleWrite.Return)
 	}
 }
 
-// noteLateAnswer notes an open operation that belongs to no recorded failover, and keeps the one with the longest
-// overlap. since is as in noteAnswer.
-func (m *measurement) noteLateAnswer(n *node, op, since *histories.Operation, d Doubt) {
+// addDeposedAnswer adds an operation that a deposed leader answered. at is the time that counts: when the
+// answer arrived, or when the node resigned if that was earlier.
+func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *histories.Operation, at int64, assumes Assumptions) {
+	row := m.rowFor(tally, op)
+	row.updateLast(op, at)
+	if episode := m.episodes[op.Completed]; episode.StaleAsLeader > 0 && episode.Key == tally.term.KeyName() {
+		row.staleReads += episode.StaleAsLeader
+		row.staleFor = max(row.staleFor, min(episode.StaleFor, at-tally.term.ReplacedBy.Began.Earliest))
+	}
+	if first := firstOf(tally.provenWrites); first != nil && first.Completed < op.Completed {
+		row.overlapping++
+	}
+	for _, write := range tally.provenWrites {
+		m.result.Reached = keepLongest(m.result.Reached, assumes|m.blamer.prover.withoutGuaranteed(write.proof), at-write.Return)
+	}
+}
+
+// addLateAnswer handles an open operation that belongs to no recorded failover. Only the operation with
+// the longest possible overlap is kept. since is the write from which that overlap would count, or nil.
+func (m *overlapMeasurement) addLateAnswer(n *node, op, since *histories.Operation, d Doubt) {
 	if d.term != nil {
-		since = m.failovers[d.term].likelyWrite.Operation
+		since = m.tallies[d.term.index].likelyWrite.Operation
 	}
 	if since == nil {
 		return
 	}
 	// A read that was fresh when it was sent shows no trace of a takeover before the write that outdated it.
+	// So under all-takeovers, its overlap counts only from that write.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
-		m.Excluded = keepLongest(m.Excluded, allTakeovers, op.Return-since.Return)
+		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-since.Return)
 		since = missed
 	}
 	overlap := words.MS(op.Return - since.Return)
 	longest := 0.0
-	if m.LateAnswer != nil {
-		longest = *m.LateAnswer.OverlapMS
+	if m.result.LateAnswer != nil {
+		longest = *m.result.LateAnswer.OverlapMS
 	}
 	if overlap > longest {
-		m.LateAnswer = m.describe(op, d, &overlap)
+		m.result.LateAnswer = m.openReads.describeWithOverlap(op, d, &overlap)
 	}
 }
 
+// lastToReturn returns the operation that completed later. Either may be nil.
 func lastToReturn(a, b *histories.Operation) *histories.Operation {
 	if a == nil || (b != nil && b.Completed > a.Completed) {
 		return b

@@ -27,22 +27,22 @@ type Scopes struct {
 	ofKey, ofStepKey []histories.Value
 	// ledAreShards is set if something is led, and none of it is a key. An operation may then belong to any of it.
 	ledAreShards bool
-	// ofLeaders is set if the values of registers are leaders, as in the model Leadership.
-	ofLeaders bool
+	// valuesAreLeaders is set if the values of registers are leaders, as in the model Leadership.
+	valuesAreLeaders bool
 }
 
-// ScopesOf returns the scopes of a history. ofLeaders is set for the model Leadership.
-func ScopesOf(h *histories.History, ofLeaders bool) *Scopes {
-	return ScopesOfTerms(h, h.Terms(), ofLeaders)
+// ScopesOf returns the scopes of a history. valuesAreLeaders is set for the model Leadership.
+func ScopesOf(h *histories.History, valuesAreLeaders bool) *Scopes {
+	return ScopesOfTerms(h, h.Terms(), valuesAreLeaders)
 }
 
 // ScopesOfTerms is ScopesOf for a caller that already has the terms.
-func ScopesOfTerms(h *histories.History, all []histories.Term, ofLeaders bool) *Scopes {
-	s := &Scopes{h: h, led: map[histories.Value]bool{}, ofLeaders: ofLeaders}
+func ScopesOfTerms(h *histories.History, all []histories.Term, valuesAreLeaders bool) *Scopes {
+	s := &Scopes{h: h, led: map[histories.Value]bool{}, valuesAreLeaders: valuesAreLeaders}
 	for _, t := range all {
 		if !t.Key.IsNil() {
 			s.led[t.Key] = true
-			s.ledAreShards = !ofLeaders
+			s.ledAreShards = !valuesAreLeaders
 		}
 	}
 	if len(s.led) == 0 {
@@ -85,10 +85,13 @@ func (s *Scopes) noteKey(key histories.Value) histories.Value {
 	return key
 }
 
+// LedKeys counts the keys and shards that have leaders of their own.
+func (s *Scopes) LedKeys() int { return len(s.led) }
+
 // AsBroker reports whether an operation asks a broker who leads. A controller that is also a broker
 // answers that as any other broker does.
 func (s *Scopes) AsBroker(op *histories.Operation) bool {
-	return s.ofLeaders && (s.h.Paths[op.Path] == "broker" || s.h.Paths[op.Path] == "role")
+	return s.valuesAreLeaders && (s.h.Paths[op.Path] == "broker" || s.h.Paths[op.Path] == "role")
 }
 
 // LedKeyOf returns what the node that answers a read of one key has to lead: that key, its shard, or with Nil the cluster.
@@ -123,8 +126,8 @@ func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) [
 	return led
 }
 
-// changes reports whether a write changes something under one of its leaders. A transaction may only read there.
-func (s *Scopes) changes(write *histories.Operation, led histories.Value) bool {
+// writesUnder reports whether a write changes something under one of its leaders. A transaction may only read there.
+func (s *Scopes) writesUnder(write *histories.Operation, led histories.Value) bool {
 	for a := range written.Accesses(s.h, write) {
 		if a.Changes() && s.LedKeyFor(a.Key) == led {
 			return true
@@ -136,10 +139,10 @@ func (s *Scopes) changes(write *histories.Operation, led histories.Value) bool {
 // NamesLeaders reports whether the values of an operation's key are leaders. The model Leadership also
 // allows keys with data, which then have leaders of their own.
 func (s *Scopes) NamesLeaders(op *histories.Operation) bool {
-	return s.ofLeaders && s.LedKeyOf(op).IsNil()
+	return s.valuesAreLeaders && s.LedKeyOf(op).IsNil()
 }
 
-// isUnder reports whether a key of one of a leadership's operations is the business of that leadership.
-func (s *Scopes) isUnder(led histories.Value, key written.Key) bool {
+// isKeyUnder reports whether a key of one of a leadership's operations is the business of that leadership.
+func (s *Scopes) isKeyUnder(led histories.Value, key written.Key) bool {
 	return s.h.HasShards() || s.LedKeyFor(key) == led
 }

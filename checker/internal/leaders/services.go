@@ -7,115 +7,65 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// service is what is known about who serves the reads of one path, or writes.
-type service struct {
-	// declared is set if the history says that only leaders do.
-	declared bool
-	// These say what nodes did that events show to be followers.
-	followerServed, followerRefused bool
-	// These say what old leaders did that are only assumed to be followers.
-	refusedAfterRestart, servedAfterRestart, servedWhenUpToDate bool
-}
+// A service is a class of operations that a node may serve or refuse depending on its role. All
+// writes are one service, and the reads of each path are another. For example, a ZooKeeper follower
+// serves reads and forwards writes, but a Redis replica refuses writes.
+//
+// A service that only leaders serve is evidence: a node that serves it must have the leader's role.
+// The history may declare such services with the event "leader-only". Otherwise the stages infer them
+// from what followers and old leaders did (followers.go, old_leaders.go).
+type service int
 
-// seemsLeaderOnly reports whether followers were asked, and always refused.
-func (s *service) seemsLeaderOnly() bool {
-	return !s.followerServed && (s.followerRefused || (s.refusedAfterRestart && !s.servedAfterRestart && !s.servedWhenUpToDate))
-}
+const (
+	// noService is the service of an operation that neither reads nor writes.
+	noService    service = -1
+	writeService service = 0
+)
 
-// forwardsWrites reports whether followers are seen to pass writes on to the leader.
-func (a *Account) forwardsWrites() bool { return a.writes.followerServed }
+func readService(path int16) service { return service(path) + 1 }
 
-// serviceOf returns the service of an operation. It returns nil for one that neither reads nor writes.
-func (a *Account) serviceOf(op *histories.Operation) *service {
+// serviceCount returns the length of a table that has an entry for each service.
+func serviceCount(h *histories.History) int { return len(h.Paths) + 1 }
+
+func (x *indexedHistory) serviceOf(op *histories.Operation) service {
 	switch {
-	case a.roles.Writes(op):
-		return &a.writes
-	case a.roles.Reads(op):
-		return &a.paths[op.Path]
+	case x.roles.Writes(op):
+		return writeService
+	case x.roles.Reads(op):
+		return readService(op.Path)
 	}
-	return nil
+	return noService
 }
 
-// isDeclared reports whether the history says that only leaders serve an operation.
-func (a *Account) isDeclared(op *histories.Operation) bool {
-	s := a.serviceOf(op)
-	return s != nil && s.declared
-}
-
-// isSystemsOwn reports whether an operation is a change of a partition's leader that the system has committed. No
-// node acknowledged it.
-func (a *Account) isSystemsOwn(op *histories.Operation) bool {
-	return op.Node == 0 && a.Scopes.NamesLeaders(op) && a.roles.Writes(op)
-}
-
-func (a *Account) readDeclarations() {
-	only := a.h.LeaderOnly()
-	a.writes.declared = only.Writes
-	for _, name := range a.h.Paths {
-		a.paths = append(a.paths, service{declared: slices.Contains(only.Paths, name)})
+func (x *indexedHistory) addDeclarations() {
+	declared := x.h.LeaderOnly()
+	x.isDeclared[writeService] = declared.Writes
+	for path, name := range x.h.Paths {
+		x.isDeclared[readService(int16(path))] = slices.Contains(declared.Paths, name)
 	}
 }
 
-// surveyServices notes what a node served and refused while events show it to be a follower.
-func (a *Account) surveyServices(n *node) {
-	for t, op := range n.operationsByTenure {
-		if t == nil || t.resigned().position < op.Invoked {
-			a.surveyFollower(n, op, n.tenureAfter(t))
-		}
-	}
+// isDeclaredLeaderOnly reports whether the history declares that only leaders serve an operation.
+func (x *indexedHistory) isDeclaredLeaderOnly(op *histories.Operation) bool {
+	s := x.serviceOf(op)
+	return s != noService && x.isDeclared[s]
 }
 
-// surveyFollower notes an operation that was sent to a node without the role. next is the node's next tenure, or nil. A
-// success counts only if it came before that tenure, since the node may otherwise have served it as leader.
-func (a *Account) surveyFollower(n *node, op *histories.Operation, next *tenure) {
-	switch s := a.serviceOf(op); {
-	case s == nil || s.followerServed || s.declared:
-	case op.Outcome != histories.Happened:
-		s.followerRefused = s.followerRefused || a.isRefusal(n, op)
-	case next == nil || next.isResumed:
-		s.followerServed = next.notBegun(a.returned(op)) == fact
-	default:
-		from, isBounded := a.electionBegan(next.term)
-		// If nothing bounds the node's next takeover, a write is more often a sign of it than a read is.
-		s.followerServed = a.returned(op).before(from) || (!isBounded && s != &a.writes && op.Completed < next.begun)
-	}
+// isSystemWrite reports whether an operation is a change of a partition's leader that the system
+// itself committed, in the model Leadership. No client sent such a write, and no node acknowledged it.
+func (x *indexedHistory) isSystemWrite(op *histories.Operation) bool {
+	return op.Node == 0 && x.scopes.NamesLeaders(op) && x.roles.Writes(op)
 }
 
-// isRefusal reports whether an operation failed although no fault or conflict with another client explains that.
-func (a *Account) isRefusal(n *node, op *histories.Operation) bool {
-	return op.Outcome == histories.Failed && a.isUnconditional(op) &&
-		a.firstFault(n, op.Invoked, op.Completed, (*recorded.Fault).Acted) == nil
+// isRefusal reports whether an operation failed at a node although neither a fault nor a conflict
+// with another client explains the failure. What remains is that the node would not serve it.
+func (x *indexedHistory) isRefusal(n *node, op *histories.Operation) bool {
+	return op.Outcome == histories.Failed && x.isUnconditional(op) &&
+		x.faults.findFirst(n, op.Invoked, op.Completed, (*recorded.Fault).Acted) == nil
 }
 
-// isUnconditional is false for an operation that a healthy leader may fail, such as a compare-and-set.
-func (a *Account) isUnconditional(op *histories.Operation) bool {
-	return op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || a.roles.Reads(op)
-}
-
-// onlyLeaderServes proves that a node needed the role to serve an operation, which was sent during or after a tenure.
-func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
-	s := a.serviceOf(op)
-	switch {
-	case s == nil:
-		return unproven, ""
-	case s.declared:
-		return fact, LeaderOnly
-	case s.followerServed:
-		return unproven, ""
-	}
-	// If the end of a partition is not recorded, a write is more likely a sign that it is over.
-	isCutOff := t.term.wasCutOffAt(op) && (s != &a.writes || t.term.Fault.Stop != histories.Open)
-	failed, hasFailed := t.firstFailure[s]
-	switch {
-	case isCutOff && hasFailed && failed < op.Invoked: // it may have given up by itself, and come back as a follower
-		return unproven, ""
-	case s.seemsLeaderOnly() && !s.servedWhenUpToDate:
-		return leaderOnly, LeaderOnly
-	}
-	// No follower was asked. But a node that is cut off cannot have heard of its successor. If it serves this as a
-	// follower later, it may have done so all along, as etcd does. That is not so if it stopped while it was cut
-	// off, as ZooKeeper does.
-	stoppedWhileCutOff := isCutOff && hasFailed && failed < t.term.Fault.Stop
-	mayNeedNoRole := s.servedWhenUpToDate && !stoppedWhileCutOff
-	return provenIf(isCutOff && !s.servedAfterRestart && !mayNeedNoRole, leaderOnly), CutOff
+// isUnconditional reports whether a healthy leader always lets an operation succeed. That is false of
+// a compare-and-set, for example.
+func (x *indexedHistory) isUnconditional(op *histories.Operation) bool {
+	return op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || x.roles.Reads(op)
 }

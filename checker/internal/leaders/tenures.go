@@ -1,205 +1,48 @@
 package leaders
 
 import (
+	"iter"
+	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A tenure is the time for which a node has the role without a break. Each term begins one. So does any fact that
-// shows a node with the role although it has no term, or has resigned:
+// A tenure is a time in which a node has the leader's role without a break, that is, takes itself for
+// the leader. Each term begins a tenure, but the tenure may outlast the term. A tenure also begins
+// when a fact shows that a node has the role although it has no term, or has resigned:
 //
-//	a leads       the first tenure begins
-//	b leads       a is deposed
-//	a resigns     it is over
+//	a leads       the first tenure of a begins
+//	b leads       the term of a ends, but its tenure goes on: a is deposed
+//	a resigns     the tenure ends
 //	a restarts
-//	a claims      a has resumed the role, as Redis does with its old configuration
+//	a claims      a second tenure: a has resumed the role, as Redis does with its old configuration
 type tenure struct {
-	node *node
-	// term is the node's last one, or nil.
+	// index is the place of the tenure in the tables of later stages.
+	index int
+	node  *node
+	// term is the node's last term when the tenure began, or nil if it had none.
 	term *Term
+	// next is the node's next tenure, or nil.
 	next *tenure
 	// begun is the position by which the tenure had begun.
 	begun int32
-	// isResumed is set if no recorded takeover began it. It then began between resumedAfter and resumedBy.
+	// isResumed is set if no recorded takeover began the tenure. It then began between resumedAfter
+	// and resumedBy.
 	isResumed               bool
 	resumedAfter, resumedBy instant
-
-	// gaveUp is the end of the tenure.
-	gaveUp change
-	// words are the claims and the resignation. vouchedUntil is the position of the last one that surely speaks of
-	// this tenure.
-	words        []histories.RoleReport
-	vouchedUntil int32
-	// undatedResignation is the resignation, if it has no earliest and may be timely.
-	undatedResignation *histories.Moment
-	// killed is the first kill that may have ended the tenure, or nil.
-	killed *recorded.Fault
-	// lastServed is when the node last answered before it resigned.
-	lastServed instant
-	// firstFailure has, for each service, the position of the first request that failed after term.Fault began.
-	firstFailure map[*service]int32
-	// refusal is the first leader-only request that the node refused after the last one that it served, or nil.
-	refusal *histories.Operation
+	// resigned is when the node's resignation was recorded, or endOfTime. The node may have given up the
+	// role earlier: see tenureEnd.
+	resigned instant
+	// reports are the node's claims during the tenure, followed by its resignation.
+	reports []histories.RoleReport
 }
 
-// findTenures goes through a node's events and its leader-only answers, in order.
-func (a *Account) findTenures(n *node) {
-	since := int32(0)
-	for _, r := range n.reports {
-		a.findResumption(n, since, r.At.Position)
-		since = r.At.Position
-		switch r.Kind {
-		case histories.ElectionReport:
-			n.addTenure(&tenure{begun: since})
-		case histories.ClaimReport:
-			if n.hasResigned() {
-				a.resume(n, a.earliest(r.At), a.latest(r.At))
-			}
-			n.addWord(r)
-		default:
-			a.addResignation(n, r)
-		}
-	}
-	a.findResumption(n, since, histories.Open)
-}
-
-// hasResigned reports whether the events so far leave a node without the role.
-func (n *node) hasResigned() bool {
-	return len(n.tenures) == 0 || lastOf(n.tenures).resigned() != endOfTime
-}
-
-// resigned returns when the node's resignation was recorded, or endOfTime.
-func (t *tenure) resigned() instant { return t.gaveUp.doneUnder(fact) }
-
-func (n *node) addTenure(t *tenure) {
-	t.node = n
-	t.term = lastOf(recordedBy(n.terms, t.begun))
-	if last := lastOf(n.tenures); last != nil {
-		last.next = t
-	}
-	n.tenures = append(n.tenures, t)
-}
-
-func (n *node) addWord(r histories.RoleReport) {
-	if !n.hasResigned() {
-		t := lastOf(n.tenures)
-		t.words = append(t.words, r)
-	}
-}
-
-func (a *Account) addResignation(n *node, r histories.RoleReport) {
-	kill := a.killAt(n, r.At.Position)
-	isRestartRecorded := kill != nil && kill.Traits.Any(histories.Kills) && kill.Stop != histories.Open
-	if isRestartRecorded && r.At.Latest < healingFrom(kill) {
-		// A dead node says nothing. The recorder has only found it dead, and it may come back with the role.
-		// The event's earliest still shows until when the node had the role.
-		if r.Dated {
-			n.addWord(r)
-		}
-		return
-	}
-	if len(n.tenures) == 0 { // it may have led in a term that is not recorded
-		n.addTenure(&tenure{isResumed: true, resumedAfter: startOfTime})
-	}
-	n.addWord(r)
-	n.noteFollowing(a.latest(r.At), fact)
-}
-
-// noteFollowing notes that the node had no role at an instant.
-func (n *node) noteFollowing(at instant, proof Assumptions) {
-	n.followed[proof] = append(n.followed[proof], at.position)
-	if t := n.tenureAt(at.position); t != nil {
-		t.gaveUp.noteDone(at, proof)
-	}
-}
-
-// findResumption looks between two positions for a leader's answer from a node that has resigned, or never led.
-func (a *Account) findResumption(n *node, from, to int32) {
-	for _, op := range sentBetween(n.operations, from, to) {
-		if !n.hasResigned() {
-			return
-		}
-		if op.Outcome == histories.Happened && a.isDeclared(op) && a.hadResigned(n, op) {
-			a.resume(n, a.sent(op), a.returned(op))
-		}
-	}
-}
-
-// resume explains why a node had the role at some moment between two instants. The simplest explanation is that its
-// next term had begun. If no term can be missing, that also holds just before the term's earliest: a node may know
-// of its election before those who name it.
-func (a *Account) resume(n *node, from, to instant) {
-	if past := len(recordedBy(n.terms, from.position)); past < len(n.terms) {
-		next := n.terms[past]
-		if next.earliest.before(to) {
-			next.seenInRole = earlier(next.seenInRole, from)
-			return
-		}
-		isWatched := a.timed && a.knowsMembers && next.dated
-		if isWatched && next.earliest.time-to.time < LongestElection && next.previousOfKey.earliest.before(from) {
-			next.earliest = from
-			return
-		}
-	}
-	// No recorded term explains the role, so a tenure begins without a takeover.
-	t := &tenure{isResumed: true, resumedAfter: startOfTime, resumedBy: to, begun: to.position}
-	if from != startOfTime {
-		t.begun = from.position
-	}
-	if last := lastOf(n.tenures); last != nil {
-		t.resumedAfter = last.resigned()
-		// If the node was killed since it resigned, the restart is taken to have brought the role back. The node was a
-		// follower until the kill, and this system's nodes do not always come back as followers.
-		kills := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned().position }
-		if kill := a.firstFault(n, last.resigned().position, t.begun, kills); kill != nil {
-			t.resumedAfter = a.instant(kill.From, kill.Start)
-			a.contradicted |= returnsFollowing
-		}
-	}
-	n.addTenure(t)
-}
-
-// tenureAt returns the last tenure that had begun at a position, or nil.
-func (n *node) tenureAt(position int32) *tenure {
-	return lastOf(n.tenures[:sort.Search(len(n.tenures), func(i int) bool { return n.tenures[i].begun > position })])
-}
-
-// tenureAfter returns the tenure that follows t, or the first one if t is nil. It may return nil.
-func (n *node) tenureAfter(t *tenure) *tenure {
-	switch {
-	case t != nil:
-		return t.next
-	case len(n.tenures) > 0:
-		return n.tenures[0]
-	}
-	return nil
-}
-
-// hadResigned reports whether a node had resigned, or had never led, when an operation was sent.
-func (a *Account) hadResigned(n *node, op *histories.Operation) bool {
-	t := n.tenureAt(op.Invoked)
-	return t == nil || t.resigned().before(a.sent(op))
-}
-
-// notBegun proves that a tenure, which may be nil, had not begun at an instant.
-func (t *tenure) notBegun(at instant) Assumptions {
-	switch {
-	case t == nil:
-		return fact
-	case t.isResumed:
-		return provenIf(at.before(t.resumedAfter), fact)
-	case at.before(t.term.earliest):
-		return fact
-	}
-	return provenIf(at.before(t.term.likelyEarliest), allTakeovers)
-}
-
-// isReplaced reports whether the history records a successor. t may be nil.
+// isReplaced reports whether the history records a successor to the tenure's term. t may be nil.
 func (t *tenure) isReplaced() bool { return t != nil && t.term != nil && t.term.ReplacedBy != nil }
 
-// operations returns those that were sent to the node from the start of the tenure until the start of the next.
+// operations returns the operations that were sent to the node from the start of the tenure until the
+// start of its next tenure. Some of them may come after the resignation.
 func (t *tenure) operations() []*histories.Operation {
 	end := histories.Open
 	if t.next != nil {
@@ -208,15 +51,99 @@ func (t *tenure) operations() []*histories.Operation {
 	return sentBetween(t.node.operations, t.begun, end)
 }
 
-// operationsByTenure yields each operation of a node, with the last tenure that had begun when it was sent, or nil.
-func (n *node) operationsByTenure(yield func(*tenure, *histories.Operation) bool) {
-	var t *tenure
-	for _, op := range n.operations {
-		for next := n.tenureAfter(t); next != nil && next.begun <= op.Invoked; next = next.next {
-			t = next
-		}
-		if !yield(t, op) {
-			return
+// tenureTable has the tenures of all nodes. It is the result of findTenures, and rests on facts alone.
+type tenureTable struct {
+	history *indexedHistory
+	// byNode has the tenures of each node in order, and count is their total number.
+	byNode [][]*tenure
+	count  int
+	// resignations has, for each node, the positions at which it resigned.
+	resignations [][]int32
+	// starts has an entry for each term.
+	starts []termStart
+	// contradicted has the assumptions that the tenures disprove.
+	contradicted Assumptions
+}
+
+// termStart is what the facts say about when a term began.
+type termStart struct {
+	// earliest is the lower bound on the takeover.
+	earliest instant
+	// seenInRole is when the node was first seen with the role, if that was before the event "leads".
+	// Otherwise it is endOfTime.
+	seenInRole instant
+}
+
+func (table *tenureTable) startOf(t *Term) *termStart { return &table.starts[t.index] }
+
+// at returns the last tenure of a node that had begun at a position, or nil. The tenure may have ended.
+func (table *tenureTable) at(n *node, position int32) *tenure {
+	tenures := table.byNode[n.index]
+	return lastOf(tenures[:sort.Search(len(tenures), func(i int) bool { return tenures[i].begun > position })])
+}
+
+// after returns the tenure of a node that follows t, or the node's first tenure if t is nil. It
+// returns nil if there is none.
+func (table *tenureTable) after(n *node, t *tenure) *tenure {
+	switch {
+	case t != nil:
+		return t.next
+	case len(table.byNode[n.index]) > 0:
+		return table.byNode[n.index][0]
+	}
+	return nil
+}
+
+// replaced returns the tenures whose terms have a recorded successor, node by node.
+func (table *tenureTable) replaced() []*tenure {
+	return slices.DeleteFunc(slices.Concat(table.byNode...), func(t *tenure) bool { return !t.isReplaced() })
+}
+
+// operationsWithTenures yields each operation of a node, together with the last tenure that had begun
+// when the operation was sent, or nil.
+func (table *tenureTable) operationsWithTenures(n *node) iter.Seq2[*tenure, *histories.Operation] {
+	return func(yield func(*tenure, *histories.Operation) bool) {
+		var t *tenure
+		next := table.after(n, nil)
+		for _, op := range n.operations {
+			for ; next != nil && next.begun <= op.Invoked; next = next.next {
+				t = next
+			}
+			if !yield(t, op) {
+				return
+			}
 		}
 	}
+}
+
+// hadResigned reports whether a node had resigned, or had never led, when an operation was sent.
+func (table *tenureTable) hadResigned(n *node, op *histories.Operation) bool {
+	t := table.at(n, op.Invoked)
+	return t == nil || t.resigned.before(table.history.sent(op))
+}
+
+// plausibleStart returns the instant from which the takeover that began a term is plausible. That is
+// the field earliest of its event, or else the start of the fault that killed, paused or cut off the
+// old leader. isBounded is false if there is neither. from is then only termStart.earliest, which may
+// be as early as the previous takeover.
+func (table *tenureTable) plausibleStart(t *Term) (from instant, isBounded bool) {
+	start := table.startOf(t)
+	switch old := t.previous; {
+	case old == nil || (t.isDated && table.history.hasTimes):
+		return start.earliest, true
+	case old.wasTakenOut():
+		faultBegan := table.history.instant(old.Fault.From, old.Fault.Start)
+		return later(start.earliest, earlier(start.seenInRole, faultBegan)), true
+	}
+	return start.earliest, false
+}
+
+// mayHaveBegun reports whether a term had plausibly begun when an operation returned. It is false if
+// t is nil.
+func (table *tenureTable) mayHaveBegun(t *Term, op *histories.Operation) bool {
+	if t == nil {
+		return false
+	}
+	from, _ := table.plausibleStart(t)
+	return from.before(table.history.returned(op))
 }

@@ -1,6 +1,7 @@
 package leaders
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -8,60 +9,59 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Term is a recorded term, and how it ended.
+// Term is the time from one recorded takeover (the event "leads") to the next takeover of the same
+// leadership, that is, of the same cluster, key or shard. A Term has only what the events say. The
+// stages of NewTimeline keep their conclusions about it in tables of their own.
 type Term struct {
 	*histories.Term
-	// ReplacedBy is the next term of the leadership, unless that is of the same node.
+	// ReplacedBy is the next term of the leadership. It is nil for the last term, and also if the same
+	// node was elected again.
 	ReplacedBy *Term
-	// Fault is the one that cost the node the lead, if any.
+	// Fault is the fault that cost the node the lead, or nil.
 	Fault *recorded.Fault
 
-	node *node
-	// These are the neighbours among the terms of the leadership, and among those of the node. Each may be nil.
-	previousOfKey, nextOfKey, nextOfNode *Term
+	// index is the place of the term in Terms.all, and in each stage's table.
+	index int
+	node  *node
+	// previous and next are the neighboring terms of the leadership, and nextOfNode is the next term
+	// of the same node. Each may be nil.
+	previous, next, nextOfNode *Term
 
-	// dated is set if the event has the field earliest. The takeover came after earliest as a fact, and after
-	// likelyEarliest if takeovers leave traces.
-	dated                    bool
-	earliest, likelyEarliest instant
-	// seenInRole is when the node was first seen with the role, if that was before the event, or else endOfTime.
-	seenInRole instant
-	// mayBeOldClaim is set if the node may only have repeated its claim to an earlier term.
-	mayBeOldClaim bool
-	// claims are those that the node repeated before its next term.
+	// isDated is set if the event has the field earliest, and so says when the recorder last saw that
+	// the node had not taken over yet.
+	isDated bool
+	// earliestByEvents is the lower bound on the takeover that the events alone give. The bound that
+	// the stages use also takes operations into account: see termStart.
+	earliestByEvents instant
+	// claims are the events in which the node said that it still leads, up to its next term.
 	claims []histories.RoleReport
-
-	// isWatched is set if the recorder knew all nodes, and says when it last asked before this takeover.
-	isWatched bool
-	// isComplete is set if no term can be missing between this one and the next. incompleteBefore counts the earlier
-	// stretches of which that is not true, including the one before the first term.
-	isComplete       bool
-	incompleteBefore int
-	// firstTrace is the first write to suggest that a term is missing after this one, or nil.
-	firstTrace *histories.Operation
-
-	// replaced is the first takeover of another node. It came after rightfulUntil as a fact.
-	replaced      change
-	rightfulUntil instant
-	// likelyFirstWrite is the first that may have been acknowledged after that takeover, if takeovers leave traces.
-	// It may be nil.
-	likelyFirstWrite *histories.Operation
 }
 
-func (a *Account) fileTerms(terms []histories.Term, reports []histories.RoleReport) {
+// Terms has the recorded terms of a history.
+type Terms struct {
+	// all has the terms of all leaderships, in the order of their events.
+	all         []*Term
+	leaderships map[histories.Value]*leadership
+}
+
+// addTerms creates the leaderships and their terms, and adds each report about a role to its node.
+// The nth election among the reports begins the nth of the terms.
+func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.RoleReport) {
+	leaderships := x.terms.leaderships
 	for _, t := range terms {
-		if a.leaderships[t.Key] == nil {
-			a.leaderships[t.Key] = &leadership{key: t.Key, nodes: map[string]*node{}}
+		if leaderships[t.Key] == nil {
+			leaderships[t.Key] = &leadership{index: len(leaderships), key: t.Key, nodes: map[string]*node{}}
 		}
 	}
 	for _, r := range reports {
-		n := a.ensureNode(r.Key, r.Node)
+		n := x.ensureNode(r.Key, r.Node)
 		if n == nil {
 			continue
 		}
 		if r.Kind == histories.ElectionReport {
-			// The model Leadership rests on exact records of who led.
-			a.addTerm(&Term{Term: &terms[len(a.terms)], node: n, dated: r.Dated || a.Scopes.ofLeaders})
+			// The model Leadership requires exact records of who led, so all its terms count as dated.
+			index := len(x.terms.all)
+			x.addTerm(&Term{Term: &terms[index], index: index, node: n, isDated: r.Dated || x.scopes.valuesAreLeaders})
 		} else if t := lastOf(n.terms); t != nil && r.Kind == histories.ClaimReport {
 			t.claims = append(t.claims, r)
 		}
@@ -69,49 +69,51 @@ func (a *Account) fileTerms(terms []histories.Term, reports []histories.RoleRepo
 	}
 }
 
-// addTerm links a term to those before it. Its node has the reports up to the term's own.
-func (a *Account) addTerm(t *Term) {
+// addTerm links a term to the earlier terms of its leadership and of its node.
+func (x *indexedHistory) addTerm(t *Term) {
 	n := t.node
-	t.previousOfKey = lastOf(n.of.terms)
-	t.seenInRole = endOfTime
-	t.earliest = a.earliestTakeover(t)
-	if old := t.previousOfKey; old != nil {
-		old.nextOfKey = t
+	t.previous = lastOf(n.leadership.terms)
+	t.earliestByEvents = x.earliestTakeoverByEvents(t)
+	if old := t.previous; old != nil {
+		old.next = t
 		if old.node != n {
 			old.ReplacedBy = t
-			old.Fault = a.faultThatEnded(old)
+			old.Fault = x.faults.findCauseOfTakeover(old)
 		}
 	}
 	if own := lastOf(n.terms); own != nil {
 		own.nextOfNode = t
 	}
 	n.terms = append(n.terms, t)
-	n.of.terms = append(n.of.terms, t)
-	a.terms = append(a.terms, t)
+	n.leadership.terms = append(n.leadership.terms, t)
+	x.terms.all = append(x.terms.all, t)
 }
 
-// earliestTakeover returns the lower bound that events give. It is never less than that of the term before.
-func (a *Account) earliestTakeover(t *Term) instant {
-	previous := t.previousOfKey
+// earliestTakeoverByEvents computes Term.earliestByEvents, which is never less than the bound of
+// the previous term. The term's node must have only the reports that came before the term.
+func (x *indexedHistory) earliestTakeoverByEvents(t *Term) instant {
+	previous := t.previous
 	if previous == nil {
 		return startOfTime
 	}
-	isDated := t.dated && a.timed
-	earliest := a.instant(previous.Began.Latest, previous.Began.Position)
-	// Without earliest, takeovers are taken to be recorded before the next one happens. A dated takeover may have come
-	// before the previous event, since one poll may notice both.
+	// Without the field earliest, we take it that each takeover was recorded before the next one
+	// happened. A dated takeover may have come before the previous event, since one poll may have
+	// noticed both takeovers.
+	isDated := t.isDated && x.hasTimes
+	earliest := x.instant(previous.Began.Latest, previous.Began.Position)
 	if isDated {
-		earliest = later(previous.earliest, a.earliest(t.Began))
+		earliest = later(previous.earliestByEvents, x.earliest(t.Began))
 	}
-	// The takeover also came after the node's last event. But if the takeover is dated, only a resignation narrows it:
-	// a claim after earliest may already be about this term.
+	// The takeover also came after the node's own last event. If the takeover is dated, only a
+	// resignation narrows the bound, because a claim after earliest may already be about this term.
 	if own := t.node.reports; len(own) > 0 && (!isDated || own[len(own)-1].Kind == histories.ResignationReport) {
 		last := own[len(own)-1].At
-		earliest = later(earliest, a.instant(last.Latest, last.Position))
+		earliest = later(earliest, x.instant(last.Latest, last.Position))
 	}
 	return earliest
 }
 
+// lastOf returns the last element of a list, or nil if the list is empty.
 func lastOf[T Term | tenure](list []*T) *T {
 	if len(list) == 0 {
 		return nil
@@ -119,12 +121,12 @@ func lastOf[T Term | tenure](list []*T) *T {
 	return list[len(list)-1]
 }
 
-// recordedBy returns those of some terms that were recorded up to a position.
+// recordedBy returns the terms that were recorded at or before a position.
 func recordedBy(terms []*Term, position int32) []*Term {
 	return terms[:sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > position })]
 }
 
-// recordedAt returns the position of a term's event, or histories.Open if t is nil.
+// recordedAt returns the position of the term's event, or histories.Open if t is nil.
 func (t *Term) recordedAt() int32 {
 	if t == nil {
 		return histories.Open
@@ -132,22 +134,39 @@ func (t *Term) recordedAt() int32 {
 	return t.Began.Position
 }
 
-// isAfter orders terms. nil comes first.
+// isAfter reports whether t was recorded later than another term. nil comes before every term.
 func (t *Term) isAfter(other *Term) bool {
 	return t != nil && (other == nil || t.Began.Position > other.Began.Position)
 }
 
-// replacesAnother reports whether another node led before.
+// replacesAnother reports whether the previous term was another node's.
 func (t *Term) replacesAnother() bool {
-	return t.previousOfKey != nil && t.previousOfKey.ReplacedBy == t
+	return t.previous != nil && t.previous.ReplacedBy == t
 }
 
-// operationsAfter returns those that were sent to the term's node after a position, and before its next term.
+// epochsUntilNext returns by how much the epoch of the next term is higher, or 0 if that is not known.
+func (t *Term) epochsUntilNext() int64 {
+	own, hasOwn := t.Epoch.Get()
+	if !hasOwn || t.next == nil {
+		return 0
+	}
+	next, _ := t.next.Epoch.Get()
+	return max(0, next-own)
+}
+
+// acks returns the writes that any node acknowledged between the event of the term and the event of
+// the next term.
+func (t *Term) acks() []*histories.Operation {
+	return t.node.leadership.acksBetween(t.Began.Position, t.next.recordedAt())
+}
+
+// operationsAfter returns the operations that were sent to the term's node from a position on, and
+// before the node's next term.
 func (t *Term) operationsAfter(position int32) []*histories.Operation {
 	return sentBetween(t.node.operations, position, t.nextOfNode.recordedAt())
 }
 
-// KeyName returns what was led, as verdicts name it. It is empty for the cluster.
+// KeyName returns the key or shard that was led, as verdicts print it. It is empty for the cluster.
 func (t *Term) KeyName() string {
 	if t.Key.IsNil() {
 		return ""
@@ -155,37 +174,47 @@ func (t *Term) KeyName() string {
 	return words.Short(t.Key)
 }
 
-// replacedTerms returns the terms that have a successor, in the order of the takeovers.
-func (a *Account) replacedTerms() (replaced []*Term) {
-	for _, t := range a.terms {
+// replaced returns the terms that another node's term ended, in the order of the takeovers.
+func (terms *Terms) replaced() (replaced []*Term) {
+	for _, t := range terms.all {
 		if t.replacesAnother() {
-			replaced = append(replaced, t.previousOfKey)
+			replaced = append(replaced, t.previous)
 		}
 	}
 	return replaced
 }
 
-// NamesLeaders reports whether the history records any term.
-func (a *Account) NamesLeaders() bool { return len(a.terms) > 0 }
-
-func (a *Account) termsOf(node string, key histories.Value) []*Term {
-	if l := a.leaderships[key]; l != nil && l.nodes[node] != nil {
+// ofNode returns the terms in which a node led a key.
+func (terms *Terms) ofNode(node string, key histories.Value) []*Term {
+	if l := terms.leaderships[key]; l != nil && l.nodes[node] != nil {
 		return l.nodes[node].terms
 	}
 	return nil
 }
 
-// LastTerm returns the last term of a node over a key that was recorded up to a position, or nil.
-func (a *Account) LastTerm(node string, key histories.Value, position int32) *Term {
-	return lastOf(recordedBy(a.termsOf(node, key), position))
+// LastTerm returns the last term, recorded at or before a position, in which a node led a key. It
+// returns nil if there is none.
+func (terms *Terms) LastTerm(node string, key histories.Value, position int32) *Term {
+	return lastOf(recordedBy(terms.ofNode(node, key), position))
 }
 
-// TookOverAt reports whether a node replaced another leader of a key within a moment of a time.
-func (a *Account) TookOverAt(node string, key histories.Value, at int64) bool {
-	terms := a.termsOf(node, key)
-	n := sort.Search(len(terms), func(i int) bool { return terms[i].Began.Latest >= at-recorded.Reaction })
-	if at == histories.UnknownTime || n == len(terms) {
+// TookOverAt reports whether a node replaced another leader of a key at about a given time: the
+// takeover was recorded within recorded.Reaction of the time, and may have happened by then.
+func (terms *Terms) TookOverAt(node string, key histories.Value, at int64) bool {
+	own := terms.ofNode(node, key)
+	n := sort.Search(len(own), func(i int) bool { return own[i].Began.Latest >= at-recorded.Reaction })
+	if at == histories.UnknownTime || n == len(own) {
 		return false
 	}
-	return terms[n].replacesAnother() && terms[n].Began.Earliest <= at && terms[n].Began.Latest <= at+recorded.Reaction
+	return own[n].replacesAnother() && own[n].Began.Earliest <= at && own[n].Began.Latest <= at+recorded.Reaction
+}
+
+// ChangedBetween reports whether some leader was replaced between two positions. It returns nil if
+// the history names no leader.
+func (terms *Terms) ChangedBetween(from, to int32) *bool {
+	if len(terms.all) == 0 {
+		return nil
+	}
+	upToEnd := recordedBy(terms.all, to)
+	return new(slices.ContainsFunc(upToEnd[len(recordedBy(upToEnd, from)):], (*Term).replacesAnother))
 }

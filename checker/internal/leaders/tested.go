@@ -1,12 +1,14 @@
 package leaders
 
 import (
-	"slices"
-
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
+
+// A pass means little if no read could have caught a deposed leader. This file counts, for each change
+// of leader, the reads that tested the old leader: they were sent to it after the first write under a
+// later leader, and before it can be expected to know of its successor.
 
 // LeaderChange converts to checker.LeaderChange, which explains its fields.
 type LeaderChange struct {
@@ -17,35 +19,23 @@ type LeaderChange struct {
 	Reads, Answered int
 }
 
-// LedKeys counts the keys and shards that have leaders of their own.
-func (a *Account) LedKeys() int { return len(a.Scopes.led) }
-
-// ChangedBetween reports whether some leader was replaced between two positions. It returns nil if the history
-// names no leader.
-func (a *Account) ChangedBetween(from, to int32) *bool {
-	if len(a.terms) == 0 {
-		return nil
-	}
-	terms := recordedBy(a.terms, to)
-	return new(slices.ContainsFunc(terms[len(recordedBy(terms, from)):], (*Term).replacesAnother))
-}
-
-// Changes returns the changes of leader in order, or nil if the history names no leader.
-func (a *Account) Changes() []LeaderChange {
-	if len(a.terms) == 0 {
+// Changes returns the changes of leader in order. The result is nil if the history names no leader, and
+// empty but not nil if the leader never changed.
+func (m *FailoverMeter) Changes() []LeaderChange {
+	if len(m.terms.all) == 0 {
 		return nil
 	}
 	changes := []LeaderChange{}
-	for _, t := range a.replacedTerms() {
+	for _, t := range m.terms.replaced() {
 		takeover := t.ReplacedBy.Began
 		c := LeaderChange{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName(), AtMS: words.KnownMS(takeover.Latest)}
-		write := firstWrite(a.firstWrites(t))
+		write := firstOf(m.firstWrites.provenWrites(t))
 		if write != nil {
 			c.FirstWriteEvent = new(int(write.Completed))
 			c.FirstWriteMS = words.KnownMS(write.Return)
 			c.AtMS = words.KnownMS(min(takeover.Latest, write.Return))
 		}
-		for _, counts := range a.testsOf(t, write) {
+		for _, counts := range m.countTestingReads(t, write) {
 			c.Reads += counts.reads
 			c.Answered += counts.answered
 		}
@@ -54,50 +44,56 @@ func (a *Account) Changes() []LeaderChange {
 	return changes
 }
 
+// readCounts counts the reads that tested an old leader, and how many of them it answered.
 type readCounts struct{ reads, answered int }
 
-// testsOf counts, by path, the reads that tested an old leader after the first write under a later one. That write may be nil.
-func (a *Account) testsOf(t *Term, firstWrite *histories.Operation) map[int16]readCounts {
+// countTestingReads counts, by path, the reads that tested the leader of a replaced term. firstWrite is
+// the first write under a later leader. If it is nil, no read could have been stale, so none counts.
+func (m *FailoverMeter) countTestingReads(t *Term, firstWrite *histories.Operation) map[int16]readCounts {
 	if firstWrite == nil {
 		return nil
 	}
-	asked := map[int16]readCounts{}
+	byPath := map[int16]readCounts{}
 	for _, op := range t.operationsAfter(firstWrite.Completed) {
-		if !a.roles.Reads(op) || !a.couldCatchOldLeader(t, op) {
+		if !m.roles.Reads(op) || !m.couldCatchOldLeader(t, op) {
 			continue
 		}
-		counts := asked[op.Path]
+		counts := byPath[op.Path]
 		counts.reads++
 		if op.Outcome == histories.Happened {
 			counts.answered++
 		}
-		asked[op.Path] = counts
+		byPath[op.Path] = counts
 	}
-	return asked
+	return byPath
 }
 
-// couldCatchOldLeader reports whether a read tested an old leader. It did if the node still had the role, or had
-// had no time to hear of its successor. A refusal then is the right answer, unless the node was dead.
-func (a *Account) couldCatchOldLeader(term *Term, read *histories.Operation) bool {
-	sentBy := func(position int32, at int64) bool {
+// couldCatchOldLeader reports whether a read tested the leader of a replaced term. It did if the node
+// still had the role, or had had no time to hear of its successor. A refused read counts too, since a
+// refusal is the right response then. A read that failed because the node was dead does not count.
+func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operation) bool {
+	// The node needs a moment to react to an event, so a read just after the event counts too.
+	wasSentBy := func(position int32, at int64) bool {
 		return read.Invoked < position || (at != histories.UnknownTime && read.Call-recorded.Reaction < at)
 	}
-	t := term.node.tenureAt(read.Invoked)
+	b := m.blamer
+	t := b.tenures.at(term.node, read.Invoked)
+	kill := b.ends.of(t).kill
 	isAnswered := read.Outcome == histories.Happened
-	hadRole, _ := a.notYet(&t.gaveUp, a.sent(read))
+	hadRole, _ := b.proveStillHadRole(t, m.sent(read))
 	switch {
-	case !isAnswered && a.killAt(term.node, read.Invoked) != nil:
+	case !isAnswered && m.faults.findKillAt(term.node, read.Invoked) != nil:
 		return false
-	case a.accepts(hadRole):
+	case b.prover.accepts(hadRole):
 		return true
-	case isAnswered && a.inSameTenure(t, read)&unproven != 0 && t.next.notBegun(a.returned(read)) == unproven:
+	case isAnswered && !hasEvidence(b.ends.proveSameTenure(t, read)) && b.takeovers.proveNotBegun(t.next, m.returned(read)) == unproven:
 		return false // the node may have answered in its next tenure
-	case t.killed != nil && t.killed.DeadFrom() < read.Invoked && a.accepts(a.done(&t.gaveUp, a.sent(read))):
+	case kill != nil && kill.DeadFrom() < read.Invoked && b.prover.accepts(b.proveGaveUp(t, m.sent(read))):
 		return false // the node had come back as a follower
-	case term.Fault != nil && sentBy(term.Fault.Stop, term.Fault.To):
-		return true // the fault may have kept the news from the node
+	case term.Fault != nil && wasSentBy(term.Fault.Stop, term.Fault.To):
+		return true // the fault may have kept the news of the takeover from the node
 	case term.Resigned != nil:
 		return read.Invoked < term.Resigned.Position
 	}
-	return sentBy(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)
+	return wasSentBy(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)
 }

@@ -1,58 +1,52 @@
 package leaders
 
-import (
-	"github.com/stalemate-io/stalemate/histories"
-)
+import "github.com/stalemate-io/stalemate/histories"
 
-// Unmeasured looks at the paths on which the checks may have overlooked stale reads. That matters only for the reads
-// that may be a deposed leader's. It returns the last of them whose value does not show that it was fresh, or nil.
-// cleared is what rules out the others. measured says for each path whether all its stale reads were found.
-func (a *Account) Unmeasured(measured []bool) (open *OpenRead, cleared Assumptions) {
-	var last *histories.Operation
+// FindUnmeasured prevents a false pass of the condition "no deposed leader served a stale read".
+//
+// That condition looks at the stale reads that the checks of consistency have found. But these checks
+// can overlook stale reads. For example, in a split brain they follow one branch of the writes, and do
+// not measure the reads on the other branch. We call a read "unmeasured" if the checks may have
+// overlooked its staleness. An unmeasured read is harmless if no deposed leader served it, or if its value
+// shows that it was fresh:
+//
+//	a leads; write 1 at a; b leads; write 2 at b; then one of these unmeasured reads:
+//
+//	read 1 at c    harmless, assuming that c never led unnoticed
+//	read 2 at a    harmless, since it is fresh
+//	read 1 at a    not harmless: it may be stale, and a may still have had the role
+//
+// isPathMeasured says for each path whether the checks found all its stale reads. open describes the
+// last unmeasured read that is not harmless, and is nil if there is none. cleared has the assumptions
+// that it took to call the other reads harmless.
+func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (open *OpenRead, cleared Assumptions) {
+	var suspect *histories.Operation
 	var doubt Doubt
-	for i := range a.h.Operations {
-		op := &a.h.Operations[i]
-		isMeasured := measured[op.Path] && !a.MayBeStaleByOtherPath(op)
-		if isMeasured || op.Outcome != histories.Happened || !a.roles.Observes(op) {
+	for i := range o.h.Operations {
+		op := &o.h.Operations[i]
+		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op)
+		if isMeasured || op.Outcome != histories.Happened || !o.roles.Observes(op) {
 			continue
 		}
-		b := a.Blame(op, op) // what the read missed is not known, so the read stands in for it
-		addsNothing := b.IsCleared() && b.Assumes&^cleared == fact
-		if addsNothing || !a.values.AnyMayBeStale(op) {
+		// Blame wants the operation that the read missed. That is not known here, so pass the read itself.
+		blame := o.blamer.Blame(op, op)
+		// A read that is cleared without any new assumption cannot change the result, so skip its values.
+		addsNothing := blame.IsCleared() && blame.Assumes&^cleared == fact
+		if addsNothing || !o.values.AnyMayBeStale(op) {
 			continue
 		}
-		if b.IsCleared() {
-			cleared |= b.Assumes
+		if blame.IsCleared() {
+			cleared |= blame.Assumes
 			continue
 		}
-		last = op
-		doubt = b.Doubt
+		suspect = op
+		doubt = blame.Doubt
 	}
-	if last == nil {
+	if suspect == nil {
 		return nil, cleared
 	}
-	if doubt.Missing == "" { // the read was a deposed leader's, and only its staleness is open
-		return a.describe(last, Doubt{Missing: MissingStaleness}, nil), cleared
+	if doubt.Missing == "" { // a deposed leader did serve the read, and only its staleness is open
+		return o.describeWithOverlap(suspect, Doubt{Missing: MissingStaleness}, nil), cleared
 	}
-	return a.Describe(last, doubt), cleared
-}
-
-// HasUnknownNodes reports whether no operation names a node that any event names. The two may spell the nodes
-// differently.
-func (a *Account) HasUnknownNodes() bool {
-	named := map[string]bool{}
-	for _, t := range a.terms {
-		named[t.Node] = true
-	}
-	for _, g := range a.h.Groups() {
-		for _, name := range g.Nodes {
-			named[name] = true
-		}
-	}
-	for _, name := range a.h.Nodes {
-		if named[name] {
-			return false
-		}
-	}
-	return a.NamesLeaders() && !a.Scopes.ofLeaders
+	return o.Describe(suspect, doubt), cleared
 }

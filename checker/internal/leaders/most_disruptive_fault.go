@@ -7,17 +7,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A stretch is a part of a history: its first and last position, and their times.
-type stretch struct {
+// A window is a part of a history: its first and last position, and their times.
+type window struct {
 	from, to     int32
 	since, until int64
 }
 
-// mostOfStretch is the share from which a fault counts as in force for most of a stretch.
-const mostOfStretch = 0.5
+// minMajorityShare is the share from which a fault counts as in force for most of a window.
+const minMajorityShare = 0.5
 
-// shareOf returns for which part of the stretch a fault was in force, from 0 to 1.
-func (s stretch) shareOf(f *recorded.Fault) float64 {
+// shareOf returns for which part of the window a fault was in force, from 0 to 1.
+func (s window) shareOf(f *recorded.Fault) float64 {
 	from, to, start, stop := s.since, s.until, f.From, f.To
 	if start == histories.UnknownTime || to == histories.UnknownTime {
 		from, to, start, stop = int64(s.from), int64(s.to), int64(f.Start), int64(f.Stop)
@@ -33,15 +33,15 @@ func (s stretch) shareOf(f *recorded.Fault) float64 {
 	return 0
 }
 
-// mostFeltFault returns the fault, among those that fit, that a node felt most in a stretch; nil if none
+// mostDisruptiveFault returns the fault, among those that fit, that a node felt most in a window; nil if none
 // fits. That is one that takes a node out of the cluster, if it was in force at the end or for most of
-// the stretch, and otherwise the one that was in force for longest. It says for how long a deposed
+// the window, and otherwise the one that was in force for longest. It says for how long a deposed
 // leader may have been away, and is never named as a cause.
-func mostFeltFault(faults []recorded.Fault, node string, s stretch, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
+func mostDisruptiveFault(faults []recorded.Fault, node string, s window, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
 	// Unlike takesOut, this includes restarts, and partitions that leaked.
 	isSevere := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
 	toTheEnd := func(f *recorded.Fault) bool { return isSevere(f) && f.Overlaps(s.to, s.to) }
-	mostly := func(f *recorded.Fault) bool { return isSevere(f) && s.shareOf(f) >= mostOfStretch }
+	mostly := func(f *recorded.Fault) bool { return isSevere(f) && s.shareOf(f) >= minMajorityShare }
 	for i := range faults {
 		f := &faults[i]
 		if !f.Acted() || !fits(f) {

@@ -1,0 +1,127 @@
+package leaders
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// FirstReadIndex has the reads that returned a write before the write was acknowledged. If a write
+// times out, or its response is slow, the first read that returns its value is the first proof that it
+// took effect. That read stands in for the acknowledgement, with three differences:
+//
+//   - The client may have sent the write several times, and the read does not show which attempt took
+//     effect. So a proof must hold for each attempt.
+//   - The key may have had the same value before, as it has after most deletes. The first read is then
+//     ambiguous. It proves no overlap, but an overlap may have begun with it.
+//   - The write may have taken effect long before anybody read it.
+//
+// Here is an example of the last difference:
+//
+//	a leads
+//	write 2 at c    times out, but c forwards it to a
+//	b leads
+//	read 2 at b     the first read of 2, which shows no write under b
+type FirstReadIndex struct {
+	history *indexedHistory
+	// byLeadership has the first reads of each leadership, in order of completion.
+	byLeadership [][]written.FirstRead
+	// ofWrite maps a write to its first read, unless that read is ambiguous or the write was sent more
+	// than once.
+	ofWrite map[*histories.Operation]*histories.Operation
+	// unacknowledgedUntil maps an unambiguous first read to the position by which all values that it was
+	// the first to show had been acknowledged.
+	unacknowledgedUntil map[*histories.Operation]int32
+	isAmbiguous         map[*histories.Operation]bool
+}
+
+func indexFirstReads(history *indexedHistory) *FirstReadIndex {
+	x := &FirstReadIndex{
+		history:             history,
+		byLeadership:        make([][]written.FirstRead, len(history.terms.leaderships)),
+		ofWrite:             map[*histories.Operation]*histories.Operation{},
+		unacknowledgedUntil: map[*histories.Operation]int32{},
+		isAmbiguous:         map[*histories.Operation]bool{},
+	}
+	// Finding first reads takes a pass over the history, and only questions about leaders need them.
+	if len(history.terms.all) == 0 {
+		return x
+	}
+	for key, first := range history.values.FirstReads {
+		if first.IsAmbiguous {
+			x.isAmbiguous[first.Read] = true
+		} else {
+			x.addUnambiguous(first)
+		}
+		l := history.terms.leaderships[cmp.Or(history.h.ShardOf(first.Writes[0].Operation), history.scopes.LedKeyFor(key))]
+		isOutsideLeadership := func(write written.Entry) bool { return history.nodeIn(l, write.Operation) == nil }
+		if l != nil && !slices.ContainsFunc(first.Writes, isOutsideLeadership) {
+			x.byLeadership[l.index] = append(x.byLeadership[l.index], first)
+		}
+	}
+	for _, list := range x.byLeadership {
+		slices.SortFunc(list, func(a, b written.FirstRead) int { return cmp.Compare(a.Read.Completed, b.Read.Completed) })
+	}
+	return x
+}
+
+func (x *FirstReadIndex) addUnambiguous(first written.FirstRead) {
+	if len(first.Writes) == 1 {
+		write := first.Writes[0].Operation
+		x.ofWrite[write] = written.FirstToComplete(x.ofWrite[write], first.Read)
+	}
+	acknowledged := histories.Open
+	for _, write := range first.Writes {
+		acknowledged = min(acknowledged, write.Completed)
+	}
+	x.unacknowledgedUntil[first.Read] = max(x.unacknowledgedUntil[first.Read], acknowledged)
+}
+
+// between returns the first reads of a leadership that returned after an instant and before a position.
+func (x *FirstReadIndex) between(l *leadership, after instant, until int32) []written.FirstRead {
+	all := x.byLeadership[l.index]
+	all = all[:sort.Search(len(all), func(i int) bool { return all[i].Read.Completed >= until })]
+	return all[sort.Search(len(all), func(i int) bool { return after.before(x.history.returned(all[i].Read)) }):]
+}
+
+// asAcknowledgedAt returns a copy of a write that succeeds at the moment at which a read returned.
+func asAcknowledgedAt(read, write *histories.Operation) *histories.Operation {
+	op := *write
+	op.Outcome = histories.Happened
+	op.Completed = read.Completed
+	op.Return = read.Return
+	return &op
+}
+
+// MayBeStaleByOtherPath reports whether a read may be stale in a way that only a read on another path
+// reveals:
+//
+//	write 1; write 2, which times out; read 2 on path p; read 1 on path q
+//
+// The check of path q does not see the read on p. It puts the write of 2 after the read of 1, and finds
+// nothing wrong.
+func (x *FirstReadIndex) MayBeStaleByOtherPath(read *histories.Operation) bool {
+	h := x.history.h
+	values := x.history.values
+	if len(x.unacknowledgedUntil) == 0 || len(h.Paths) < 2 {
+		return false
+	}
+	for access := range written.Accesses(h, read) {
+		missed := values.Missed(read, access)
+		if missed == nil || !missed.Precedes(read) {
+			continue
+		}
+		if missed.Path != read.Path && x.unacknowledgedUntil[missed] > read.Invoked {
+			return true
+		}
+		// A first read on another path may also be all that shows the returned value to be the older one.
+		source := values.Source(read, access)
+		if first := x.ofWrite[source]; first != nil && first.Path != read.Path && !source.Precedes(missed) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,56 @@
+package leaders
+
+import "github.com/stalemate-io/stalemate/histories"
+
+// followerSurvey says, for each service (the writes, or the reads of one path), how nodes responded
+// while the events show that they were followers. Later stages use it to tell which operations need
+// the leader's role. For example, if followers always refuse the path "linearizable", then an old
+// leader that serves this path probably still has the role.
+//
+// Services that the history declares to be leader-only are not surveyed.
+type followerSurvey []followerResponses
+
+// followerResponses says whether any follower served an operation of one service, and whether any
+// refused one. The survey of a service ends when a follower serves it.
+type followerResponses struct{ served, refused bool }
+
+// forwardsWrites reports whether a follower acknowledged a write, which it must have forwarded to
+// the leader. In such a system, a write at a node does not show that the node leads.
+func (s followerSurvey) forwardsWrites() bool { return s[writeService].served }
+
+// surveyFollowers looks at each operation that was sent to a node before its first tenure, or after
+// it had resigned.
+func surveyFollowers(history *indexedHistory, tenures *tenureTable) followerSurvey {
+	survey := make(followerSurvey, serviceCount(history.h))
+	for n := range history.namedNodes {
+		for t, op := range tenures.operationsWithTenures(n) {
+			if t != nil && t.resigned.position >= op.Invoked {
+				continue
+			}
+			switch s := history.serviceOf(op); {
+			case s == noService || survey[s].served || history.isDeclared[s]:
+			case op.Outcome != histories.Happened:
+				survey[s].refused = survey[s].refused || history.isRefusal(n, op)
+			default:
+				survey[s].served = returnedBeforeTenure(tenures, op, s, tenures.after(n, t))
+			}
+		}
+	}
+	return survey
+}
+
+// returnedBeforeTenure reports whether an operation of the service s returned before the next tenure
+// of its node, which may be nil. If it did not, the node may have served the operation as leader.
+func returnedBeforeTenure(tenures *tenureTable, op *histories.Operation, s service, next *tenure) bool {
+	returned := tenures.history.returned(op)
+	switch {
+	case next == nil:
+		return true
+	case next.isResumed:
+		return returned.before(next.resumedAfter)
+	}
+	from, isBounded := tenures.plausibleStart(next.term)
+	// If nothing bounds the takeover, a read before its event counts as a follower's. A write does not,
+	// because a write is more often a sign that the node has already taken over.
+	return returned.before(from) || (!isBounded && s != writeService && op.Completed < next.begun)
+}

@@ -1,0 +1,314 @@
+package leaders
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file looks for traces of terms that the recorder missed. A trace is an acknowledged write that
+// the recorded leaders do not explain well. Each trace makes a gap, in which a term may be missing:
+// see gaps.go.
+
+const (
+	// maxNoticeDelay is how late a recorder usually notices a change of roles. Few recorders poll less
+	// often than this.
+	maxNoticeDelay = int64(time.Second)
+	// maxHealthySilence is how long a healthy leader may go without a successful operation while clients
+	// are busy.
+	maxHealthySilence = int64(time.Second)
+	// minPolls is how many claims in one term show that the recorder kept asking the nodes.
+	minPolls = 3
+)
+
+type gapFinder struct {
+	*indexedHistory
+	tenures   *tenureTable
+	followers followerSurvey
+	table     *gapTable
+	// missingLeaders has, for each leadership, a clause about a leader that must be missing, or "".
+	missingLeaders []string
+}
+
+func findGaps(history *indexedHistory, tenures *tenureTable, followers followerSurvey) *gapTable {
+	terms := history.terms.all
+	table := &gapTable{
+		history:      history,
+		tenures:      tenures,
+		byLeadership: make([]gapList, len(history.terms.leaderships)),
+		byNode:       make([]gapList, history.nodeTableSize()),
+		byTerm:       make([]termCoverage, len(terms)),
+	}
+	f := &gapFinder{history, tenures, followers, table, make([]string, len(history.terms.leaderships))}
+	for _, t := range terms {
+		f.assessCoverage(t)
+	}
+	// Where followers forward writes, writes that move to another node show only that clients have moved.
+	forwardsWrites := slices.ContainsFunc(terms, f.provesForwarding)
+	for _, t := range terms {
+		if t.previous == nil {
+			f.findGapBeforeFirstTerm(t)
+		}
+		if t.epochsUntilNext() == 1 { // no term can lie between consecutive epochs
+			continue
+		}
+		f.findWritesWithoutLeader(t)
+		if !forwardsWrites && !table.coverageOf(t).seemsComplete {
+			f.findMovedWrites(t)
+		}
+	}
+	table.missingLeader = f.firstMissingLeader()
+	return table
+}
+
+// assessCoverage decides whether a term may be missing after t. It must have been called for the term
+// before t.
+func (f *gapFinder) assessCoverage(t *Term) {
+	// A term is watched if the recorder knew all nodes, and says when it last asked them before the
+	// takeover. The first leader is already in office when the recorder starts, so its event has no field
+	// earliest, and the second term's event decides.
+	isDated := t.isDated || (t.previous == nil && t.next != nil && t.next.isDated)
+	isWatched := f.knowsMembers && isDated
+	// Polling can miss a short term. But after the last term, a later poll would have seen a higher epoch.
+	isLastEpoch := t.next == nil && t.Epoch != histories.Version{}
+
+	coverage := f.table.coverageOf(t)
+	coverage.isComplete = (isWatched && (!f.isPolled || isLastEpoch)) || t.epochsUntilNext() == 1
+	coverage.seemsComplete = coverage.isComplete || isWatched || claimsCoverTerm(t)
+
+	isCompleteBefore := isWatched
+	if t.previous != nil {
+		previous := f.table.coverageOf(t.previous)
+		coverage.incompleteBefore = previous.incompleteBefore
+		isCompleteBefore = previous.isComplete
+	}
+	if !isCompleteBefore {
+		coverage.incompleteBefore++
+	}
+}
+
+// claimsCoverTerm reports whether the leader's claims suggest that the recorder would have noticed
+// another term after t.
+func claimsCoverTerm(t *Term) bool {
+	wasPolled := len(t.claims) >= minPolls
+	switch {
+	case len(t.claims) == 0:
+		return false
+	case t.next != nil:
+		return wasPolled && len(t.next.claims) >= minPolls
+	}
+	// This is the last term. If its node still claimed it after the last write, no write needs a later leader.
+	last := t.claims[len(t.claims)-1]
+	isSameTerm := wasPolled || (t.Epoch != histories.Version{} && last.Epoch == t.Epoch)
+	return isSameTerm && len(t.node.leadership.acksBetween(last.At.Position, histories.Open)) == 0
+}
+
+// provesForwarding reports whether a follower acknowledged a write during a term that seems complete.
+// That is stronger than followerSurvey.forwardsWrites, whose follower may in truth have led in a
+// missing term.
+func (f *gapFinder) provesForwarding(t *Term) bool {
+	isAtFollower := func(write *histories.Operation) bool {
+		return write.Node != 0 && f.isAtNoRecordedLeader(t, write) && f.tenures.hadResigned(f.nodeIn(t.node.leadership, write), write)
+	}
+	return f.followers.forwardsWrites() && f.table.coverageOf(t).seemsComplete && slices.ContainsFunc(t.acks(), isAtFollower)
+}
+
+// isAtNoRecordedLeader reports whether a write during a term was sent to none of the recorded leaders:
+// the term's own, the next one, or a deposed one that claims or resigns its role afterwards. If the next
+// term is dated, it explains a write at any node from its field earliest on.
+func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bool {
+	name := f.nodeName(write)
+	if name == t.Node || (f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated)) {
+		return false
+	}
+	own := f.tenures.at(f.nodeIn(t.node.leadership, write), write.Invoked)
+	isOldLeader := own.isReplaced() && !own.isResumed && len(own.reports) > 0
+	reportsRoleAfterwards := isOldLeader && own.reports[len(own.reports)-1].At.Position >= write.Invoked
+	return !reportsRoleAfterwards
+}
+
+// findGapBeforeFirstTerm looks for a leader before the first recorded one. Writes just before the
+// first event are usual, since clients may start before the recorder has asked who leads. So the
+// verdict says that a leader is missing only if
+//
+//   - a write came more than maxNoticeDelay before the event,
+//   - another node acknowledged a write, although followers are not seen to forward writes, or
+//   - a fault took out another node after the first write, which suggests a failover.
+//
+// Any other early write at another node makes only a gap.
+func (f *gapFinder) findGapBeforeFirstTerm(first *Term) {
+	l := first.node.leadership
+	acks := l.acksBetween(-1, first.Began.Position)
+	if len(acks) == 0 {
+		return
+	}
+	isElsewhere := func(write *histories.Operation) bool {
+		return f.nodeName(write) != first.Node && (!f.hasTimes || write.Return < first.Began.Earliest)
+	}
+	isAtOtherLeader := func(write *histories.Operation) bool {
+		return isElsewhere(write) && write.Node != 0 && !f.followers.forwardsWrites()
+	}
+	suggestsFailover := func(fault recorded.Fault) bool {
+		return takesOut(&fault) && !fault.Hits(first.Node) && acks[0].Completed < fault.Start
+	}
+	isLeaderMissing := (f.hasTimes && acks[0].Return < first.Began.Earliest-maxNoticeDelay) ||
+		slices.ContainsFunc(acks, isAtOtherLeader) ||
+		slices.ContainsFunc(f.faults.around(-1, first.Began.Position), suggestsFailover)
+	if isLeaderMissing {
+		f.missingLeaders[l.index] = unknownLeaderText(first) + " before " + words.Moment(first.Began.Latest, first.Began.Position)
+	}
+	if isLeaderMissing || slices.ContainsFunc(acks, isElsewhere) {
+		f.table.byLeadership[l.index].add(gap{0, first.Began.Position})
+	}
+}
+
+func unknownLeaderText(t *Term) string {
+	return "the history does not say who led" + words.Prefixed(" ", t.KeyName())
+}
+
+// addTrace adds a gap to a list, from a write that suggests a missing term after t to the next
+// recorded term.
+func (f *gapFinder) addTrace(t *Term, list *gapList, write *histories.Operation) {
+	list.add(gap{write.Invoked, t.next.recordedAt()})
+	coverage := f.table.coverageOf(t)
+	coverage.firstTrace = written.FirstToComplete(coverage.firstTrace, write)
+}
+
+// findWritesWithoutLeader looks for writes that succeeded although the leader of a term was out of
+// action, or although the next term skips an epoch. Any node may have led in such a gap.
+func (f *gapFinder) findWritesWithoutLeader(t *Term) {
+	l := t.node.leadership
+	gaps := &f.table.byLeadership[l.index]
+	mayMissTerms := !f.table.coverageOf(t).seemsComplete
+	mayBeOutFrom := histories.Open
+	if mayMissTerms {
+		mayBeOutFrom = f.firstSignOfOutage(t)
+	}
+	lastExplained := t.Began.Position
+	for _, write := range t.acks() {
+		isElsewhere := f.nodeName(write) != t.Node && (write.Node != 0 || mayMissTerms)
+		if isElsewhere && f.needsUnrecordedLeader(t, write) {
+			f.addTrace(t, gaps, write)
+			gaps.add(gap{lastExplained, t.next.recordedAt()}) // the missing leader may have served reads first
+			f.table.contradicted |= allTakeovers
+			f.missingLeaders[l.index] = cmp.Or(f.missingLeaders[l.index], fmt.Sprintf("%s at %s, when %s acknowledged a write",
+				unknownLeaderText(t), words.Moment(write.Return, write.Completed), words.Node(f.nodeName(write))))
+			return
+		}
+		lastExplained = write.Completed
+		// A recorded leader may have committed this write, so it contradicts nothing. It is still a trace if
+		// an epoch is skipped, or if the leader may have been out and it is too early for the successor.
+		mayBeForOtherLeader := isElsewhere || f.followers.forwardsWrites()
+		skipsEpoch := t.epochsUntilNext() > 1 && (mayBeForOtherLeader || t.ReplacedBy == nil)
+		isTooEarly := t.next == nil || write.Return < t.next.Began.Earliest-maxNoticeDelay
+		if mayMissTerms && (skipsEpoch || (write.Invoked > mayBeOutFrom && mayBeForOtherLeader && isTooEarly)) {
+			f.addTrace(t, gaps, write)
+		}
+	}
+}
+
+// needsUnrecordedLeader reports whether no recorded leader can have committed a write that another
+// node acknowledged during a term.
+func (f *gapFinder) needsUnrecordedLeader(t *Term, write *histories.Operation) bool {
+	if write.Invoked < t.Began.Position || f.tenures.mayHaveBegun(t.next, write) {
+		return false
+	}
+	keptLeaderOut := func(fault *recorded.Fault) bool {
+		return fault.Start > t.Began.Position && fault.Hits(t.Node) && f.succeededWithoutTargets(fault, write)
+	}
+	// Only leaders acknowledge writes, and yet the write's node has had no recorded term.
+	own := f.tenures.at(f.nodeIn(t.node.leadership, write), write.Invoked)
+	isAtNodeWithoutTerm := f.isDeclared[writeService] && own != nil && own.term == nil
+	leaderWasOut := f.tenures.hadResigned(t.node, write) || f.faults.findFirst(t.node, write.Invoked, write.Completed, keptLeaderOut) != nil
+	return (isAtNodeWithoutTerm || leaderWasOut) && f.isAtNoRecordedLeader(t, write)
+}
+
+// firstSignOfOutage returns the position from which the leader of a term may have been out of action:
+// it had resigned, a fault had taken it out, or it began to fail all requests for longer than
+// maxHealthySilence. The result is histories.Open if none of these happened.
+func (f *gapFinder) firstSignOfOutage(t *Term) int32 {
+	first := f.tenures.at(t.node, t.Began.Position).resigned.position
+	takesLeaderOut := func(fault *recorded.Fault) bool { return fault.Start > t.Began.Position && takesOut(fault) }
+	if fault := f.faults.findFirst(t.node, t.Began.Position, t.next.recordedAt(), takesLeaderOut); fault != nil {
+		first = min(first, fault.Start)
+	}
+	var failure *histories.Operation // the first failure since the last success
+	for _, op := range t.operationsAfter(t.Began.Position) {
+		switch {
+		case op.Outcome == histories.Happened:
+			failure = nil
+		case failure == nil:
+			failure = op
+		case op.Call-failure.Call > maxHealthySilence:
+			return min(first, failure.Invoked)
+		}
+	}
+	return first
+}
+
+// findMovedWrites looks for other nodes that took over the writes during a term, and gives each such
+// node a gap of its own. A single write at another node may just have been forwarded to the leader:
+//
+//	a leads; write 2 at c; write 3 at a; b leads    no trace
+//	a leads; write 2 at c; b leads                  c may have led between a and b
+//
+// So the writes at a node are a trace only if
+//
+//   - the history declares that only leaders take writes,
+//   - the node alone took the writes for more than maxHealthySilence, or
+//   - the node's first write came after the leader's last write, and another term follows.
+func (f *gapFinder) findMovedWrites(t *Term) {
+	acks := t.acks()
+	afterLeadersLast := len(acks) // the index from which no write is at the leader
+	for afterLeadersLast > 0 && f.nodeName(acks[afterLeadersLast-1]) != t.Node {
+		afterLeadersLast--
+	}
+	firstAt := map[string]int{}       // the index of each node's first suspicious write
+	var runStart *histories.Operation // the first of the consecutive writes at one node
+	for i, write := range acks {
+		name := f.nodeName(write)
+		if name != "" && (runStart == nil || runStart.Node != write.Node) {
+			runStart = write
+		}
+		if name == "" || !f.isAtNoRecordedLeader(t, write) || f.isExplainedByOldTerm(t.previous, write, i < afterLeadersLast) {
+			continue
+		}
+		if _, seen := firstAt[name]; !seen {
+			firstAt[name] = i
+		}
+		tookAllForLong := write.Return-runStart.Return > maxHealthySilence
+		cameBetweenLeaders := t.next != nil && firstAt[name] >= afterLeadersLast
+		if f.isDeclared[writeService] || tookAllForLong || cameBetweenLeaders {
+			f.addTrace(t, &f.table.byNode[f.nodeIn(t.node.leadership, write).index], acks[firstAt[name]])
+		}
+	}
+}
+
+// isExplainedByOldTerm reports whether a write was at the leader of the previous term, which may be
+// nil, and does not suggest that this node was elected again. That is so if its successor acknowledges
+// more writes afterwards, or if the fault that ended the old term left no time for an election.
+func (f *gapFinder) isExplainedByOldTerm(old *Term, write *histories.Operation, successorWritesLater bool) bool {
+	if old == nil || old.Node != f.nodeName(write) || f.tenures.hadResigned(old.node, write) {
+		return false
+	}
+	return successorWritesLater || (old.LostToFault() && old.Fault.Stop != histories.Open && write.Call-LongestElection < old.Fault.To)
+}
+
+// firstMissingLeader returns the clause for Timeline.MissingLeader.
+func (f *gapFinder) firstMissingLeader() string {
+	for _, t := range f.terms.all {
+		if text := f.missingLeaders[t.node.leadership.index]; text != "" {
+			return text
+		}
+	}
+	if f.scopes.ledAreShards && !f.h.HasShards() {
+		return "the history names leaders, but no operation has one of their keys or shards"
+	}
+	return ""
+}

@@ -1,0 +1,91 @@
+package leaders
+
+import (
+	"math"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// instant is a point in a history. Instants are ordered by time first, because a bound such as the
+// field earliest has a time but no event of its own. The position, which is the index of an event,
+// breaks ties. In a history without times, all times are 0, so the positions decide.
+type instant struct {
+	time     int64
+	position int32
+}
+
+var (
+	startOfTime = instant{math.MinInt64, -1}
+	endOfTime   = instant{math.MaxInt64, histories.Open}
+)
+
+func (i instant) before(other instant) bool {
+	return i.time < other.time || (i.time == other.time && i.position < other.position)
+}
+
+func earlier(a, b instant) instant {
+	if b.before(a) {
+		return b
+	}
+	return a
+}
+
+func later(a, b instant) instant {
+	if a.before(b) {
+		return b
+	}
+	return a
+}
+
+// clock converts the times and positions of one history to instants.
+type clock struct {
+	// hasTimes is set if all operations, faults and reports about roles have times. Otherwise the clock
+	// ignores all times, since an event with a time cannot be compared with one that has none.
+	hasTimes bool
+	// clockError is by how many nanoseconds the clocks that recorded the history may differ.
+	clockError int64
+}
+
+func newClock(h *histories.History, faults faultList, reports []histories.RoleReport) clock {
+	return clock{hasTimes: hasAllTimes(h, faults, reports), clockError: int64(h.ClockError)}
+}
+
+func hasAllTimes(h *histories.History, faults faultList, reports []histories.RoleReport) bool {
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.From == histories.UnknownTime }) &&
+		!slices.ContainsFunc(reports, func(r histories.RoleReport) bool { return r.At.Latest == histories.UnknownTime })
+}
+
+func (c *clock) instant(time int64, position int32) instant {
+	if !c.hasTimes {
+		time = 0
+	}
+	return instant{time, position}
+}
+
+// sent returns when the client sent an operation.
+func (c *clock) sent(op *histories.Operation) instant { return c.instant(op.Call, op.Invoked) }
+
+// returned returns when the client got the response to an operation.
+func (c *clock) returned(op *histories.Operation) instant { return c.instant(op.Return, op.Completed) }
+
+// earliest returns the lower bound on when an event really happened. If the history lacks times, the
+// field earliest cannot be compared with operations, so an event that has it may be arbitrarily old.
+func (c *clock) earliest(m histories.Moment) instant {
+	if !c.hasTimes && m.Earliest < m.Latest {
+		return startOfTime
+	}
+	return c.instant(m.Earliest, m.Position)
+}
+
+// latest returns the upper bound on when an event really happened. It adds the error of the clocks,
+// which the return time of each operation already includes.
+func (c *clock) latest(m histories.Moment) instant {
+	return c.instant(m.Latest+c.clockError, m.Position)
+}

@@ -1,0 +1,59 @@
+package leaders
+
+import "github.com/stalemate-io/stalemate/histories"
+
+// prover compares proofs for one history. A proof is the set of Assumptions under which a statement
+// is true. The proof fact needs no assumption, and the proof unproven means that nothing shows the
+// statement. p|q proves that two statements are both true.
+type prover struct {
+	// contradicted has the assumptions to which the history has a counterexample. No answer may use them.
+	contradicted Assumptions
+	// guaranteed has the assumptions that the history declares to be true of its system. An answer may
+	// use them without naming them.
+	guaranteed Assumptions
+}
+
+func newProver(h *histories.History, contradicted Assumptions) prover {
+	return prover{contradicted: contradicted | unproven, guaranteed: assumptionsNamed(h.Guarantees())}
+}
+
+// accepts reports whether an answer may rest on a proof, because the history contradicts none of the
+// proof's assumptions.
+func (p prover) accepts(proof Assumptions) bool { return proof&p.contradicted == 0 }
+
+// withoutGuaranteed returns the assumptions of a proof that an answer has to name to the user.
+func (p prover) withoutGuaranteed(proof Assumptions) Assumptions { return proof &^ p.guaranteed }
+
+// isBetter reports whether the proof a is accepted, and b either is not or has to name more
+// assumptions.
+func (p prover) isBetter(a, b Assumptions) bool {
+	return p.accepts(a) && (!p.accepts(b) || Fewer(p.withoutGuaranteed(a), p.withoutGuaranteed(b)))
+}
+
+// choose returns the better of two proofs of the same statement. If they are equally good it returns
+// a, except that a fact always wins, even over a proof whose assumptions are all guaranteed.
+func (p prover) choose(a, b Assumptions) Assumptions {
+	if b == fact || p.isBetter(b, a) {
+		return b
+	}
+	return a
+}
+
+// contradictIf stops accepting an assumption if there is a counterexample to it.
+func (p *prover) contradictIf(hasCounterexample bool, assumption Assumptions) {
+	if hasCounterexample {
+		p.contradicted |= assumption
+	}
+}
+
+// provenIf returns a proof if a condition is true, and otherwise unproven.
+func provenIf(condition bool, proof Assumptions) Assumptions {
+	if condition {
+		return proof
+	}
+	return unproven
+}
+
+// hasEvidence reports whether anything supports a statement. Unlike prover.accepts, it does not ask
+// whether the history contradicts the assumptions of the proof.
+func hasEvidence(proof Assumptions) bool { return proof&unproven == 0 }
