@@ -15,7 +15,7 @@ const noOrder Kind = "not-linearizable"
 const (
 	// Without getting further, the search first takes this many before it looks for a
 	// violation nearby.
-	firstPatience = 1 << 16
+	initialMaxStalledSteps = 1 << 16
 	// It gives up when all its parts together have taken this many, plus some for each
 	// transaction.
 	searchSteps         = 200_000_000
@@ -48,7 +48,7 @@ func (h *history) findSerialOrder() (positions, witness []int32) {
 	}
 	h.within(func() {
 		s := z.newSearch(ops)
-		for patience := firstPatience; z.left > 0 && witness == nil; patience *= 2 {
+		for patience := initialMaxStalledSteps; z.left > 0 && witness == nil; patience *= 2 {
 			answer := z.runWithinBudget(s, patience)
 			if answer == Holds {
 				positions = make([]int32, len(h.Operations))

@@ -46,7 +46,7 @@ func TestNoTrialAwaitsAFailoverOnceTheLeaderIsKnownToStay(t *testing.T) {
 		return n
 	}
 	before := awaits()
-	h.pace.recordTrial(Trial{}, trialOutcome{vainFailovers: maxMissedFailovers}, 0)
+	h.pace.recordTrial(Trial{}, trialOutcome{missedFailovers: maxMissedFailovers}, 0)
 	fixed := awaits()
 	h.pace.recordTrial(Trial{}, trialOutcome{leaderChanges: 1}, 0)
 	if after := awaits(); before == 0 || fixed > 0 || after == 0 {

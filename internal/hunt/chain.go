@@ -48,7 +48,7 @@ type openFault struct {
 func (d *scheduleGenerator) newChain() *faultChain {
 	c := &faultChain{scheduleGenerator: *d, lines: []Fault{d.openingLine()}}
 	c.possible = filterFaults(d.possible, d.canOverlap)
-	c.writeLimit = 3 * d.failover // an event that comes later belongs to another move
+	c.writeTimeout = 3 * d.failover // an event that comes later belongs to another move
 	return c
 }
 

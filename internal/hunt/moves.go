@@ -67,9 +67,9 @@ func (d *scheduleGenerator) randomDuration(from, to float64) time.Duration {
 // awaitLine returns a line that awaits a state.
 func (d *scheduleGenerator) awaitLine(at time.Duration, s nemesis.State) Fault {
 	if s.OfLeader() {
-		return Fault{at, d.electionLimit, s.Await()}
+		return Fault{at, d.electionTimeout, s.Await()}
 	}
-	return Fault{at, d.writeLimit, s.Await()}
+	return Fault{at, d.writeTimeout, s.Await()}
 }
 
 // openingLine returns the first line of a move. Just after a write was acknowledged, the followers do
@@ -224,7 +224,7 @@ func (d *scheduleGenerator) onEvent(f Fault, node, event string) (Fault, bool) {
 	if event == "" || (event == election && !d.failsOver()) {
 		return f, false
 	}
-	f.What = fmt.Sprintf("%s on %s %s within %v", f.What, node, event, d.writeLimit)
+	f.What = fmt.Sprintf("%s on %s %s within %v", f.What, node, event, d.writeTimeout)
 	_, err := nemesis.ParseScript([]byte(Trial{Faults: []Fault{f}}.scheduleText()), "", d.settings)
 	return f, err == nil
 }

@@ -20,7 +20,7 @@ func drawsAll(t *testing.T, faults string, disks bool, move func(*scheduleGenera
 
 func drawsAllIn(t *testing.T, x experiment.Experiment, faults string, disks bool, move func(*scheduleGenerator) []Fault, patterns ...string) {
 	t.Helper()
-	d := scheduleGenerator{rng: workloads.Rand(1, ""), failover: time.Second, writeLimit: time.Second, disks: disks, syncs: disks}
+	d := scheduleGenerator{rng: workloads.Rand(1, ""), failover: time.Second, writeTimeout: time.Second, disks: disks, syncs: disks}
 	must(t, d.findFaults(prepared(t, x), systems.ShapeIn(x.System, x.Place), faults, func(string) bool { return false }))
 	d.pool = d.possible
 	missing := map[string]*regexp.Regexp{}

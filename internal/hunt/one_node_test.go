@@ -16,7 +16,7 @@ func TestOneNodeHasNoFollower(t *testing.T) {
 	shape := systems.ShapeIn(x.System, systems.Processes)
 	shape.Nodes = 1
 	for seed := range uint64(30) {
-		d := scheduleGenerator{rng: workloads.Rand(seed, ""), failover: time.Second, writeLimit: time.Second, disks: true, syncs: true, traits: lab.Traits{Cheap: true, OneShape: true}, tried: counts{}, moves: counts{}}
+		d := scheduleGenerator{rng: workloads.Rand(seed, ""), failover: time.Second, writeTimeout: time.Second, disks: true, syncs: true, traits: lab.Traits{Cheap: true, OneShape: true}, tried: counts{}, moves: counts{}}
 		must(t, d.findFaults(prepared(t, x), shape, []string{"", "kill", "power-loss,pause"}[seed%3], func(string) bool { return false }))
 		for _, line := range d.generateSchedule(scheduleSize{moves: 40}) {
 			if strings.Contains(line.What, "follower") {

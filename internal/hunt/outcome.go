@@ -40,9 +40,9 @@ type trialOutcome struct {
 	// See measure.
 	failovers []float64
 	faulty    time.Duration
-	// leaderChanges counts the changes of leader in the run. If there were none, vainFailovers counts
+	// leaderChanges counts the changes of leader in the run. If there were none, missedFailovers counts
 	// how often it awaited one.
-	leaderChanges, vainFailovers int
+	leaderChanges, missedFailovers int
 }
 
 // name returns the name under which the run is kept. Runs side by side may begin at the same time.
@@ -147,7 +147,7 @@ func (o *trialOutcome) recordCoverage(v *checker.Verdict, x lab.Experiment, left
 		o.covered.StaleLeaderTrials = 1
 	}
 	o.leaderChanges = len(v.Tested.LeaderChanges)
-	o.vainFailovers = awaitedInVain(o.played, v.Tested)
+	o.missedFailovers = countMissedFailovers(o.played, v.Tested)
 	o.failovers, o.faulty = measureFailovers(v.Tested.Faults, v.Leaders, x.System.Describe().Usual)
 	catalog := nemesis.Catalog(settingsOf(x))
 	for _, f := range v.Tested.Faults {

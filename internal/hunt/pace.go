@@ -28,7 +28,7 @@ type measuredPace struct {
 	// overheads are the seconds that a trial took without faults.
 	overheads []float64
 	// These are the sums of the same fields in the outcomes of all trials.
-	leaderChanges, vainFailovers int
+	leaderChanges, missedFailovers int
 }
 
 // maxMissedFailovers is after how many failovers that did not come a leader is taken to be fixed.
@@ -36,11 +36,11 @@ const maxMissedFailovers = 2
 
 // fixedLeader reports whether the system seems never to replace its leader.
 func (p *measuredPace) fixedLeader() bool {
-	return p.leaderChanges == 0 && p.vainFailovers >= maxMissedFailovers
+	return p.leaderChanges == 0 && p.missedFailovers >= maxMissedFailovers
 }
 
-// awaitedInVain returns how often a run awaited a failover, if faults at its leader never led to one.
-func awaitedInVain(played []Fault, t *checker.Tested) (n int) {
+// countMissedFailovers returns how often a run awaited a failover, if faults at its leader never led to one.
+func countMissedFailovers(played []Fault, t *checker.Tested) (n int) {
 	stayed := func(f checker.TestedFault) bool {
 		return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil && !*f.LeaderChanged
 	}
@@ -63,7 +63,7 @@ func appendRecent(all []float64, more ...float64) []float64 {
 // recordTrial takes the measurements of a trial.
 func (p *measuredPace) recordTrial(t Trial, o trialOutcome, took time.Duration) {
 	p.leaderChanges += o.leaderChanges
-	p.vainFailovers += o.vainFailovers
+	p.missedFailovers += o.missedFailovers
 	p.failovers = appendRecent(p.failovers, o.failovers...)
 	if o.faulty > 0 {
 		p.stretches = appendRecent(p.stretches, o.faulty.Seconds()/max(timeStep, scheduleEnd(t.Faults)).Seconds())
@@ -108,8 +108,8 @@ func timeOfShare(share float64, usual systems.Usual) time.Duration {
 	return max(10*timeStep, time.Duration(min(share, 1)*float64(usual.FaultFor)).Round(timeStep))
 }
 
-// writeLimit returns how long a system with these defaults may take until it accepts writes again.
-func writeLimit(usual systems.Usual) time.Duration {
+// writeTimeoutFor returns how long a system with these defaults may take until it accepts writes again.
+func writeTimeoutFor(usual systems.Usual) time.Duration {
 	return 2 * (max(usual.FaultFor, usual.Takeover) + usual.Healthy)
 }
 
@@ -117,10 +117,10 @@ func writeLimit(usual systems.Usual) time.Duration {
 func (p *measuredPace) setTimes(d *scheduleGenerator, usual systems.Usual) {
 	d.failover = p.expectedFailover(usual)
 	d.maxFailover = usual.FaultFor
-	d.electionLimit = max(usual.FaultFor, usual.Takeover)
-	d.writeLimit = writeLimit(usual)
+	d.electionTimeout = max(usual.FaultFor, usual.Takeover)
+	d.writeTimeout = writeTimeoutFor(usual)
 	if p.failovers != nil {
-		d.electionLimit = 5 * d.failover
+		d.electionTimeout = 5 * d.failover
 	}
 	// In virtual time, late messages and slow clients stretch most failovers. Faults that are timed by
 	// such failovers would rarely fall within one election, so half of the trials are timed by the

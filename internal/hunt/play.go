@@ -37,8 +37,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 		Fault: stall.faultsChanged, Overdue: stall.shouldKeepWaiting, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
 	}
 	if patient {
-		t = Trial{Faults: endingInRecovery(t, writeLimit(usual))}
-		job.Settle *= patience
+		t = Trial{Faults: endingInRecovery(t, writeTimeoutFor(usual))}
+		job.Settle *= doubtfulWaitFactor
 		job.Timeout = max(x.Timeout, x.UsualTimeout)
 	} else if n := len(t.Faults); n > 0 && t.Faults[n-1].isAwait() { // writes succeed again, so clients need not go on
 		job.Healthy = min(usual.Healthy, shortTail)

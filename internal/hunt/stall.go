@@ -16,8 +16,8 @@ import (
 // is given more time once it has the machine to itself. Playing the trial again would need luck.
 
 const (
-	// patience is how many times as long a trial that is in doubt waits for the nodes to recover.
-	patience = 3
+	// doubtfulWaitFactor is how many times as long a trial that is in doubt waits for the nodes to recover.
+	doubtfulWaitFactor = 3
 	// secondChances is how often the move before a stall is played again, since it may need luck.
 	secondChances = 4
 )
@@ -113,7 +113,7 @@ func (s *stall) shouldKeepWaiting() (again bool) {
 	s.waits++
 	wasAlone := s.alone
 	s.alone = !slices.ContainsFunc(s.of.running, func(other *stall) bool { return other.waits == 0 })
-	return !wasAlone || !s.alone || s.waits < patience || time.Since(s.healed) < s.minProofTime
+	return !wasAlone || !s.alone || s.waits < doubtfulWaitFactor || time.Since(s.healed) < s.minProofTime
 }
 
 // timedOut reports whether clients were still giving up on operations at the end of a history.

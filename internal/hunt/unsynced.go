@@ -12,7 +12,7 @@ import (
 // all of these lose power. So a trial cuts the power of only one of them, in its last move.
 
 // sparePower takes the power losses out of the faults that are possible, unless there are no others.
-// It keeps the power losses of a single node for lastStanding.
+// It keeps the power losses of a single node for lastReplicaPowerLossMove.
 func (d *scheduleGenerator) sparePower(unsynced []string) {
 	cutsPower := func(f nemesis.Fault) bool { return f.Traits().Any(histories.CutsPower) }
 	rest := filterFaults(d.possible, func(f nemesis.Fault) bool { return !cutsPower(f) })
@@ -24,9 +24,9 @@ func (d *scheduleGenerator) sparePower(unsynced []string) {
 	d.unsynced = unsynced
 }
 
-// lastStanding takes some of the unsynced nodes away until the others have given them up. Then one that
+// lastReplicaPowerLossMove takes some of the unsynced nodes away until the others have given them up. Then one that
 // remains loses power. What it has lost must come back from the nodes that were away.
-func (d *scheduleGenerator) lastStanding() []Fault {
+func (d *scheduleGenerator) lastReplicaPowerLossMove() []Fault {
 	nodes := slices.Clone(d.unsynced)
 	d.rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	last := nodes[0]

@@ -138,7 +138,7 @@ func (a *Adopted) startHelpers(ctx context.Context) error {
 // findCluster decides which pods are nodes and which work with them.
 func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	a.cluster, err = a.fleet.Find(ctx, fleet.Search{
-		Adoption: a.adoption, Candidates: a.pods.Names(), Named: true, DNSTime: dnsTimeout, Say: a.printProgress,
+		Adoption: a.adoption, Candidates: a.pods.Names(), Named: true, DNSTimeout: dnsTimeout, Say: a.printProgress,
 		Follow: func(ctx context.Context, name string) error { return a.all[name].attendNetwork(ctx) },
 	})
 	if err != nil {

@@ -362,7 +362,7 @@ func (r *registers) begin(ctx context.Context, node string) error {
 	if r.first != nil && r.first.home == node {
 		return nil
 	}
-	if _, err := r.scoutOf(ctx, ""); err != nil {
+	if _, err := r.proberFor(ctx, ""); err != nil {
 		return err
 	}
 	begun := time.Now()
@@ -406,7 +406,7 @@ func (r *registers) open(ctx context.Context, node, path string) (*client, error
 	if err != nil {
 		return nil, err
 	}
-	if c.scout, err = r.scoutOf(ctx, path); err != nil {
+	if c.scout, err = r.proberFor(ctx, path); err != nil {
 		return nil, err
 	}
 	if r.isSharded() && (c.scout != nil || path == "") {
@@ -434,7 +434,7 @@ func (r *registers) Remove(context.Context) error {
 // does not fit its request: what was read is then missing in the history, and could be wrong.
 func (r *registers) Close() (err error) {
 	defer r.programs.ending.Wait()
-	r.stopScouts()
+	r.stopProbers()
 	err = errors.Join(r.closeProbes(), r.idle.close())
 	if remarks := r.Remarks(); remarks != nil && r.programs.missing.Load() { // there is no verdict to show them
 		err = errors.Join(errors.New(remarks[0]), err)

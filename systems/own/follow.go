@@ -129,16 +129,16 @@ func (c *client) tryLeaderOperation(ctx context.Context) (probeAttempt, error) {
 
 // surveyResult is the result of a survey. It has no scout if several nodes serve.
 type surveyResult struct {
-	scout *leaderProber
-	err   error
+	prober *leaderProber
+	err    error
 }
 
-// scoutOf returns the scout for a read path, or for writes if path is empty; nil if clients
+// proberFor returns the scout for a read path, or for writes if path is empty; nil if clients
 // stay at their nodes. Reads can only be the leader's if writes are, or if the file says so.
-func (r *registers) scoutOf(ctx context.Context, path string) (*leaderProber, error) {
+func (r *registers) proberFor(ctx context.Context, path string) (*leaderProber, error) {
 	nodes := r.Nodes()
 	if path != "" {
-		if s, err := r.scoutOf(ctx, ""); err != nil || (s == nil && !slices.Contains(r.leaderOnly, path)) {
+		if s, err := r.proberFor(ctx, ""); err != nil || (s == nil && !slices.Contains(r.leaderOnly, path)) {
 			return nil, err
 		}
 	} else if len(r.writes) > 0 {
@@ -151,17 +151,17 @@ func (r *registers) scoutOf(ctx context.Context, path string) (*leaderProber, er
 	defer r.surveying.Unlock()
 	found, known := r.scouts[path]
 	if known {
-		return found.scout, found.err
+		return found.prober, found.err
 	}
-	found.scout, found.err = r.surveyNodes(ctx, nodes, path)
+	found.prober, found.err = r.surveyNodes(ctx, nodes, path)
 	if found.err == nil || ctx.Err() == nil {
 		r.scouts[path] = found
 	}
 	if path == "" && !r.isSharded() {
-		r.printsTerms.Store(found.scout != nil && r.findsTerms(ctx))
-		r.writeScout.Store(found.scout)
+		r.printsTerms.Store(found.prober != nil && r.findsTerms(ctx))
+		r.writeScout.Store(found.prober)
 	}
-	return found.scout, found.err
+	return found.prober, found.err
 }
 
 // surveyNodes tries all nodes, and starts a scout if only one serves.
@@ -279,14 +279,14 @@ func (c *client) isServed(ctx context.Context) bool {
 	return c.tried.Type == histories.OK || c.tried.looksLikeHiddenError()
 }
 
-// stopScouts ends all scouts.
-func (r *registers) stopScouts() {
+// stopProbers ends all scouts.
+func (r *registers) stopProbers() {
 	r.surveying.Lock()
 	defer r.surveying.Unlock()
 	for _, found := range r.scouts {
-		if found.scout != nil {
-			r.writeScout.CompareAndSwap(found.scout, nil)
-			found.scout.stop()
+		if found.prober != nil {
+			r.writeScout.CompareAndSwap(found.prober, nil)
+			found.prober.stop()
 		}
 	}
 }

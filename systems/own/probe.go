@@ -24,7 +24,7 @@ func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Clie
 	if err != nil {
 		return nil, err
 	}
-	if c.scout, err = r.scoutOf(ctx, path); err != nil {
+	if c.scout, err = r.proberFor(ctx, path); err != nil {
 		return nil, err
 	}
 	c.stays = true

@@ -16,7 +16,7 @@ func (r *registers) tryRouting(ctx context.Context, o Preflight) error {
 	if !r.asksKeyRoles() {
 		return nil
 	}
-	if _, err := r.scoutOf(ctx, ""); err != nil { // which writes the key
+	if _, err := r.proberFor(ctx, ""); err != nil { // which writes the key
 		return err
 	}
 	return r.tryRoles(ctx, &preflight.Checks[exchange]{Settle: o.Settle, ArrivalTimeout: arrivalTimeout}, firstKey)

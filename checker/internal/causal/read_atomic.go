@@ -18,7 +18,7 @@ func checkReadAtomic(d *dependencies, stop Stop) Result {
 	if causes.hasCycle() {
 		return Result{Flaw: causes.circularReads(ReadAtomic)}
 	}
-	s := newSight(d)
+	s := newOverwriteCollector(d)
 	for n := range int32(len(d.history.Operations)) {
 		const stopEvery, entryBytes = 256, 32
 		if n%stopEvery == 0 {
@@ -50,7 +50,7 @@ type overwriteCollector struct {
 
 type clientKey struct{ client, key int32 }
 
-func newSight(d *dependencies) *overwriteCollector {
+func newOverwriteCollector(d *dependencies) *overwriteCollector {
 	s := &overwriteCollector{dependencies: d, lastWrite: map[clientKey]int32{}, length: make([]int32, d.nodeCount()), appendedAt: map[read]int32{}}
 	for state := int32(len(d.history.Operations)); state < d.nodeCount(); state++ {
 		s.length[state] = 1

@@ -75,7 +75,7 @@ type keyResult struct {
 	failedAt int32
 	// starved is set if the search needs more steps or memory than it was given.
 	starved bool
-	// crowded is set if more calls were pending at once than the windowed search has
+	// hasTooManyPending is set if more calls were pending at once than the windowed search has
 	// slots for.
-	crowded bool
+	hasTooManyPending bool
 }

@@ -76,7 +76,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 				return k.uncheckedOutcome(err)
 			}
 		}
-		usePorcupine = k.engine == EngineAuto && out.crowded
+		usePorcupine = k.engine == EngineAuto && out.hasTooManyPending
 	}
 	if usePorcupine {
 		b := k.newBudget(porcupineSteps / k.share)

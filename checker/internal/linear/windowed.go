@@ -152,7 +152,7 @@ func (w *searchWindow) passNextCompletion(ctx context.Context) keyResult {
 		slot := bits.TrailingZeros64(^w.pending)
 		if slot == windowSlots {
 			return keyResult{
-				answer: Undecided, crowded: true,
+				answer: Undecided, hasTooManyPending: true,
 				reason: "more than 64 operations on one key were pending at once, which is more than the engine windowed holds; the engine porcupine has no such bound",
 			}
 		}

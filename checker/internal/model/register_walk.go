@@ -168,7 +168,7 @@ func (w *versionWalk) placeAll(ctx context.Context) bool {
 			return false
 		}
 		choice := &choices[len(choices)-1]
-		w.comeBack(choice)
+		w.undoToChoice(choice)
 		w.placeChange(choice.others[0])
 		choice.others = choice.others[1:]
 		if len(choice.others) == 0 {
@@ -384,8 +384,8 @@ func (w *versionWalk) appendToOrder(i int32) {
 	}
 }
 
-// comeBack undoes what was placed since a choice.
-func (w *versionWalk) comeBack(choice *walkChoice) {
+// undoToChoice undoes what was placed since a choice.
+func (w *versionWalk) undoToChoice(choice *walkChoice) {
 	for _, i := range slices.Backward(w.order[choice.places:]) {
 		w.placed[i] = false
 		if w.calls[i].Known { // it still has the links that it had when it left the ring

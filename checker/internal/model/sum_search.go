@@ -42,10 +42,10 @@ type sumHistory struct {
 
 // The limits of the search, in steps. Each level multiplies them by 4.
 const (
-	sumEffort   = 2000 // for the moves from one node
-	sumPatience = 32   // times that, without getting further
-	sumBack     = 16   // reads that it may go back
-	sumLevels   = 4
+	sumEffort      = 2000 // for the moves from one node
+	sumStallFactor = 32   // times that, without getting further
+	sumBack        = 16   // reads that it may go back
+	sumLevels      = 4
 	// sumCallSteps limits the whole search, for each call.
 	sumCallSteps = 5000
 )
@@ -108,16 +108,16 @@ func (o *sumHistory) searchForOrder(ctx context.Context) (Ruling, error) {
 				clear(s.failed)
 			}
 		}
-		patience := sumPatience * s.maxSteps()
-		if len(s.path) > 0 && len(s.path) >= depth-s.backtrackLimit() && s.steps-since < patience {
+		maxStalledSteps := sumStallFactor * s.maxSteps()
+		if len(s.path) > 0 && len(s.path) >= depth-s.backtrackLimit() && s.steps-since < maxStalledSteps {
 			continue
 		}
 		if s.level > 0 {
-			if r := s.refuteByEarlierReads(s.suspectReads(&furthest), patience); r.Kind != "" {
+			if r := s.refuteByEarlierReads(s.suspectReads(&furthest), maxStalledSteps); r.Kind != "" {
 				return r, nil
 			}
 		}
-		if s.level+1 == sumLevels || s.steps > 4*sumPatience*sumEffort<<(2*sumLevels)+sumCallSteps*len(o.calls) {
+		if s.level+1 == sumLevels || s.steps > 4*sumStallFactor*sumEffort<<(2*sumLevels)+sumCallSteps*len(o.calls) {
 			break
 		}
 		for len(s.path) > max(depth-s.backtrackLimit(), 1) {

@@ -70,21 +70,21 @@ func (r *keyOrderBuilder) fitVersions(reg *keyOrder, rel *statePartialOrder, nod
 	for n, s := range byDate(room.high) {
 		ready.urgency[s] = int32(n)
 	}
-	var done, crowd []int32 // crowd: since there was nothing to do
+	var done, competing []int32 // competing: since there was nothing to do
 	var at int64
 	for waiting := byDate(room.low); len(done) < len(order); at++ {
 		if ready.Len() == 0 {
 			at = room.low[waiting[0]]
-			crowd = nil
+			competing = nil
 		}
 		for ; len(waiting) > 0 && room.low[waiting[0]] <= at; waiting = waiting[1:] {
 			ready.add(waiting[0])
 		}
 		s := ready.popFirst()
 		done = append(done, s)
-		crowd = append(crowd, s)
+		competing = append(competing, s)
 		if room.high[s] < at {
-			r.noRoom(reg, rel, room, crowd)
+			r.noRoom(reg, rel, room, competing)
 			return order
 		}
 	}
@@ -170,10 +170,10 @@ func (rel *statePartialOrder) possibleVersions(states []State, nodes []int32) ve
 // noRoom records that the last of some states came too late, since the states before it took
 // every version that it could have. The proof consists of these states, and of what limits the
 // versions of each.
-func (r *keyOrderBuilder) noRoom(reg *keyOrder, rel *statePartialOrder, room versionRanges, crowd []int32) {
-	last := len(crowd) - 1
+func (r *keyOrderBuilder) noRoom(reg *keyOrder, rel *statePartialOrder, room versionRanges, competing []int32) {
+	last := len(competing) - 1
 	from := last
-	for from > 0 && room.high[crowd[from-1]] <= room.high[crowd[last]] {
+	for from > 0 && room.high[competing[from-1]] <= room.high[competing[last]] {
 		from--
 	}
 	var proof []int32
@@ -184,7 +184,7 @@ func (r *keyOrderBuilder) noRoom(reg *keyOrder, rel *statePartialOrder, room ver
 			}
 		}
 	}
-	for _, s := range crowd[from:] {
+	for _, s := range competing[from:] {
 		note(r.proofOfVersion(reg, s)...)
 		for n := s; room.after[n] > 0; {
 			e := &rel.edges[room.after[n]-1]

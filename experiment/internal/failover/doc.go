@@ -23,7 +23,7 @@
 // Spare clients slow down as a failover drags on. Any writer pauses for up to half a second after a
 // server answers that the outcome is unknown, because such writes make the check slower.
 //
-// watch.go hands the events to the scopes, scope.go follows one leadership, aim.go drives the
+// watch.go hands the events to the scopes, scope.go follows one leadership, spare_clients.go drives the
 // clients, timing.go finds the moment for a fault, write_gate.go keeps writes away from an old leader, and
 // every_node.go looks for a node that accepts writes.
 package failover

@@ -103,8 +103,8 @@ func (s *leadershipScope) setLeader(node string, now time.Time) {
 	s.wakeClients(now)
 }
 
-// inOffice reports whether the leader has shown that it serves, as far as clients can show that.
-func (s *leadershipScope) inOffice() bool { return s.led || !s.written }
+// leaderHasServed reports whether the leader has shown that it serves, as far as clients can show that.
+func (s *leadershipScope) leaderHasServed() bool { return s.led || !s.written }
 
 func (s *leadershipScope) nameHeir(heir string, now time.Time) {
 	s.heir = heir

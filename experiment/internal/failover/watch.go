@@ -176,7 +176,7 @@ func (w *Watch) Replaced(old string) bool {
 		if s.leader == "" {
 			continue
 		}
-		if s.leader == old || !s.inOffice() {
+		if s.leader == old || !s.leaderHasServed() {
 			return false
 		}
 		known = true
@@ -216,7 +216,7 @@ func (w *Watch) Steady() time.Duration {
 		if s.leader == "" && !s.written {
 			continue
 		}
-		if s.vacant || !s.inOffice() {
+		if s.vacant || !s.leaderHasServed() {
 			return 0
 		}
 		for _, change := range []time.Time{s.since, s.elected} {

@@ -25,7 +25,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	// A disruption that began late must not outlast the clients.
 	breaking, heal := context.WithCancel(ctx)
 	defer heal()
-	seen := newObserved(w.Counts)
+	seen := newLoadObservations(w.Counts)
 	schedule := &playedSchedule{r: r}
 	hit := &victimTracker{activeRun: r}
 	shutdowns := &shutdownLog{}

@@ -34,7 +34,7 @@ type loadObservations struct {
 	recovery *time.Timer
 }
 
-func newObserved(counts func() workloads.Counts) *loadObservations {
+func newLoadObservations(counts func() workloads.Counts) *loadObservations {
 	processors, _ := cputime.Read() // unknown ones are never busy
 	return &loadObservations{counts: counts, processors: processors, since: time.Now(), first: counts()}
 }

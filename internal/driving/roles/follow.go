@@ -1,6 +1,6 @@
 // Package roles records who leads a cluster or its keys, and for how long a replaced leader keeps its role.
 //
-// follow.go asks the questions of a systems.Leadership again and again, and office.go turns the answers into
+// follow.go asks the questions of a systems.Leadership again and again, and leadership_tracker.go turns the answers into
 // the events "leads", "claims" and "resigns". A question that fails only leaves a gap. sources.go finds the
 // questions among a system's abilities. [Claimants] says who leads now, which guides faults and clients.
 package roles
@@ -45,8 +45,8 @@ type Follower struct {
 	Options
 	questions []*periodicQuery
 
-	mu      sync.Mutex
-	offices []*leadershipTracker
+	mu       sync.Mutex
+	trackers []*leadershipTracker
 }
 
 // A periodicQuery is asked again and again, by a goroutine of its own.
@@ -91,7 +91,7 @@ func (f *Follower) Follow() (end func()) {
 func NewFollower(o Options) *Follower {
 	f := &Follower{Options: o}
 	for _, key := range o.Keys {
-		f.offices = append(f.offices, &leadershipTracker{key: key, note: o.Note, named: o.Leaders != nil})
+		f.trackers = append(f.trackers, &leadershipTracker{key: key, note: o.Note, named: o.Leaders != nil})
 	}
 	if o.Leaders != nil {
 		f.addQuestion(f.askLeaders, o.LeadersInterval, (*leadershipTracker).awaitsName)
@@ -168,7 +168,7 @@ func (f *Follower) isHurried(q *periodicQuery) (hurried bool, changed <-chan str
 // updatePace must be called with the lock held.
 func (f *Follower) updatePace() {
 	for _, q := range f.questions {
-		urgent := slices.ContainsFunc(f.offices, q.urgent)
+		urgent := slices.ContainsFunc(f.trackers, q.urgent)
 		if urgent && !q.hurried && len(q.wake) == 0 {
 			q.wake <- struct{}{}
 		}
@@ -181,7 +181,7 @@ func (f *Follower) askLeaders(ctx context.Context) error {
 	leaders, err := f.Leaders(ctx)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for i, o := range f.offices {
+	for i, o := range f.trackers {
 		switch {
 		case isFinal(err):
 			o.named = false
@@ -207,7 +207,7 @@ func (f *Follower) askNode(ctx context.Context, node string) error {
 	now := f.Now()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for i, o := range f.offices {
+	for i, o := range f.trackers {
 		var role systems.OwnRole
 		if err == nil && i < len(roles) {
 			role = roles[i]
@@ -219,7 +219,7 @@ func (f *Follower) askNode(ctx context.Context, node string) error {
 }
 
 func (f *Follower) recordLastClaims() {
-	for _, o := range f.offices {
+	for _, o := range f.trackers {
 		for _, m := range o.members {
 			o.recordLastClaim(m)
 		}
@@ -234,7 +234,7 @@ func (f *Follower) WhyAway(node string, healed time.Time) string {
 	since := f.Now() - int64(time.Since(healed))
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, o := range f.offices {
+	for _, o := range f.trackers {
 		switch m := o.memberNamed(node); {
 		case m.answered == 0:
 		case m.answered < since || m.silent:

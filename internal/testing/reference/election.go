@@ -34,7 +34,7 @@ const (
 
 // timedAction is a deed that was done in one of the steps from earliest to latest, by the instance's own clock.
 type timedAction struct {
-	deed             action
+	action           action
 	earliest, latest int
 	token            int // 0 for none
 	// isMissing is set if the record has no line for it.
@@ -52,11 +52,11 @@ const unnamed = -1
 
 // Election is the record of an election.
 type Election struct {
-	// happenings has the actions of each instance, in their true order.
-	happenings [instanceCount][]timedAction
-	cuts       []cut
-	end        int
-	isPolled   bool
+	// actions has the actions of each instance, in their true order.
+	actions  [instanceCount][]timedAction
+	cuts     []cut
+	end      int
+	isPolled bool
 	// ClockError is the number of steps by which the clock of an instance may be behind.
 	ClockError int
 }
@@ -83,7 +83,7 @@ func (e Election) countCourses() int {
 
 // livesOf returns the reigns of an instance, for each choice of its clock and of the steps of its happenings.
 func (e Election) livesOf(instance int) (lives [][]leaderTerm) {
-	all := e.happenings[instance]
+	all := e.actions[instance]
 	var choose func(steps []int, behind int)
 	choose = func(steps []int, behind int) {
 		if len(steps) == len(all) {
@@ -107,9 +107,9 @@ func (e Election) livesOf(instance int) (lives [][]leaderTerm) {
 func (e Election) reignsOf(instance int, steps []int) (all []leaderTerm) {
 	var asleep, attacked stepSet
 	isNewProcess := true
-	for i, h := range e.happenings[instance] {
+	for i, h := range e.actions[instance] {
 		step := steps[i]
-		if h.deed == leads || (h.deed == works && isNewProcess) {
+		if h.action == leads || (h.action == works && isNewProcess) {
 			all = append(all, leaderTerm{instance: instance, began: step, noticed: e.firstNoticed(instance, i)})
 			isNewProcess = false
 		}
@@ -117,7 +117,7 @@ func (e Election) reignsOf(instance int, steps []int) (all []leaderTerm) {
 		if !isNewProcess {
 			present = &all[len(all)-1]
 		}
-		switch h.deed {
+		switch h.action {
 		case leads:
 			present.role = stepsFrom(step)
 		case works:
@@ -148,7 +148,7 @@ func (e Election) reignsOf(instance int, steps []int) (all []leaderTerm) {
 // firstNoticed returns when a happening or any later one of its instance was recorded.
 func (e Election) firstNoticed(instance, happening int) int {
 	first := e.end
-	for _, h := range e.happenings[instance][happening:] {
+	for _, h := range e.actions[instance][happening:] {
 		first = min(first, h.latest)
 	}
 	return first

@@ -13,7 +13,7 @@ const maxCourses = 400
 // DrawElection draws what three instances do, and how well that is recorded.
 func DrawElection(rng *rand.Rand) Election {
 	for {
-		e := drawDeeds(rng)
+		e := drawActions(rng)
 		switch rng.IntN(6) {
 		case 0, 1:
 			e.blurTimes(rng)
@@ -51,7 +51,7 @@ type instanceState struct {
 	token                     int
 }
 
-func drawDeeds(rng *rand.Rand) (e Election) {
+func drawActions(rng *rand.Rand) (e Election) {
 	rounds := 5 + rng.IntN(9)
 	e.end = rounds*ElectionRound - 1
 	hasTokens := rng.IntN(3) > 0
@@ -63,16 +63,16 @@ func drawDeeds(rng *rand.Rand) (e Election) {
 			p := &players[i]
 			isTaken := slices.ContainsFunc(players[:], func(other instanceState) bool { return other.hasRole && !other.isPaused })
 			step := round*ElectionRound + i
-			h := timedAction{deed: p.randomAction(rng, isTaken, rudeness), earliest: step, latest: step}
-			if h.deed == leads {
+			h := timedAction{action: p.randomAction(rng, isTaken, rudeness), earliest: step, latest: step}
+			if h.action == leads {
 				elections++
 				p.token = []int{elections, elections, elections, elections, 1}[rng.IntN(5)]
 			}
-			if h.deed == works && hasTokens && rng.IntN(12) > 0 {
+			if h.action == works && hasTokens && rng.IntN(12) > 0 {
 				h.token = p.token
 			}
-			if h.deed != "" {
-				e.happenings[i] = append(e.happenings[i], h)
+			if h.action != "" {
+				e.actions[i] = append(e.actions[i], h)
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func (p *instanceState) randomAction(rng *rand.Rand, isTaken bool, rudeness int)
 // neighbour, except that an election may be noticed only with the work that follows it.
 func (e *Election) blurTimes(rng *rand.Rand) {
 	e.isPolled = true
-	for _, all := range e.happenings {
+	for _, all := range e.actions {
 		after := -1
 		for i := range all {
 			h := &all[i]
@@ -121,7 +121,7 @@ func (e *Election) blurTimes(rng *rand.Rand) {
 			if i+1 < len(all) {
 				before = all[i+1].earliest
 			}
-			if h.deed == leads && i+1 < len(all) && all[i+1].deed == works {
+			if h.action == leads && i+1 < len(all) && all[i+1].action == works {
 				before++
 			}
 			for h.earliest-ElectionRound > after && rng.IntN(3) == 0 {
@@ -138,19 +138,19 @@ func (e *Election) blurTimes(rng *rand.Rand) {
 // loseResignations removes the resignations from the record, as if the recorder could not see them.
 // Work is then a sign of the role.
 func (e *Election) loseResignations() {
-	for i, all := range e.happenings {
-		e.happenings[i] = slices.DeleteFunc(all, func(h timedAction) bool { return h.deed == resigns })
+	for i, all := range e.actions {
+		e.actions[i] = slices.DeleteFunc(all, func(h timedAction) bool { return h.action == resigns })
 	}
 }
 
 // loseFirstElection takes away the first line of an instance, if the next one shows that it is missing. A resignation
 // shows that only if no other election is recorded in the first second, since a standby may otherwise have printed it.
 func (e *Election) loseFirstElection() {
-	isEarlyElection := func(h timedAction) bool { return h.deed == leads && h.latest*ElectionStepMS <= 1000 }
-	for i, all := range e.happenings {
-		others := slices.Concat(slices.Concat(e.happenings[:i]...), slices.Concat(e.happenings[i+1:]...))
-		if len(all) > 1 && all[0].deed == leads && all[1].deed == resigns && !slices.ContainsFunc(slices.Concat(others, all[1:]), isEarlyElection) {
-			all[0] = timedAction{deed: leads, earliest: i, latest: all[1].latest, isMissing: true}
+	isEarlyElection := func(h timedAction) bool { return h.action == leads && h.latest*ElectionStepMS <= 1000 }
+	for i, all := range e.actions {
+		others := slices.Concat(slices.Concat(e.actions[:i]...), slices.Concat(e.actions[i+1:]...))
+		if len(all) > 1 && all[0].action == leads && all[1].action == resigns && !slices.ContainsFunc(slices.Concat(others, all[1:]), isEarlyElection) {
+			all[0] = timedAction{action: leads, earliest: i, latest: all[1].latest, isMissing: true}
 			return
 		}
 	}
@@ -158,9 +158,9 @@ func (e *Election) loseFirstElection() {
 
 // hasResignation reports whether the record has both ends of some role.
 func (e *Election) hasResignation() bool {
-	for _, all := range e.happenings {
+	for _, all := range e.actions {
 		for i, h := range all {
-			if h.deed == resigns && !h.isMissing && !all[i-1].isMissing {
+			if h.action == resigns && !h.isMissing && !all[i-1].isMissing {
 				return true
 			}
 		}
@@ -170,21 +170,21 @@ func (e *Election) hasResignation() bool {
 
 // allowSilentEnds lets a role end unseen, at any time between its last sign and the next election or the end.
 func (e *Election) allowSilentEnds() {
-	for instance, all := range e.happenings {
+	for instance, all := range e.actions {
 		for i, h := range slices.Backward(all) {
 			isLast := i+1 == len(all)
-			if !hasRoleAfter(all[:i+1]) || (!isLast && all[i+1].deed != leads) {
+			if !hasRoleAfter(all[:i+1]) || (!isLast && all[i+1].action != leads) {
 				continue
 			}
-			end := timedAction{deed: resigns, earliest: h.earliest, latest: e.end + 2*ElectionRound, isMissing: true}
-			e.happenings[instance] = slices.Insert(slices.Clone(e.happenings[instance]), i+1, end)
+			end := timedAction{action: resigns, earliest: h.earliest, latest: e.end + 2*ElectionRound, isMissing: true}
+			e.actions[instance] = slices.Insert(slices.Clone(e.actions[instance]), i+1, end)
 		}
 	}
 }
 
 func hasRoleAfter(all []timedAction) (hasRole bool) {
 	for _, h := range all {
-		hasRole = h.deed == leads || (hasRole && h.deed != resigns && h.deed != dies)
+		hasRole = h.action == leads || (hasRole && h.action != resigns && h.action != dies)
 	}
 	return hasRole
 }
@@ -192,7 +192,7 @@ func hasRoleAfter(all []timedAction) (hasRole bool) {
 // Story returns the record in the notation of package script.
 func (e Election) Story(withTokens bool) string {
 	lines := []string{"0s members a b c role=instance"}
-	for i, all := range e.happenings {
+	for i, all := range e.actions {
 		// Backwards, so that work comes before an election that is noticed in the same step.
 		for _, h := range slices.Backward(all) {
 			if !withTokens {
@@ -220,13 +220,13 @@ func (c cut) scriptLines() []string {
 
 func (e Election) linesOf(h timedAction, node string) []string {
 	earliest, latest := h.earliest*ElectionStepMS, h.latest*ElectionStepMS
-	line := fmt.Sprintf("%dms %s %s", latest, node, h.deed)
+	line := fmt.Sprintf("%dms %s %s", latest, node, h.action)
 	switch {
-	case h.isMissing, h.deed == claims && !e.isPolled && e.hasResignation():
+	case h.isMissing, h.action == claims && !e.isPolled && e.hasResignation():
 		return nil
-	case slices.Contains([]action{sleeps, wakes, dies, returns}, h.deed):
-		return []string{fmt.Sprintf("%dms %s %s", earliest, h.deed, node), fmt.Sprintf("%dms %s %s", latest, h.deed, node)}
-	case h.deed == leads:
+	case slices.Contains([]action{sleeps, wakes, dies, returns}, h.action):
+		return []string{fmt.Sprintf("%dms %s %s", earliest, h.action, node), fmt.Sprintf("%dms %s %s", latest, h.action, node)}
+	case h.action == leads:
 		line += fmt.Sprint(" epoch=", h.latest)
 	case h.token > 0:
 		line += fmt.Sprint(" token=", h.token)
@@ -239,6 +239,6 @@ func (e Election) linesOf(h timedAction, node string) []string {
 
 // IsExact reports whether the record leaves nothing open.
 func (e Election) IsExact() bool {
-	lacksLine := slices.ContainsFunc(slices.Concat(e.happenings[:]...), func(h timedAction) bool { return h.isMissing })
+	lacksLine := slices.ContainsFunc(slices.Concat(e.actions[:]...), func(h timedAction) bool { return h.isMissing })
 	return !e.isPolled && !lacksLine && e.ClockError == 0 && e.hasResignation()
 }

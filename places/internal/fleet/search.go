@@ -25,9 +25,9 @@ type Search struct {
 	// Follow is called for a host that does not serve yet, and calls Set if that has restarted. It returns
 	// ErrFinished or another error if the host has ended for good.
 	Follow func(ctx context.Context, name string) error
-	// DNSTime is for how long after their start the hosts may be unable to look each other up. They show no
+	// DNSTimeout is for how long after their start the hosts may be unable to look each other up. They show no
 	// sign of starting meanwhile.
-	DNSTime time.Duration
+	DNSTimeout time.Duration
 	// Say is told why the search takes long.
 	Say func(format string, args ...any)
 }
@@ -103,7 +103,7 @@ func (f *Fleet) Find(ctx context.Context, how Search) (Cluster, error) {
 			return Cluster{}, err
 		}
 		awaited := s.awaitedHosts()
-		if s.isComplete(awaited) || (!s.isStillStarting(awaited) && !s.owesPatience(awaited) && !hasNewMembers) {
+		if s.isComplete(awaited) || (!s.isStillStarting(awaited) && !s.mayJustBeSlow(awaited) && !hasNewMembers) {
 			if err := s.errIfStillBooting(); err != nil {
 				return Cluster{}, err
 			}
@@ -230,8 +230,8 @@ func (s *search) isFinal(c *candidate) bool {
 	return time.Since(c.changed) > gracePeriod && (!forPeers || age > maxBootTime/3)
 }
 
-// owesPatience reports whether a host that has to serve may just be slow.
-func (s *search) owesPatience(awaited []string) bool {
+// mayJustBeSlow reports whether a host that has to serve may just be slow.
+func (s *search) mayJustBeSlow(awaited []string) bool {
 	return slices.ContainsFunc(awaited, func(name string) bool {
 		return s.hosts[name].owed && (s.mustServe(name) || s.runsSameSoftware(name, s.servingHosts()) || (len(s.servingHosts()) == 0 && s.Named))
 	})
@@ -311,7 +311,7 @@ func (s *search) isStillStarting(awaited []string) bool {
 		if s.hasYetToOpenPorts(name) {
 			silent = append(silent, name)
 		}
-		if time.Since(h.Started) < s.DNSTime && s.mustServe(name) {
+		if time.Since(h.Started) < s.DNSTimeout && s.mustServe(name) {
 			unresolved = append(unresolved, name)
 		}
 	}
@@ -329,7 +329,7 @@ func (s *search) isStillStarting(awaited []string) bool {
 		s.said = true
 	}
 	if len(unresolved) > 0 && !s.said {
-		s.Say("%s: not serving yet, perhaps since their names are not in DNS; waiting for at most %v", strings.Join(unresolved, ", "), s.DNSTime)
+		s.Say("%s: not serving yet, perhaps since their names are not in DNS; waiting for at most %v", strings.Join(unresolved, ", "), s.DNSTimeout)
 		s.said = true
 	}
 	return len(silent)+len(unresolved) > 0

@@ -210,7 +210,7 @@ func TestAnIdleNodeIsAwaitedWhileItsNameMayBeMissing(t *testing.T) {
 	for age, want := range map[time.Duration]bool{time.Second: true, 90 * time.Second: false} {
 		p := newProject(t)
 		p.start(Host{Name: "a", Started: time.Now().Add(-age)}, map[int]string{usualPort: "no leader"})
-		how := Search{Adoption: adoption(true), Candidates: []string{"a"}, DNSTime: time.Minute, Say: t.Logf}
+		how := Search{Adoption: adoption(true), Candidates: []string{"a"}, DNSTimeout: time.Minute, Say: t.Logf}
 		long := time.Now().Add(-quietPeriod)
 		s := &search{Search: how, fleet: p.Fleet, hosts: map[string]*candidate{"a": {}}, began: long, stirred: long, looked: long}
 		if _, err := p.fetchView(t.Context(), "a"); err != nil {

@@ -48,8 +48,8 @@ func (k *Kernel) expectChild(p *Process) {
 	})
 }
 
-// hasPatience reports whether the clock still stands for a wait that began at some real time.
-func (k *Kernel) hasPatience(began time.Duration) bool {
+// isWithinChildWaitTimeout reports whether the clock still stands for a wait that began at some real time.
+func (k *Kernel) isWithinChildWaitTimeout(began time.Duration) bool {
 	if realTime()-began > childWaitTimeout {
 		k.outrunsChildren = true
 		k.reportRemarkOnce(Remark{Text: outranChild})
@@ -64,7 +64,7 @@ func (c call) letChildrenWork() {
 		return
 	}
 	before := childActivity{anyRuns: true}
-	for began := realTime(); c.kernel.hasPatience(began); {
+	for began := realTime(); c.kernel.isWithinChildWaitTimeout(began); {
 		now := all.sampleActivity()
 		if now.anyRuns {
 			pauseForChildren()
@@ -95,7 +95,7 @@ func (c call) holdClockForChildren(isOver func() bool) bool {
 			return true
 		}
 		all := c.process.children
-		if all == nil || !all.anyLives || c.mayKeepChildWaiting() || !c.kernel.hasPatience(began) {
+		if all == nil || !all.anyLives || c.mayKeepChildWaiting() || !c.kernel.isWithinChildWaitTimeout(began) {
 			return false
 		}
 		all.areAtRest = false

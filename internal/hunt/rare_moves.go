@@ -10,8 +10,8 @@ import (
 
 const bridge = "bridge"
 
-// longShots returns the moves that need hundreds of tries to show a bug, as far as the cluster allows them.
-func (d *scheduleGenerator) longShots() (kinds []func() []Fault) {
+// rareBugMoves returns the moves that need hundreds of tries to show a bug, as far as the cluster allows them.
+func (d *scheduleGenerator) rareBugMoves() (kinds []func() []Fault) {
 	if !d.syncs || !d.failsOver() || len(d.crashFaults(nemesis.AtNode)) == 0 {
 		return nil
 	}

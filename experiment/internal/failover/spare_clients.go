@@ -78,7 +78,7 @@ type spareClient struct {
 // Aim drives the clients until stop is closed, and waits for the operations in flight. If ctx is
 // over before that, they are abandoned. probe may be nil.
 func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client, probe Probe) {
-	aims := w.aimsOfKeys(clients)
+	aims := w.spareGroupsOfKeys(clients)
 	type kind struct{ key, node, path string }
 	alike := map[kind]*int{}
 	spares := make([]spareClient, len(clients))
@@ -100,8 +100,8 @@ func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client,
 	wait.Wait()
 }
 
-// aimsOfKeys returns an aim for each key that clients follow.
-func (w *Watch) aimsOfKeys(clients []Client) map[string]*spareGroup {
+// spareGroupsOfKeys returns an aim for each key that clients follow.
+func (w *Watch) spareGroupsOfKeys(clients []Client) map[string]*spareGroup {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	aims := map[string]*spareGroup{}

@@ -44,10 +44,10 @@ func (d *scheduleGenerator) canInterruptRestart() bool {
 	return d.syncs && len(d.crashFaults(nemesis.AtNode)) > 0
 }
 
-// interruptedRestart crashes nodes, and again while they recover from their disks. A first recovery often does more than
+// interruptedRestartMove crashes nodes, and again while they recover from their disks. A first recovery often does more than
 // later ones, such as converting or compacting the files of the first start. A leader would hide what one follower
 // loses, so it mostly hits all nodes.
-func (d *scheduleGenerator) interruptedRestart() []Fault {
+func (d *scheduleGenerator) interruptedRestartMove() []Fault {
 	crashes := d.crashFaults(nemesis.AtAll)
 	follower := ""
 	if len(crashes) == 0 || d.rng.IntN(3) == 0 {

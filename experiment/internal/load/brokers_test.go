@@ -74,7 +74,7 @@ func recorded(brokers *answering, clients int, patience time.Duration) (*brokerW
 	}
 }
 
-func TestCrowdWorksAndThenReadsOnceMore(t *testing.T) {
+func TestBrokerWorkloadWorksAndThenReadsOnceMore(t *testing.T) {
 	c, history := recorded(&answering{answer: "b1"}, 3, time.Minute)
 	must(t, errors.Join(c.Load(t.Context(), time.Second), c.Final(t.Context(), true)))
 	h, err := history()
@@ -92,7 +92,7 @@ func TestCrowdWorksAndThenReadsOnceMore(t *testing.T) {
 	}
 }
 
-func TestCrowdWithoutClientsIsAnError(t *testing.T) {
+func TestBrokerWorkloadWithoutClientsIsAnError(t *testing.T) {
 	full := errors.New("no clients today")
 	c, _ := recorded(&answering{}, 0, 0)
 	c.working = func(leadership.Options, func() leadership.Recording) ([]protocol.Client, error) { return nil, full }
@@ -102,7 +102,7 @@ func TestCrowdWithoutClientsIsAnError(t *testing.T) {
 }
 
 // An operation that stayed open would seem to wait until the faults have healed, and look like an outage.
-func TestCrowdThatIsCalledOffRecordsWhenItsClientsGaveUp(t *testing.T) {
+func TestBrokerWorkloadThatIsCalledOffRecordsWhenItsClientsGaveUp(t *testing.T) {
 	ctx, interrupt := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer interrupt()
 	c, history := recorded(&answering{}, 3, time.Hour)

@@ -15,7 +15,7 @@ import (
 // all partitions to one part, and mixed gives half of them to each.
 
 func beginLeadership(ctx context.Context, e *Env) (Work, error) {
-	c, err := newCrowd(ctx, e, true)
+	c, err := newBrokerWorkload(ctx, e, true)
 	if err != nil {
 		return nil, err
 	}
@@ -23,23 +23,23 @@ func beginLeadership(ctx context.Context, e *Env) (Work, error) {
 	return c, nil
 }
 
-// producerCrowd is a crowd whose clients do all the writing: there is nothing to add to
+// producerWorkload is a crowd whose clients do all the writing: there is nothing to add to
 // what they saw.
-type producerCrowd struct{ *brokerWorkload }
+type producerWorkload struct{ *brokerWorkload }
 
-func (producerCrowd) Committed(context.Context) (map[string]int64, error) { return nil, nil }
+func (producerWorkload) Committed(context.Context) (map[string]int64, error) { return nil, nil }
 
 func beginData(ctx context.Context, e *Env) (Work, error) {
-	c, err := newCrowd(ctx, e, false)
+	c, err := newBrokerWorkload(ctx, e, false)
 	if err != nil {
 		return nil, err
 	}
 	c.dividePartitions(0)
-	return producerCrowd{c}, nil
+	return producerWorkload{c}, nil
 }
 
 func beginMixed(ctx context.Context, e *Env) (Work, error) {
-	c, err := newCrowd(ctx, e, true)
+	c, err := newBrokerWorkload(ctx, e, true)
 	if err != nil {
 		return nil, err
 	}

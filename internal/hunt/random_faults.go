@@ -11,19 +11,19 @@ import (
 // withCheapMoves adds the moves that need many tries to the others of a trial in virtual time. Each trial has
 // its own mix, as it has its own kinds of faults.
 func (d *scheduleGenerator) withCheapMoves(kinds []func() []Fault) []func() []Fault {
-	tumults := []func() []Fault{d.randomFaultsMove}
-	longShots := d.longShots()
+	randomMoves := []func() []Fault{d.randomFaultsMove}
+	rareMoves := d.rareBugMoves()
 	switch d.rng.IntN(5) {
 	case 0:
 		return kinds
 	case 1:
-		return slices.Concat(kinds, slices.Repeat(tumults, len(kinds)), longShots)
+		return slices.Concat(kinds, slices.Repeat(randomMoves, len(kinds)), rareMoves)
 	case 2:
-		return slices.Concat(kinds, slices.Repeat(tumults, 4*len(kinds)))
+		return slices.Concat(kinds, slices.Repeat(randomMoves, 4*len(kinds)))
 	case 4:
 		return slices.Concat(kinds, slices.Repeat([]func() []Fault{d.shiftingPartitionsMove}, 4*len(kinds)))
 	}
-	return slices.Concat(kinds, slices.Repeat(longShots, 2*len(kinds)))
+	return slices.Concat(kinds, slices.Repeat(rareMoves, 2*len(kinds)))
 }
 
 // randomFaultsMove is many faults in quick succession, with no plan and no rest. The other moves each aim at one kind of
@@ -33,7 +33,7 @@ func (d *scheduleGenerator) withCheapMoves(kinds []func() []Fault) []func() []Fa
 // Each tumult has its own character: a few kinds of faults, how closely they follow each other, how long they
 // last, and how many wait for a sync. A mix of everything would be the same every time.
 func (d *scheduleGenerator) randomFaultsMove() []Fault {
-	faults := d.tumultFaults()
+	faults := d.randomMoveFaults()
 	if len(faults) == 0 {
 		return d.singleFaultMove(d.randomFault())
 	}
@@ -58,9 +58,9 @@ func (d *scheduleGenerator) randomFaultsMove() []Fault {
 	return move
 }
 
-// tumultFaults returns the faults of a tumult by their kinds: one that restarts nodes, one on the network, and
+// randomMoveFaults returns the faults of a tumult by their kinds: one that restarts nodes, one on the network, and
 // perhaps another of the trial's pool.
-func (d *scheduleGenerator) tumultFaults() (kinds [][]nemesis.Fault) {
+func (d *scheduleGenerator) randomMoveFaults() (kinds [][]nemesis.Fault) {
 	usable := filterFaults(d.possible, func(f nemesis.Fault) bool { return d.canOverlap(f) && (!hitsMostNodes(f) || causesCrashRecovery(f)) })
 	inPool := func(f nemesis.Fault) bool {
 		return slices.ContainsFunc(d.pool, func(g nemesis.Fault) bool { return kindOf(g) == kindOf(f) })
@@ -73,15 +73,15 @@ func (d *scheduleGenerator) tumultFaults() (kinds [][]nemesis.Fault) {
 		kind := kindOf(d.pickWeighted(some))
 		var targets []nemesis.Fault
 		for _, f := range filterFaults(some, func(f nemesis.Fault) bool { return kindOf(f) == kind }) {
-			targets = append(targets, slices.Repeat([]nemesis.Fault{f}, weightInTumult(f))...)
+			targets = append(targets, slices.Repeat([]nemesis.Fault{f}, weightInRandomMove(f))...)
 		}
 		kinds = append(kinds, targets)
 	}
 	return kinds
 }
 
-// weightInTumult prefers the target node, since roles are often unknown in a tumult.
-func weightInTumult(f nemesis.Fault) int {
+// weightInRandomMove prefers the target node, since roles are often unknown in a tumult.
+func weightInRandomMove(f nemesis.Fault) int {
 	switch f.Target() {
 	case nemesis.AtNode, nemesis.Target(systems.Broker):
 		return 8
@@ -93,7 +93,7 @@ func weightInTumult(f nemesis.Fault) int {
 
 // atSync makes a fault wait briefly for one of the next syncs at a node, or in a group.
 func (d scheduleGenerator) atSync(f Fault, node string) Fault {
-	d.writeLimit = 2 * d.failover
+	d.writeTimeout = 2 * d.failover
 	if cued, ok := d.onEvent(f, node, d.randomSyncEvent(4)); ok {
 		return cued
 	}

@@ -40,8 +40,8 @@ type scheduleGenerator struct {
 
 	// failover is how long the system takes to replace its leader, and longest the most that it should.
 	failover, maxFailover time.Duration
-	// electionLimit and writeLimit are how long these are awaited.
-	electionLimit, writeLimit time.Duration
+	// electionTimeout and writeTimeout are how long these are awaited.
+	electionTimeout, writeTimeout time.Duration
 }
 
 // kindOf returns the name of a fault without its target.
@@ -91,13 +91,13 @@ func (d *scheduleGenerator) generateSchedule(limit scheduleSize) (lines []Fault)
 		var move []Fault
 		switch last = limit.isNearlyFull(n, lines); {
 		case last && len(d.spared) > 0 && d.rng.IntN(3) > 0:
-			move = d.lastStanding()
+			move = d.lastReplicaPowerLossMove()
 		case n < len(uncovered):
 			move = d.coverFault(uncovered[n])
 		case n < len(uncovered)+len(interruptions):
 			move = d.shortChain(interruptions[n-len(uncovered)])
 		case n == 0 && limit.isYoung && d.canInterruptRestart() && d.rng.IntN(6) == 0:
-			move = d.interruptedRestart()
+			move = d.interruptedRestartMove()
 		case last && !limit.isYoung && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
 			move = d.singleFaultMove(d.pickWeighted(crashes))
 		default:

@@ -63,7 +63,7 @@ type brokerWorkload struct {
 	moves               harmlessMoves
 }
 
-func newCrowd(ctx context.Context, e *Env, moving bool) (*brokerWorkload, error) {
+func newBrokerWorkload(ctx context.Context, e *Env, moving bool) (*brokerWorkload, error) {
 	if e.Cluster.Can.Topic == nil {
 		return nil, errors.New("the system has no brokers")
 	}
