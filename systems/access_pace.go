@@ -8,7 +8,7 @@ import (
 // firstAnswerTimeout is how long servers of somebody else may take until one has answered.
 const firstAnswerTimeout = 4 * time.Second
 
-// serverLatencies is how fast the servers of a cluster were found to be.
+// serverLatencies records how fast the servers of a cluster were found to be.
 type serverLatencies struct {
 	mu      sync.Mutex
 	fastest map[string]time.Duration // by address

@@ -7,7 +7,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// setSummaryAndReason sets the summary and the reason from the verdict and the findings.
 func (r *Report) setSummaryAndReason() {
 	var found []string
 	for i, f := range r.Findings {
@@ -45,7 +44,7 @@ func stillLeadingFirst(x, y Finding) int {
 	return rank(&x) - rank(&y)
 }
 
-// joinClauses joins the texts that are not empty.
+// joinClauses joins the non-empty texts with semicolons.
 func joinClauses(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), "; ")
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// lineAuthors has the nodes that are named as the speakers in each scope.
+// lineAuthors records which nodes are named as the author of a line, in each scope.
 type lineAuthors struct {
 	nodes map[logScope][]int32
 	// sources counts, for each file, the sources whose lines name their speaker.

@@ -26,7 +26,7 @@ type transaction struct {
 	writes  []finalWrite // by key
 }
 
-// finalWrite is the last one of a transaction to a key.
+// finalWrite is a transaction's last write to a key.
 type finalWrite struct {
 	key, value int32
 	blind      bool // the transaction had not read the key

@@ -82,7 +82,7 @@ func (z *serializer) newSearch(ops []int32) *serialOrderSearch {
 	return newSearch(z.bounds, p)
 }
 
-// runWithinBudget is search.run within the steps that are left.
+// runWithinBudget is serialOrderSearch.run within the steps that are left.
 func (z *serializer) runWithinBudget(s *serialOrderSearch, patience int) Answer {
 	before := s.steps
 	answer := s.findOrder(patience, before+z.left)

@@ -79,7 +79,8 @@ func (s *depthFirst[N]) enterNode(n N) {
 	s.way = append(s.way, pathEntry[N]{node: n})
 }
 
-// lowerLink records that a node leads to another. The numbers of parts are above all others.
+// lowerLink records that v leads to the node to, and lowers v's number if that node's is lower. The
+// numbers of finished components are above all others, so they never lower it.
 func (s *depthFirst[N]) lowerLink(v *pathEntry[N], to N) {
 	if s.Of[to] < s.Of[v.node] {
 		s.Of[v.node] = s.Of[to]

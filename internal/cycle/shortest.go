@@ -63,7 +63,6 @@ func (s *Search[E]) Through(start int32) {
 	}
 }
 
-// followEdges follows the edges of a node.
 func (s *Search[E]) followEdges(node int32) {
 	for _, e := range s.from(node) {
 		if next := s.to(e); s.reached[next].mark != s.mark {

@@ -105,7 +105,8 @@ func parseNumber(name, value string) (int64, error) {
 	return int64(n), nil
 }
 
-// parseCount is like number. ZooKeeper's provider for Prometheus writes counts as floats, such as 6.0 or 1.6308337E7.
+// parseCount is like parseNumber. ZooKeeper's provider for Prometheus writes counts as floats, such as
+// 6.0 or 1.6308337E7.
 func parseCount(name, value string) (int64, error) {
 	x, err := strconv.ParseFloat(value, 64)
 	if err != nil || x < 0 || x != math.Trunc(x) || x > 1<<53 {

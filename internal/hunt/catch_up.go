@@ -14,7 +14,7 @@ const (
 	maxAbsence      = 12 * time.Second
 )
 
-// catchUpVictim is who is hit while a follower catches up.
+// catchUpVictim says which node is hit while a follower catches up.
 type catchUpVictim int
 
 const (

@@ -65,7 +65,6 @@ func (d *scheduleGenerator) chainMove() []Fault {
 	return c.finishMove()
 }
 
-// finishMove ends the faults that are open, and returns the move.
 func (c *faultChain) finishMove() []Fault {
 	c.at += c.randomDuration(0, 0.5)
 	c.healFaults(func(f openFault) bool { return f.span != outlasting })

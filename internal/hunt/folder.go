@@ -28,7 +28,7 @@ const (
 
 var errNoHunt = errors.New("expected the folder of a hunt, found no " + stateFile)
 
-// createAndLockFolder creates and locks a folder. A hunt deletes files there, so it must hold nothing else.
+// createAndLockFolder claims a hunt's folder. A hunt deletes files there, so it must hold nothing else.
 func createAndLockFolder(dir string) (*os.File, error) {
 	entries, _ := os.ReadDir(dir)
 	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == stateFile || e.Name() == lockFile }) {
@@ -135,7 +135,6 @@ func (s *State) save() error {
 // writeFile is replaced by tests, which would spend their time on syncs.
 var writeFile = runfolder.WriteFile
 
-// writeIfChanged writes a file atomically, unless it has the text already.
 func writeIfChanged(dir, name, text string) error {
 	if old, err := os.ReadFile(filepath.Join(dir, name)); err == nil && string(old) == text {
 		return nil

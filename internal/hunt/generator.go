@@ -23,7 +23,8 @@ const candidates = 3
 // maxRememberedMoves limits the moves that a hunt counts. Then it begins anew.
 const maxRememberedMoves = 20_000
 
-// scheduleGenerator draws a schedule.
+// scheduleGenerator generates the random fault schedule of a trial. A schedule is a row of moves, and a
+// move is a few faults that belong together: see moves.go.
 type scheduleGenerator struct {
 	rng      *rand.Rand
 	settings nemesis.Settings
@@ -195,7 +196,6 @@ func (d *scheduleGenerator) choosePool() {
 	d.pool = filterFaults(d.possible, func(f nemesis.Fault) bool { return slices.Contains(kinds, kindOf(f)) })
 }
 
-// filterFaults returns the faults that pass a test.
 func filterFaults(faults []nemesis.Fault, test func(nemesis.Fault) bool) (some []nemesis.Fault) {
 	for _, f := range faults {
 		if test(f) {
@@ -215,7 +215,7 @@ func (d *scheduleGenerator) randomFault() nemesis.Fault { return d.pickWeighted(
 // otherwise take half of all draws.
 const plainPerRole = 4
 
-// pickWeighted draws one of some faults.
+// pickWeighted picks one of the faults at random, by the weights of their kinds and targets.
 func (d *scheduleGenerator) pickWeighted(from []nemesis.Fault) (chosen nemesis.Fault) {
 	roles := slices.ContainsFunc(from, func(f nemesis.Fault) bool { return f.Role() != "" })
 	sum := 0

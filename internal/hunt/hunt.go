@@ -55,10 +55,10 @@ type Hunt struct {
 	pace         measuredPace
 	stalls       stallTracker
 	twoPlays     time.Duration // how long playTwice last took
-	tried, moves counts        // see drawer
+	tried, moves counts        // see scheduleGenerator
 	// useful and spoilt count the trials with each flag that had a result, and that had none.
 	useful, spoilt counts
-	blamed         counts // see blame
+	blamed         counts // see blameLastFaults
 	// Tests replace these.
 	play func(ctx context.Context, t Trial, patient bool) (trialOutcome, error)
 	now  func() time.Time

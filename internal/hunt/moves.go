@@ -59,7 +59,7 @@ func (d *scheduleGenerator) failsOver() bool {
 	return shape.Nodes > 1 && !shape.FixedLeader && (!shape.Leaderless || shape.KeyLeaders)
 }
 
-// randomDuration returns a time between two multiples of a failover.
+// randomDuration returns a random time between from and to times the length of a failover.
 func (d *scheduleGenerator) randomDuration(from, to float64) time.Duration {
 	return max(timeStep, time.Duration((from+d.rng.Float64()*(to-from))*float64(d.failover)).Round(timeStep))
 }
@@ -78,8 +78,8 @@ func (d *scheduleGenerator) openingLine() Fault {
 	return d.awaitLine(0, pickRandom(d.rng, []nemesis.State{nemesis.Written, nemesis.Writing}))
 }
 
-// singleFaultMove is one fault. At the leader it mostly lasts until a successor has written, and else ends
-// during the election.
+// singleFaultMove returns a move with one fault. At the leader it mostly lasts until a successor has
+// written, and else ends during the election.
 func (d *scheduleGenerator) singleFaultMove(f nemesis.Fault) []Fault {
 	switch {
 	case f.Deposes() && d.failsOver() && d.rng.IntN(4) > 0:
@@ -130,7 +130,8 @@ func (d *scheduleGenerator) successiveLeadersMove() []Fault {
 	return move
 }
 
-// nestedFaultsMove is a fault, and others in a row while it lasts. It is often long enough for a node to fall far behind.
+// nestedFaultsMove returns a move with one fault, and other faults in a row while it lasts. It is often
+// long enough for a node to fall far behind.
 func (d *scheduleGenerator) nestedFaultsMove() []Fault {
 	defer func(failover time.Duration) { d.failover = failover }(d.failover)
 	d.failover = min(d.failover*pickRandom(d.rng, []time.Duration{1, 2, 2, 4}), max(d.failover, d.maxFailover))

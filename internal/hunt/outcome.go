@@ -20,7 +20,6 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// trialOutcome is the result of a trial.
 type trialOutcome struct {
 	store     string // a folder of its own
 	dir       string // of the run in it, if there is one
@@ -37,7 +36,7 @@ type trialOutcome struct {
 	covered   Coverage
 	required  *runs.Required
 	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
-	// See measure.
+	// See measureFailovers.
 	failovers []float64
 	faulty    time.Duration
 	// leaderChanges counts the changes of leader in the run. If there were none, missedFailovers counts
@@ -120,7 +119,7 @@ func (h *Hunt) assessTrial(ctx context.Context, o *trialOutcome, x lab.Experimen
 	}
 }
 
-// setResult sets the result of a trial whose symptoms are known.
+// setResult classifies a trial once its symptoms are known.
 func (o *trialOutcome) setResult(v *checker.Verdict, answer checker.Answer, leftOut counts) {
 	switch {
 	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):

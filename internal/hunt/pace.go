@@ -113,7 +113,7 @@ func writeTimeoutFor(usual systems.Usual) time.Duration {
 	return 2 * (max(usual.FaultFor, usual.Takeover) + usual.Healthy)
 }
 
-// setTimes gives a drawer the times of the system.
+// setTimes gives a generator the times of the system.
 func (p *measuredPace) setTimes(d *scheduleGenerator, usual systems.Usual) {
 	d.failover = p.expectedFailover(usual)
 	d.maxFailover = usual.FaultFor
@@ -130,8 +130,8 @@ func (p *measuredPace) setTimes(d *scheduleGenerator, usual systems.Usual) {
 	}
 }
 
-// measureFailovers returns the failovers of a run, as pace keeps them, and the time from its first fault to the
-// end of its last. Faults that overlap with others say nothing about a failover.
+// measureFailovers returns the failovers of a run, as measuredPace keeps them, and the time from its
+// first fault to the end of its last. Faults that overlap with others say nothing about a failover.
 func measureFailovers(faults []checker.TestedFault, leaders []checker.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
 	var last float64
 	for i, f := range faults {

@@ -26,11 +26,11 @@ func (d *scheduleGenerator) withCheapMoves(kinds []func() []Fault) []func() []Fa
 	return slices.Concat(kinds, slices.Repeat(rareMoves, 2*len(kinds)))
 }
 
-// randomFaultsMove is many faults in quick succession, with no plan and no rest. The other moves each aim at one kind of
-// bug. This one reaches the orders of events that nobody has thought of, but needs thousands of tries for that.
-// So it is for virtual time.
+// randomFaultsMove returns many faults in quick succession, with no plan and no rest. The other moves
+// each aim at one kind of bug. This one reaches the orders of events that nobody has thought of, but
+// needs thousands of tries for that. So it is for virtual time.
 //
-// Each tumult has its own character: a few kinds of faults, how closely they follow each other, how long they
+// Each such move has its own character: a few kinds of faults, how closely they follow each other, how long they
 // last, and how many wait for a sync. A mix of everything would be the same every time.
 func (d *scheduleGenerator) randomFaultsMove() []Fault {
 	faults := d.randomMoveFaults()
@@ -58,7 +58,7 @@ func (d *scheduleGenerator) randomFaultsMove() []Fault {
 	return move
 }
 
-// randomMoveFaults returns the faults of a tumult by their kinds: one that restarts nodes, one on the network, and
+// randomMoveFaults returns the faults for randomFaultsMove by their kinds: one that restarts nodes, one on the network, and
 // perhaps another of the trial's pool.
 func (d *scheduleGenerator) randomMoveFaults() (kinds [][]nemesis.Fault) {
 	usable := filterFaults(d.possible, func(f nemesis.Fault) bool { return d.canOverlap(f) && (!hitsMostNodes(f) || causesCrashRecovery(f)) })
@@ -80,7 +80,7 @@ func (d *scheduleGenerator) randomMoveFaults() (kinds [][]nemesis.Fault) {
 	return kinds
 }
 
-// weightInRandomMove prefers the target node, since roles are often unknown in a tumult.
+// weightInRandomMove prefers the target node, since roles are often unknown during randomFaultsMove.
 func weightInRandomMove(f nemesis.Fault) int {
 	switch f.Target() {
 	case nemesis.AtNode, nemesis.Target(systems.Broker):

@@ -9,9 +9,10 @@ import (
 
 const cutOneWay = "cut-one-way"
 
-// shiftingPartitionsMove is a row of partitions with no gap between them. When one gives way to the next, a node often restarts too.
-// In a tumult, things rarely change at the same moment. Here a node that was away meets the others just as they lose
-// touch or their memory, while it still holds old messages and its timers have run out.
+// shiftingPartitionsMove returns a row of partitions with no gap between them. When one gives way to
+// the next, a node often restarts too. In randomFaultsMove, things rarely change at the same moment. Here a
+// node that was away meets the others just as they lose touch or their memory, while it still holds old
+// messages and its timers have run out.
 func (d *scheduleGenerator) shiftingPartitionsMove() []Fault {
 	partitions := filterFaults(d.possible, func(f nemesis.Fault) bool {
 		return onNetwork(f) && (f.Traits().Any(histories.Cuts) || f.Name() == bridge || f.Name() == cutOneWay) && d.canOverlap(f) && !hitsMostNodes(f)

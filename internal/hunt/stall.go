@@ -103,7 +103,7 @@ func (s *stall) faultsChanged(string) {
 	s.alone = false
 }
 
-// shouldKeepWaiting is meant for experiment.Watch.Overdue.
+// shouldKeepWaiting implements experiment.Watch.Overdue.
 func (s *stall) shouldKeepWaiting() (again bool) {
 	s.of.mu.Lock()
 	defer s.of.mu.Unlock()

@@ -66,7 +66,7 @@ func (s *State) Crashed() bool {
 	return slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Crash() })
 }
 
-// shortLabel is like String, and short enough for the name of a folder.
+// shortLabel is like String, but short enough for the name of a folder.
 func (s Symptom) shortLabel() string {
 	if s.Line == "" {
 		return s.String()
@@ -212,7 +212,7 @@ func crashSymptomsOfRun(v *checker.Verdict) (all []Symptom) {
 	return symptomsOfCrashes(reports.Crashes(v), nodes)
 }
 
-// symptomsOfCrashes is like crashes. nodes are further names that may differ between alike lines.
+// symptomsOfCrashes is like crashSymptomsOfRun. nodes are further names that may differ between alike lines.
 func symptomsOfCrashes(crashed []checker.Crash, nodes []string) (all []Symptom) {
 	for _, c := range crashed {
 		nodes = append(nodes, c.Node)

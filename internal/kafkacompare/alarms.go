@@ -45,8 +45,8 @@ const (
 	Resolved Event = "resolved"
 )
 
-// alarmTracker follows a watch from status to status. There is one alarm for all differences of a field, and one for each kind
-// of hazard.
+// alarmTracker follows a watch from one pass to the next. There is one alarm for all differences of a
+// field, and one for each kind of hazard.
 type alarmTracker struct {
 	maxDelay time.Duration
 	previous *passStatus

@@ -36,7 +36,7 @@ type Cluster struct {
 	NotCompared []string
 }
 
-// settledComparison is the state of one call of CompareSettled.
+// settledComparison has the state of one call of CompareSettled.
 type settledComparison struct {
 	*comparer
 	cluster Cluster

@@ -89,7 +89,7 @@ type Item struct {
 // String names the item, such as "leader of orders-0".
 func (i Item) String() string { return i.namePrefix() + i.nameSubject() }
 
-// namePrefix and subject are the two parts of an item's name. A row for several items repeats only the subject.
+// namePrefix and nameSubject are the two parts of an item's name. A row for several items repeats only the subject.
 func (i Item) namePrefix() string {
 	name := fieldNames[i.Field].one
 	switch i.Field {

@@ -59,13 +59,14 @@ type whichClock func(clock.Moment) time.Duration
 func monotonicTime(m clock.Moment) time.Duration { return m.Mono }
 func wallTime(m clock.Moment) time.Duration      { return time.Duration(m.Wall.UnixNano()) }
 
-// toLocalRange returns when the node's clock showed a time, if its offset was the same as in this sample.
+// toLocalRange returns when, by the local clock, the node's clock showed a time, if its offset was the
+// same as in this sample.
 func (s sample) toLocalRange(of whichClock, showed time.Duration) Range {
 	elapsed := showed - of(s.Node)
 	return Range{s.Sent + elapsed, s.Received + elapsed}
 }
 
-// toLocalRangeWithDrift is like translate, and allows for drift.
+// toLocalRangeWithDrift is like toLocalRange, and allows for drift.
 func (s sample) toLocalRangeWithDrift(of whichClock, showed time.Duration) Range {
 	r := s.toLocalRange(of, showed)
 	drift := (showed - of(s.Node)).Abs() / maxDriftDivisor

@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/yamltabs"
 )
 
-// literalSecret is a secret that is written out.
+// literalSecret is a secret that is written out in a text, instead of being named by a variable.
 type literalSecret struct {
 	key, value string
 	// asTyped is set if quotes or backslashes interrupt the value.

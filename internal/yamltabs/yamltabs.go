@@ -37,7 +37,7 @@ func Expand(text []byte) ([]byte, error) {
 	return result, nil
 }
 
-// expandTabs also returns the first line that it changed, or 0.
+// expandTabs expands the tabs in the indentation. It also returns the first line that it changed, or 0.
 func expandTabs(text []byte, width int) (out []byte, first int) {
 	n := 0
 	for line := range bytes.Lines(text) {

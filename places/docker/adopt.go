@@ -60,7 +60,7 @@ var (
 	_ systems.Logged = (*Adopted)(nil)
 )
 
-// adoptedContainer is one container.
+// adoptedContainer is a container that the user runs.
 type adoptedContainer struct {
 	name, id string
 	likely   bool // its Compose service looks like a node

@@ -85,7 +85,7 @@ func (a *Adopted) startHelpers(ctx context.Context) (err error) {
 	})
 }
 
-// unlessEnded drops the error of a helper whose container has ended meanwhile. follow deals with that.
+// unlessEnded drops the error of a helper whose container has ended meanwhile. refreshContainer deals with that.
 func (a *Adopted) unlessEnded(ctx context.Context, c *adoptedContainer, err error) error {
 	if err == nil {
 		return nil

@@ -193,7 +193,6 @@ func (e *Engine) inspectOwn(ctx context.Context, p *project) error {
 	return nil
 }
 
-// servicesWithContainers lists the services that have containers.
 func (p *project) servicesWithContainers() []string { return slices.Sorted(maps.Keys(p.own)) }
 
 func (p *project) containersOf(services []string) (all []container.InspectResponse) {

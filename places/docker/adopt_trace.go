@@ -44,7 +44,7 @@ func (a *Adopted) printProgress(format string, args ...any) {
 	}
 }
 
-// addWarning is like say for something that the verdict has to show too.
+// addWarning is like printProgress, for something that the verdict has to show too.
 func (a *Adopted) addWarning(format string, args ...any) {
 	a.warnings = append(a.warnings, fmt.Sprintf(format, args...))
 	a.printProgress(format, args...)

@@ -66,7 +66,7 @@ func (u *undoFile) setBroken(id string, broken bool) error {
 	return u.write()
 }
 
-// noteStopping records that a container is about to be told to stop. That holds until the next call of note, which
+// noteStopping records that a container is about to be told to stop. That holds until the next call of setBroken, which
 // comes only after the container has exited.
 func (u *undoFile) noteStopping(id string) error {
 	u.mu.Lock()

@@ -15,7 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
 
-// An logCopier appends what a container prints to a file while it runs, also after its restarts.
+// logCopier appends what a container prints to a file while it runs, also after its restarts.
 type logCopier struct {
 	engine *Engine
 	id     string

@@ -278,7 +278,7 @@ func (a *Adopted) printProgress(format string, args ...any) {
 	}
 }
 
-// addWarning is like say for something that the verdict has to show too.
+// addWarning is like printProgress, for something that the verdict has to show too.
 func (a *Adopted) addWarning(text string) {
 	a.printProgress("%s", text)
 	a.mu.Lock()

@@ -18,7 +18,7 @@ const (
 	staleName
 )
 
-// exitCircumstances are what is known about such an end, besides its exit status.
+// exitCircumstances has what is known about an unexpected end of a server, besides its exit status.
 type exitCircumstances struct {
 	server   container
 	created  time.Time // its pod

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// exitTracker is what a node knows about the ends of its server. Only a crash is held against the system.
+// exitTracker is what a node knows about the exits of its server. Only a crash is held against the system.
 type exitTracker struct {
 	// explained has the ids of the containers and the UIDs of the pods whose end needs no more attention.
 	explained map[string]bool

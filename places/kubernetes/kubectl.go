@@ -84,7 +84,7 @@ func (k kubectl) runForOutput(ctx context.Context, in []byte, args ...string) (o
 	return out, err
 }
 
-// runForJSON is like output for a call that prints JSON.
+// runForJSON is like runForOutput, for a call that prints JSON.
 func runForJSON[T any](ctx context.Context, k kubectl, in []byte, args ...string) (answer T, err error) {
 	out, err := k.runForOutput(ctx, in, args...)
 	if err != nil {

@@ -34,7 +34,7 @@ type node struct {
 	paused           *attachedHelper // the helper that has frozen the server
 }
 
-// attachedHelper is a helper, and what it was started beside: see ephemeral.
+// attachedHelper is a helper, and what it was started beside: see ephemeralContainer.
 type attachedHelper struct {
 	*helper.Client
 	beside string

@@ -19,7 +19,7 @@ import (
 // maxClockWait limits the wait for the clock of a new machine. After it, only the arrival of a line tells its time.
 const maxClockWait = 15 * time.Second
 
-// An logCopier appends what a server prints to its log, also after its restarts and in the pods that replace its own.
+// logCopier appends what a server prints to its log, also after its restarts and in the pods that replace its own.
 type logCopier struct {
 	*node
 	file *os.File
@@ -130,7 +130,7 @@ func (o *logCopier) copyNewLines(ctx context.Context, of pod, flags ...string) e
 	return o.pods.kubectl.streamOutput(ctx, nil, stamped.NewWriter(o.file, &o.last, o.instance).CopyLines, args...)
 }
 
-// close copies the rest. follow must have returned.
+// close copies the rest. followRestarts must have returned.
 func (o *logCopier) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), exitNoticeTimeout)
 	defer cancel()

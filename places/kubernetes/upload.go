@@ -135,7 +135,7 @@ func (k kubectl) keepBusy(ctx context.Context, c ephemeralContainer) (stop func(
 	return stop
 }
 
-// installScript writes its input to an executable file.
+// installScript returns a shell script that decodes its input and writes it to an executable file.
 func (e encoding) installScript(file string) string {
 	return busy + fmt.Sprintf("%s >%s && { [ -x %[2]s ] || chmod +x %[2]s; }", e.decode, shell.Word(file))
 }

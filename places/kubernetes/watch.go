@@ -20,7 +20,6 @@ func (p *Pods) latestPod(node string) pod {
 	return p.nodes[node]
 }
 
-// allPods returns all pods of the namespace.
 func (p *Pods) allPods() []pod {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -139,7 +139,7 @@ func (t *trap) matchesPacket(p packet) bool {
 	return t.matchesBytes(p.payloadBytes())
 }
 
-// matchesBytes is like matches for what a proxy has read.
+// matchesBytes is like matchesPacket for what a proxy has read.
 func (t *trap) matchesBytes(data []byte) bool {
 	return t != nil && len(data) > t.pattern.Offset && bytes.HasPrefix(data[t.pattern.Offset:], t.pattern.Bytes)
 }

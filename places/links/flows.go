@@ -13,7 +13,7 @@ type flows struct {
 	all map[flowEnds]*flow
 }
 
-// flowEnds name one direction of a connection.
+// flowEnds identifies one direction of a connection.
 type flowEnds struct{ from, to netip.AddrPort }
 
 // flow is one direction of a connection.

@@ -131,7 +131,6 @@ func (m *Mesh) forwardPacketsFrom(from *pluggedHost) {
 	}
 }
 
-// forwardPacket passes on one packet.
 func (m *Mesh) forwardPacket(from *pluggedHost, p packet) {
 	s := &m.packets
 	switch to := s.hostAt(p.to.Addr()); {
@@ -162,7 +161,6 @@ func (s *packetSwitch) send(from, to *pluggedHost, p packet) {
 	}
 }
 
-// answerWithReset answers a TCP segment with a reset.
 func (s *packetSwitch) answerWithReset(p packet) {
 	switch {
 	case !p.tcp || p.flags&flagRST != 0:

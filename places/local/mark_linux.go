@@ -42,7 +42,7 @@ func withNobodysIDs(do func() error) error {
 	return do()
 }
 
-// isOn reports whether a process has the mark.
+// isOn reports whether a process has this mark.
 func (m mark) isOn(pid int) bool {
 	has := func(file string) bool {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))

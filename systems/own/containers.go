@@ -87,7 +87,7 @@ func (f *file) serviceNames() (services []string) {
 	return services
 }
 
-// resolvePaths resolves paths that are relative to the file.
+// resolvePaths resolves relative paths against the folder of the file.
 func (f *file) resolvePaths(paths []string) (all []string) {
 	for _, path := range paths {
 		if !filepath.IsAbs(path) {

@@ -18,7 +18,7 @@ type exchange struct {
 	broke  error // see conn.ask
 }
 
-// doOnce does an operation once.
+// doOnce does an operation without retrying it.
 func (c *client) doOnce(ctx context.Context, op operation) exchange {
 	e := exchange{node: c.node, op: op}
 	e.answer, e.broke = c.ask(ctx, op)

@@ -13,9 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
-// leaderProber finds out which nodes serve something that only a leader serves: writes, or the reads
-// of one path. It tries each node again and again, with operations that are not recorded.
-// Asking a node who leads would not do: during a fault that node may be wrong, or silent.
+// leaderProber, also called a scout, finds out which nodes serve something that only a leader serves:
+// writes, or the reads of one path. It tries each node again and again, with operations that are not
+// recorded. Asking a node who leads would not do: during a fault that node may be wrong, or silent.
 type leaderProber struct {
 	nodes []string
 	stop  func()

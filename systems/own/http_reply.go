@@ -59,7 +59,7 @@ func (r *reply) valueAt(place string) histories.Value {
 	return at
 }
 
-// valueAtOrBody is like at, but takes the whole body if no place is given or the body has no parts.
+// valueAtOrBody is like valueAt, but takes the whole body if no place is given or the body has no parts.
 func (r *reply) valueAtOrBody(place string) histories.Value {
 	if (place == "" && !strings.HasPrefix(r.body, "[")) || (strings.HasPrefix(place, ".") && !r.isJSON) {
 		return keyops.Number(r.body)

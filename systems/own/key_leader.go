@@ -37,7 +37,7 @@ func (f *file) keyValues(key string, address func(node string) string, proxy str
 	return values
 }
 
-// entryFor must be called with the lock held.
+// entryFor returns the entry of a key, and creates it if there is none. The caller must hold the lock.
 func (l *keyLeaders) entryFor(key string) *keyLeader {
 	if l.byKey == nil {
 		l.byKey = map[string]*keyLeader{}

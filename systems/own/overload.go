@@ -85,7 +85,7 @@ func (p *clientProgramStats) slowCount() int {
 	return 0
 }
 
-// clientPurpose is what a client is for.
+// clientPurpose says which node and read path a client uses, and whether it is a spare client.
 type clientPurpose struct {
 	node, path string
 	spare      bool

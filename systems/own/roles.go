@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// nodesWithRole is the nodes that have one role.
+// nodesWithRole lists the nodes that have one role.
 type nodesWithRole struct {
 	nodes []string
 	line  int

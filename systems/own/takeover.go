@@ -47,8 +47,8 @@ func (f *faultPeriods) inForceAt(at time.Time) bool {
 	return before%2 == 1
 }
 
-// takeoverTimes finds how early each leader of the cluster, or of one key, may have taken over. All its times
-// are times at which a question was asked.
+// takeoverTimes finds how early each leader of the cluster, or of one key, may have taken over. Each of
+// its times is when a request for the leader was sent.
 type takeoverTimes struct {
 	mu     sync.Mutex
 	leader string

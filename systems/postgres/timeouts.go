@@ -13,7 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
-// failoverTimeouts say how soon something else than PostgreSQL replaces a silent primary.
+// failoverTimeouts say how soon a manager other than PostgreSQL replaces a silent primary.
 type failoverTimeouts struct {
 	silence  time.Duration // 0 if it is not known
 	takeover time.Duration

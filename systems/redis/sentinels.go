@@ -203,7 +203,7 @@ func (s *sentinelSearch) askAll(ctx context.Context) {
 	}
 }
 
-// likelyAddresses returns the addresses at which it may answer.
+// likelyAddresses returns the addresses at which the Sentinel may answer.
 func (s sentinel) likelyAddresses() (all []string) {
 	if s.from != "" && !roster.Local(s.from) {
 		all = append(all, net.JoinHostPort(s.from, strconv.Itoa(sentinelPort)))

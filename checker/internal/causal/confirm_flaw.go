@@ -178,7 +178,7 @@ func (p *proof) mayRepeat(write access) bool {
 	return write.version == noVersion && !p.ofTransactions && (p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin))
 }
 
-// A proofOrder says for each operation of a proof which ones come after it.
+// proofOrder says for each operation of a proof which ones come after it.
 type proofOrder map[[2]int32]bool
 
 func (p *proof) closeTransitively(r proofOrder) {
@@ -193,7 +193,8 @@ func (p *proof) closeTransitively(r proofOrder) {
 	}
 }
 
-// A readWithWriters is a read, and the operations of a proof whose writes it returned. There are none for the initial value.
+// readWithWriters is a read, and the operations of a proof whose writes it returned. There are none for
+// the initial value.
 type readWithWriters struct {
 	access
 	writers []int32

@@ -18,7 +18,7 @@ type writeOrder struct{ first, second int32 }
 // forbiddenOrders is some pairs that are not all true in any sequential order.
 type forbiddenOrders []writeOrder
 
-// noDeadlock is the value of search.deadlockAt while none is known.
+// noDeadlock is the value of orderSearch.deadlockAt while none is known.
 const noDeadlock = math.MaxInt
 
 // neededWrite returns the write that was known first if it is possible, or else a possible one that it waits

@@ -49,7 +49,7 @@ type orderSearch struct {
 	lessons    map[int32][]forbiddenOrders // by the first writes of their pairs
 }
 
-// A placedOp is an operation that is done, and the write that was current before it.
+// placedOp is an operation that the search has placed, and the write that was current before it.
 type placedOp struct{ op, replaced int32 }
 
 // searchOrder returns a sequential order, or nil. isExhausted is set if there is none.

@@ -27,7 +27,7 @@ type txnHistory struct {
 	toldVersions map[keyedValue]int64
 }
 
-// A longestListRead is the longest of some reads of a key, of which the others returned the beginning.
+// longestListRead is the longest of several reads of one list. The other reads returned prefixes of it.
 type longestListRead struct {
 	key       int32
 	length    uint32   // of the longest read, in bytes

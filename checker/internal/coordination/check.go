@@ -60,7 +60,7 @@ type Result struct {
 // Describe says what an operation did. key is the name of its key.
 func (r *Result) Describe(i int32, key string) string { return r.ops[i].describe(key) }
 
-// historyCheck is one history being checked.
+// historyCheck is the state of the check of one history.
 type historyCheck struct {
 	Result
 	final    int32

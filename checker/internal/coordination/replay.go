@@ -35,7 +35,7 @@ import (
 // why a lost node went, why an orphan stayed, or why a change got past its fence. Other anomalies may
 // stop it, and then the history is not said to hold apart from them.
 
-// A precondition is what an answer needs to have happened before its zxid.
+// precondition is what an answer needs to have happened before its zxid.
 type precondition struct {
 	by   *op
 	kind demandKind
@@ -67,7 +67,7 @@ type serviceState struct {
 	changed          map[*folderEntry]bool
 }
 
-// orderSearch is one search for an order that satisfies all demands.
+// orderSearch is one search for an order that satisfies all preconditions.
 type orderSearch struct {
 	*historyCheck
 	snapshotLifetimes

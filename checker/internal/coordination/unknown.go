@@ -21,7 +21,7 @@ import "slices"
 // observedChange is a change that happened, and an answer that lacks it, or nil.
 type observedChange struct{ change, unchanged *op }
 
-// rejectionReason is the reason why a change cannot have taken effect.
+// rejectionReason says why a change cannot have taken effect.
 type rejectionReason struct {
 	fenced bool // by its epoch, or else by its session
 	// The answer over shows the end of the epoch or session. The answer since shows that the change

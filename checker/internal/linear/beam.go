@@ -39,7 +39,7 @@ type beamLimits struct {
 	points         []searchCheckpoint
 }
 
-// searchCheckpoint is a moment to return to, with its lists of open calls.
+// searchCheckpoint is a position that the search can return to, with its lists of open calls.
 type searchCheckpoint struct {
 	searchPosition
 	lists [][]int32

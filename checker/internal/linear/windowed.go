@@ -84,7 +84,7 @@ type reductions struct {
 // allReductions enables all reductions, as in every normal search.
 var allReductions = reductions{true, true, true, true, true, true, true}
 
-// searchPosition is a position of the search, with everything needed to continue from there.
+// searchPosition has everything that the search needs to continue from a position.
 type searchPosition struct {
 	completions, invocations int // already passed
 

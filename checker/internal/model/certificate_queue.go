@@ -50,7 +50,6 @@ func (q *plainQueue) execute(op *histories.Operation) error {
 	return nil
 }
 
-// addElement adds an element.
 func (q *plainQueue) addElement(v histories.Value) error {
 	switch q.takes {
 	case leastFirst:
@@ -82,7 +81,6 @@ func (q *plainQueue) next() (v histories.Value, some bool) {
 	return q.elements[0], true
 }
 
-// removeNext removes the next element.
 func (q *plainQueue) removeNext() {
 	switch q.takes {
 	case leastFirst:

@@ -67,7 +67,7 @@ func withoutContext(rule func(*keyHistory) (Ruling, error)) func(context.Context
 	return func(_ context.Context, o *keyHistory) (Ruling, error) { return rule(o) }
 }
 
-// keyHistory is the key that a rule examines.
+// keyHistory has the calls on the key that a rule examines.
 type keyHistory struct {
 	h       *histories.History
 	calls   []Call

@@ -68,7 +68,7 @@ type searchNode struct {
 	exhausted   bool
 }
 
-// moveToRead leads to a read.
+// moveToRead is a sequence of updates that leads to a read.
 type moveToRead struct {
 	calls  []int32 // in order, with the read at the end
 	before []int32 // updates that are put before the first read

@@ -91,8 +91,8 @@ func distinctElement(m *model.Model, n int) histories.Value {
 	return histories.Int(int64(n))
 }
 
-// dequeueIndex is the place of the element that a dequeue takes. Where it may take several, a
-// number is taken for a choice.
+// dequeueIndex returns the index of the element that a dequeue takes. If the model allows several
+// elements, choice selects one.
 func dequeueIndex(m *model.Model, elements []histories.Value, choice int) int {
 	places := reference.Takes(m.Name, elements)
 	return places[choice%len(places)]

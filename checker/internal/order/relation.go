@@ -179,7 +179,7 @@ func (w *valueStates) add(v histories.Datum, op int32) int32 {
 	return int32(len(w.reg.states) - 1)
 }
 
-// versionedValue is a value and the version that its write made.
+// versionedValue is a value, and the version that its write created.
 type versionedValue struct {
 	value   histories.Datum
 	version int64
@@ -473,7 +473,7 @@ func (r *keyOrderBuilder) renumberStates(reg *keyOrder, order []int32) {
 	reg.relation.renumberStates(rank)
 }
 
-// renumberStates assigns new numbers to states.
+// renumberStates gives each state s the number rank[s].
 func (rel *statePartialOrder) renumberStates(rank []int32) {
 	for i := range rel.edges {
 		e := &rel.edges[i]

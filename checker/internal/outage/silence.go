@@ -49,7 +49,7 @@ const maxRetryPause = int64(5 * time.Second)
 // unavailablePeriod is a period in which attempts did not succeed.
 type unavailablePeriod struct{ from, to int64 }
 
-// attemptLog are the operations of a history, in the order of their calls.
+// attemptLog has the operations of a history, in the order of their calls.
 type attemptLog struct {
 	h     *histories.History
 	ops   []histories.Operation

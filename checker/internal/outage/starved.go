@@ -29,7 +29,6 @@ const (
 	workingAnswers = 10
 )
 
-// attemptCounts counts attempts.
 type attemptCounts struct{ tried, answered, waited int }
 
 func (t *attemptCounts) add(other attemptCounts) {

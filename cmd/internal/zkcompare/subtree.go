@@ -33,7 +33,6 @@ const (
 // serverTimeout is how long a server may take to open a session, to answer, or to catch up with the others.
 var serverTimeout = 10 * time.Second
 
-// walkResult is the result of one walk through a subtree.
 type walkResult struct {
 	// compared is the number of znodes that were compared. hidden and changing count the znodes that
 	// were skipped because an ACL hides them, or because they kept changing.

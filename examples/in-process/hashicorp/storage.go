@@ -105,7 +105,7 @@ func (s *storage) indexRange() (first, last uint64) {
 	return s.log[0].Index, s.log[len(s.log)-1].Index
 }
 
-// persistAndApply ends the process if the disk fails.
+// persistAndApply writes a change to the journal, and applies it. It ends the process if the disk fails.
 func (s *storage) persistAndApply(c change) error {
 	if err := s.journal.Add(c); err != nil {
 		panic(err)

@@ -56,7 +56,7 @@ func recordMessages(dir string, label func([]byte) string, ticks *atomic.Int64) 
 	return r
 }
 
-// observeMessage is a memnet.Observer.
+// observeMessage implements memnet.Observer.
 func (r *messageRecorder) observeMessage(m messagelog.Message, flow memnet.Flow, data []byte) {
 	r.outsideOfNodes(func() error { return r.recordMessage(m, flow, data) })
 }
@@ -72,7 +72,7 @@ func (r *messageRecorder) beginHistory() {
 	})
 }
 
-// saveMessages is called when the run ends.
+// saveMessages completes the file of messages. It is called when the run ends.
 func (r *messageRecorder) saveMessages() error {
 	if r == nil {
 		return nil

@@ -48,13 +48,13 @@ type learnedFacts struct {
 	FatalCalls []string
 	// Ports replaces the setting of that name if it is true.
 	Ports bool
-	// No worker needs these. left is the first done.Left.
+	// No worker needs these. left is the first runEnd.Left.
 	left         string
 	awaitedInput bool
 	remarks      []kernel.Remark
 }
 
-// workerMessage has one of its fields set.
+// workerMessage is what a worker sends to the test's own process. One of its fields is set.
 type workerMessage struct {
 	// Ready says that the worker has reached its call.
 	Ready bool `json:",omitempty"`
@@ -91,7 +91,7 @@ type clockStall struct {
 	OnDisk bool
 }
 
-// runEnd is the end of a run.
+// runEnd is what a worker reports at the end of a run.
 type runEnd struct {
 	lab.Progress
 	Facts virtual.Facts

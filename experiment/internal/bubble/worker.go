@@ -256,7 +256,7 @@ func (w *worker) enoughAfter(maxMoves int) func() bool {
 
 const seededNodesDir = ownDir + "/nodes"
 
-// nodesDir has the directories of a worker's nodes. assign has set the variable.
+// nodesDir has the directories of a worker's nodes. configureAsWorker has set the variable.
 var nodesDir = func() string {
 	if seeded.Active() {
 		return seededNodesDir

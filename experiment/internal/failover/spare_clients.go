@@ -38,7 +38,7 @@ const (
 	relaxedReadPause = 20 * time.Millisecond
 	maxReadPause     = 100 * time.Millisecond
 	// hedgeDelay is how long a write may be unanswered before the next spare writer tries. After a
-	// write that failed, its client pauses for retryPause, and after one of unknown outcome for hedge.
+	// write that failed, its client pauses for retryPause, and after one of unknown outcome for hedgeDelay.
 	// The pause doubles each time.
 	hedgeDelay    = 20 * time.Millisecond
 	retryPause    = time.Millisecond
@@ -50,14 +50,14 @@ const (
 	idleForever = time.Duration(1<<63 - 1)
 )
 
-// spareGroup is the spare clients that follow one leadership. The lock of the Watch guards it.
+// spareGroup has the spare clients that follow one leadership. The lock of the Watch guards it.
 type spareGroup struct {
 	*leadershipScope
 	writers map[string]int // by node
 	tried   time.Time      // when the last spare write was sent
 }
 
-// spareClient is a Client at work.
+// spareClient is a Client, with its state while it follows a leadership.
 type spareClient struct {
 	Client
 	// rank is its number among the clients of the same node and path, and of is how many they are.
@@ -100,7 +100,7 @@ func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client,
 	wait.Wait()
 }
 
-// spareGroupsOfKeys returns an aim for each key that clients follow.
+// spareGroupsOfKeys returns a group of spare clients for each key that clients follow.
 func (w *Watch) spareGroupsOfKeys(clients []Client) map[string]*spareGroup {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -231,7 +231,7 @@ func (w *Watch) Steady() time.Duration {
 	return time.Since(latest)
 }
 
-// broadcaster wakes all who wait for something to happen again. Its owner's lock guards it.
+// broadcaster wakes all goroutines that wait for something to happen again. Its owner's lock guards it.
 type broadcaster struct{ c chan struct{} }
 
 func (s *broadcaster) next() <-chan struct{} {

@@ -38,7 +38,7 @@ func checkMixed(s *Spec) error {
 	return err
 }
 
-// brokerWorkload is the workload of clients of brokers.
+// brokerWorkload runs clients against brokers, and implements the workloads leadership, data and mixed.
 type brokerWorkload struct {
 	*Env
 	options leadership.Options

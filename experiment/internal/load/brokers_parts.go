@@ -23,7 +23,7 @@ func beginLeadership(ctx context.Context, e *Env) (Work, error) {
 	return c, nil
 }
 
-// producerWorkload is a crowd whose clients do all the writing: there is nothing to add to
+// producerWorkload is a brokerWorkload whose clients do all the writing: there is nothing to add to
 // what they saw.
 type producerWorkload struct{ *brokerWorkload }
 

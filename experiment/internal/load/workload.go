@@ -66,7 +66,7 @@ type Kind struct {
 // Registers is the name of the workload of registers.
 const Registers = "register"
 
-// allKinds is a function because they refer to code that refers to it.
+// allKinds lists the kinds of workloads. It is a function, since a variable would make an initialization cycle.
 func allKinds() []Kind {
 	history := (*runs.Run).CreateHistory
 	return []Kind{
@@ -124,7 +124,7 @@ type Env struct {
 	// Election is set by the work of an election. The run sets its Note, and has it follow the instances.
 	Election *roles.Election
 
-	leftover *journal.File[Leftover] // see announce
+	leftover *journal.File[Leftover] // see recordKeysAsLeftover
 	began    clock.Moment
 	// keepsBeginning is set if the history is completed from what the nodes leave.
 	keepsBeginning bool

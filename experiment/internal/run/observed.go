@@ -39,7 +39,6 @@ func newLoadObservations(counts func() workloads.Counts) *loadObservations {
 	return &loadObservations{counts: counts, processors: processors, since: time.Now(), first: counts()}
 }
 
-// recordEvent records an event of the nemesis.
 func (o *loadObservations) recordEvent(e histories.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -81,7 +80,6 @@ func (o *loadObservations) recordFault(what string) {
 	o.recovery = recovery
 }
 
-// recordLoadEnd records the end of the load.
 func (o *loadObservations) recordLoadEnd() { o.recordFault("the end") }
 
 const (

@@ -23,8 +23,9 @@ func (r *activeRun) confirmTrouble() error {
 	return folder.KeepTrouble(r.run, &result)
 }
 
-// earlyEndCondition returns what tells the nemesis to leave out the rest of a schedule. A trouble needs no further round once its
-// moment has come. What the system committed is read only at the end, so until then the changes that clients saw count.
+// earlyEndCondition returns the function that tells the nemesis to leave out the rest of a schedule. A
+// trouble needs no further round once its moment has come. What the system committed is read only at
+// the end, so until then the changes that clients saw count.
 func (r *activeRun) earlyEndCondition() func() bool {
 	if !r.PlaysTrouble() {
 		return r.watch.Enough

@@ -29,7 +29,7 @@ type victimTracker struct {
 	warnings []checker.Note
 }
 
-// awaitRecovery is nemesis.Nemesis.AwaitVictims.
+// awaitRecovery implements nemesis.Nemesis.AwaitVictims.
 func (v *victimTracker) awaitRecovery(ctx context.Context, fault histories.Fault) (goOn bool) {
 	limit := recoveryTimeout
 	election := v.clients.Election

@@ -147,7 +147,7 @@ func lengthOfText(text unsafe.Pointer) (n uintptr) {
 	return n
 }
 
-// copyArray returns the address of its copy.
+// copyArray copies an array, and returns the address of the copy.
 func (m *argumentCopier) copyArray(own unsafe.Pointer, count, size uintptr, flow Flow) uintptr {
 	if own == nil {
 		return 0

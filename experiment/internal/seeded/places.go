@@ -5,7 +5,7 @@ var testedVersions = []string{"go1.26", "go1.27"}
 
 const testedPlatform = "linux/amd64"
 
-// A insertionPoint is where the overlay inserts code into Go's source.
+// An insertionPoint is where the overlay inserts code into Go's source.
 type insertionPoint struct {
 	// in names a function, a method such as timer.modify, or a struct. If it is empty, the code goes right
 	// after the only occurrence of the text after, as in assembly or in a directive.
@@ -16,7 +16,7 @@ type insertionPoint struct {
 	code          string
 }
 
-// A sourceChange has the places that serve one purpose.
+// A sourceChange has the insertion points that serve one purpose.
 type sourceChange struct {
 	reason string
 	places []insertionPoint

@@ -21,7 +21,7 @@ const (
 	oldLeaderTimeout = 15 * time.Second
 )
 
-// Election records when the instances of an application act as leader. An office has to find out which claimant is
+// Election records when the instances of an application act as leader. A leadershipTracker has to find out which claimant is
 // the rightful one. An election takes each at its word, since the question is whether two say so at once.
 type Election struct {
 	Instances []string

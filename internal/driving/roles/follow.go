@@ -53,7 +53,7 @@ type Follower struct {
 type periodicQuery struct {
 	ask      func(context.Context) error
 	interval time.Duration
-	// urgent reports whether an office expects the answer to change soon.
+	// urgent reports whether a tracker expects the answer to change soon.
 	urgent func(*leadershipTracker) bool
 	// hurried is set while any does, under the follower's lock. wake tells of a change.
 	hurried bool

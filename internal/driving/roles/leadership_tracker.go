@@ -25,7 +25,7 @@ type leadershipTracker struct {
 	members   []*memberState
 }
 
-// memberState is what one node has said about an office.
+// memberState is what one node has said about one leadership.
 type memberState struct {
 	name string
 	// holds is set if the history says that it has the role, and heard if it has said so itself since its election.

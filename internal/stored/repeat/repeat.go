@@ -52,7 +52,7 @@ func requestAsValue(e *histories.Event) {
 	e.Extra = slices.Concat(e.Extra[:i], e.Extra[i+1:])
 }
 
-// A eventSource passes events to take until it fails.
+// An eventSource passes events to take until it fails.
 type eventSource func(take func(*histories.Event) error) error
 
 func sourceFromSlice(events []histories.Event) eventSource {
@@ -64,7 +64,8 @@ func sourceFromSlice(events []histories.Event) eventSource {
 	}
 }
 
-// digestEvents applies form, unless it is nil, to a copy of each event.
+// digestEvents returns a SHA-256 digest of the events. It first applies form, unless that is nil, to a
+// copy of each event.
 func digestEvents(events eventSource, form func(*histories.Event)) (string, error) {
 	sum := sha256.New()
 	w, err := histories.NewWriter(sum, histories.JSONL)

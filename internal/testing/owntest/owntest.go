@@ -48,7 +48,7 @@ func Main() {
 	os.Setenv("STALEMATE_OWNTEST", os.Args[0])
 }
 
-// runServer is a node of a keyvalue store. With the environment BUG=reorder it has that bug.
+// runServer runs a node of a keyvalue store. With the environment BUG=reorder it has that bug.
 func runServer(port string, followers []string) error {
 	o := keyvalue.Options{Host: "127.0.0.1", Reorder: os.Getenv("BUG") == "reorder"}
 	for _, f := range followers {
@@ -61,7 +61,7 @@ func runServer(port string, followers []string) error {
 	return keyvalue.Serve(context.Background(), o)
 }
 
-// runClient is the client: how says what is wrong with it, "well" for nothing. One that is "echo" has no
+// runClient runs the client. how says what is wrong with it, "well" for nothing. One that is "echo" has no
 // node, and answers at once.
 func runClient(how, address string) {
 	if how == "echo" {

@@ -21,7 +21,7 @@ func IsCausal(h *histories.History, convergent bool) bool {
 	return false
 }
 
-// causalGuess are one guess at which operations happened, and at the write that each read saw.
+// causalGuess is one guess at which operations happened, and at the write that each read saw.
 type causalGuess struct {
 	*search
 	start      []register

@@ -32,7 +32,7 @@ const (
 	returns action = "stop-kill"
 )
 
-// timedAction is a deed that was done in one of the steps from earliest to latest, by the instance's own clock.
+// timedAction is an action that happened in one of the steps from earliest to latest, by the instance's own clock.
 type timedAction struct {
 	action           action
 	earliest, latest int
@@ -81,7 +81,7 @@ func (e Election) countCourses() int {
 	return len(e.livesOf(0)) * len(e.livesOf(1)) * len(e.livesOf(2))
 }
 
-// livesOf returns the reigns of an instance, for each choice of its clock and of the steps of its happenings.
+// livesOf returns the reigns of an instance, for each choice of its clock and of the steps of its actions.
 func (e Election) livesOf(instance int) (lives [][]leaderTerm) {
 	all := e.actions[instance]
 	var choose func(steps []int, behind int)
@@ -103,7 +103,7 @@ func (e Election) livesOf(instance int) (lives [][]leaderTerm) {
 	return lives
 }
 
-// reignsOf plays the happenings of an instance at some steps.
+// reignsOf plays the actions of an instance at some steps.
 func (e Election) reignsOf(instance int, steps []int) (all []leaderTerm) {
 	var asleep, attacked stepSet
 	isNewProcess := true

@@ -30,7 +30,6 @@ type leaderTerm struct {
 	lasts stepSet
 }
 
-// workItem is a piece of work.
 type workItem struct{ step, token int }
 
 func (r leaderTerm) activeSteps() stepSet { return r.lasts &^ r.asleep }
@@ -86,8 +85,8 @@ func (c cut) isHealedBetween(old, next leaderTerm) bool {
 	return hitsOne && (old.activeSteps() & next.activeSteps()).has(c.healed)
 }
 
-// lastingSteps returns reign.lasts. Work without the role disturbs an instance that has the role. Where none has, it
-// disturbs one that has worked since the piece before it.
+// lastingSteps returns leaderTerm.lasts. Work without the role disturbs an instance that has the role.
+// Where none has, it disturbs one that has worked since the piece before it.
 func lastingSteps(r leaderTerm, all []leaderTerm) stepSet {
 	var othersLead, othersWork stepSet
 	for _, other := range all {
@@ -152,7 +151,7 @@ func (r leaderTerm) lacksToken() bool {
 	return slices.ContainsFunc(r.work, func(p workItem) bool { return p.token == 0 })
 }
 
-// fencingToken returns the one token that a drawn reign has, or 0.
+// fencingToken returns the one token that a generated term has, or 0.
 func (r leaderTerm) fencingToken() (token int) {
 	for _, p := range r.work {
 		token = max(token, p.token)

@@ -79,7 +79,8 @@ func drawActions(rng *rand.Rand) (e Election) {
 	return e
 }
 
-// randomAction does a deed, or none. rudeness is the chance in percent that the instance ignores another leader.
+// randomAction performs a random action, or none. rudeness is the chance in percent that the instance
+// ignores another leader.
 func (p *instanceState) randomAction(rng *rand.Rand, isTaken bool, rudeness int) action {
 	switch chance := rng.IntN(100); {
 	case (p.isDead || p.isPaused) && chance < 50:
@@ -109,7 +110,7 @@ func (p *instanceState) randomAction(rng *rand.Rand, isTaken bool, rudeness int)
 	return ""
 }
 
-// blurTimes makes the times as imprecise as a poller would record them. No happening is blurred over its
+// blurTimes makes the times as imprecise as a poller would record them. No action is blurred over its
 // neighbour, except that an election may be noticed only with the work that follows it.
 func (e *Election) blurTimes(rng *rand.Rand) {
 	e.isPolled = true

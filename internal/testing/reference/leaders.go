@@ -52,7 +52,6 @@ type request struct {
 	heldAt int8
 }
 
-// courseState is the state of one course of events.
 type courseState struct {
 	nodes    [LeaderNodes]holder
 	requests [LeaderClients]request

@@ -210,7 +210,7 @@ func (s *search) statesAfter(r register, op *histories.Operation) []register {
 	return out
 }
 
-// withReportedVersion is the state once somebody was told its version.
+// withReportedVersion returns the possible states once a client was told this version.
 func (r register) withReportedVersion(version int64) []register {
 	switch {
 	case version == untold, version == r.version:

@@ -143,7 +143,7 @@ func (c *heldCall) shiftsFileContent() bool {
 }
 
 // writtenRange returns what a write may change. If the caller's memory cannot be read, known is false and
-// the span is wide enough for any content of it.
+// the range is wide enough for any content of it.
 func (c *heldCall) writtenRange() (s byteRange, known bool) {
 	const maxWrite, maxBuffers, iovec = 1 << 31, 1024, 16 // the kernel's
 	const farthest = 1 << 61                              // beyond any file, and safe to add
@@ -185,7 +185,6 @@ func (c *heldCall) writtenRange() (s byteRange, known bool) {
 // errClosed is about a call that will fail, or go to another file.
 var errClosed = errors.New("the descriptor was closed meanwhile")
 
-// pinFile pins the call's file.
 func (c *heldCall) pinFile() (pin, error) {
 	p, err := pinPath(c.procPath("fd/"+c.descriptorName(c.fd)), 0)
 	if stat := p.stat(); errors.Is(err, unix.ENOENT) || (err == nil && (inodeOf(stat) != c.inode || stat.Mode&unix.S_IFMT != unix.S_IFREG)) {

@@ -26,7 +26,6 @@ type nameLog struct {
 	spared map[nameInFolder]sparedName
 }
 
-// nameInFolder is a name in a folder.
 type nameInFolder struct {
 	folder inode
 	name   string
@@ -137,7 +136,7 @@ func (l *nameLog) commitAll(why histories.SpareReason) {
 	l.forgetEntries()
 }
 
-// recordSync is for a file or folder that is about to be synced.
+// recordSync is called for a file or folder that is about to be synced.
 func (l *nameLog) recordSync(i inode) {
 	l.commitAll(histories.SparedOrder)
 	for at, name := range l.spared {

@@ -57,7 +57,7 @@ func (s *stagingFolder) newPath() string {
 	return s.dir + "/" + strconv.Itoa(s.used)
 }
 
-// moveAside moves aside what has the name.
+// moveAside moves the file or folder that now has the entry's name into the staging folder.
 func (s *stagingFolder) moveAside(e *nameEntry) error {
 	i := e.currentInode()
 	if i == (inode{}) {
@@ -82,7 +82,7 @@ func (s *stagingFolder) remakeFolder(e *nameEntry) (err error) {
 	return err
 }
 
-// restoreName gives the name to what had it.
+// restoreName gives the entry's name back to the file or folder that had it before.
 func (s *stagingFolder) restoreName(e *nameEntry) error {
 	if e.before == noPin {
 		return nil

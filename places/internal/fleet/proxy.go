@@ -48,7 +48,7 @@ func (f *Fleet) Proxy() (string, error) {
 	})
 }
 
-// endpointBehind is like locate, but also knows the addresses that Reach has returned.
+// endpointBehind is like locateAddress, but also knows the addresses that Reach has returned.
 func (f *Fleet) endpointBehind(address string) endpoint {
 	f.mu.Lock()
 	for to, w := range f.forwarders {

@@ -161,7 +161,7 @@ func (s *search) examineHost(ctx context.Context, c *candidate) {
 	}
 }
 
-// servingHosts lists the hosts that serve, in the order of the candidates.
+// servingHosts lists the hosts that serve clients, in the order of the candidates.
 func (s *search) servingHosts() []string {
 	return slices.DeleteFunc(slices.Clone(s.Candidates), func(name string) bool { return s.fleet.Port(name) == 0 })
 }

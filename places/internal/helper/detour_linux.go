@@ -195,7 +195,7 @@ func (d *detour) close() error {
 	return d.filters.restoreFilters()
 }
 
-// containerWire is the wire of the container itself.
+// containerWire is the links.Wire of the container itself.
 type containerWire struct{ *detour }
 
 // Read skips the multicasts with which the kernel announces a new interface.

@@ -19,7 +19,7 @@ const (
 	looseFilter  = 2
 )
 
-// savedPathFilters are the earlier modes of the reverse path filters that were changed, by interface.
+// savedPathFilters has the earlier modes of the reverse path filters that were changed, by interface.
 type savedPathFilters map[int]int
 
 // loosenFilter lets an interface accept packets from an address whose route goes into the detour. A strict

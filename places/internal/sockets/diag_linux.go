@@ -63,7 +63,7 @@ func (q query) execute(flags int) (found []Socket, err error) {
 	return found, err
 }
 
-// listBySockDiag is list by sock_diag.
+// listBySockDiag implements listSockets with the kernel's sock_diag interface.
 func listBySockDiag(p Protocol, set stateSet, port uint16) ([]Socket, error) {
 	q := query{protocol: p, states: set, local: netip.AddrPortFrom(netip.Addr{}, port)}
 	if p == TCP {

@@ -63,7 +63,6 @@ func (all processes) lineageOf(pid int) []int {
 	return p.lineage
 }
 
-// nodeOf returns the node that a process belongs to, or "".
 func (all processes) nodeOf(pid int, nodes Nodes) string {
 	for _, id := range all[pid].lineage {
 		if name, ok := nodes[id]; ok {

@@ -68,7 +68,6 @@ func updateTables(ctx context.Context, r runner, only string, anew bool) error {
 	return errors.Join(failed, writeDocuments(done))
 }
 
-// writeDocuments writes the tables into the documents.
 func writeDocuments(done tallies) error {
 	texts, err := renderDocuments(done, ".")
 	for file, text := range texts {

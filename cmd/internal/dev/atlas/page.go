@@ -48,7 +48,7 @@ func readTables(done tallies) string {
 	return b.String()
 }
 
-// renderSummary has a line for each system with its usual settings: which ways to read were never
+// renderSummary returns a table with a row for each system with its usual settings: which ways to read were never
 // stale, which were only behind, and which contradicted each other, without power loss.
 func renderSummary(done tallies) string {
 	var b strings.Builder
@@ -74,7 +74,7 @@ func renderSummary(done tallies) string {
 //go:embed page.html
 var pageText string
 
-// renderPage is the atlas as a page that needs nothing else.
+// renderPage returns the atlas as a self-contained HTML page.
 func renderPage(done tallies) (string, error) {
 	t, err := template.New("page").Parse(pageText)
 	if err != nil {

@@ -113,7 +113,8 @@ var systems = []system{
 // struck are the faults that every system has to bear.
 var struck = []string{"none", "isolate-leader", "pause-leader", "kill-leader"}
 
-// summaryFaults leaves out power loss, which several systems do not claim to survive.
+// summaryFaults returns the faults that the summary covers. It leaves out power loss, which several
+// systems do not claim to survive.
 func (s system) summaryFaults() []string { return slices.Concat(struck, s.faults) }
 
 func (s system) faultColumns() []string { return append(s.summaryFaults(), "power-loss-all") }

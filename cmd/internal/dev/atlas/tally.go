@@ -84,7 +84,7 @@ func (h harmTally) plus(o harmTally) harmTally {
 	return harmTally{h.Runs + o.Runs, max(h.MaxInOneRun, o.MaxInOneRun)}
 }
 
-// mergeMaps has what is in either map, and the sum where both have a key.
+// mergeMaps returns the entries of both maps. Where both have a key, plus combines the values.
 func mergeMaps[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
 	all := maps.Clone(b)
 	for key, v := range a {

@@ -29,7 +29,7 @@ type trial struct {
 	software string
 }
 
-// commandLine is what a reader types to repeat the trial, but for a seed.
+// commandLine returns what a reader types to repeat the trial, without the seed.
 func (t trial) commandLine() string {
 	return fmt.Sprintf("stalemate run %s --faults %s --time %s", t.what, t.fault, t.length)
 }
@@ -71,7 +71,6 @@ func (r runner) runMissingTrials(ctx context.Context, all tallies, trials []tria
 	return err
 }
 
-// runTrial does one run.
 func (r runner) runTrial(ctx context.Context, t trial, seed int) (tally, error) {
 	args := append(strings.Fields(t.commandLine())[1:], "--seed", strconv.Itoa(seed), "--store", r.store, "--name", t.name(seed))
 	if err := measure.Run(ctx, exec.Command("bin/stalemate", args...)); err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // fileFormat is a format in which one history of registers is saved. In line, $ and a letter stand
-// for a part of an event; see happening.append.
+// for a part of an event; see formatEvent.append.
 type fileFormat struct {
 	name, head, line, tail string
 	whole                  bool // a line is an operation

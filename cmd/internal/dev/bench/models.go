@@ -119,7 +119,7 @@ func (r modelRow) checkFuncs() (ours, porcupine checkFunc) {
 	return ours, checkWith(o)
 }
 
-// timeCheck returns the answer of a judge and its CPU time. It is an error if the answer is wrong.
+// timeCheck returns the answer of a check and its CPU time. It is an error if the answer is wrong.
 // A short check is repeated, and the least time counts.
 func (r modelRow) timeCheck(j checkFunc, h *histories.History, limit time.Duration) (answer checker.Answer, fastest time.Duration, err error) {
 	for n := 0; n < 5 && fastest < 200*time.Millisecond; n++ {

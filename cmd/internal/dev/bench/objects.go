@@ -95,7 +95,7 @@ type object struct {
 	cells    [8]int // the registers of transactions, or what accounts have gained
 }
 
-// storeSimulation is a store at work.
+// storeSimulation is the state of a simulated store while it generates a history.
 type storeSimulation struct {
 	store
 	r       *rand.Rand

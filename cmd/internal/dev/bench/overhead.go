@@ -109,7 +109,6 @@ func bytesOf(c *wire.Protocol, q *protocol.MetadataRequest, a *protocol.Metadata
 	return err
 }
 
-// instantNode is a node that answers at once.
 type instantNode struct{}
 
 func (instantNode) Start() {}

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
-// A huntResult is the result of one hunt.
 type huntResult struct {
 	Subject string        `json:"subject"`
 	Seed    int           `json:"seed"`
@@ -38,7 +37,7 @@ type huntResult struct {
 	NoRecovery bool `json:"no_recovery,omitempty"`
 }
 
-// withHuntState returns the try with what a hunt of a subject has found and covered.
+// withHuntState returns the result, completed with what a hunt of a subject has found and covered.
 func (t huntResult) withHuntState(s *hunt.State, of subject) huntResult {
 	t.Searched = s.Covered.Time
 	for _, n := range s.Covered.Trials {
@@ -63,7 +62,7 @@ func (t huntResult) withHuntState(s *hunt.State, of subject) huntResult {
 // foundInTime reports whether the finding came in time. A hunt's last trial may end after its limit.
 func (t huntResult) foundInTime() bool { return t.Symptom != "" && t.After <= t.Limit }
 
-// coversLimit reports whether the try makes another one with this limit needless.
+// coversLimit reports whether the result makes another hunt with this limit needless.
 func (t huntResult) coversLimit(limit time.Duration) bool { return t.foundInTime() || t.Limit >= limit }
 
 // results has the latest try of each subject and seed.
@@ -76,7 +75,7 @@ func (r results) add(t huntResult) {
 	r[t.Subject][t.Seed] = t
 }
 
-// forSubject returns the tries of a subject in the order of their seeds.
+// forSubject returns the results of a subject in the order of their seeds.
 func (r results) forSubject(s subject) []huntResult {
 	return slices.SortedFunc(maps.Values(r[s.id()]), func(a, b huntResult) int { return a.Seed - b.Seed })
 }

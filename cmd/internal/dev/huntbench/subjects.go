@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// A subjectGroup of subjects has a table of its own.
+// subjectGroup is a group of subjects that has a table of its own.
 type subjectGroup struct {
 	name, title string
 	// correct is true if the subjects have no bug, so that a finding is a false alarm.
@@ -42,7 +42,7 @@ var (
 	groups = []subjectGroup{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
 )
 
-// A plantedStore is one of the planted ones. The zero value is that on Raft.
+// plantedStore names a store with planted bugs. The zero value is the store on Raft.
 type plantedStore string
 
 const (

@@ -12,7 +12,7 @@ import (
 // equivalentFiles explain the mutants that no test needs to catch. Their README gives the format.
 const equivalentFiles = "cmd/internal/dev/mutants/equivalent/*.txt"
 
-// equivalentEntry is a name in such a file, with its argument.
+// equivalentEntry is an entry in a file of equivalent mutants: the name of a mutant, and why no test can catch it.
 type equivalentEntry struct {
 	place                  string // file and line of the entry
 	file, function, change string

@@ -104,19 +104,19 @@ func neverEqual(a, b ast.Expr) bool {
 	return is(a, "Invoked") && is(b, "Completed") || is(a, "Completed") && is(b, "Invoked")
 }
 
-// textOf is the source of a node.
+// textOf returns the source of a node.
 func (s *source) textOf(n ast.Node) string { return s.text[s.offset(n.Pos()):s.offset(n.End())] }
 
 func (s *source) offset(p token.Pos) int { return s.set.Position(p).Offset }
 
-// textWithMutants is the source with every mutant in it, each behind a call of package choice.
+// textWithMutants returns the source with every mutant in it, each behind a call of package choice.
 func (s *source) textWithMutants() string {
 	clause := s.offset(s.tree.Name.End())
 	const imports = `; import mutantChoice "github.com/stalemate-io/stalemate/` + choiceDirectory + `"`
 	return s.text[:clause] + imports + s.mutatedRange(s.tree, clause, len(s.text))
 }
 
-// mutatedRange is the source from one offset to another, with the mutants below a node.
+// mutatedRange returns the source from one offset to another, with the mutants below a node.
 func (s *source) mutatedRange(n ast.Node, from, to int) string {
 	var out strings.Builder
 	ast.Inspect(n, func(child ast.Node) bool {

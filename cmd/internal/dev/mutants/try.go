@@ -23,7 +23,7 @@ import (
 // So a mutant is only ever caught alone. But in a group, one mutant can hide what another does.
 // The survivors therefore meet their tests once more, alone.
 
-// trialSettings is how mutants are tried.
+// trialSettings says how mutants are tried.
 type trialSettings struct {
 	scales         []int // for each round, the percentage of its random histories that a test makes
 	parallel       int
@@ -31,7 +31,7 @@ type trialSettings struct {
 	progress       io.Writer
 }
 
-// tryInGroups lets the mutants meet the tests in groups. It returns the tests of all rounds.
+// tryInGroups runs the tests on groups of mutants. It returns the tests of all rounds.
 func (tr trialSettings) tryInGroups(ctx context.Context, tests []*test, mutants []*mutant) (all []*test, err error) {
 	for _, percent := range tr.scales {
 		if !slices.ContainsFunc(mutants, func(m *mutant) bool { return m.caughtBy == "" }) {
@@ -86,7 +86,7 @@ func (tr trialSettings) runTestsOnGroups(ctx context.Context, tests []*test, mut
 	return nil
 }
 
-// singletonGroups makes a group of each mutant.
+// singletonGroups puts each mutant into a group of its own.
 func singletonGroups(mutants []*mutant) [][]*mutant { return slices.Collect(slices.Chunk(mutants, 1)) }
 
 // inGroups makes groups that are likely to pass: the more tests its mutants have passed, the

@@ -188,7 +188,6 @@ func (r runner) runHuntCommand(ctx context.Context, s server, limit, shrinkFor t
 	return measure.Hunt(ctx, c, r.huntDir(s), enough)
 }
 
-// summarizeHunt sums up a hunt.
 func summarizeHunt(s *hunt.State) result {
 	got := result{Searched: s.Covered.Time}
 	for _, n := range s.Covered.Trials {

@@ -11,7 +11,7 @@ import (
 type bug struct {
 	id, source, effect      string
 	system, affected, fixed string
-	symptom                 *regexp.Regexp  // see judge
+	symptom                 *regexp.Regexp  // see classifyRun
 	warning                 checker.Code    // takes the place of the symptom, for a bug that no client sees
 	differs                 kafkameta.Field // takes the place of the symptom, for a bug that leaves a difference in Kafka's metadata
 	breaks                  checker.About   // takes the place of the symptom, for a bug that breaks a requirement in the schedule's command

@@ -64,7 +64,7 @@ func cellOf(results []result, run string) cell {
 	return c
 }
 
-// worstVerdict returns the worst that was decided.
+// worstVerdict returns the worst class among the decided runs.
 func (c cell) worstVerdict() string {
 	switch {
 	case c.runs == 0:

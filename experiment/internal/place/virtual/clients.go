@@ -110,7 +110,7 @@ func (n *node) callInNode(ctx context.Context, f func(context.Context, *Server))
 	}
 }
 
-// callWithin is like call, with a time limit, for a function that can fail.
+// callWithin is like callInNode, with a time limit, for a function that can fail.
 func (n *node) callWithin(ctx context.Context, limit time.Duration, f func(context.Context, *Server) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

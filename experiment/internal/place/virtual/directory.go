@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// nodeDirectory is the real one of a node.
+// nodeDirectory is a node's directory on the real file system.
 type nodeDirectory struct {
 	parent string
 	// shown is the path that the node gets, and real the one without symbolic links.

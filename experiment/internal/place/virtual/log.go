@@ -37,7 +37,7 @@ func createLog(node string, needs place.Needs) (*logFile, error) {
 // LogPath returns the file of a node's log, in the folder of all nodes.
 func LogPath(dir, node string) string { return filepath.Join(dir, node, runfolder.ServerLog) }
 
-// writeLine writes at once, since a panic may end the process at any time.
+// writeLine writes without buffering, since a panic may end the process at any time.
 func (l *logFile) writeLine(line string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

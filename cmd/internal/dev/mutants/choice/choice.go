@@ -62,7 +62,8 @@ func If(n int, condition bool) bool { return condition && !isMutantOn(n) }
 // Invert is the result of a comparison that has no boundary. Mutant n inverts it.
 func Invert(n int, result bool) bool { return result != isMutantOn(n) }
 
-// mutateComparison is the result of an ordering. Mutant n inverts it, and mutant n+1 moves its boundary.
+// mutateComparison returns the result of a comparison such as a < b. Mutant n inverts it, and mutant
+// n+1 moves its boundary.
 func mutateComparison(n int, result, equal bool) bool {
 	return result != isMutantOn(n) != (equal && isMutantOn(n+1))
 }

@@ -31,7 +31,7 @@ func bytesOf[T any](value *T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(value)), unsafe.Sizeof(*value))
 }
 
-// decodeCValue reads a value of C.
+// decodeCValue reads a value with C's memory layout from raw bytes.
 func decodeCValue[T any](raw []byte) (value T, err error) {
 	if memory := bytesOf(&value); copy(memory, raw) < len(memory) {
 		return value, syscall.EINVAL

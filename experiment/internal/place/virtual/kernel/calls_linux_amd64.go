@@ -39,7 +39,8 @@ func simulatedCall(name string, h handler, parameters ...seeded.Parameter) sysca
 	return e
 }
 
-// harmlessCall needs the parameters only of a call on a descriptor, which a guest cannot make itself.
+// harmlessCall returns the entry of a call that is passed on to the real kernel. It needs parameters
+// only if the call is on a descriptor, since a guest cannot make such a call itself.
 func harmlessCall(name string, parameters ...seeded.Parameter) syscallEntry {
 	e := simulatedCall(name, call.PassOn, parameters...)
 	e.IsHarmless = parameters == nil
@@ -111,7 +112,7 @@ func (c call) refuseUnsupported(what string, errno syscall.Errno) error {
 	return errno
 }
 
-// withLockReleased calls a function that may wait.
+// withLockReleased releases the kernel's lock while it calls a function that may wait.
 func (k *Kernel) withLockReleased(f func()) {
 	k.mu.Unlock()
 	defer k.mu.Lock()
@@ -169,7 +170,7 @@ func (b buffers) joinedBytes() []byte {
 	return all
 }
 
-// copyFrom returns how many bytes have fitted.
+// copyFrom copies data into the buffers, and returns how many bytes have fitted.
 func (b buffers) copyFrom(data []byte) int {
 	n := copy(b.single, data)
 	for _, part := range b.vector {

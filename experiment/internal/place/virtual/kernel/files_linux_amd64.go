@@ -185,7 +185,7 @@ func (c call) setSize(f *openFile, size int64) error {
 	return f.mirror.Truncate(size)
 }
 
-// fallocate answers fallocate. It takes no space on the real disk.
+// fallocate answers the system call of that name. It takes no space on the real disk.
 func (c call) fallocate(f *openFile) (int, error) {
 	mode := c.intArg(1)
 	offset := int(c.Args[2])

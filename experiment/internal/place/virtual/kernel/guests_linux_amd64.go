@@ -194,7 +194,6 @@ func (g *guest) mayUse(fd int) bool {
 	return f != nil && f.opener == g.process
 }
 
-// killAndCloseFiles ends the real process, and closes its files.
 func (g *guest) killAndCloseFiles() {
 	g.Close()
 	g.process.children.kill()

@@ -47,7 +47,7 @@ func (c call) spareIfWritable(m mapping) {
 	}
 }
 
-// findMapping returns the one that has the call's address, or nil.
+// findMapping returns the mapping that contains the call's address, or nil.
 func (c call) findMapping() *mapping {
 	for i, m := range c.kernel.mappings {
 		if m.guest == c.process.guest && m.address <= c.Args[0] && c.Args[0] < m.address+m.size {

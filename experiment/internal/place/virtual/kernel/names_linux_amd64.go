@@ -62,7 +62,8 @@ type changeTarget struct {
 	mirrorPath
 }
 
-// resolveTarget keeps a process that has ended from its directory. A change of a file follows a symbolic link.
+// resolveTarget finds the file that a call is about to change. It keeps a process that has ended from
+// changing its directory. A change of a file follows a symbolic link.
 func (c call) resolveTarget(a pathArgument, use pathAccess) (changeTarget, error) {
 	l := c.resolvePathArg(a, use)
 	name := l.realPath(use == toChange)

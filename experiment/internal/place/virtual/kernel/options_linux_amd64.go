@@ -232,7 +232,7 @@ func (s *socket) takeErrno() int {
 	return 0
 }
 
-// tcpInfo has a rough state, and no statistics. gRPC asks for them on each connection.
+// tcpInfo returns the option TCP_INFO, with a rough state and no statistics. gRPC asks for it on each connection.
 func (s *socket) tcpInfo() []byte {
 	info := &unix.TCPInfo{State: unix.BPF_TCP_ESTABLISHED}
 	_, peer := s.Addresses()

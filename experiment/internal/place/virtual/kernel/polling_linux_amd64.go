@@ -60,7 +60,7 @@ func (c call) wakePollers() {
 	}
 }
 
-// awaitAny is like retry for a call that counts ready descriptors, and that has its timeout in an argument.
+// awaitAny is like retryWhileBlocked for a call that counts ready descriptors, and that has its timeout in an argument.
 func (c call) awaitAny(argument int, count func() (int, error)) (int, error) {
 	n, err := c.retryWhileBlocked(c.timeoutArg(argument), func() (int, error) {
 		n, err := count()

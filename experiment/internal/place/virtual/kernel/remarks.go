@@ -50,7 +50,7 @@ var textsOfOccurrences = [...]string{
 	seeded.Spun:            "a goroutine did not wait, and was slowed by over a second so that the clock could move",
 }
 
-// reportRemarkOnce is called with the lock held.
+// reportRemarkOnce reports the first remark of each kind. The caller must hold the lock.
 func (k *Kernel) reportRemarkOnce(r Remark) {
 	if !k.reported[r.Kind()] {
 		k.reported[r.Kind()] = true

@@ -90,7 +90,7 @@ func (c *fileContent) isThatOf(name string) bool {
 	}
 }
 
-// saveToRealFile gives a real file the content.
+// saveToRealFile writes the content to a file on the real disk.
 func (c *fileContent) saveToRealFile(name string, mode fs.FileMode) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {

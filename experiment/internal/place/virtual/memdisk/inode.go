@@ -58,8 +58,9 @@ func (n *inode) truncate(size int) {
 // unsyncedAmong returns how many of the first so many changes are not synced.
 func (n *inode) unsyncedAmong(changes int) int { return max(0, len(n.unsynced)-(n.changes-changes)) }
 
-// dropUnsyncedChanges drops the first so many changes, as Linux does after a failed sync. Reads still return them, and the next sync
-// succeeds without them. So they are lost with the power, unless the node has written them again.
+// dropUnsyncedChanges drops what is unsynced among the file's changes up to the given count, as Linux does after a
+// failed sync. Reads still return these changes, and the next sync succeeds without them. So they are
+// lost with the power, unless the node has written them again.
 func (n *inode) dropUnsyncedChanges(changes int) {
 	count := n.unsyncedAmong(changes)
 	for _, c := range n.unsynced[:count] {
@@ -68,7 +69,7 @@ func (n *inode) dropUnsyncedChanges(changes int) {
 	n.unsynced = slices.Delete(n.unsynced, 0, count)
 }
 
-// syncChanges makes the first so many of all changes durable.
+// syncChanges makes the file's first changes durable, up to the given number.
 func (n *inode) syncChanges(changes int) {
 	count := n.unsyncedAmong(changes)
 	for _, c := range n.unsynced[:count] {

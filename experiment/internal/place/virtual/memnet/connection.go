@@ -141,7 +141,7 @@ func (c *connection) blockedBy() messagelog.Cause {
 	return ""
 }
 
-// transmitUnsent sends what it can.
+// transmitUnsent sends the queued segments, as far as the link and the peer's receive buffer allow.
 func (c *connection) transmitUnsent() {
 	for len(c.unsent) > 0 && c.peer != nil && c.blockedBy() == "" {
 		receiver := c.peer.socket

@@ -132,7 +132,7 @@ func (n *Network) upTo(maxDelay time.Duration) time.Duration {
 const loopbackLatency = 20 * time.Microsecond
 
 // drawArrival draws when a message arrives that is sent on a link now. That is later than now, so that
-// nodes which answer each other at once cannot stop the clock. Host.wake makes a few exceptions.
+// nodes which answer each other at once cannot stop the clock. Host.wakeFromFreeze makes a few exceptions.
 func (n *Network) drawArrival(l *link) time.Duration {
 	if h := l.from; h == l.to && h.instantMessages > 0 && h.wokeAt == n.now() {
 		h.instantMessages--

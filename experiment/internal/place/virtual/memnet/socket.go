@@ -57,7 +57,6 @@ type Message struct {
 	trace *messageTrace
 }
 
-// messageQueue has messages in their order.
 type messageQueue []Message
 
 func (q *messageQueue) pop() Message {
