@@ -67,8 +67,8 @@ func init() {
 	SeededHooks.noteLocks = func(more int) { getg().seeded.locks += more }
 	SeededHooks.locks = func() []Lock { return seededLocks }
 	SeededHooks.monotonic = seededNanotime
-	SeededHooks.instant = func() instant { return instant{seededRun.bubble.now, seededClock.last} }
-	SeededHooks.setInstant = func(to instant) {
+	SeededHooks.instant = func() clockState { return clockState{seededRun.bubble.now, seededClock.last} }
+	SeededHooks.setInstant = func(to clockState) {
 		seededJumpTo(to.now)
 		seededClock.last = max(seededClock.last, to.lastReading)
 	}

@@ -127,7 +127,7 @@ func followClock() {
 	SeededHooks.historyBegan = box.historyBegan
 	if box.clock != nodeClock { // which may have changed during a pause
 		nodeClock = box.clock
-		SeededHooks.setInstant(instant{now: min(nodeClock.since, box.instant.now)})
+		SeededHooks.setInstant(clockState{now: min(nodeClock.since, box.instant.now)})
 		SeededHooks.setClock(SeededHooks.process(), nodeClock)
 	}
 	SeededHooks.setInstant(box.instant)

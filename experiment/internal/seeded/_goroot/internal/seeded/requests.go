@@ -19,7 +19,7 @@ var (
 	// freeSlots has them by class. postedSlots are free in the next turn.
 	freeSlots   [64][]*slot
 	postedSlots []*slot
-	usedMemory  = offset(unsafe.Sizeof(mailbox{}))
+	usedMemory  = sharedOffset(unsafe.Sizeof(mailbox{}))
 )
 
 func takeSlot(size uintptr) *slot {
