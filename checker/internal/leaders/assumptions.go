@@ -47,8 +47,8 @@ const (
 	byResigns = "record the event resigns with earliest"
 )
 
-// described has the assumptions in the order of their bits.
-var described = []struct{ name, text, event, remedy string }{
+// assumptionTexts has the assumptions in the order of their bits.
+var assumptionTexts = []struct{ name, text, event, remedy string }{
 	{lexicon.AllTakeovers, "no node took over without a trace", "leads", byLeads},
 	{lexicon.TimelyResignation, "resignations were recorded without delay", "resigns", byResigns},
 	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", byResigns + afterRestart},
@@ -60,7 +60,7 @@ var described = []struct{ name, text, event, remedy string }{
 }
 
 func assumptionsNamed(names []string) (set Assumptions) {
-	for bit, d := range described {
+	for bit, d := range assumptionTexts {
 		if slices.Contains(names, d.name) {
 			set |= 1 << bit
 		}
@@ -70,7 +70,7 @@ func assumptionsNamed(names []string) (set Assumptions) {
 
 // Explain lists the assumptions, with remedies that suit whoever recorded the history.
 func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
-	for bit, d := range described {
+	for bit, d := range assumptionTexts {
 		if set&(1<<bit) == 0 {
 			continue
 		}

@@ -65,7 +65,7 @@ func undecided(why, remedy string) Answer {
 	return Answer{Result: "undecided", Why: why + "; to decide it, " + remedy}
 }
 
-func (f *Findings) lacks(missing Missing, why string) Answer {
+func (f *Findings) undecidedForLackOf(missing Missing, why string) Answer {
 	return undecided(why, Remedy(missing, f.Recorder))
 }
 
@@ -76,27 +76,27 @@ const (
 	reportBug    = "see the warnings"
 )
 
-func (f *Findings) lacksLeaders(why string) Answer {
+func (f *Findings) undecidedForLackOfLeaders(why string) Answer {
 	switch f.Recorder {
 	case UsersRecorder:
 		return undecided(why, recordLeaders+"; also "+recordResignations)
 	case BuiltInSystem:
 		return undecided(why, "run it where the nodes can be asked for their roles")
 	}
-	return f.lacks(MissingLeader, why)
+	return f.undecidedForLackOf(MissingLeader, why)
 }
 
 // NoStaleLeader checks that no deposed leader served a stale read.
 func (f *Findings) NoStaleLeader() Answer {
 	switch {
 	case len(f.Deposed) > 0:
-		return surest(f.Deposed)
+		return withFewestAssumptions(f.Deposed)
 	case len(f.Open) > 0:
 		return openAnswer(f.Open[0], "")
 	case f.NothingStale:
 		return holds("no read was stale", fact)
 	case !f.NamesLeaders:
-		return f.lacksLeaders(noLeaders + ", so stale reads may be a deposed leader's")
+		return f.undecidedForLackOfLeaders(noLeaders + ", so stale reads may be a deposed leader's")
 	case f.IsDamaged:
 		return undecided("not every stale read could be related to the leaders", reportBug)
 	case f.Unmeasured != nil:
@@ -104,15 +104,15 @@ func (f *Findings) NoStaleLeader() Answer {
 	case len(f.Failovers) == 0 && f.HasTimes && f.MissingLeader == "":
 		return holds(neverChanged, f.Cleared)
 	case f.UnknownNodes:
-		return f.lacks(missingNames, unknownNodes)
+		return f.undecidedForLackOf(missingNames, unknownNodes)
 	case f.Incomplete != "":
 		return undecided(f.Incomplete, "check the history again, or a shorter one")
 	}
 	return holds("no deposed leader served a stale read", f.Cleared)
 }
 
-// surest returns the first of the answers that assume least.
-func surest(answers []Answer) Answer {
+// withFewestAssumptions returns the first of the answers that assume least.
+func withFewestAssumptions(answers []Answer) Answer {
 	best := answers[0]
 	for _, answer := range answers {
 		if Fewer(answer.Assumes, best.Assumes) {
@@ -145,13 +145,13 @@ func (f *Findings) Tested() Answer {
 	case f.Untested == "":
 		return holds("reads reached an old leader after its successor's first write", fact)
 	case !f.HasTimes:
-		return f.lacks(missingTimes, "failovers were not measured, which needs a time for every operation")
+		return f.undecidedForLackOf(missingTimes, "failovers were not measured, which needs a time for every operation")
 	case f.UnknownNodes && len(f.Failovers) > 0:
-		return f.lacks(missingNames, unknownNodes)
+		return f.undecidedForLackOf(missingNames, unknownNodes)
 	case len(f.Open) > 0:
 		return undecided(f.Untested, f.Open[0].Remedy)
 	case f.MissingLeader != "":
-		return f.lacks(MissingLeader, f.Untested)
+		return f.undecidedForLackOf(MissingLeader, f.Untested)
 	}
 	return Violated(f.Untested, fact)
 }
@@ -164,21 +164,21 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	open := f.openBeyond(limitMS)
 	switch {
 	case !f.HasTimes:
-		return f.lacks(missingTimes, "overlaps were not measured, which needs a time for every operation")
+		return f.undecidedForLackOf(missingTimes, "overlaps were not measured, which needs a time for every operation")
 	case !f.NamesLeaders:
-		return f.lacksLeaders(noLeaders)
+		return f.undecidedForLackOfLeaders(noLeaders)
 	case worst != nil && *worst.OverlapMS > limitMS:
 		return Violated(overlapText(worst), f.neededToExceed(limitMS))
 	case f.UnknownNodes && len(f.Failovers) > 0:
-		return f.lacks(missingNames, unknownNodes)
+		return f.undecidedForLackOf(missingNames, unknownNodes)
 	case open != nil:
 		return openAnswer(open, fmt.Sprintf(", with an overlap of up to %.0f ms", math.Ceil(*open.OverlapMS)))
 	case f.MissingLeader != "" && worst == nil:
-		return f.lacks(MissingLeader, f.MissingLeader)
+		return f.undecidedForLackOf(MissingLeader, f.MissingLeader)
 	case f.IsDamaged:
 		return undecided("not every read could be related to the leaders", reportBug)
 	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, func(c Failover) bool { return c.LastAnswerMS != nil }):
-		return f.lacks(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
+		return f.undecidedForLackOf(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
 	}
 	for i := range f.Failovers {
 		if c := &f.Failovers[i]; c.CutBy != "" || c.UntilHealed { // earlier releases recorded only UntilHealed
@@ -249,7 +249,7 @@ func (f *Findings) neededToExceed(limitMS float64) Assumptions {
 	if len(proofs) == 0 { // the verdict is from an earlier release
 		return fact
 	}
-	return surest(proofs).Assumes
+	return withFewestAssumptions(proofs).Assumes
 }
 
 // neededToKeep returns all assumptions without which some overlap might exceed a limit.

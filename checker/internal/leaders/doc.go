@@ -146,12 +146,12 @@
 // election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper
 // bound. Only tokens and work are compared pair by pair. These thresholds decide answers:
 //
-//	blurMS               1 s     an overlap that was not seen may be this long in a pass
-//	wakeTime             100 ms  a woken leader may take this long to resign
+//	maxUnseenOverlapMS               1 s     an overlap that was not seen may be this long in a pass
+//	maxWakeDelay             100 ms  a woken leader may take this long to resign
 //	recorded.Reaction    100 ms  work may come this long before its election, and a fault this long before
 //	                             its effect
 //	quietTime                    work has stopped after twice the longest time between two jobs
 //	LongestElection      1 s     a fault that ended this long before a takeover may still have caused it,
 //	                             and a history whose first election comes this soon has no earlier leader
-//	mostRivals           8       with more leaders beside one, tokens excuse nothing
+//	maxRivals           8       with more leaders beside one, tokens excuse nothing
 package leaders

@@ -7,9 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// blurMS is the longest overlap that may hide between two looks at the instances, in a history that passes. Without
+// maxUnseenOverlapMS is the longest overlap that may hide between two looks at the instances, in a history that passes. Without
 // some such limit, no clean handover could pass: its two events are noticed in the same look.
-const blurMS = 1000
+const maxUnseenOverlapMS = 1000
 
 // ElectionFindings is what the conditions read of an election.
 type ElectionFindings struct {
@@ -20,12 +20,12 @@ type ElectionFindings struct {
 }
 
 // longest returns the takeover with the longest overlap that counts, among those that fit. It may return nil.
-func (f ElectionFindings) longest(fits func(Takeover) bool) (longest *Takeover) {
+func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeover) {
 	for _, t := range f.Takeovers {
 		if f.ByWork {
 			t = t.ByWork()
 		}
-		if fits(t) && (longest == nil || longerFirst(t, *longest) < 0) {
+		if matches(t) && (longest == nil || longerFirst(t, *longest) < 0) {
 			longest = new(t)
 		}
 	}
@@ -35,17 +35,17 @@ func (f ElectionFindings) longest(fits func(Takeover) bool) (longest *Takeover) 
 // summary describes an overlap that longest has returned.
 func (f ElectionFindings) summary(t *Takeover) string {
 	if f.ByWork {
-		return t.both() + " did double work " + t.lengthText()
+		return t.bothNames() + " did double work " + t.lengthText()
 	}
 	return t.Summary()
 }
 
 func (f ElectionFindings) violatedBy(t *Takeover) Answer {
-	return Violated(f.summary(t), ofOverlap(f.Assumes))
+	return Violated(f.summary(t), assumptionsOfOverlap(f.Assumes))
 }
 
-// ofOverlap returns the assumptions that an overlap needs. A missing election could only add to it.
-func ofOverlap(all Assumptions) Assumptions { return all &^ allTakeovers }
+// assumptionsOfOverlap returns the assumptions that an overlap needs. A missing election could only add to it.
+func assumptionsOfOverlap(all Assumptions) Assumptions { return all &^ allTakeovers }
 
 func (f ElectionFindings) byRole() ElectionFindings {
 	f.ByWork = false
@@ -60,7 +60,7 @@ func (f ElectionFindings) OneLeader() Answer {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
 		return undecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
-	return f.unlessOpen(blurMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
+	return f.holdsUnlessOpen(maxUnseenOverlapMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
 }
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
@@ -68,7 +68,7 @@ func (f ElectionFindings) NoOverlap() Answer {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.unlessOpen(blurMS, func(Takeover) bool { return false }, "")
+	return f.holdsUnlessOpen(maxUnseenOverlapMS, func(Takeover) bool { return false }, "")
 }
 
 // OverlapWithin checks that no overlap was longer than a limit, whatever the tokens.
@@ -77,7 +77,7 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
 	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.unlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
+	return f.holdsUnlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }
 
 // isOpenEnded reports whether the overlap may have outlasted the history. Earlier releases did not record CutBy.
@@ -85,9 +85,9 @@ func (t Takeover) isOpenEnded() bool { return t.CutShort && (t.CutBy == CutByEnd
 
 func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostOverlapMS > limitMS }
 
-// unlessOpen answers a condition that nothing is known to violate. It holds if each takeover is excused, or leaves no
+// holdsUnlessOpen answers a condition that nothing is known to violate. It holds if each takeover is excused, or leaves no
 // room for an overlap above a limit. excuse follows an overlap in the answer.
-func (f ElectionFindings) unlessOpen(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
+func (f ElectionFindings) holdsUnlessOpen(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
 	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
 		return undecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
@@ -100,7 +100,7 @@ func (f ElectionFindings) unlessOpen(limitMS float64, isExcused func(Takeover) b
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
 		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", t.nextJobRemedy())
 	default:
-		return f.open(t)
+		return f.answerOpen(t)
 	}
 }
 
@@ -127,8 +127,8 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	switch {
 	case t != nil && t.Overlapped:
 		return holds(f.summary(t)+excuse, f.Assumes)
-	case t != nil && t.mayExceed(blurMS):
-		return holds(t.possibility()+excuse, f.Assumes)
+	case t != nil && t.mayExceed(maxUnseenOverlapMS):
+		return holds(t.possibleOverlapText()+excuse, f.Assumes)
 	case ofRoles != nil && ofRoles.IsKeptRole():
 		return holds(ofRoles.Summary(), f.Assumes)
 	case ofRoles != nil:
@@ -141,16 +141,16 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	return holds("no two instances acted as leader at once"+changes, f.Assumes)
 }
 
-func (f ElectionFindings) open(t *Takeover) Answer {
+func (f ElectionFindings) answerOpen(t *Takeover) Answer {
 	switch {
 	case f.Recorder == UsersRecorder && t.isOpenEnded():
-		return undecided(t.possibility(), recordResignations+", and go on recording after the last takeover")
+		return undecided(t.possibleOverlapText(), recordResignations+", and go on recording after the last takeover")
 	case f.Recorder == UsersRecorder:
-		return undecided(t.possibility(), "record each election and resignation, and the event claims while a node leads")
+		return undecided(t.possibleOverlapText(), "record each election and resignation, and the event claims while a node leads")
 	case t.CutShort:
-		return undecided(t.possibility(), tellRoleAtOnce)
+		return undecided(t.possibleOverlapText(), tellRoleAtOnce)
 	}
-	return undecided(t.possibility(), tellRoleAtOnce+", or allow that with --max-overlap")
+	return undecided(t.possibleOverlapText(), tellRoleAtOnce+", or allow that with --max-overlap")
 }
 
 const (

@@ -7,9 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
-// listedFaults limits the lists of faults in force. Faults whose ends are not recorded would otherwise pile up, and
+// maxListedFaults limits the lists of faults in force. Faults whose ends are not recorded would otherwise pile up, and
 // each takeover would list them all.
-const listedFaults = 16
+const maxListedFaults = 16
 
 // faultIndex finds the faults that were in force at some time.
 type faultIndex struct {
@@ -41,11 +41,11 @@ func newFaultIndex(faults []*recorded.Fault) faultIndex {
 // If there are many, it returns the last kills, the last of the others, and the first to be healed. These show all
 // that the conditions ask: whether any was a kill, whether any was not, and whether any was healed by some time.
 func (x faultIndex) inForceDuring(s span) []*recorded.Fault {
-	found := x.others.appendInForce(nil, s, listedFaults)
+	found := x.others.appendInForce(nil, s, maxListedFaults)
 	if healed := x.heals.appendInForce(nil, s, 1); len(healed) > 0 && !slices.Contains(found, healed[0]) {
 		found = append(found, healed[0])
 	}
-	found = x.kills.appendInForce(found, s, len(found)+listedFaults)
+	found = x.kills.appendInForce(found, s, len(found)+maxListedFaults)
 	slices.Reverse(found) // so that the faults of one event keep their order
 	slices.SortStableFunc(found, func(a, b *recorded.Fault) int { return cmp.Compare(a.Start, b.Start) })
 	return found

@@ -37,20 +37,20 @@ func newElectionFaults(faults faultList, instances []string) electionFaults {
 
 // findCauses sets the faults of a meeting to those that were in force when the old leader lost the lead. If none hit that
 // leader, they are the cut under which the next one took the lead, or else the faults that hit no instance.
-func (all electionFaults) findCauses(m *meeting) {
-	lost := min(m.old.endedBy, m.next.began.Latest)
-	losing := span{max(m.old.began.Latest, min(lost, m.next.began.Earliest)-LongestElection), lost}
-	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < m.old.noticedAt }
-	m.faults = slices.DeleteFunc(m.old.faultIndex.inForceDuring(losing), killedEarlierProcess)
-	if len(m.faults) > 0 {
+func (all electionFaults) findCauses(pair *leaderPair) {
+	lost := min(pair.old.endedBy, pair.next.began.Latest)
+	losing := span{max(pair.old.began.Latest, min(lost, pair.next.began.Earliest)-LongestElection), lost}
+	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < pair.old.noticedAt }
+	pair.faults = slices.DeleteFunc(pair.old.faultIndex.inForceDuring(losing), killedEarlierProcess)
+	if len(pair.faults) > 0 {
 		return
 	}
-	if cut := m.next.cutAtElection(); cut != nil && m.sure != nil {
-		m.faults = []*recorded.Fault{cut}
-		m.nextWasCutOff = true
+	if cut := pair.next.cutAtElection(); cut != nil && pair.sure != nil {
+		pair.faults = []*recorded.Fault{cut}
+		pair.nextWasCutOff = true
 		return
 	}
-	m.faults = all.elsewhere.inForceDuring(losing)
+	pair.faults = all.elsewhere.inForceDuring(losing)
 }
 
 func cutsOff(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
@@ -65,32 +65,32 @@ func (t *instanceTenure) cutAtElection() *recorded.Fault {
 	return nil
 }
 
-// sustaining returns the faults that may have kept either leader from noticing the other during an overlap. That includes
+// findSustaining returns the faults that may have kept either leader from noticing the other during an overlap. That includes
 // the faults of the store, unless the old leader was itself cut off from the store.
-func (all electionFaults) sustaining(m *meeting, overlap span) []*recorded.Fault {
+func (all electionFaults) findSustaining(pair *leaderPair, overlap span) []*recorded.Fault {
 	ofStore := all.elsewhere.inForceDuring(overlap)
-	if slices.ContainsFunc(m.faults, cutsOff) {
+	if slices.ContainsFunc(pair.faults, cutsOff) {
 		ofStore = slices.DeleteFunc(ofStore, func(f *recorded.Fault) bool { return len(f.Targets) > 0 })
 	}
-	sinceTakeover := span{min(overlap.from, m.next.began.Earliest), overlap.to}
-	return slices.Concat(m.faults, m.old.faultIndex.inForceDuring(overlap), m.next.faultIndex.inForceDuring(sinceTakeover), ofStore)
+	sinceTakeover := span{min(overlap.from, pair.next.began.Earliest), overlap.to}
+	return slices.Concat(pair.faults, pair.old.faultIndex.inForceDuring(overlap), pair.next.faultIndex.inForceDuring(sinceTakeover), ofStore)
 }
 
 // replacesLivingLeader reports whether the old leader had the chance to go on beside the new one.
-func (m *meeting) replacesLivingLeader() bool {
-	old := m.old
-	pause, wasPaused := old.surelyPaused.around(span{m.next.began.Latest, m.next.began.Latest})
+func (pair *leaderPair) replacesLivingLeader() bool {
+	old := pair.old
+	pause, wasPaused := old.surelyPaused.around(span{pair.next.began.Latest, pair.next.began.Latest})
 	switch {
-	case m.sure != nil:
+	case pair.sure != nil:
 		return true
 	case old.wasKilled, wasPaused && pause.to == histories.OpenTime:
 		return false
-	case len(m.faults) == 0:
+	case len(pair.faults) == 0:
 		return !old.hasExited
 	}
 	// To exit is a fair answer to a partition or a pause. But a store that is killed closes its connections, and elects
 	// nobody while it is dead.
-	return slices.ContainsFunc(m.faults, func(f *recorded.Fault) bool { return !f.Kills() })
+	return slices.ContainsFunc(pair.faults, func(f *recorded.Fault) bool { return !f.Kills() })
 }
 
 // faultWhileWaiting returns the last fault before a tenure, if that cut off or paused the instance while it had no role.

@@ -11,8 +11,8 @@ import (
 
 // instance is a node of an election, with all that the history says about it.
 type instance struct {
-	name  string
-	signs []sign
+	name   string
+	events []instanceEvent
 	// faults are those that hit it, in the order in which they began.
 	faults     []*recorded.Fault
 	faultIndex faultIndex
@@ -21,19 +21,19 @@ type instance struct {
 	maybePaused, surelyPaused spans
 }
 
-// signKind is what an instance did.
-type signKind int
+// instanceEventKind is what an instance did.
+type instanceEventKind int
 
 const (
-	isElected signKind = iota
-	claimsRole
-	resignsRole
-	doesWork
+	electionEvent instanceEventKind = iota
+	claimEvent
+	resignationEvent
+	workEvent
 )
 
 // A sign is an event about the role of an instance, or about its work.
-type sign struct {
-	kind signKind
+type instanceEvent struct {
+	kind instanceEventKind
 	// at includes the error of the clocks, and noticed is the time of the event without it.
 	at      histories.Moment
 	noticed int64
@@ -45,27 +45,27 @@ type sign struct {
 	token     histories.Version
 }
 
-func (s sign) window() span { return span{s.at.Earliest, s.at.Latest} }
+func (s instanceEvent) window() span { return span{s.at.Earliest, s.at.Latest} }
 
 // collectInstances returns those that have any sign, by name.
 func collectInstances(h *histories.History, faults faultList, hasResignations bool) map[string]*instance {
 	all := map[string]*instance{}
-	add := func(name string, s sign) {
+	add := func(name string, s instanceEvent) {
 		if all[name] == nil {
 			all[name] = &instance{name: name}
 		}
 		s.noticed = s.at.Latest
 		s.at.Latest += int64(h.ClockError)
-		all[name].signs = append(all[name].signs, s)
+		all[name].events = append(all[name].events, s)
 	}
-	kinds := map[histories.RoleReportKind]signKind{histories.ElectionReport: isElected, histories.ClaimReport: claimsRole, histories.ResignationReport: resignsRole}
+	kinds := map[histories.RoleReportKind]instanceEventKind{histories.ElectionReport: electionEvent, histories.ClaimReport: claimEvent, histories.ResignationReport: resignationEvent}
 	for _, r := range h.RoleReports() {
 		// A recorder that notes resignations would have noted one, so only an epoch makes its second "leads" new.
 		isNewTerm := r.Kind == histories.ElectionReport && (!hasResignations || r.Epoch != histories.Version{})
-		add(r.Node, sign{kind: kinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited})
+		add(r.Node, instanceEvent{kind: kinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited})
 	}
 	for _, w := range h.Work() {
-		add(w.Node, sign{kind: doesWork, at: w.At, token: w.Token})
+		add(w.Node, instanceEvent{kind: workEvent, at: w.At, token: w.Token})
 	}
 	for i := range faults {
 		for _, name := range faults[i].Targets {
@@ -80,7 +80,7 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 		times[int32(h.Faults[i].Index)] = h.Faults[i].Time
 	}
 	for _, in := range all {
-		slices.SortFunc(in.signs, func(a, b sign) int {
+		slices.SortFunc(in.events, func(a, b instanceEvent) int {
 			return cmp.Or(cmp.Compare(times[a.at.Position], times[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
 		})
 		in.faultIndex = newFaultIndex(in.faults)
@@ -119,18 +119,18 @@ func (in *instance) findDeathsAndPauses(clockError int64) {
 
 // signOfLifeIn returns the first sign that an instance gave while the history says that it was paused. The end of the
 // pause is then missing, or the pause missed a process.
-func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ sign, found bool) {
-	for _, s := range in.signs[sort.Search(len(in.signs), func(i int) bool { return in.signs[i].at.Latest > inForce }):] {
+func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instanceEvent, found bool) {
+	for _, s := range in.events[sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce }):] {
 		if s.at.Latest >= healingFrom(pause)-recorded.Reaction {
 			break
 		}
 		// A recorder may write the role of an instance that does not answer, but it does not invent work.
-		isOwn := s.kind == doesWork || pause.To == histories.OpenTime
+		isOwn := s.kind == workEvent || pause.To == histories.OpenTime
 		if isOwn && s.at.Earliest > inForce+recorded.Reaction {
 			return s, true
 		}
 	}
-	return sign{}, false
+	return instanceEvent{}, false
 }
 
 // firstStopIn returns when a fault first began to kill or pause the instance in some time, or histories.OpenTime.

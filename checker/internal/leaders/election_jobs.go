@@ -44,10 +44,10 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 	}
 	for _, t := range tenures {
 		own := shared
-		for i, rest := range t.restsBeforeJobs() {
-			length := t.awakeTimeIn(rest)
+		for i, wait := range t.waitsBeforeJobs() {
+			length := t.awakeTimeIn(wait)
 			switch {
-			case rest.to <= ownFrom[t.rank]: // shared has it already
+			case wait.to <= ownFrom[t.rank]: // shared has it already
 			case i == 0:
 				own.AddFirstWait(length)
 			default:
@@ -62,15 +62,15 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 	}
 }
 
-// restsBeforeJobs returns, for each piece of work, the time since the piece before it or else since the election.
-func (t *instanceTenure) restsBeforeJobs() []span {
-	rests := make([]span, len(t.work))
+// waitsBeforeJobs returns, for each piece of work, the time since the piece before it or else since the election.
+func (t *instanceTenure) waitsBeforeJobs() []span {
+	waits := make([]span, len(t.work))
 	since := t.noticedAt
 	for i, job := range t.work {
-		rests[i] = span{since, job.noticed}
+		waits[i] = span{since, job.noticed}
 		since = job.noticed
 	}
-	return rests
+	return waits
 }
 
 func (t *instanceTenure) awakeTimeIn(s span) time.Duration {
@@ -88,14 +88,14 @@ func (t *instanceTenure) lastJobAt() int64 {
 // addGaps tells an estimator how long the tenure waited before each job. undisturbed is when it was the rightful leader,
 // and no fault hindered it.
 func (t *instanceTenure) addGaps(e *jobinterval.Estimator, undisturbed spans) {
-	for i, rest := range t.restsBeforeJobs() {
-		switch idle := undisturbed.longestWithin(rest); {
+	for i, wait := range t.waitsBeforeJobs() {
+		switch idle := undisturbed.longestWithin(wait); {
 		case i == 0:
 			e.AddFirstWait(time.Duration(idle))
-		case idle == rest.to-rest.from:
+		case idle == wait.to-wait.from:
 			e.AddGap(time.Duration(idle))
 		default:
-			e.AddDelayedGap(t.awakeTimeIn(rest))
+			e.AddDelayedGap(t.awakeTimeIn(wait))
 			addIdle(e, idle)
 		}
 	}

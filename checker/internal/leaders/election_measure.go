@@ -42,34 +42,34 @@ type MeasuredElection struct {
 // MeasureElection measures an election, whose events must have times.
 func MeasureElection(h *histories.History) *MeasuredElection {
 	m := &MeasuredElection{Election: Election{Instances: h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
-	record := span{histories.OpenTime, 0}
+	historySpan := span{histories.OpenTime, 0}
 	for i := range h.Faults {
-		record.from = min(record.from, h.Faults[i].Time)
-		record.to = max(record.to, h.Faults[i].Time)
+		historySpan.from = min(historySpan.from, h.Faults[i].Time)
+		historySpan.to = max(historySpan.to, h.Faults[i].Time)
 	}
-	m.Length = record.to - record.from
+	m.Length = historySpan.to - historySpan.from
 	allFaults := faultsOf(h, h.RoleReports())
 	faults := newElectionFaults(allFaults, m.Instances)
-	tenures := findInstanceTenures(h, record, allFaults, faults.ofStore)
+	tenures := findInstanceTenures(h, historySpan, allFaults, faults.ofStore)
 	for _, t := range tenures {
 		m.addTenure(t)
 	}
 	m.Assumes &^= assumptionsNamed(h.Guarantees())
-	m.OverlapsAssume = ofOverlap(m.Assumes)
-	m.addTakeovers(tenures, faults, record.to+int64(h.ClockError))
-	m.addVacancies(tenures, faults, record.to)
+	m.OverlapsAssume = assumptionsOfOverlap(m.Assumes)
+	m.addTakeovers(tenures, faults, historySpan.to+int64(h.ClockError))
+	m.addVacancies(tenures, faults, historySpan.to)
 	return m
 }
 
 // findInstanceTenures returns those of all instances, in the order in which they were seen to begin.
-func findInstanceTenures(h *histories.History, record span, faults faultList, storeFaults []*recorded.Fault) (all []*instanceTenure) {
+func findInstanceTenures(h *histories.History, historySpan span, faults faultList, storeFaults []*recorded.Fault) (all []*instanceTenure) {
 	recordsResignations := hasResignations(h.Terms())
 	instances := collectInstances(h, faults, recordsResignations)
-	isLedFromStart := hasElectionBy(instances, record.from+LongestElection)
+	isLedFromStart := hasElectionBy(instances, historySpan.from+LongestElection)
 	var assumes Assumptions
 	for _, in := range instances {
-		finder := tenureFinder{instance: in, record: record, hasResignations: recordsResignations, isLedFromStart: isLedFromStart}
-		all = append(all, finder.find()...)
+		finder := instanceTenureFinder{instance: in, historySpan: historySpan, hasResignations: recordsResignations, isLedFromStart: isLedFromStart}
+		all = append(all, finder.findAll()...)
 		assumes |= finder.assumes
 	}
 	slices.SortFunc(all, func(a, b *instanceTenure) int { return noticedFirst(a.began, b.began) })
@@ -77,7 +77,7 @@ func findInstanceTenures(h *histories.History, record span, faults faultList, st
 		t.rank = i
 		t.assumes |= assumes
 	}
-	measureQuietTimes(all, storeFaults, record.to)
+	measureQuietTimes(all, storeFaults, historySpan.to)
 	findDisturbances(all)
 	return all
 }
@@ -85,7 +85,7 @@ func findInstanceTenures(h *histories.History, record span, faults faultList, st
 // hasElectionBy reports whether some instance was seen to lead by a time.
 func hasElectionBy(instances map[string]*instance, at int64) bool {
 	for _, in := range instances {
-		if slices.ContainsFunc(in.signs, func(s sign) bool { return s.kind == isElected && s.noticed <= at }) {
+		if slices.ContainsFunc(in.events, func(s instanceEvent) bool { return s.kind == electionEvent && s.noticed <= at }) {
 			return true
 		}
 	}
@@ -105,26 +105,26 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 
 // addTakeovers adds one for each meeting, and the overlaps among them.
 func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
-	hasTokens := noteLaterTokens(tenures)
-	worst := worstOverlaps{places: map[int64]int{}}
+	hasTokens := setLowestLaterTokens(tenures)
+	worst := worstOverlaps{indexByEnd: map[int64]int{}}
 	electedAfter := map[*instanceTenure][]*recorded.Fault{}
-	for _, met := range meetingsOf(tenures, end) {
-		faults.findCauses(met)
-		met.earlierFaults = electedAfter[met.old]
-		if met.isChange {
-			electedAfter[met.next] = met.faults
+	for _, pair := range findLeaderPairs(tenures, end) {
+		faults.findCauses(pair)
+		pair.earlierFaults = electedAfter[pair.old]
+		if pair.isChange {
+			electedAfter[pair.next] = pair.faults
 		}
-		met.cutoff = met.findCutoff(faults, end)
-		t := met.takeover(end, hasTokens)
-		if met.isChange {
+		pair.cutoff = pair.findCutoff(faults, end)
+		t := pair.measureTakeover(end, hasTokens)
+		if pair.isChange {
 			m.Changes++
 		}
-		if met.isChange && met.replacesLivingLeader() {
+		if pair.isChange && pair.replacesLivingLeader() {
 			*m.Tests++
 		}
 		if t.Overlapped {
-			t.Crowd = met.crowd()
-			worst.add(met, t)
+			t.Crowd = pair.findCrowd()
+			worst.add(pair, t)
 		}
 		m.Takeovers = append(m.Takeovers, t)
 	}
@@ -134,25 +134,25 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 
 // worstOverlaps keeps one overlap for all the takeovers whose overlaps end together.
 type worstOverlaps struct {
-	overlaps []Overlap
-	places   map[int64]int
+	overlaps   []Overlap
+	indexByEnd map[int64]int
 }
 
-func (w *worstOverlaps) add(m *meeting, t Takeover) {
-	during := m.sureSpan()
-	place, isListed := w.places[during.to]
-	if isListed && worseFirst(t, w.overlaps[place].Takeover) >= 0 {
+func (w *worstOverlaps) add(pair *leaderPair, t Takeover) {
+	during := pair.sureSpan()
+	index, isListed := w.indexByEnd[during.to]
+	if isListed && worseFirst(t, w.overlaps[index].Takeover) >= 0 {
 		return
 	}
-	began := m.next.began.Position
-	o := Overlap{Takeover: t, From: during.from, To: during.to, FirstEvent: began, LastEvent: max(m.old.lastPosition, began), Faults: m.faults}
-	o.OldElectedAt = m.old.began.Latest
-	o.Text = m.tell(&o)
+	began := pair.next.began.Position
+	o := Overlap{Takeover: t, From: during.from, To: during.to, FirstEvent: began, LastEvent: max(pair.old.lastPosition, began), Faults: pair.faults}
+	o.OldElectedAt = pair.old.began.Latest
+	o.Text = pair.describeOverlap(&o)
 	if isListed {
-		w.overlaps[place] = o
+		w.overlaps[index] = o
 		return
 	}
-	w.places[during.to] = len(w.overlaps)
+	w.indexByEnd[during.to] = len(w.overlaps)
 	w.overlaps = append(w.overlaps, o)
 }
 

@@ -10,14 +10,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// meeting is a pair of tenures that a verdict lists, with the contests in which they met.
-type meeting struct {
+// leaderPair is a pair of tenures that a verdict lists, with the contests in which they met.
+type leaderPair struct {
 	tenurePair
 	// isChange is set if no leader was elected between the two.
 	isChange bool
 	// In the sure contests both surely acted as leader, and in the possible ones both may have. election_sweep.go
 	// defines a contest.
-	sure, possible []*contest
+	sure, possible []*overlapPeriod
 	// faults may have ended the older tenure, and earlierFaults the one before it.
 	faults, earlierFaults []*recorded.Fault
 	// nextWasCutOff is as NewWasCutOff in Takeover.
@@ -25,31 +25,31 @@ type meeting struct {
 	cutoff        cutoff
 }
 
-// meetingsOf sweeps twice: over the times in which instances surely acted as leader, and over those in which they may
+// findLeaderPairs sweeps twice: over the times in which instances surely acted as leader, and over those in which they may
 // have. It returns the meetings in the order of their takeovers.
-func meetingsOf(tenures []*instanceTenure, end int64) []*meeting {
-	all := map[tenurePair]*meeting{}
-	meet := func(p tenurePair) *meeting {
+func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
+	all := map[tenurePair]*leaderPair{}
+	ensurePair := func(p tenurePair) *leaderPair {
 		if all[p] == nil {
-			all[p] = &meeting{tenurePair: p}
+			all[p] = &leaderPair{tenurePair: p}
 		}
 		return all[p]
 	}
-	sure, moments := newActivity(tenures, (*instanceTenure).surelyActed).sweep(newActivity(tenures, (*instanceTenure).loneActs))
+	sure, briefOverlaps := newActivityIndex(tenures, (*instanceTenure).surelyActed).findOverlaps(newActivityIndex(tenures, (*instanceTenure).loneActs))
 	for _, c := range sure {
 		for _, p := range c.pairs {
-			meet(p).sure = appendOnce(meet(p).sure, c)
+			ensurePair(p).sure = appendOnce(ensurePair(p).sure, c)
 		}
 	}
-	for _, c := range moments {
-		if m := meet(c.pairs[0]); m.sure == nil {
-			m.sure = []*contest{c}
+	for _, c := range briefOverlaps {
+		if m := ensurePair(c.pairs[0]); m.sure == nil {
+			m.sure = []*overlapPeriod{c}
 		}
 	}
-	possible, _ := newActivity(tenures, func(t *instanceTenure) spans { return t.mayHaveActed(end) }).sweep(nil)
+	possible, _ := newActivityIndex(tenures, func(t *instanceTenure) spans { return t.mayHaveActed(end) }).findOverlaps(nil)
 	for _, c := range possible {
 		for _, p := range c.pairs {
-			meet(p).possible = appendOnce(meet(p).possible, c)
+			ensurePair(p).possible = appendOnce(ensurePair(p).possible, c)
 		}
 	}
 	var previous *instanceTenure
@@ -58,14 +58,14 @@ func meetingsOf(tenures []*instanceTenure, end int64) []*meeting {
 			continue
 		}
 		if previous != nil && previous.instance != t.instance {
-			meet(tenurePair{previous, t}).isChange = true
+			ensurePair(tenurePair{previous, t}).isChange = true
 		}
 		previous = t
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b *meeting) int { return cmp.Or(a.next.rank-b.next.rank, a.old.rank-b.old.rank) })
+	return slices.SortedFunc(maps.Values(all), func(a, b *leaderPair) int { return cmp.Or(a.next.rank-b.next.rank, a.old.rank-b.old.rank) })
 }
 
-func appendOnce(all []*contest, c *contest) []*contest {
+func appendOnce(all []*overlapPeriod, c *overlapPeriod) []*overlapPeriod {
 	if len(all) > 0 && all[len(all)-1] == c {
 		return all
 	}
@@ -73,48 +73,50 @@ func appendOnce(all []*contest, c *contest) []*contest {
 }
 
 // sureSpan is for a meeting with contests that are sure. It returns the time from the first to the last.
-func (m *meeting) sureSpan() span { return span{m.sure[0].from, m.sure[len(m.sure)-1].to} }
+func (pair *leaderPair) sureSpan() span {
+	return span{pair.sure[0].from, pair.sure[len(pair.sure)-1].to}
+}
 
-// takeover measures a meeting in a history that ends at some time.
-func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
-	old, next := m.old, m.next
+// measureTakeover measures a meeting in a history that ends at some time.
+func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
+	old, next := pair.old, pair.next
 	t := Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)}
-	if len(m.faults) == 1 {
-		t.Fault = m.faults[0].Name
-		t.FailoverMS = new(words.MS(next.began.Latest - m.faults[0].From))
+	if len(pair.faults) == 1 {
+		t.Fault = pair.faults[0].Name
+		t.FailoverMS = new(words.MS(next.began.Latest - pair.faults[0].From))
 	}
-	if m.sure == nil && m.possible == nil {
+	if pair.sure == nil && pair.possible == nil {
 		if margin := next.began.Earliest - old.idleFrom(); margin >= 0 {
 			t.MarginMS = new(words.MS(margin))
 		}
 		return t
 	}
-	t.Overlapped = m.sure != nil
-	t.OverlapMS = lengthUntil(m.sure, end)
-	t.MostOverlapMS = max(t.OverlapMS, lengthUntil(m.possible, end))
+	t.Overlapped = pair.sure != nil
+	t.OverlapMS = lengthUntil(pair.sure, end)
+	t.MostOverlapMS = max(t.OverlapMS, lengthUntil(pair.possible, end))
 	if t.Overlapped {
-		t.Work = m.countOldWorkBesideNext()
-		t.NewWasCutOff = m.nextWasCutOff
-		_, t.AfterPause = m.pauseAtTakeover()
+		t.Work = pair.countOldWorkBesideNext()
+		t.NewWasCutOff = pair.nextWasCutOff
+		_, t.AfterPause = pair.pauseAtTakeover()
 	}
-	if m.cutoff.by != "" {
+	if pair.cutoff.by != "" {
 		t.CutShort = true
-		t.CutBy = m.cutoff.by
-		t.FaultAgeMS = m.cutoff.faultAgeMS(m.knownSpan().from)
+		t.CutBy = pair.cutoff.by
+		t.FaultAgeMS = pair.cutoff.faultAgeMS(pair.knownSpan().from)
 		for _, stray := range []*instanceTenure{old, next} {
 			if stray.mayHaveDisturbed > 0 {
-				t.NextJobMS = max(t.NextJobMS, m.faultLengthUntilOverdue(stray, stray.mayHaveDisturbed))
+				t.NextJobMS = max(t.NextJobMS, pair.faultLengthUntilOverdue(stray, stray.mayHaveDisturbed))
 			}
 		}
 	}
 	// If some tenures were not compared, this pair can still show double work. But it cannot show that there was none,
 	// or that tokens fenced all of it.
-	lacksPairs := slices.ContainsFunc(m.possible, func(c *contest) bool { return c.lacksPairs })
+	lacksPairs := slices.ContainsFunc(pair.possible, func(c *overlapPeriod) bool { return c.lacksPairs })
 	if len(old.work) > 0 && len(next.work) > 0 && (!lacksPairs || t.Work > 0) {
-		t.DoubleWork = m.doubleWork(&t)
+		t.DoubleWork = pair.measureDoubleWork(&t)
 	}
 	if hasTokens {
-		m.compareTokens(&t)
+		pair.compareTokens(&t)
 	}
 	if t.Fencing == Fenced && lacksPairs {
 		t.Fencing = MaybeFenced
@@ -124,46 +126,46 @@ func (m *meeting) takeover(end int64, hasTokens bool) Takeover {
 
 // lengthUntil returns the milliseconds that some contests had lasted at a time. Those of one meeting add up, since a
 // pause of either leader settles nothing.
-func lengthUntil(contests []*contest, at int64) float64 {
+func lengthUntil(periods []*overlapPeriod, at int64) float64 {
 	var length int64
-	for _, c := range contests {
+	for _, c := range periods {
 		length += max(0, min(at, c.to)-c.from)
 	}
 	return words.MS(length)
 }
 
 // knownSpan returns the time of the sure contests, or else of the possible ones. The meeting must have some.
-func (m *meeting) knownSpan() span {
-	if m.sure != nil {
-		return m.sureSpan()
+func (pair *leaderPair) knownSpan() span {
+	if pair.sure != nil {
+		return pair.sureSpan()
 	}
-	return span{m.possible[0].from, m.possible[len(m.possible)-1].to}
+	return span{pair.possible[0].from, pair.possible[len(pair.possible)-1].to}
 }
 
 // findCutoff says whether the test ended the overlap, in a history that ends at some time.
-func (m *meeting) findCutoff(faults electionFaults, recordEnd int64) cutoff {
-	if m.sure == nil && m.possible == nil {
+func (pair *leaderPair) findCutoff(faults electionFaults, recordEnd int64) cutoff {
+	if pair.sure == nil && pair.possible == nil {
 		return cutoff{}
 	}
-	seenToEnd := min(m.old.seenToStopAt(), m.next.seenToStopAt())
-	isOpenEnded := len(m.possible) > 0 && m.possible[len(m.possible)-1].to == histories.OpenTime && (m.sure != nil || seenToEnd > recordEnd)
+	seenToEnd := min(pair.old.seenToStopAt(), pair.next.seenToStopAt())
+	isOpenEnded := len(pair.possible) > 0 && pair.possible[len(pair.possible)-1].to == histories.OpenTime && (pair.sure != nil || seenToEnd > recordEnd)
 	switch {
-	case m.sure != nil:
+	case pair.sure != nil:
 	case isOpenEnded:
 		return cutoff{by: CutByEnd, at: recordEnd}
-	case lengthUntil(m.possible, recordEnd) <= blurMS:
+	case lengthUntil(pair.possible, recordEnd) <= maxUnseenOverlapMS:
 		// A clean handover leaves room for a brief overlap too, and may well coincide with a heal.
 		return cutoff{}
 	}
-	overlap := m.knownSpan()
+	overlap := pair.knownSpan()
 	end := overlapEnd{stoppedBy: min(seenToEnd, recordEnd), interruptedAt: histories.OpenTime, recordEnd: recordEnd}
-	end.sustaining = faults.sustaining(m, span{overlap.from, end.stoppedBy})
-	if m.sure != nil {
+	end.sustaining = faults.findSustaining(pair, span{overlap.from, end.stoppedBy})
+	if pair.sure != nil {
 		// The event of a heal may come a little after its first effects.
-		lastedUntil := max(overlap.from, min(m.old.lastedUntil(), m.next.lastedUntil()))
+		lastedUntil := max(overlap.from, min(pair.old.lastedUntil(), pair.next.lastedUntil()))
 		end.stoppedBy = min(recordEnd, max(seenToEnd, lastedUntil+recorded.Reaction))
 		unseen := span{overlap.to, seenToEnd}
-		end.interruptedAt = min(m.old.firstStopIn(unseen), m.next.firstStopIn(unseen))
+		end.interruptedAt = min(pair.old.firstStopIn(unseen), pair.next.firstStopIn(unseen))
 	}
 	if isOpenEnded {
 		end.stoppedBy = histories.OpenTime
@@ -173,12 +175,12 @@ func (m *meeting) findCutoff(faults electionFaults, recordEnd int64) cutoff {
 
 // faultLengthUntilOverdue returns for how many milliseconds the fault of the cutoff would have had to last for a job to
 // be overdue. It returns 0 if that is not known.
-func (m *meeting) faultLengthUntilOverdue(t *instanceTenure, lastJob int64) float64 {
+func (pair *leaderPair) faultLengthUntilOverdue(t *instanceTenure, lastJob int64) float64 {
 	overdue := t.overdueAt(lastJob)
-	if overdue == histories.OpenTime || m.cutoff.fault == nil {
+	if overdue == histories.OpenTime || pair.cutoff.fault == nil {
 		return 0
 	}
-	return *m.cutoff.faultAgeMS(overdue)
+	return *pair.cutoff.faultAgeMS(overdue)
 }
 
 // pauseAtTakeover returns the pause in which the old leader was when the next took over.
@@ -199,47 +201,47 @@ func (p tenurePair) countOldWorkBesideNext() (count int) {
 func (p tenurePair) reversed() tenurePair { return tenurePair{p.next, p.old} }
 
 // oldWorkBesideNext returns what the old leader may have done during the tenure of the next.
-func (p tenurePair) oldWorkBesideNext() []sign {
-	return p.old.workAround(span{p.next.began.Earliest, p.next.idleFrom()})
+func (p tenurePair) oldWorkBesideNext() []instanceEvent {
+	return p.old.workDuring(span{p.next.began.Earliest, p.next.idleFrom()})
 }
 
-func (p tenurePair) isSurelyBesideNext(work sign) bool {
+func (p tenurePair) isSurelyBesideNext(work instanceEvent) bool {
 	return p.old.awakePartOf(work.window()).from > p.next.began.Latest && work.at.Latest < p.next.lastedUntil()
 }
 
-// doubleWork measures the overlap of two tenures that have both worked, up to the last work of the old one.
-func (m *meeting) doubleWork(t *Takeover) *DoubleWork {
-	if m.next.isUnelected { // then its own work is what should not have been done
+// measureDoubleWork measures the overlap of two tenures that have both worked, up to the last work of the old one.
+func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
+	if pair.next.isUnelected { // then its own work is what should not have been done
 		return &DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
 	}
-	last := m.old.awakePartOf(m.old.work[len(m.old.work)-1].window())
-	d := &DoubleWork{Seen: t.Overlapped && (t.Work > 0 || last.from > m.next.work[0].at.Latest)}
+	last := pair.old.awakePartOf(pair.old.work[len(pair.old.work)-1].window())
+	d := &DoubleWork{Seen: t.Overlapped && (t.Work > 0 || last.from > pair.next.work[0].at.Latest)}
 	if d.Seen {
-		d.LengthMS = lengthUntil(m.sure, last.from)
+		d.LengthMS = lengthUntil(pair.sure, last.from)
 	}
-	if last.to > m.next.began.Earliest {
-		d.MostMS = max(d.LengthMS, lengthUntil(m.possible, last.to))
+	if last.to > pair.next.began.Earliest {
+		d.MostMS = max(d.LengthMS, lengthUntil(pair.possible, last.to))
 	}
 	// An old leader with a job for each minute proves nothing by resting for ten seconds.
-	rested := m.old.awakeTimeIn(span{last.to, m.cutoff.at})
-	if t.CutShort && int64(rested) < m.old.quietTime {
+	idle := pair.old.awakeTimeIn(span{last.to, pair.cutoff.at})
+	if t.CutShort && int64(idle) < pair.old.quietTime {
 		d.CutShort = true
-		d.NextJobMS = m.faultLengthUntilOverdue(m.old, last.to)
+		d.NextJobMS = pair.faultLengthUntilOverdue(pair.old, last.to)
 	}
-	if m.hasLowerSuccessor() { // then it may be the later one that was replaced
-		d.Seen = d.Seen || (t.Overlapped && m.reversed().countOldWorkBesideNext() > 0)
+	if pair.hasLowerSuccessor() { // then it may be the later one that was replaced
+		d.Seen = d.Seen || (t.Overlapped && pair.reversed().countOldWorkBesideNext() > 0)
 		d.MostMS = t.MostOverlapMS
 		d.CutShort = t.CutShort
 	}
 	return d
 }
 
-// crowd returns the instances of the contests that are sure, or nil if there are only two.
-func (m *meeting) crowd() *Crowd {
-	crowd := &Crowd{Nodes: []string{m.old.name, m.next.name}}
-	for _, c := range m.sure {
+// findCrowd returns the instances of the contests that are sure, or nil if there are only two.
+func (pair *leaderPair) findCrowd() *Crowd {
+	crowd := &Crowd{Nodes: []string{pair.old.name, pair.next.name}}
+	for _, c := range pair.sure {
 		crowd.AtOnce = max(crowd.AtOnce, c.atOnce)
-		crowd.Nodes = withNames(crowd.Nodes, c.names...)
+		crowd.Nodes = appendNewNames(crowd.Nodes, c.names...)
 	}
 	if len(crowd.Nodes) == 2 {
 		return nil

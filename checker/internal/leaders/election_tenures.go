@@ -9,9 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// wakeTime is how long a leader that wakes from a pause may take to resign. Even the most careful one has to be
+// maxWakeDelay is how long a leader that wakes from a pause may take to resign. Even the most careful one has to be
 // scheduled first. Its work counts at once.
-const wakeTime = int64(100 * time.Millisecond)
+const maxWakeDelay = int64(100 * time.Millisecond)
 
 // instanceTenure is a tenure in an election. It is simpler than that of a store, since no operation has to be
 // explained, and no role outlasts its process.
@@ -43,14 +43,14 @@ type instanceTenure struct {
 	assumes      Assumptions
 }
 
-func (t *instanceTenure) isOpen() bool { return t != nil && t.endedBy == histories.OpenTime }
+func (t *instanceTenure) isOngoing() bool { return t != nil && t.endedBy == histories.OpenTime }
 
-// tenureFinder goes through the signs of an instance.
-type tenureFinder struct {
+// instanceTenureFinder goes through the signs of an instance.
+type instanceTenureFinder struct {
 	*instance
-	// record is the time that the history covers. If it hasResignations, an instance has the role until the history
+	// historySpan is the time that the history covers. If it hasResignations, an instance has the role until the history
 	// says otherwise.
-	record          span
+	historySpan     span
 	hasResignations bool
 	// isLedFromStart is set if some instance is elected as the history begins.
 	isLedFromStart bool
@@ -58,56 +58,56 @@ type tenureFinder struct {
 	assumes Assumptions
 
 	all []*instanceTenure
-	// present is the last tenure of the process that runs, or nil. deathsPassed counts the processes before it.
-	present      *instanceTenure
-	deathsPassed int
-	hasShownRole bool
+	// current is the last tenure of the process that runs, or nil. endedProcesses counts the processes before it.
+	current        *instanceTenure
+	endedProcesses int
+	hasShownRole   bool
 	// isAnnouncing is set while the present tenure has begun with work, and its election is still to come.
 	isAnnouncing bool
 }
 
-func (f *tenureFinder) find() []*instanceTenure {
-	announced := announcements(f.signs)
-	for i, s := range f.signs {
-		f.passDeathsBefore(s)
+func (f *instanceTenureFinder) findAll() []*instanceTenure {
+	announced := findAnnouncements(f.events)
+	for i, s := range f.events {
+		f.endProcessesBefore(s)
 		switch s.kind {
-		case isElected, claimsRole:
-			f.takeRole(s)
-		case resignsRole:
-			f.takeResignation(s)
-		case doesWork:
-			f.takeWork(s, announced[i])
+		case electionEvent, claimEvent:
+			f.handleRole(s)
+		case resignationEvent:
+			f.handleResignation(s)
+		case workEvent:
+			f.handleWork(s, announced[i])
 		}
-		f.hasShownRole = f.hasShownRole || s.kind != doesWork
+		f.hasShownRole = f.hasShownRole || s.kind != workEvent
 	}
-	f.passDeathsBefore(sign{at: histories.Moment{Earliest: histories.OpenTime}})
-	if f.present != nil {
-		f.present.isLast = true
-		f.endUnseen(span{f.record.to, histories.OpenTime})
+	f.endProcessesBefore(instanceEvent{at: histories.Moment{Earliest: histories.OpenTime}})
+	if f.current != nil {
+		f.current.isLast = true
+		f.endWithoutResignation(span{f.historySpan.to, histories.OpenTime})
 	}
 	return f.all
 }
 
 // announcement is the sign by which an instance says that it leads, with the token of its next work.
 type announcement struct {
-	sign
+	instanceEvent
 	nextToken histories.Version
 }
 
-// announcements returns for each piece of work the announcement that came at about its time, or nil. One thread may
+// findAnnouncements returns for each piece of work the announcement that came at about its time, or nil. One thread may
 // begin to work just before another prints that it leads, and a poller learns that only when it asks.
-func announcements(signs []sign) []*announcement {
-	all := make([]*announcement, len(signs))
+func findAnnouncements(events []instanceEvent) []*announcement {
+	all := make([]*announcement, len(events))
 	var next *announcement
 	var nextToken histories.Version
-	for i, s := range slices.Backward(signs) {
+	for i, s := range slices.Backward(events) {
 		switch s.kind {
-		case resignsRole:
+		case resignationEvent:
 			next = nil
 			nextToken = histories.Version{}
-		case isElected, claimsRole:
+		case electionEvent, claimEvent:
 			next = &announcement{s, nextToken}
-		case doesWork:
+		case workEvent:
 			nextToken = cmp.Or(s.token, nextToken)
 			if next != nil && next.at.Earliest <= s.noticed+recorded.Reaction {
 				all[i] = next
@@ -117,38 +117,38 @@ func announcements(signs []sign) []*announcement {
 	return all
 }
 
-// leavesOut reports whether a piece of work belongs to the tenure before the announced one: the work has that tenure's
+// excludesWork reports whether a piece of work belongs to the tenure before the announced one: the work has that tenure's
 // last token, and the work after the announcement has another. before may be nil.
-func (a *announcement) leavesOut(work sign, before *instanceTenure) bool {
+func (a *announcement) excludesWork(work instanceEvent, before *instanceTenure) bool {
 	hasOtherToken := !lacksToken(work) && a.nextToken != histories.Version{} && a.nextToken != work.token
 	return hasOtherToken && before != nil && len(before.work) > 0 && before.work[len(before.work)-1].token == work.token
 }
 
-// passDeathsBefore ends the processes that had surely died before a sign. An election during a kill is taken for
+// endProcessesBefore ends the processes that had surely died before a sign. An election during a kill is taken for
 // that of the next process: Kubernetes may have started one before the kill is known to be complete.
-func (f *tenureFinder) passDeathsBefore(s sign) {
-	for ; f.deathsPassed < len(f.deaths); f.deathsPassed++ {
-		death := f.deaths[f.deathsPassed]
-		t := f.present
+func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
+	for ; f.endedProcesses < len(f.deaths); f.endedProcesses++ {
+		death := f.deaths[f.endedProcesses]
+		t := f.current
 		mayBeOfNextProcess := t != nil && t.noticedAt > death.from
-		isElectedAgain := s.kind == isElected && s.noticed > death.from && t.isOpen() && !mayBeOfNextProcess
+		isElectedAgain := s.kind == electionEvent && s.noticed > death.from && t.isOngoing() && !mayBeOfNextProcess
 		switch {
 		case death.to >= s.at.Earliest && !isElectedAgain:
 			return
 		case mayBeOfNextProcess:
 			t.isPolled = true // it may have died, so its silence shows nothing
 		case t != nil:
-			t.wasKilled = t.wasKilled || t.isOpen()
-			f.endUnseen(death)
-			f.present = nil
+			t.wasKilled = t.wasKilled || t.isOngoing()
+			f.endWithoutResignation(death)
+			f.current = nil
 		}
 	}
 }
 
-// endUnseen ends the present role, if there is one, at some moment of a span and without a resignation.
-func (f *tenureFinder) endUnseen(at span) {
-	t := f.present
-	if !t.isOpen() {
+// endWithoutResignation ends the present role, if there is one, at some moment of a span and without a resignation.
+func (f *instanceTenureFinder) endWithoutResignation(at span) {
+	t := f.current
+	if !t.isOngoing() {
 		return
 	}
 	t.endedBy = at.to
@@ -158,42 +158,42 @@ func (f *tenureFinder) endUnseen(at span) {
 	}
 }
 
-func (f *tenureFinder) begin(s sign) *instanceTenure {
-	f.present = &instanceTenure{instance: f.instance, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
+func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
+	f.current = &instanceTenure{instance: f.instance, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
 	if len(f.all) > 0 {
-		f.present.earlier = f.all[len(f.all)-1]
+		f.current.earlier = f.all[len(f.all)-1]
 	}
-	f.all = append(f.all, f.present)
-	return f.present
+	f.all = append(f.all, f.current)
+	return f.current
 }
 
-func (f *tenureFinder) takeRole(s sign) {
+func (f *instanceTenureFinder) handleRole(s instanceEvent) {
 	if s.isNewTerm && !f.isAnnouncing {
-		f.endUnseen(s.window())
+		f.endWithoutResignation(s.window())
 	}
 	f.isAnnouncing = false
-	if !f.present.isOpen() {
-		f.begin(s)
-		if s.kind == claimsRole { // its election may have been long before
-			f.present.assumes |= allTakeovers
+	if !f.current.isOngoing() {
+		f.beginTenure(s)
+		if s.kind == claimEvent { // its election may have been long before
+			f.current.assumes |= allTakeovers
 		}
 	}
-	f.present.isPolled = f.present.isPolled || s.isDated || s.kind == claimsRole
-	f.present.addAct(s)
+	f.current.isPolled = f.current.isPolled || s.isDated || s.kind == claimEvent
+	f.current.addAct(s)
 }
 
-// takeWork adds a piece of work to a tenure. If the instance has no role, the work belongs to the election that is about
+// handleWork adds a piece of work to a tenure. If the instance has no role, the work belongs to the election that is about
 // to be announced. Without one, it is stray work of the process's last tenure, or else begins an unelected tenure.
-func (f *tenureFinder) takeWork(s sign, announced *announcement) {
-	t := f.present
+func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announcement) {
+	t := f.current
 	switch {
-	case t.isOpen():
-	case announced != nil && !announced.leavesOut(s, t):
-		t = f.begin(s)
+	case t.isOngoing():
+	case announced != nil && !announced.excludesWork(s, t):
+		t = f.beginTenure(s)
 		t.began.Earliest = min(s.at.Earliest, announced.at.Earliest)
 		f.isAnnouncing = true
 	case t == nil:
-		t = f.begin(s)
+		t = f.beginTenure(s)
 		t.isUnelected = true
 		t.endedBy = s.at.Earliest
 		if s.at.Earliest == s.noticed { // a recorder that dates its events keeps looking, and would have seen an election
@@ -201,18 +201,18 @@ func (f *tenureFinder) takeWork(s sign, announced *announcement) {
 		}
 	}
 	t.addAct(s)
-	t.addWork(s, t.isOpen())
+	t.addWork(s, t.isOngoing())
 }
 
-func (f *tenureFinder) takeResignation(s sign) {
-	t := f.present
-	if !t.isOpen() {
-		f.takeResignationWithoutRole(s)
+func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
+	t := f.current
+	if !t.isOngoing() {
+		f.handleResignationWithoutRole(s)
 		return
 	}
 	// A leader that resigns as soon as it wakes is known to have acted only until its pause. The span is reversed, so
-	// that it finds a pause which began before the resignation, and ended less than wakeTime before it or later.
-	pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - wakeTime})
+	// that it finds a pause which began before the resignation, and ended less than maxWakeDelay before it or later.
+	pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - maxWakeDelay})
 	if hasJustWoken && !s.isDated {
 		t.heldUntil = max(t.heldUntil, pause.from)
 	} else {
@@ -225,13 +225,13 @@ func (f *tenureFinder) takeResignation(s sign) {
 	t.hasExited = s.isExit
 	t.endedBy = s.at.Latest
 	// A resignation may be noticed after a kill, but the role cannot have outlasted the process.
-	if later := f.deaths[f.deathsPassed:]; len(later) > 0 && t.noticedAt <= later[0].from {
+	if later := f.deaths[f.endedProcesses:]; len(later) > 0 && t.noticedAt <= later[0].from {
 		t.endedBy = min(t.endedBy, later[0].to)
 		t.wasKilled = later[0].from <= s.at.Latest
 	}
 }
 
-// takeResignationWithoutRole handles a resignation that follows no election. If it is the instance's first word on
+// handleResignationWithoutRole handles a resignation that follows no election. If it is the instance's first word on
 // its role, the history may have begun while the instance led. Any later one is taken for a repetition.
 //
 // But many applications print the same line when they begin to wait, or are shut down. So if the history begins with a
@@ -239,9 +239,9 @@ func (f *tenureFinder) takeResignation(s sign) {
 //
 //	0 s the history begins; 9 s b leads; 40 s a resigns    b may have replaced a, which went on for 31 s
 //	0 s b leads; 2 s a resigns                             a says that it waits
-func (f *tenureFinder) takeResignationWithoutRole(s sign) {
-	t := f.present
-	if f.hasShownRole || f.deathsPassed > 0 {
+func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
+	t := f.current
+	if f.hasShownRole || f.endedProcesses > 0 {
 		if t != nil {
 			t.assumes |= allTakeovers
 		}
@@ -252,18 +252,18 @@ func (f *tenureFinder) takeResignationWithoutRole(s sign) {
 		return
 	}
 	if t == nil {
-		t = f.begin(s)
+		t = f.beginTenure(s)
 		t.isUnelected = true
 	}
-	t.began.Earliest = min(t.began.Earliest, f.record.from)
+	t.began.Earliest = min(t.began.Earliest, f.historySpan.from)
 	t.endedBy = s.at.Latest
 }
 
-func (t *instanceTenure) addAct(s sign) {
+func (t *instanceTenure) addAct(s instanceEvent) {
 	act := t.awakePartOf(s.window())
 	t.acts = append(t.acts, act)
 	t.lastPosition = s.at.Position
-	if t.isOpen() {
+	if t.isOngoing() {
 		t.heldUntil = max(t.heldUntil, act.from)
 	}
 }

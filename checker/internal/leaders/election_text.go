@@ -9,19 +9,19 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// toldFaults is how many faults the story of an overlap begins with, at most.
-const toldFaults = 3
+// maxFaultsInStory is how many faults the story of an overlap begins with, at most.
+const maxFaultsInStory = 3
 
-// tell returns the story of an overlap.
-func (m *meeting) tell(o *Overlap) string {
-	sentences := m.tellCauses()
-	if m.nextWasCutOff {
-		return strings.Join(append(sentences, m.tellOfCutOffSuccessor(o)...), " ")
+// describeOverlap returns the story of an overlap.
+func (pair *leaderPair) describeOverlap(o *Overlap) string {
+	sentences := pair.describeCauses()
+	if pair.nextWasCutOff {
+		return strings.Join(append(sentences, pair.describeCutOffSuccessor(o)...), " ")
 	}
 	began := "took over"
-	if m.next.isUnelected {
+	if pair.next.isUnelected {
 		began = "worked as leader, without having said that it leads,"
-	} else if m.next.keepsEarlierToken() {
+	} else if pair.next.keepsEarlierToken() {
 		began = "came back as leader, with the token of its last term,"
 	}
 	outcome := ": two leaders " + o.lengthText()
@@ -29,67 +29,67 @@ func (m *meeting) tell(o *Overlap) string {
 		outcome = fmt.Sprintf(". From %s to %s, two or more of %s acted as leader", timeText(o.From), timeText(o.To), words.Nodes(o.Crowd.Nodes))
 	}
 	sentences = append(sentences,
-		fmt.Sprintf("%s %s at %s.", words.Node(o.New), began, timeText(m.next.began.Latest)),
-		fmt.Sprintf("%s %s%s.", words.Node(o.Old), m.oldLeaderClause(o), outcome))
+		fmt.Sprintf("%s %s at %s.", words.Node(o.New), began, timeText(pair.next.began.Latest)),
+		fmt.Sprintf("%s %s%s.", words.Node(o.Old), pair.oldLeaderClause(o), outcome))
 	return strings.Join(sentences, " ") + words.Prefixed(" ", o.workSentence())
 }
 
-// tellCauses returns the sentences about the faults that led to an overlap.
-func (m *meeting) tellCauses() (sentences []string) {
-	for _, f := range m.faults[max(0, len(m.faults)-toldFaults):] {
+// describeCauses returns the sentences about the faults that led to an overlap.
+func (pair *leaderPair) describeCauses() (sentences []string) {
+	for _, f := range pair.faults[max(0, len(pair.faults)-maxFaultsInStory):] {
 		sentences = append(sentences, faultSentence(f))
 	}
-	if cut := m.next.cutAtElection(); cut != nil && !slices.Contains(m.faults, cut) {
+	if cut := pair.next.cutAtElection(); cut != nil && !slices.Contains(pair.faults, cut) {
 		sentences = append(sentences, faultSentence(cut))
 	}
-	if len(m.faults) > 0 {
+	if len(pair.faults) > 0 {
 		return sentences
 	}
-	for _, t := range []*instanceTenure{m.old, m.next} {
+	for _, t := range []*instanceTenure{pair.old, pair.next} {
 		if f := t.faultWhileWaiting(); f != nil {
 			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
 		}
 	}
 	// If both had been away, the overlap began with the change of leader before this one.
-	if m.old.faultWhileWaiting() != nil && m.next.faultWhileWaiting() != nil {
+	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
 		sentences = append(sentences, "Both leases may have expired in that time.")
-		for _, f := range m.earlierFaults[max(0, len(m.earlierFaults)-toldFaults):] {
+		for _, f := range pair.earlierFaults[max(0, len(pair.earlierFaults)-maxFaultsInStory):] {
 			sentences = append(sentences, faultSentence(f))
 		}
-		sentences = append(sentences, fmt.Sprintf("%s took over at %s.", words.Node(m.old.name), timeText(m.old.began.Latest)))
+		sentences = append(sentences, fmt.Sprintf("%s took over at %s.", words.Node(pair.old.name), timeText(pair.old.began.Latest)))
 	}
 	return sentences
 }
 
-// tellOfCutOffSuccessor returns the sentences about an instance that took the lead although it could not reach its store.
-func (m *meeting) tellOfCutOffSuccessor(o *Overlap) []string {
+// describeCutOffSuccessor returns the sentences about an instance that took the lead although it could not reach its store.
+func (pair *leaderPair) describeCutOffSuccessor(o *Overlap) []string {
 	rightful, intruder := words.Node(o.Old), words.Node(o.New)
-	end := m.endOfPair(o)
+	end := pair.endOfPair(o)
 	wentOn := "went on until " + timeText(end)
-	if m.next.isOpen() {
+	if pair.next.isOngoing() {
 		wentOn = "never gave up the lead"
 	}
 	sentences := []string{
-		fmt.Sprintf("It took the lead at %s, while it was cut off and %s still led.", timeText(m.next.began.Latest), rightful),
-		fmt.Sprintf("%s %s%s: two leaders %s.", intruder, wentOn, m.healClause(end), o.lengthText()),
+		fmt.Sprintf("It took the lead at %s, while it was cut off and %s still led.", timeText(pair.next.began.Latest), rightful),
+		fmt.Sprintf("%s %s%s: two leaders %s.", intruder, wentOn, pair.healClause(end), o.lengthText()),
 	}
-	if work := m.reversed().countOldWorkBesideNext(); work > 0 {
+	if work := pair.reversed().countOldWorkBesideNext(); work > 0 {
 		sentences = append(sentences, workedClause(intruder, work)+".")
 	}
 	return sentences
 }
 
 // endOfPair returns when the two stopped acting together. Other instances of the overlap may have gone on.
-func (m *meeting) endOfPair(o *Overlap) int64 {
-	return max(o.From, min(o.To, m.old.lastedUntil(), m.next.lastedUntil()))
+func (pair *leaderPair) endOfPair(o *Overlap) int64 {
+	return max(o.From, min(o.To, pair.old.lastedUntil(), pair.next.lastedUntil()))
 }
 
 // healClause names the heal that came before the end of an overlap, if there was one.
-func (m *meeting) healClause(end int64) string {
-	if m.cutoff.by != CutByHeal || m.cutoff.at > end+recorded.Reaction {
+func (pair *leaderPair) healClause(end int64) string {
+	if pair.cutoff.by != CutByHeal || pair.cutoff.at > end+recorded.Reaction {
 		return ""
 	}
-	return ", after the fault had ended at " + timeText(min(m.cutoff.at, end))
+	return ", after the fault had ended at " + timeText(min(pair.cutoff.at, end))
 }
 
 func workedClause(node string, pieces int) string {
@@ -110,11 +110,11 @@ func faultSentence(f *recorded.Fault) string {
 	return fmt.Sprintf("The fault %s began at %s.", f.Title(), timeText(f.From))
 }
 
-func (m *meeting) oldLeaderClause(o *Overlap) string {
-	old := m.old
-	end := m.endOfPair(o)
+func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
+	old := pair.old
+	end := pair.endOfPair(o)
 	woke := ""
-	if pause, found := m.pauseAtTakeover(); found {
+	if pause, found := pair.pauseAtTakeover(); found {
 		woke = "woke at " + timeText(min(pause.to, end)) + ", and "
 	}
 	switch {
@@ -122,14 +122,14 @@ func (m *meeting) oldLeaderClause(o *Overlap) string {
 		return "worked as leader at " + timeText(end) + ", without having said that it leads"
 	case old.endedBy < end:
 		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(max(end, old.surelyDisturbed)))
-	case old.isOpen() && m.next.isOpen() && !m.next.keepsEarlierToken():
+	case old.isOngoing() && pair.next.isOngoing() && !pair.next.keepsEarlierToken():
 		return woke + "never gave up the lead"
 	case old.heldUntil > end+recorded.Reaction:
 		return woke + "went on as leader beside it until " + timeText(end)
 	case timeText(o.From) == timeText(end):
 		return woke + "still acted as leader"
 	}
-	return woke + "went on as leader until " + timeText(end) + m.healClause(end)
+	return woke + "went on as leader until " + timeText(end) + pair.healClause(end)
 }
 
 func (t *Takeover) workSentence() string {
@@ -172,29 +172,29 @@ func (t *Takeover) Summary() string {
 	case t.IsKeptRole():
 		return fmt.Sprintf("%s kept the role beside %s %s, without doing any work", words.Node(t.Old), words.Node(t.New), t.lengthText())
 	case t.IsDoubleWork():
-		return fmt.Sprintf("%s both acted as leader %s, and both worked", t.both(), t.lengthText())
+		return fmt.Sprintf("%s both acted as leader %s, and both worked", t.bothNames(), t.lengthText())
 	case t.Work > 0:
-		return fmt.Sprintf("%s both acted as leader %s, and %s went on working", t.both(), t.lengthText(), words.Node(t.Old))
+		return fmt.Sprintf("%s both acted as leader %s, and %s went on working", t.bothNames(), t.lengthText(), words.Node(t.Old))
 	}
-	return fmt.Sprintf("%s both acted as leader %s", t.both(), t.lengthText())
+	return fmt.Sprintf("%s both acted as leader %s", t.bothNames(), t.lengthText())
 }
 
 func (t *Takeover) crowdWorkClause() string {
 	if t.IsDoubleWork() {
-		return ", and " + t.both() + " both worked"
+		return ", and " + t.bothNames() + " both worked"
 	}
 	return ""
 }
 
-// possibility says in a clause what the history leaves open.
-func (t *Takeover) possibility() string {
+// possibleOverlapText says in a clause what the history leaves open.
+func (t *Takeover) possibleOverlapText() string {
 	if t.isOpenEnded() {
-		return fmt.Sprintf("%s may both have acted as leader from %.1f s on, and beyond the end of the history", t.both(), t.AtMS/1000)
+		return fmt.Sprintf("%s may both have acted as leader from %.1f s on, and beyond the end of the history", t.bothNames(), t.AtMS/1000)
 	}
-	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %.1f s", t.both(), lengthText(t.MostOverlapMS), t.AtMS/1000)
+	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %.1f s", t.bothNames(), lengthText(t.MostOverlapMS), t.AtMS/1000)
 }
 
-func (t *Takeover) both() string { return words.Node(t.Old) + " and " + words.Node(t.New) }
+func (t *Takeover) bothNames() string { return words.Node(t.Old) + " and " + words.Node(t.New) }
 
 func (t *Takeover) lengthText() string {
 	switch {

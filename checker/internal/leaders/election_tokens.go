@@ -55,8 +55,8 @@ func (t *tenureTokens) highestOfFirst(pieces int) *int64 {
 	return t.highestAt[pieces-1]
 }
 
-// noteLaterTokens sets lowestLater, and reports whether any tenure has a token.
-func noteLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
+// setLowestLaterTokens sets lowestLater, and reports whether any tenure has a token.
+func setLowestLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
 	var lowest *int64
 	for _, t := range slices.Backward(tenures) {
 		t.tokens.lowestLater = lowest
@@ -67,7 +67,7 @@ func noteLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
 	return lowest != nil
 }
 
-func lacksToken(s sign) bool { return s.token == histories.Version{} }
+func lacksToken(s instanceEvent) bool { return s.token == histories.Version{} }
 
 // compareTokens sets the tokens of a takeover. A resource refuses a token that is lower than one that it has seen.
 func (p tenurePair) compareTokens(t *Takeover) {
@@ -82,7 +82,7 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	switch {
 	case p.hasLowerSuccessor():
 		t.Fencing = p.fencingOfLowerSuccessor()
-	case slices.ContainsFunc(beside, func(s sign) bool { return lacksToken(s) && p.isSurelyBesideNext(s) }):
+	case slices.ContainsFunc(beside, func(s instanceEvent) bool { return lacksToken(s) && p.isSurelyBesideNext(s) }):
 		t.Fencing = Unfenced
 	case t.NewToken == nil && len(next.work) > 0: // the resource saw no token by which to refuse the old leader
 		t.Fencing = Unfenced
@@ -115,7 +115,7 @@ func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	case next.idleFrom() < old.heldUntil && (next.hasResigned || next.isUnelected) && !next.wasKilled && !staysLow:
 		return Fenced
 	case next.began.Earliest < old.began.Latest: // it may have been the earlier one
-	case !old.wasKilled && (next.isOpen() || old.endedBy <= next.lastedUntil()):
+	case !old.wasKilled && (next.isOngoing() || old.endedBy <= next.lastedUntil()):
 		return Unfenced
 	}
 	return MaybeFenced

@@ -17,7 +17,7 @@ import (
 // tenureWork is the work of a tenure.
 type tenureWork struct {
 	// work is in order. The pieces from firstStray on are stray.
-	work       []sign
+	work       []instanceEvent
 	firstStray int
 	// The last stray piece that surely disturbed another instance was not before surelyDisturbed, and none did so after
 	// mayHaveDisturbed. Each is 0 if there is no such piece.
@@ -28,7 +28,7 @@ type tenureWork struct {
 	tokens    tenureTokens
 }
 
-func (w *tenureWork) addWork(s sign, hasRole bool) {
+func (w *tenureWork) addWork(s instanceEvent, hasRole bool) {
 	w.work = append(w.work, s)
 	w.tokens.add(s.token)
 	if hasRole {
@@ -36,15 +36,15 @@ func (w *tenureWork) addWork(s sign, hasRole bool) {
 	}
 }
 
-func (w *tenureWork) strayWork() []sign { return w.work[w.firstStray:] }
+func (w *tenureWork) strayWork() []instanceEvent { return w.work[w.firstStray:] }
 
 // countNoticedBefore returns the number of pieces that were surely done before a time.
 func (w *tenureWork) countNoticedBefore(at int64) int {
 	return sort.Search(len(w.work), func(i int) bool { return w.work[i].at.Latest >= at })
 }
 
-// workAround returns the pieces that may have been done in some time.
-func (w *tenureWork) workAround(s span) []sign {
+// workDuring returns the pieces that may have been done in some time.
+func (w *tenureWork) workDuring(s span) []instanceEvent {
 	work := w.work[w.countNoticedBefore(s.from):]
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
 }
@@ -56,9 +56,9 @@ func findDisturbances(tenures []*instanceTenure) {
 	if !slices.ContainsFunc(tenures, func(t *instanceTenure) bool { return len(t.strayWork()) > 0 }) {
 		return
 	}
-	surelyLed := newActivity(tenures, (*instanceTenure).surelyLed)
-	mayHaveLed := newActivity(tenures, (*instanceTenure).mayHaveLed)
-	strayed := newActivity(tenures, func(t *instanceTenure) (all spans) {
+	surelyLed := newActivityIndex(tenures, (*instanceTenure).surelyLed)
+	mayHaveLed := newActivityIndex(tenures, (*instanceTenure).mayHaveLed)
+	strayed := newActivityIndex(tenures, func(t *instanceTenure) (all spans) {
 		for _, s := range t.strayWork() {
 			all = append(all, s.window())
 		}

@@ -49,35 +49,35 @@ func ScopesOfTerms(h *histories.History, all []histories.Term, valuesAreLeaders 
 		return s
 	}
 	for _, key := range h.Keys {
-		s.ofKey = append(s.ofKey, s.noteKey(key))
+		s.ofKey = append(s.ofKey, s.registerKey(key))
 	}
 	for _, key := range h.Data.StepKeys() {
-		s.ofStepKey = append(s.ofStepKey, s.noteKey(h.Data.Unpack(key)))
+		s.ofStepKey = append(s.ofStepKey, s.registerKey(h.Data.Unpack(key)))
 	}
 	for i := 0; h.HasShards() && i < len(h.Operations); i++ {
-		s.placeInShard(&h.Operations[i])
+		s.assignKeysToShard(&h.Operations[i])
 	}
 	return s
 }
 
-// placeInShard notes the shard of an operation's keys, for the operations that name none.
-func (s *Scopes) placeInShard(op *histories.Operation) {
+// assignKeysToShard notes the shard of an operation's keys, for the operations that name none.
+func (s *Scopes) assignKeysToShard(op *histories.Operation) {
 	for a := range written.Accesses(s.h, op) {
-		led := s.entryOf(a.Key)
+		led := s.ledEntryOf(a.Key)
 		*led = cmp.Or(*led, s.h.ShardOf(op))
 	}
 }
 
-// entryOf returns where the table says what leads a key. The key of a step is stored as the complement of its index.
-func (s *Scopes) entryOf(key written.Key) *histories.Value {
+// ledEntryOf returns where the table says what leads a key. The key of a step is stored as the complement of its index.
+func (s *Scopes) ledEntryOf(key written.Key) *histories.Value {
 	if key < 0 {
 		return &s.ofStepKey[^key]
 	}
 	return &s.ofKey[key]
 }
 
-// noteKey returns a key if it has leaders of its own, and otherwise Nil. One such key clears ledAreShards.
-func (s *Scopes) noteKey(key histories.Value) histories.Value {
+// registerKey returns a key if it has leaders of its own, and otherwise Nil. One such key clears ledAreShards.
+func (s *Scopes) registerKey(key histories.Value) histories.Value {
 	if !s.led[key] {
 		return histories.Nil
 	}
@@ -107,7 +107,7 @@ func (s *Scopes) LedKeyFor(key written.Key) histories.Value {
 	if len(s.led) == 0 {
 		return histories.Nil
 	}
-	return *s.entryOf(key)
+	return *s.ledEntryOf(key)
 }
 
 // appendLedKeys is like LedKeyOf for any operation. The steps of one may have several leaders.
