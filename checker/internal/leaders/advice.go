@@ -1,9 +1,13 @@
 package leaders
 
+// An operation is open if the history does not decide whether a deposed leader served it. This file
+// says what the user can do about that. The advice depends on what is missing, and on who recorded
+// the history: users can add events to their own recorder, but can only configure one of ours.
+
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
 
-// checker.OpenRead explains the exported values. The others only select a remedy.
+// checker.OpenRead explains the exported values. The unexported values only select a remedy.
 const (
 	MissingRole      Missing = "role"
 	MissingTakeover  Missing = "takeover"
@@ -21,7 +25,7 @@ const (
 // Recorder says who recorded a history, and so what the user can do to get a better one.
 type Recorder string
 
-// Package checker explains these.
+// The constants of checker.Recorder explain these values. UsersRecorder is a program of the user's own.
 const (
 	UsersRecorder  Recorder = ""
 	ExperimentFile Recorder = "experiment-file"
@@ -29,16 +33,19 @@ const (
 	BuiltInSystem  Recorder = "built-in"
 )
 
-// Each remedy names earliest together with its event. A poller's events without it would pass for exact.
+// Each remedy that asks for an event also asks for its field earliest. Without that field, the late
+// events of a recorder that polls would be taken for exact.
 const (
 	recordResignations = "record when nodes resign (the event resigns, with the field earliest for when the node last said that it leads)"
 	recordLeaders      = "record every leader, also the first (the event leads, with the field earliest for when it may have taken over), " +
 		"and list the nodes in the event members"
-	// A resignation that is recorded while its node is dead does not count.
+	// afterRestart is added for a killed node, since a resignation does not count while the node is
+	// dead.
 	afterRestart      = ", once the restarted node says that it follows"
 	declareLeaderOnly = "read on a path that only leaders serve, and list it in the event leader-only"
 )
 
+// remediesForRecorders has the advice for users who write their own recorder.
 var remediesForRecorders = map[Missing]string{
 	MissingRole:      recordResignations,
 	MissingTakeover:  recordLeaders,
@@ -52,7 +59,7 @@ var remediesForRecorders = map[Missing]string{
 	missingNames:     "give each operation the field node, spelt as in the event leads; also " + recordResignations,
 }
 
-// Remedy says how to get what is missing.
+// Remedy returns a clause that tells the user how to get what is missing into the history.
 func Remedy(missing Missing, recorder Recorder) string {
 	switch {
 	case recorder == UsersRecorder:
@@ -67,6 +74,6 @@ func Remedy(missing Missing, recorder Recorder) string {
 	case recorder == GoTest:
 		return "let each node tell its own role with the function Leads, or read on a path that followers refuse"
 	}
-	// The run has asked all that the nodes can tell.
+	// A built-in system already records all that its nodes can tell, so only another run can help.
 	return "run again with a fault that cuts the leader off, so that it can be asked for its role while it is replaced"
 }

@@ -10,10 +10,12 @@ import (
 
 // Assumptions is a set of assumptions about leaders. In JSON it is a list of their names.
 //
-// Within this package it is also the proof of a statement: the assumptions under which the statement is true. So p|q
-// proves that two statements are both true, and prover.choose chooses between two proofs of one statement.
+// A history rarely shows exactly when each node had the leader's role, so an answer may take
+// something for granted, and then names it. Within this package, a set also serves as the proof of a
+// statement: it has the assumptions under which the statement is true. See prover.
 type Assumptions uint16
 
+// assumptionTexts states each of these in words, and the package comment gives an example of each.
 const (
 	allTakeovers Assumptions = 1 << iota
 	timelyResignation
@@ -24,30 +26,32 @@ const (
 	isolation
 	rightfulWrites
 
-	// unproven is an assumption that every history contradicts.
+	// unproven is the proof of a statement that nothing shows. It acts as an assumption that every
+	// history contradicts, so p|unproven is unproven too.
 	unproven
 	// fact is the proof that needs no assumption.
 	fact Assumptions = 0
 )
 
-// Assumption is something that an answer about leaders takes for granted, since the history does not show it.
+// Assumption is something that an answer about leaders takes for granted, since the history does not
+// show it.
 type Assumption struct {
 	Name string `json:"name"`
 	// Text states the assumption in a clause.
 	Text string `json:"text"`
-	// Event is the event that would replace it, and Remedy says how to get that. Remedy is empty if the user can do
-	// nothing.
+	// Event is the event that would replace it, and Remedy says how to get that. Remedy is empty if
+	// the user can do nothing.
 	Event  string `json:"event"`
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// What a recorder of the user's adds to replace an assumption.
+// These tell users what their own recorder must add so that an assumption is no longer needed.
 const (
 	byLeads   = "record the event members, and each event leads with earliest"
 	byResigns = "record the event resigns with earliest"
 )
 
-// assumptionTexts has the assumptions in the order of their bits.
+// assumptionTexts has the fields of Assumption for each assumption, in the order of their bits.
 var assumptionTexts = []struct{ name, text, event, remedy string }{
 	{lexicon.AllTakeovers, "no node took over without a trace", "leads", byLeads},
 	{lexicon.TimelyResignation, "resignations were recorded without delay", "resigns", byResigns},
@@ -59,6 +63,7 @@ var assumptionTexts = []struct{ name, text, event, remedy string }{
 	{lexicon.RightfulWrites, "a write at a node of unknown role went to the rightful leader", "resigns", "give each write the field node, and " + byResigns},
 }
 
+// assumptionsNamed returns the set of the named assumptions. It ignores unknown names.
 func assumptionsNamed(names []string) (set Assumptions) {
 	for bit, d := range assumptionTexts {
 		if slices.Contains(names, d.name) {
@@ -80,7 +85,7 @@ func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
 			one.Remedy = d.remedy
 		case ExperimentFile, GoTest:
 			one.Remedy = Remedy(MissingRole, recorder)
-			if 1<<bit == allTakeovers { // a run polls, so only consecutive terms show that none is missing
+			if 1<<bit == allTakeovers { // our runs poll, so only consecutive epochs show that no term is missing
 				one.Remedy = "let each node tell its term together with its role"
 			}
 		}

@@ -9,8 +9,8 @@ type Blame struct {
 	// Deposed is the term that the node still acted on, and Evidence is what shows that it did.
 	Deposed  *Term
 	Evidence Evidence
-	// Assumes has the assumptions that a yes or a no rests on. With a Doubt, it has the assumptions that
-	// rule out the node's earlier tenures.
+	// Assumes has the assumptions that a yes or a no rests on. With a Doubt, it has the assumptions
+	// that rule out the node's earlier tenures.
 	Assumes Assumptions
 	Doubt   Doubt
 }
@@ -37,9 +37,10 @@ func (b Blame) AssumesIfExplained() Assumptions {
 // openFor returns an open Blame. t is the term that the node may have acted on, or nil.
 func openFor(missing Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing, t}} }
 
-// Blamer decides whether a deposed leader served an operation. That takes two proofs: the node had been
-// replaced when the answer arrived, and it still had the leader's role when it served the operation.
-// If either proof fails, the Blamer tries to prove the opposite, and otherwise leaves the question open.
+// Blamer decides whether a deposed leader served an operation. That takes two proofs: the node had
+// been replaced when the answer arrived, and it still had the leader's role when it served the
+// operation. If either proof fails, the Blamer tries to prove the opposite, and otherwise leaves the
+// question open.
 //
 // A method whose name begins with "prove" returns the Assumptions under which its statement is true:
 // see prover.
@@ -55,7 +56,8 @@ type Blamer struct {
 	leaderOnly  *leaderOnlyTable
 	laterWrites *laterWriteFinder
 	misses      *missFinder
-	// oldClaims says for each term whether its event may be only a deposed leader's claim to an older term.
+	// oldClaims says for each term whether its event may be only a deposed leader's claim to an older
+	// term.
 	oldClaims []bool
 }
 
@@ -104,8 +106,8 @@ func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
 	return b.tryToClear(n, t, op)
 }
 
-// blameAtEveryNode decides an operation that names no node. The operation is cleared only if it would be
-// cleared at every node, including one that the history never mentions. Otherwise it is open.
+// blameAtEveryNode decides an operation that names no node. The operation is cleared only if it would
+// be cleared at every node, including one that the history never mentions. Otherwise it is open.
 func blameAtEveryNode(l *leadership, blameAt func(*node) Blame) Blame {
 	all := blameAt(&node{index: unknownNodeIndex, name: "another", leadership: l})
 	isCleared := all.IsCleared()
@@ -142,16 +144,16 @@ func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assum
 	if !b.prover.accepts(proof) || (t.isResumed && b.mayBeNewTerm(t)) {
 		return unproven
 	}
-	// The node may have served the operation just before a pause, as the rightful leader, so that only the
-	// answer was late. It must therefore have been replaced before the pause began.
+	// The node may have served the operation just before a pause, as the rightful leader, so that
+	// only the answer was late. It must therefore have been replaced before the pause began.
 	if fault := b.faults.findInterruption(t.node, op); fault != nil {
 		return b.takeovers.proveReplaced(t.term, b.instant(fault.From, fault.Start))
 	}
 	return proof
 }
 
-// mayBeNewTerm reports whether a resumed tenure may in truth be a rightful term: one that is missing, or
-// the node's next recorded term, if the bounds of that term are wrong.
+// mayBeNewTerm reports whether a resumed tenure may in truth be a rightful term: one that is missing,
+// or the node's next recorded term, if the bounds of that term are wrong.
 func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 	current := lastOf(recordedBy(t.node.leadership.terms, t.begun))
 	runsIntoOwnTerm := t.resigned == endOfTime && current.next != nil && current.next.node == t.node
@@ -166,8 +168,9 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 	if proof == fact || t.resigned.before(b.sent(op)) {
 		return proof, evidence
 	}
-	// If the node resigned before the answer arrived, it may have served the operation as a follower. Only
-	// a declaration that the operation is leader-only rules that out. An assumption is not enough.
+	// If the node resigned before the answer arrived, it may have served the operation as a follower.
+	// Only a declaration that the operation is leader-only rules that out. An assumption is not
+	// enough.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
 	if needsRole == fact || (b.prover.accepts(needsRole) && b.returned(op).before(t.resigned)) {
 		inThisTenure := needsRole | b.ends.proveSameTenure(t, op)
@@ -181,8 +184,9 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 // tryToClear tries to show that no deposed leader served an operation, and otherwise returns an open
 // Blame. t is the node's tenure when the operation was sent, or nil.
 //
-// The node may have served the operation in that tenure, in a term that is missing, or in a later tenure.
-// Each of these must either be ruled out or be rightful, which means that the node had not been replaced.
+// The node may have served the operation in that tenure, in a term that is missing, or in a later
+// tenure. Each of these must either be ruled out or be rightful, which means that the node had not
+// been replaced.
 func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	proof := fact
 	if t != nil {
@@ -222,19 +226,20 @@ func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assu
 	case b.seemsToLead(t, op):
 		return unproven
 	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):
-		// The node's term is missing, and may have begun at any time before the node resigned. So earlier
-		// signs that it followed do not count, and only this answer can clear it.
+		// The node's term is missing, and may have begun at any time before the node resigned. So
+		// earlier signs that it followed do not count, and only this answer can clear it.
 		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), upToDateFollows)
 	case b.prover.accepts(proof):
 		return proof
 	}
-	// Nothing earlier shows that the node followed, but this very answer may contain a later leader's write.
+	// Nothing earlier shows that the node followed, but this very answer may contain a later leader's
+	// write.
 	return provenIf(b.laterWrites.laterTermShownBy(t.node, op) != nil, upToDateFollows)
 }
 
-// seemsToLead reports whether anything suggests that a node served an operation within a tenure, which
-// may be nil. That need not be enough to accuse the node. But no assumption may then take the node for a
-// follower.
+// seemsToLead reports whether anything suggests that a node served an operation within a tenure,
+// which may be nil. That need not be enough to accuse the node. But no assumption may then take the
+// node for a follower.
 func (b *Blamer) seemsToLead(t *tenure, op *histories.Operation) bool {
 	if t == nil || t.resigned.before(b.sent(op)) {
 		return false

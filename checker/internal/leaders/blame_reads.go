@@ -97,9 +97,9 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 	return blame
 }
 
-// isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed. That
-// is so if the node is only assumed to be the rightful leader, and lacked a write that another node got
-// during the node's term.
+// isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed.
+// That is so if the node is only assumed to be the rightful leader, and lacked a write that another
+// node got during the node's term.
 func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
 	if b.proveRightful(t, read) != allTakeovers {
@@ -121,9 +121,9 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 	return !b.gaps.coverageOf(term).seemsComplete || b.tenures.mayHaveBegun(term.ReplacedBy, read)
 }
 
-// proveHeldInRole proves that a node served a read that had waited there in the role which the node had
-// when the request arrived, or when the node was paused. The proof always includes held-request, by which
-// a leader answers waiting requests before it gives up the lead.
+// proveHeldInRole proves that a node served a read that had waited there in the role which the node
+// had when the request arrived, or when the node was paused. The proof always includes held-request,
+// by which a leader answers waiting requests before it gives up the lead.
 func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
 	if t.resigned.before(b.returned(read)) || b.laterWrites.laterTermShownBy(t.node, read) != nil {
 		return unproven, ""

@@ -10,20 +10,25 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// A condition is violated only by an operation that is known to be a deposed leader's, and holds only if no open one
-// could violate it. The conditions read a verdict and not the account, since a stored verdict may have lost its
-// history.
+// This file answers the conditions on leaders that a user can require of a store: no stale leader, a
+// limit on overlaps, and that the run tested the matter at all. An operation is "open" if a deposed
+// leader may have served it, but the history does not decide that. A condition is violated only by an
+// operation that is known to be a deposed leader's, and holds only if no open operation could violate
+// it.
+//
+// The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
 
 // Basis is what a verdict keeps for the conditions, besides its episodes and failovers.
 type Basis struct {
 	Recorder Recorder `json:"recorder,omitempty"`
-	// Cleared is what it takes to say that the remaining stale reads were no deposed leader's.
+	// Cleared has the assumptions under which no deposed leader served the other stale reads.
 	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest that each rules
-	// out.
+	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest
+	// that each set rules out.
 	Reached  []OverlapBound `json:"reached,omitempty"`
 	Excluded []OverlapBound `json:"excluded,omitempty"`
-	// Unmeasured is a read that may be both stale and a deposed leader's, although no episode has it.
+	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
+	// no episode with it.
 	Unmeasured *OpenRead `json:"unmeasured,omitempty"`
 	// UnknownNodes is set if no operation names a node that the events name.
 	UnknownNodes bool `json:"unknown_nodes,omitempty"`
@@ -32,7 +37,8 @@ type Basis struct {
 // Findings is the part of a verdict that the conditions read.
 type Findings struct {
 	Basis
-	// Deposed has a violation for each episode of a deposed leader, and Open a read of each episode that is open.
+	// Deposed has a violation for each episode of a deposed leader, and Open a read of each episode
+	// that is open.
 	Deposed []Answer
 	Open    []*OpenRead
 
@@ -42,15 +48,16 @@ type Findings struct {
 	LateAnswer *OpenRead
 
 	NamesLeaders, HasTimes, NothingStale bool
-	// MissingLeader and Untested are as in the verdict. Incomplete says why its episodes may lack some stale reads,
-	// and IsDamaged is set if its failovers may be incomplete too.
+	// MissingLeader says which leader the history fails to record, and Untested why no read could have
+	// caught a deposed leader. Incomplete says why the episodes may lack some stale reads. Each may be
+	// empty. IsDamaged is set if the failovers may be incomplete too.
 	MissingLeader, Untested, Incomplete string
 	IsDamaged                           bool
 }
 
-// Answer is the answer to a condition.
+// Answer says whether a condition holds, why, and under which assumptions.
 type Answer struct {
-	// Result is a checker.Answer.
+	// Result is the value of a checker.Answer: "holds", "violated" or "undecided".
 	Result  string
 	Why     string
 	Assumes Assumptions
@@ -65,6 +72,7 @@ func undecided(why, remedy string) Answer {
 	return Answer{Result: "undecided", Why: why + "; to decide it, " + remedy}
 }
 
+// undecidedForLackOf returns an undecided answer, with advice on how to record what is missing.
 func (f *Findings) undecidedForLackOf(missing Missing, why string) Answer {
 	return undecided(why, Remedy(missing, f.Recorder))
 }
@@ -76,6 +84,7 @@ const (
 	reportBug    = "see the warnings"
 )
 
+// undecidedForLackOfLeaders is undecidedForLackOf for a history that names no leader at all.
 func (f *Findings) undecidedForLackOfLeaders(why string) Answer {
 	switch f.Recorder {
 	case UsersRecorder:
@@ -111,7 +120,8 @@ func (f *Findings) NoStaleLeader() Answer {
 	return holds("no deposed leader served a stale read", f.Cleared)
 }
 
-// withFewestAssumptions returns the first of the answers that assume least.
+// withFewestAssumptions returns the answer that assumes least. Of several such answers it returns the
+// first.
 func withFewestAssumptions(answers []Answer) Answer {
 	best := answers[0]
 	for _, answer := range answers {
@@ -122,7 +132,8 @@ func withFewestAssumptions(answers []Answer) Answer {
 	return best
 }
 
-// openAnswer says which operation is open. effect is a clause about what it would mean, or "".
+// openAnswer returns an undecided answer that names an open operation. effect is appended to say what
+// would follow if a deposed leader had served the operation, and may be "".
 func openAnswer(open *OpenRead, effect string) Answer {
 	what := "read"
 	if open.IsWrite {
@@ -137,7 +148,8 @@ func openAnswer(open *OpenRead, effect string) Answer {
 	return undecided(why, open.Remedy)
 }
 
-// Tested checks that the history could have shown a stale-leader read.
+// Tested checks that the history could have shown a stale read at a deposed leader. For that, reads
+// must have reached an old leader after its successor's first write.
 func (f *Findings) Tested() Answer {
 	switch {
 	case !f.NamesLeaders:
@@ -156,8 +168,9 @@ func (f *Findings) Tested() Answer {
 	return Violated(f.Untested, fact)
 }
 
-// OverlapWithin checks that every old leader stopped acting as leader within a time after the first write under a
-// later one. It holds only if each old leader that went on was also seen to stop by itself: see cut_short.go.
+// OverlapWithin checks that every old leader stopped acting as leader within a limit after the first
+// write under a later leader. It holds only if each old leader that went on was also seen to stop by
+// itself: see cut_short.go.
 func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	limitMS := words.MS(int64(limit))
 	worst := f.Worst
@@ -188,7 +201,8 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
 }
 
-// overlapOrOpenText describes the overlap of a failover, or else the one that its open operation allows.
+// overlapOrOpenText describes the overlap of a failover. If none was measured, it describes the overlap
+// that the failover's open operation allows.
 func (f *Failover) overlapOrOpenText() string {
 	if f.OverlapMS != nil && *f.OverlapMS > 0 {
 		return overlapText(f)
@@ -196,6 +210,7 @@ func (f *Failover) overlapOrOpenText() string {
 	return fmt.Sprintf("%s may still have answered as leader after the first write under %s", f.Old, cmp.Or(f.FirstWriteUnder, f.New))
 }
 
+// whyWithin explains why the limit on overlaps holds. worst is Findings.Worst.
 func (f *Findings) whyWithin(worst *Failover) string {
 	switch {
 	case len(f.Failovers) == 0:
@@ -219,7 +234,8 @@ func overlapText(f *Failover) string {
 	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), under)
 }
 
-// AllOpen returns the open operations of all failovers and episodes, and the others.
+// AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
+// Unmeasured.
 func (f *Findings) AllOpen() (all []*OpenRead) {
 	for _, c := range f.Failovers {
 		all = append(all, c.Open)
@@ -246,7 +262,7 @@ func (f *Findings) neededToExceed(limitMS float64) Assumptions {
 			proofs = append(proofs, Answer{Assumes: b.Assumes})
 		}
 	}
-	if len(proofs) == 0 { // the verdict is from an earlier release
+	if len(proofs) == 0 { // the verdict is from an earlier release, which did not record Reached
 		return fact
 	}
 	return withFewestAssumptions(proofs).Assumes

@@ -15,9 +15,9 @@ import (
 //	a is killed, restarts, and claims the lead        contradicts returns-following
 //	b is killed, restarts, and serves a stale read    undecided: b may have come back as leader too
 
-// promptNoticeDelay is how late even a prompt recorder may notice a resignation. So an up-to-date answer
-// this shortly before the event does not show that deposed leaders can be up to date, as they are when
-// nodes share their storage.
+// promptNoticeDelay is how late even a prompt recorder may notice a resignation. So an up-to-date
+// answer this shortly before the event does not show that deposed leaders can be up to date, as they
+// are when nodes share their storage.
 const promptNoticeDelay = int64(250 * time.Millisecond)
 
 // contradictionFinder looks for counterexamples to the assumptions.
@@ -37,7 +37,8 @@ func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answ
 	f.checkAssumedFollowers(replaced)
 	f.weighUndatedResignations(replaced)
 	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
-	// This counterexample needs a Blamer. Blaming never uses rightful-writes itself, so that is not circular.
+	// This counterexample needs a Blamer. Blaming never uses rightful-writes itself, so that is not
+	// circular.
 	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), rightfulWrites)
 	return b
 }
@@ -84,8 +85,8 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	isLate := isAnyLateBy(0)
 	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), timelyResignation)
 	for _, t := range tenures {
-		// The resignation says that the node still had the role. If another assumption says that it did not,
-		// either may be wrong, so the other assumption is dropped.
+		// The resignation says that the node still had the role. If another assumption says that it
+		// did not, either may be wrong, so the other assumption is dropped.
 		end := f.ends.of(t)
 		servedAfterRestart := end.gaveUp.doneUnder(returnsFollowing).before(f.answers.byTenure[t.index].lastServed)
 		f.prover.contradictIf(servedAfterRestart && end.kill != nil, returnsFollowing)

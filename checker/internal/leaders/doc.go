@@ -47,8 +47,8 @@
 //	a's death           a is killed                          no overlap; a restart may bring the role back
 //
 // The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and
-// the node's last report. The events "claims" and "resigns" refer to the node's last recorded term. If a
-// node is seen with the role after it resigned, it has resumed the role.
+// the node's last report. The events "claims" and "resigns" refer to the node's last recorded term.
+// If a node is seen with the role after it resigned, it has resumed the role.
 //
 // No term is missing between consecutive epochs. Nor is a term missing if the history lists its members
 // and dates each "leads", unless the recorder says that it polled.
@@ -74,9 +74,9 @@
 //
 // # Proofs
 //
-// A function whose name begins with "prove" returns the [Assumptions] under which its statement is true.
-// The result is fact if the statement needs none, and unproven if nothing shows the statement. unproven
-// does not mean that the statement is false.
+// A function whose name begins with "prove" returns the [Assumptions] under which its statement is
+// true. The result is fact if the statement needs none, and unproven if nothing shows the statement.
+// unproven does not mean that the statement is false.
 //
 //	p | q                 proves that two statements are both true
 //	prover.choose(p, q)   is the better of two proofs of one statement
@@ -112,9 +112,9 @@
 //	FailoverMeter  for how long did each old leader go on?      overlap*.go, failover*.go, tested.go
 //	Findings       does a condition or a limit hold?            conditions.go
 //
-// Findings needs only a verdict, and no Timeline. logs.go decides the same questions from servers' logs,
-// which have no operations. Tests compare the answers with internal/testing/reference, which tries every
-// course of events.
+// Findings needs only a verdict, and no Timeline. logs.go decides the same questions from servers'
+// logs, which have no operations. Tests compare the answers with internal/testing/reference, which
+// tries every course of events.
 //
 // # Thresholds
 //
@@ -138,20 +138,21 @@
 // # Elections
 //
 // The files election*.go check the leader election of an application, whose processes are called
-// instances. Such a history has no operations, so [MeasureElection] needs no Timeline, and the role itself
-// counts. An instance acts as leader while it has the role and is not paused, and whenever it records
-// work. A kill ends the role. An overlap lasts for as long as two or more instances act as leader.
+// instances. Such a history has no operations, so [MeasureElection] needs no Timeline, and the role
+// itself counts. An instance acts as leader while it has the role and is not paused, and whenever it
+// records work. A kill ends the role. An overlap lasts for as long as two or more instances act as
+// leader.
 //
 // election_tenures.go and election_work.go find when each instance surely acted, and when it may have.
 // election_sweep.go counts the instances at each moment, which gives each overlap a lower and an upper
 // bound. Only tokens and work are compared pair by pair. These thresholds decide answers:
 //
-//	maxUnseenOverlapMS               1 s     an overlap that was not seen may be this long in a pass
-//	maxWakeDelay             100 ms  a woken leader may take this long to resign
+//	maxUnseenOverlapMS   1 s     an overlap that was not seen may be this long in a pass
+//	maxWakeDelay         100 ms  a woken leader may take this long to resign
 //	recorded.Reaction    100 ms  work may come this long before its election, and a fault this long before
 //	                             its effect
 //	quietTime                    work has stopped after twice the longest time between two jobs
 //	LongestElection      1 s     a fault that ended this long before a takeover may still have caused it,
 //	                             and a history whose first election comes this soon has no earlier leader
-//	maxRivals           8       with more leaders beside one, tokens excuse nothing
+//	maxRivals            8       with more leaders beside one, tokens excuse nothing
 package leaders

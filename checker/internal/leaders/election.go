@@ -1,13 +1,20 @@
 package leaders
 
-// Election says when the instances of an application acted as leader. Its times are milliseconds since the start of
-// the run.
+// This file has the result of checking the leader election of an application, as verdicts store it.
+// The processes of the application are called instances. They record when they take and give up the
+// lead, and may record work, which is anything that only the leader should do. Work may carry a
+// fencing token. MeasureElection fills in these types, and ElectionFindings answers the conditions
+// from them.
+
+// Election says when the instances of an application acted as leader. Its times are milliseconds
+// since the start of the run.
 type Election struct {
 	Instances []string `json:"instances"`
 	// Changes counts how often the lead went to another instance, and Work the events "works".
 	Changes int `json:"changes"`
 	Work    int `json:"work"`
-	// Tests counts the changes that replaced a living leader. It is nil in a verdict of a release that did not count them.
+	// Tests counts the changes that replaced a living leader, since only these can show an overlap.
+	// It is nil in a verdict of a release that did not count them.
 	Tests *int `json:"tests,omitempty"`
 	// Tenures are in the order of the elections.
 	Tenures []Tenure `json:"tenures"`
@@ -16,50 +23,57 @@ type Election struct {
 	Assumes   Assumptions `json:"assumes,omitempty"`
 }
 
-// Tenure is a time in which an instance surely took itself for the leader. A pause ends it, and waking begins another.
+// Tenure is a time in which an instance surely took itself for the leader. A pause ends it, and
+// waking begins another.
 type Tenure struct {
 	Node   string  `json:"node"`
 	FromMS float64 `json:"from_ms"`
 	ToMS   float64 `json:"to_ms"`
 }
 
-// Takeover compares the tenure of a new leader with that of an earlier one.
+// Takeover compares the tenure of a new leader with the tenure of an earlier leader.
 type Takeover struct {
 	Old string `json:"old"`
 	New string `json:"new"`
 	// AtMS is when New was seen to lead.
 	AtMS float64 `json:"at_ms"`
-	// Fault names what had hit Old, or else what had cut off New or hit the store, if that is one fault. FailoverMS is the
-	// time from its start to AtMS.
+	// Fault names the fault that had hit Old, or else the fault that had cut off New or hit the
+	// store. It is empty unless there is exactly one such fault. FailoverMS is the time from its
+	// start to AtMS.
 	Fault      string   `json:"fault,omitempty"`
 	FailoverMS *float64 `json:"failover_ms,omitempty"`
-	// Overlapped is set if both surely acted as leader at some moment. That overlap, in which others may
-	// have taken part, lasted at least OverlapMS. Whether or not it is set, at most MostOverlapMS of it lie in the history.
+	// Overlapped is set if both surely acted as leader at some moment. That overlap, in which other
+	// instances may have taken part, lasted at least OverlapMS. MostOverlapMS is the longest overlap
+	// that the history allows up to its end, even if Overlapped is not set.
 	Overlapped    bool    `json:"overlapped"`
 	OverlapMS     float64 `json:"overlap_ms"`
 	MostOverlapMS float64 `json:"most_overlap_ms"`
-	// MarginMS is set if Old surely gave up before New took over, and is the least time between the two.
+	// MarginMS is set if Old surely gave up before New took over, and is the least time between the
+	// two.
 	MarginMS *float64 `json:"margin_ms,omitempty"`
-	// CutShort is set if the overlap could have gone on, so that it has no upper bound. CutBy says what ended it.
+	// CutShort is set if the overlap could have gone on, so that it has no upper bound. CutBy says
+	// what ended it.
 	CutShort bool `json:"cut_short,omitempty"`
 	CutBy    Cut  `json:"cut_by,omitempty"`
-	// FaultAgeMS is set with CutShort if a longer fault could decide the matter. It is for how long that fault had lasted
-	// when the overlap began. If an instance worked without the role, NextJobMS is for how long the fault would have had
-	// to last for that instance's next job to be overdue.
+	// FaultAgeMS is set with CutShort if a longer fault could decide the matter. It is for how long
+	// that fault had lasted when the overlap began. If an instance worked without the role, NextJobMS
+	// is for how long the fault would have had to last for that instance's next job to be overdue.
 	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
 	NextJobMS  float64  `json:"next_job_ms,omitempty"`
-	// NewWasCutOff is set if New took the lead while it was cut off, and no fault had hit Old. Old was then the rightful
-	// leader.
+	// NewWasCutOff is set if New took the lead while it was cut off, and no fault had hit Old. Old
+	// was then the rightful leader.
 	NewWasCutOff bool `json:"new_was_cut_off,omitempty"`
 	// AfterPause is set if the overlap began when Old woke from a pause.
 	AfterPause bool   `json:"after_pause,omitempty"`
 	Crowd      *Crowd `json:"crowd,omitempty"`
-	// DoubleWork is nil unless they may have overlapped, and both worked at some time of their tenures.
+	// DoubleWork is nil unless the two may have overlapped, and both worked at some time of their
+	// tenures.
 	DoubleWork *DoubleWork `json:"double_work,omitempty"`
-	// Work counts what Old surely did as leader while New led.
+	// Work counts the pieces of work that Old surely did while New led.
 	Work int `json:"work,omitempty"`
-	// Fencing is empty unless they may have overlapped, and work has tokens. OldToken is the highest of Old's work
-	// up to the end of New. NewToken is the lowest of New.
+	// Fencing is empty unless the two may have overlapped, and work has tokens. OldToken is the
+	// highest token of Old's work up to the end of New's tenure. NewToken is the lowest token of
+	// New's work.
 	Fencing  Fencing `json:"fencing,omitempty"`
 	OldToken *int64  `json:"old_token,omitempty"`
 	NewToken *int64  `json:"new_token,omitempty"`
@@ -67,34 +81,38 @@ type Takeover struct {
 
 // Crowd describes an overlap in which more than two instances took part.
 type Crowd struct {
-	// Nodes are up to eight of them, and AtOnce is how many acted as leader at the worst moment.
+	// Nodes names up to eight of the instances, and AtOnce is how many acted as leader at the worst
+	// moment.
 	Nodes  []string `json:"nodes"`
 	AtOnce int      `json:"at_once"`
 }
 
 // DoubleWork is the part of an overlap up to the old leader's last work.
 type DoubleWork struct {
-	// Seen is set if the old leader surely worked while the new one led, or after the new one had worked.
+	// Seen is set if the old leader surely worked while the new one led, or after the new one had
+	// worked.
 	Seen bool `json:"seen"`
 	// LengthMS, MostMS and CutShort are like OverlapMS, MostOverlapMS and CutShort of a Takeover.
 	LengthMS float64 `json:"length_ms"`
 	MostMS   float64 `json:"most_ms"`
 	CutShort bool    `json:"cut_short,omitempty"`
-	// NextJobMS is set with CutShort if the history shows how often a leader works. It is for how long the fault would
-	// have had to last for the old leader's next job to be overdue.
+	// NextJobMS is set with CutShort if the history shows how often a leader works. It is for how
+	// long the fault would have had to last for the old leader's next job to be overdue.
 	NextJobMS float64 `json:"next_job_ms,omitempty"`
 }
 
 // IsDoubleWork reports whether the old leader surely worked on after it had been replaced.
 func (t Takeover) IsDoubleWork() bool { return t.DoubleWork != nil && t.DoubleWork.Seen }
 
-// IsKeptRole reports whether there was an overlap in which the old leader, which had worked before, surely did not.
+// IsKeptRole reports whether the old leader only kept the role: there was an overlap, but the old
+// leader, which had worked before, surely did no work in it.
 func (t Takeover) IsKeptRole() bool {
 	return t.Overlapped && t.DoubleWork != nil && !t.DoubleWork.Seen && t.DoubleWork.MostMS == 0
 }
 
-// ByWork returns the takeover with its double work in the place of its overlap. Unless both leaders have worked, the
-// whole overlap may have been double work, and none of it surely was.
+// ByWork returns a copy in which the fields about the overlap describe the double work instead.
+// Unless both leaders have worked at some time, the whole overlap may have been double work, and none
+// of it surely was.
 func (t Takeover) ByWork() Takeover {
 	t.Overlapped = t.IsDoubleWork()
 	t.OverlapMS = 0

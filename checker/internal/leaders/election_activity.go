@@ -6,17 +6,22 @@ import (
 	"sort"
 )
 
-// activityIndex has the times in which tenures did something, such as surely leading, in the order of their beginnings.
+// activityIndex has the spans in which the tenures of an election were active in some sense, such as
+// surely leading, or working without the role. The spans are sorted by their beginnings. The index
+// answers in logarithmic time whether any other instance than a given one was active at some time.
 type activityIndex []activeSpan
 
+// activeSpan is a span in which one tenure was active.
 type activeSpan struct {
 	span
 	tenure *instanceTenure
-	// furthest is the span that ends last, among this one and those before it. runnerUp is the same among the spans
-	// of the other instances, or nil. One of the two is the furthest of whichever instance is left out.
+	// furthest is the span that ends last, among this span and all before it. runnerUp is the same
+	// among the spans whose instance differs from furthest's, or nil. So whichever instance a query
+	// leaves out, one of the two is the span that ends last among the rest.
 	furthest, runnerUp *activeSpan
 }
 
+// newActivityIndex indexes the spans that spansOf returns for each tenure.
 func newActivityIndex(tenures []*instanceTenure, spansOf func(*instanceTenure) spans) activityIndex {
 	all := make(activityIndex, 0, len(tenures))
 	for _, t := range tenures {
@@ -48,7 +53,8 @@ func (all activityIndex) countBegunBefore(at int64) int {
 	return sort.Search(len(all), func(i int) bool { return all[i].from >= at })
 }
 
-// hasOtherThroughout reports whether another instance than t's has a span that begins before s.from, and ends after s.to.
+// hasOtherThroughout reports whether an instance other than t.instance has a span that begins before
+// s.from, and ends after s.to.
 func (all activityIndex) hasOtherThroughout(t *instanceTenure, s span) bool {
 	begun := all.countBegunBefore(s.from)
 	if begun == 0 {
@@ -61,13 +67,14 @@ func (all activityIndex) hasOtherThroughout(t *instanceTenure, s span) bool {
 	return other != nil && other.to > s.to
 }
 
-// hasOtherDuring reports whether another instance was active at any moment of a span.
+// hasOtherDuring reports whether an instance other than t.instance was active at any moment of a span.
 func (all activityIndex) hasOtherDuring(t *instanceTenure, s span) bool {
-	// The ends are swapped on purpose: a span meets s if it begins before s.to, and ends after s.from.
+	// The ends are swapped on purpose: a span intersects s if it begins before s.to, and ends after
+	// s.from.
 	return all.hasOtherThroughout(t, span{s.to, s.from})
 }
 
-// hasOtherWithin reports whether a whole span of another instance lies inside a span.
+// hasOtherWithin reports whether a whole span of an instance other than t.instance lies inside a span.
 func (all activityIndex) hasOtherWithin(t *instanceTenure, s span) bool {
 	for _, other := range all[all.countBegunBefore(s.from+1):] {
 		if other.from >= s.to {

@@ -7,11 +7,17 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// maxUnseenOverlapMS is the longest overlap that may hide between two looks at the instances, in a history that passes. Without
-// some such limit, no clean handover could pass: its two events are noticed in the same look.
+// This file answers the conditions on an application's election, such as "at most one leader", from
+// the takeovers that a verdict stores. Each takeover has a lower and an upper bound on its overlap. A
+// condition is violated only by a lower bound, holds only if all upper bounds keep it, and is
+// otherwise undecided.
+
+// maxUnseenOverlapMS is the longest overlap that may hide between two polls of the instances, in a
+// history that passes. Without some such limit, no clean handover could pass, because one poll
+// notices both the resignation and the election, and so cannot tell which came first.
 const maxUnseenOverlapMS = 1000
 
-// ElectionFindings is what the conditions read of an election.
+// ElectionFindings is the part of a verdict that the conditions on an election read.
 type ElectionFindings struct {
 	*Election
 	Recorder Recorder
@@ -19,7 +25,8 @@ type ElectionFindings struct {
 	ByWork bool
 }
 
-// longest returns the takeover with the longest overlap that counts, among those that fit. It may return nil.
+// longest returns the matching takeover with the longest overlap, or nil. With ByWork, it matches and
+// returns the result of Takeover.ByWork.
 func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeover) {
 	for _, t := range f.Takeovers {
 		if f.ByWork {
@@ -44,15 +51,18 @@ func (f ElectionFindings) violatedBy(t *Takeover) Answer {
 	return Violated(f.summary(t), assumptionsOfOverlap(f.Assumes))
 }
 
-// assumptionsOfOverlap returns the assumptions that an overlap needs. A missing election could only add to it.
+// assumptionsOfOverlap returns the assumptions that the proof of an overlap needs. It never needs
+// all-takeovers, since an unrecorded election could only add to the overlap.
 func assumptionsOfOverlap(all Assumptions) Assumptions { return all &^ allTakeovers }
 
+// byRole returns a copy in which the role counts, whether or not an instance works.
 func (f ElectionFindings) byRole() ElectionFindings {
 	f.ByWork = false
 	return f
 }
 
-// OneLeader checks that no two instances acted as leader at once, unless the old one's work was fenced.
+// OneLeader checks that no two instances acted as leader at once. An overlap is allowed if the old
+// leader's work was fenced: its tokens were lower, so a resource could have refused it.
 func (f ElectionFindings) OneLeader() Answer {
 	if t := f.longest(Takeover.IsUnsafe); t != nil {
 		return f.violatedBy(t)
@@ -80,13 +90,16 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
 	return f.holdsUnlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }
 
-// isOpenEnded reports whether the overlap may have outlasted the history. Earlier releases did not record CutBy.
+// isOpenEnded reports whether the overlap may have outlasted the history. Earlier releases did not
+// record CutBy.
 func (t Takeover) isOpenEnded() bool { return t.CutShort && (t.CutBy == CutByEnd || t.CutBy == "") }
 
+// mayExceed reports whether the overlap may have been longer than a limit, or could have become longer.
 func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostOverlapMS > limitMS }
 
-// holdsUnlessOpen answers a condition that nothing is known to violate. It holds if each takeover is excused, or leaves no
-// room for an overlap above a limit. excuse follows an overlap in the answer.
+// holdsUnlessOpen answers a condition that nothing is known to violate. The condition holds if each
+// takeover is excused, or leaves no room for an overlap above a limit. Otherwise it is undecided.
+// excuse is a clause that is appended to the description of an excused overlap.
 func (f ElectionFindings) holdsUnlessOpen(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
 	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
@@ -104,7 +117,8 @@ func (f ElectionFindings) holdsUnlessOpen(limitMS float64, isExcused func(Takeov
 	}
 }
 
-// Tested checks that a living leader was replaced.
+// Tested checks that a living leader was replaced, since a dead leader cannot overlap with its
+// successor.
 func (f ElectionFindings) Tested() Answer {
 	switch {
 	case len(f.Tenures) == 0:
@@ -119,7 +133,8 @@ func (f ElectionFindings) Tested() Answer {
 	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), fact)
 }
 
-// holds says how close the instances came to breaking a condition. excuse follows an overlap.
+// holds returns the answer for a condition that holds, and says how close the instances came to
+// breaking it. excuse is as in holdsUnlessOpen.
 func (f ElectionFindings) holds(excuse string) Answer {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
 	t := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
@@ -141,6 +156,7 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	return holds("no two instances acted as leader at once"+changes, f.Assumes)
 }
 
+// answerOpen returns the undecided answer for an overlap that was not seen, but may have been too long.
 func (f ElectionFindings) answerOpen(t *Takeover) Answer {
 	switch {
 	case f.Recorder == UsersRecorder && t.isOpenEnded():
@@ -158,6 +174,7 @@ const (
 	workAtOnce     = "let a leader work as soon as it is elected"
 )
 
+// tokenRemedy says how to get tokens that show whether the old leader was fenced.
 func (t *Takeover) tokenRemedy() string {
 	if t.OldToken != nil && t.NewToken != nil {
 		return "see that each leader gets a higher token than all before it, and shows it with all its work"
@@ -165,7 +182,8 @@ func (t *Takeover) tokenRemedy() string {
 	return workAtOnce + ", and run again"
 }
 
-// nextJobRemedy says how to find out whether an old leader that kept its role would have done its next job.
+// nextJobRemedy says how to find out whether an old leader that kept its role would have done its
+// next job.
 func (t *Takeover) nextJobRemedy() string {
 	const orWorkMoreOften = ", or let a leader work more often"
 	switch {

@@ -7,19 +7,21 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
-// maxListedFaults limits the lists of faults in force. Faults whose ends are not recorded would otherwise pile up, and
-// each takeover would list them all.
+// maxListedFaults limits the results of inForceDuring. Faults whose ends are not recorded would
+// otherwise pile up, and each takeover would list them all, which takes quadratic time.
 const maxListedFaults = 16
 
-// faultIndex finds the faults that were in force at some time.
+// faultIndex finds the faults that were in force during a span of time. The check of an election asks
+// that for each takeover, and a long history has thousands of both.
 type faultIndex struct {
-	// kills and others have the last to begin first.
+	// kills has the faults that end a process, and others has the rest. Both begin with the latest
+	// fault.
 	kills, others *faultTree
 	// heals has the faults whose end may end an overlap, in the order in which they were healed.
 	heals *faultTree
 }
 
-// newFaultIndex takes faults in the order in which they began.
+// newFaultIndex indexes faults, which must be in the order in which they began.
 func newFaultIndex(faults []*recorded.Fault) faultIndex {
 	var kills, others, heals []*recorded.Fault
 	for _, f := range slices.Backward(faults) {
@@ -36,10 +38,12 @@ func newFaultIndex(faults []*recorded.Fault) faultIndex {
 	return faultIndex{kills: newFaultTree(kills), others: newFaultTree(others), heals: newFaultTree(heals)}
 }
 
-// inForceDuring returns the faults that were in force at some moment of a span, in the order in which they began.
+// inForceDuring returns the faults that were in force at some moment of a span, in the order in which
+// they began.
 //
-// If there are many, it returns the last kills, the last of the others, and the first to be healed. These show all
-// that the conditions ask: whether any was a kill, whether any was not, and whether any was healed by some time.
+// If there are many, it returns only the latest kills, the latest other faults, and the first fault
+// to be healed. That is enough for all that the conditions ask: whether any fault was a kill, whether
+// any was not, and whether any was healed by some time.
 func (x faultIndex) inForceDuring(s span) []*recorded.Fault {
 	found := x.others.appendInForce(nil, s, maxListedFaults)
 	if healed := x.heals.appendInForce(nil, s, 1); len(healed) > 0 && !slices.Contains(found, healed[0]) {
@@ -51,8 +55,9 @@ func (x faultIndex) inForceDuring(s span) []*recorded.Fault {
 	return found
 }
 
-// faultTree is a balanced tree with a fault in each leaf, or nil. The leaves are sorted by some moment at which each
-// was in force, so a search takes logarithmic time for each fault that it finds.
+// faultTree is a balanced tree with a fault in each leaf. The empty tree is nil. The leaves are
+// sorted by some moment at which each fault was in force, so a search takes logarithmic time for each
+// fault that it finds.
 type faultTree struct {
 	// extent runs from the first beginning of a fault in the tree to the last end.
 	extent      span
@@ -73,7 +78,8 @@ func newFaultTree(faults []*recorded.Fault) *faultTree {
 	return &faultTree{extent: extent, left: left, right: right}
 }
 
-// appendInForce appends the first faults that were in force during a span, until the length of the list is limit.
+// appendInForce appends the first faults that were in force during a span, until the length of the
+// list is limit.
 func (t *faultTree) appendInForce(found []*recorded.Fault, s span, limit int) []*recorded.Fault {
 	switch {
 	case t == nil, len(found) == limit, t.extent.from > s.to, t.extent.to < s.from:

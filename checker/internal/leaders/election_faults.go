@@ -7,11 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// electionFaults has the faults that acted.
+// This file relates the faults of an election to its changes of leader: which faults caused a
+// takeover, and which kept an overlap going. "The store" is the service in which the instances elect
+// their leader, such as ZooKeeper or etcd.
+
+// electionFaults has the faults of an election that took effect.
 type electionFaults struct {
 	all faultIndex
-	// elsewhere are those that name no instance, such as the faults of the store.
-	// ofStore has the same faults, in the order in which they began.
+	// elsewhere has the faults that name no instance, such as the faults of the store. ofStore has
+	// the same faults as a list, in the order in which they began.
 	elsewhere faultIndex
 	ofStore   []*recorded.Fault
 }
@@ -35,8 +39,9 @@ func newElectionFaults(faults faultList, instances []string) electionFaults {
 	return electionFaults{all: newFaultIndex(all), elsewhere: newFaultIndex(elsewhere), ofStore: elsewhere}
 }
 
-// findCauses sets the faults of a meeting to those that were in force when the old leader lost the lead. If none hit that
-// leader, they are the cut under which the next one took the lead, or else the faults that hit no instance.
+// findCauses sets pair.faults to the faults that hit the old leader around the time at which it lost
+// the lead. If there are none, the cause is the network partition during which the next leader took
+// the lead. Failing that, the causes are the faults that hit no instance.
 func (all electionFaults) findCauses(pair *leaderPair) {
 	lost := min(pair.old.endedBy, pair.next.began.Latest)
 	losing := span{max(pair.old.began.Latest, min(lost, pair.next.began.Earliest)-LongestElection), lost}
@@ -55,7 +60,8 @@ func (all electionFaults) findCauses(pair *leaderPair) {
 
 func cutsOff(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 
-// cutAtElection returns the fault that had cut the instance off for all the time in which it may have taken the lead, or nil.
+// cutAtElection returns the fault that had cut the instance off for all the time in which it may have
+// taken the lead, or nil.
 func (t *instanceTenure) cutAtElection() *recorded.Fault {
 	for _, f := range t.faultIndex.inForceDuring(span{t.noticedAt, t.noticedAt}) {
 		if cutsOff(f) && !f.Leaked && feltAt(f) < t.began.Earliest && t.noticedAt < healingFrom(f) {
@@ -65,8 +71,10 @@ func (t *instanceTenure) cutAtElection() *recorded.Fault {
 	return nil
 }
 
-// findSustaining returns the faults that may have kept either leader from noticing the other during an overlap. That includes
-// the faults of the store, unless the old leader was itself cut off from the store.
+// findSustaining returns the faults that may have kept either leader from noticing the other during
+// an overlap. That includes the faults of the store. But if the old leader was itself cut off, it
+// includes only the faults that name no target, since healing a node of the store would not have let
+// the old leader notice.
 func (all electionFaults) findSustaining(pair *leaderPair, overlap span) []*recorded.Fault {
 	ofStore := all.elsewhere.inForceDuring(overlap)
 	if slices.ContainsFunc(pair.faults, cutsOff) {
@@ -77,6 +85,7 @@ func (all electionFaults) findSustaining(pair *leaderPair, overlap span) []*reco
 }
 
 // replacesLivingLeader reports whether the old leader had the chance to go on beside the new one.
+// Only such a change of leader tests the election.
 func (pair *leaderPair) replacesLivingLeader() bool {
 	old := pair.old
 	pause, wasPaused := old.surelyPaused.around(span{pair.next.began.Latest, pair.next.began.Latest})
@@ -88,12 +97,13 @@ func (pair *leaderPair) replacesLivingLeader() bool {
 	case len(pair.faults) == 0:
 		return !old.hasExited
 	}
-	// To exit is a fair answer to a partition or a pause. But a store that is killed closes its connections, and elects
-	// nobody while it is dead.
+	// A leader that exits because of a partition or a pause was tested, and reacted correctly. But
+	// killing the store tests nothing: a dead store closes its connections, and elects nobody.
 	return slices.ContainsFunc(pair.faults, func(f *recorded.Fault) bool { return !f.Kills() })
 }
 
-// faultWhileWaiting returns the last fault before a tenure, if that cut off or paused the instance while it had no role.
+// faultWhileWaiting returns the last fault that hit the instance before this tenure, if that fault
+// cut off or paused the instance while it was waiting for the lead. Otherwise it returns nil.
 func (t *instanceTenure) faultWhileWaiting() *recorded.Fault {
 	before := t.faultIndex.inForceDuring(span{0, t.began.Earliest})
 	if len(before) == 0 {

@@ -9,19 +9,22 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file is the first step of MeasureElection. It sorts the events and faults of an election by
+// instance, that is, by process of the application, and finds when each instance was dead or paused.
+
 // instance is a node of an election, with all that the history says about it.
 type instance struct {
 	name   string
 	events []instanceEvent
-	// faults are those that hit it, in the order in which they began.
+	// faults are the faults that hit the instance, in the order in which they began.
 	faults     []*recorded.Fault
 	faultIndex faultIndex
-	// deaths are the times in which faults ended its process, in order.
+	// deaths has a span for each kill, in order. The process died at some moment of that span.
 	deaths                    []span
 	maybePaused, surelyPaused spans
 }
 
-// instanceEventKind is what an instance did.
+// instanceEventKind says which event an instance recorded: "leads", "claims", "resigns" or "works".
 type instanceEventKind int
 
 const (
@@ -31,23 +34,29 @@ const (
 	workEvent
 )
 
-// A sign is an event about the role of an instance, or about its work.
+// An instanceEvent is an event about the role of an instance, or about its work.
 type instanceEvent struct {
 	kind instanceEventKind
-	// at includes the error of the clocks, and noticed is the time of the event without it.
+	// at bounds when the event happened, and includes the error of the clocks. noticed is the
+	// recorded time.
 	at      histories.Moment
 	noticed int64
 	// isDated is set if the event has the field earliest.
 	isDated bool
-	// isNewTerm is set for an election that ends the instance's last tenure, even if no resignation did.
+	// isNewTerm is set for an election that ends the instance's last tenure, even if no resignation
+	// did.
 	isNewTerm bool
-	isExit    bool
-	token     histories.Version
+	// isExit is set for a resignation that records the end of the process.
+	isExit bool
+	// token is the fencing token of a piece of work, if it has one.
+	token histories.Version
 }
 
+// window returns the span in which the event really happened.
 func (s instanceEvent) window() span { return span{s.at.Earliest, s.at.Latest} }
 
-// collectInstances returns those that have any sign, by name.
+// collectInstances returns the instances that have any event, by name. hasResignations is set if the
+// history records any resignation.
 func collectInstances(h *histories.History, faults faultList, hasResignations bool) map[string]*instance {
 	all := map[string]*instance{}
 	add := func(name string, s instanceEvent) {
@@ -60,7 +69,8 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 	}
 	kinds := map[histories.RoleReportKind]instanceEventKind{histories.ElectionReport: electionEvent, histories.ClaimReport: claimEvent, histories.ResignationReport: resignationEvent}
 	for _, r := range h.RoleReports() {
-		// A recorder that notes resignations would have noted one, so only an epoch makes its second "leads" new.
+		// A second "leads" without a resignation in between begins a new term only if it has an
+		// epoch, or if the recorder never notes resignations. Otherwise it merely repeats the first.
 		isNewTerm := r.Kind == histories.ElectionReport && (!hasResignations || r.Epoch != histories.Version{})
 		add(r.Node, instanceEvent{kind: kinds[r.Kind], at: r.At, isDated: r.Dated, isNewTerm: isNewTerm, isExit: r.Exited})
 	}
@@ -74,7 +84,7 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 			}
 		}
 	}
-	// Signs keep the order in which they were recorded, however late each of them was.
+	// Events keep the order in which they were recorded, however late each of them was noticed.
 	times := make(map[int32]int64, len(h.Faults))
 	for i := range h.Faults {
 		times[int32(h.Faults[i].Index)] = h.Faults[i].Time
@@ -89,10 +99,14 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 	return all
 }
 
+// noticedFirst orders events by when they were recorded.
 func noticedFirst(a, b histories.Moment) int {
 	return cmp.Or(cmp.Compare(a.Latest, b.Latest), cmp.Compare(a.Position, b.Position))
 }
 
+// findDeathsAndPauses sets deaths, maybePaused and surelyPaused. A fault takes time to begin and to
+// heal, and the clocks may differ, so the time in which it was surely in force is shorter than the
+// time in which it may have been.
 func (in *instance) findDeathsAndPauses(clockError int64) {
 	var maybePaused, surelyPaused []span
 	for _, f := range in.faults {
@@ -117,14 +131,16 @@ func (in *instance) findDeathsAndPauses(clockError int64) {
 	in.surelyPaused = union(surelyPaused)
 }
 
-// signOfLifeIn returns the first sign that an instance gave while the history says that it was paused. The end of the
-// pause is then missing, or the pause missed a process.
+// signOfLifeIn returns the first event of an instance from a time in which the history says that it
+// was paused. Either the end of the pause is not recorded then, or the pause missed a process.
+// inForce is the time by which the pause had taken effect.
 func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instanceEvent, found bool) {
 	for _, s := range in.events[sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce }):] {
 		if s.at.Latest >= healingFrom(pause)-recorded.Reaction {
 			break
 		}
-		// A recorder may write the role of an instance that does not answer, but it does not invent work.
+		// A recorder may report the role of an instance that does not answer, but it does not invent
+		// work. So an event about the role counts only if the end of the pause is not recorded.
 		isOwn := s.kind == workEvent || pause.To == histories.OpenTime
 		if isOwn && s.at.Earliest > inForce+recorded.Reaction {
 			return s, true
@@ -133,7 +149,8 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instan
 	return instanceEvent{}, false
 }
 
-// firstStopIn returns when a fault first began to kill or pause the instance in some time, or histories.OpenTime.
+// firstStopIn returns when the first kill or pause of the instance during a span began, or
+// histories.OpenTime.
 func (in *instance) firstStopIn(s span) int64 {
 	for _, f := range in.faults[sort.Search(len(in.faults), func(i int) bool { return in.faults[i].From+in.faults[i].Beginning >= s.from }):] {
 		if f.From > s.to {

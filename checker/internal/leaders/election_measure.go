@@ -9,7 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Overlap is a time in which instances surely acted as leader at once, with the worst of its takeovers.
+// This file has the entry point of the check of an application's leader election. MeasureElection
+// finds the tenures of each instance, which are the times in which it took itself for the leader. It
+// then compares them, to find the times with two leaders (overlaps) and the times with none
+// (vacancies).
+
+// Overlap is a time in which instances surely acted as leader at once. If it spans several takeovers,
+// Takeover is the worst of them.
 type Overlap struct {
 	Takeover
 	From, To int64
@@ -29,13 +35,15 @@ type Vacancy struct {
 // MeasuredElection is an election, with what its episodes and outages are made from.
 type MeasuredElection struct {
 	Election
-	// Overlaps has the worst first.
+	// Overlaps has the worst overlap first. OverlapsAssume has the assumptions that their proofs need.
 	Overlaps       []Overlap
 	OverlapsAssume Assumptions
 	Vacancies      []Vacancy
-	// LongestVacancy is what the history shows, and LongestPossibleVacancy what it leaves open.
+	// LongestVacancy is the longest time in which surely no instance led, and LongestPossibleVacancy
+	// the longest in which none is known to have led.
 	LongestVacancy, LongestPossibleVacancy int64
-	// FinalVacancy is for how long no instance had led at the end, and Length is that of the history.
+	// FinalVacancy is for how long no instance had led at the end, and Length is how long the history
+	// is.
 	FinalVacancy, Length int64
 }
 
@@ -61,7 +69,9 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 	return m
 }
 
-// findInstanceTenures returns those of all instances, in the order in which they were seen to begin.
+// findInstanceTenures returns the tenures of all instances, in the order in which they were seen to
+// begin. historySpan is the time that the history covers, and storeFaults are the faults that hit no
+// instance.
 func findInstanceTenures(h *histories.History, historySpan span, faults faultList, storeFaults []*recorded.Fault) (all []*instanceTenure) {
 	recordsResignations := hasResignations(h.Terms())
 	instances := collectInstances(h, faults, recordsResignations)
@@ -92,6 +102,7 @@ func hasElectionBy(instances map[string]*instance, at int64) bool {
 	return false
 }
 
+// addTenure counts the work of a tenure, and lists the tenure, split at its pauses.
 func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	m.Work += len(t.work)
 	m.Assumes |= t.assumes
@@ -103,10 +114,12 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	}
 }
 
-// addTakeovers adds one for each meeting, and the overlaps among them.
+// addTakeovers adds a Takeover for each leaderPair, and an Overlap for the pairs that surely
+// overlapped. end is when the history ends.
 func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
 	hasTokens := setLowestLaterTokens(tenures)
 	worst := worstOverlaps{indexByEnd: map[int64]int{}}
+	// electedAfter has, for each tenure, the faults that caused its takeover.
 	electedAfter := map[*instanceTenure][]*recorded.Fault{}
 	for _, pair := range findLeaderPairs(tenures, end) {
 		faults.findCauses(pair)
@@ -132,7 +145,8 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 	slices.SortStableFunc(m.Overlaps, func(a, b Overlap) int { return worseFirst(a.Takeover, b.Takeover) })
 }
 
-// worstOverlaps keeps one overlap for all the takeovers whose overlaps end together.
+// worstOverlaps merges the takeovers whose overlaps end at the same time, and keeps the worst of
+// them. With three leaders at once, there are three pairs, but the user should see one overlap.
 type worstOverlaps struct {
 	overlaps   []Overlap
 	indexByEnd map[int64]int
@@ -156,7 +170,8 @@ func (w *worstOverlaps) add(pair *leaderPair, t Takeover) {
 	w.overlaps = append(w.overlaps, o)
 }
 
-// addVacancies looks at the time from the first election on. A paused leader is none.
+// addVacancies finds the times without a leader, from the first election to the end of the history. A
+// paused leader does not count as a leader.
 func (m *MeasuredElection) addVacancies(tenures []*instanceTenure, faults electionFaults, end int64) {
 	if len(tenures) == 0 {
 		return

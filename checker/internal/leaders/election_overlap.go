@@ -10,23 +10,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// leaderPair is a pair of tenures that a verdict lists, with the contests in which they met.
+// This file measures the overlap of two tenures in an application's election. Events are noticed
+// late, so each overlap is measured twice. The times in which both instances surely acted as leader
+// give a lower bound, and the times in which both may have acted give an upper bound.
+
+// leaderPair is two tenures that a verdict lists as a Takeover: either one followed the other, or
+// they may have overlapped.
 type leaderPair struct {
 	tenurePair
 	// isChange is set if no leader was elected between the two.
 	isChange bool
-	// In the sure contests both surely acted as leader, and in the possible ones both may have. election_sweep.go
-	// defines a contest.
+	// sure has the periods in which both surely acted as leader, and possible the periods in which
+	// both may have.
 	sure, possible []*overlapPeriod
-	// faults may have ended the older tenure, and earlierFaults the one before it.
+	// faults are the faults that may have ended the older tenure, and earlierFaults the faults that
+	// may have ended the tenure before it.
 	faults, earlierFaults []*recorded.Fault
-	// nextWasCutOff is as NewWasCutOff in Takeover.
+	// nextWasCutOff becomes Takeover.NewWasCutOff.
 	nextWasCutOff bool
 	cutoff        cutoff
 }
 
-// findLeaderPairs sweeps twice: over the times in which instances surely acted as leader, and over those in which they may
-// have. It returns the meetings in the order of their takeovers.
+// findLeaderPairs returns the pairs in the order of their takeovers. It sweeps over the history
+// twice: over the times in which instances surely acted as leader, and over the times in which they
+// may have. end is when the history ends.
 func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
 	all := map[tenurePair]*leaderPair{}
 	ensurePair := func(p tenurePair) *leaderPair {
@@ -65,6 +72,7 @@ func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
 	return slices.SortedFunc(maps.Values(all), func(a, b *leaderPair) int { return cmp.Or(a.next.rank-b.next.rank, a.old.rank-b.old.rank) })
 }
 
+// appendOnce appends a period, unless it is already the last of the list.
 func appendOnce(all []*overlapPeriod, c *overlapPeriod) []*overlapPeriod {
 	if len(all) > 0 && all[len(all)-1] == c {
 		return all
@@ -72,12 +80,14 @@ func appendOnce(all []*overlapPeriod, c *overlapPeriod) []*overlapPeriod {
 	return append(all, c)
 }
 
-// sureSpan is for a meeting with contests that are sure. It returns the time from the first to the last.
+// sureSpan returns the time from the start of the first sure period to the end of the last. There
+// must be one.
 func (pair *leaderPair) sureSpan() span {
 	return span{pair.sure[0].from, pair.sure[len(pair.sure)-1].to}
 }
 
-// measureTakeover measures a meeting in a history that ends at some time.
+// measureTakeover returns the verdict's entry for a pair. end is when the history ends, and hasTokens
+// is set if any work in the history has a token.
 func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 	old, next := pair.old, pair.next
 	t := Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)}
@@ -109,8 +119,8 @@ func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 			}
 		}
 	}
-	// If some tenures were not compared, this pair can still show double work. But it cannot show that there was none,
-	// or that tokens fenced all of it.
+	// If maxRivals kept some tenures from being compared, this pair can still show double work. But
+	// it cannot show that there was none, or that tokens fenced all of it.
 	lacksPairs := slices.ContainsFunc(pair.possible, func(c *overlapPeriod) bool { return c.lacksPairs })
 	if len(old.work) > 0 && len(next.work) > 0 && (!lacksPairs || t.Work > 0) {
 		t.DoubleWork = pair.measureDoubleWork(&t)
@@ -124,8 +134,9 @@ func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 	return t
 }
 
-// lengthUntil returns the milliseconds that some contests had lasted at a time. Those of one meeting add up, since a
-// pause of either leader settles nothing.
+// lengthUntil returns for how many milliseconds some periods had lasted in all, up to a time. The
+// periods of one pair add up, since a pause of either leader interrupts their overlap, but does not
+// resolve it.
 func lengthUntil(periods []*overlapPeriod, at int64) float64 {
 	var length int64
 	for _, c := range periods {
@@ -134,7 +145,8 @@ func lengthUntil(periods []*overlapPeriod, at int64) float64 {
 	return words.MS(length)
 }
 
-// knownSpan returns the time of the sure contests, or else of the possible ones. The meeting must have some.
+// knownSpan is like sureSpan, but falls back on the possible periods. The pair must have a period of
+// either kind.
 func (pair *leaderPair) knownSpan() span {
 	if pair.sure != nil {
 		return pair.sureSpan()
@@ -142,7 +154,8 @@ func (pair *leaderPair) knownSpan() span {
 	return span{pair.possible[0].from, pair.possible[len(pair.possible)-1].to}
 }
 
-// findCutoff says whether the test ended the overlap, in a history that ends at some time.
+// findCutoff says whether the test ended the overlap before either leader was seen to stop: see
+// cut_short.go. recordEnd is when the history ends.
 func (pair *leaderPair) findCutoff(faults electionFaults, recordEnd int64) cutoff {
 	if pair.sure == nil && pair.possible == nil {
 		return cutoff{}
@@ -173,8 +186,9 @@ func (pair *leaderPair) findCutoff(faults electionFaults, recordEnd int64) cutof
 	return end.findCutoff()
 }
 
-// faultLengthUntilOverdue returns for how many milliseconds the fault of the cutoff would have had to last for a job to
-// be overdue. It returns 0 if that is not known.
+// faultLengthUntilOverdue returns for how many milliseconds the fault of the cutoff would have had to
+// last, so that the next job of t after lastJob would have been overdue. It returns 0 if that is not
+// known.
 func (pair *leaderPair) faultLengthUntilOverdue(t *instanceTenure, lastJob int64) float64 {
 	overdue := t.overdueAt(lastJob)
 	if overdue == histories.OpenTime || pair.cutoff.fault == nil {
@@ -183,12 +197,14 @@ func (pair *leaderPair) faultLengthUntilOverdue(t *instanceTenure, lastJob int64
 	return *pair.cutoff.faultAgeMS(overdue)
 }
 
-// pauseAtTakeover returns the pause in which the old leader was when the next took over.
+// pauseAtTakeover returns the pause that the old leader may have been in when the next leader took
+// over.
 func (p tenurePair) pauseAtTakeover() (_ span, found bool) {
 	return p.old.maybePaused.around(span{p.next.began.Latest, p.next.began.Latest})
 }
 
-// countOldWorkBesideNext counts the pieces of work that the old leader surely did during the tenure of the next.
+// countOldWorkBesideNext counts the pieces of work that the old leader surely did during the tenure
+// of the next.
 func (p tenurePair) countOldWorkBesideNext() (count int) {
 	for _, s := range p.oldWorkBesideNext() {
 		if p.isSurelyBesideNext(s) {
@@ -200,18 +216,22 @@ func (p tenurePair) countOldWorkBesideNext() (count int) {
 
 func (p tenurePair) reversed() tenurePair { return tenurePair{p.next, p.old} }
 
-// oldWorkBesideNext returns what the old leader may have done during the tenure of the next.
+// oldWorkBesideNext returns the work that the old leader may have done during the tenure of the next
+// leader.
 func (p tenurePair) oldWorkBesideNext() []instanceEvent {
 	return p.old.workDuring(span{p.next.began.Earliest, p.next.idleFrom()})
 }
 
+// isSurelyBesideNext reports whether a piece of the old leader's work surely came during the next
+// leader's tenure.
 func (p tenurePair) isSurelyBesideNext(work instanceEvent) bool {
 	return p.old.awakePartOf(work.window()).from > p.next.began.Latest && work.at.Latest < p.next.lastedUntil()
 }
 
-// measureDoubleWork measures the overlap of two tenures that have both worked, up to the last work of the old one.
+// measureDoubleWork measures the overlap of two tenures that have both worked, up to the last work of
+// the old one.
 func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
-	if pair.next.isUnelected { // then its own work is what should not have been done
+	if pair.next.isUnelected { // the later instance was never elected, so its own work is the double work
 		return &DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
 	}
 	last := pair.old.awakePartOf(pair.old.work[len(pair.old.work)-1].window())
@@ -222,13 +242,13 @@ func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
 	if last.to > pair.next.began.Earliest {
 		d.MostMS = max(d.LengthMS, lengthUntil(pair.possible, last.to))
 	}
-	// An old leader with a job for each minute proves nothing by resting for ten seconds.
+	// An old leader that works once a minute proves nothing by being idle for ten seconds.
 	idle := pair.old.awakeTimeIn(span{last.to, pair.cutoff.at})
 	if t.CutShort && int64(idle) < pair.old.quietTime {
 		d.CutShort = true
 		d.NextJobMS = pair.faultLengthUntilOverdue(pair.old, last.to)
 	}
-	if pair.hasLowerSuccessor() { // then it may be the later one that was replaced
+	if pair.hasLowerSuccessor() { // the later instance may in truth be the one that was replaced
 		d.Seen = d.Seen || (t.Overlapped && pair.reversed().countOldWorkBesideNext() > 0)
 		d.MostMS = t.MostOverlapMS
 		d.CutShort = t.CutShort
@@ -236,7 +256,8 @@ func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
 	return d
 }
 
-// findCrowd returns the instances of the contests that are sure, or nil if there are only two.
+// findCrowd describes the instances that took part in the sure periods. It returns nil if there are
+// only two.
 func (pair *leaderPair) findCrowd() *Crowd {
 	crowd := &Crowd{Nodes: []string{pair.old.name, pair.next.name}}
 	for _, c := range pair.sure {
@@ -253,6 +274,8 @@ func (pair *leaderPair) findCrowd() *Crowd {
 // IsUnsafe reports whether two leaders surely acted at once, and no token excuses that.
 func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
 
+// worseFirst orders unsafe takeovers first, then the ones that may be unfenced, and then by the
+// length of the overlap.
 func worseFirst(a, b Takeover) int {
 	return cmp.Or(recorded.TrueFirst(a.IsUnsafe(), b.IsUnsafe()), recorded.TrueFirst(a.Fencing != Fenced, b.Fencing != Fenced), longerFirst(a, b))
 }

@@ -6,17 +6,25 @@ import (
 	"slices"
 )
 
-// maxRivals is with how many others a tenure is compared when it begins to act. Without a limit, a history in which
-// no leader ever resigns would take quadratic time.
+// This file finds the times in which two or more instances of an election acted as leader. It is a
+// sweep-line algorithm: it goes through the starts and ends of all spans in order, and keeps the set
+// of active tenures.
+
+// maxRivals is the number of other tenures with which a tenure is paired when it becomes active.
+// Without a limit, a history in which no leader ever resigns would take quadratic time. It also
+// limits the names in a Crowd.
 const maxRivals = 8
 
-// overlapPeriod is an unbroken time in which two or more instances acted as leader. The instances may change in the course of it.
+// overlapPeriod is an unbroken time in which two or more instances acted as leader. The instances may
+// change during the period.
 type overlapPeriod struct {
 	span
-	// pairs are the tenures that met in it. lacksPairs is set if there were more than maxRivals allows.
+	// pairs are the tenures that overlapped in the period. lacksPairs is set if maxRivals left some
+	// pairs out.
 	pairs      []tenurePair
 	lacksPairs bool
-	// names are those of its first instances, and atOnce is how many acted at the worst moment.
+	// names has the first maxRivals instances, and atOnce is how many acted as leader at the worst
+	// moment.
 	names  []string
 	atOnce int
 }
@@ -31,19 +39,24 @@ func pairOf(a, b *instanceTenure) tenurePair {
 	return tenurePair{a, b}
 }
 
-// sweeper counts the instances that are active, from one moment to the next.
+// sweeper is the state of findOverlaps.
 type sweeper struct {
-	// active has the spans in the order in which they began, and places says where that of a tenure is.
+	// active has the spans in the order in which they began, and elements finds a tenure's span in
+	// that list.
 	active   list.List
 	elements map[*instanceTenure]*list.Element
-	// counts has the number of active tenures of each active instance. Where times are uncertain, one may have two.
+	// counts has the number of active tenures of each active instance. An instance may have two
+	// if the end of one tenure and the start of the next are uncertain.
 	counts  map[*instance]int
 	periods []*overlapPeriod
 }
 
-// findOverlaps returns the times in which two or more instances were active. It also returns a contest without a length for
-// each of some acts and each instance that was active all through it. A leader that wakes, works once and resigns has
-// only such a moment.
+// findOverlaps returns the periods in which two or more instances were active.
+//
+// acts are single events that show an instance acting as leader at some moment of their span. For
+// each act, and each other instance that was active throughout the act, briefOverlaps has a period of
+// length 0. For example, a leader that wakes from a pause, works once and resigns overlaps with its
+// successor only in this way.
 func (all activityIndex) findOverlaps(acts activityIndex) (periods, briefOverlaps []*overlapPeriod) {
 	s := sweeper{elements: map[*instanceTenure]*list.Element{}, counts: map[*instance]int{}}
 	starts, ends := all, slices.Clone(all)
@@ -73,7 +86,7 @@ func (all activityIndex) findOverlaps(acts activityIndex) (periods, briefOverlap
 	return s.periods, briefOverlaps
 }
 
-// rivalsOf returns the newest active spans of other instances.
+// rivalsOf returns up to maxRivals active spans of other instances, the newest first.
 func (s *sweeper) rivalsOf(t *instanceTenure) (rivals []*activeSpan) {
 	for e := s.active.Back(); e != nil && len(rivals) < maxRivals; e = e.Prev() {
 		if other := e.Value.(*activeSpan); other.tenure.instance != t.instance {
@@ -92,6 +105,8 @@ func (s *sweeper) briefOverlapsOf(act *activeSpan) (briefOverlaps []*overlapPeri
 	return briefOverlaps
 }
 
+// addSpan makes a span active, and returns the pairs that its tenure forms with the other active
+// tenures.
 func (s *sweeper) addSpan(a *activeSpan) (newPairs []tenurePair) {
 	for _, rival := range s.rivalsOf(a.tenure) {
 		newPairs = append(newPairs, pairOf(rival.tenure, a.tenure))
@@ -110,7 +125,8 @@ func (s *sweeper) removeSpan(t *instanceTenure) {
 	}
 }
 
-// extendPeriod adds a time in which the same tenures were active.
+// extendPeriod adds a span throughout which the same two or more instances were active. It begins a
+// new period unless the span continues the last one.
 func (s *sweeper) extendPeriod(part span, newPairs []tenurePair) {
 	if len(s.periods) == 0 || s.periods[len(s.periods)-1].to < part.from {
 		s.periods = append(s.periods, &overlapPeriod{span: part})
@@ -125,7 +141,7 @@ func (s *sweeper) extendPeriod(part span, newPairs []tenurePair) {
 	}
 }
 
-// appendNewNames adds to a list the names that it lacks, until it has maxRivals.
+// appendNewNames appends the names that a list lacks, until the list has maxRivals names.
 func appendNewNames(list []string, names ...string) []string {
 	for _, name := range names {
 		if len(list) < maxRivals && !slices.Contains(list, name) {

@@ -9,63 +9,78 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// maxWakeDelay is how long a leader that wakes from a pause may take to resign. Even the most careful one has to be
-// scheduled first. Its work counts at once.
+// This file turns the events of one instance of an election into tenures, which are the times in
+// which the instance took itself for the leader. Real histories are untidy: a leader may die without
+// resigning, begin to work before it says that it leads, or work after it has resigned. Each such
+// case has a rule here.
+
+// maxWakeDelay is how long a leader that wakes from a pause may take to resign, without that counting
+// as an overlap. Even the most careful leader has to be scheduled first. Any work that it does counts
+// at once.
 const maxWakeDelay = int64(100 * time.Millisecond)
 
-// instanceTenure is a tenure in an election. It is simpler than that of a store, since no operation has to be
-// explained, and no role outlasts its process.
+// instanceTenure is a tenure in an election. It is simpler than a tenure in a store, since no
+// operation has to be explained, and no role outlasts its process.
 type instanceTenure struct {
 	*instance
-	// rank is its place among all tenures, by when they were seen to begin. earlier is the instance's tenure before it.
+	// rank is the place of the tenure among all tenures, by when they were seen to begin. earlier is
+	// the previous tenure of the same instance, or nil.
 	rank    int
 	earlier *instanceTenure
-	// noticedAt is began.Latest without the error of the clocks.
+	// began bounds the start of the tenure. noticedAt is began.Latest without the error of the clocks.
 	began     histories.Moment
 	noticedAt int64
-	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy. That is
-	// histories.OpenTime if nothing ends the role.
+	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy. That
+	// is histories.OpenTime if nothing ends the role.
 	heldUntil, endedBy int64
-	// acts are times at some moment of which it acted as leader.
+	// acts has a span for each event. The instance acted as leader at some moment of each span.
 	acts []span
 	tenureWork
 
-	// isUnelected is set if nothing shows when it got the role: it consists of work, of a resignation, or of both.
+	// isUnelected is set if nothing shows when the instance got the role. The tenure then consists
+	// only of work, of a resignation, or of both.
 	isUnelected bool
-	// wasKilled is set if a fault ended its process while it had the role, and hasExited if anything did.
+	// wasKilled is set if a fault ended its process while it had the role, and hasExited if anything
+	// did.
 	wasKilled, hasExited bool
 	hasResigned          bool
 	// isLast is set if its process lives, and is not elected again, until the history ends.
 	isLast bool
-	// isPolled is set if only signs show how long it has lasted, and silence does not.
-	isPolled     bool
+	// isPolled is set if only events show how long the tenure has lasted, and the lack of a
+	// resignation does not.
+	isPolled bool
+	// lastPosition is the position of the event of the last act.
 	lastPosition int32
 	assumes      Assumptions
 }
 
+// isOngoing reports whether nothing has ended the role. It is false if t is nil.
 func (t *instanceTenure) isOngoing() bool { return t != nil && t.endedBy == histories.OpenTime }
 
-// instanceTenureFinder goes through the signs of an instance.
+// instanceTenureFinder goes through the events of one instance in order.
 type instanceTenureFinder struct {
 	*instance
-	// historySpan is the time that the history covers. If it hasResignations, an instance has the role until the history
-	// says otherwise.
+	// historySpan is the time that the history covers. If the history has any resignation, then
+	// hasResignations is set, and an instance keeps the role until an event says otherwise.
 	historySpan     span
 	hasResignations bool
 	// isLedFromStart is set if some instance is elected as the history begins.
 	isLedFromStart bool
-	// assumes is what it takes to say that the instance had no further tenure.
+	// assumes has the assumptions under which the instance had no other tenures.
 	assumes Assumptions
 
 	all []*instanceTenure
-	// current is the last tenure of the process that runs, or nil. endedProcesses counts the processes before it.
+	// current is the last tenure of the running process, or nil. endedProcesses counts the processes
+	// before it.
 	current        *instanceTenure
 	endedProcesses int
 	hasShownRole   bool
-	// isAnnouncing is set while the present tenure has begun with work, and its election is still to come.
+	// isAnnouncing is set while the current tenure has begun with work, and its election is still to
+	// come.
 	isAnnouncing bool
 }
 
+// findAll returns the tenures of the instance in order.
 func (f *instanceTenureFinder) findAll() []*instanceTenure {
 	announced := findAnnouncements(f.events)
 	for i, s := range f.events {
@@ -88,14 +103,16 @@ func (f *instanceTenureFinder) findAll() []*instanceTenure {
 	return f.all
 }
 
-// announcement is the sign by which an instance says that it leads, with the token of its next work.
+// announcement is the event by which an instance says that it leads, with the token of its next work.
 type announcement struct {
 	instanceEvent
 	nextToken histories.Version
 }
 
-// findAnnouncements returns for each piece of work the announcement that came at about its time, or nil. One thread may
-// begin to work just before another prints that it leads, and a poller learns that only when it asks.
+// findAnnouncements returns a list with an entry for each event. For a piece of work, the entry is
+// the announcement that followed at about the same time, if any. One thread may begin to work just
+// before another prints that the instance leads, and a recorder that polls learns of the role only
+// when it asks.
 func findAnnouncements(events []instanceEvent) []*announcement {
 	all := make([]*announcement, len(events))
 	var next *announcement
@@ -117,15 +134,17 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 	return all
 }
 
-// excludesWork reports whether a piece of work belongs to the tenure before the announced one: the work has that tenure's
-// last token, and the work after the announcement has another. before may be nil.
+// excludesWork reports whether a piece of work belongs to the previous tenure, before, although it
+// came just ahead of the announcement. That is so if the work has the last token of that tenure, and
+// the work after the announcement has another token. before may be nil.
 func (a *announcement) excludesWork(work instanceEvent, before *instanceTenure) bool {
 	hasOtherToken := !lacksToken(work) && a.nextToken != histories.Version{} && a.nextToken != work.token
 	return hasOtherToken && before != nil && len(before.work) > 0 && before.work[len(before.work)-1].token == work.token
 }
 
-// endProcessesBefore ends the processes that had surely died before a sign. An election during a kill is taken for
-// that of the next process: Kubernetes may have started one before the kill is known to be complete.
+// endProcessesBefore handles the kills that had surely ended a process before an event. An election
+// during a kill is taken to belong to the next process, since Kubernetes may start one before the
+// kill is known to be complete.
 func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 	for ; f.endedProcesses < len(f.deaths); f.endedProcesses++ {
 		death := f.deaths[f.endedProcesses]
@@ -145,7 +164,9 @@ func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 	}
 }
 
-// endWithoutResignation ends the present role, if there is one, at some moment of a span and without a resignation.
+// endWithoutResignation ends the current role, if there is one, at some moment of a span. If the
+// recorder would have noted a resignation, the instance is assumed to have had the role until the
+// span begins.
 func (f *instanceTenureFinder) endWithoutResignation(at span) {
 	t := f.current
 	if !t.isOngoing() {
@@ -167,6 +188,7 @@ func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
 	return f.current
 }
 
+// handleRole handles an election or a claim. Either shows that the instance has the role.
 func (f *instanceTenureFinder) handleRole(s instanceEvent) {
 	if s.isNewTerm && !f.isAnnouncing {
 		f.endWithoutResignation(s.window())
@@ -182,8 +204,9 @@ func (f *instanceTenureFinder) handleRole(s instanceEvent) {
 	f.current.addAct(s)
 }
 
-// handleWork adds a piece of work to a tenure. If the instance has no role, the work belongs to the election that is about
-// to be announced. Without one, it is stray work of the process's last tenure, or else begins an unelected tenure.
+// handleWork adds a piece of work to a tenure. If the instance has no role, the work belongs to the
+// election that is about to be announced. If none is, it is stray work of the process's last tenure,
+// that is, work without the role. If the process has had no tenure, the work begins an unelected one.
 func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announcement) {
 	t := f.current
 	switch {
@@ -210,8 +233,9 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 		f.handleResignationWithoutRole(s)
 		return
 	}
-	// A leader that resigns as soon as it wakes is known to have acted only until its pause. The span is reversed, so
-	// that it finds a pause which began before the resignation, and ended less than maxWakeDelay before it or later.
+	// A leader that resigns as soon as it wakes is known to have acted only until its pause. The span
+	// is reversed, so that it finds a pause which began before the resignation, and ended less than
+	// maxWakeDelay before it or later.
 	pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - maxWakeDelay})
 	if hasJustWoken && !s.isDated {
 		t.heldUntil = max(t.heldUntil, pause.from)
@@ -231,11 +255,12 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 	}
 }
 
-// handleResignationWithoutRole handles a resignation that follows no election. If it is the instance's first word on
-// its role, the history may have begun while the instance led. Any later one is taken for a repetition.
+// handleResignationWithoutRole handles a resignation that follows no election. If it is the
+// instance's first event about its role, the history may have begun while the instance led. Any later
+// such resignation is taken for a repetition.
 //
-// But many applications print the same line when they begin to wait, or are shut down. So if the history begins with a
-// leader, and the instance has not worked, it is assumed never to have led:
+// But many applications print the same line when they begin to wait, or are shut down. So if the
+// history begins with a leader, and the instance has not worked, it is assumed never to have led:
 //
 //	0 s the history begins; 9 s b leads; 40 s a resigns    b may have replaced a, which went on for 31 s
 //	0 s b leads; 2 s a resigns                             a says that it waits
@@ -259,6 +284,7 @@ func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 	t.endedBy = s.at.Latest
 }
 
+// addAct notes an event that shows the instance acting as leader.
 func (t *instanceTenure) addAct(s instanceEvent) {
 	act := t.awakePartOf(s.window())
 	t.acts = append(t.acts, act)
@@ -268,7 +294,8 @@ func (t *instanceTenure) addAct(s instanceEvent) {
 	}
 }
 
-// awakePartOf narrows the time of a sign. A question to a paused instance is answered when it wakes.
+// awakePartOf narrows the span in which an event may have happened. If the span begins during a
+// pause, the event cannot have happened before the instance woke.
 func (in *instance) awakePartOf(act span) span {
 	if pause, found := in.surelyPaused.around(span{act.from, act.from}); found && pause.to <= act.to {
 		act.from = pause.to
@@ -281,6 +308,7 @@ func (t *instanceTenure) surelyLed() spans {
 	return between(t.began.Latest, t.heldUntil).without(t.maybePaused)
 }
 
+// mayHaveLed returns when the instance may have had the role and been awake.
 func (t *instanceTenure) mayHaveLed() spans {
 	return between(t.began.Earliest, t.endedBy).without(t.surelyPaused)
 }

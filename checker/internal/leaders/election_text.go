@@ -9,10 +9,15 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// maxFaultsInStory is how many faults the story of an overlap begins with, at most.
+// This file puts the overlaps of an application's election into words: the story that a report tells
+// about one overlap, and the clauses that the answers to conditions use.
+
+// maxFaultsInStory limits the faults that the story of an overlap names as its causes. The latest are
+// kept.
 const maxFaultsInStory = 3
 
-// describeOverlap returns the story of an overlap.
+// describeOverlap returns the story of an overlap: its causes, the takeover, what the old leader did,
+// and what the work and its tokens show.
 func (pair *leaderPair) describeOverlap(o *Overlap) string {
 	sentences := pair.describeCauses()
 	if pair.nextWasCutOff {
@@ -50,7 +55,8 @@ func (pair *leaderPair) describeCauses() (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
 		}
 	}
-	// If both had been away, the overlap began with the change of leader before this one.
+	// If both had been cut off or paused while they waited, the overlap began with the previous
+	// change of leader.
 	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
 		sentences = append(sentences, "Both leases may have expired in that time.")
 		for _, f := range pair.earlierFaults[max(0, len(pair.earlierFaults)-maxFaultsInStory):] {
@@ -61,7 +67,8 @@ func (pair *leaderPair) describeCauses() (sentences []string) {
 	return sentences
 }
 
-// describeCutOffSuccessor returns the sentences about an instance that took the lead although it could not reach its store.
+// describeCutOffSuccessor returns the sentences about an instance that took the lead although it
+// could not reach its store.
 func (pair *leaderPair) describeCutOffSuccessor(o *Overlap) []string {
 	rightful, intruder := words.Node(o.Old), words.Node(o.New)
 	end := pair.endOfPair(o)
@@ -79,12 +86,14 @@ func (pair *leaderPair) describeCutOffSuccessor(o *Overlap) []string {
 	return sentences
 }
 
-// endOfPair returns when the two stopped acting together. Other instances of the overlap may have gone on.
+// endOfPair returns when these two instances stopped acting as leader together. Others may have
+// continued the overlap.
 func (pair *leaderPair) endOfPair(o *Overlap) int64 {
 	return max(o.From, min(o.To, pair.old.lastedUntil(), pair.next.lastedUntil()))
 }
 
-// healClause names the heal that came before the end of an overlap, if there was one.
+// healClause says when the fault ended, if that may have ended an overlap that lasted until end.
+// Otherwise it is empty.
 func (pair *leaderPair) healClause(end int64) string {
 	if pair.cutoff.by != CutByHeal || pair.cutoff.at > end+recorded.Reaction {
 		return ""
@@ -99,6 +108,8 @@ func workedClause(node string, pieces int) string {
 	return "In that time " + node + " worked " + words.Plural(pieces, "time")
 }
 
+// keepsEarlierToken reports whether the tenure began with the highest token of the same instance's
+// previous tenure, which suggests that the instance was not really elected again.
 func (t *instanceTenure) keepsEarlierToken() bool {
 	return t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil && *t.earlier.tokens.highest == *t.tokens.first
 }
@@ -110,6 +121,8 @@ func faultSentence(f *recorded.Fault) string {
 	return fmt.Sprintf("The fault %s began at %s.", f.Title(), timeText(f.From))
 }
 
+// oldLeaderClause says what the old leader did after the takeover. It follows the name of the old
+// leader.
 func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
 	old := pair.old
 	end := pair.endOfPair(o)
@@ -132,6 +145,7 @@ func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
 	return woke + "went on as leader until " + timeText(end) + pair.healClause(end)
 }
 
+// workSentence says what work was done in the overlap, and whether tokens fenced it. It may be empty.
 func (t *Takeover) workSentence() string {
 	old, next := words.Node(t.Old), words.Node(t.New)
 	did := old + " last worked"
@@ -186,7 +200,7 @@ func (t *Takeover) crowdWorkClause() string {
 	return ""
 }
 
-// possibleOverlapText says in a clause what the history leaves open.
+// possibleOverlapText describes in a clause an overlap that the history allows, but does not prove.
 func (t *Takeover) possibleOverlapText() string {
 	if t.isOpenEnded() {
 		return fmt.Sprintf("%s may both have acted as leader from %.1f s on, and beyond the end of the history", t.bothNames(), t.AtMS/1000)
@@ -196,6 +210,8 @@ func (t *Takeover) possibleOverlapText() string {
 
 func (t *Takeover) bothNames() string { return words.Node(t.Old) + " and " + words.Node(t.New) }
 
+// lengthText says how long the overlap lasted. It says "at least" if the overlap may have been
+// clearly longer.
 func (t *Takeover) lengthText() string {
 	switch {
 	case t.OverlapMS < 1:

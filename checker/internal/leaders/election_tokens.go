@@ -6,13 +6,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A token is a number that a leader gets with its election, and sends with its work. A resource that refuses tokens
-// below the highest that it has seen shuts out the old leader, once the new one has worked.
+// A fencing token is a number that a leader gets with its election, and sends with its work. A
+// resource that refuses tokens below the highest that it has seen shuts out the old leader as soon as
+// the new one has worked:
+//
+//	a works with token 5; b works with token 6; a works with token 5    fenced: the resource can refuse a
+//	a works with token 5; b works with token 5; a works with token 5    unfenced
+//
+// This file decides for two overlapping tenures whether their tokens would have protected such a
+// resource.
 
 // Fencing says whether a resource could have refused the old leader's work by its tokens.
 type Fencing string
 
-// Package checker explains these.
+// The constants of checker.Fencing explain these values.
 const (
 	Fenced      Fencing = "fenced"
 	Unfenced    Fencing = "unfenced"
@@ -24,11 +31,13 @@ type tenureTokens struct {
 	first, lowest, highest *int64
 	// highestAt has, for each piece of work, the highest token up to it.
 	highestAt []*int64
+	// lacksSome is set if some piece of work has no token.
 	lacksSome bool
 	// lowestLater is the lowest token of all tenures that began after this one.
 	lowestLater *int64
 }
 
+// add notes the token of the next piece of work, which may have none.
 func (t *tenureTokens) add(version histories.Version) {
 	token, known := version.Get()
 	switch {
@@ -46,8 +55,9 @@ func (t *tenureTokens) add(version histories.Version) {
 	t.highestAt = append(t.highestAt, t.highest)
 }
 
-// highestOfFirst returns the highest token of the first pieces of work. If they have none, it was only by luck that
-// the leader did not use its token earlier, so its first one counts.
+// highestOfFirst returns the highest token among the first pieces of work. If these have no token, it
+// returns the tenure's first token, because it was only luck that the leader did not use that token
+// earlier.
 func (t *tenureTokens) highestOfFirst(pieces int) *int64 {
 	if pieces == 0 || t.highestAt[pieces-1] == nil {
 		return t.first
@@ -69,15 +79,15 @@ func setLowestLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
 
 func lacksToken(s instanceEvent) bool { return s.token == histories.Version{} }
 
-// compareTokens sets the tokens of a takeover. A resource refuses a token that is lower than one that it has seen.
+// compareTokens sets OldToken, NewToken and Fencing of a takeover.
 func (p tenurePair) compareTokens(t *Takeover) {
 	old, next := p.old, p.next
 	beside := p.oldWorkBesideNext()
 	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(beside))
 	t.NewToken = next.tokens.lowest
 	hasBoth := t.OldToken != nil && t.NewToken != nil
-	// OldToken includes work that may have come after the new leader's tenure. Only work that surely came before the
-	// end of that tenure can prove a violation.
+	// OldToken includes work that may have come after the new leader's tenure. Only work that surely
+	// came before the end of that tenure can prove a violation.
 	surelyBefore := max(next.began.Earliest, next.lastedUntil())
 	switch {
 	case p.hasLowerSuccessor():
@@ -90,7 +100,7 @@ func (p tenurePair) compareTokens(t *Takeover) {
 		t.Fencing = MaybeFenced
 	case *old.tokens.highestOfFirst(old.countNoticedBefore(surelyBefore)) >= *t.NewToken:
 		t.Fencing = Unfenced
-	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(beside, lacksToken): // in work that may have been outside the overlap
+	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(beside, lacksToken): // but that work may lie outside the overlap
 		t.Fencing = MaybeFenced
 	default:
 		t.Fencing = Fenced
@@ -103,7 +113,8 @@ func (p tenurePair) hasLowerSuccessor() bool {
 	return old.lowest != nil && next.highest != nil && !next.lacksSome && *next.highest < *old.lowest
 }
 
-// fencingOfLowerSuccessor judges a pair whose later tenure has only lower tokens. There are two explanations:
+// fencingOfLowerSuccessor judges a pair whose later tenure has only lower tokens. There are two
+// explanations:
 //
 //   - The later instance was elected first, and learned of it only when it had been replaced. Then it is the one that
 //     gives up, and the leaders after it have higher tokens again. Its work is fenced.
@@ -114,7 +125,7 @@ func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	switch {
 	case next.idleFrom() < old.heldUntil && (next.hasResigned || next.isUnelected) && !next.wasKilled && !staysLow:
 		return Fenced
-	case next.began.Earliest < old.began.Latest: // it may have been the earlier one
+	case next.began.Earliest < old.began.Latest: // the later tenure may in truth have begun first
 	case !old.wasKilled && (next.isOngoing() || old.endedBy <= next.lastedUntil()):
 		return Unfenced
 	}

@@ -7,8 +7,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Work is stray if the instance does it without the role. Each piece is an act as leader. It also makes the tenure
-// last until then, if it disturbs another instance:
+// This file takes the work of an instance into account when it decides for how long the instance
+// acted as leader in an election. Work is stray if the instance does it without having the role. Each
+// stray piece counts as acting as leader at that moment. If the piece disturbs another instance, the
+// whole tenure is also taken to have lasted until then:
 //
 //	1 s a resigns; 2 s b leads; 5 s a works                   two leaders from 2 s to 5 s
 //	1 s a resigns; 2 s b leads; 4 s b resigns; 5 s a works    no overlap
@@ -19,11 +21,11 @@ type tenureWork struct {
 	// work is in order. The pieces from firstStray on are stray.
 	work       []instanceEvent
 	firstStray int
-	// The last stray piece that surely disturbed another instance was not before surelyDisturbed, and none did so after
-	// mayHaveDisturbed. Each is 0 if there is no such piece.
+	// surelyDisturbed and mayHaveDisturbed are a lower and an upper bound on when a stray piece last
+	// disturbed another instance. Each is 0 if no piece surely did, or may have done so.
 	surelyDisturbed, mayHaveDisturbed int64
-	// quietTime is how long the instance has to be without work before that shows that it has stopped. It is
-	// histories.OpenTime if the history does not show how often a leader works.
+	// quietTime is how long the instance has to be without work before that shows that it has
+	// stopped. It is histories.OpenTime if the history does not show how often a leader works.
 	quietTime int64
 	tokens    tenureTokens
 }
@@ -43,15 +45,16 @@ func (w *tenureWork) countNoticedBefore(at int64) int {
 	return sort.Search(len(w.work), func(i int) bool { return w.work[i].at.Latest >= at })
 }
 
-// workDuring returns the pieces that may have been done in some time.
+// workDuring returns the pieces of work that may have been done during a span.
 func (w *tenureWork) workDuring(s span) []instanceEvent {
 	work := w.work[w.countNoticedBefore(s.from):]
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
 }
 
-// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece disturbs another instance that leads at
-// that moment. It also disturbs one whose own stray work came between this piece and the stray piece before, unless
-// another instance led in that time. The two instances then took turns, as in the third example above.
+// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece disturbs another instance
+// that leads at that moment. It also disturbs one whose own stray work came between this piece and
+// the stray piece before, unless another instance led in that time. The two instances then took
+// turns, as in the third example above.
 func findDisturbances(tenures []*instanceTenure) {
 	if !slices.ContainsFunc(tenures, func(t *instanceTenure) bool { return len(t.strayWork()) > 0 }) {
 		return
@@ -88,12 +91,14 @@ func findDisturbances(tenures []*instanceTenure) {
 // lastedUntil returns a time up to which the tenure surely lasted.
 func (t *instanceTenure) lastedUntil() int64 { return max(t.heldUntil, t.surelyDisturbed) }
 
-// surelyActed returns when the instance surely acted as leader. It also did at some moment of each of its acts.
+// surelyActed returns when the instance surely acted as leader. It also did at some moment of each of
+// its acts.
 func (t *instanceTenure) surelyActed() spans {
 	return between(t.began.Latest, t.lastedUntil()).without(t.maybePaused)
 }
 
-// loneActs returns the acts that surelyActed does not cover.
+// loneActs returns the acts that surelyActed does not cover, such as a single piece of work just
+// after a pause.
 func (t *instanceTenure) loneActs() (lone spans) {
 	acted := t.surelyActed()
 	for _, act := range t.acts {
@@ -104,7 +109,8 @@ func (t *instanceTenure) loneActs() (lone spans) {
 	return lone
 }
 
-// mayHaveActed returns when the instance may have acted as leader, also after the end of the history.
+// mayHaveActed returns when the instance may have acted as leader. end is when the history ends. If
+// the instance was not seen to stop by then, the result reaches to histories.OpenTime.
 func (t *instanceTenure) mayHaveActed(end int64) spans {
 	until := max(t.endedBy, t.mayHaveDisturbed)
 	if t.isLast && t.seenToStopAt() > end {
@@ -118,7 +124,8 @@ func (t *instanceTenure) mayHaveActed(end int64) spans {
 	return union(all)
 }
 
-// seenToStopAt returns from when the history can show that the tenure is over.
+// seenToStopAt returns the time from which the history shows that the tenure is over. After stray
+// work that may have disturbed another instance, that is only when the next job is overdue.
 func (t *instanceTenure) seenToStopAt() int64 {
 	if t.mayHaveDisturbed == 0 {
 		return t.endedBy

@@ -13,11 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file turns what an old leader answered into the table of failovers. Each failover has a row for
-// each read path, and one for writes. A row measures from the first write under a later leader to the old
-// leader's last answer. A positive result is an overlap. Any other result is a margin: the old leader
-// stopped that long before the write. A margin is given only if clients went on sending requests, since
-// a node that gets no requests is silent too.
+// This file turns what an old leader answered into the table of failovers. Each failover has a row
+// for each read path, and one for writes. A row measures from the first write under a later leader to
+// the old leader's last answer. A positive result is an overlap. Any other result is a margin: the
+// old leader stopped that long before the write. A margin is given only if clients went on sending
+// requests, since a node that gets no requests is silent too.
 
 // Failover is one row. It has the fields of checker.Failover, which explains them.
 type Failover struct {
@@ -31,8 +31,8 @@ type Failover struct {
 }
 
 const (
-	// marginWindow is how long before the fault or the takeover the reads at a leader begin to count for a
-	// margin. Clients that left the leader earlier say nothing about when it stopped.
+	// marginWindow is how long before the fault or the takeover the reads at a leader begin to count
+	// for a margin. Clients that left the leader earlier say nothing about when it stopped.
 	marginWindow = int64(2 * time.Second)
 	// busyRequestInterval is how soon a busy client sends another request.
 	busyRequestInterval = 2 * recorded.Reaction
@@ -56,19 +56,19 @@ type failoverTally struct {
 
 // rowTally collects the answers for one row: the reads of one path, or the writes.
 type rowTally struct {
-	// last is the last operation that the node answered as deposed leader, or before the first write under
-	// a later leader. It may be nil. lastAt is the time at which it counts.
+	// last is the last operation that the node answered as deposed leader, or before the first write
+	// under a later leader. It may be nil. lastAt is the time at which it counts.
 	last   *histories.Operation
 	lastAt int64
-	// open is the last operation that the node may have answered as deposed leader, or nil. doubt says why
-	// that is open.
+	// open is the last operation that the node may have answered as deposed leader, or nil. doubt
+	// says why that is open.
 	open  *histories.Operation
 	doubt Doubt
-	// stopped is set if the node did not answer a later read as leader, and that read was sent right after
-	// last or before the first write. Only then is there a margin.
+	// stopped is set if the node did not answer a later read as leader, and that read was sent right
+	// after last or before the first write. Only then is there a margin.
 	stopped bool
-	// staleReads counts the stale reads that the node served as deposed leader, and overlapping all that it
-	// answered as deposed leader after the first write.
+	// staleReads counts the stale reads that the node served as deposed leader, and overlapping all
+	// that it answered as deposed leader after the first write.
 	staleReads, overlapping int
 	// staleFor is for how long the node is known to have served outdated values after it was replaced.
 	staleFor int64
@@ -101,7 +101,8 @@ func (m *FailoverMeter) newTally(t *Term) *failoverTally {
 	return tally
 }
 
-// provenOrLikelyWrite returns the first proven write under a later leader, or else the likely one, or nil.
+// provenOrLikelyWrite returns the first proven write under a later leader, or else the likely one, or
+// nil.
 func (tally *failoverTally) provenOrLikelyWrite() *histories.Operation {
 	return cmp.Or(firstOf(tally.provenWrites), tally.likelyWrite.Operation)
 }
@@ -137,8 +138,8 @@ func (m *FailoverMeter) addOpenAnswer(tally *failoverTally, op *histories.Operat
 	}
 }
 
-// addReadForMargin adds a read that no deposed leader is known to have answered. Such reads show by what
-// margin a leader stopped in time. The margin is only reported, and decides no condition.
+// addReadForMargin adds a read that no deposed leader is known to have answered. Such reads show by
+// what margin a leader stopped in time. The margin is only reported, and decides no condition.
 func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *histories.Operation) {
 	write := tally.provenOrLikelyWrite()
 	isBeforeWrite := read.Invoked < write.Completed
@@ -156,8 +157,8 @@ func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *
 	}
 }
 
-// failoverRows returns the rows of one failover. If there is nothing to measure, it returns a single row
-// that only names the leaders.
+// failoverRows returns the rows of one failover. If there is nothing to measure, it returns a single
+// row that only names the leaders.
 func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
 	t := tally.term
 	first := firstOf(tally.provenWrites)
@@ -234,7 +235,8 @@ func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTa
 		takeover := min(tally.term.ReplacedBy.Began.Earliest, tally.noOverlapBefore)
 		return describe(op, Doubt{MissingWrite, tally.term}, op.Return-takeover)
 	case answers.staleFor > 0 && answers.staleFor > op.Return-likely.Return:
-		// Its reads missed a write from before the first write under a later leader, such as one of its own.
+		// Its reads missed a write from before the first write under a later leader, such as one of
+		// its own.
 		return describe(answers.last, Doubt{MissingWrite, tally.term}, answers.staleFor)
 	case likely == nil || op.Completed < likely.Completed:
 		return nil

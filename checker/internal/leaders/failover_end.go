@@ -20,7 +20,8 @@ func (m *FailoverMeter) findCutoff(t *Term, firstWrite, last *histories.Operatio
 		interruptedAt: histories.OpenTime,
 		recordEnd:     m.lastEventTime(),
 	}
-	// A fault may sustain the overlap if it hit the old or the new leader at any time from the takeover on.
+	// A fault may sustain the overlap if it hit the old or the new leader at any time from the
+	// takeover on.
 	from := min(t.ReplacedBy.Began.Position, firstWrite.Completed)
 	if t.Fault != nil { // the fault that caused the takeover counts even if it ended just before
 		from = min(from, t.Fault.Stop-1)
@@ -42,12 +43,13 @@ func (m *FailoverMeter) findCutoff(t *Term, firstWrite, last *histories.Operatio
 	return end.findCutoff()
 }
 
-// seenToStopAt returns the time by which a node had shown that it no longer served requests like last as
-// leader, or histories.OpenTime if it never did. A node shows that by giving up the role, by refusing a
-// later request, or by leaving a later request unanswered.
+// seenToStopAt returns the time by which a node had shown that it no longer served requests like last
+// as leader, or histories.OpenTime if it never did. A node shows that by giving up the role, by
+// refusing a later request, or by leaving a later request unanswered.
 //
-// The silence of a node that gets no requests shows nothing. A right answer shows nothing either, unless
-// it contains a later leader's write, which is already among the evidence that the node gave up the role.
+// The silence of a node that gets no requests shows nothing. A right answer shows nothing either,
+// unless it contains a later leader's write, which is already among the evidence that the node gave
+// up the role.
 func (m *FailoverMeter) seenToStopAt(n *node, firstWrite, last *histories.Operation) int64 {
 	stopped := histories.OpenTime
 	t := m.blamer.tenures.at(n, last.Invoked)

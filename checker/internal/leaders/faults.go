@@ -26,7 +26,8 @@ func (all faultList) around(from, to int32) faultList {
 	return faults[:sort.Search(len(faults), func(i int) bool { return faults[i].Start >= to })]
 }
 
-// findFirst returns the first matching fault that may have acted on a node between two positions, or nil.
+// findFirst returns the first matching fault that may have acted on a node between two positions, or
+// nil.
 func (all faultList) findFirst(n *node, from, to int32, matches func(*recorded.Fault) bool) *recorded.Fault {
 	faults := all.around(from, to)
 	for i := range faults {
@@ -134,7 +135,8 @@ func (t *Term) wasCutOff() bool {
 	return t.LostToFault() && t.Fault.Traits.Any(histories.Cuts) && !t.Fault.Leaked && !t.Fault.Hits(t.ReplacedBy.Node)
 }
 
-// wasCutOffAt reports whether the partition that ended the term was in force when an operation returned.
+// wasCutOffAt reports whether the partition that ended the term was in force when an operation
+// returned.
 func (t *Term) wasCutOffAt(op *histories.Operation) bool {
 	f := t.Fault
 	return t.wasTakenOut() && t.wasCutOff() && f.Overlaps(op.Completed, op.Completed) && op.Return <= healingFrom(f)

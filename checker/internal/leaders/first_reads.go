@@ -32,8 +32,8 @@ type FirstReadIndex struct {
 	// ofWrite maps a write to its first read, unless that read is ambiguous or the write was sent more
 	// than once.
 	ofWrite map[*histories.Operation]*histories.Operation
-	// unacknowledgedUntil maps an unambiguous first read to the position by which all values that it was
-	// the first to show had been acknowledged.
+	// unacknowledgedUntil maps an unambiguous first read to the position by which all values that it
+	// was the first to show had been acknowledged.
 	unacknowledgedUntil map[*histories.Operation]int32
 	isAmbiguous         map[*histories.Operation]bool
 }
@@ -117,7 +117,8 @@ func (x *FirstReadIndex) MayBeStaleByOtherPath(read *histories.Operation) bool {
 		if missed.Path != read.Path && x.unacknowledgedUntil[missed] > read.Invoked {
 			return true
 		}
-		// A first read on another path may also be all that shows the returned value to be the older one.
+		// A first read on another path may also be all that shows the returned value to be the older
+		// one.
 		source := values.Source(read, access)
 		if first := x.ofWrite[source]; first != nil && first.Path != read.Path && !source.Precedes(missed) {
 			return true

@@ -45,8 +45,9 @@ type provenWrite struct {
 }
 
 // provenWrites returns the first write that is proven to be under a later leader than t, followed by
-// each later write that needs fewer assumptions. The first gives the longest overlap. But if the overlap
-// from a later one breaks the limit too, the answer need not name the assumptions of the first.
+// each later write that needs fewer assumptions. The first gives the longest overlap. But if the
+// overlap from a later one breaks the limit too, the answer need not name the assumptions of the
+// first.
 func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 	if t.ReplacedBy == nil {
 		return nil
@@ -62,7 +63,8 @@ func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 			best = proof
 			found = append(found, provenWrite{write, proof})
 		}
-		// No proof is better than a fact. And once there is any proof, the search ends with the successor's term.
+		// No proof is better than a fact. And once there is any proof, the search ends with the
+		// successor's term.
 		if f.prover.withoutGuaranteed(best) == fact || (f.prover.accepts(best) && write.Completed > t.ReplacedBy.next.recordedAt()) {
 			break
 		}
@@ -222,8 +224,8 @@ func (f *firstWriteFinder) firstReadElsewhere(n *node, t *Term, after instant, b
 	return nil
 }
 
-// mayBeUnderLaterLeader is false for a write at the node n itself, and for a write at a node that surely
-// acted as the deposed leader of a term no later than t.
+// mayBeUnderLaterLeader is false for a write at the node n itself, and for a write at a node that
+// surely acted as the deposed leader of a term no later than t.
 func (f *firstWriteFinder) mayBeUnderLaterLeader(n *node, t *Term, write *histories.Operation) bool {
 	if write.Node != 0 && f.nodeName(write) == n.name {
 		return false

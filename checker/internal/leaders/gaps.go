@@ -59,11 +59,11 @@ type gapTable struct {
 type termCoverage struct {
 	// isComplete is set if it is a fact that no term is missing in that time.
 	isComplete bool
-	// seemsComplete is also set if the recorder kept asking the nodes. A term may then still be missing,
-	// but only a write that no recorded leader can have committed counts as its trace.
+	// seemsComplete is also set if the recorder kept asking the nodes. A term may then still be
+	// missing, but only a write that no recorded leader can have committed counts as its trace.
 	seemsComplete bool
-	// incompleteBefore counts the earlier terms of the leadership that are not complete. The time before
-	// the first term counts like a term.
+	// incompleteBefore counts the earlier terms of the leadership that are not complete. The time
+	// before the first term counts like a term.
 	incompleteBefore int
 	// firstTrace is the first write to suggest that a term is missing in that time, or nil.
 	firstTrace *histories.Operation
@@ -86,8 +86,9 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 	if table.hasGap(n, since, until.position) {
 		return unproven
 	}
-	// Nothing suggests a missing term. But it is a fact that none is missing only if all terms in between
-	// are complete. There is always a last term, since the first term may have begun at startOfTime.
+	// Nothing suggests a missing term. But it is a fact that none is missing only if all terms in
+	// between are complete. There is always a last term, since the first term may have begun at
+	// startOfTime.
 	terms := n.leadership.terms
 	begun := sort.Search(len(terms), func(i int) bool { return until.before(table.tenures.startOf(terms[i]).earliest) })
 	last := table.coverageOf(terms[begun-1])

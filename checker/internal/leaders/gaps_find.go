@@ -20,8 +20,8 @@ const (
 	// maxNoticeDelay is how late a recorder usually notices a change of roles. Few recorders poll less
 	// often than this.
 	maxNoticeDelay = int64(time.Second)
-	// maxHealthySilence is how long a healthy leader may go without a successful operation while clients
-	// are busy.
+	// maxHealthySilence is how long a healthy leader may go without a successful operation while
+	// clients are busy.
 	maxHealthySilence = int64(time.Second)
 	// minPolls is how many claims in one term show that the recorder kept asking the nodes.
 	minPolls = 3
@@ -49,7 +49,8 @@ func findGaps(history *indexedHistory, tenures *tenureTable, followers followerS
 	for _, t := range terms {
 		f.assessCoverage(t)
 	}
-	// Where followers forward writes, writes that move to another node show only that clients have moved.
+	// Where followers forward writes, writes that move to another node show only that clients have
+	// moved.
 	forwardsWrites := slices.ContainsFunc(terms, f.provesForwarding)
 	for _, t := range terms {
 		if t.previous == nil {
@@ -71,11 +72,12 @@ func findGaps(history *indexedHistory, tenures *tenureTable, followers followerS
 // before t.
 func (f *gapFinder) assessCoverage(t *Term) {
 	// A term is watched if the recorder knew all nodes, and says when it last asked them before the
-	// takeover. The first leader is already in office when the recorder starts, so its event has no field
-	// earliest, and the second term's event decides.
+	// takeover. The first leader is already in office when the recorder starts, so its event has no
+	// field earliest, and the second term's event decides.
 	isDated := t.isDated || (t.previous == nil && t.next != nil && t.next.isDated)
 	isWatched := f.knowsMembers && isDated
-	// Polling can miss a short term. But after the last term, a later poll would have seen a higher epoch.
+	// Polling can miss a short term. But after the last term, a later poll would have seen a higher
+	// epoch.
 	isLastEpoch := t.next == nil && t.Epoch != histories.Version{}
 
 	coverage := f.table.coverageOf(t)
@@ -103,7 +105,8 @@ func claimsCoverTerm(t *Term) bool {
 	case t.next != nil:
 		return wasPolled && len(t.next.claims) >= minPolls
 	}
-	// This is the last term. If its node still claimed it after the last write, no write needs a later leader.
+	// This is the last term. If its node still claimed it after the last write, no write needs a
+	// later leader.
 	last := t.claims[len(t.claims)-1]
 	isSameTerm := wasPolled || (t.Epoch != histories.Version{} && last.Epoch == t.Epoch)
 	return isSameTerm && len(t.node.leadership.acksBetween(last.At.Position, histories.Open)) == 0
@@ -119,9 +122,9 @@ func (f *gapFinder) provesForwarding(t *Term) bool {
 	return f.followers.forwardsWrites() && f.table.coverageOf(t).seemsComplete && slices.ContainsFunc(t.acks(), isAtFollower)
 }
 
-// isAtNoRecordedLeader reports whether a write during a term was sent to none of the recorded leaders:
-// the term's own, the next one, or a deposed one that claims or resigns its role afterwards. If the next
-// term is dated, it explains a write at any node from its field earliest on.
+// isAtNoRecordedLeader reports whether a write during a term was sent to none of the recorded
+// leaders: the term's own, the next one, or a deposed one that claims or resigns its role afterwards.
+// If the next term is dated, it explains a write at any node from its field earliest on.
 func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bool {
 	name := f.nodeName(write)
 	if name == t.Node || (f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated)) {
@@ -202,8 +205,9 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 			return
 		}
 		lastExplained = write.Completed
-		// A recorded leader may have committed this write, so it contradicts nothing. It is still a trace if
-		// an epoch is skipped, or if the leader may have been out and it is too early for the successor.
+		// A recorded leader may have committed this write, so it contradicts nothing. It is still a
+		// trace if an epoch is skipped, or if the leader may have been out and it is too early for
+		// the successor.
 		mayBeForOtherLeader := isElsewhere || f.followers.forwardsWrites()
 		skipsEpoch := t.epochsUntilNext() > 1 && (mayBeForOtherLeader || t.ReplacedBy == nil)
 		isTooEarly := t.next == nil || write.Return < t.next.Began.Earliest-maxNoticeDelay

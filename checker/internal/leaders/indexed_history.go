@@ -32,7 +32,8 @@ type indexedHistory struct {
 	knowsMembers bool
 	// hasResignations is set if the recorder saw any node resign.
 	hasResignations bool
-	// isPolled is set if the recorder says that it polled the nodes, and so may have missed a short term.
+	// isPolled is set if the recorder says that it polled the nodes, and so may have missed a short
+	// term.
 	isPolled bool
 }
 

@@ -44,8 +44,8 @@ func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (l
 	return latest
 }
 
-// mayCountOwnIncrement reports whether a read of a counter may lack the increment that it seems to show,
-// because the read's node accepted a later increment itself:
+// mayCountOwnIncrement reports whether a read of a counter may lack the increment that it seems to
+// show, because the read's node accepted a later increment itself:
 //
 //	a leads; b leads; add 1 at b; add 1 at a; read 1 at a    a need not have heard of b
 func (f *laterWriteFinder) mayCountOwnIncrement(n *node, op *histories.Operation, read written.Access, increment *histories.Operation) bool {

@@ -21,8 +21,8 @@ type leaderAnswers struct {
 type lastResponses struct {
 	// lastServed is when the node last served a read or a write.
 	lastServed instant
-	// refusal is the first leader-only request that the node refused after the last such request that it
-	// served, or nil.
+	// refusal is the first leader-only request that the node refused after the last such request that
+	// it served, or nil.
 	refusal *histories.Operation
 }
 
@@ -75,8 +75,8 @@ func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 	}
 }
 
-// handleSuccess notes an operation that succeeded. If only leaders serve it, the node still had the role
-// when the operation was sent, and the node's earlier refusals were not the end of the tenure.
+// handleSuccess notes an operation that succeeded. If only leaders serve it, the node still had the
+// role when the operation was sent, and the node's earlier refusals were not the end of the tenure.
 func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 	t := w.tenure
 	if !slices.Contains(w.serving, s) {
@@ -143,15 +143,16 @@ func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	if !w.ends.takeovers.wasReplacedAt(t.term, w.sent(op)) || !w.isRefusal(t.node, op) {
 		return
 	}
-	// A leader without a majority refuses writes too. If no fault is recorded, an unrecorded one may still
-	// be in force, so a refused write then says nothing about the role.
+	// A leader without a majority refuses writes too. If no fault is recorded, an unrecorded one may
+	// still be in force, so a refused write then says nothing about the role.
 	profile := &w.leaderOnly.profiles[s]
 	isLeaderOnly := profile.isDeclared || (profile.seemsLeaderOnly() && !profile.servedWhenUpToDate)
 	if w.refusal == nil && isLeaderOnly && (s != writeService || fault != nil) {
 		w.refusal = op
 	}
-	// One refusal does not show that the node is a follower. It must have refused everything, as when it
-	// restarts by itself. Or it served nothing for long, and had resigned when the recorder next reached it.
+	// One refusal does not show that the node is a follower. It must have refused everything, as when
+	// it restarts by itself. Or it served nothing for long, and had resigned when the recorder next
+	// reached it.
 	resigned := t.term.Resigned
 	fellSilent := resigned != nil && op.Call-maxHealthySilence > max(w.lastServed.time, resigned.Earliest)
 	refusedEverything := isLeaderOnly && len(w.serving) == 0

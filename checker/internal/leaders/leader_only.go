@@ -47,10 +47,11 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 	case profile.seemsLeaderOnly() && !profile.servedWhenUpToDate:
 		return leaderOnly, LeaderOnly
 	}
-	// No follower's refusal shows that the service needs the role. But a node that is cut off cannot have
-	// heard of its successor, so we take it to be still leading, unless old leaders also serve this after
-	// a restart or when they are up to date. They may then have served it as followers all along, as etcd
-	// does. Up-to-date answers do not count if this node stopped serving while cut off, as ZooKeeper does.
+	// No follower's refusal shows that the service needs the role. But a node that is cut off cannot
+	// have heard of its successor, so we take it to be still leading, unless old leaders also serve
+	// this after a restart or when they are up to date. They may then have served it as followers all
+	// along, as etcd does. Up-to-date answers do not count if this node stopped serving while cut
+	// off, as ZooKeeper does.
 	stoppedWhileCutOff := isCutOff && hasFailed && failedAt < t.term.Fault.Stop
 	mayNeedNoRole := profile.servedWhenUpToDate && !stoppedWhileCutOff
 	return provenIf(isCutOff && !profile.servedAfterRestart && !mayNeedNoRole, leaderOnly), CutOff

@@ -2,13 +2,15 @@ package leaders
 
 import "time"
 
-// Servers' logs have no operations, but they have the same facts: a leader's own word that it leads or follows, its
-// successor's word, and its restart. The records that it later drops are the writes that it accepted after it had
-// been replaced.
+// This file helps package forensics to explain why a Kafka leader dropped records from its log.
+// Servers' logs have no client operations, but they have the same facts as a history: a leader's own
+// statement that it leads or follows, its successor's statement, and its restart. The dropped records
+// stand for the writes that it accepted after it had been replaced.
 
-// In an ordinary change, two nodes have the role too, since the news reaches one before the other. The records that
-// are in flight then are dropped. Such an overlap is shorter than OrdinaryOverlap. If the old leader had just lost
-// contact, only ShortestOverlap is taken for ordinary.
+// Even in an ordinary change of leader, two nodes briefly have the role, since the news reaches one
+// before the other. The records that are in flight then are dropped. An overlap counts as ordinary if
+// it is shorter than OrdinaryOverlap. If the old leader had just lost contact with the controller, it
+// must be shorter than ShortestOverlap.
 const (
 	OrdinaryOverlap = time.Second
 	ShortestOverlap = 200 * time.Millisecond
@@ -19,10 +21,11 @@ type LoggedTerm struct {
 	// Overlap is for how long the leader kept the role after the takeover, if HasOverlap is set.
 	Overlap    time.Duration
 	HasOverlap bool
-	// Restarted is set if a restart ended the term. MayHaveRestarted is set if the logs would not show one.
+	// Restarted is set if a restart ended the term. MayHaveRestarted is set if the logs would not
+	// show one.
 	Restarted, MayHaveRestarted bool
-	// LostContact is set if the leader logged that it could not reach the controller, and LostFollowers if it missed
-	// its followers.
+	// LostContact is set if the leader logged that it could not reach the controller, and
+	// LostFollowers if its last attempt to shrink the ISR is not known to have succeeded.
 	LostContact, LostFollowers bool
 }
 

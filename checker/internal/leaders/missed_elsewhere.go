@@ -11,12 +11,12 @@ import (
 )
 
 // missFinder finds the writes that a read lacks although another node had them. Only such a write
-// suggests that the read's node was cut off or deposed. A write at the read's own node does not, because
-// it can also overtake a slow read at a rightful leader.
+// suggests that the read's node was cut off or deposed. A write at the read's own node does not,
+// because it can also overtake a slow read at a rightful leader.
 type missFinder struct {
 	history *indexedHistory
-	// shownWrites has a list for each key, in order of completion. It is computed on first use, since few
-	// histories need it.
+	// shownWrites has a list for each key, in order of completion. It is computed on first use, since
+	// few histories need it.
 	shownWrites func() map[written.Key][]shownWrite
 }
 
@@ -38,9 +38,9 @@ func newMissFinder(history *indexedHistory) *missFinder {
 // firstMissedElsewhere returns the first operation to show that another node had a write which a read
 // lacks, or nil.
 //
-// The values tell only which write a read missed first. If that write was at the read's own node, every
-// write of the key that is shown later counts as missed too. That may include a write which the read did
-// not miss, but such a mistake accuses no node.
+// The values tell only which write a read missed first. If that write was at the read's own node,
+// every write of the key that is shown later counts as missed too. That may include a write which the
+// read did not miss, but such a mistake accuses no node.
 func (f *missFinder) firstMissedElsewhere(read *histories.Operation) (first *histories.Operation) {
 	for access := range written.Accesses(f.history.h, read) {
 		missed := f.history.values.Missed(read, access)

@@ -7,7 +7,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A window is a part of a history: its first and last position, and their times.
+// Several faults may be in force when a leader loses the lead. This file picks the one that most likely
+// kept the leader away from the cluster.
+
+// A window is a part of a history. from and to are its first and last position, and since and until
+// are times.
 type window struct {
 	from, to     int32
 	since, until int64
@@ -16,7 +20,8 @@ type window struct {
 // minMajorityShare is the share from which a fault counts as in force for most of a window.
 const minMajorityShare = 0.5
 
-// shareOf returns for which part of the window a fault was in force, from 0 to 1.
+// shareOf returns for which part of the window a fault was in force, from 0 to 1. It measures in
+// positions if the history has no times.
 func (s window) shareOf(f *recorded.Fault) float64 {
 	from, to, start, stop := s.since, s.until, f.From, f.To
 	if start == histories.UnknownTime || to == histories.UnknownTime {
@@ -33,10 +38,13 @@ func (s window) shareOf(f *recorded.Fault) float64 {
 	return 0
 }
 
-// mostDisruptiveFault returns the fault, among those that fit, that a node felt most in a window; nil if none
-// fits. That is one that takes a node out of the cluster, if it was in force at the end or for most of
-// the window, and otherwise the one that was in force for longest. It says for how long a deposed
-// leader may have been away, and is never named as a cause.
+// mostDisruptiveFault returns the fault that disrupted a node most during a window, among the faults
+// that fit. It returns nil if none fits. A fault that takes a node out of the cluster is preferred if
+// it was in force at the end of the window, or for most of it. Otherwise the fault that was in force
+// for longest wins.
+//
+// The result only says for how long a deposed leader may have been away. Reports never name it as a
+// cause.
 func mostDisruptiveFault(faults []recorded.Fault, node string, s window, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
 	// Unlike takesOut, this includes restarts, and partitions that leaked.
 	isSevere := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
@@ -53,7 +61,7 @@ func mostDisruptiveFault(faults []recorded.Fault, node string, s window, fits fu
 			recorded.TrueFirst(toTheEnd(f), toTheEnd(found)),
 			recorded.TrueFirst(mostly(f), mostly(found)),
 			cmp.Compare(s.shareOf(found), s.shareOf(f)),
-			recorded.TrueFirst(found.Stop < f.Start, false), // one that had healed gives way
+			recorded.TrueFirst(found.Stop < f.Start, false), // a fault that had healed gives way to a later one
 			recorded.TrueFirst(f.Hits(node), found.Hits(node)),
 		) < 0 {
 			found = f

@@ -34,9 +34,9 @@ func newOpenReads(b *Blamer, firstReads *FirstReadIndex, firstWrites *firstWrite
 	return &OpenReads{b.indexedHistory, b, firstReads, firstWrites}
 }
 
-// Describe explains a wrong read that Blamer.Blame has left open. The description includes how long the
-// overlap would be if a deposed leader had served the read. If the doubt names no term, that overlap may
-// have begun with the history.
+// Describe explains a wrong read that Blamer.Blame has left open. The description includes how long
+// the overlap would be if a deposed leader had served the read. If the doubt names no term, that
+// overlap may have begun with the history.
 func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *OpenRead {
 	since := o.h.Operations[0].Call
 	if d.term != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// FailoverMeter measures what each old leader did after it was replaced. The main figure is the overlap:
-// the time from the first write under a later leader to the last read or write that the old leader
-// answered as leader.
+// FailoverMeter measures what each old leader did after it was replaced. The main figure is the
+// overlap: the time from the first write under a later leader to the last read or write that the old
+// leader answered as leader.
 type FailoverMeter struct {
 	*indexedHistory
 	blamer      *Blamer
@@ -39,11 +39,12 @@ type WrongReads struct {
 // Overlaps is the result of MeasureOverlaps.
 type Overlaps struct {
 	Failovers []Failover
-	// LateAnswer is the open operation with the longest possible overlap among the operations that belong
-	// to no recorded failover, or nil.
+	// LateAnswer is the open operation with the longest possible overlap among the operations that
+	// belong to no recorded failover, or nil.
 	LateAnswer *OpenRead
-	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest that
-	// each set rules out. They tell which assumptions an answer must name once the limit is known.
+	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest
+	// that each set rules out. They tell which assumptions an answer must name once the limit is
+	// known.
 	Reached, Excluded []OverlapBound
 }
 
@@ -75,9 +76,9 @@ type overlapMeasurement struct {
 	result  Overlaps
 }
 
-// MeasureOverlaps asks about every answer whether a deposed leader gave it, and returns the failovers in
-// order. They have overlaps only if the history has times. episodes has the episodes that are open or a
-// deposed leader's, by the position at which their last read returned.
+// MeasureOverlaps asks about every answer whether a deposed leader gave it, and returns the failovers
+// in order. They have overlaps only if the history has times. episodes has the episodes that are open
+// or a deposed leader's, by the position at which their last read returned.
 func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps {
 	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes}
 	for _, t := range m.terms.all {
@@ -115,8 +116,8 @@ func (m *overlapMeasurement) measureNode(n *node) {
 	}
 }
 
-// addAnswer adds what the blame of an operation says about the overlaps. possibleWrite is the first write
-// from which the facts would let the operation count as overlap, or nil.
+// addAnswer adds what the blame of an operation says about the overlaps. possibleWrite is the first
+// write from which the facts would let the operation count as overlap, or nil.
 func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operation, blame Blame, possibleWrite *histories.Operation) {
 	switch {
 	case blame.Deposed != nil:
@@ -126,8 +127,9 @@ func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operati
 	case blame.Doubt.Missing != "":
 		m.addLateAnswer(n, op, possibleWrite, blame.Doubt)
 	}
-	// Some assumptions cleared this answer, or moved the start of its overlap to a later write. Without
-	// them, the overlap might run from possibleWrite to this answer, so they are what excludes that overlap.
+	// Some assumptions cleared this answer, or moved the start of its overlap to a later write.
+	// Without them, the overlap might run from possibleWrite to this answer, so they are what
+	// excludes that overlap.
 	assumes := blame.Assumes
 	if blame.Deposed != nil {
 		assumes = m.tallies[blame.Deposed.index].likelyWrite.proof
@@ -140,8 +142,8 @@ func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operati
 	}
 }
 
-// addDeposedAnswer adds an operation that a deposed leader answered. at is the time that counts: when the
-// answer arrived, or when the node resigned if that was earlier.
+// addDeposedAnswer adds an operation that a deposed leader answered. at is the time that counts: when
+// the answer arrived, or when the node resigned if that was earlier.
 func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *histories.Operation, at int64, assumes Assumptions) {
 	row := m.rowFor(tally, op)
 	row.updateLast(op, at)
@@ -166,8 +168,8 @@ func (m *overlapMeasurement) addLateAnswer(n *node, op, since *histories.Operati
 	if since == nil {
 		return
 	}
-	// A read that was fresh when it was sent shows no trace of a takeover before the write that outdated it.
-	// So under all-takeovers, its overlap counts only from that write.
+	// A read that was fresh when it was sent shows no trace of a takeover before the write that
+	// outdated it. So under all-takeovers, its overlap counts only from that write.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
 		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-since.Return)
 		since = missed

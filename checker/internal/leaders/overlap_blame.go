@@ -21,8 +21,8 @@ func (m *overlapMeasurement) blameAnswer(n *node, t *tenure, op *histories.Opera
 	case blame.Doubt.Missing != "":
 		return m.reconsiderOpen(n, t, op, blame)
 	case blame.Deposed != nil && m.faults.findInterruption(n, op) != nil:
-		// The node may have served the operation before the pause or kill, so the time of the answer may
-		// overstate the overlap.
+		// The node may have served the operation before the pause or kill, so the time of the answer
+		// may overstate the overlap.
 		return m.reconsiderOpen(n, t, op, openFor(MissingRole, blame.Deposed))
 	case blame.IsCleared() && blame.Assumes&allTakeovers != 0 && op.Return-op.Call > recorded.Reaction:
 		// A slow read that lacks another node's write may be the only trace of a takeover.
@@ -45,9 +45,9 @@ func (m *overlapMeasurement) tookEffectInEarlierTenure(n *node, write *histories
 	return read != nil && write.Return-read.Return > recorded.Reaction && tenures.at(n, read.Completed) != tenures.at(n, write.Completed)
 }
 
-// reconsiderOpen tries to decide an open operation by what it returned, and when. Most answers are open
-// only because they came between two polls of their node's role, and are just what a follower would have
-// answered. Each example follows "a leads; write 1 at a; b leads; write 2 at b":
+// reconsiderOpen tries to decide an open operation by what it returned, and when. Most answers are
+// open only because they came between two polls of their node's role, and are just what a follower
+// would have answered. Each example follows "a leads; write 1 at a; b leads; write 2 at b":
 //
 //	read 2 at a    no overlap, by up-to-date-follows
 //	read 1 at a    open, even if the read was sent before the write of 2, and so is not stale
@@ -64,7 +64,8 @@ func (m *overlapMeasurement) reconsiderOpen(n *node, t *tenure, op *histories.Op
 	isInterrupted := m.faults.findInterruption(n, op) != nil
 	// A leader that was paused before it was replaced may have served the operation in time.
 	mayHaveServedInTime := isInterrupted && t != nil && t.term != nil && !b.prover.accepts(b.proveReplacedByAnswer(t, op))
-	// The read that ends an episode is wrong, so nothing clears it. But held-request may still blame it.
+	// The read that ends an episode is wrong, so nothing clears it. But held-request may still blame
+	// it.
 	_, endsEpisode := m.episodes[op.Completed]
 	switch {
 	case endsEpisode && (isInterrupted || n.name == ""):
@@ -111,10 +112,10 @@ func (m *overlapMeasurement) mayBeHarmless(n *node, t *tenure, op *histories.Ope
 	return !t.term.wasCutOffAt(op) && !b.WasServedIn(t.term, op) && (m.roles.Reads(op) || b.leaderOnly.forwardsWrites())
 }
 
-// outdatedBy returns the operation that showed a newer write at another node before a read was sent, or
-// well before its answer arrived. In the second case the read is not stale, but it is evidence that its
-// node lacked the write. The result is nil if there is no such operation. It is also nil if the node had
-// heard of the current leader, since such a node is only slow.
+// outdatedBy returns the operation that showed a newer write at another node before a read was sent,
+// or well before its answer arrived. In the second case the read is not stale, but it is evidence
+// that its node lacked the write. The result is nil if there is no such operation. It is also nil if
+// the node had heard of the current leader, since such a node is only slow.
 func (m *overlapMeasurement) outdatedBy(n *node, read *histories.Operation) *histories.Operation {
 	if !m.roles.Reads(read) {
 		return nil

@@ -6,7 +6,8 @@ import "github.com/stalemate-io/stalemate/histories"
 // is true. The proof fact needs no assumption, and the proof unproven means that nothing shows the
 // statement. p|q proves that two statements are both true.
 type prover struct {
-	// contradicted has the assumptions to which the history has a counterexample. No answer may use them.
+	// contradicted has the assumptions to which the history has a counterexample. No answer may use
+	// them.
 	contradicted Assumptions
 	// guaranteed has the assumptions that the history declares to be true of its system. An answer may
 	// use them without naming them.

@@ -8,26 +8,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A leader leads the cluster, a key or a shard. A key that has leaders of its own is not the business of the
-// cluster's leader:
+// A leader leads the cluster, a key or a shard. We call that its leadership, and identify it by a
+// "led key": the key, the shard, or Nil for the cluster. The cluster's leader is not responsible for
+// a key that has leaders of its own:
 //
 //	b1 leads the cluster, and b2 leads the key t-0
 //	b3 takes over the cluster
 //	a read of t-0 at b1 returns an old value
 //
-// b1 is a deposed leader, but not of t-0. The read neither makes an episode of a deposed leader, nor
-// tests for one.
+// b1 is a deposed leader, but not of t-0. So the read is no stale read at a deposed leader, and does
+// not count as a test for one either.
 
-// Scopes says whose business an operation is.
+// Scopes says which leadership is responsible for an operation.
 type Scopes struct {
 	h *histories.History
-	// led are the keys that have leaders of their own.
+	// led has the keys and shards that have leaders of their own.
 	led map[histories.Value]bool
-	// ofKey and ofStepKey have what leads each key of operations and of their steps, by its index.
+	// ofKey has the led key for each key of an operation, and ofStepKey for each key of a step in a
+	// transaction. Both are empty if led is.
 	ofKey, ofStepKey []histories.Value
-	// ledAreShards is set if something is led, and none of it is a key. An operation may then belong to any of it.
+	// ledAreShards is set if led is not empty, but no operation has one of its entries as its key. The
+	// entries must then be shards, and an operation that names no shard may belong to any of them.
 	ledAreShards bool
-	// valuesAreLeaders is set if the values of registers are leaders, as in the model Leadership.
+	// valuesAreLeaders is set if the values of registers are the names of leaders, as in the model
+	// Leadership.
 	valuesAreLeaders bool
 }
 
@@ -60,7 +64,8 @@ func ScopesOfTerms(h *histories.History, all []histories.Term, valuesAreLeaders 
 	return s
 }
 
-// assignKeysToShard notes the shard of an operation's keys, for the operations that name none.
+// assignKeysToShard notes that the keys of an operation belong to the operation's shard. Other
+// operations on these keys then need not name the shard.
 func (s *Scopes) assignKeysToShard(op *histories.Operation) {
 	for a := range written.Accesses(s.h, op) {
 		led := s.ledEntryOf(a.Key)
@@ -68,7 +73,8 @@ func (s *Scopes) assignKeysToShard(op *histories.Operation) {
 	}
 }
 
-// ledEntryOf returns where the table says what leads a key. The key of a step is stored as the complement of its index.
+// ledEntryOf returns the entry of ofKey or ofStepKey for a key. A written.Key of a step is the
+// complement of its index.
 func (s *Scopes) ledEntryOf(key written.Key) *histories.Value {
 	if key < 0 {
 		return &s.ofStepKey[^key]
@@ -76,7 +82,8 @@ func (s *Scopes) ledEntryOf(key written.Key) *histories.Value {
 	return &s.ofKey[key]
 }
 
-// registerKey returns a key if it has leaders of its own, and otherwise Nil. One such key clears ledAreShards.
+// registerKey returns the led key for a key of the history: the key itself if it has leaders of its
+// own, and otherwise Nil. In the first case it also clears ledAreShards.
 func (s *Scopes) registerKey(key histories.Value) histories.Value {
 	if !s.led[key] {
 		return histories.Nil
@@ -88,13 +95,15 @@ func (s *Scopes) registerKey(key histories.Value) histories.Value {
 // LedKeys counts the keys and shards that have leaders of their own.
 func (s *Scopes) LedKeys() int { return len(s.led) }
 
-// AsBroker reports whether an operation asks a broker who leads. A controller that is also a broker
-// answers that as any other broker does.
+// AsBroker reports whether an operation asks a Kafka broker who leads a partition, in the model
+// Leadership. A controller that is also a broker answers that as any other broker does, so no
+// leadership is responsible.
 func (s *Scopes) AsBroker(op *histories.Operation) bool {
 	return s.valuesAreLeaders && (s.h.Paths[op.Path] == "broker" || s.h.Paths[op.Path] == "role")
 }
 
-// LedKeyOf returns what the node that answers a read of one key has to lead: that key, its shard, or with Nil the cluster.
+// LedKeyOf returns the led key for an operation on one key: that key, its shard, or Nil for the
+// cluster.
 func (s *Scopes) LedKeyOf(read *histories.Operation) histories.Value {
 	if shard := s.h.ShardOf(read); !shard.IsNil() {
 		return shard
@@ -102,7 +111,7 @@ func (s *Scopes) LedKeyOf(read *histories.Operation) histories.Value {
 	return s.LedKeyFor(written.Key(read.Key))
 }
 
-// LedKeyFor is like LedKeyOf for a key.
+// LedKeyFor is like LedKeyOf, but takes a key.
 func (s *Scopes) LedKeyFor(key written.Key) histories.Value {
 	if len(s.led) == 0 {
 		return histories.Nil
@@ -110,7 +119,8 @@ func (s *Scopes) LedKeyFor(key written.Key) histories.Value {
 	return *s.ledEntryOf(key)
 }
 
-// appendLedKeys is like LedKeyOf for any operation. The steps of one may have several leaders.
+// appendLedKeys appends the led keys of any operation. A transaction may have several, and an
+// operation for which AsBroker is true has none.
 func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) []histories.Value {
 	switch {
 	case s.AsBroker(op):
@@ -126,7 +136,8 @@ func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) [
 	return led
 }
 
-// writesUnder reports whether a write changes something under one of its leaders. A transaction may only read there.
+// writesUnder reports whether a write changes a key of a leadership. A transaction may write under
+// one leader, and only read under another.
 func (s *Scopes) writesUnder(write *histories.Operation, led histories.Value) bool {
 	for a := range written.Accesses(s.h, write) {
 		if a.Changes() && s.LedKeyFor(a.Key) == led {
@@ -142,7 +153,8 @@ func (s *Scopes) NamesLeaders(op *histories.Operation) bool {
 	return s.valuesAreLeaders && s.LedKeyOf(op).IsNil()
 }
 
-// isKeyUnder reports whether a key of one of a leadership's operations is the business of that leadership.
+// isKeyUnder reports whether a key belongs to a leadership, given that an operation of the leadership
+// accessed the key. With shards that is always so, since an operation has only one shard.
 func (s *Scopes) isKeyUnder(led histories.Value, key written.Key) bool {
 	return s.h.HasShards() || s.LedKeyFor(key) == led
 }

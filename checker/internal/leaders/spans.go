@@ -6,13 +6,14 @@ import (
 	"sort"
 )
 
-// span is the time between two moments.
+// span is the time between two moments, in nanoseconds. The check of elections computes with sets of
+// spans.
 type span struct{ from, to int64 }
 
-// spans are in order, and neither empty nor touching each other.
+// spans is a set of moments. Its spans are in order, none is empty, and no two touch each other.
 type spans []span
 
-// union returns the time that any of a list covers.
+// union returns the moments that any span of a list covers. It sorts the list.
 func union(list []span) (all spans) {
 	slices.SortFunc(list, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	for _, s := range list {
@@ -27,7 +28,8 @@ func union(list []span) (all spans) {
 	return all
 }
 
-// between returns the time from one moment to another. It is empty unless the second is later.
+// between returns the moments from one time to another. The result is empty unless the second time is
+// later.
 func between(from, to int64) spans { return union([]span{{from, to}}) }
 
 // endingAfter returns the spans that end after a moment.
@@ -35,6 +37,7 @@ func (all spans) endingAfter(at int64) spans {
 	return all[sort.Search(len(all), func(i int) bool { return all[i].to > at }):]
 }
 
+// without returns the moments that are not in any of the holes.
 func (all spans) without(holes spans) (rest spans) {
 	for _, s := range all {
 		for _, hole := range holes.endingAfter(s.from) {
@@ -49,7 +52,7 @@ func (all spans) without(holes spans) (rest spans) {
 	return rest
 }
 
-// around returns the span that begins before another and ends after it.
+// around returns the first span that begins before inner.from and ends after inner.to.
 func (all spans) around(inner span) (_ span, found bool) {
 	if later := all.endingAfter(inner.to); len(later) > 0 && later[0].from < inner.from {
 		return later[0], true
@@ -57,6 +60,7 @@ func (all spans) around(inner span) (_ span, found bool) {
 	return span{}, false
 }
 
+// length returns the total length of the spans.
 func (all spans) length() (sum int64) {
 	for _, s := range all {
 		sum += s.to - s.from
@@ -64,6 +68,7 @@ func (all spans) length() (sum int64) {
 	return sum
 }
 
+// longest returns the length of the longest span, or 0.
 func (all spans) longest() (length int64) {
 	for _, s := range all {
 		length = max(length, s.to-s.from)

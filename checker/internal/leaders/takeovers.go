@@ -16,8 +16,8 @@ import (
 type takeoverTable struct {
 	history *indexedHistory
 	tenures *tenureTable
-	// prover knows the contradictions that the earlier stages found. Later stages find more, but only to
-	// assumptions that no bound in this table uses, so the answers of the table stay valid.
+	// prover knows the contradictions that the earlier stages found. Later stages find more, but only
+	// to assumptions that no bound in this table uses, so the answers of the table stay valid.
 	prover prover
 	byTerm []termBounds
 }
@@ -29,8 +29,8 @@ type termBounds struct {
 	replaced change
 	// rightfulUntil is the lower bound on that takeover that is a fact.
 	rightfulUntil instant
-	// likelyFirstWrite is the first write that may have been acknowledged after that takeover but before
-	// its event, or nil.
+	// likelyFirstWrite is the first write that may have been acknowledged after that takeover but
+	// before its event, or nil.
 	likelyFirstWrite *histories.Operation
 	// likelyStart is the likely lower bound on the takeover that began this term.
 	likelyStart instant
@@ -204,8 +204,8 @@ func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operati
 	case isAtSuccessor && !b.followers.forwardsWrites():
 		proof = leaderOnly
 	}
-	// If only leaders take writes, the successor had the role. It had no role left from an earlier term,
-	// so the role is from this takeover, unless a term is missing.
+	// If only leaders take writes, the successor had the role. It had no role left from an earlier
+	// term, so the role is from this takeover, unless a term is missing.
 	if n := successor.node; isAtSuccessor && b.isDeclared[writeService] && b.tenures.hadResigned(n, write) {
 		p := b.table.prover
 		followed := &followerPositions{resignations: b.tenures.resignations[n.index]}

@@ -28,8 +28,8 @@ type tenureEndTable struct {
 type tenureEnd struct {
 	// gaveUp bounds the instant at which the node gave up the role.
 	gaveUp change
-	// confirmedUntil is the position of the last claim or resignation that surely refers to this tenure,
-	// or 0. The node had no other tenure in between.
+	// confirmedUntil is the position of the last claim or resignation that surely refers to this
+	// tenure, or 0. The node had no other tenure in between.
 	confirmedUntil int32
 	// undatedResignation is the resignation, if it lacks the field earliest and nothing shows that the
 	// recorder polled. It may then have been recorded without delay. Otherwise it is nil.
@@ -62,9 +62,9 @@ func boundTenureEnds(history *indexedHistory, tenures *tenureTable, gaps *gapTab
 	return table
 }
 
-// addReports adds the bounds from a node's claims and its resignation. A claim shows that the node still
-// had the role. A resignation shows that it had given the role up, and the resignation's field earliest
-// shows until when it had not.
+// addReports adds the bounds from a node's claims and its resignation. A claim shows that the node
+// still had the role. A resignation shows that it had given the role up, and the resignation's field
+// earliest shows until when it had not.
 func (table *tenureEndTable) addReports(t *tenure) {
 	end := table.of(t)
 	if t.resigned != endOfTime {
@@ -89,8 +89,8 @@ func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleRepo
 	hasEpoch := r.Epoch != histories.Version{}
 	switch {
 	case t.term == nil:
-		// A claim shows the role in any case. A resignation does not show since when a node without a term
-		// had the role.
+		// A claim shows the role in any case. A resignation does not show since when a node without a
+		// term had the role.
 		return provenIf(r.Kind == histories.ClaimReport, fact)
 	case hasEpoch && r.Epoch == t.term.Epoch:
 		return fact
@@ -122,8 +122,9 @@ func (table *tenureEndTable) addKill(n *node, kill *recorded.Fault) {
 	}
 }
 
-// proveSameTenure proves that the node of a replaced tenure had not become leader again when it answered
-// an operation. If the node then acted as leader, it did so as the deposed leader of this tenure.
+// proveSameTenure proves that the node of a replaced tenure had not become leader again when it
+// answered an operation. If the node then acted as leader, it did so as the deposed leader of this
+// tenure.
 func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation) Assumptions {
 	at := table.history.returned(op)
 	proof := table.takeovers.proveNotBegun(t.next, at)
@@ -132,8 +133,8 @@ func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation)
 		return proof
 	}
 	noneMissing := table.gaps.proveNoMissingTerm(t.node, max(confirmedUntil, t.term.ReplacedBy.Began.Position), at)
-	// A node wins no election while it is cut off or paused. That decides a request which was sent during
-	// the fault, even if the bounds of the node's next term reach back before the answer.
+	// A node wins no election while it is cut off or paused. That decides a request which was sent
+	// during the fault, even if the bounds of the node's next term reach back before the answer.
 	fault := t.term.Fault
 	wasIsolated := t.term.wasTakenOut() && !fault.Kills() && op.Invoked < fault.Stop &&
 		max(fault.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()

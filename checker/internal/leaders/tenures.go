@@ -31,8 +31,8 @@ type tenure struct {
 	// and resumedBy.
 	isResumed               bool
 	resumedAfter, resumedBy instant
-	// resigned is when the node's resignation was recorded, or endOfTime. The node may have given up the
-	// role earlier: see tenureEnd.
+	// resigned is when the node's resignation was recorded, or endOfTime. The node may have given up
+	// the role earlier: see tenureEnd.
 	resigned instant
 	// reports are the node's claims during the tenure, followed by its resignation.
 	reports []histories.RoleReport

@@ -124,8 +124,9 @@ func (b tenureBuilder) explainRole(n *node, from, to instant) {
 			start.seenInRole = earlier(start.seenInRole, from)
 			return
 		}
-		// A node may know of its election before the nodes that the recorder asks do. So if the recorder
-		// watched all nodes, the next term also explains a role shortly before its field earliest.
+		// A node may know of its election before the nodes that the recorder asks do. So if the
+		// recorder watched all nodes, the next term also explains a role shortly before its field
+		// earliest.
 		isWatched := b.hasTimes && b.knowsMembers && next.isDated
 		if isWatched && start.earliest.time-to.time < LongestElection && b.table.startOf(next.previous).earliest.before(from) {
 			start.earliest = from
@@ -144,8 +145,9 @@ func (b tenureBuilder) addResumedTenure(n *node, from, to instant) {
 	}
 	if last := b.lastTenure(n); last != nil {
 		t.resumedAfter = last.resigned
-		// If the node was killed after it resigned, we take it that the restart brought the role back. So
-		// the node was a follower until the kill, and this system's nodes do not always restart as followers.
+		// If the node was killed after it resigned, we take it that the restart brought the role
+		// back. So the node was a follower until the kill, and this system's nodes do not always
+		// restart as followers.
 		isLaterKill := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned.position }
 		if kill := b.faults.findFirst(n, last.resigned.position, t.begun, isLaterKill); kill != nil {
 			t.resumedAfter = b.instant(kill.From, kill.Start)

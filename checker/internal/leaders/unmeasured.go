@@ -5,10 +5,10 @@ import "github.com/stalemate-io/stalemate/histories"
 // FindUnmeasured prevents a false pass of the condition "no deposed leader served a stale read".
 //
 // That condition looks at the stale reads that the checks of consistency have found. But these checks
-// can overlook stale reads. For example, in a split brain they follow one branch of the writes, and do
-// not measure the reads on the other branch. We call a read "unmeasured" if the checks may have
-// overlooked its staleness. An unmeasured read is harmless if no deposed leader served it, or if its value
-// shows that it was fresh:
+// can overlook stale reads. For example, in a split brain they follow one branch of the writes, and
+// do not measure the reads on the other branch. We call a read "unmeasured" if the checks may have
+// overlooked its staleness. An unmeasured read is harmless if no deposed leader served it, or if its
+// value shows that it was fresh:
 //
 //	a leads; write 1 at a; b leads; write 2 at b; then one of these unmeasured reads:
 //
@@ -28,9 +28,11 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (open *OpenRead, clear
 		if isMeasured || op.Outcome != histories.Happened || !o.roles.Observes(op) {
 			continue
 		}
-		// Blame wants the operation that the read missed. That is not known here, so pass the read itself.
+		// Blame wants the operation that the read missed. That is not known here, so pass the read
+		// itself.
 		blame := o.blamer.Blame(op, op)
-		// A read that is cleared without any new assumption cannot change the result, so skip its values.
+		// A read that is cleared without any new assumption cannot change the result, so skip its
+		// values.
 		addsNothing := blame.IsCleared() && blame.Assumes&^cleared == fact
 		if addsNothing || !o.values.AnyMayBeStale(op) {
 			continue

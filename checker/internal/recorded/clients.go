@@ -2,19 +2,25 @@ package recorded
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// A Turn is an operation that happened, and the next one of its client that may have.
+// Session guarantees, such as read-your-writes, depend on the order in which each client ran its
+// operations. Real time usually shows that order. This file finds the cases in which it does not.
+
+// A Turn is two consecutive operations of one client, as indexes into History.Operations. The earlier
+// one succeeded, and the later one succeeded or may have taken effect.
 type Turn struct{ Earlier, Later int32 }
 
 // ClientOrder is what a history shows of the order within each client.
 type ClientOrder struct {
-	// IsShown is set if there is any turn.
+	// IsShown is set if there is any turn, so that the history says something about the order within
+	// clients.
 	IsShown bool
-	// Overlaps are the turns that real time does not order, because clocks are coarse or may differ.
-	// They are sorted by their later operations.
+	// Overlaps are the turns whose operations seem to overlap in time, because clocks are coarse or may
+	// differ. They are sorted by their later operations.
 	Overlaps []Turn
 }
 
-// ClientOrderOf follows the clients of a history.
+// ClientOrderOf finds the turns of all clients. It skips failed operations, and reads without a
+// result, since these neither change nor show anything.
 func ClientOrderOf(h *histories.History) (order ClientOrder) {
 	last := lastOpByClient{small: make([]int32, len(h.Operations)), large: map[int32]int32{}}
 	for i := range int32(len(h.Operations)) {
@@ -38,7 +44,9 @@ func ClientOrderOf(h *histories.History) (order ClientOrder) {
 	return order
 }
 
-// lastOpByClient has an operation for each client, plus one. Small numbers need no hashing.
+// lastOpByClient maps a client to the index of its last successful operation. Clients with small
+// numbers, which is nearly all of them, use a slice, since that is faster than a map. Both store the
+// index plus one, so that 0 means none.
 type lastOpByClient struct {
 	small []int32
 	large map[int32]int32

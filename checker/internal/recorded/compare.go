@@ -1,6 +1,6 @@
 package recorded
 
-// TrueFirst orders true before false.
+// TrueFirst is a comparison function for sorting, like cmp.Compare. It orders true before false.
 func TrueFirst(a, b bool) int {
 	switch {
 	case a == b:

@@ -11,15 +11,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-// Fault is one fault in the system.
+// This file describes the faults that a test injected, as the history records them. A position is the
+// index of an event in the history. A fault has both positions (Start, Stop) and times in nanoseconds
+// (From, To).
+
+// Fault is one fault, such as a kill or a network partition, from its start to its end.
 type Fault struct {
 	histories.FaultSpan
-	Reach int32 // the last Stop of this fault and those before it, but see maxEndlessRepeats
+	// Reach is the highest Stop among this fault and all that began before it. It never decreases, so a
+	// binary search can skip the faults that had ended by some position. See also maxEndlessRepeats.
+	Reach int32
 }
 
 // Faults returns the faults of a history, in the order in which they began.
 func Faults(h *histories.History) (faults []Fault) {
-	endless := map[string][]int{} // by title
+	endless := map[string][]int{} // the indexes of the faults without an end, by title
 	for i, s := range h.FaultSpans() {
 		faults = append(faults, Fault{s, s.Stop})
 		if s.Stop != histories.Open {
@@ -37,13 +43,15 @@ func Faults(h *histories.History) (faults []Fault) {
 	return faults
 }
 
-// maxEndlessRepeats is how often a fault without an end has to begin again before searches skip it. Its repeats stand for it.
+// maxEndlessRepeats keeps searches fast if a history never records the end of its faults. Each such
+// fault would be in force forever, so no search could skip it. Once the same fault has begun this
+// many more times, its Reach ends, and the repeats stand for it.
 const maxEndlessRepeats = 8
 
 // String describes the fault: pause-leader zk3, 8.000 s - 11.500 s.
 func (f *Fault) String() string { return f.Title() + words.Prefixed(", ", f.Times()) }
 
-// Title is the name of the fault, and its targets.
+// Title returns the name of the fault followed by its targets, such as "pause-leader zk3".
 func (f *Fault) Title() string {
 	parts := []string{f.Name}
 	if f.Unnamed() && len(f.Targets) > 0 {
@@ -68,7 +76,7 @@ func (f *Fault) Times() string {
 // Unnamed reports whether the history says only that some fault began, as Jepsen's :start does.
 func (f *Fault) Unnamed() bool { return f.Name == "fault" }
 
-// Phrase describes the fault within a sentence.
+// Phrase is like String, with an article in front, for use within a sentence.
 func (f *Fault) Phrase() string {
 	if f.Unnamed() {
 		return "a " + f.String()
@@ -81,14 +89,16 @@ func (f *Fault) Kills() bool {
 	return f.Traits.Any(histories.Restarts | histories.Kills | histories.CutsPower | histories.Wipes | histories.Removes)
 }
 
-// DeadFrom returns the position from which the targets of a fault that Kills may be dead. A node that is being shut
-// down is alive until it exits, and may go on serving as a leader meanwhile.
+// DeadFrom returns the position from which the targets of a killing fault may be dead. That may be
+// later than Start: a node that is being shut down is alive until it exits, and may go on serving as
+// a leader meanwhile.
 func (f *Fault) DeadFrom() int32 { return max(f.Start, f.Exited) }
 
 // MayKill is like Kills, and also true of a fault about which nothing is known.
 func (f *Fault) MayKill() bool { return f.Kills() || f.Traits == 0 }
 
-// Verb says what happened to a target, if the fault takes it out of the cluster.
+// Verb says what happened to a target, such as "was paused", if the fault takes the target out of the
+// cluster at once. For any other fault it is empty.
 func (f *Fault) Verb() string {
 	switch {
 	case f.Traits.Any(histories.CutsPower):
@@ -103,7 +113,7 @@ func (f *Fault) Verb() string {
 	return ""
 }
 
-// PlainVerb is like Verb, and also describes a shutdown. That takes no node out at once, so Verb has no word for it.
+// PlainVerb is like Verb, but describes an orderly shutdown as such.
 func (f *Fault) PlainVerb() string {
 	if f.ShutsDown {
 		return "was shut down with SIGTERM"
@@ -111,7 +121,8 @@ func (f *Fault) PlainVerb() string {
 	return f.Verb()
 }
 
-// Effect is like PlainVerb, and names the store from which a target was cut off.
+// Effect is like PlainVerb, but also names the store from which a target was cut off, if that is
+// recorded.
 func (f *Fault) Effect() string {
 	if f.CutFrom != "" {
 		return "was cut off from " + f.CutFrom
@@ -122,14 +133,17 @@ func (f *Fault) Effect() string {
 // Overlaps reports whether the fault was in force at some time between two positions.
 func (f *Fault) Overlaps(from, to int32) bool { return f.Start < to && f.Stop > from }
 
-// Lasts reports whether the fault took time, unlike the loss of one message.
+// Lasts reports whether the fault was in force for at least a millisecond, unlike the loss of one
+// message. It is true if the history has no times.
 func (f *Fault) Lasts() bool { return f.From == histories.UnknownTime || f.To-f.From >= 1e6 }
 
-// OfMessage reports whether the fault befell one message, from the first target to the second.
+// OfMessage reports whether the fault hit a single message, which was sent from the first target to
+// the second.
 func (f *Fault) OfMessage() bool { return !f.Lasts() && f.Traits == 0 && len(f.Targets) == 2 }
 
-// Acted reports whether the fault did anything to its targets. A power loss that dropped nothing has
-// still killed them, and a partition that leaked has still cut some links.
+// Acted reports whether the fault did anything to its targets, even if it did not have its intended
+// effect. A power loss that dropped no data has still killed them, and a partition that let some
+// traffic through has still cut some links.
 func (f *Fault) Acted() bool {
 	return f.NoEffect == "" || (!f.Failed && (f.Leaked || f.Traits.Any(histories.CutsPower)))
 }
@@ -148,9 +162,9 @@ func NextFaultStart(faults []Fault, after int32) int32 {
 	return histories.Open
 }
 
-// FinalReads returns the position from which reads are final: the nemesis has healed
-// everything and the system has had time to settle; histories.Open if the history does
-// not record this.
+// FinalReads returns the position from which reads are final: all faults are healed, and the system
+// has had time to settle. That is the first event "final-reads", or the last one that is marked as a
+// new attempt. The result is histories.Open if the history has no such event.
 func FinalReads(h *histories.History) int32 {
 	position := histories.Open
 	for i := range h.Faults {
@@ -166,5 +180,6 @@ func HasFlag(e *histories.Event, name string) bool {
 	return slices.Contains(e.Extra, histories.Field{Name: name, Value: histories.Bool(true)})
 }
 
-// Reaction is about how long nodes take to feel that a fault has begun or ended.
+// Reaction is about how many nanoseconds nodes take to notice that a fault has begun or ended. The
+// checks use it as their tolerance when they relate an operation to a fault or to a takeover.
 const Reaction = int64(100 * time.Millisecond)

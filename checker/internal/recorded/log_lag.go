@@ -8,8 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// LogLag says by how many records of a metadata log the answers of a history were behind. The log itself is not in the
-// history, so each number is the larger of two lower bounds:
+// LogLag says by how many records a node was behind a replicated log, such as Kafka's metadata log,
+// when it answered a read. Each read reports the offset up to which its node had applied the log. The
+// log itself is not in the history, so the lag is the larger of two lower bounds. One is the distance
+// to the highest offset that any read has shown. The other is the number of changes to the key that
+// the read lacks:
 //
 //	c1 answers from offset 60
 //	b2 answers from offset 55       at least 5 records behind
@@ -17,19 +20,19 @@ import (
 //	b3 names the old leader of t-0  at least 2 records behind, even from offset 60
 type LogLag struct {
 	h *histories.History
-	// ends has each answer that showed a higher offset than all before it. changes has the same for the versions that
-	// were written to each key.
+	// ends has each read that showed a higher offset than all before it. changes has, for each key,
+	// each write with a higher version than all before it.
 	ends    []highWaterMark
 	changes [][]highWaterMark
 }
 
-// highWaterMark is a number that was known from a position on.
+// highWaterMark is an offset or a version that some operation had shown by a position in the history.
 type highWaterMark struct {
 	position int32
 	number   int64
 }
 
-// NewLogLag returns nil if no answer has an offset.
+// NewLogLag indexes the offsets and versions of a history. It returns nil if no read reports an offset.
 func NewLogLag(h *histories.History) *LogLag {
 	l := &LogLag{h: h}
 	for i := range h.Operations {
@@ -54,6 +57,7 @@ func NewLogLag(h *histories.History) *LogLag {
 	return l
 }
 
+// keepRisingMarks sorts marks by position, and returns the ones that are higher than all before them.
 func keepRisingMarks(all []highWaterMark) (rising []highWaterMark) {
 	slices.SortFunc(all, func(a, b highWaterMark) int { return cmp.Compare(a.position, b.position) })
 	for _, p := range all {
@@ -64,11 +68,13 @@ func keepRisingMarks(all []highWaterMark) (rising []highWaterMark) {
 	return rising
 }
 
+// marksBefore returns the marks up to and including a position.
 func marksBefore(all []highWaterMark, position int32) []highWaterMark {
 	return all[:sort.Search(len(all), func(i int) bool { return all[i].position > position })]
 }
 
-// RecordsBehind returns how many records a read lacked at least, when it was sent. l may be nil.
+// RecordsBehind returns a lower bound on how many records the node of a read lacked when the read was
+// sent. ok is false if the read reports no offset, or if l is nil.
 func (l *LogLag) RecordsBehind(read *histories.Operation) (records int64, ok bool) {
 	if l == nil || read.F != histories.Read {
 		return 0, false

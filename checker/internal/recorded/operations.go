@@ -7,7 +7,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// OnlyReads reports whether a transaction reads without changing anything.
+// This file has small questions about the operations of a history that several checks share. A
+// position is the index of an event in the history.
+
+// OnlyReads reports whether a transaction has at least one step, and none that changes anything. It
+// looks at the steps in the result, or in the request if there is no result.
 func OnlyReads(h *histories.History, op *histories.Operation) bool {
 	from, to, hasResult := h.Data.Steps(op.Result)
 	if !hasResult {
@@ -31,7 +35,8 @@ func InvokedAfter(h *histories.History, position int32) []histories.Operation {
 	return h.Operations[sort.Search(len(h.Operations), func(i int) bool { return h.Operations[i].Invoked > position }):]
 }
 
-// NodeAndPath is a node as one read path shows it.
+// NodeAndPath identifies one way to read from one node, by indexes into History.Nodes and
+// History.Paths. A path is a kind of read, such as "linearizable" or "local".
 type NodeAndPath struct{ Node, Path int16 }
 
 // HasVersions reports whether any operation returned a version.
@@ -41,7 +46,7 @@ func HasVersions(h *histories.History) bool {
 	})
 }
 
-// IndexOf returns the index of an operation in History.Operations.
+// IndexOf returns the index of an operation in History.Operations, by binary search on its invocation.
 func IndexOf(h *histories.History, op *histories.Operation) int32 {
 	return int32(len(h.Operations) - len(InvokedAfter(h, op.Invoked)) - 1)
 }

@@ -1,9 +1,17 @@
-// Package written relates reads to writes by their values alone. Its [Index] says which write a read returned, which
-// write it missed, and from when a write was known. A write is known from its acknowledgement or from the first read
-// that returns it, whichever is earlier.
+// Package written relates reads to writes by their values alone. Its [Index] says which write a read
+// returned, which write it missed, and from when a write was known. A write is known from its
+// acknowledgement or from the first read that returns it, whichever is earlier:
 //
-// The index needs no order of the writes, so it also works where package order finds none: on sets, counters and
-// transactions, and on registers with deletes or repeated values. In return it finds only what is plain to see.
+//	write 1
+//	write 2    times out
+//	read 2     the write of 2 is known from here on
+//	read 1     returned the write of 1, and missed the write of 2
+//
+// The index needs no order of the writes, so it also works where package order finds none: on sets,
+// counters and transactions, and on registers with deletes or repeated values. In return it does no
+// search, and so may overlook a miss that only a search through the possible orders would find.
+//
+// A position is the index of an event in the history, as in Operation.Invoked and Operation.Completed.
 package written
 
 import (
@@ -13,7 +21,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Key is the index of an operation's key, or the complement of the index of a step's key.
+// Key identifies a key. A history has two tables of keys: one for plain operations, and one for the
+// steps of transactions. A Key that is not negative is an index into History.Keys. A negative Key is
+// the bitwise complement of an index into the keys of steps.
 type Key int32
 
 // Access is what an operation did to one key.
@@ -22,7 +32,9 @@ type Access struct {
 	Key Key
 }
 
-// Accesses returns the steps of an operation. An operation without steps counts as a single step.
+// Accesses yields what an operation did to each key, so that callers can treat plain operations and
+// transactions alike. A plain read yields one read, and any other plain operation one write. A
+// transaction yields the steps of its result, or of its request if it has no result.
 func Accesses(h *histories.History, op *histories.Operation) iter.Seq[Access] {
 	return func(yield func(Access) bool) {
 		switch {

@@ -9,7 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// allocateLists returns a list for each slot, with room for the reads of its key or for the other operations.
+// This file has the passes over the history that sort its reads and writes by key, for an Index. Each
+// result has a list for each slot, which is the place of a key in the tables of the index: see
+// Index.slotOf.
+
+// allocateLists returns an empty list for each slot. Its capacity is the number of plain reads of the
+// key if ofReads is set, and otherwise the number of its other plain operations, so that most lists
+// never grow.
 func (x *Index) allocateLists(ofReads bool) [][]Entry {
 	counts := make([]int, len(x.h.Keys))
 	for i := range x.h.Operations {
@@ -24,6 +30,7 @@ func (x *Index) allocateLists(ofReads bool) [][]Entry {
 	return all
 }
 
+// collectWrites returns the writes that did not fail. A delete counts as a write of nil.
 func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
 	all := x.allocateLists(false)
 	deletes := slices.Index(x.h.Functions, functions.Delete.Name())
@@ -44,14 +51,18 @@ func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
 	return all
 }
 
+// collectReads returns the successful reads of the operations that includes accepts.
 func (x *Index) collectReads(includes func(*histories.Operation) bool) [][]Entry {
 	return x.appendReads(x.allocateLists(true), func(_ Key, read Entry) bool { return includes(read.Operation) })
 }
 
-// collectEarlyReads returns the reads of registers that came before the acknowledgement of their value's first write. Only
-// those few can make a write known.
+// collectEarlyReads is like collectReads, but returns only early reads of registers. A read is early
+// if it returned while the first write of its value was still unacknowledged. Only these few reads
+// can be the first proof that a write took effect.
 func (x *Index) collectEarlyReads(includes func(*histories.Operation) bool) [][]Entry {
-	// Most reads overlap no write of their key. Noticing that is much cheaper than looking up their values.
+	// Most reads overlap no write of their key. Noticing that is much cheaper than looking up their
+	// values. writingUntil has, for each slot, the last completion among the writes that have been
+	// sent so far.
 	writingUntil := make([]int32, x.slotCount())
 	unseen := x.h.Operations
 	return x.appendReads(make([][]Entry, x.slotCount()), func(key Key, read Entry) bool {
@@ -66,7 +77,8 @@ func (x *Index) collectEarlyReads(includes func(*histories.Operation) bool) [][]
 	})
 }
 
-// noteEndOfWrites raises the position in each slot that an operation may have changed to the operation's completion.
+// noteEndOfWrites raises ends[slot] to the completion of an operation, for each slot that the
+// operation may have changed.
 func (x *Index) noteEndOfWrites(op *histories.Operation, ends []int32) {
 	if op.F == histories.Read || op.Outcome == histories.Failed {
 		return
@@ -79,6 +91,7 @@ func (x *Index) noteEndOfWrites(op *histories.Operation, ends []int32) {
 	}
 }
 
+// appendReads adds each wanted read to the list of its slot, in order of invocation.
 func (x *Index) appendReads(all [][]Entry, wanted func(Key, Entry) bool) [][]Entry {
 	for i := range x.h.Operations {
 		op := &x.h.Operations[i]
@@ -91,12 +104,14 @@ func (x *Index) appendReads(all [][]Entry, wanted func(Key, Entry) bool) [][]Ent
 	return all
 }
 
-// IsInformative reports whether a read says anything about its key. Under some options, a read of nil does not.
+// IsInformative reports whether a read says anything about its key. A read of nil does not if the
+// user has said that such reads are to be skipped.
 func (x *Index) IsInformative(read *histories.Operation) bool {
 	return !model.SkipsRead(&x.spec, read, model.ActRead)
 }
 
-// entryOfRead returns what an access read. The last element of a list stands for the list.
+// entryOfRead returns the value that an access read. For a list, that is its last element, or nil if
+// the list is empty. ok is false if the access is no successful read, or says nothing about its key.
 func (x *Index) entryOfRead(op *histories.Operation, a Access) (_ Entry, ok bool) {
 	switch {
 	case op.Outcome != histories.Happened || a.Changes() || a.Kind == histories.StepMoved:
@@ -110,6 +125,8 @@ func (x *Index) entryOfRead(op *histories.Operation, a Access) (_ Entry, ok bool
 	return Entry{op, last}, ok
 }
 
+// collectLastElements returns the last element of each prefix of each list that a transaction read,
+// where that element is known.
 func (x *Index) collectLastElements() map[histories.Prefix]histories.Datum {
 	last := map[histories.Prefix]histories.Datum{}
 	for key := range x.h.Data.StepKeys() {

@@ -8,9 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counter is a key to which numbers are added. Its value is at least the increments that are known to have taken
-// writeEffect, less all decrements that have begun. A read below that bound has missed an increment. The same holds the
-// other way round.
+// counter is a key to which numbers are added. At any time, its value is at least the start, plus the
+// increments that are known to have taken effect, minus all decrements that have begun. A read below
+// that bound has missed an increment:
+//
+//	add 2; add -1, which times out; read 0    missed the increment, since the value was 1 or 2
+//
+// Likewise, a read above the opposite bound has missed a decrement.
 type counter struct {
 	h        *histories.History
 	start    int64
@@ -18,13 +22,16 @@ type counter struct {
 	up, down counterMovement
 }
 
-// counterMovement is how far a counter has moved in one direction. The totals in both lists only grow.
+// counterMovement is how far a counter has moved in one direction, up or down. The totals in both
+// lists only grow.
 type counterMovement struct {
-	// begun has the additions in order of invocation. known has, in order of completion, the operations that showed
-	// more.
+	// begun has the additions in order of invocation, and gives an upper bound on the movement. known
+	// gives a lower bound. It has each acknowledgement or read that raised that bound, in order of
+	// completion.
 	begun, known []runningTotal
 }
 
+// runningTotal is an operation, and the distance that the counter had moved including that operation.
 type runningTotal struct {
 	*histories.Operation
 	sum int64
@@ -40,11 +47,14 @@ func newCounter(h *histories.History, start histories.Datum, adds, reads []Entry
 	return c
 }
 
+// intOf returns a value as a number, or 0 if it is none.
 func (c *counter) intOf(x histories.Datum) int64 {
 	n, _ := c.h.Data.Unpack(x).AsInt()
 	return n
 }
 
+// trackMovement returns the movement up if sign is +1, and down if it is -1. succeeded has the
+// successful additions and reads, in order of completion.
 func (c *counter) trackMovement(sign int64, succeeded []Entry) (m counterMovement) {
 	for _, add := range c.adds {
 		if amount := sign * c.intOf(add.Datum); amount > 0 {
@@ -72,6 +82,7 @@ func lastSum(totals []runningTotal) int64 {
 	return totals[len(totals)-1].sum
 }
 
+// firstAbove returns the first operation whose total exceeds a sum, or nil.
 func firstAbove(totals []runningTotal, sum int64) *histories.Operation {
 	if n := sort.Search(len(totals), func(i int) bool { return totals[i].sum > sum }); n < len(totals) {
 		return totals[n].Operation
@@ -79,11 +90,13 @@ func firstAbove(totals []runningTotal, sum int64) *histories.Operation {
 	return nil
 }
 
+// begunBefore returns the sum of the additions that were sent before a position.
 func (m counterMovement) begunBefore(position int32) int64 {
 	return lastSum(m.begun[:sort.Search(len(m.begun), func(i int) bool { return m.begun[i].Invoked >= position })])
 }
 
-// source returns the increment without which the earlier ones do not add up to the value.
+// source returns the newest increment that a read needs: the increments that were sent before it do
+// not add up to the value that was read. It returns nil if the counter had not grown.
 func (c *counter) source(read Entry) *histories.Operation {
 	if moved := c.intOf(read.Datum) - c.start; moved > 0 {
 		return firstAbove(c.up.begun, moved-1)
@@ -91,6 +104,8 @@ func (c *counter) source(read Entry) *histories.Operation {
 	return nil
 }
 
+// Missed returns the first operation to show that the counter had moved further, up or down, than a
+// read can have seen, or nil.
 func (c *counter) Missed(read Entry) *histories.Operation {
 	moved := c.intOf(read.Datum) - c.start
 	return FirstToComplete(
@@ -100,8 +115,9 @@ func (c *counter) Missed(read Entry) *histories.Operation {
 
 func (*counter) mayHideMiss(Entry) bool { return false }
 
-// firstReads returns the reads whose sum needs an increment that no earlier operation needed. Any later increment may
-// have taken its place.
+// firstReads returns the reads whose value the earlier increments do not reach, and that so show an
+// increment before its acknowledgement. A sum does not say which increment that was, so each later
+// one that had been sent is a candidate too.
 func (c *counter) firstReads() (all []FirstRead) {
 	for n, add := range c.adds {
 		read := firstAbove(c.up.known, c.up.begunBefore(add.Invoked))

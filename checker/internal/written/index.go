@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// Kind says what a read of an object returns.
+// Kind says what type of object the keys of a history hold, and so what a read returns.
 type Kind uint8
 
 // The kinds of objects.
@@ -23,13 +23,15 @@ const (
 	Counters              // the sum of the additions
 )
 
-// Index has the reads and writes of a history by key. It does its work on demand, and is safe for concurrent use.
+// Index has the reads and writes of a history by key, and relates them by their values. It computes
+// each table on first use, so creating an Index costs nothing. It is safe for concurrent use.
 type Index struct {
 	h    *histories.History
 	kind Kind
 	spec model.Spec
 
-	writes, reads, earlyReads func() [][]Entry // by slot
+	// These have a list for each key: see slotOf. collect.go computes them.
+	writes, reads, earlyReads func() [][]Entry
 	lastElements              func() map[histories.Prefix]histories.Datum
 	listGaps                  func() map[uint32]listGaps
 	objects                   func() []lazyObject
@@ -41,11 +43,12 @@ type Entry struct {
 	Datum histories.Datum
 }
 
-// object answers the questions of an Index about one key.
+// object answers the questions of an Index about one key. There is an implementation for each Kind.
 type object interface {
+	// source and Missed implement Index.Source and Index.Missed.
 	source(read Entry) *histories.Operation
 	Missed(read Entry) *histories.Operation
-	// mayHideMiss reports whether a read may be stale although missed does not show it.
+	// mayHideMiss reports whether a read may be stale although Missed does not show it.
 	mayHideMiss(read Entry) bool
 	firstReads() []FirstRead
 }
@@ -55,7 +58,8 @@ type lazyObject struct {
 	object
 }
 
-// NewIndex returns the index of a history. spec gives the initial values, and the meaning of a read of nil.
+// NewIndex returns the index of a history. spec gives the initial values, and the meaning of a read
+// of nil.
 func NewIndex(h *histories.History, roles *recorded.Roles, kind Kind, spec model.Spec) *Index {
 	x := &Index{h: h, kind: kind, spec: spec}
 	x.writes = sync.OnceValue(func() [][]Entry { return x.collectWrites(roles) })
@@ -68,6 +72,8 @@ func (x *Index) OnPath(path int16) *Index {
 	return x.withReads(func(op *histories.Operation) bool { return op.Path == path })
 }
 
+// withReads returns a copy of the index that shares its writes, and has only the reads that includes
+// accepts.
 func (x *Index) withReads(includes func(*histories.Operation) bool) *Index {
 	part := *x
 	part.reads = sync.OnceValue(func() [][]Entry { return x.collectReads(includes) })
@@ -83,13 +89,14 @@ func (x *Index) Writes(key Key) []Entry { return x.writes()[x.slotOf(key)] }
 // Reads returns the reads of a key that returned something, in order of invocation.
 func (x *Index) Reads(key Key) []Entry { return x.reads()[x.slotOf(key)] }
 
-// Register returns the values of a key, or nil if the key is no register.
+// Register returns the table of the values of a key, or nil if the key is no register.
 func (x *Index) Register(key Key) *Register {
 	r, _ := x.objectOf(key).(*Register)
 	return r
 }
 
-// Source returns the newest write that a read must have seen, or nil if its value does not tell.
+// Source returns the newest write that a read must have seen, or nil if its value does not tell. read
+// is one of the Accesses of op.
 func (x *Index) Source(op *histories.Operation, read Access) *histories.Operation {
 	if e, ok := x.entryOfRead(op, read); ok {
 		return x.objectOf(read.Key).source(e)
@@ -97,11 +104,12 @@ func (x *Index) Source(op *histories.Operation, read Access) *histories.Operatio
 	return nil
 }
 
-// Missed returns the first operation to show a state of a key that is newer than the one that a read returned, or
-// nil. The read is stale if that operation precedes it.
+// Missed returns the first operation to show a newer state of the key than a read returned, or nil.
+// That operation is an acknowledged write or another read, and may come after the read. The read is
+// stale only if the operation precedes it.
 func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operation {
 	e, ok := x.entryOfRead(op, read)
-	if !ok || read.Kind == histories.StepPoll { // a consumer of messages is always behind
+	if !ok || read.Kind == histories.StepPoll { // a consumer of messages may lag, so a poll misses nothing
 		return nil
 	}
 	missed := x.objectOf(read.Key).Missed(e)
@@ -111,8 +119,9 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 	return missed
 }
 
-// PossiblyStaleReads yields the reads of the wanted operations in order of invocation, but leaves out each read of a register
-// that returned the last write sent before it. Most reads are of that kind, and skipping them is much cheaper than Missed.
+// PossiblyStaleReads yields the reads of the wanted operations in order of invocation, but leaves out
+// each read of a register that returned the last write sent before it. Most reads are of that kind,
+// and skipping them is much cheaper than Missed.
 func (x *Index) PossiblyStaleReads(wanted func(*histories.Operation) bool) iter.Seq2[*histories.Operation, Access] {
 	return func(yield func(*histories.Operation, Access) bool) {
 		sentWrites := make([]int, x.slotCount())
@@ -147,7 +156,8 @@ func (x *Index) FirstMissed(op *histories.Operation) (first *histories.Operation
 	return first
 }
 
-// MayBeStale is false only if the value of a read shows that it was fresh.
+// MayBeStale reports whether a read may have been stale. It is false only if the value of the read
+// shows that it was fresh.
 func (x *Index) MayBeStale(op *histories.Operation, read Access) bool {
 	e, ok := x.entryOfRead(op, read)
 	if !ok {
@@ -167,17 +177,20 @@ func (x *Index) AnyMayBeStale(op *histories.Operation) bool {
 	return false
 }
 
-// FirstRead is a read that made a write known before any acknowledgement did.
+// FirstRead is a read that returned a write before any acknowledgement of that write. The read is
+// then the first proof that the write took effect.
 type FirstRead struct {
 	Read *histories.Operation
-	// Writes are those of which one must have taken effect. There are several if a client sent its write again.
+	// Writes are the candidates, at least one of which must have taken effect. There are several if a
+	// client sent its write again.
 	Writes []Entry
-	// IsAmbiguous is set if the read may instead have returned an older write of the same value, or the initial value.
-	// The sighting then proves nothing, but the writes may have been known from the read on.
+	// IsAmbiguous is set if the read may instead have returned an older write of the same value, or
+	// the initial value. The read then proves nothing, but the writes may have been known from the
+	// read on.
 	IsAmbiguous bool
 }
 
-// FirstReads yields the sightings of all keys, in no order.
+// FirstReads yields the first reads of all keys, in no particular order.
 func (x *Index) FirstReads(yield func(Key, FirstRead) bool) {
 	for key := Key(-len(x.h.Data.StepKeys())); key < Key(len(x.h.Keys)); key++ {
 		for _, s := range x.objectOf(key).firstReads() {
@@ -197,6 +210,8 @@ func (x *Index) initial(key Key) histories.Datum {
 
 func (x *Index) slotCount() int { return len(x.h.Keys) + len(x.h.Data.StepKeys()) }
 
+// slotOf returns the place of a key in the index's tables. The keys of plain operations come first,
+// and then the keys of steps.
 func (x *Index) slotOf(key Key) int {
 	if key < 0 {
 		return len(x.h.Keys) + int(^key)
@@ -224,14 +239,14 @@ func (x *Index) newObject(key Key) object {
 	return opaqueObject{}
 }
 
-// hasAppends reports whether some writes add to a value outside of transactions. A read then returns no single
-// write's value.
+// hasAppends reports whether some writes add to a value outside of transactions. A read then returns
+// no single write's value.
 func (x *Index) hasAppends(writes []Entry) bool {
 	f := slices.Index(x.h.Functions, functions.Append.Name())
 	return f >= 0 && slices.ContainsFunc(writes, func(write Entry) bool { return int(write.F) == f })
 }
 
-// opaqueObject is an object whose values say nothing.
+// opaqueObject is an object whose values this package cannot interpret, so any read of it may be stale.
 type opaqueObject struct{}
 
 func (opaqueObject) source(Entry) *histories.Operation { return nil }
@@ -239,7 +254,8 @@ func (opaqueObject) Missed(Entry) *histories.Operation { return nil }
 func (opaqueObject) mayHideMiss(Entry) bool            { return true }
 func (opaqueObject) firstReads() []FirstRead           { return nil }
 
-// invokedBefore counts the entries that began before a position. They are in order of invocation.
+// invokedBefore counts the entries that were sent before a position. The entries must be in order of
+// invocation.
 func invokedBefore(entries []Entry, position int32) int {
 	return sort.Search(len(entries), func(i int) bool { return entries[i].Invoked >= position })
 }
@@ -253,7 +269,7 @@ func invokedBeforeNearStart(entries []Entry, position int32) int {
 	return invokedBefore(entries[:min(limit, len(entries))], position)
 }
 
-// acknowledgement returns the operation of a write, or nil if its outcome is unknown.
+// acknowledgement returns the operation of a write if it succeeded, and otherwise nil.
 func (e Entry) acknowledgement() *histories.Operation {
 	if e.Outcome != histories.Happened {
 		return nil
@@ -261,7 +277,7 @@ func (e Entry) acknowledgement() *histories.Operation {
 	return e.Operation
 }
 
-// FirstToComplete returns one of two operations, either of which may be nil.
+// FirstToComplete returns the operation that completed first. If one is nil, it returns the other.
 func FirstToComplete(a, b *histories.Operation) *histories.Operation {
 	if a == nil || (b != nil && b.Completed < a.Completed) {
 		return b

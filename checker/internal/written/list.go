@@ -9,27 +9,35 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A list is mostly treated as a register that holds its last element. That overlooks a gap before the last element, as
-// in a split brain:
+// Transactions may append elements to a list, and read the whole list. The index mostly treats such a
+// list as a register that holds its last element. That overlooks a gap before the last element, as in
+// a split brain:
 //
 //	append 1 at a; append 2 at b; append 3 at a
 //	read [1 3] at a    ends with the newest element, but missed the append of 2
 //
-// This file finds such gaps.
+// This file finds such gaps. To save memory, a history stores a read as a prefix of a longer list of
+// the same key. So the gaps are computed once for each stored list, and a read looks up its own by
+// its length.
 
-// listGaps has the appends to a key in the order in which they became known, as they relate to one list of that key.
+// listGaps has the appends to a key in the order in which they became known, and says for each how
+// much of one stored list a read must have returned in order not to miss it. It ends with the first
+// append that the list lacks.
 type listGaps []appendInList
 
 type appendInList struct {
+	// shownBy is the first operation to show that the append took effect.
 	shownBy *histories.Operation
-	// minLength is how long a prefix of the list must be to contain this element, and all that were known earlier.
+	// minLength is how long a prefix of the list must be to contain this element, and all that were
+	// known earlier.
 	minLength uint32
 }
 
 // notInList is the minLength of an element that no prefix contains.
 const notInList = math.MaxUint32
 
-// firstMissedByPrefix returns the first operation to show an element that a prefix of the list lacks, or nil.
+// firstMissedByPrefix returns the first operation to show an element that a prefix of the list lacks,
+// or nil.
 func (g listGaps) firstMissedByPrefix(length uint32) *histories.Operation {
 	if i := sort.Search(len(g), func(i int) bool { return g[i].minLength > length }); i < len(g) {
 		return g[i].shownBy
@@ -37,7 +45,7 @@ func (g listGaps) firstMissedByPrefix(length uint32) *histories.Operation {
 	return nil
 }
 
-// collectListGaps returns the gaps of every list that was read.
+// collectListGaps returns the gaps of every stored list, by the number of the list.
 func (x *Index) collectListGaps() map[uint32]listGaps {
 	all := map[uint32]listGaps{}
 	for key := range int32(len(x.h.Data.StepKeys())) {
@@ -53,7 +61,8 @@ func (x *Index) collectListGaps() map[uint32]listGaps {
 	return all
 }
 
-// provenWritesInOrder returns the values that are known to have been written, each with the operation that proves it.
+// provenWritesInOrder returns the values that are known to have been written, in the order in which
+// they became known. The operation of each entry is the proof, and so may be a read.
 func (r *Register) provenWritesInOrder() (proven []Entry) {
 	for n, write := range r.writes {
 		if proof := r.firstProofOf(int32(n)); proof != nil {
@@ -64,6 +73,7 @@ func (r *Register) provenWritesInOrder() (proven []Entry) {
 	return proven
 }
 
+// findGaps relates one stored list to the result of provenWritesInOrder.
 func (x *Index) findGaps(list uint32, appends []Entry) (gaps listGaps) {
 	lengthWith := map[histories.Datum]uint32{}
 	x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {

@@ -6,10 +6,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file answers questions about one write, for every kind of object.
+// This file answers questions about one write, for every kind of object: when it was first proven to
+// have taken effect, and whether a read may have returned it. Reports use the answers to tell the
+// story of an anomaly.
 
-// FirstProof returns the first operation to show that a write took effect: its acknowledgement, or a read that no other
-// write explains. It returns nil if there is no such operation.
+// FirstProof returns the first operation to show that a write took effect: its acknowledgement, or a
+// read that no other write explains. It returns nil if there is no such operation.
 func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 	if write.Outcome == histories.Failed {
 		return nil
@@ -30,8 +32,8 @@ func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 	return FirstToComplete(write.acknowledgement(), read)
 }
 
-// Sources returns the writes from which a read may have got a value or an element, in order of invocation. If there are
-// more than limit, it returns only the first ones.
+// Sources returns the writes from which a read may have got a value or an element, in order of
+// invocation. If there are more than limit, it returns only the first ones.
 func (x *Index) Sources(key Key, read Entry, limit int) (writes []Entry) {
 	switch object := x.objectOf(key).(type) {
 	case *set:
@@ -47,8 +49,8 @@ func (x *Index) Sources(key Key, read Entry, limit int) (writes []Entry) {
 	return writes
 }
 
-// FirstAttempt returns the first operation that tried to write a value, even if it failed, or nil. It searches the
-// history, since the index has no failed writes.
+// FirstAttempt returns the first operation that tried to write a value to a key, even if it failed,
+// or nil. It has to scan the history, since the index has no failed writes.
 func (x *Index) FirstAttempt(key Key, value histories.Datum) *histories.Operation {
 	var first *histories.Operation
 	writes := x.Writes(key)
@@ -72,8 +74,9 @@ func (x *Index) FirstAttempt(key Key, value histories.Datum) *histories.Operatio
 	return first
 }
 
-// firstProofOf returns the operation that first showed the element of an addition, or nil if another addition of that
-// element had begun by then.
+// firstProofOf returns the operation that first showed the element of an addition. It returns nil if
+// nothing showed the element, or if another addition of the same element had begun by then, since
+// either of the two might then have taken effect.
 func (s *set) firstProofOf(add Entry) *histories.Operation {
 	e := s.elements[s.h.Data.Unpack(add.Datum)]
 	if e == nil || e.shownBy == nil || e.adds[0] != add || invokedBefore(e.adds, e.shownBy.Completed) != 1 {
@@ -82,7 +85,8 @@ func (s *set) firstProofOf(add Entry) *histories.Operation {
 	return e.shownBy
 }
 
-// firstReadThatNeeds returns the first read whose value the other increments do not reach, or nil.
+// firstReadThatNeeds returns the first read during an increment whose value all other increments so
+// far do not reach, or nil. Such a read proves that the increment took effect.
 func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 	amount := c.intOf(add.Datum)
 	for _, known := range c.up.known {
@@ -94,8 +98,8 @@ func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 	return nil
 }
 
-// firstReadOfListWith returns the first read that has the element of an append anywhere in its list. It returns nil if
-// there is none, or if another append of that element had begun by then.
+// firstReadOfListWith returns the first read that has the element of an append anywhere in its list.
+// It returns nil if there is none, or if another append of that element had begun by then.
 func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Operation) {
 	minLengths := map[uint32]uint32{} // by list: how long a prefix must be to have the element
 	for _, list := range x.h.Data.StepLists(int32(^key)) {

@@ -9,48 +9,56 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Register is a key whose writes replace each other. A delete writes nil. A read misses a write that began after
-// every write of the read's value had taken effect:
+// Register is a key whose writes replace each other. A delete writes nil. A read misses a write that
+// began after every write of the read's value had taken effect:
 //
 //	write 1  |---|
 //	write 1    |---|
 //	delete           |---|
 //	read 1                 |---|    missed the delete, whichever write it saw
 //
-// If one write of 1 had an unknown outcome, it might have taken effect after the delete, and the read would not count
-// as stale. So a read may have missed more than is found, and for longer.
+// If one write of 1 had an unknown outcome, it might have taken effect after the delete, and the read
+// would not count as stale. So a read may have missed more than is found, and for longer.
 type Register struct {
 	initial histories.Datum
 	writes  []Entry
 	reads   func() []Entry
-	// numberOf gives 0 for the initial value, one more than the index of its first write for any other value, and -1
-	// for a value that nobody wrote.
+	// numberOf returns one more than the index of the first write of a value. It returns 0 for the
+	// initial value, and -1 for a value that nobody wrote.
 	numberOf func(histories.Datum) int32
-	// repeated has the indexes of the writes of each value that has several. The initial value counts as one write.
+	// repeated has the indexes of the writes of each value that has several. The initial value counts
+	// as one write.
 	repeated map[histories.Datum][]int32
-	// indexes has the numbers from 0 on, so that a list of one index needs no allocation.
+	// indexes[n] is n. Slicing it gives a list of one index without an allocation.
 	indexes []int32
+
+	// The remaining fields are computed on first use.
 
 	// firstEarlyReads has the first early read of each value, or nil, by the index of its first write.
 	firstEarlyReads func() []*histories.Operation
-	table           func() []Write       // the initial value, and then by write
-	effects         func() []writeEffect // by write
+	table           func() []Write       // the initial value, followed by an entry for each write
+	effects         func() []writeEffect // an entry for each write
 	// newestCandidates has, for each of the reads, the index of its newest candidate in table.
 	newestCandidates func() []int32
-	// firstMisses has for each write what a read of it would miss, or nil.
+	// firstMisses has, for each write, the result of Missed for a read whose newest candidate is that
+	// write.
 	firstMisses func() []*histories.Operation
 }
 
 // writeEffect says when a write is known to have taken effect.
 type writeEffect struct {
-	// firstProofFromHere is the first operation to show that this write or a later one did. It may be nil.
+	// firstProofFromHere is the first operation to show that this write, or one that was sent later,
+	// took effect. It may be nil.
 	firstProofFromHere *histories.Operation
-	// knownBy is the position by which this write and the earlier writes of its value were known. mayComeLate is
-	// set if one of them never was, and so may take effect at any time.
+	// knownBy is the position by which this write and the earlier writes of its value had all taken
+	// effect. mayComeLate is set if that is never proven of one of them, which may then take effect
+	// at any time.
 	knownBy     int32
 	mayComeLate bool
 }
 
+// newRegister indexes the writes of a key. reads and earlyReads are called only when they are needed.
+// An early read is one that returned while the first write of its value was still unacknowledged.
 func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func() []Entry) *Register {
 	r := &Register{initial: initial, writes: writes, reads: reads, indexes: make([]int32, len(writes))}
 	data := make([]histories.Datum, len(writes)+1)
@@ -72,6 +80,7 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 	return r
 }
 
+// findRepeated fills in repeated.
 func (r *Register) findRepeated() {
 	r.repeated = map[histories.Datum][]int32{}
 	for n, write := range r.writes {
@@ -81,7 +90,7 @@ func (r *Register) findRepeated() {
 	}
 }
 
-// writesOf returns the indexes of the writes of a value.
+// writesOf returns the indexes of all writes of a value, in order of invocation.
 func (r *Register) writesOf(value histories.Datum) []int32 {
 	if r.repeated != nil && r.repeated[value] != nil {
 		return r.repeated[value]
@@ -92,7 +101,8 @@ func (r *Register) writesOf(value histories.Datum) []int32 {
 	return nil
 }
 
-// candidates returns the indexes of the writes that a read may have seen.
+// candidates returns the indexes of the writes that a read may have returned: the writes of its value
+// that were sent before the read completed.
 func (r *Register) candidates(read Entry) []int32 {
 	list := r.writesOf(read.Datum)
 	if len(list) == 0 || r.writes[list[len(list)-1]].Invoked <= read.Completed {
@@ -120,6 +130,7 @@ func (r *Register) isEarlyRead(read Entry) bool {
 	return n >= 0 && r.writes[n].Invoked < read.Completed && read.Completed < r.writes[n].Completed
 }
 
+// firstOfEachValue computes firstEarlyReads from the early reads.
 func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range reads {
@@ -129,7 +140,13 @@ func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 	return first
 }
 
-// firstProofOf returns the first operation to show that the nth write took effect, or nil.
+// firstProofOf returns the first operation to show that the nth write took effect, or nil. That is an
+// early read of its value, or else its acknowledgement. The read counts only if no other write of the
+// value had been sent by then:
+//
+//	write 1      |----------------------|
+//	write 1 again  |--|
+//	read 1              |--|                 does not prove the first write, which may still come later
 func (r *Register) firstProofOf(n int32) *histories.Operation {
 	write := r.writes[n]
 	read := r.firstEarlyReads()[n]
@@ -140,7 +157,8 @@ func (r *Register) firstProofOf(n int32) *histories.Operation {
 	return write.acknowledgement()
 }
 
-// ownEffect returns the effect of the nth write, without regard to the others.
+// ownEffect returns the effect of the nth write alone. findEffects adds what the other writes
+// contribute.
 func (r *Register) ownEffect(n int32) writeEffect {
 	e := writeEffect{firstProofFromHere: FirstToComplete(r.writes[n].acknowledgement(), r.firstEarlyReads()[n])}
 	proof := r.firstProofOf(n)
@@ -151,6 +169,8 @@ func (r *Register) ownEffect(n int32) writeEffect {
 	return e
 }
 
+// findEffects returns the effect of each write, followed by a zero entry that stands for
+// "no further write".
 func (r *Register) findEffects() []writeEffect {
 	all := make([]writeEffect, len(r.writes)+1)
 	for _, n := range slices.Backward(r.indexes) {
@@ -167,6 +187,9 @@ func (r *Register) findEffects() []writeEffect {
 	return all
 }
 
+// findFirstMisses computes firstMisses. Once all candidates of a read are known to have taken effect,
+// any write that is sent later is newer than the read's value. So the read misses the first proof of
+// any such write.
 func (r *Register) findFirstMisses() []*histories.Operation {
 	effects := r.effects()
 	all := make([]*histories.Operation, len(r.writes))
@@ -178,10 +201,12 @@ func (r *Register) findFirstMisses() []*histories.Operation {
 	return all
 }
 
-// effectSeenBy returns the effect of the last write that a read may have seen. It is zero for the initial value.
+// effectSeenBy returns the effect of the last write that a read may have returned. It is zero if no
+// write is a candidate.
 func (r *Register) effectSeenBy(read Entry) writeEffect { return r.effectOfLast(r.candidates(read)) }
 
-// effectOfLast returns the effect of the last of a read's candidates, which takes the earlier candidates into account.
+// effectOfLast returns the effect of the last of a read's candidates, which takes the earlier
+// candidates into account.
 func (r *Register) effectOfLast(list []int32) writeEffect {
 	switch len(list) {
 	case 0:
@@ -193,6 +218,8 @@ func (r *Register) effectOfLast(list []int32) writeEffect {
 	}
 }
 
+// source returns the write that a read returned, or nil if several writes or the initial value may
+// explain the read.
 func (r *Register) source(read Entry) *histories.Operation {
 	if list := r.candidates(read); len(list) == 1 && read.Datum != r.initial {
 		return r.writes[list[0]].Operation
@@ -209,8 +236,8 @@ func (r *Register) Missed(read Entry) *histories.Operation {
 	return r.firstMisses()[list[len(list)-1]]
 }
 
-// MissedAcknowledgement returns the first write that is newer than the value of a read, and that was acknowledged
-// before the read began. It returns nil if there is none.
+// MissedAcknowledgement returns the first write that is newer than the value of a read, and that was
+// acknowledged before the read began. It returns nil if there is none.
 func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 	seen := r.effectSeenBy(read)
 	if seen.mayComeLate {
@@ -224,8 +251,9 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 	return nil
 }
 
-// mayHideMiss looks for another value between the read and its write. A write of unknown outcome may explain that, but
-// only a search can tell.
+// mayHideMiss reports whether another value was written or read between a read and the write that it
+// returned. The read may then be stale although Missed finds nothing. A late write of unknown outcome
+// may also explain it, but only a search could tell.
 func (r *Register) mayHideMiss(read Entry) bool {
 	since := r.effectSeenBy(read).knownBy
 	differs := func(e Entry) bool { return e.Precedes(read.Operation) && e.Datum != read.Datum }
@@ -240,6 +268,8 @@ func (r *Register) mayHideMiss(read Entry) bool {
 	return slices.ContainsFunc(writes, differs) || slices.ContainsFunc(invokedBetween(r.reads(), since, read.Invoked), mayBeNewer)
 }
 
+// invokedBetween returns the entries that were sent at or after the position from, and before the
+// position to.
 func invokedBetween(all []Entry, from, to int32) []Entry {
 	all = all[invokedBefore(all, from):]
 	return all[:invokedBefore(all, to)]

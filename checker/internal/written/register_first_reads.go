@@ -6,11 +6,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file finds the first reads of a register: the reads that returned a write before it was
+// acknowledged. That is simple if the write has a new value. If the key has had the value before, the
+// read may also have returned the older write, and the first read is ambiguous.
+
 func (r *Register) firstReads() []FirstRead {
 	return append(r.firstReadsOfNewValues(), r.firstReadsOfRepeatedValues()...)
 }
 
-// firstReadsOfNewValues returns the first read of each value, if no write of the value had been acknowledged by then.
+// firstReadsOfNewValues returns the first read of each value, if no write of the value had been
+// acknowledged by then.
 func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
 	for n, read := range r.firstEarlyReads() {
 		if read == nil {
@@ -25,12 +30,13 @@ func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
 	return all
 }
 
-// firstReadsOfRepeatedValues returns the reads that may be the first sign of a write whose value the key has had before:
+// firstReadsOfRepeatedValues returns the reads that may be the first sign of a write whose value the
+// key has had before:
 //
 //	write 1; delete, which times out; read nil
 //
-// The read shows either the delete, or a node that never got the write of 1. A write that directly follows another write
-// of the same value is left out, because no read can tell the two apart.
+// The read shows either the delete, or a node that never got the write of 1. A write that directly
+// follows another write of the same value is left out, because no read can tell the two apart.
 func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 	if len(r.repeated) == 0 {
 		return nil
@@ -49,12 +55,14 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 	return all
 }
 
-// maxAttemptsOfFirstRead keeps the work linear during an outage in which thousands of writes of a few values time out.
-// Each later write that follows another value has a sighting of its own.
+// maxAttemptsOfFirstRead limits the Writes of an ambiguous FirstRead. That keeps the work linear
+// during an outage in which thousands of writes of a few values time out. Each later write that
+// follows another value has a FirstRead of its own.
 const maxAttemptsOfFirstRead = 64
 
-// earlyReadOfEachWrite returns, for each write, the first read that returned its value while the write was
-// unacknowledged. A read does not count if a later write of the value had been acknowledged, since that write explains it.
+// earlyReadOfEachWrite returns, for each write, the first read that returned its value while the
+// write was unacknowledged. A read does not count if a later write of the value had been
+// acknowledged, since that write explains it.
 func (r *Register) earlyReadOfEachWrite() []*histories.Operation {
 	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range r.reads() {

@@ -2,13 +2,19 @@ package written
 
 import "github.com/stalemate-io/stalemate/histories"
 
+// The checks often ask how new the value of a read was. If values repeat, several writes may explain
+// a read: its candidates. A State sums up the candidates in two positions, so that callers can
+// compare reads without looking at each candidate.
+
 // State is what is certain about the contents of a register that an operation wrote or returned.
 type State struct {
-	// Write is the operation's own write, or the newest candidate of a read. It is the initial value if a read has no
-	// candidate.
+	// Write is the operation's own write, or the newest candidate of a read. It is the initial value
+	// if a read has no candidate.
 	*Write
-	// The state is at least as new as the position Begun, and lacks every write that began after Known. They differ from
-	// the fields of Write only if a read has several candidates.
+	// Begun is the position at which the oldest candidate was sent, so the state is at least that
+	// new. Known is the position by which all candidates had taken effect, so the state lacks every
+	// write that was sent later. Both differ from the fields of Write only if a read has several
+	// candidates.
 	Begun, Known int32
 }
 
@@ -27,8 +33,8 @@ func (r *Register) StateReadBy(read Entry) State {
 	return State{Write: c.At(c.Len() - 1), Begun: c.Begun(), Known: c.Known()}
 }
 
-// StateOfRead is StateReadBy for the ith of Index.Reads. It is faster, because all passes over the reads share one lookup
-// of each value.
+// StateOfRead is StateReadBy for the ith entry of Index.Reads. It is faster, because it looks up the
+// value of each read only once, however many passes ask for it.
 func (r *Register) StateOfRead(i int) State {
 	if read := r.reads()[i]; r.repeated != nil && r.repeated[read.Datum] != nil {
 		return r.StateReadBy(read)
@@ -36,7 +42,7 @@ func (r *Register) StateOfRead(i int) State {
 	return r.table()[r.newestCandidates()[i]].State()
 }
 
-// MissedBy is Missed for a read whose state is known.
+// MissedBy is like Missed, for a read whose State the caller already has.
 func (r *Register) MissedBy(s State) *histories.Operation {
 	if s.IsInitial() {
 		return r.effects()[0].firstProofFromHere
@@ -44,6 +50,8 @@ func (r *Register) MissedBy(s State) *histories.Operation {
 	return r.firstMisses()[s.index]
 }
 
+// findNewestCandidates computes newestCandidates. A read without a candidate gets 0, which stands for
+// the initial value.
 func (r *Register) findNewestCandidates() []int32 {
 	reads := r.reads()
 	newest := make([]int32, len(reads))
@@ -55,5 +63,6 @@ func (r *Register) findNewestCandidates() []int32 {
 	return newest
 }
 
-// IsAmbiguous reports whether an older write than Write may have made the state.
+// IsAmbiguous reports whether the read may also have returned an older write of the same value than
+// s.Write.
 func (s State) IsAmbiguous() bool { return s.Begun != s.Write.Begun }

@@ -7,18 +7,22 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Write is what became of one write of a register. Two writes of the same value are two Writes, and a delete is a write
-// of nil. The initial value has a Write too, which has no operation. All numbers are positions in the history.
+// This file identifies the writes of a register by operation, and not by value. It has a table with
+// an entry for each write, and gives each read the writes that it may have returned.
+
+// Write is what became of one write of a register. Two writes of the same value are two Writes, and a
+// delete is a write of nil. The initial value has a Write too, which has no operation. All numbers
+// are positions in the history.
 type Write struct {
 	Entry
-	// Shown is the first operation to prove that the write took effect: its acknowledgement, or a read that no other
-	// write explains. It is nil if there is no such operation.
+	// Shown is the first operation to prove that the write took effect: its acknowledgement, or a
+	// read that no other write explains. It is nil if there is no such operation.
 	Shown *histories.Operation
-	// Begun is when the write was sent. Known is when Shown completed, or histories.Open. Both are -1 for the initial
-	// value.
+	// Begun is when the write was sent. Known is when Shown completed, or histories.Open. Both are -1
+	// for the initial value.
 	Begun, Known int32
-	// LastRead is when the last read began that may have returned this write. LastReadElsewhere is the same for reads at
-	// other nodes than the write's. Each is 0 if there is no such read.
+	// LastRead is when the last read began that may have returned this write. LastReadElsewhere is
+	// the same for reads at any node other than the write's. Each is 0 if there is no such read.
 	LastRead, LastReadElsewhere int32
 
 	index int32 // into Register.writes, or -1 for the initial value
@@ -27,8 +31,9 @@ type Write struct {
 // IsInitial reports whether the Write stands for the initial value.
 func (w *Write) IsInitial() bool { return w.Operation == nil }
 
-// Candidates are the writes that a read may have returned: every write of the read's value that began before the read
-// completed, in order of invocation. The initial value comes first if it is the same value.
+// Candidates are the writes that a read may have returned: every write of the read's value that began
+// before the read completed, in order of invocation. The initial value comes first if it is the same
+// value.
 //
 // Ambiguity therefore belongs to one read. Here only the last read has two candidates:
 //
@@ -40,7 +45,8 @@ type Candidates struct {
 	indexes      []int32 // into register.writes
 }
 
-// Candidates returns the writes that a read may have returned. There are none if nobody had written its value.
+// Candidates returns the writes that a read may have returned. There are none if nobody had written
+// its value.
 func (r *Register) Candidates(read Entry) Candidates {
 	return Candidates{register: r, MayBeInitial: read.Datum == r.initial, indexes: r.candidates(read)}
 }
@@ -65,7 +71,8 @@ func (c Candidates) At(i int) *Write {
 	return &table[c.indexes[i]+1]
 }
 
-// NewestFirst yields the candidates, beginning with the last to be sent. There may be very many if values repeat.
+// NewestFirst yields the candidates, beginning with the last to be sent. There may be very many if
+// values repeat.
 func (c Candidates) NewestFirst() iter.Seq[*Write] {
 	return func(yield func(*Write) bool) {
 		for i := c.Len() - 1; i >= 0; i-- {
@@ -84,8 +91,8 @@ func (c Candidates) Only() *Write {
 	return c.At(0)
 }
 
-// Begun returns when the oldest candidate was sent, so the read's state is at least as new as that position. It returns
-// -1 if the read may have returned the initial value, or has no candidate.
+// Begun returns when the oldest candidate was sent, so the read's state is at least as new as that
+// position. It returns -1 if the read may have returned the initial value, or has no candidate.
 func (c Candidates) Begun() int32 {
 	if c.MayBeInitial || len(c.indexes) == 0 {
 		return -1
@@ -93,8 +100,9 @@ func (c Candidates) Begun() int32 {
 	return c.register.writes[c.indexes[0]].Invoked
 }
 
-// Known returns the position by which all candidates had taken effect, so the read lacks every write that began later.
-// It returns histories.Open if a candidate may take effect at any time, and -1 if no operation is a candidate.
+// Known returns the position by which all candidates had taken effect, so the read lacks every write
+// that began later. It returns histories.Open if a candidate may take effect at any time, and -1 if
+// no operation is a candidate.
 func (c Candidates) Known() int32 {
 	if len(c.indexes) == 0 {
 		return -1
@@ -106,8 +114,8 @@ func (c Candidates) Known() int32 {
 	return last.knownBy
 }
 
-// WriteOf returns the write that an operation made to this register, or nil if it made none or failed. If a transaction
-// wrote the key several times, the result is its last write.
+// WriteOf returns the write that an operation made to this register, or nil if it made none or
+// failed. If a transaction wrote the key several times, the result is its last write.
 func (r *Register) WriteOf(op *histories.Operation) *Write {
 	if op.F == histories.Read {
 		return nil
@@ -146,9 +154,9 @@ func (r *Register) buildTable() []Write {
 	return table
 }
 
-// noteLastReads fills in LastRead and LastReadElsewhere. A read that may have returned a write may also have returned
-// every earlier write of the same value. So each read is noted only at its newest candidate, and then passed on to the
-// earlier ones, which keeps the work linear when values repeat.
+// noteLastReads fills in LastRead and LastReadElsewhere. A read that may have returned a write may
+// also have returned every earlier write of the same value. So each read is noted only at its newest
+// candidate, and then passed on to the earlier ones, which keeps the work linear when values repeat.
 func (r *Register) noteLastReads(table []Write) {
 	last := make([]lastReads, len(r.writes))
 	newest := r.newestCandidates()
@@ -172,12 +180,14 @@ func (r *Register) noteLastReads(table []Write) {
 	}
 }
 
-// lastReads has the last of some reads, and the last at any other node.
+// lastReads tracks the position and the node of the last of some reads, and the same for the last
+// read at any other node. That is enough to find the last read outside any one node.
 type lastReads struct {
 	position, positionElsewhere int32
 	node, nodeElsewhere         int16
 }
 
+// add includes one read.
 func (l *lastReads) add(position int32, node int16) {
 	switch {
 	case node == l.node:
@@ -190,6 +200,7 @@ func (l *lastReads) add(position int32, node int16) {
 	}
 }
 
+// addAll includes the reads that another lastReads tracks.
 func (l *lastReads) addAll(other lastReads) {
 	l.add(other.position, other.node)
 	l.add(other.positionElsewhere, other.nodeElsewhere)

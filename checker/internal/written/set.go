@@ -7,7 +7,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// set is a key to which elements are added. A read misses each element that it lacks.
+// set is a key to which elements are added. A read returns all elements, so it has missed each added
+// element that it lacks:
+//
+//	add 1; add 2; read {2}    missed the addition of 1
 type set struct {
 	h        *histories.History
 	elements map[histories.Value]*element
@@ -15,10 +18,14 @@ type set struct {
 	shown []*element
 }
 
+// element is one value that was added to a set.
 type element struct {
-	adds    []Entry
+	// adds are the additions of the element that did not fail, in order of invocation.
+	adds []Entry
+	// shownBy is the first acknowledgement or read to show that the element is in the set, or nil.
 	shownBy *histories.Operation
-	rank    int // in set.shown
+	// rank is the index of the element in set.shown.
+	rank int
 }
 
 func newSet(h *histories.History, adds, reads []Entry) *set {
@@ -45,6 +52,7 @@ func newSet(h *histories.History, adds, reads []Entry) *set {
 	return s
 }
 
+// eachElement visits the elements that a read returned. It skips values that nobody added.
 func (s *set) eachElement(read Entry, visit func(*element)) {
 	s.h.Data.Unpack(read.Datum).EachElement(func(v histories.Value) {
 		if e := s.elements[v]; e != nil {
@@ -53,6 +61,8 @@ func (s *set) eachElement(read Entry, visit func(*element)) {
 	})
 }
 
+// source returns the newest addition that a read shows, or nil. Of several additions of one element,
+// the first counts.
 func (s *set) source(read Entry) (newest *histories.Operation) {
 	s.eachElement(read, func(e *element) {
 		if newest == nil || e.adds[0].Invoked > newest.Invoked {
@@ -62,6 +72,7 @@ func (s *set) source(read Entry) (newest *histories.Operation) {
 	return newest
 }
 
+// Missed returns the first operation to show an element that a read lacks, or nil.
 func (s *set) Missed(read Entry) *histories.Operation {
 	has := make([]bool, len(s.shown))
 	s.eachElement(read, func(e *element) { has[e.rank] = true })
@@ -73,6 +84,7 @@ func (s *set) Missed(read Entry) *histories.Operation {
 
 func (*set) mayHideMiss(Entry) bool { return false }
 
+// firstReads returns the reads that showed an element before any addition of it was acknowledged.
 func (s *set) firstReads() (all []FirstRead) {
 	for _, e := range s.shown {
 		if adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)]; e.shownBy.F == histories.Read && len(adds) > 0 {
