@@ -8,19 +8,19 @@ import (
 // An answer adds results to a request: what was read, versions and offsets. It cannot
 // change what was requested, or a system could hide a write that it dropped.
 
-// writesValue lists the functions without a fixed number whose value is what they write.
-var writesValue = []string{"append", "transfer", "ack"}
+// valueWritingFunctions lists the functions without a fixed number whose value is what they write.
+var valueWritingFunctions = []string{"append", "transfer", "ack"}
 
-// answers reports whether the answer of a transaction has the steps of its request. A
+// matchesRequest reports whether the answer of a transaction has the steps of its request. A
 // request may leave a written value to the answer, or all steps. Reads may come in any
 // order if nothing is written.
-func (d *Data) answers(request, answer Datum) bool {
+func (d *Data) matchesRequest(request, answer Datum) bool {
 	if request == d.Asked(answer) || !isTransaction(answer) {
 		return true // the model rejects an answer that has no steps
 	}
-	asked := d.comparableSteps(request)
-	told := d.comparableSteps(answer)
-	return len(asked) == 0 || slices.EqualFunc(asked, told, func(a, b Step) bool {
+	requested := d.comparableSteps(request)
+	answered := d.comparableSteps(answer)
+	return len(requested) == 0 || slices.EqualFunc(requested, answered, func(a, b Step) bool {
 		return a.Kind == b.Kind && a.Key == b.Key && (a.Value == nilDatum || a.Value == b.Value)
 	})
 }
@@ -40,8 +40,8 @@ func (d *Data) comparableSteps(x Datum) (steps []Step) {
 	return steps
 }
 
-// sends counts the messages that the steps from a number on send.
-func (t *transactions) sends(from int) (n int) {
+// countSends counts the messages that the steps from a number on send.
+func (t *transactions) countSends(from int) (n int) {
 	for _, s := range t.steps[from:] {
 		if s.head&changeBit != 0 {
 			n++

@@ -158,9 +158,9 @@ func (b *Builder) add(e *Event, line int, d *draft) error {
 	}
 	b.valued = b.valued || !e.Value.IsNil()
 	if len(e.Extra) > 0 {
-		b.final.see(e, int32(position))
-		b.shards.see(e, int32(position))
-		b.offsets.see(e, int32(position))
+		b.final.recordEvent(e, int32(position))
+		b.shards.recordEvent(e, int32(position))
+		b.offsets.recordEvent(e, int32(position))
 	}
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
@@ -176,8 +176,8 @@ func (b *Builder) addFault(e *Event, line int) error {
 	if e.Type < Invoke || e.Type > Info {
 		return b.fail(line, "expected the type to be invoke, ok, fail or info, found %s", e.Type)
 	}
-	if isOperation(e) {
-		return b.fail(line, namedClient, quoteShort(e.Process.Name), e.F)
+	if isBuiltInOperation(e) {
+		return b.fail(line, namedClientFormat, quoteShort(e.Process.Name), e.F)
 	}
 	b.faults = append(b.faults, *e)
 	b.faults[len(b.faults)-1].Index = b.events - 1
@@ -383,7 +383,7 @@ func (b *Builder) transaction(o *Operation, e *Event, answer *draft, c *client, 
 		o.Argument, o.Result, fits = b.data.packMessages(asked, e)
 	case e.Type == OK && !e.Value.IsNil():
 		o.Argument, o.Result = b.data.packAnswered(asked, e.Value)
-		fits = b.data.answers(o.Argument, o.Result)
+		fits = b.data.matchesRequest(o.Argument, o.Result)
 	default:
 		o.Argument = b.data.packTransaction(asked)
 	}
@@ -430,7 +430,7 @@ func (b *Builder) result(o *Operation, e *Event, line int) error {
 		case o.Argument == nilDatum || b.answered:
 			o.Argument = b.data.Pack(e.Value)
 		case b.tells(e.Value, o.Argument):
-		case o.F == Write && b.formerMove(o.Argument, e.Value):
+		case o.F == Write && b.isV1LeaderMove(o.Argument, e.Value):
 			o.Argument = b.data.Pack(e.Value)
 		default:
 			b.answers.note(place(line, b.events-1))
@@ -442,7 +442,7 @@ func (b *Builder) result(o *Operation, e *Event, line int) error {
 		case o.F < knownFuncs:
 		case e.seeks() && b.data.Sought(o).IsNil():
 			o.Argument = b.data.packSeek(b.data.Unpack(o.Argument))
-		case o.Argument == nilDatum && slices.Contains(writesValue, b.functions.list[o.F]):
+		case o.Argument == nilDatum && slices.Contains(valueWritingFunctions, b.functions.list[o.F]):
 			o.Argument = o.Result
 		}
 	}
@@ -493,12 +493,12 @@ func (b *Builder) History() (*History, error) {
 			}
 		}
 	}
-	if err := namedOperation(h); err != nil {
+	if err := errIfNamedClient(h); err != nil {
 		return nil, err
 	}
-	h.shards = b.shards.ledIn(h)
+	h.shards = b.shards.withTermKeys(h)
 	h.offsets = b.offsets
-	h.Notes = append(b.warnings(), b.final.addEvent(h)...)
+	h.Notes = append(b.warnings(), b.final.insertMarkerEvent(h)...)
 	h.Warnings = Texts(h.Notes)
 	*b = Builder{built: true}
 	return h, nil

@@ -17,7 +17,7 @@ func (h *History) FaultSpans() []FaultSpan {
 	spans := h.spans.faultSpans(h.Faults)
 	nodes := newNodeSpellings(h)
 	for i := range spans {
-		spans[i].Targets = nodes.ofAll(spans[i].Targets)
+		spans[i].Targets = nodes.resolveAll(spans[i].Targets)
 	}
 	return spans
 }
@@ -27,13 +27,13 @@ func (h *History) Groups() []Group {
 	groups := Groups(h.Faults)
 	nodes := newNodeSpellings(h)
 	for i := range groups {
-		groups[i].Nodes = nodes.ofAll(groups[i].Nodes)
+		groups[i].Nodes = nodes.resolveAll(groups[i].Nodes)
 	}
 	return groups
 }
 
 // Terms is like the function of that name for h.Faults.
-func (h *History) Terms() []Term { return termsOf(h.RoleReports()) }
+func (h *History) Terms() []Term { return buildTerms(h.RoleReports()) }
 
 // RoleReports returns all that h.Faults says about the roles of nodes, in order. Each election among them begins one
 // of the Terms.
@@ -42,12 +42,12 @@ func (h *History) RoleReports() (reports []RoleReport) {
 	var keys map[Value]Value
 	for i := range h.Faults {
 		e := &h.Faults[i]
-		r, ok := roleReportOf(e)
+		r, ok := parseRoleReport(e)
 		if !ok {
 			continue
 		}
-		if meant := nodes.nodesOnHostOf(r.Node); len(meant) == 1 {
-			r.Node = meant[0]
+		if matches := nodes.resolve(r.Node); len(matches) == 1 {
+			r.Node = matches[0]
 		}
 		if !r.Key.IsNil() && keys == nil {
 			keys = h.keySpellings()
@@ -96,26 +96,26 @@ func newNodeSpellings(h *History) nodeSpellings {
 	return s
 }
 
-// nodesOnHostOf returns the nodes that have the host of a name and no other port. If there are none, it returns
+// resolve returns the nodes that have the host of a name and no other port. If there are none, it returns
 // the name.
-func (s nodeSpellings) nodesOnHostOf(name string) []string {
+func (s nodeSpellings) resolve(name string) []string {
 	if s.used[name] {
 		return []string{name}
 	}
 	host, port := splitAddress(name)
-	meant := slices.DeleteFunc(slices.Clone(s.byHost[host]), func(node string) bool {
+	matches := slices.DeleteFunc(slices.Clone(s.byHost[host]), func(node string) bool {
 		_, other := splitAddress(node)
 		return port != "" && other != "" && port != other
 	})
-	if len(meant) == 0 {
+	if len(matches) == 0 {
 		return []string{name}
 	}
-	return meant
+	return matches
 }
 
-func (s nodeSpellings) ofAll(names []string) (nodes []string) {
+func (s nodeSpellings) resolveAll(names []string) (nodes []string) {
 	for _, name := range names {
-		nodes = append(nodes, s.nodesOnHostOf(name)...)
+		nodes = append(nodes, s.resolve(name)...)
 	}
 	return nodes
 }

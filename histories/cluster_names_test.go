@@ -13,7 +13,7 @@ func TestNamesOfFaultsFindTheNodesOfOperations(t *testing.T) {
 		"n1": {"n1:2379"}, "n2": {"http://N2:80/v2"}, "n3:9092": {"n3"}, "db": {"db:1", "db:2"}, "db:2": {"db:2"}, "::1": {"[::1]:7"},
 		"n1:2380": {"n1:2380"}, "n": {"n"}, "n10": {"n10"},
 	} {
-		if got := newNodeSpellings(h).nodesOnHostOf(name); !slices.Equal(got, want) {
+		if got := newNodeSpellings(h).resolve(name); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}

@@ -140,7 +140,7 @@ func (r *Run) SetInfo(info RunInfo) error {
 	if err != nil {
 		return err
 	}
-	fields := r.laterFields()
+	fields := r.unknownFields()
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return err
 	}
@@ -154,8 +154,8 @@ func (r *Run) SetInfo(info RunInfo) error {
 	return nil
 }
 
-// laterFields returns the fields in the run's run.json that RunInfo lacks.
-func (r *Run) laterFields() (fields map[string]json.RawMessage) {
+// unknownFields returns the fields in the run's run.json that RunInfo lacks.
+func (r *Run) unknownFields() (fields map[string]json.RawMessage) {
 	if text, err := os.ReadFile(r.Path(RunFile)); err != nil || json.Unmarshal(text, &fields) != nil {
 		return nil
 	}

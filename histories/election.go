@@ -6,7 +6,7 @@ const InstanceRole = "instance"
 const (
 	fWorks      = "works"
 	fieldToken  = "token"
-	fieldLate   = "late_ns"
+	fieldLateNS = "late_ns"
 	fieldExited = "exited"
 )
 
@@ -38,7 +38,7 @@ func Exits(node string, earliest int64) Event {
 // NoticedLate adds to an event of an election that it happened at least some nanoseconds before its time.
 func NoticedLate(e Event, by int64) Event {
 	if by > 0 {
-		e.Extra = append(e.Extra, Field{fieldLate, Int(by)})
+		e.Extra = append(e.Extra, Field{fieldLateNS, Int(by)})
 	}
 	return e
 }
@@ -64,7 +64,7 @@ func Works(node string, token Version, earliest int64) Event {
 func (h *History) Work() (all []Work) {
 	for i := range h.Faults {
 		if e := &h.Faults[i]; e.F == fWorks && e.Node != "" {
-			at, _ := e.moment()
+			at, _ := e.reportedMoment()
 			all = append(all, Work{Node: e.Node, Token: e.numberField(fieldToken), At: at})
 		}
 	}

@@ -64,10 +64,10 @@ func (f Fault) Instant(note func(Event)) {
 	_ = f.End(note, nil)
 }
 
-func (f Fault) recordAround(prefix string, note func(Event), do func() error) (err error) {
+func (f Fault) recordAround(prefix string, note func(Event), action func() error) (err error) {
 	note(f.Event(prefix+f.Name, nil))
-	if do != nil {
-		err = do()
+	if action != nil {
+		err = action()
 	}
 	note(f.Event(prefix+f.Name, err))
 	return err
@@ -95,7 +95,7 @@ func (f Fault) Event(function string, err error) Event {
 		e.Extra = append(e.Extra, Field{fieldLeaked, Bool(true)})
 	}
 	if len(f.Disks) > 0 {
-		e.Extra = append(e.Extra, Field{fieldDisks, lossesValue(f.Disks)})
+		e.Extra = append(e.Extra, Field{fieldDisks, encodeDiskLosses(f.Disks)})
 	}
 	if err != nil {
 		e.Error = err.Error()
@@ -111,20 +111,20 @@ func stringList(texts []string) Value {
 	return List(values...)
 }
 
-// faultOf is the inverse of Fault.Event. It also reads the events of other tools: see
+// parseFault is the inverse of Fault.Event. It also reads the events of other tools: see
 // fault_foreign.go. A single target may be the event's node.
-func faultOf(name string, e *Event, guessed guessedTraits) Fault {
+func parseFault(name string, e *Event, guessed traitGuessCache) Fault {
 	f := Fault{Name: name, Deposes: e.extraField(fieldDeposes) == Bool(true), Leaked: e.extraField(fieldLeaked) == Bool(true)}
 	f.What, _ = e.extraField(fieldWhat).AsString()
 	f.NoEffect, _ = e.extraField(fieldNoEffect).AsString()
 	f.CutFrom, _ = e.extraField(fieldCutFrom).AsString()
 	f.ShutsDown = e.extraField(fieldShutsDown) == Bool(true)
-	f.Disks = lossesOf(e.extraField(fieldDisks))
-	if f.Traits, f.Declared = traitsOf(e.extraField(fieldTraits)); !f.Declared {
-		f.Traits = guessed.of(name)
+	f.Disks = decodeDiskLosses(e.extraField(fieldDisks))
+	if f.Traits, f.Declared = parseTraits(e.extraField(fieldTraits)); !f.Declared {
+		f.Traits = guessed.guess(name)
 	}
-	if f.Targets = cutOffBy(grudgeOf(e.Value)); f.Targets == nil {
-		f.Targets = targetsOf(e.Value)
+	if f.Targets = isolatedNodes(parseGrudge(e.Value)); f.Targets == nil {
+		f.Targets = parseTargets(e.Value)
 	} else if !f.Declared {
 		f.Traits |= Cuts
 	}

@@ -53,15 +53,15 @@ const (
 	SparedUnsupported SpareReason = "unsupported" // the call cannot be undone
 )
 
-// lossesValue returns losses as a field of an event.
-func lossesValue(losses []DiskLoss) Value {
+// encodeDiskLosses returns losses as a field of an event.
+func encodeDiskLosses(losses []DiskLoss) Value {
 	text, _ := json.Marshal(losses) // they have only strings and numbers
 	v, _ := ParseJSON(string(text))
 	return v
 }
 
-// lossesOf is the inverse. A field of another form, which another tool may have written, has none.
-func lossesOf(v Value) (losses []DiskLoss) {
+// decodeDiskLosses is the inverse. A field of another form, which another tool may have written, has none.
+func decodeDiskLosses(v Value) (losses []DiskLoss) {
 	if v.IsNil() || json.Unmarshal(v.AppendJSON(nil), &losses) != nil {
 		return nil
 	}

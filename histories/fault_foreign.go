@@ -12,8 +12,8 @@ import (
 // wordInName matches the words of names such as kill-leader, kill_node, killNode and SIGKILL.
 var wordInName = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
 
-// tellingWords match whole words of a name, which are in lower case and joined by hyphens.
-var tellingWords = []struct {
+// traitsByWord match whole words of a name, which are in lower case and joined by hyphens.
+var traitsByWord = []struct {
 	words  string
 	traits Traits
 }{
@@ -28,10 +28,10 @@ var tellingWords = []struct {
 	{"isolate isolated halves", Cuts},
 }
 
-// guessedTraits remembers the results of guessTraits, which is slow. A history has many faults with few names.
-type guessedTraits map[string]Traits
+// traitGuessCache remembers the results of guessTraits, which is slow. A history has many faults with few names.
+type traitGuessCache map[string]Traits
 
-func (g guessedTraits) of(name string) Traits {
+func (g traitGuessCache) guess(name string) Traits {
 	traits, isKnown := g[name]
 	if !isKnown {
 		traits = guessTraits(name)
@@ -40,20 +40,20 @@ func (g guessedTraits) of(name string) Traits {
 	return traits
 }
 
-// killOfNoProcess matches names such as kill-session and kill-zk-connections, whose targets stay alive.
-var killOfNoProcess = regexp.MustCompile(`-(session|connection|lease)s?-`)
+// killWithoutProcess matches names such as kill-session and kill-zk-connections, whose targets stay alive.
+var killWithoutProcess = regexp.MustCompile(`-(session|connection|lease)s?-`)
 
 // guessTraits returns the traits that the name of a fault suggests.
 func guessTraits(name string) (t Traits) {
 	name = "-" + strings.ToLower(strings.Join(wordInName.FindAllString(name, -1), "-")) + "-"
-	for _, telling := range tellingWords {
-		for word := range strings.FieldsSeq(telling.words) {
+	for _, entry := range traitsByWord {
+		for word := range strings.FieldsSeq(entry.words) {
 			if strings.Contains(name, "-"+word+"-") {
-				t |= telling.traits
+				t |= entry.traits
 			}
 		}
 	}
-	if t == Restarts|Kills && killOfNoProcess.MatchString(name) {
+	if t == Restarts|Kills && killWithoutProcess.MatchString(name) {
 		t = 0
 	}
 	if name != "-cut-" && name != "-power-cut-" && strings.HasSuffix(name, "-cut-") { // as in broker-cut
@@ -89,9 +89,9 @@ func nodeNames(values []Value) (names []string) {
 	return names
 }
 
-// targetsOf returns the nodes in a list, or in a map from nodes to results. A map with keywords as
+// parseTargets returns the nodes in a list, or in a map from nodes to results. A map with keywords as
 // keys has options instead.
-func targetsOf(v Value) []string {
+func parseTargets(v Value) []string {
 	nodes, _ := v.Elements()
 	results, _ := v.Pairs()
 	for _, r := range results {
@@ -103,9 +103,9 @@ func targetsOf(v Value) []string {
 	return nodeNames(nodes)
 }
 
-// grudgeOf returns the partition that Jepsen records as [:isolated GRUDGE], or in early versions as
+// parseGrudge returns the partition that Jepsen records as [:isolated GRUDGE], or in early versions as
 // "Cut off GRUDGE". A grudge maps each node to those that it does not hear.
-func grudgeOf(v Value) (grudge []Pair) {
+func parseGrudge(v Value) (grudge []Pair) {
 	if text, ok := v.AsString(); ok {
 		if text, ok = strings.CutPrefix(text, "Cut off "); ok {
 			v, _ = ParseEDN(text)
@@ -119,11 +119,11 @@ func grudgeOf(v Value) (grudge []Pair) {
 	return grudge
 }
 
-// cutOffBy returns the nodes that hear fewer than half of the nodes in a grudge, themselves
+// isolatedNodes returns the nodes that hear fewer than half of the nodes in a grudge, themselves
 // included. In a ring or around a bridge there are none.
-func cutOffBy(grudge []Pair) (nodes []string) {
+func isolatedNodes(grudge []Pair) (nodes []string) {
 	all := map[string]bool{}
-	unheard := map[string]int{}
+	numBlocked := map[string]int{}
 	for _, p := range grudge {
 		node, ok := nodeName(p.Key)
 		others, _ := p.Value.Elements()
@@ -132,12 +132,12 @@ func cutOffBy(grudge []Pair) (nodes []string) {
 			return nil
 		}
 		all[node] = true
-		unheard[node] = len(names)
+		numBlocked[node] = len(names)
 		for _, name := range names {
 			all[name] = true
 		}
 	}
-	for node, n := range unheard {
+	for node, n := range numBlocked {
 		if 2*n > len(all) {
 			nodes = append(nodes, node)
 		}

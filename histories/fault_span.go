@@ -36,31 +36,31 @@ type FaultSpan struct {
 // heal, which names no fault that is in force, ends those that are.
 func FaultSpans(events []Event) []FaultSpan {
 	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
-	var starts, stops, named bool
+	var hasStart, hasStop, hasNamedFault bool
 	for i := range events {
 		name, _ := lexicon.FaultMoment(events[i].F)
-		starts = starts || events[i].F == "start"
-		stops = stops || events[i].F == "stop"
-		named = named || (name != "" && name != lexicon.UnnamedFault && !lexicon.HealsAny(events[i].F))
+		hasStart = hasStart || events[i].F == "start"
+		hasStop = hasStop || events[i].F == "stop"
+		hasNamedFault = hasNamedFault || (name != "" && name != lexicon.UnnamedFault && !lexicon.HealsAny(events[i].F))
 	}
-	p := spanPairing{live: map[string][]*liveSpan{}, electedAt: map[string]int32{}, guessed: guessedTraits{}}
+	p := spanPairing{pending: map[string][]*pendingSpan{}, electedAt: map[string]int32{}, guesses: traitGuessCache{}}
 	for i := range events {
 		e := &events[i]
 		name, ends := lexicon.FaultMoment(e.F)
-		if e.F == "start" && ((named && !stops) || len(p.live["kill"]) > 0) {
+		if e.F == "start" && ((hasNamedFault && !hasStop) || len(p.pending["kill"]) > 0) {
 			name = "kill"
 			ends = true
 		}
 		switch {
-		case len(p.live[name]) == 0 && (lexicon.HealsAny(e.F) || (e.F == "stop" && !starts)):
+		case len(p.pending[name]) == 0 && (lexicon.HealsAny(e.F) || (e.F == "stop" && !hasStart)):
 			p.healUnnamed(e)
 		case e.F == fLeads:
 			p.electedAt[e.Node] = int32(e.Index)
 		case name == "":
 		case ends:
-			p.stopFault(faultOf(name, e, p.guessed), e)
+			p.stopFault(parseFault(name, e, p.guesses), e)
 		default:
-			p.startFault(faultOf(name, e, p.guessed), e)
+			p.startFault(parseFault(name, e, p.guesses), e)
 		}
 	}
 	spans := make([]FaultSpan, len(p.all))
@@ -71,64 +71,64 @@ func FaultSpans(events []Event) []FaultSpan {
 }
 
 type spanPairing struct {
-	all  []*liveSpan
-	live map[string][]*liveSpan // by name: those that further events may belong to
+	all     []*pendingSpan
+	pending map[string][]*pendingSpan // by name: those that further events may belong to
 	// electedAt has the position of each node's last event "leads".
 	electedAt map[string]int32
-	guessed   guessedTraits
+	guesses   traitGuessCache
 }
 
-// isOutlived reports whether a node was elected after a fault had killed or paused it. A supervisor has then restarted
+// wasElectedSince reports whether a node was elected after a fault had killed or paused it. A supervisor has then restarted
 // it, and the next kill is another fault, not the second record of this one. A fault that describes itself is always
 // recorded twice.
-func (p *spanPairing) isOutlived(s *liveSpan) bool {
+func (p *spanPairing) wasElectedSince(s *pendingSpan) bool {
 	return s.What == "" && s.Traits.Any(Kills|Pauses) && len(s.Targets) == 1 && p.electedAt[s.Targets[0]] > s.Start
 }
 
-type liveSpan struct {
+type pendingSpan struct {
 	FaultSpan
-	starts, stops int      // events so far
-	healed        []string // targets
+	startEvents, stopEvents int      // events so far
+	healedNodes             []string // targets
 }
 
-// describedBy reports whether nothing in an event's fault contradicts the span.
-func (s *liveSpan) describedBy(f Fault) bool {
+// matches reports whether nothing in an event's fault contradicts the span.
+func (s *pendingSpan) matches(f Fault) bool {
 	return (s.What == "" || f.What == "" || s.What == f.What) &&
 		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.targetsWithin(f.Targets)))
 }
 
-func (s *liveSpan) hits(node string) bool { return slices.Contains(s.Targets, node) }
+func (s *pendingSpan) hasTarget(node string) bool { return slices.Contains(s.Targets, node) }
 
 // targetsWithin reports whether all targets are among the nodes.
-func (s *liveSpan) targetsWithin(nodes []string) bool {
+func (s *pendingSpan) targetsWithin(nodes []string) bool {
 	return !slices.ContainsFunc(s.Targets, func(t string) bool { return !slices.Contains(nodes, t) })
 }
 
-// mostUnderWay is how many faults of one name may begin between the two records of another. Without a limit, faults
+// maxPendingSpans is how many faults of one name may begin between the two records of another. Without a limit, faults
 // whose ends are not recorded would take quadratic time.
-const mostUnderWay = 64
+const maxPendingSpans = 64
 
 func (p *spanPairing) startFault(f Fault, e *Event) {
 	// If a fault begins again, its earlier end was recorded only once.
-	older := max(0, len(p.live[f.Name])-mostUnderWay)
-	live := slices.DeleteFunc(p.live[f.Name][older:], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
-	i := slices.IndexFunc(live, func(s *liveSpan) bool {
-		return s.describedBy(f) && (s.starts == 1 || (f.What == "" && len(s.Targets) == 0)) && !p.isOutlived(s)
+	older := max(0, len(p.pending[f.Name])-maxPendingSpans)
+	recent := slices.DeleteFunc(p.pending[f.Name][older:], func(s *pendingSpan) bool { return s.stopEvents > 0 && s.matches(f) })
+	i := slices.IndexFunc(recent, func(s *pendingSpan) bool {
+		return s.matches(f) && (s.startEvents == 1 || (f.What == "" && len(s.Targets) == 0)) && !p.wasElectedSince(s)
 	})
 	if i < 0 {
-		s := &liveSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
-		i = len(live)
-		live = append(live, s)
+		s := &pendingSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
+		i = len(recent)
+		recent = append(recent, s)
 		p.all = append(p.all, s)
 	}
-	s := live[i]
-	if s.starts == 1 && s.From != UnknownTime && e.Time != UnknownTime {
+	s := recent[i]
+	if s.startEvents == 1 && s.From != UnknownTime && e.Time != UnknownTime {
 		s.Beginning = max(0, e.Time-s.From)
 	}
-	if s.starts == 1 && s.ShutsDown {
+	if s.startEvents == 1 && s.ShutsDown {
 		s.Exited = int32(e.Index)
 	}
-	s.starts++
+	s.startEvents++
 	if len(s.Targets) == 0 {
 		s.Targets = f.Targets
 	}
@@ -142,14 +142,14 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 	s.Failed = s.Failed || e.Error != ""
 	if e.Error != "" && f.What != "" && len(f.Targets) == 0 { // there was no target, and nothing to heal
 		s.To, s.Stop = e.Time, int32(e.Index)
-		live = slices.Delete(live, i, i+1)
+		recent = slices.Delete(recent, i, i+1)
 	}
-	p.live[f.Name] = append(p.live[f.Name][:older], live...)
+	p.pending[f.Name] = append(p.pending[f.Name][:older], recent...)
 }
 
 func (p *spanPairing) stopFault(f Fault, e *Event) {
-	for _, s := range endedBy(f, p.live[f.Name]) {
-		if s.stops == 1 && s.To != UnknownTime && e.Time != UnknownTime {
+	for _, s := range spansEndedBy(f, p.pending[f.Name]) {
+		if s.stopEvents == 1 && s.To != UnknownTime && e.Time != UnknownTime {
 			s.Healing = e.Time - s.To
 		}
 		s.To = e.Time
@@ -159,42 +159,42 @@ func (p *spanPairing) stopFault(f Fault, e *Event) {
 		if f.Disks != nil {
 			s.Disks = f.Disks
 		}
-		s.stops++
+		s.stopEvents++
 	}
-	p.live[f.Name] = slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops >= min(s.starts, 2) })
+	p.pending[f.Name] = slices.DeleteFunc(p.pending[f.Name], func(s *pendingSpan) bool { return s.stopEvents >= min(s.startEvents, 2) })
 }
 
 // healUnnamed ends faults without a name to go by. To heal mostly means to repair the network, so processes
 // count as running again only if nothing else is broken.
 func (p *spanPairing) healUnnamed(e *Event) {
-	var ofProcesses, others []string
-	for name, live := range p.live {
-		if slices.ContainsFunc(live, func(s *liveSpan) bool { return s.Traits.Any(Kills | Pauses | CutsPower) }) {
-			ofProcesses = append(ofProcesses, name)
-		} else if len(live) > 0 {
-			others = append(others, name)
+	var processFaults, otherFaults []string
+	for name, spans := range p.pending {
+		if slices.ContainsFunc(spans, func(s *pendingSpan) bool { return s.Traits.Any(Kills | Pauses | CutsPower) }) {
+			processFaults = append(processFaults, name)
+		} else if len(spans) > 0 {
+			otherFaults = append(otherFaults, name)
 		}
 	}
-	names := others
-	if (len(others) == 0 && e.F == "heal") || e.F == "heal-all" || e.F == "stop-all" || e.F == "stop" {
-		names = append(names, ofProcesses...)
+	names := otherFaults
+	if (len(otherFaults) == 0 && e.F == "heal") || e.F == "heal-all" || e.F == "stop-all" || e.F == "stop" {
+		names = append(names, processFaults...)
 	}
 	for _, name := range names {
-		p.stopFault(faultOf(name, e, p.guessed), e)
+		p.stopFault(parseFault(name, e, p.guesses), e)
 	}
 }
 
-// endedBy returns the spans that an event ends. An event that describes its fault ends only
+// spansEndedBy returns the spans that an event ends. An event that describes its fault ends only
 // that one. Any other heals the nodes that it names, or all if it names none.
-func endedBy(f Fault, live []*liveSpan) (ended []*liveSpan) {
-	if i := slices.IndexFunc(live, func(s *liveSpan) bool { return f.What != "" && s.describedBy(f) }); i >= 0 {
-		return live[i : i+1]
+func spansEndedBy(f Fault, pending []*pendingSpan) (ended []*pendingSpan) {
+	if i := slices.IndexFunc(pending, func(s *pendingSpan) bool { return f.What != "" && s.matches(f) }); i >= 0 {
+		return pending[i : i+1]
 	}
-	for _, s := range live {
-		if s.stops > 0 && len(f.Targets) > 0 && len(s.Targets) > 0 && !slices.ContainsFunc(f.Targets, s.hits) {
+	for _, s := range pending {
+		if s.stopEvents > 0 && len(f.Targets) > 0 && len(s.Targets) > 0 && !slices.ContainsFunc(f.Targets, s.hasTarget) {
 			continue // the end of another fault is not the second record of its own
 		}
-		if s.healed = append(s.healed, f.Targets...); len(f.Targets) == 0 || s.targetsWithin(s.healed) {
+		if s.healedNodes = append(s.healedNodes, f.Targets...); len(f.Targets) == 0 || s.targetsWithin(s.healedNodes) {
 			ended = append(ended, s)
 		}
 	}

@@ -22,7 +22,7 @@ func (c *spanCache) faultSpans(events []Event) []FaultSpan {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !slices.EqualFunc(c.events, events, giveSameSpans) {
+	if !slices.EqualFunc(c.events, events, equalForSpans) {
 		c.events = slices.Clone(events)
 		for i := range c.events {
 			c.events[i].Extra = slices.Clone(events[i].Extra)
@@ -32,8 +32,8 @@ func (c *spanCache) faultSpans(events []Event) []FaultSpan {
 	return slices.Clone(c.spans)
 }
 
-// giveSameSpans compares the fields that FaultSpans reads.
-func giveSameSpans(a, b Event) bool {
+// equalForSpans compares the fields that FaultSpans reads.
+func equalForSpans(a, b Event) bool {
 	return a.Index == b.Index && a.Time == b.Time && a.F == b.F && a.Value == b.Value && a.Node == b.Node && a.Error == b.Error &&
 		slices.Equal(a.Extra, b.Extra)
 }

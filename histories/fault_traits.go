@@ -68,9 +68,9 @@ func (t *Traits) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// traitsOf reads the field of an event, which is a list of names or one name. Like UnmarshalJSON,
+// parseTraits reads the field of an event, which is a list of names or one name. Like UnmarshalJSON,
 // it leaves out unknown names. declared is false if the field is absent or has another form.
-func traitsOf(v Value) (t Traits, declared bool) {
+func parseTraits(v Value) (t Traits, declared bool) {
 	names, isList := v.Elements()
 	if !isList {
 		names = []Value{v}

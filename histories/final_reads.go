@@ -15,7 +15,7 @@ const finalReadsEvent = "final-reads"
 // finalReads has the positions of the events with finalMark.
 type finalReads map[int32]bool
 
-func (marked *finalReads) see(e *Event, position int32) {
+func (marked *finalReads) recordEvent(e *Event, position int32) {
 	if !slices.Contains(e.Extra, finalMark) || !functions.Named(commonName(e.F)).Reads() {
 		return
 	}
@@ -25,35 +25,35 @@ func (marked *finalReads) see(e *Event, position int32) {
 	(*marked)[position] = true
 }
 
-// addEvent adds the event final-reads before the marked reads that end a history. The event shares the
+// insertMarkerEvent adds the event final-reads before the marked reads that end a history. The event shares the
 // position of the one before them, so that none is renumbered. It returns a warning if other marked
 // reads come before ordinary ones.
-func (marked finalReads) addEvent(h *History) (warnings []Note) {
+func (marked finalReads) insertMarkerEvent(h *History) (warnings []Note) {
 	if len(marked) == 0 || slices.ContainsFunc(h.Faults, func(e Event) bool { return e.F == finalReadsEvent }) {
 		return nil
 	}
-	var first *Operation // of the last ones
-	all := 0
-	last := 0
+	var firstTrailing *Operation // of the last ones
+	numMarked := 0
+	numTrailing := 0
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		switch {
 		case marked[op.Invoked] || marked[op.Completed]:
-			if last == 0 {
-				first = op
+			if numTrailing == 0 {
+				firstTrailing = op
 			}
-			all++
-			last++
+			numMarked++
+			numTrailing++
 		case op.Outcome == Happened && functions.Named(h.Functions[op.F]).Reads():
-			last = 0
+			numTrailing = 0
 		}
 	}
-	if all > last {
-		text := fmt.Sprintf("reads with :final? that count as ordinary ones, since ordinary reads follow them: %d", all-last)
+	if numMarked > numTrailing {
+		text := fmt.Sprintf("reads with :final? that count as ordinary ones, since ordinary reads follow them: %d", numMarked-numTrailing)
 		warnings = []Note{{CodeNotFinal, text}}
 	}
-	if last > 0 {
-		e := Event{Index: int(first.Invoked) - 1, Time: first.Call, Process: Nemesis, Type: Info, F: finalReadsEvent, Extra: []Field{finalMark}}
+	if numTrailing > 0 {
+		e := Event{Index: int(firstTrailing.Invoked) - 1, Time: firstTrailing.Call, Process: Nemesis, Type: Info, F: finalReadsEvent, Extra: []Field{finalMark}}
 		at, _ := slices.BinarySearchFunc(h.Faults, e.Index+1, func(f Event, index int) int { return f.Index - index })
 		h.Faults = slices.Insert(h.Faults, at, e)
 	}

@@ -47,9 +47,9 @@ func (d *Data) packMessages(asked Value, e *Event) (argument, result Datum, fits
 	if !ofLogs(asked) || !t.parseMessages(d, asked.text, false) {
 		t.cut(answered)
 	}
-	requested := t.sends(answered)
+	requested := t.countSends(answered)
 	t.dropAnswered(start, answered)
-	fits = !ofLogs(asked) || t.sends(start) <= requested
+	fits = !ofLogs(asked) || t.countSends(start) <= requested
 	for _, f := range e.Extra {
 		if f.Name == "rebalance-log" {
 			t.moved(d, f.Value)

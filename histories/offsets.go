@@ -16,7 +16,7 @@ type offsetAt struct {
 	offset   int64
 }
 
-func (t *offsetTable) see(e *Event, position int32) {
+func (t *offsetTable) recordEvent(e *Event, position int32) {
 	if offset, isNumber := e.extraField(fieldOffset).AsInt(); isNumber && offset >= 0 && e.Type == OK {
 		*t = append(*t, offsetAt{position, offset})
 	}

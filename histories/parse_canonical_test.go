@@ -102,7 +102,9 @@ func TestShortWaysReadAlike(t *testing.T) {
 				sorted, _ := json.Marshal(fields)
 				return []byte(strings.NewReplacer(`":`, `": `, ",", ", ").Replace(string(sorted)))
 			},
-			func(line []byte, e *Event) (int, bool) { return len(line), usualEvent(line, new(interner), e, nil) },
+			func(line []byte, e *Event) (int, bool) {
+				return len(line), parseUsualEvent(line, new(interner), e, nil)
+			},
 			func(line []byte, e *Event) (int, error) {
 				p := jsonParser{buf: line, final: true}
 				err := p.event(e)

@@ -1,45 +1,45 @@
 package histories
 
-// usualEvent is canonicalEvent for lines as most libraries write them: the fields are in any
+// parseUsualEvent is canonicalEvent for lines as most libraries write them: the fields are in any
 // order, and a space may follow each colon and comma.
-func usualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
+func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	s := scanner{line, true}
 	*e = Event{Index: unknownIndex, Time: UnknownTime}
 	s.literal("{")
 	for seen := fieldSet(0); s.ok && len(s.rest) > 2; {
 		var field fieldSet
 		switch c := s.rest[1]; {
-		case c == 'i' && s.hasSpaced(`"index":`):
+		case c == 'i' && s.skipWithSpace(`"index":`):
 			field = seenIndex
 			e.Index = int(s.integer())
-		case c == 't' && s.hasSpaced(`"time":`):
+		case c == 't' && s.skipWithSpace(`"time":`):
 			field = seenTime
 			e.Time = s.integer()
-		case c == 't' && s.hasSpaced(`"type":`):
+		case c == 't' && s.skipWithSpace(`"type":`):
 			field = seenType
 			e.Type = s.eventType()
-		case c == 'p' && s.hasSpaced(`"process":`):
+		case c == 'p' && s.skipWithSpace(`"process":`):
 			field = seenProcess
 			e.Process.Client = int(s.integer())
-		case c == 'f' && s.hasSpaced(`"f":`):
+		case c == 'f' && s.skipWithSpace(`"f":`):
 			field = seenF
 			e.F = s.function(in)
-		case c == 'v' && s.hasSpaced(`"value":`):
+		case c == 'v' && s.skipWithSpace(`"value":`):
 			field = seenValue
 			e.Value = Value{kind: ListKind, text: "[]"}
 			if d == nil || seen&seenType == 0 || !mayBeDraft(e) || !s.draft(line, d) {
 				e.Value = s.value(in)
 			}
-		case s.hasSpaced(`"key":`):
+		case s.skipWithSpace(`"key":`):
 			field = seenKey
 			e.Key = s.value(in)
-		case s.hasSpaced(`"node":`):
+		case s.skipWithSpace(`"node":`):
 			field = seenNode
 			e.Node = in.string(s.text())
-		case s.hasSpaced(`"path":`):
+		case s.skipWithSpace(`"path":`):
 			field = seenPath
 			e.Path = in.string(s.text())
-		case s.hasSpaced(`"version":`):
+		case s.skipWithSpace(`"version":`):
 			field = seenVersion
 			e.Version = At(s.integer())
 		default:
@@ -47,7 +47,7 @@ func usualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 		}
 		s.ok = s.ok && seen&field == 0
 		seen |= field
-		if !s.hasSpaced(",") {
+		if !s.skipWithSpace(",") {
 			const needed = seenProcess | seenType
 			return s.ok && seen&needed == needed && (string(s.rest) == "}" || string(s.rest) == "}\r")
 		}
@@ -55,8 +55,8 @@ func usualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	return false
 }
 
-// hasSpaced skips the given text if it is next, and a space after it. Something must follow.
-func (s *scanner) hasSpaced(text string) bool {
+// skipWithSpace skips the given text if it is next, and a space after it. Something must follow.
+func (s *scanner) skipWithSpace(text string) bool {
 	n := len(text)
 	if len(s.rest) <= n || string(s.rest[:n]) != text {
 		return false

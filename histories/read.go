@@ -69,7 +69,7 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 	if err != nil {
 		return nil, nameInput(err, o.Name)
 	}
-	foundKeys := !o.Keyed && !o.Literal && beginsKeyed(text.Head(), o.Format)
+	foundKeys := !o.Keyed && !o.Literal && headLooksKeyed(text.Head(), o.Format)
 	o.Keyed = o.Keyed || foundKeys
 	b := &Builder{answered: o.Answered, parser: jsonParser{intern: new(interner)}}
 	reserved := false
@@ -85,7 +85,7 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 		if len(e.Extra) > 0 && extra != nil {
 			extra(&e.Event, b.events, e.line)
 		} else if len(e.Extra) > 0 && !o.Literal {
-			if err := hints.check(&e.Event, e.line); err != nil {
+			if err := hints.checkExtraFields(&e.Event, e.line); err != nil {
 				return err
 			}
 		}
@@ -101,13 +101,13 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 	}
 	h, err := b.History()
 	if err == nil && !o.Literal {
-		err = accountFor(h, indexed)
+		err = validateAndConvertTimes(h, indexed)
 	}
 	if err != nil {
 		return nil, nameInput(err, o.Name)
 	}
 	if foundKeys {
-		summary.Notes = append(summary.Notes, keysFound)
+		summary.Notes = append(summary.Notes, keysDetectedNote)
 		summary.Warnings = Texts(summary.Notes)
 	}
 	h.Whole = summary.Whole

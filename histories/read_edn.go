@@ -87,7 +87,7 @@ func readEDNEvent(w *window, s *stream, p *ednParser, c byte) error {
 	}
 	plain := plainEDN
 	if p.raw {
-		if plain = plainRecord; !w.lent {
+		if plain = parsePlainEDNRecord; !w.lent {
 			e.Extra = nil
 		}
 	}

@@ -260,7 +260,7 @@ func (b *batch) decodeLine(p *jsonParser, c byte, line int, drafts bool) error {
 		return nil
 	}
 	e.draft.text = nil
-	if b.foreign = usualEvent(text, p.intern, &e.Event, d); b.foreign {
+	if b.foreign = parseUsualEvent(text, p.intern, &e.Event, d); b.foreign {
 		return nil
 	}
 	e.draft.text = nil

@@ -12,7 +12,7 @@ func ReadRecords(r io.Reader, o ReadOptions, take func(line int, fields []Field)
 
 // readRecords is ReadRecords. If the fields are lent, take does not keep them, and a client of Text
 // is a number.
-func readRecords(r io.Reader, o ReadOptions, lent bool, take func(line int, fields []Field) error) (s Summary, err error) {
+func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line int, fields []Field) error) (s Summary, err error) {
 	defer func() { err = nameInput(err, o.Name) }()
 	src, err := Decompress(r)
 	if err != nil {
@@ -26,7 +26,7 @@ func readRecords(r io.Reader, o ReadOptions, lent bool, take func(line int, fiel
 	}
 	w := newWindow(src)
 	w.raw = true
-	w.lent = lent
+	w.lent = reuseFields
 	var fields []Field
 	end, err := decodeStream(w, s.Format, func(d *decoded) error {
 		s.Events++
@@ -34,7 +34,7 @@ func readRecords(r io.Reader, o ReadOptions, lent bool, take func(line int, fiel
 			return take(d.line, d.Extra)
 		}
 		process := Int(int64(d.Process.Client))
-		if !lent || !d.Process.IsClient() {
+		if !reuseFields || !d.Process.IsClient() {
 			process = String(d.Process.String())
 			fields = nil
 		}

@@ -24,23 +24,23 @@ func markRepeatedClaims(reports []RoleReport, faults func() []FaultSpan) {
 	}
 	faults = sync.OnceValue(faults)
 	for _, ofKey := range byKey {
-		c := claimants{faults: faults, pollEvery: pollInterval(ofKey), unresigned: map[string]*claimant{}}
+		c := claimTracker{faults: faults, pollInterval: estimatePollInterval(ofKey), unresigned: map[string]*claimant{}}
 		for i, r := range ofKey {
-			c.follow(r, ofKey[i+1:])
+			c.processReport(r, ofKey[i+1:])
 		}
 	}
 }
 
-// claimants follows the reports about the cluster, or about one key.
-type claimants struct {
-	faults     func() []FaultSpan
-	pollEvery  int64
-	unresigned map[string]*claimant
-	newest     *RoleReport // election
-	highest    Version
-	// begun counts the faults that faultsInForce has passed, and inForce is its last result.
-	begun   int
-	inForce []*FaultSpan
+// claimTracker follows the reports about the cluster, or about one key.
+type claimTracker struct {
+	faults       func() []FaultSpan
+	pollInterval int64
+	unresigned   map[string]*claimant
+	lastElection *RoleReport // election
+	highestEpoch Version
+	// nextFault counts the faults that faultsInForce has passed, and inForce is its last result.
+	nextFault int
+	inForce   []*FaultSpan
 }
 
 // claimant is a node that was elected, and has not resigned.
@@ -49,7 +49,7 @@ type claimant struct {
 	lastClaim Moment
 }
 
-func (c *claimants) follow(r *RoleReport, later []*RoleReport) {
+func (c *claimTracker) processReport(r *RoleReport, later []*RoleReport) {
 	if r.Kind == ElectionReport && c.isRepeated(r, later) {
 		r.Kind = ClaimReport
 		r.Repeated = true
@@ -60,22 +60,22 @@ func (c *claimants) follow(r *RoleReport, later []*RoleReport) {
 		delete(c.unresigned, r.Node)
 	case r.Kind == ElectionReport:
 		c.unresigned[r.Node] = &claimant{r.Epoch, r.At}
-		c.newest = r
-		c.highest = cmp.Or(r.Epoch, c.highest)
+		c.lastElection = r
+		c.highestEpoch = cmp.Or(r.Epoch, c.highestEpoch)
 	case known != nil:
 		known.lastClaim = r.At
 		known.epoch = cmp.Or(known.epoch, r.Epoch)
-		if r.Node == c.newest.Node {
-			c.highest = cmp.Or(known.epoch, c.highest)
+		if r.Node == c.lastElection.Node {
+			c.highestEpoch = cmp.Or(known.epoch, c.highestEpoch)
 		}
 	}
 }
 
 // isRepeated reports whether an event "leads" is known to be no election.
-func (c *claimants) isRepeated(r *RoleReport, later []*RoleReport) bool {
+func (c *claimTracker) isRepeated(r *RoleReport, later []*RoleReport) bool {
 	known := c.unresigned[r.Node]
 	if epoch, hasEpoch := r.Epoch.Get(); hasEpoch {
-		highest, hadEpoch := c.highest.Get()
+		highest, hadEpoch := c.highestEpoch.Get()
 		if isOld := hadEpoch && epoch < highest; isOld || known == nil || known.epoch != (Version{}) {
 			return isOld || (known != nil && known.epoch == r.Epoch)
 		}
@@ -85,36 +85,36 @@ func (c *claimants) isRepeated(r *RoleReport, later []*RoleReport) bool {
 		return false
 	case c.isNextPoll(known.lastClaim.Latest, r):
 		return true
-	case r.Node == c.newest.Node:
+	case r.Node == c.lastElection.Node:
 		// A bound after its last claim says that something new began.
 		return !r.Dated || r.At.Earliest <= known.lastClaim.Latest
 	}
-	away := c.absenceAtTakeover(r.Node)
-	if away == nil || c.unresigned[c.newest.Node] == nil || c.faultBeganBetween(c.newest, r) {
+	fault := c.faultAtTakeover(r.Node)
+	if fault == nil || c.unresigned[c.lastElection.Node] == nil || c.faultBeganBetween(c.lastElection, r) {
 		return false
 	}
-	return r.At.Position < away.Stop || c.isNextPoll(away.To, r) || c.isTakenBack(r, later)
+	return r.At.Position < fault.Stop || c.isNextPoll(fault.To, r) || c.isRecorderWavering(r, later)
 }
 
 // isNextPoll reports whether a report is the answer to the first question after some time.
-func (c *claimants) isNextPoll(after int64, r *RoleReport) bool {
-	return c.pollEvery > 0 && r.At.Latest-after <= c.pollEvery+c.pollEvery/2
+func (c *claimTracker) isNextPoll(after int64, r *RoleReport) bool {
+	return c.pollInterval > 0 && r.At.Latest-after <= c.pollInterval+c.pollInterval/2
 }
 
-// isTakenBack reports whether a recorder only wavered between two claimants. It could not date a report after the
+// isRecorderWavering reports whether a recorder only wavered between two claimants. It could not date a report after the
 // newest election, and then named that leader again, with no fault in between.
-func (c *claimants) isTakenBack(r *RoleReport, later []*RoleReport) bool {
+func (c *claimTracker) isRecorderWavering(r *RoleReport, later []*RoleReport) bool {
 	next := slices.IndexFunc(later, func(l *RoleReport) bool { return l.Node != r.Node })
-	return r.Dated && r.At.Earliest <= c.newest.At.Latest &&
-		next >= 0 && later[next].Node == c.newest.Node && later[next].Kind == ElectionReport && !c.faultBeganBetween(r, later[next])
+	return r.Dated && r.At.Earliest <= c.lastElection.At.Latest &&
+		next >= 0 && later[next].Node == c.lastElection.Node && later[next].Kind == ElectionReport && !c.faultBeganBetween(r, later[next])
 }
 
-// absenceAtTakeover returns the fault that had cut off or paused a node when the newest leader was noticed. It
+// faultAtTakeover returns the fault that had cut off or paused a node when the newest leader was noticed. It
 // returns nil if there is none, or if its end is not recorded.
-func (c *claimants) absenceAtTakeover(node string) *FaultSpan {
-	at := c.newest.At.Position
+func (c *claimTracker) faultAtTakeover(node string) *FaultSpan {
+	at := c.lastElection.At.Position
 	for _, f := range c.faultsInForce(at) {
-		wasInForce := f.From+f.Beginning <= c.newest.At.Latest
+		wasInForce := f.From+f.Beginning <= c.lastElection.At.Latest
 		if wasInForce && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
 			return f
 		}
@@ -123,24 +123,24 @@ func (c *claimants) absenceAtTakeover(node string) *FaultSpan {
 }
 
 // faultsInForce returns those at a position whose end is recorded. The position must not be before that of the last call.
-func (c *claimants) faultsInForce(at int32) []*FaultSpan {
-	for faults := c.faults(); c.begun < len(faults) && faults[c.begun].Start < at; c.begun++ {
-		c.inForce = append(c.inForce, &faults[c.begun])
+func (c *claimTracker) faultsInForce(at int32) []*FaultSpan {
+	for faults := c.faults(); c.nextFault < len(faults) && faults[c.nextFault].Start < at; c.nextFault++ {
+		c.inForce = append(c.inForce, &faults[c.nextFault])
 	}
 	c.inForce = slices.DeleteFunc(c.inForce, func(f *FaultSpan) bool { return f.Stop <= at || f.Stop == Open })
 	return c.inForce
 }
 
-func (c *claimants) faultBeganBetween(first, second *RoleReport) bool {
+func (c *claimTracker) faultBeganBetween(first, second *RoleReport) bool {
 	faults := c.faults()
 	i := sort.Search(len(faults), func(i int) bool { return faults[i].Start > first.At.Position })
 	return i < len(faults) && faults[i].Start < second.At.Position
 }
 
-// pollInterval returns the usual time after which the only claimant is recorded again. It is 0 if only changes
+// estimatePollInterval returns the usual time after which the only claimant is recorded again. It is 0 if only changes
 // are recorded.
-func pollInterval(reports []*RoleReport) int64 {
-	const fewest = 3
+func estimatePollInterval(reports []*RoleReport) int64 {
+	const minSamples = 3
 	var intervals []int64
 	for i, r := range reports[1:] {
 		before := reports[i]
@@ -148,7 +148,7 @@ func pollInterval(reports []*RoleReport) int64 {
 			intervals = append(intervals, r.At.Latest-before.At.Latest)
 		}
 	}
-	if len(intervals) < fewest {
+	if len(intervals) < minSamples {
 		return 0
 	}
 	slices.Sort(intervals)

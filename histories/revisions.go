@@ -16,16 +16,16 @@ func (h *History) UseRevisions() {
 		value Datum
 	}
 	revisions := make([][]int64, len(h.Keys))
-	unnumbered := map[write]bool{}
+	lacksRevision := map[write]bool{}
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
 		case (op.F != Write && op.F != CAS) || op.Outcome == Failed:
 		case op.Version != UnknownVersion:
 			revisions[op.Key] = append(revisions[op.Key], op.Version)
 		case op.F == CAS:
-			unnumbered[write{op.Key, op.Result}] = true
+			lacksRevision[write{op.Key, op.Result}] = true
 		default:
-			unnumbered[write{op.Key, op.Argument}] = true
+			lacksRevision[write{op.Key, op.Argument}] = true
 		}
 	}
 	for _, ofKey := range revisions {
@@ -39,7 +39,7 @@ func (h *History) UseRevisions() {
 		ofKey := revisions[op.Key]
 		after, isExact := slices.BinarySearch(ofKey, op.Version)
 		switch {
-		case len(ofKey) == 0 || unnumbered[write{op.Key, op.Result}]:
+		case len(ofKey) == 0 || lacksRevision[write{op.Key, op.Result}]:
 			op.Version = UnknownVersion
 		case isExact:
 		case after == 0:

@@ -37,25 +37,25 @@ type roleHolder struct {
 
 func (r *RoleReport) holder() roleHolder { return roleHolder{r.Node, r.Key} }
 
-// roleReportOf returns what an event says if it is read alone.
-func roleReportOf(e *Event) (r RoleReport, ok bool) {
+// parseRoleReport returns what an event says if it is read alone.
+func parseRoleReport(e *Event) (r RoleReport, ok bool) {
 	kind, ok := roleReportKinds[e.F]
 	if !ok || e.Node == "" {
 		return r, false
 	}
 	r = RoleReport{Kind: kind, Node: e.Node, Key: e.Key, Epoch: e.numberField(fieldEpoch)}
-	r.At, r.Dated = e.moment()
+	r.At, r.Dated = e.reportedMoment()
 	r.Exited = e.extraField(fieldExited) == Bool(true)
 	return r, true
 }
 
-// moment returns when the thing happened that an event reports, and whether the event has the field "earliest".
-func (e *Event) moment() (_ Moment, dated bool) {
+// reportedMoment returns when the thing happened that an event reports, and whether the event has the field "earliest".
+func (e *Event) reportedMoment() (_ Moment, dated bool) {
 	at := Moment{e.Time, e.Time, int32(e.Index)}
 	earliest, dated := integer(e.extraField(fieldEarliest))
 	if dated {
 		at.Earliest = min(max(earliest, 0), e.Time)
-		late, _ := integer(e.extraField(fieldLate))
+		late, _ := integer(e.extraField(fieldLateNS))
 		at.Latest = max(at.Earliest, e.Time-max(late, 0))
 	}
 	return at, dated
@@ -75,8 +75,8 @@ func (e *Event) numberField(name string) Version {
 	return Version{}
 }
 
-// termsOf returns the terms that some reports begin.
-func termsOf(reports []RoleReport) (terms []Term) {
+// buildTerms returns the terms that some reports begin.
+func buildTerms(reports []RoleReport) (terms []Term) {
 	unresigned := map[roleHolder]int{}
 	for _, r := range reports {
 		n, leads := unresigned[r.holder()]

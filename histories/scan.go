@@ -33,53 +33,53 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 	}
 	defer src.Close()
 	records := &jsonRecords{ScanOptions: o, take: take}
-	end, err := readObjects(newWindow(src), o, records.readRecords)
+	end, err := readObjects(newWindow(src), o, records.readRecord)
 	end.of(src)
-	return Summary{o.Format, records.count, end.whole, Texts(end.notes), end.notes}, nameInput(err, o.Name)
+	return Summary{o.Format, records.numRecords, end.whole, Texts(end.notes), end.notes}, nameInput(err, o.Name)
 }
 
 // jsonRecords reads JSON objects as records. Most have the same fields in the same order, so the
 // text between two values is compared with what stood there the last time, and not parsed.
 type jsonRecords struct {
 	ScanOptions
-	take   func(line int, fields []Field) error
-	top    jsonName
-	fields []Field
-	count  int // of the records taken
-	tries  int // to read one
-	names  int
+	take       func(line int, fields []Field) error
+	root       fieldNode
+	fields     []Field
+	numRecords int // of the records taken
+	attempt    int // to read one
+	numNodes   int
 }
 
-// jsonName is a field that was seen in some record.
-type jsonName struct {
+// fieldNode is a field that was seen in some record.
+type fieldNode struct {
 	path        string // with the names of the objects around it
-	inner       map[string]*jsonName
-	first, next jsonGuess // the field that began it, and the one that followed it
-	seen        int       // the last try in which it stood
+	children    map[string]*fieldNode
+	first, next fieldPrediction // the field that began it, and the one that followed it
+	lastAttempt int             // the last try in which it stood
 }
 
-type jsonGuess struct {
-	text string // from the value before up to the colon
-	name *jsonName
+type fieldPrediction struct {
+	text  string // from the value before up to the colon
+	field *fieldNode
 }
 
-func (r *jsonRecords) readRecords(p *jsonParser, line int) error {
-	if r.names > 16*mostFields {
-		r.top = jsonName{}
-		r.names = 0
+func (r *jsonRecords) readRecord(p *jsonParser, line int) error {
+	if r.numNodes > 16*mostFields {
+		r.root = fieldNode{}
+		r.numNodes = 0
 	}
 	r.fields = r.fields[:0]
-	r.tries++
-	if err := r.readObject(p, &r.top); err != nil {
+	r.attempt++
+	if err := r.readObject(p, &r.root); err != nil {
 		return err
 	}
-	r.count++
+	r.numRecords++
 	return r.take(line, r.fields)
 }
 
-func (r *jsonRecords) readObject(p *jsonParser, outer *jsonName) error {
+func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 	for guess := &outer.first; ; {
-		if end := p.pos + len(guess.text); guess.name != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == guess.text {
+		if end := p.pos + len(guess.text); guess.field != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == guess.text {
 			p.pos = end
 		} else {
 			from := p.pos
@@ -87,12 +87,12 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *jsonName) error {
 			if err != nil || !more {
 				return err
 			}
-			*guess = jsonGuess{string(p.buf[from:p.pos]), r.namedField(outer, name)}
+			*guess = fieldPrediction{string(p.buf[from:p.pos]), r.findOrAddField(outer, name)}
 		}
-		n := guess.name
+		n := guess.field
 		c, _ := p.skip()
 		switch {
-		case n.seen == r.tries:
+		case n.lastAttempt == r.attempt:
 			return p.fail("expected every field once, found %s twice", quoteShort(n.path))
 		case len(r.fields) >= mostFields:
 			return p.fail("expected a record with at most %d fields, found more", mostFields)
@@ -102,19 +102,19 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *jsonName) error {
 				return err
 			}
 		default:
-			v, err := p.usualValue(c)
+			v, err := p.parseValueFast(c)
 			if err != nil {
 				return err
 			}
 			r.fields = append(r.fields, Field{n.path, v})
 		}
-		n.seen = r.tries
+		n.lastAttempt = r.attempt
 		guess = &n.next
 	}
 }
 
-// usualValue is value with a short way for integers and plain strings. It begins with c.
-func (p *jsonParser) usualValue(c byte) (Value, error) {
+// parseValueFast is value with a short way for integers and plain strings. It begins with c.
+func (p *jsonParser) parseValueFast(c byte) (Value, error) {
 	s := scanner{p.buf[p.pos:], true}
 	v := Nil
 	switch {
@@ -132,25 +132,25 @@ func (p *jsonParser) usualValue(c byte) (Value, error) {
 	return v, nil
 }
 
-// namedField returns a field of an object.
-func (r *jsonRecords) namedField(outer *jsonName, name []byte) *jsonName {
-	n := outer.inner[string(name)]
+// findOrAddField returns a field of an object.
+func (r *jsonRecords) findOrAddField(outer *fieldNode, name []byte) *fieldNode {
+	n := outer.children[string(name)]
 	if n == nil {
-		n = (&jsonName{path: string(name)})
-		if outer != &r.top {
+		n = (&fieldNode{path: string(name)})
+		if outer != &r.root {
 			n.path = outer.path + "." + n.path
 		}
-		if outer.inner == nil {
-			outer.inner = map[string]*jsonName{}
+		if outer.children == nil {
+			outer.children = map[string]*fieldNode{}
 		}
-		outer.inner[string(name)] = n
-		r.names++
+		outer.children[string(name)] = n
+		r.numNodes++
 	}
 	return n
 }
 
-// plainRecord is plainEDN for fields of any names. It reuses the additional fields of e.
-func plainRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
+// parsePlainEDNRecord is plainEDN for fields of any names. It reuses the additional fields of e.
+func parsePlainEDNRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
 	s := scanner{text, true}
 	s.literal("{")
 	*e = Event{Extra: e.Extra[:0]}

@@ -12,13 +12,13 @@ const fieldShard = "shard"
 
 // shardTable has the shards that operations name.
 type shardTable struct {
-	// at has for each position the index of a name, plus one. It ends at the last event that has one.
-	at    []int32
-	names []Value
-	index map[Value]int32
+	// byPosition has for each position the index of a name, plus one. It ends at the last event that has one.
+	byPosition []int32
+	names      []Value
+	index      map[Value]int32
 }
 
-func (t *shardTable) see(e *Event, position int32) {
+func (t *shardTable) recordEvent(e *Event, position int32) {
 	name := e.extraField(fieldShard)
 	if name.IsNil() {
 		return
@@ -30,35 +30,35 @@ func (t *shardTable) see(e *Event, position int32) {
 		t.names = append(t.names, name)
 		t.index[name] = int32(len(t.names))
 	}
-	t.at = append(t.at, make([]int32, int(position)-len(t.at))...)
-	t.at = append(t.at, t.index[name])
+	t.byPosition = append(t.byPosition, make([]int32, int(position)-len(t.byPosition))...)
+	t.byPosition = append(t.byPosition, t.index[name])
 }
 
-// ledIn returns the table with the names that the terms of a history have as their keys. It returns nil if no shard
+// withTermKeys returns the table with the names that the terms of a history have as their keys. It returns nil if no shard
 // has a leader, since the field may then mean anything.
-func (t *shardTable) ledIn(h *History) *shardTable {
+func (t *shardTable) withTermKeys(h *History) *shardTable {
 	if len(t.names) == 0 {
 		return nil
 	}
 	keys := h.keySpellings()
-	led := map[Value]Value{}
+	termKeys := map[Value]Value{}
 	for i := range h.Faults {
 		e := &h.Faults[i]
-		if _, isReport := roleReportOf(e); !isReport {
+		if _, isReport := parseRoleReport(e); !isReport {
 			continue
 		}
 		if _, isKey := keys[LogKey(e.Key)]; isKey && !e.Key.IsNil() {
 			return nil
 		}
 		name := cmp.Or(e.Key, e.extraField(fieldShard))
-		led[LogKey(name)] = cmp.Or(e.Key, shardKey(name))
+		termKeys[LogKey(name)] = cmp.Or(e.Key, shardKey(name))
 	}
-	if !slices.ContainsFunc(t.names, func(name Value) bool { return !led[LogKey(name)].IsNil() }) {
+	if !slices.ContainsFunc(t.names, func(name Value) bool { return !termKeys[LogKey(name)].IsNil() }) {
 		return nil
 	}
-	renamed := &shardTable{at: t.at}
+	renamed := &shardTable{byPosition: t.byPosition}
 	for _, name := range t.names {
-		renamed.names = append(renamed.names, cmp.Or(led[LogKey(name)], shardKey(name)))
+		renamed.names = append(renamed.names, cmp.Or(termKeys[LogKey(name)], shardKey(name)))
 	}
 	return renamed
 }
@@ -81,8 +81,8 @@ func (h *History) ShardOf(op *Operation) Value {
 		return Nil
 	}
 	for _, position := range [...]int32{op.Completed, op.Invoked} {
-		if position >= 0 && int(position) < len(t.at) && t.at[position] > 0 {
-			return t.names[t.at[position]-1]
+		if position >= 0 && int(position) < len(t.byPosition) && t.byPosition[position] > 0 {
+			return t.names[t.byPosition[position]-1]
 		}
 	}
 	return Nil

@@ -75,10 +75,10 @@ func termEvent(f, node string, earliest int64) Event {
 func Terms(events []Event) (terms []Term) {
 	var reports []RoleReport
 	for i := range events {
-		if r, ok := roleReportOf(&events[i]); ok {
+		if r, ok := parseRoleReport(&events[i]); ok {
 			reports = append(reports, r)
 		}
 	}
 	markRepeatedClaims(reports, func() []FaultSpan { return FaultSpans(events) })
-	return termsOf(reports)
+	return buildTerms(reports)
 }

@@ -17,31 +17,31 @@ func (h *History) TimeContradiction() string {
 	if !slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == CodeTimeBackwards }) {
 		return ""
 	}
-	ended := make([]*Operation, h.Events)
-	var latest, before *Operation // of those that ended: the last to begin, and the last to end
+	completedAt := make([]*Operation, h.Events)
+	var lastStarted, lastEnded *Operation // of those that ended: the last to begin, and the last to end
 	var reversed, overlap string
 	sequential := true
-	at := int32(0)
+	position := int32(0)
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		for ; at < op.Invoked; at++ {
-			before = cmp.Or(ended[at], before)
-			if ended[at] != nil && (latest == nil || ended[at].Call > latest.Call) {
-				latest = ended[at]
+		for ; position < op.Invoked; position++ {
+			lastEnded = cmp.Or(completedAt[position], lastEnded)
+			if completedAt[position] != nil && (lastStarted == nil || completedAt[position].Call > lastStarted.Call) {
+				lastStarted = completedAt[position]
 			}
 		}
 		if op.Call == UnknownTime || op.Return == UnknownTime {
 			continue
 		}
 		if op.Completed != Open {
-			ended[op.Completed] = op
+			completedAt[op.Completed] = op
 			sequential = sequential && (i+1 == len(h.Operations) || op.Precedes(&h.Operations[i+1]))
 		}
-		if reversed == "" && latest != nil && op.Return < latest.Call {
-			reversed = fmt.Sprintf("the operation at event %d ended %v before the one at event %d began", op.Invoked, time.Duration(latest.Call-op.Return), latest.Invoked)
+		if reversed == "" && lastStarted != nil && op.Return < lastStarted.Call {
+			reversed = fmt.Sprintf("the operation at event %d ended %v before the one at event %d began", op.Invoked, time.Duration(lastStarted.Call-op.Return), lastStarted.Invoked)
 		}
-		if overlap == "" && before != nil && op.Call < before.Return && op.Process != before.Process {
-			overlap = fmt.Sprintf("no operations overlap in the file, but by time those at events %d and %d do", before.Invoked, op.Invoked)
+		if overlap == "" && lastEnded != nil && op.Call < lastEnded.Return && op.Process != lastEnded.Process {
+			overlap = fmt.Sprintf("no operations overlap in the file, but by time those at events %d and %d do", lastEnded.Invoked, op.Invoked)
 		}
 	}
 	if !sequential {

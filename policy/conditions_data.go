@@ -2,23 +2,23 @@ package policy
 
 import "github.com/stalemate-io/stalemate/checker"
 
-func noDivergence(v *checker.Verdict) (checker.Answer, string) {
-	for _, of := range []*checker.Verdict{v, v.CompletedByLog()} {
-		for _, name := range paths(of) {
-			if path := of.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
+func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
+	for _, verdict := range []*checker.Verdict{v, v.CompletedByLog()} {
+		for _, name := range paths(verdict) {
+			if path := verdict.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
 				return checker.Violated, "path " + name + ": " + path.Reason
 			}
 		}
-		if of.Verdict == checker.ClassDivergent || of.LostText() != "" {
-			return checker.Violated, of.Reason
+		if verdict.Verdict == checker.ClassDivergent || verdict.LostText() != "" {
+			return checker.Violated, verdict.Reason
 		}
 	}
-	kept, why := noLostWrites(v)
+	lossAnswer, why := checkNoLostWrites(v)
 	switch logged := v.CompletedByLog(); {
 	case v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0:
 		return checker.Violated, logContradicts
-	case kept == checker.Violated, kept == checker.Undecided && appearsToLose(v):
-		return kept, why
+	case lossAnswer == checker.Violated, lossAnswer == checker.Undecided && isLossSuspected(v):
+		return lossAnswer, why
 	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
 		return checker.Undecided, "the history does not show whether one order explains it"
 	case len(v.LookStuck) > 0:
@@ -27,9 +27,9 @@ func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 	return checker.Holds, "one order explains all reads"
 }
 
-func appearsToLose(v *checker.Verdict) bool { return v.JudgeLoss().Status == checker.LossSuspected }
+func isLossSuspected(v *checker.Verdict) bool { return v.JudgeLoss().Status == checker.LossSuspected }
 
-func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
+func checkNoLostWrites(v *checker.Verdict) (checker.Answer, string) {
 	switch loss := v.JudgeLoss(); {
 	case loss.Status == checker.LossProven:
 		return checker.Violated, loss.Reason

@@ -36,13 +36,13 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	paths := map[string]*checker.Verdict{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		asked := paths[f.Path]
-		if f.Level != "" && (asked == nil || Worse(f.Counts(), asked.Kept)) {
+		pathVerdict := paths[f.Path]
+		if f.Level != "" && (pathVerdict == nil || Worse(f.Counts(), pathVerdict.Kept)) {
 			found := *cmp.Or(f.Verdict, of(v, f.Path), v)
 			found.Promise, found.Kept, found.Reason = f.Level, f.Counts(), f.Why
 			paths[f.Path] = &found
-		} else if asked != nil && Worse(f.Counts(), asked.Kept) {
-			asked.Kept = f.Counts()
+		} else if pathVerdict != nil && Worse(f.Counts(), pathVerdict.Kept) {
+			pathVerdict.Kept = f.Counts()
 		}
 	}
 	if only := paths[""]; only != nil && len(paths) == 1 {

@@ -11,7 +11,7 @@
 // policy file the ruling is based on the verdict's own promises, so every report is made
 // from a Ruling.
 //
-// The flags and the policy become one list (asks.go). Levels are checked for each path and
+// The flags and the policy become one list (requirements.go). Levels are checked for each path and
 // for paths together (paths.go). Limits and the conditions of fail-on need only a verdict
 // (limits.go, conditions.go). What is left over gets a status too (unapplied.go).
 //

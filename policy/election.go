@@ -7,28 +7,28 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// noReads says why a requirement about reads does not apply.
-const noReads = "an election has no reads or writes"
+// noReadsReason says why a requirement about reads does not apply.
+const noReadsReason = "an election has no reads or writes"
 
-// electionPromises adds what is required of every election, unless one of the given requirements replaces it.
-func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
-	if !has(given, checker.AboutOverlap) {
-		j.add(ask{about: checker.AboutOneLeader, from: Promise, byWork: j.isByWork()}.measure("", v))
+// checkElectionDefaults adds what is required of every election, unless one of the given requirements replaces it.
+func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
+	if !hasRequirement(given, checker.AboutOverlap) {
+		j.add(requirement{about: checker.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", v))
 	}
-	if has(given, checker.AboutUntested) {
+	if hasRequirement(given, checker.AboutUntested) {
 		return
 	}
-	moved := ask{about: checker.AboutUntested, from: Promise}.measure("", v)
-	if moved.Answer == checker.Violated { // which is no fault of the application
-		moved.Answer = checker.Undecided
+	leaderChange := requirement{about: checker.AboutUntested, source: Promise}.check("", v)
+	if leaderChange.Answer == checker.Violated { // which is no fault of the application
+		leaderChange.Answer = checker.Undecided
 	}
-	j.add(moved)
+	j.add(leaderChange)
 }
 
 func (j *judge) isByWork() bool { return j.Flags.ByWork || (j.policy != nil && j.policy.ByWork) }
 
-// measureElection answers a requirement on the leaders of an election.
-func (f *Finding) measureElection(byWork bool) {
+// checkElection answers a requirement on the leaders of an election.
+func (f *Finding) checkElection(byWork bool) {
 	v := f.Verdict
 	f.Asked = cmp.Or(conditions[f.About].electionText, f.Asked)
 	judge := v.JudgeLeaders
@@ -44,7 +44,7 @@ func (f *Finding) measureElection(byWork bool) {
 	// The promise asks for less than the condition, so that a run which only kills leaders can pass.
 	f.Asked = "a change of leader"
 	if v.Election.Changes > 0 {
-		f.conclude(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")
+		f.setAnswer(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")
 	}
 }
 
@@ -53,11 +53,11 @@ func (f *Finding) isBrokenBy(t checker.Takeover) bool {
 	if f.ByWork {
 		t = t.ByWork()
 	}
-	breaks := conditions[f.About].overlapBreaks
+	breaks := conditions[f.About].isBrokenByOverlap
 	return breaks != nil && breaks(t, f.Limit)
 }
 
 // isAboutData reports whether only operations can answer a requirement.
-func (a ask) isAboutData() bool {
-	return a.path != "" || conditions[a.about].ofData != nil
+func (req requirement) isAboutData() bool {
+	return req.path != "" || conditions[req.about].checkData != nil
 }

@@ -23,18 +23,18 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	}
 	if f := r.Deciding(v); f != nil {
 		final.Requirement = f.Name()
-		final.Class = f.classOf(final.Class)
-		final.Reason = r.reasonOf(f, v)
+		final.Class = f.adjustClass(final.Class)
+		final.Reason = r.explainAnswer(f, v)
 	}
 	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || v.LostText() != "" { // a loss is not lag
 		final.Class = checker.ClassDivergent
 	}
-	final.Assumptions = v.Explain(r.assumptions(v))
+	final.Assumptions = v.Explain(r.collectAssumptions(v))
 	return final
 }
 
-// assumptions returns those of all findings, and of the incident if it accuses a deposed leader.
-func (r *Ruling) assumptions(v *checker.Verdict) (all checker.Assumptions) {
+// collectAssumptions returns those of all findings, and of the incident if it accuses a deposed leader.
+func (r *Ruling) collectAssumptions(v *checker.Verdict) (all checker.Assumptions) {
 	for i := range r.Findings {
 		all |= r.Findings[i].Assumes
 	}
@@ -98,8 +98,8 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 	return deciding
 }
 
-// classOf returns the class of a history, given the finding that decides its answer.
-func (f *Finding) classOf(class checker.Class) checker.Class {
+// adjustClass returns the class of a history, given the finding that decides its answer.
+func (f *Finding) adjustClass(class checker.Class) checker.Class {
 	switch {
 	case f.About == checker.AboutLog:
 		return checker.ClassDivergent
@@ -111,8 +111,8 @@ func (f *Finding) classOf(class checker.Class) checker.Class {
 	return class
 }
 
-// reasonOf returns the reason for the answer, given the finding that decides it.
-func (r *Ruling) reasonOf(f *Finding, v *checker.Verdict) string {
+// explainAnswer returns the reason for the answer, given the finding that decides it.
+func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	reason := f.Why
 	switch {
 	case f.About == checker.AboutLog && v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent:
@@ -135,8 +135,8 @@ func (r *Ruling) reasonOf(f *Finding, v *checker.Verdict) string {
 	return reason
 }
 
-// answerOn returns the worst answer to what is required of the reads over a path.
-func (r *Ruling) answerOn(path string) checker.Answer {
+// worstAnswerOnPath returns the worst answer to what is required of the reads over a path.
+func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 	answer := checker.Holds
 	for i := range r.Findings {
 		f := &r.Findings[i]
@@ -173,19 +173,19 @@ func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
 // IncidentRank is like answerOn, for choosing the incident. A path also counts as violated if it breaks a
 // requirement that adds to the promises, unless some path breaks a promise.
 func (r *Ruling) IncidentRank(path string) checker.Answer {
-	blames := func(f Finding) bool { return f.Answer == checker.Violated && f.blames(path) }
+	blames := func(f Finding) bool { return f.Answer == checker.Violated && f.isShownByPath(path) }
 	if slices.ContainsFunc(r.Findings, blames) && r.WithoutAdded().Answer != checker.Violated {
 		return checker.Violated
 	}
-	return r.answerOn(path)
+	return r.worstAnswerOnPath(path)
 }
 
-// blames reports whether the reads over a path show what a condition or a limit on overlaps is about.
-func (f *Finding) blames(path string) bool {
+// isShownByPath reports whether the reads over a path show what a condition or a limit on overlaps is about.
+func (f *Finding) isShownByPath(path string) bool {
 	if f.About == checker.AboutOverlap { // an overlap needs no stale read, and so no episode
 		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool { return c.Path == path && exceeds(c.OverlapMS, f.Limit) })
 	}
-	if conditions[f.About].concerns == nil {
+	if conditions[f.About].concernsEpisode == nil {
 		return false
 	}
 	showsIt := func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) }
@@ -198,7 +198,7 @@ func (f *Finding) Concerns(e *checker.Episode) bool {
 		return f.isBrokenBy(*e.Takeover)
 	}
 	if c, isCondition := conditions[f.About]; isCondition {
-		return c.concerns != nil && c.concerns(e, f.Answer)
+		return c.concernsEpisode != nil && c.concernsEpisode(e, f.Answer)
 	}
 	if f.About == checker.AboutOutages || f.About == checker.AboutEntry {
 		return false

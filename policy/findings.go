@@ -11,37 +11,39 @@ import (
 
 // This file makes the findings on the reads of one path, or of several as one history.
 
-// part judges the reads of a part: as the clients saw them and, if the system's own log has
+// judgeReadSet judges the reads of a part: as the clients saw them and, if the system's own log has
 // more information, as completed by the log. Neither may hide what the other shows; what is
 // undecided without the log may be decided with it.
-func (j *judge) part(p *part) {
-	findings := j.findingsOn(p, j.asked)
-	p.answer = findings[0].Counts()
-	p.excused = findings[0].Excused != ""
-	j.judged = append(j.judged, p)
+func (j *judge) judgeReadSet(set *readSet) {
+	findings := j.checkWithAndWithoutLog(set, j.checkRequirements)
+	set.answer = findings[0].Counts()
+	set.excused = findings[0].Excused != ""
+	j.judged = append(j.judged, set)
 	j.add(findings...)
 }
 
-// findingsOn returns the findings of a part, with what the log decides.
-func (j *judge) findingsOn(p *part, check func(*part, *checker.Verdict) []Finding) []Finding {
-	findings := check(p, p.seen)
-	if p.logged != nil {
-		findings = completed(findings, check(p, p.logged))
+// checkWithAndWithoutLog returns the findings of a part, with what the log decides.
+func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, *checker.Verdict) []Finding) []Finding {
+	findings := check(set, set.clientVerdict)
+	if set.logVerdict != nil {
+		findings = mergeLogFindings(findings, check(set, set.logVerdict))
 	}
 	return findings
 }
 
-// completed returns the findings with what the log decides.
-func completed(seen, logged []Finding) []Finding {
-	same := func(all []Finding, f Finding) int {
+// mergeLogFindings returns the findings with what the log decides.
+func mergeLogFindings(seen, logged []Finding) []Finding {
+	indexOfSame := func(all []Finding, f Finding) int {
 		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked && g.From == f.From })
 	}
 	// A limit without a finding was kept.
-	seen = slices.DeleteFunc(seen, func(f Finding) bool { return f.Level == "" && f.Answer == checker.Undecided && same(logged, f) < 0 })
+	seen = slices.DeleteFunc(seen, func(f Finding) bool {
+		return f.Level == "" && f.Answer == checker.Undecided && indexOfSame(logged, f) < 0
+	})
 	for _, f := range logged {
 		f.Why = byLogPrefix + f.Why
 		f.byLog = true
-		switch n := same(seen, f); {
+		switch n := indexOfSame(seen, f); {
 		case n < 0 && f.Answer == checker.Violated:
 			seen = append(seen, f)
 		case n < 0:
@@ -53,68 +55,68 @@ func completed(seen, logged []Finding) []Finding {
 	return seen
 }
 
-// asked returns the findings on one path's verdict, that of its level first.
-func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
-	out := []Finding{j.onLevelOf(p, v, p.required.level, cmp.Or(p.required.from, j.promiseSource()))}
-	if a := p.required.besides; a.level != "" {
-		out = append(out, j.onLevelOf(p, v, a.level, a.from))
+// checkRequirements returns the findings on one path's verdict, that of its level first.
+func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
+	out := []Finding{j.checkLevel(set, v, set.required.level, cmp.Or(set.required.source, j.promiseSource()))}
+	if req := set.required.extraLevel; req.level != "" {
+		out = append(out, j.checkLevel(set, v, req.level, req.source))
 	}
-	return slices.Concat(out, j.limits(p, v), j.checkedBound(p, v))
+	return slices.Concat(out, j.checkLimits(set, v), j.checkStalenessBound(set, v))
 }
 
-// onLevelOf checks a level on one path's verdict, or its promise if the level is empty.
-func (j *judge) onLevelOf(p *part, v *checker.Verdict, level checker.Level, from string) Finding {
-	f := onLevel(p.name, cmp.Or(level, v.Promise), from, v)
+// checkLevel checks a level on one path's verdict, or its promise if the level is empty.
+func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level, from string) Finding {
+	f := levelFinding(set.name, cmp.Or(level, v.Promise), from, v)
 	if level.IsOnRequest() && v.Levels[level] == "" {
-		if found, err := j.again(p.paths, level, nil); err != nil {
+		if found, err := j.recheckPaths(set.paths, level, nil); err != nil {
 			f.Why = err.Error()
 		} else {
-			f = onLevel(p.name, level, from, found.seen)
+			f = levelFinding(set.name, level, from, found.clientVerdict)
 		}
 	}
-	j.excuseLevel(&f, p)
+	j.applyAllowancesToLevel(&f, set)
 	return f
 }
 
-// limits returns the findings on the policy's limits for one path's verdict.
-func (j *judge) limits(p *part, v *checker.Verdict) (out []Finding) {
-	for _, a := range p.required.limits {
-		f := a.measure(p.name, v)
-		if f.Answer == checker.Undecided && j.KeepsStaleness != nil && j.KeepsStaleness(p.paths, a.limit) {
-			f.conclude(checker.Holds, "it was at least "+ms(v.StalenessMS.Max)+", and within the limit")
+// checkLimits returns the findings on the policy's limits for one path's verdict.
+func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
+	for _, req := range set.required.limits {
+		f := req.check(set.name, v)
+		if f.Answer == checker.Undecided && j.KeepsStaleness != nil && j.KeepsStaleness(set.paths, req.limit) {
+			f.setAnswer(checker.Holds, "it was at least "+ms(v.StalenessMS.Max)+", and within the limit")
 		}
-		j.excuse(&f, p.allowedAs...)
+		j.applyAllowances(&f, set.allowancePaths...)
 		out = append(out, f)
 	}
 	return out
 }
 
-// checkedBound returns the finding on the limit with which one path was checked. The verdict does not have that
+// checkStalenessBound returns the finding on the limit with which one path was checked. The verdict does not have that
 // limit, only what became of it. So a limit that was kept has a finding only if the flags name it.
-func (j *judge) checkedBound(p *part, v *checker.Verdict) []Finding {
-	f := Finding{Path: p.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
-	if a := (ask{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); a.limit > 0 {
-		f.Asked = a.text()
-		f.Limit = a.limit
+func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding {
+	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
+	if req := (requirement{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); req.limit > 0 {
+		f.Asked = req.text()
+		f.Limit = req.limit
 		f.From = "--max-staleness"
 	}
 	switch n := v.AnomalyCounts[checker.KindTooStale]; {
 	case n > 0:
-		f.conclude(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
+		f.setAnswer(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
 		f.Kinds = []checker.Kind{checker.KindTooStale}
 	case v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds):
-		f.conclude(checker.Undecided, "staleness could not be measured of every read")
-	case f.Limit > 0 && len(p.paths) < 2:
-		f.conclude(checker.Holds, "it was "+ms(v.StalenessMS.Max))
+		f.setAnswer(checker.Undecided, "staleness could not be measured of every read")
+	case f.Limit > 0 && len(set.paths) < 2:
+		f.setAnswer(checker.Holds, "it was "+ms(v.StalenessMS.Max))
 	default:
 		return nil
 	}
-	j.excuse(&f, p.allowedAs...)
+	j.applyAllowances(&f, set.allowancePaths...)
 	return []Finding{f}
 }
 
-// onLevel checks whether a level held.
-func onLevel(path string, level checker.Level, from string, v *checker.Verdict) Finding {
+// levelFinding checks whether a level held.
+func levelFinding(path string, level checker.Level, from string, v *checker.Verdict) Finding {
 	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
 	switch f.Answer {
 	case checker.Violated:

@@ -32,7 +32,7 @@ func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) s
 	for _, name := range slices.Sorted(maps.Keys(paths)) {
 		path := paths[name]
 		level, why := path.Promise, "as promised"
-		clients := clientsOf(h, name)
+		clients := findAccessPatterns(h, name)
 		if path.Kept == checker.Holds && level != checker.None && !clients.couldBreak(level) {
 			fmt.Fprintf(&b, "# The path %s is left to its promise (%s), which this run could not have broken.\n", yamlName(name), level)
 			continue
@@ -57,7 +57,7 @@ func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) s
 
 // strongest returns a level that a path satisfied and could have broken, such that it satisfied no stronger
 // one.
-func strongest(v *checker.Verdict, clients *clientHabits) checker.Level {
+func strongest(v *checker.Verdict, clients *accessPatterns) checker.Level {
 	if i := slices.IndexFunc(v.StrongestHeld, clients.couldBreak); i >= 0 {
 		return v.StrongestHeld[i]
 	}

@@ -31,14 +31,14 @@ func AskedOfLogs(k forensics.Kind) string {
 // unless they break it.
 func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 	j := newJudge(p, Request{System: Logs, Now: now})
-	for _, a := range p.asks() {
+	for _, a := range p.requirements() {
 		switch {
 		case a.system != Logs && a.system != Every:
-			j.skip(a, checker.StatusOtherSystem, "these are logs of Kafka")
-		case conditions[a.about].ofLogs != nil:
+			j.addUnapplied(a, checker.StatusOtherSystem, "these are logs of Kafka")
+		case conditions[a.about].defaultForLogs != nil:
 			j.add(a.measureLogs(r))
 		case a.path != "" && a.system == Every: // as for any path that was not read
-			j.skip(a, checker.StatusNotChecked, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
+			j.addUnapplied(a, checker.StatusNotChecked, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
 		default:
 			j.add(beyondLogs(a))
 		}
@@ -57,28 +57,28 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 }
 
 // beyondLogs returns the finding on a requirement that only a history can meet.
-func beyondLogs(a ask) Finding {
+func beyondLogs(a requirement) Finding {
 	remedy := "name the systems for which it is meant, or use --policy none"
 	if a.system == Logs {
 		remedy = "remove it from the entry of " + Logs
 	}
 	why := "it was not checked, because logs contain no operations of clients; " + remedy
-	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.from, Answer: checker.Undecided, Why: why}
+	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.source, Answer: checker.Undecided, Why: why}
 }
 
 // measureLogs checks a condition, which no allowance excuses.
-func (a ask) measureLogs(r *forensics.Report) Finding {
-	f := Finding{Asked: a.text(), About: a.about, Limit: a.limit, From: a.from}
-	f.conclude(conditions[a.about].ofLogs(r))
+func (a requirement) measureLogs(r *forensics.Report) Finding {
+	f := Finding{Asked: a.text(), About: a.about, Limit: a.limit, From: a.source}
+	f.setAnswer(conditions[a.about].defaultForLogs(r))
 	if i := slices.IndexFunc(r.Findings, f.IsBrokenInLogs); i >= 0 && f.Answer != checker.Violated {
-		f.conclude(checker.Violated, r.Findings[i].Text)
+		f.setAnswer(checker.Violated, r.Findings[i].Text)
 	}
 	return f
 }
 
 // IsBrokenInLogs reports whether something that logs show is against the requirement of a finding.
 func (f *Finding) IsBrokenInLogs(found forensics.Finding) bool {
-	if breaks := conditions[f.About].logsBreak; breaks != nil {
+	if breaks := conditions[f.About].isBrokenByLogFinding; breaks != nil {
 		return breaks(found, f.Limit)
 	}
 	return slices.Contains(f.Kinds, checker.Kind(found.Kind))
@@ -107,7 +107,7 @@ func (j *judge) onKind(r *forensics.Report, k forensics.Kind) Finding {
 		f.Answer = checker.Undecided
 	default:
 		f.Answer, f.Kinds = checker.Violated, []checker.Kind{checker.Kind(k)}
-		j.excuse(&f)
+		j.applyAllowances(&f)
 	}
 	return f
 }

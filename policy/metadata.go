@@ -10,15 +10,15 @@ import (
 // A run of Kafka ends with a comparison of all metadata. A difference there breaks the condition divergence. Some faults
 // require agreement by themselves.
 
-// asksOfFaults returns what the faults of a run require, unless it is part of what was asked anyway.
-func asksOfFaults(v *checker.Verdict, asked []ask) []ask {
-	if !v.Metadata.IsRequired() || has(asked, checker.AboutDivergence) {
+// faultRequirements returns what the faults of a run require, unless it is part of what was asked anyway.
+func faultRequirements(v *checker.Verdict, existing []requirement) []requirement {
+	if !v.Metadata.IsRequired() || hasRequirement(existing, checker.AboutDivergence) {
 		return nil
 	}
-	return []ask{{about: checker.AboutMetadata, from: "the fault " + v.Metadata.RequiredBy}}
+	return []requirement{{about: checker.AboutMetadata, source: "the fault " + v.Metadata.RequiredBy}}
 }
 
-func metadataAgrees(v *checker.Verdict) (checker.Answer, string) {
+func checkMetadataAgrees(v *checker.Verdict) (checker.Answer, string) {
 	switch m := v.Metadata; {
 	case m == nil:
 		return checker.Undecided, "no metadata was compared"
@@ -31,18 +31,18 @@ func metadataAgrees(v *checker.Verdict) (checker.Answer, string) {
 	}
 }
 
-// nothingDiverges checks the history and the metadata. If both diverge, it names the difference in the metadata, since
+// checkNoDivergence checks the history and the metadata. If both diverge, it names the difference in the metadata, since
 // that is still there.
-func nothingDiverges(v *checker.Verdict) (checker.Answer, string) {
-	answer, why := noDivergence(v)
+func checkNoDivergence(v *checker.Verdict) (checker.Answer, string) {
+	answer, why := checkNoDivergenceInHistory(v)
 	if v.Metadata == nil {
 		return answer, why
 	}
-	switch ofMetadata, whyOfMetadata := metadataAgrees(v); {
-	case ofMetadata == checker.Violated, Worse(ofMetadata, answer):
-		return ofMetadata, whyOfMetadata
+	switch metadataAnswer, metadataReason := checkMetadataAgrees(v); {
+	case metadataAnswer == checker.Violated, Worse(metadataAnswer, answer):
+		return metadataAnswer, metadataReason
 	case answer == checker.Holds:
-		return answer, why + ", and there is " + whyOfMetadata
+		return answer, why + ", and there is " + metadataReason
 	}
 	return answer, why
 }

@@ -142,12 +142,12 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 	if v.Tested != nil && v.Tested.BrokenInvariant != "" {
 		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
 	}
-	ofWhole := slices.Concat(r.Flags.asks(v), p.asksOfWhole(r.System))
-	ofWhole = append(ofWhole, asksOfFaults(v, ofWhole)...)
+	ofWhole := slices.Concat(r.Flags.requirements(v), p.historyRequirements(r.System))
+	ofWhole = append(ofWhole, faultRequirements(v, ofWhole)...)
 	if v.Election != nil {
-		j.electionPromises(v, ofWhole)
+		j.checkElectionDefaults(v, ofWhole)
 	} else {
-		j.parts(v)
+		j.judgeAllPaths(v)
 	}
 	if r.Flags.ByWork && v.Election == nil {
 		j.note("--by-work has no effect, since this is no election")
@@ -161,15 +161,15 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 	for _, a := range ofWhole {
 		switch {
 		case v.Election != nil && a.isAboutData():
-			j.skip(a, checker.StatusNotChecked, noReads)
+			j.addUnapplied(a, checker.StatusNotChecked, noReadsReason)
 		case a.about == checker.AboutUntested && r.OneOfMany:
-			j.skip(a, checker.StatusNotChecked, "it applies to all runs together")
+			j.addUnapplied(a, checker.StatusNotChecked, "it applies to all runs together")
 		default:
 			a.byWork = j.isByWork()
-			j.add(a.measure("", v))
+			j.add(a.check("", v))
 		}
 	}
-	j.account(v)
+	j.accountForUnapplied(v)
 	if p == nil && v.Election == nil {
 		j.ruling.promised = v.PromiseAnswer()
 	}
@@ -266,7 +266,7 @@ type judge struct {
 	Request
 	policy *Policy
 	ruling *Ruling
-	judged []*part
+	judged []*readSet
 	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
 	asSystem map[string]*Ruling
 }
@@ -280,7 +280,7 @@ func (j *judge) log(v *checker.Verdict) {
 		f.Answer, f.Kinds = checker.Violated, kinds
 		f.Why = logContradicts + ": " + Names(kinds, ", ")
 	}
-	j.excuse(&f)
+	j.applyAllowances(&f)
 	j.add(f)
 }
 

@@ -28,7 +28,7 @@ func TestNoDivergenceDoesNotHoldBesideANodeThatLooksStuck(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, why := noDivergence(v); got != want {
+			if got, why := checkNoDivergenceInHistory(v); got != want {
 				t.Errorf("%s\nwith the promise %s, no divergence is %s (%s), want %s", story, promise, got, why, want)
 			}
 		}

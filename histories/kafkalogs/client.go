@@ -16,44 +16,44 @@ type Client struct {
 	fromErrors bool // the topics are from lines about an error
 }
 
-// mostTopics is the maximum length of Client.Topics.
-const mostTopics = 5
+// maxClientTopics is the maximum length of Client.Topics.
+const maxClientTopics = 5
 
 var (
 	// clientLine matches the lines of the Java client, of librdkafka and of Sarama, and brokerLine those that
 	// only a broker writes. A broker may have clients in it, for example to report metrics.
-	clientLine = pattern(`\[(Producer|Consumer) (instanceId=\S+ )?clientId=|(Producer|Consumer)Config values:|#(producer|consumer)-\d+\||\[[sS]arama\] `)
-	brokerLine = pattern(`[ (]kafka\.(server|controller|log|cluster|zk|network|coordinator)\.|KafkaConfig values:`)
+	clientLine = lazyRegexp(`\[(Producer|Consumer) (instanceId=\S+ )?clientId=|(Producer|Consumer)Config values:|#(producer|consumer)-\d+\||\[[sS]arama\] `)
+	brokerLine = lazyRegexp(`[ (]kafka\.(server|controller|log|cluster|zk|network|coordinator)\.|KafkaConfig values:`)
 
-	// partitionNamed matches "topic-partition orders-2", "orders [2]" and Sarama's "producer/leader/orders/2" and
+	// partitionMention matches "topic-partition orders-2", "orders [2]" and Sarama's "producer/leader/orders/2" and
 	// "consumer/broker/1 abandoned subscription to orders/2".
-	partitionNamed = pattern(`[pP]artition(?:\(s\))?:? \[?([\w.-]+)-\d+\b|record\(s\) for ([\w.-]+)-\d+:|([\w.-]+) \[\d+\]|` +
+	partitionMention = lazyRegexp(`[pP]artition(?:\(s\))?:? \[?([\w.-]+)-\d+\b|record\(s\) for ([\w.-]+)-\d+:|([\w.-]+) \[\d+\]|` +
 		`(?:producer/leader/|consumer/| to | on |consuming )([\w.-]+)/\d+\b`)
-	clientError = pattern(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|[lL]eader epoch (in the request )?is (older|newer)|Leader not available|leadership election|Expiring \d+ record`)
-	bootstrap   = pattern(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
+	clientError      = lazyRegexp(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|[lL]eader epoch (in the request )?is (older|newer)|Leader not available|leadership election|Expiring \d+ record`)
+	bootstrapServers = lazyRegexp(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
 )
 
 // OfClient reports whether a text begins like the log of a producer or consumer of Kafka. Such a log shows
 // errors, but not what each broker believed, so it has no facts.
 func OfClient(head []byte) bool {
-	named := slices.ContainsFunc([]string{"roducer", "onsumer", "arama"}, func(word string) bool { return bytes.Contains(head, []byte(word)) })
-	ofTest := bytes.Contains(head, []byte("jepsen.")) // its history may follow
-	return named && !ofTest && !bytes.Contains(head, []byte("(kafka.")) && clientLine().Match(head) && !brokerLine().Match(head)
+	mentionsClient := slices.ContainsFunc([]string{"roducer", "onsumer", "arama"}, func(word string) bool { return bytes.Contains(head, []byte(word)) })
+	isJepsenLog := bytes.Contains(head, []byte("jepsen.")) // its history may follow
+	return mentionsClient && !isJepsenLog && !bytes.Contains(head, []byte("(kafka.")) && clientLine().Match(head) && !brokerLine().Match(head)
 }
 
-// line notes what a line of the log names.
-func (c *Client) line(text string) {
+// readLine notes what a line of the log names.
+func (c *Client) readLine(text string) {
 	if c.Bootstrap == "" && strings.Contains(text, "bootstrap.servers") {
-		if m := bootstrap().FindStringSubmatch(text); m != nil {
+		if m := bootstrapServers().FindStringSubmatch(text); m != nil {
 			c.Bootstrap = m[1]
 		}
 	}
 	isError := mayBeError(text) && clientError().MatchString(text)
 	wantsAnyTopic := len(c.Topics) == 0 && strings.Contains(text, "artition")
-	if len(c.Topics) == mostTopics || (!isError && !wantsAnyTopic) {
+	if len(c.Topics) == maxClientTopics || (!isError && !wantsAnyTopic) {
 		return
 	}
-	m := partitionNamed().FindStringSubmatch(strings.ReplaceAll(text, "consumer/broker/", "")) // which is no topic
+	m := partitionMention().FindStringSubmatch(strings.ReplaceAll(text, "consumer/broker/", "")) // which is no topic
 	if m == nil {
 		return
 	}

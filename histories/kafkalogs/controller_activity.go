@@ -37,8 +37,8 @@ func (r *reader) addControllerDetail(s speaker, message string, f *Fact) {
 	}
 }
 
-// formerLeader reads a transition to the state Resigned that does not name the state Leader as the one before.
-func formerLeader(s speaker, v []string, f *Fact) bool {
+// parseFormerLeader reads a transition to the state Resigned that does not name the state Leader as the one before.
+func parseFormerLeader(s speaker, v []string, f *Fact) bool {
 	epoch, _ := field(v[0], "epoch")
 	f.Kind = logfact.FormerLeader
 	f.PreviousEpoch = number(epoch)

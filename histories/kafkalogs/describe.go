@@ -10,11 +10,11 @@ import (
 
 var (
 	// topicsCommand matches the command line, which people often paste with the output.
-	topicsCommand = pattern(`kafka-topics(?:\.sh|\.bat)? .*--describe`)
-	topicsServer  = pattern(`--(bootstrap-server|zookeeper)[ =]([\w.:,/-]+)`)
+	topicsCommand = lazyRegexp(`kafka-topics(?:\.sh|\.bat)? .*--describe`)
+	topicsServer  = lazyRegexp(`--(bootstrap-server|zookeeper)[ =]([\w.:,/-]+)`)
 	// topicsFilter matches what may leave out topics: an option, a pipe, or further options on the next line.
-	topicsFilter = pattern(`--(topic|under-|unavailable-|at-min-|exclude-)|\||\\$`)
-	missingTopic = pattern(`Error while executing topic command ?: Topic '?(?:Optional\[)?([\w.-]+)\]?'? does not exist`)
+	topicsFilter = lazyRegexp(`--(topic|under-|unavailable-|at-min-|exclude-)|\||\\$`)
+	missingTopic = lazyRegexp(`Error while executing topic command ?: Topic '?(?:Optional\[)?([\w.-]+)\]?'? does not exist`)
 )
 
 // zeroTopicID is what Kafka prints for a topic without an id.
@@ -71,7 +71,7 @@ func brokersInColumn(text, name string) []int32 {
 func (d *described) answerFor(text string, f *Fact, isRepeated func(*logfact.SavedCopy) bool) *logfact.Detail {
 	prefix, _, _ := strings.Cut(text, "Topic:")
 	prefix = withoutTimes(prefix)
-	answer := d.answers.find(prefix)
+	answer := d.answers.findByPrefix(prefix)
 	if answer != nil && d.command == "" && d.heading == f.Source && !isRepeated(answer.Copy) {
 		return answer
 	}
@@ -108,7 +108,7 @@ func (d *described) topicLine(text string, f *Fact) lineResult {
 		saved.DeletingTopics = append(saved.DeletingTopics, name)
 	}
 	withoutConfigs, _, _ := strings.Cut(text, "Configs:")
-	saved.Lines[logfact.TopicSubject(name)] = quoted(f, withoutConfigs)
+	saved.Lines[logfact.TopicSubject(name)] = quoteLine(f, withoutConfigs)
 	return lineResult{isFact: true, quote: withoutConfigs}
 }
 
@@ -140,7 +140,7 @@ func (d *described) partitionLine(text string, f *Fact) lineResult {
 		topic, isKnown := c.Topics[name]
 		return (isKnown && topic == nil) || topic.Partition(p.Index) != nil
 	})
-	showPartition(answer, name, p, text, f)
+	addShownPartition(answer, name, p, text, f)
 	if id := answer.Copy.Topics[name].ID; id != kafkameta.NoTopicID {
 		f.TopicID = id
 	}
@@ -155,6 +155,6 @@ func (d *described) missingTopicLine(text string, f *Fact) lineResult {
 	prefix, _, _ := strings.Cut(text, m[0])
 	f.Kind = logfact.Saved
 	f.Detail = d.answerFor(prefix, f, func(c *logfact.SavedCopy) bool { return hasEntry(c, m[1]) })
-	f.Detail.Copy.RemoveTopic(m[1], quoted(f, text))
+	f.Detail.Copy.RemoveTopic(m[1], quoteLine(f, text))
 	return factResult
 }

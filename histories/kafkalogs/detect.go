@@ -22,10 +22,10 @@ func Detect(head []byte) bool {
 		text, err := readLine(in)
 		reader.lines++
 		reader.line(text)
-		if _, own := splitLine(plain(text)); len(text) > len(head)/2 && len(head) >= 1<<16 && (own || speakerAt(text) >= 0) {
+		if _, own := splitLine(cleanLine(text)); len(text) > len(head)/2 && len(head) >= 1<<16 && (own || indexOfSpeaker(text) >= 0) {
 			return true // the logger is at the end of the line, which the head does not reach
 		}
-		if l, _, ok := anyLayout(plain(text)); ok && ofKafka(l.logger) || reader.others[logBatches] != nil || reader.others[logRecords] != nil {
+		if l, _, ok := parseAnyLayout(cleanLine(text)); ok && ofKafka(l.logger) || reader.others[logBatches] != nil || reader.others[logRecords] != nil {
 			found = true
 		}
 		found = found || (len(head) < 1<<16 && (reader.advice != "" || (reader.unread > 0 && endsWithLogger(text))))

@@ -53,20 +53,20 @@ func parsePayload(payload, text string, record *logfact.Record) bool {
 		if json.Unmarshal(envelope.Data, &data) != nil {
 			return false
 		}
-		record.Change = data.change(record.Type, text)
+		record.Change = data.toChange(record.Type, text)
 	}
 	return true
 }
 
-// change returns nil if the record changes nothing that is compared.
-func (d *recordData) change(recordType logfact.RecordType, text string) *logfact.Change {
+// toChange returns nil if the record changes nothing that is compared.
+func (d *recordData) toChange(recordType logfact.RecordType, text string) *logfact.Change {
 	c := &logfact.Change{Text: shortened(text), TopicID: d.TopicID, TopicName: d.Name, Broker: d.BrokerID}
 	switch recordType {
 	case logfact.PartitionRecord, logfact.PartitionChangeRecord:
 		if d.PartitionID == nil {
 			return nil
 		}
-		c.Partition = d.partition(recordType)
+		c.Partition = d.toPartition(recordType)
 	case logfact.RegisterBrokerRecord:
 		c.Registration = kafkameta.Registration{Addresses: map[string]string{}, IsFenced: d.Fenced == true}
 		for _, e := range d.EndPoints {
@@ -88,7 +88,7 @@ func (d *recordData) change(recordType logfact.RecordType, text string) *logfact
 // noLeaderChange is the leader in a change that keeps the leader. The tool usually omits it.
 const noLeaderChange = -2
 
-func (d *recordData) partition(recordType logfact.RecordType) kafkameta.Partition {
+func (d *recordData) toPartition(recordType logfact.RecordType) kafkameta.Partition {
 	p := kafkameta.NewPartition(*d.PartitionID)
 	p.Replicas = d.Replicas
 	p.ISR = d.ISR

@@ -29,8 +29,8 @@ func (d *dumpedStates) endDump(dump *logfact.Dump) {
 	d.states = nil
 }
 
-// apply reports whether a record gives a partition a known state. If so, f becomes the fact of that state.
-func (d *dumpedStates) apply(dump *logfact.Dump, record logfact.Record, f *Fact) bool {
+// applyRecord reports whether a record gives a partition a known state. If so, f becomes the fact of that state.
+func (d *dumpedStates) applyRecord(dump *logfact.Dump, record logfact.Record, f *Fact) bool {
 	change := record.Change
 	if record.Type == logfact.TopicRecord {
 		if d.topicNames == nil {

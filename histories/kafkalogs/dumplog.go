@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	snapshotFile    = pattern(`(?:(\d{20})-(\d{10}))?\.checkpoint`)
-	snapshotHeading = pattern(`Snapshot end offset: (\d+), epoch: (\d+)`)
+	snapshotFile    = lazyRegexp(`(?:(\d{20})-(\d{10}))?\.checkpoint`)
+	snapshotHeading = lazyRegexp(`Snapshot end offset: (\d+), epoch: (\d+)`)
 )
 
 // maxSnapshotHeaders is how many control records a snapshot may have before its first batch of metadata.
@@ -143,7 +143,7 @@ func (m *metadataLog) add(record logfact.Record, fields string, f *Fact) bool {
 	m.isAnnounced = true
 	f.Kind = logfact.Saved
 	f.Detail = m.current
-	return m.states.apply(dump, record, f) || isFirst
+	return m.states.applyRecord(dump, record, f) || isFirst
 }
 
 func (m *metadataLog) beginsDump(record logfact.Record) bool {

@@ -9,12 +9,12 @@ import (
 
 // The speakers of the lines about fetchers.
 const (
-	fetcherRole = "ReplicaFetcher"
-	managerRole = "ReplicaFetcherManager"
+	fetcherRole        = "ReplicaFetcher"
+	fetcherManagerRole = "ReplicaFetcherManager"
 )
 
-// offset reads the number with which a text begins, or returns -1. No letter may follow it.
-func offset(s string) int64 {
+// parseOffset reads the number with which a text begins, or returns -1. No letter may follow it.
+func parseOffset(s string) int64 {
 	digits := leadingDigits(s)
 	if len(digits) < len(s) && isLetter(s[len(digits)]) {
 		return -1
@@ -22,8 +22,8 @@ func offset(s string) int64 {
 	return parseInt64(digits, 10)
 }
 
-// fetchRefused builds a fact of the kind LeaderBehind or FollowerBehind.
-func fetchRefused(k Kind, s speaker, name string, f *Fact) bool {
+// fillFetchRefused builds a fact of the kind LeaderBehind or FollowerBehind.
+func fillFetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 	f.Kind = k
 	f.Partition = partition(name)
 	f.State.Leader = s.leader
@@ -46,31 +46,31 @@ type replica struct {
 	partition string
 }
 
-// note is told every other fact of the file.
-func (x *fetchers) note(f *Fact) {
+// observeFact is told every other fact of the file.
+func (fs *fetchers) observeFact(f *Fact) {
 	switch f.Kind {
 	case Role:
-		x.hasRoles[f.Node] = !f.LeadersOnly
+		fs.hasRoles[f.Node] = !f.LeadersOnly
 	case LeaderBehind, FollowerBehind:
-		delete(x.removed, replica{f.Node, f.Partition})
+		delete(fs.removed, replica{f.Node, f.Partition})
 	}
 }
 
-// facts returns the facts in a message of a broker's fetcher manager. Each begins as a copy of blank.
-func (x *fetchers) facts(s speaker, message string, blank *Fact) (all []Fact) {
-	if s.role != managerRole {
+// parseMessage returns the facts in a message of a broker's fetcher manager. Each begins as a copy of blank.
+func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []Fact) {
+	if s.role != fetcherManagerRole {
 		return nil
 	}
 	f := *blank
 	f.Node = s.id
 	if names, ok := strings.CutPrefix(message, "removed fetcher for partitions "); ok {
-		return x.removals(names, f)
+		return fs.parseRemovals(names, f)
 	}
-	if x.hasRoles[s.id] {
+	if fs.hasRoles[s.id] {
 		return nil
 	}
 	if v, ok := match(message, "added fetcher to broker * for partitions *Map(*"); ok {
-		f.State.Leader = brokerIn(v[0])
+		f.State.Leader = parseBrokerID(v[0])
 		for entry := range strings.SplitSeq(v[2], "), ") {
 			if g := f; parseFetchState(entry, &g) || parseOffsetAndEpoch(entry, &g) {
 				all = append(all, g)
@@ -81,7 +81,7 @@ func (x *fetchers) facts(s speaker, message string, blank *Fact) (all []Fact) {
 	for _, m := range initOffset().FindAllStringSubmatch(message, -1) {
 		f.Kind = Fetching
 		f.Partition = partition(m[1])
-		f.HighWatermark = offset(m[2])
+		f.HighWatermark = parseOffset(m[2])
 		f.State.Leader = number(m[3])
 		all = append(all, f)
 	}
@@ -89,18 +89,18 @@ func (x *fetchers) facts(s speaker, message string, blank *Fact) (all []Fact) {
 }
 
 // initOffset matches an entry up to Kafka 2.0, which has no epoch.
-var initOffset = pattern(`([\w.-]+-\d+|\[[\w.-]+,\d+\]), initOffset (\d+) to broker \D*(\d+)`)
+var initOffset = lazyRegexp(`([\w.-]+-\d+|\[[\w.-]+,\d+\]), initOffset (\d+) to broker \D*(\d+)`)
 
-// brokerIn returns the id in a text such as "3" or "BrokerEndPoint(id=3, host=b3:9092)".
-func brokerIn(text string) int32 { return append(numbers(text), Unknown)[0] }
+// parseBrokerID returns the id in a text such as "3" or "BrokerEndPoint(id=3, host=b3:9092)".
+func parseBrokerID(text string) int32 { return append(numbers(text), Unknown)[0] }
 
-// removals returns a copy of f for each partition in a list such as "Set(t-0, t-1)", unless its removal has been told.
-func (x *fetchers) removals(names string, f Fact) (all []Fact) {
+// parseRemovals returns a copy of f for each partition in a list such as "Set(t-0, t-1)", unless its removal has been told.
+func (fs *fetchers) parseRemovals(names string, f Fact) (all []Fact) {
 	for name := range strings.SplitSeq(strings.TrimSuffix(names[strings.IndexByte(names, '(')+1:], ")"), ",") {
 		f.Kind = FetcherRemoved
 		f.Partition = partition(name)
-		if k := (replica{f.Node, f.Partition}); f.Partition != "" && !x.removed[k] {
-			x.removed[k] = true
+		if k := (replica{f.Node, f.Partition}); f.Partition != "" && !fs.removed[k] {
+			fs.removed[k] = true
 			all = append(all, f)
 		}
 	}
@@ -115,7 +115,7 @@ func parseOffsetAndEpoch(entry string, f *Fact) bool {
 	}
 	f.Kind = Fetching
 	f.Partition = partition(v[0])
-	f.HighWatermark = offset(v[1])
+	f.HighWatermark = parseOffset(v[1])
 	f.State.LeaderEpoch = number(leadingDigits(v[2]))
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
@@ -130,7 +130,7 @@ func parseFetchState(entry string, f *Fact) bool {
 	f.Kind = Fetching
 	f.Partition = partition(name)
 	f.State.LeaderEpoch = number(fields[len(fields)-2])
-	f.LogOffset = offset(fields[len(fields)-1])
+	f.LogOffset = parseOffset(fields[len(fields)-1])
 	if id, ok := strings.CutPrefix(fields[0], "Some("); ok {
 		f.TopicID = strings.TrimSuffix(id, ")")
 	}

@@ -26,13 +26,13 @@ var mismatchWordings = []struct {
 }
 
 var (
-	firstName = pattern(`^(?:Some\(|Optional\[)?([\w.-]*[\w-])`)
+	leadingNamePattern = lazyRegexp(`^(?:Some\(|Optional\[)?([\w.-]*[\w-])`)
 	// expectedCluster matches the id that a node found in place of the one on its disk.
-	expectedCluster = pattern(`The Cluster ID ([\w-]+) doesn't match|Expected ([\w-]+), but read`)
+	expectedCluster = lazyRegexp(`The Cluster ID ([\w-]+) doesn't match|Expected ([\w-]+), but read`)
 )
 
-// idMismatch reports whether a line has such a message. If so, f becomes its fact.
-func idMismatch(text string, f *Fact) bool {
+// parseIDMismatch reports whether a line has such a message. If so, f becomes its fact.
+func parseIDMismatch(text string, f *Fact) bool {
 	if !strings.Contains(text, "ID") && !strings.Contains(text, "Id in memory") {
 		return false
 	}
@@ -60,7 +60,7 @@ func idMismatch(text string, f *Fact) bool {
 
 // leadingName returns the id or the partition with which a text begins, or "".
 func leadingName(text string) string {
-	m := firstName().FindStringSubmatch(text)
+	m := leadingNamePattern().FindStringSubmatch(text)
 	if m == nil {
 		return ""
 	}

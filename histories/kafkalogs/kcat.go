@@ -10,11 +10,11 @@ import (
 )
 
 var (
-	kcatHead      = pattern(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
-	kcatCount     = pattern(`(\d+) (brokers|topics):$`)
-	kcatBroker    = pattern(`broker (\d+) at (\S+:\d+)(?: \(controller\))?$`)
-	kcatTopic     = pattern(`topic "([^"]+)" with (\d+) partitions:(.*)`)
-	kcatPartition = pattern(`partition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
+	kcatHead      = lazyRegexp(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
+	kcatCount     = lazyRegexp(`(\d+) (brokers|topics):$`)
+	kcatBroker    = lazyRegexp(`broker (\d+) at (\S+:\d+)(?: \(controller\))?$`)
+	kcatTopic     = lazyRegexp(`topic "([^"]+)" with (\d+) partitions:(.*)`)
+	kcatPartition = lazyRegexp(`partition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
 )
 
 // kcatText reads the text of kcat -L, in which a line belongs to the broker and the topic
@@ -33,31 +33,31 @@ type kcatTextAnswer struct {
 	listedTopics                      int
 }
 
-func (k *kcatText) line(text string, f *Fact) lineResult {
+func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	var expected *regexp.Regexp
 	var read func(prefix string, m []string, f *Fact) lineResult
-	var otherwise lineResult
+	var resultIfNoMatch lineResult
 	switch {
 	case strings.Contains(text, ", leader ") && (strings.HasPrefix(text, "partition ") || strings.Contains(text, ", replicas:")):
-		expected, read = kcatPartition(), k.partitionLine
-		otherwise = damagedResult
+		expected, read = kcatPartition(), k.readPartitionLine
+		resultIfNoMatch = damagedResult
 	case strings.Contains(text, " partitions:"):
-		expected, read = kcatTopic(), k.topicLine
+		expected, read = kcatTopic(), k.readTopicLine
 		if k.answers.last != nil && !expected.MatchString(text) {
 			k.answers.last.topic = "" // the partitions that follow are not of the last topic
 		}
 	case strings.Contains(text, " (from broker "):
-		expected, read = kcatHead(), k.headLine
+		expected, read = kcatHead(), k.readHeadLine
 	case strings.HasSuffix(text, " brokers:") || strings.HasSuffix(text, " topics:"):
-		expected, read = kcatCount(), k.countLine
+		expected, read = kcatCount(), k.readCountLine
 	case k.answers.last != nil && strings.Contains(text, "broker "):
-		expected, read = kcatBroker(), k.brokerLine
+		expected, read = kcatBroker(), k.readBrokerLine
 	default:
 		return lineResult{}
 	}
 	m := expected.FindStringSubmatch(text)
 	if m == nil {
-		return otherwise
+		return resultIfNoMatch
 	}
 	prefix, _, _ := strings.Cut(text, m[0])
 	m[0] = text // the whole line is quoted
@@ -78,23 +78,23 @@ func (k *kcatText) beginWithoutHead(prefix string, f *Fact) *kcatTextAnswer {
 	return k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(Unknown, cmp.Or(hostIn(prefix), f.Source), f)})
 }
 
-// find is like openAnswers.find. It falls back on the last answer, since an unknown prefix may differ in each line.
-func (k *kcatText) find(prefix string) *kcatTextAnswer {
-	return cmp.Or(k.answers.find(prefix), k.answers.last)
+// findAnswer is like openAnswers.findAnswer. It falls back on the last answer, since an unknown prefix may differ in each line.
+func (k *kcatText) findAnswer(prefix string) *kcatTextAnswer {
+	return cmp.Or(k.answers.findByPrefix(prefix), k.answers.last)
 }
 
-func (k *kcatText) headLine(prefix string, m []string, f *Fact) lineResult {
+func (k *kcatText) readHeadLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(number(m[2]), m[3], f), isOfAllTopics: m[1] == "all topics"})
-	answer.describe(f)
+	answer.fillFact(f)
 	if answer.isOfAllTopics {
 		f.Kind = Listing
-		answer.Copy.Lines[logfact.AllTopics] = quoted(f, m[0])
+		answer.Copy.Lines[logfact.AllTopics] = quoteLine(f, m[0])
 	}
 	return factResult
 }
 
-func (k *kcatText) countLine(prefix string, m []string, f *Fact) lineResult {
-	answer := k.find(prefix)
+func (k *kcatText) readCountLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.findAnswer(prefix)
 	isOfBrokers := m[2] == "brokers"
 	if answer == nil && !isOfBrokers {
 		return lineResult{}
@@ -104,7 +104,7 @@ func (k *kcatText) countLine(prefix string, m []string, f *Fact) lineResult {
 	}
 	if isOfBrokers {
 		answer.announcedBrokers = int(number(m[1]))
-		answer.Copy.Lines[logfact.AllBrokers] = quoted(f, m[0])
+		answer.Copy.Lines[logfact.AllBrokers] = quoteLine(f, m[0])
 	} else {
 		answer.announcedTopics = int(number(m[1]))
 	}
@@ -112,30 +112,30 @@ func (k *kcatText) countLine(prefix string, m []string, f *Fact) lineResult {
 	return lineResult{kind: "kcat: numbers of brokers and topics"}
 }
 
-func (k *kcatText) brokerLine(prefix string, m []string, f *Fact) lineResult {
-	answer := k.find(prefix)
+func (k *kcatText) readBrokerLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.findAnswer(prefix)
 	if answer.listedTopics > 0 {
 		answer = k.beginWithoutHead(prefix, f)
 	}
-	answer.Copy.SetBroker(number(m[1]), map[string]string{"": m[2]}, quoted(f, m[0]))
-	answer.describe(f)
+	answer.Copy.SetBroker(number(m[1]), map[string]string{"": m[2]}, quoteLine(f, m[0]))
+	answer.fillFact(f)
 	return factResult
 }
 
-func (k *kcatText) topicLine(prefix string, m []string, f *Fact) lineResult {
-	answer := k.find(prefix)
+func (k *kcatText) readTopicLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.findAnswer(prefix)
 	if answer == nil || hasEntry(answer.Copy, m[1]) {
 		answer = k.beginWithoutHead(prefix, f)
 	}
 	answer.topic = m[1]
 	answer.listedTopics++
-	answer.describe(f)
-	listTopic(answer.Detail, m[1], int(number(m[2])), strings.TrimSpace(m[3]), m[0], f)
+	answer.fillFact(f)
+	addListedTopic(answer.Detail, m[1], int(number(m[2])), strings.TrimSpace(m[3]), m[0], f)
 	return factResult
 }
 
-func (k *kcatText) partitionLine(prefix string, m []string, f *Fact) lineResult {
-	answer := k.find(prefix)
+func (k *kcatText) readPartitionLine(prefix string, m []string, f *Fact) lineResult {
+	answer := k.findAnswer(prefix)
 	p := kafkameta.NewPartition(number(m[1]))
 	p.Leader = number(m[2])
 	p.Replicas = replicas(m[3])
@@ -148,12 +148,12 @@ func (k *kcatText) partitionLine(prefix string, m []string, f *Fact) lineResult 
 		answer = k.beginWithoutHead(prefix, f)
 		answer.topic = topic
 	}
-	showPartition(answer.Detail, topic, p, m[0], f)
+	addShownPartition(answer.Detail, topic, p, m[0], f)
 	return factResult
 }
 
-// describe makes f a fact of the answer.
-func (a *kcatTextAnswer) describe(f *Fact) {
+// fillFact makes f a fact of the answer.
+func (a *kcatTextAnswer) fillFact(f *Fact) {
 	a.updateCompleteness()
 	f.Kind = logfact.Saved
 	f.Node = a.Copy.Broker
@@ -165,13 +165,13 @@ func (a *kcatTextAnswer) updateCompleteness() {
 	a.Copy.HasAllTopics = a.isOfAllTopics && a.listedTopics >= a.announcedTopics
 }
 
-// listTopic adds a topic to an answer of kcat, and makes f the fact of its line. failure is the broker's error, or "".
-func listTopic(answer *logfact.Detail, name string, partitions int, failure, text string, f *Fact) {
+// addListedTopic adds a topic to an answer of kcat, and makes f the fact of its line. failure is the broker's error, or "".
+func addListedTopic(answer *logfact.Detail, name string, partitions int, failure, text string, f *Fact) {
 	f.Kind = Listed
 	f.Topic = name
 	f.Partitions = partitions
 	saved := answer.Copy
-	saved.Lines[logfact.TopicSubject(name)] = quoted(f, text)
+	saved.Lines[logfact.TopicSubject(name)] = quoteLine(f, text)
 	switch {
 	case partitions > 0:
 		saved.AddTopic(name).PartitionCount = partitions

@@ -20,8 +20,8 @@ type kcatJSON struct {
 	depth int
 }
 
-// add takes a line, and reports whether it completes an object.
-func (k *kcatJSON) add(text string, line int) bool {
+// addLine takes a line, and reports whether it completes an object.
+func (k *kcatJSON) addLine(text string, line int) bool {
 	if k.first == 0 {
 		start := strings.IndexByte(text, '{')
 		if text != "{" && (start < 0 || !strings.Contains(text, kcatMark)) {
@@ -71,10 +71,10 @@ func (list kcatReplicas) ids() []int32 {
 	return ids
 }
 
-// take returns the facts of the collected text, which are copies of blank, and forgets the
+// takeFacts returns the facts of the collected text, which are copies of blank, and forgets the
 // text. It may hold several answers, because kcat ends none with a newline. unread is the
 // line of an answer that is damaged, or 0.
-func (k *kcatJSON) take(blank Fact) (facts []Fact, unread int) {
+func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, unread int) {
 	text := strings.TrimRight(k.text.String(), ",]") // of an array, as jq -s makes it
 	blank.Line = k.first
 	*k = kcatJSON{}
@@ -85,8 +85,8 @@ func (k *kcatJSON) take(blank Fact) (facts []Fact, unread int) {
 		var answer kcatAnswer
 		in := json.NewDecoder(strings.NewReader(text))
 		err := in.Decode(&answer)
-		more, whole := answer.facts(blank)
-		if err != nil || !whole {
+		more, isComplete := answer.toFacts(blank)
+		if err != nil || !isComplete {
 			return facts, blank.Line
 		}
 		facts = append(facts, more...)
@@ -95,8 +95,8 @@ func (k *kcatJSON) take(blank Fact) (facts []Fact, unread int) {
 	return facts, 0
 }
 
-// facts returns what an answer says. Their texts are summaries, since the line is too long to quote.
-func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
+// toFacts returns what an answer says. Their texts are summaries, since the line is too long to quote.
+func (a *kcatAnswer) toFacts(blank Fact) (facts []Fact, isComplete bool) {
 	answer := newKcatAnswer(valueOr(a.From.ID, Unknown), a.From.Name, &blank)
 	blank.Node = answer.Copy.Broker
 	blank.Detail = answer
@@ -104,22 +104,22 @@ func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
 	var brokers []int32
 	for _, b := range a.Brokers {
 		brokers = append(brokers, b.ID)
-		answer.Copy.SetBroker(b.ID, map[string]string{"": b.Name}, quoted(&blank, fmt.Sprintf("%sbroker %d at %s", from, b.ID, b.Name)))
+		answer.Copy.SetBroker(b.ID, map[string]string{"": b.Name}, quoteLine(&blank, fmt.Sprintf("%sbroker %d at %s", from, b.ID, b.Name)))
 	}
 	answer.Copy.HasAllBrokers = a.Brokers != nil
-	answer.Copy.Lines[logfact.AllBrokers] = quoted(&blank, fmt.Sprint(from, "brokers ", brokers))
+	answer.Copy.Lines[logfact.AllBrokers] = quoteLine(&blank, fmt.Sprint(from, "brokers ", brokers))
 	if a.Query.Topic == "*" {
 		f := blank
 		f.Kind = Listing
 		f.Text = from + "all topics"
 		answer.Copy.HasAllTopics = true
-		answer.Copy.Lines[logfact.AllTopics] = quoted(&f, f.Text)
+		answer.Copy.Lines[logfact.AllTopics] = quoteLine(&f, f.Text)
 		facts = append(facts, f)
 	}
 	for _, t := range a.Topics {
 		f := blank
 		f.Text = fmt.Sprintf("%stopic %s, %s", from, t.Topic, cmp.Or(t.Error, fmt.Sprint("partitions: ", len(t.Partitions))))
-		listTopic(answer, t.Topic, len(t.Partitions), t.Error, f.Text, &f)
+		addListedTopic(answer, t.Topic, len(t.Partitions), t.Error, f.Text, &f)
 		facts = append(facts, f)
 		for _, listed := range t.Partitions {
 			if t.Topic == "" || listed.Partition == nil || listed.Leader == nil {
@@ -131,7 +131,7 @@ func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
 			p.ISR = listed.ISRs.ids()
 			f := blank
 			f.Text = fmt.Sprintf("%stopic %s, partition %d, leader %d, replicas %v, isrs %v", from, t.Topic, p.Index, p.Leader, p.Replicas, p.ISR)
-			showPartition(answer, t.Topic, p, f.Text, &f)
+			addShownPartition(answer, t.Topic, p, f.Text, &f)
 			facts = append(facts, f)
 		}
 	}

@@ -17,14 +17,14 @@ import (
 // timeLayout is how Kafka writes times by default.
 const timeLayout = "2006-01-02 15:04:05,000"
 
-func pattern(text string) func() *regexp.Regexp {
+func lazyRegexp(text string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
 }
 
 var (
-	colours = pattern(`(\x1b|#033)\[[0-9;]*[A-Za-z]`) // syslog writes the escape in octal
-	dates   = pattern(`(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:[.,]\d+)?)(Z|[+-]\d\d:?\d\d)?`)
-	levels  = pattern(`\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b\]?`)
+	colours = lazyRegexp(`(\x1b|#033)\[[0-9;]*[A-Za-z]`) // syslog writes the escape in octal
+	dates   = lazyRegexp(`(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:[.,]\d+)?)(Z|[+-]\d\d:?\d\d)?`)
+	levels  = lazyRegexp(`\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b\]?`)
 )
 
 // speakers are the beginnings of messages about leadership.
@@ -43,31 +43,31 @@ var beginsSpeaker = func() (pairs [128][128]bool) {
 	return pairs
 }()
 
-// plain removes colours, the byte order mark of an appended file, and space around a line.
-func plain(s string) string {
+// cleanLine removes colours, the byte order mark of an appended file, and space around a line.
+func cleanLine(s string) string {
 	if strings.Contains(s, "\x1b") || strings.Contains(s, "#033") {
 		s = colours().ReplaceAllString(s, "")
 	}
 	return strings.TrimSpace(strings.TrimPrefix(strings.ReplaceAll(s, "\u00a0", " "), "\ufeff"))
 }
 
-// anyLayout parses a plain line of a log. layout describes it, unless it is Kafka's default.
-func anyLayout(s string) (l line, layout string, ok bool) {
-	if l, ok = splitLine(s); ok && l.logger != "" && len(l.time) == len(timeLayout) && l.time[10] == ' ' && speakerAt(l.message) <= 0 {
+// parseAnyLayout parses a plain line of a log. layout describes it, unless it is Kafka's default.
+func parseAnyLayout(s string) (l line, layout string, ok bool) {
+	if l, ok = splitLine(s); ok && l.logger != "" && len(l.time) == len(timeLayout) && l.time[10] == ' ' && indexOfSpeaker(l.message) <= 0 {
 		return l, "", true
 	}
-	if wrapped, ok := jsonLine(s); ok {
+	if wrapped, ok := parseJSONLine(s); ok {
 		return wrapped, "JSON", true
 	}
-	other, found := patternLine(s)
+	other, found := parseCustomLayout(s)
 	if !found || other == l {
 		return l, "", ok
 	}
 	return other, "lines with a prefix or another pattern than Kafka's own", true
 }
 
-// speakerAt returns where the first speaker is named, or -1.
-func speakerAt(s string) int {
+// indexOfSpeaker returns where the first speaker is named, or -1.
+func indexOfSpeaker(s string) int {
 	for i := range len(s) - 1 {
 		if beginsSpeaker[s[i]%128][s[i+1]%128] && slices.ContainsFunc(speakers, func(name string) bool { return strings.HasPrefix(s[i:], name) }) {
 			return i
@@ -76,16 +76,16 @@ func speakerAt(s string) int {
 	return -1
 }
 
-// longestPrefix is how far into a line its time and level are looked for.
-const longestPrefix = 400
+// maxPrefixLength is how far into a line its time and level are looked for.
+const maxPrefixLength = 400
 
-// patternLine parses a line that names a speaker, or has a time and a level.
-func patternLine(s string) (l line, ok bool) {
-	at := speakerAt(s)
+// parseCustomLayout parses a line that names a speaker, or has a time and a level.
+func parseCustomLayout(s string) (l line, ok bool) {
+	at := indexOfSpeaker(s)
 	if ok = at >= 0; !ok && (strings.Count(s, "-") < 2 || strings.Count(s, ":") < 2) {
 		return l, false // it has no time, like the many lines of stack traces
 	}
-	if level := levels().FindStringSubmatchIndex(s[:min(len(s), longestPrefix)]); level != nil {
+	if level := levels().FindStringSubmatchIndex(s[:min(len(s), maxPrefixLength)]); level != nil {
 		l.level = s[level[2]:level[3]]
 		if !ok {
 			at = level[1]
@@ -94,11 +94,11 @@ func patternLine(s string) (l line, ok bool) {
 	if at < 0 {
 		return l, false
 	}
-	l.time = lastTime(s[:min(at, longestPrefix)])
-	l.source = sourceIn(s[:min(at, longestPrefix)])
+	l.time = lastTime(s[:min(at, maxPrefixLength)])
+	l.source = sourceIn(s[:min(at, maxPrefixLength)])
 	l.message = strings.TrimSpace(s[at:])
 	if i := strings.LastIndex(l.message, " ("); i >= 0 {
-		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && telling(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
+		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && countRelevantMessages(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
 			l.logger = logger
 			l.message = l.message[:i]
 		}
@@ -120,9 +120,9 @@ func lastTime(s string) string {
 	return t.UTC().Format(timeLayout)
 }
 
-// jsonLine parses the JSON of log4j, Logstash, ECS, Docker, journald and Loki. Its message
+// parseJSONLine parses the JSON of log4j, Logstash, ECS, Docker, journald and Loki. Its message
 // may be a whole line in another layout.
-func jsonLine(s string) (l line, ok bool) {
+func parseJSONLine(s string) (l line, ok bool) {
 	var fields map[string]json.RawMessage
 	s = strings.TrimSuffix(s, ",")
 	start := strings.IndexByte(s, '{')
@@ -137,18 +137,18 @@ func jsonLine(s string) (l line, ok bool) {
 		}
 		return found
 	}
-	message := plain(text("message", "MESSAGE", "msg", "log", "line", "textPayload"))
-	if l, _, ok = anyLayout(message); !ok {
+	message := cleanLine(text("message", "MESSAGE", "msg", "log", "line", "textPayload"))
+	if l, _, ok = parseAnyLayout(message); !ok {
 		l = line{message: message}
 	}
 	l.logger = cmp.Or(l.logger, text("logger_name", "loggerName", "logger", "log.logger"))
-	l.time = cmp.Or(l.time, lastTime(text("@timestamp", "timestamp", "time", "ts")), unixTime(fields))
+	l.time = cmp.Or(l.time, lastTime(text("@timestamp", "timestamp", "time", "ts")), parseUnixTime(fields))
 	l.source = cmp.Or(l.source, withoutTimes(s[:start]), sourceInFields(fields))
 	return l, message != ""
 }
 
-// unixTime returns a time that is given as a number.
-func unixTime(fields map[string]json.RawMessage) string {
+// parseUnixTime returns a time that is given as a number.
+func parseUnixTime(fields map[string]json.RawMessage) string {
 	var instant struct{ EpochSecond, NanoOfSecond int64 }
 	if json.Unmarshal(fields["instant"], &instant) == nil {
 		return time.Unix(instant.EpochSecond, instant.NanoOfSecond).UTC().Format(timeLayout)
@@ -161,8 +161,8 @@ func unixTime(fields map[string]json.RawMessage) string {
 	return ""
 }
 
-// telling counts the messages in a line that could show a divergence, by their words alone.
-func telling(s string) (n int) {
+// countRelevantMessages counts the messages in a line that could show a divergence, by their words alone.
+func countRelevantMessages(s string) (n int) {
 	// Each group is searched only if the line has what its words share.
 	if strings.Contains(s, "poch") {
 		for _, words := range []string{"starts at leader epoch", "starts at Leader Epoch", "as the controller. Epoch", "the active controller at epoch", "Partition with state LeaderAndIsr("} {
@@ -193,8 +193,8 @@ func telling(s string) (n int) {
 	return n
 }
 
-// topicID returns the topic id in a message, if there is one.
-func topicID(message string) string {
+// parseTopicID returns the topic id in a message, if there is one.
+func parseTopicID(message string) string {
 	_, id, _ := strings.Cut(message, " with topic id ")
 	id, _, _ = strings.Cut(id, " ")
 	if i := strings.IndexAny(id, "(["); i >= 0 { // Some(id), Optional[id]

@@ -7,30 +7,30 @@ import "strings"
 // changeMessage has the state of a partition before and after a change.
 const changeMessage = "partition change for * with topic ID *: *"
 
-func stale(broker int32, name, why string, f *Fact) bool {
+func fillStale(broker int32, name, why string, f *Fact) bool {
 	f.Kind, f.Partition, f.To, f.Why = Stale, partition(name), []int32{broker}, why
 	return f.Partition != "" && broker != Unknown
 }
 
-func oldLeaderEpoch(s speaker, _ []string, f *Fact) bool {
-	return stale(s.id, s.partition, "its leader epoch was old", f)
+func parseOldLeaderEpoch(s speaker, _ []string, f *Fact) bool {
+	return fillStale(s.id, s.partition, "its leader epoch was old", f)
 }
 
-func oldVersion(s speaker, _ []string, f *Fact) bool {
-	return stale(s.id, s.partition, "its version of the partition's state was old", f)
+func parseOldVersion(s speaker, _ []string, f *Fact) bool {
+	return fillStale(s.id, s.partition, "its version of the partition's state was old", f)
 }
 
-func joined(cluster string, f *Fact) bool {
+func fillJoined(cluster string, f *Fact) bool {
 	f.Kind = Joined
 	f.Cluster, _, _ = strings.Cut(cluster, " ")
 	return f.Cluster != ""
 }
 
 // wrongCluster is the error of a broker that found another cluster in ZooKeeper than on its disk.
-var wrongCluster = pattern(`(?:match stored clusterId (?:Some\()?|Invalid cluster\.id in: .*, but read )([\w-]+)`)
+var wrongCluster = lazyRegexp(`(?:match stored clusterId (?:Some\()?|Invalid cluster\.id in: .*, but read )([\w-]+)`)
 
-// stayed reads the cluster in which such a broker stays, although it has just logged the other's id.
-func stayed(text string, f *Fact) bool {
+// parseWrongClusterError reads the cluster in which such a broker stays, although it has just logged the other's id.
+func parseWrongClusterError(text string, f *Fact) bool {
 	if !strings.Contains(text, "stored clusterId") && !strings.Contains(text, "Invalid cluster.id") {
 		return false
 	}
@@ -39,40 +39,40 @@ func stayed(text string, f *Fact) bool {
 		return false
 	}
 	f.Detail = storedClusterMismatch(text, m[1])
-	return joined(m[1], f)
+	return fillJoined(m[1], f)
 }
 
-func decided(s speaker, name, rendering string, f *Fact) bool {
+func fillDecided(s speaker, name, stateText string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch = Decided, s.id, s.epoch
-	return about(rendering, name, f)
+	return fillPartitionState(stateText, name, f)
 }
 
-func sent(k Kind, s speaker, rendering, to, name string, f *Fact) bool {
+func fillSent(k Kind, s speaker, stateText, to, name string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch, f.To = k, s.id, s.epoch, numbers(to)
-	return about(rendering, name, f)
+	return fillPartitionState(stateText, name, f)
 }
 
-func became(leader int32, name, epoch, from string, f *Fact) bool {
-	f.LogOffset = offset(from)
-	f.HighWatermark = highWatermark(from)
-	f.PreviousEpoch = previousEpoch(from)
+func fillRole(leader int32, name, epoch, fromOffsetText string, f *Fact) bool {
+	f.LogOffset = parseOffset(fromOffsetText)
+	f.HighWatermark = parseHighWatermark(fromOffsetText)
+	f.PreviousEpoch = parsePreviousEpoch(fromOffsetText)
 	name, _, _ = strings.Cut(name, " with topic id ")
 	f.Kind, f.Partition, f.State = Role, partition(name), unknownState()
 	f.State.Leader, f.State.LeaderEpoch = leader, number(epoch)
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// partitionLeads reads a role as Kafka 0.11 to 2.5 write it to server.log.
-func partitionLeads(s speaker, v []string, f *Fact) bool {
+// parseLegacyLeaderRole reads a role as Kafka 0.11 to 2.5 write it to server.log.
+func parseLegacyLeaderRole(s speaker, v []string, f *Fact) bool {
 	f.LeadersOnly = true
-	return s.role == "Partition" && became(s.id, s.partition, v[1], v[2], f)
+	return s.role == "Partition" && fillRole(s.id, s.partition, v[1], v[2], f)
 }
 
 // stateInRequest matches a partition and its state in a request of Kafka 0.8.0.
-var stateInRequest = pattern(`\(([\w.-]+),(\d+)\) -> \(LeaderAndIsrInfo:(\([^)]*\))`)
+var stateInRequest = lazyRegexp(`\(([\w.-]+),(\d+)\) -> \(LeaderAndIsrInfo:(\([^)]*\))`)
 
-// wholeRequest returns the states that a broker of Kafka 0.8.0 received, which it logs in one line. Each begins as a copy of blank.
-func wholeRequest(s speaker, message string, blank *Fact) (all []Fact) {
+// parseWholeRequest returns the states that a broker of Kafka 0.8.0 received, which it logs in one line. Each begins as a copy of blank.
+func parseWholeRequest(s speaker, message string, blank *Fact) (all []Fact) {
 	if !strings.HasPrefix(message, "handling LeaderAndIsr request Name:") {
 		return nil
 	}
@@ -80,21 +80,21 @@ func wholeRequest(s speaker, message string, blank *Fact) (all []Fact) {
 		f := *blank
 		f.Kind = Received
 		f.Node = s.id
-		if about(m[3], m[1]+"-"+m[2], &f) {
+		if fillPartitionState(m[3], m[1]+"-"+m[2], &f) {
 			all = append(all, f)
 		}
 	}
 	return all
 }
 
-func fenced(controller, epoch, correlation, why string, f *Fact) bool {
+func fillFenced(controller, epoch, correlation, why string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch, f.Correlation, f.Why = Fenced, number(controller), number(epoch), number(correlation), why
 	return f.Controller != Unknown || controller == ""
 }
 
-// refused builds a fact from controller, correlation, controller epoch, partition, the
+// parseRefusal builds a fact from controller, correlation, controller epoch, partition, the
 // refused leader epoch with how it compares, and the current one.
-func refused(_ speaker, v []string, f *Fact) bool {
+func parseRefusal(_ speaker, v []string, f *Fact) bool {
 	f.Kind, f.Controller, f.Correlation, f.ControllerEpoch, f.Partition = Refused, number(v[0]), number(v[1]), number(v[2]), partition(v[3])
 	epoch, how, _ := strings.Cut(v[4], " ")
 	f.State = unknownState()
@@ -103,18 +103,18 @@ func refused(_ speaker, v []string, f *Fact) bool {
 	return f.Partition != ""
 }
 
-// about reads a partition and its state.
-func about(rendering, name string, f *Fact) bool {
-	st, ok := state(rendering)
+// fillPartitionState reads a partition and its state.
+func fillPartitionState(stateText, name string, f *Fact) bool {
+	st, ok := state(stateText)
 	if f.Partition = partition(name); f.Partition == "" {
-		f.Partition = named(rendering)
+		f.Partition = named(stateText)
 	}
 	f.State = st
 	return ok && f.Partition != "" && st.LeaderEpoch != Unknown
 }
 
-// before returns the earlier state that the message of a fact has too, if it does.
-func before(message string, f Fact) (Fact, bool) {
+// factBeforeChange returns the earlier state that the message of a fact has too, if it does.
+func factBeforeChange(message string, f Fact) (Fact, bool) {
 	if f.Kind != Replayed {
 		return f, false
 	}
@@ -122,6 +122,6 @@ func before(message string, f Fact) (Fact, bool) {
 	if !ok {
 		return f, false
 	}
-	f.State = changed(v[3], false)
+	f.State = parseStateInChange(v[3], false)
 	return f, f.State.Leader != Unknown
 }

@@ -163,7 +163,7 @@ type reader struct {
 	settings map[string]string // the kind of each line with a setting, which need not be read twice
 	current  Fact              // of the line that is being read; most lines have none, so it is reused
 	fetchers fetchers
-	statuses statuses
+	statuses statusReader
 	client   *Client // nil unless the file begins like a client's log
 }
 
@@ -171,7 +171,7 @@ func newReader(name string, each func(*Fact)) *reader {
 	return &reader{
 		name: name, each: each, others: map[string]*Other{}, activity: map[int32]logfact.Activity{},
 		fetchers: fetchers{hasRoles: map[int32]bool{}, removed: map[replica]bool{}}, lastTimes: map[Writer]string{},
-		statuses: statuses{open: map[string]*openAnswer{}}, settings: map[string]string{},
+		statuses: statusReader{open: map[string]*statusAnswer{}}, settings: map[string]string{},
 	}
 }
 
@@ -185,7 +185,7 @@ func (r *reader) blank() Fact {
 
 // answered tells the facts in the JSON that was collected, and reports whether there were any.
 func (r *reader) answered() bool {
-	facts, unread := r.answer.take(r.blank())
+	facts, unread := r.answer.takeFacts(r.blank())
 	r.unread = cmp.Or(r.unread, unread)
 	for i := range facts {
 		facts[i].Part = i
@@ -199,14 +199,14 @@ func (r *reader) line(text string) {
 	f := &r.current
 	*f = r.blank()
 	kind := ""
-	text = plain(text)
-	if name, found := fileHeading(text); found {
+	text = cleanLine(text)
+	if name, found := parseFileHeading(text); found {
 		r.heading = name
 	}
 	if r.dumpedRecord(text, f) {
 		return
 	}
-	if r.answer.add(text, r.lines) && r.answered() {
+	if r.answer.addLine(text, r.lines) && r.answered() {
 		r.facts++
 		return
 	}
@@ -216,37 +216,37 @@ func (r *reader) line(text string) {
 			return
 		}
 	}
-	if stayed(text, f) {
+	if parseWrongClusterError(text, f) {
 		f.Time = cmp.Or(lastTime(text), r.time) // it may be in a stack trace
 		r.tell(*f, text)
 		return
 	}
-	if l, layout, ok := anyLayout(text); ok {
+	if l, layout, ok := parseAnyLayout(text); ok {
 		f.Time, r.time = l.time, cmp.Or(l.time, r.time)
 		s, message := splitSpeaker(l.message)
 		f.Source = cmp.Or(l.source, f.Source)
 		r.noteWriter(s, f)
-		if r.tellAll(r.fetchers.facts(s, message, f), text) || r.tellAll(wholeRequest(s, message, f), text) {
+		if r.tellAll(r.fetchers.parseMessage(s, message, f), text) || r.tellAll(parseWholeRequest(s, message, f), text) {
 			r.layout = cmp.Or(r.layout, layout)
 			return
 		}
 		if said(s, message, f) {
-			r.fetchers.note(f)
+			r.fetchers.observeFact(f)
 			r.addControllerDetail(s, message, f)
 			r.layout = cmp.Or(r.layout, layout)
-			if r.unread == 0 && layout != "" && telling(l.message) > 1 {
+			if r.unread == 0 && layout != "" && countRelevantMessages(l.message) > 1 {
 				r.unread = r.lines
 			}
-			if f.Kind == Role && lacksNumber(message, f) {
+			if f.Kind == Role && hasUnreadableNumber(message, f) {
 				r.unread = cmp.Or(r.unread, r.lines)
 			}
-			if earlier, ok := before(l.message, *f); ok {
+			if earlier, ok := factBeforeChange(l.message, *f); ok {
 				earlier.Text, f.Part = shortened(text), 1
 				r.each(&earlier)
 			}
 			r.noteControllerActivity(s, message, text, f)
 			r.tell(*f, text)
-			if election, ok := uncleanChange(message, f); ok {
+			if election, ok := uncleanElectionIn(message, f); ok {
 				election.Text = shortened(text)
 				r.each(&election)
 			}
@@ -264,7 +264,7 @@ func (r *reader) line(text string) {
 			return
 		}
 	} else {
-		result := r.outputOfTool(text, f)
+		result := r.readToolOutput(text, f)
 		if result.isDamaged {
 			r.unread = cmp.Or(r.unread, r.lines)
 		}
@@ -274,12 +274,12 @@ func (r *reader) line(text string) {
 		}
 		kind = result.kind
 	}
-	if idMismatch(text, f) {
+	if parseIDMismatch(text, f) {
 		f.Time = cmp.Or(f.Time, r.time) // it may be in a stack trace
 		r.tell(*f, text)
 		return
 	}
-	if k, server := zooKeeperSaid(text); server != nil {
+	if k, server := parseZooKeeperLogLine(text); server != nil {
 		*f = r.blank()
 		f.Kind = k
 		f.Server = server
@@ -288,9 +288,9 @@ func (r *reader) line(text string) {
 		return
 	}
 	if r.client != nil {
-		r.client.line(text)
+		r.client.readLine(text)
 	}
-	if r.unread == 0 && telling(text) > 0 {
+	if r.unread == 0 && countRelevantMessages(text) > 0 {
 		r.unread = r.lines
 	}
 	if isSetting(text) && len(r.settings) < mostSettings {

@@ -9,8 +9,8 @@ import (
 // Many lines name no broker, such as those about a truncated log. In a file with the lines of several brokers, only
 // what a collector has added shows whose they are.
 
-// varying matches the parts of a prefix that differ from line to line: times, and the line numbers of grep.
-var varying = pattern(`(\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} +\d+ )?\d\d:\d\d:\d\d([.,]\d+)?(Z|[+-]\d\d:?\d\d)?|(^|:)\d+:`)
+// varyingPrefixParts matches the parts of a prefix that differ from line to line: times, and the line numbers of grep.
+var varyingPrefixParts = lazyRegexp(`(\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} +\d+ )?\d\d:\d\d:\d\d([.,]\d+)?(Z|[+-]\d\d:?\d\d)?|(^|:)\d+:`)
 
 // sourceIn returns the source in the text before a message. It ends where Kafka's own time begins.
 func sourceIn(beforeMessage string) string {
@@ -23,7 +23,7 @@ func sourceIn(beforeMessage string) string {
 
 func withoutTimes(prefix string) string {
 	if strings.Contains(prefix, ":") {
-		prefix = varying().ReplaceAllString(prefix, "")
+		prefix = varyingPrefixParts().ReplaceAllString(prefix, "")
 	}
 	return strings.Trim(prefix, " \t[]|:")
 }
@@ -41,8 +41,8 @@ func sourceInFields(fields map[string]json.RawMessage) string {
 	return source.String()
 }
 
-// fileHeading returns the name in a line such as "==> broker-1/server.log <==", which tail puts above each file.
-func fileHeading(text string) (name string, found bool) {
+// parseFileHeading returns the name in a line such as "==> broker-1/server.log <==", which tail puts above each file.
+func parseFileHeading(text string) (name string, found bool) {
 	if v, ok := match(text, "==> * <=="); ok {
 		return v[0], true
 	}
@@ -55,21 +55,21 @@ type Writer struct {
 	Node   int32
 }
 
-// mostWriters limits Reading.LastTimes, since an unknown prefix may differ in each line.
-const mostWriters = 10_000
+// maxWriters limits Reading.LastTimes, since an unknown prefix may differ in each line.
+const maxWriters = 10_000
 
-// ownSpeakers have the id of the node that writes the line. The number in other brackets may be anything.
-var ownSpeakers = []string{
-	"Broker", "Controller", "Partition", fetcherRole, managerRole, "KafkaServer", "BrokerServer", "RaftManager", "QuorumController", "BrokerLifecycleManager",
+// rolesWithWriterID have the id of the node that writes the line. The number in other brackets may be anything.
+var rolesWithWriterID = []string{
+	"Broker", "Controller", "Partition", fetcherRole, fetcherManagerRole, "KafkaServer", "BrokerServer", "RaftManager", "QuorumController", "BrokerLifecycleManager",
 }
 
 // noteWriter records that the writer of a line was running at its time.
 func (r *reader) noteWriter(s speaker, f *Fact) {
 	w := Writer{f.Source, Unknown}
-	if s.name != "" && slices.Contains(ownSpeakers, s.role) {
+	if s.name != "" && slices.Contains(rolesWithWriterID, s.role) {
 		w.Node = s.id
 	}
-	if last, known := r.lastTimes[w]; f.Time > last && (known || len(r.lastTimes) < mostWriters) {
+	if last, known := r.lastTimes[w]; f.Time > last && (known || len(r.lastTimes) < maxWriters) {
 		r.lastTimes[w] = f.Time
 	}
 }

@@ -23,18 +23,18 @@ var (
 	damagedResult = lineResult{kind: "damaged lines", isDamaged: true}
 )
 
-// outputOfTool reads a line that is not from a log.
-func (r *reader) outputOfTool(text string, f *Fact) lineResult {
-	isCounted, isGarbled := r.statuses.line(text, f)
+// readToolOutput reads a line that is not from a log.
+func (r *reader) readToolOutput(text string, f *Fact) lineResult {
+	isCounted, isGarbled := r.statuses.readLine(text, f)
 	if isCounted {
 		return lineResult{isFact: true, isDamaged: isGarbled}
 	}
-	result := r.kcat.line(text, f)
+	result := r.kcat.readLine(text, f)
 	if result == (lineResult{}) {
 		result = r.topics.line(text, f)
 	}
 	if result == (lineResult{}) {
-		result = r.shell.line(text, f)
+		result = r.shell.readLine(text, f)
 	}
 	if result == (lineResult{}) {
 		result.kind = r.kindOfOtherLine(text)
@@ -49,7 +49,7 @@ func (r *reader) kindOfOtherLine(text string) string {
 		return logBatches
 	case r.log.heading(text):
 		return "metadata log: headings"
-	case ofStatus(text):
+	case isStatusLine(text):
 		return "ZooKeeper: other lines of srvr and mntr"
 	case text == "":
 		return "empty lines"
@@ -60,7 +60,7 @@ func (r *reader) kindOfOtherLine(text string) string {
 	switch {
 	case strings.Contains(text, `payload: {"type"`):
 		return logRecords
-	case r.shell.isOpen || strings.Contains(text, `"config":{`):
+	case r.shell.isDetected || strings.Contains(text, `"config":{`):
 		return "ZooKeeper: other lines of the shell"
 	case strings.Contains(text, "kcat ") || strings.Contains(text, "kafkacat "):
 		return commandLines
@@ -78,15 +78,15 @@ func newCopyDetail(kind kafkameta.Kind, host string, f *Fact) *logfact.Detail {
 	return &logfact.Detail{Copy: saved}
 }
 
-func quoted(f *Fact, text string) logfact.Line {
+func quoteLine(f *Fact, text string) logfact.Line {
 	return logfact.Line{Number: f.Line, Text: shortened(text)}
 }
 
 func partitionName(topic string, index int32) string { return topic + "-" + strconv.Itoa(int(index)) }
 
-// showPartition adds a partition to a broker's answer, and makes f the fact of its line.
-func showPartition(answer *logfact.Detail, topic string, p kafkameta.Partition, text string, f *Fact) {
-	answer.Copy.SetPartition(topic, p, quoted(f, text))
+// addShownPartition adds a partition to a broker's answer, and makes f the fact of its line.
+func addShownPartition(answer *logfact.Detail, topic string, p kafkameta.Partition, text string, f *Fact) {
+	answer.Copy.SetPartition(topic, p, quoteLine(f, text))
 	f.Kind = Shown
 	f.Node = answer.Copy.Broker
 	f.Partition = partitionName(topic, p.Index)
@@ -102,9 +102,9 @@ type openAnswers[T any] struct {
 	last     *T
 }
 
-// find returns the answer of a line with a prefix, or nil. A line without a prefix continues the last answer, because
+// findByPrefix returns the answer of a line with a prefix, or nil. A line without a prefix continues the last answer, because
 // "echo -n" puts a host only before the first line.
-func (o *openAnswers[T]) find(prefix string) *T {
+func (o *openAnswers[T]) findByPrefix(prefix string) *T {
 	if prefix == "" {
 		return o.last
 	}
@@ -128,4 +128,4 @@ func hostIn(prefix string) string {
 	return ""
 }
 
-var hostName = pattern(`^\w[\w./:-]*$`)
+var hostName = lazyRegexp(`^\w[\w./:-]*$`)

@@ -68,8 +68,8 @@ func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 	return next
 }
 
-// data reads the JSON in a line as the content of a znode. isSet means that the line writes it.
-func (z *znodeCopies) data(node znode, text string, isSet bool, f *Fact) lineResult {
+// recordData reads the JSON in a line as the content of a znode. isSet means that the line writes it.
+func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) lineResult {
 	z.lastState = nil
 	if node.kind == otherZnode || node.kind != kindOfData(text) {
 		return lineResult{kind: shellCommands}
@@ -84,10 +84,10 @@ func (z *znodeCopies) data(node znode, text string, isSet bool, f *Fact) lineRes
 	if strings.Contains(text[:start], "addauth ") || strings.Contains(text[:start], "password") {
 		quote = text[start:]
 	}
-	line := quoted(f, quote)
+	line := quoteLine(f, quote)
 	switch node.kind {
 	case stateZnode:
-		z.state(node, data, isSet, line, f)
+		z.recordState(node, data, isSet, line, f)
 	case topicZnode:
 		setAssignment(z.copyFor(node, f), node.topic, data, line)
 	case brokerZnode:
@@ -98,8 +98,8 @@ func (z *znodeCopies) data(node znode, text string, isSet bool, f *Fact) lineRes
 	return lineResult{isFact: true, quote: quote}
 }
 
-func (z *znodeCopies) state(node znode, data znodeData, isSet bool, line logfact.Line, f *Fact) {
-	if isSet && z.keepsLeaderEpoch(node, data) {
+func (z *znodeCopies) recordState(node znode, data znodeData, isSet bool, line logfact.Line, f *Fact) {
+	if isSet && z.changesLeaderWithinEpoch(node, data) {
 		z.beginCopy(f).Copy.IsEdited = true
 	}
 	saved := z.copyFor(node, f)
@@ -116,9 +116,9 @@ func (z *znodeCopies) state(node znode, data znodeData, isSet bool, line logfact
 	f.ControllerEpoch = data.ControllerEpoch
 }
 
-// keepsLeaderEpoch reports whether a new state has another leader than the one that was read before, in the same epoch.
+// changesLeaderWithinEpoch reports whether a new state has another leader than the one that was read before, in the same epoch.
 // Kafka never writes such a state, so the earlier one is kept for the comparison.
-func (z *znodeCopies) keepsLeaderEpoch(node znode, data znodeData) bool {
+func (z *znodeCopies) changesLeaderWithinEpoch(node znode, data znodeData) bool {
 	current := z.byServer[z.server]
 	if current == nil {
 		return false
@@ -173,14 +173,14 @@ func (d *znodeData) addresses() map[string]string {
 // withoutBrackets writes an address of IPv6 as kcat does.
 var withoutBrackets = strings.NewReplacer("[", "", "]", "")
 
-// children reads the answer to "ls".
-func (z *znodeCopies) children(node znode, names []string, text string, f *Fact) lineResult {
+// recordChildren reads the answer to "ls".
+func (z *znodeCopies) recordChildren(node znode, names []string, text string, f *Fact) lineResult {
 	if !node.isFolder() {
 		return lineResult{}
 	}
 	z.lastState = nil
 	saved := z.copyFor(node, f)
-	line := quoted(f, text)
+	line := quoteLine(f, text)
 	switch node.kind {
 	case topicsZnode:
 		setTopicList(saved, names, line)
@@ -220,10 +220,10 @@ func setBrokerList(saved *logfact.SavedCopy, ids []int32, line logfact.Line) {
 	saved.Lines[logfact.AllBrokers] = line
 }
 
-// missing records that a znode does not exist.
-func (z *znodeCopies) missing(node znode, text string, f *Fact) lineResult {
+// recordMissing records that a znode does not exist.
+func (z *znodeCopies) recordMissing(node znode, text string, f *Fact) lineResult {
 	z.lastState = nil
-	line := quoted(f, text)
+	line := quoteLine(f, text)
 	switch node.kind {
 	case topicZnode:
 		z.copyFor(node, f).RemoveTopic(node.topic, line)
@@ -251,8 +251,8 @@ func removeState(saved *logfact.SavedCopy, node znode, line logfact.Line) {
 	}
 }
 
-// refused records that the shell was not allowed to read a znode.
-func (z *znodeCopies) refused(node znode, message string, f *Fact) lineResult {
+// recordRefusal records that the shell was not allowed to read a znode.
+func (z *znodeCopies) recordRefusal(node znode, message string, f *Fact) lineResult {
 	if node.topic == "" {
 		return lineResult{kind: shellCommands}
 	}

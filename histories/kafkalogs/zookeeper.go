@@ -23,12 +23,12 @@ type Server struct {
 	Znodes, Outstanding int64
 }
 
-func serverOf(name string, s fourletter.Status) *Server {
+func newServer(name string, s fourletter.Status) *Server {
 	return &Server{Name: name, Version: s.Version, Mode: s.Mode, Zxid: s.Zxid, ClientZxid: fourletter.Unknown, Znodes: s.Znodes, Outstanding: s.Outstanding}
 }
 
-// ofStatus reports whether a line is part of an answer.
-func ofStatus(text string) bool {
+// isStatusLine reports whether a line is part of an answer.
+func isStatusLine(text string) bool {
 	field, _ := fourletter.Split(text)
 	return field != fourletter.None || strings.HasPrefix(text, "zk_")
 }
@@ -36,24 +36,24 @@ func ofStatus(text string) bool {
 // The messages of ZooKeeper's DataTree and ZooKeeperServer, and of Keeper's KeeperStateMachine. The page for
 // Prometheus and the AdminServer have the same count of mismatches as mntr.
 var (
-	digestMismatch = pattern(`Digests are not matching\. Value is Zxid\.(?: (?:Value|Last value):(\d+))?|` +
+	digestMismatch = lazyRegexp(`Digests are not matching\. Value is Zxid\.(?: (?:Value|Last value):(\d+))?|` +
 		`First digest mismatch on txn: (?:-?\d+,-?\d+,(\d+),)?|Digest for nodes is not matching after |` +
 		`digest_mismatches_count(?:_total)?(?:\{[^}]*\}|" ?:)?\s*[1-9]`)
-	clientAhead = pattern(`Refusing session\b.*as it has seen zxid 0x([0-9a-f]{1,15}) our last zxid is 0x([0-9a-f]{1,15})\b`)
+	clientAhead = lazyRegexp(`Refusing session\b.*as it has seen zxid 0x([0-9a-f]{1,15}) our last zxid is 0x([0-9a-f]{1,15})\b`)
 )
 
-// zooKeeperSaid reads a line of a server's log, in any layout. The server is nil if the line has no fact.
-func zooKeeperSaid(text string) (Kind, *Server) {
+// parseZooKeeperLogLine reads a line of a server's log, in any layout. The server is nil if the line has no fact.
+func parseZooKeeperLogLine(text string) (Kind, *Server) {
 	if strings.Contains(text, "igest") {
 		if m := digestMismatch().FindStringSubmatch(text); m != nil {
-			s := serverOf("", fourletter.NewStatus())
+			s := newServer("", fourletter.NewStatus())
 			s.Zxid = parseInt64(m[1]+m[2], 10)
 			return Mismatched, s
 		}
 	}
 	if strings.Contains(text, "seen zxid") {
 		if m := clientAhead().FindStringSubmatch(text); m != nil {
-			s := serverOf("", fourletter.NewStatus())
+			s := newServer("", fourletter.NewStatus())
 			s.ClientZxid = parseInt64(m[1], 16)
 			s.Zxid = parseInt64(m[2], 16)
 			return ClientAhead, s
@@ -63,7 +63,7 @@ func zooKeeperSaid(text string) (Kind, *Server) {
 }
 
 // zooKeeperLine matches the layouts of ZooKeeper's own releases, of the one in Kafka's, and of Hadoop's.
-var zooKeeperLine = pattern(`\[myid:\d*\] - |(\(|INFO +|WARN +)org\.apache\.zookeeper\.server\.|:o\.a\.z\.s\.[\w.$]+@\d+\]|` +
+var zooKeeperLine = lazyRegexp(`\[myid:\d*\] - |(\(|INFO +|WARN +)org\.apache\.zookeeper\.server\.|:o\.a\.z\.s\.[\w.$]+@\d+\]|` +
 	`:(QuorumPeer\w*|ZooKeeperServer\w*|FastLeaderElection|NIOServerCnxn\w*|PrepRequestProcessor)(@\d+)?\]`)
 
 // zooKeeperWords has a part of each match of zooKeeperLine. They are much faster to look for.

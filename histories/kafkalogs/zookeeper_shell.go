@@ -6,13 +6,13 @@ import (
 )
 
 var (
-	shellPrompt = pattern(`\[zk: ([^\s(]+)\(\w+\) (\d+)\] *`)
+	shellPrompt = lazyRegexp(`\[zk: ([^\s(]+)\(\w+\) (\d+)\] *`)
 	// shellCommand matches a command with a path. It may also be an argument of zookeeper-shell, or be piped into it.
-	shellCommand = pattern(`(?:^|[\s"'])(get|ls2?|stat|set|create|delete|deleteall|rmr)(?: +-\w(?: +\d+)?)* +["']?(/[^\s"']*)`)
+	shellCommand = lazyRegexp(`(?:^|[\s"'])(get|ls2?|stat|set|create|delete|deleteall|rmr)(?: +-\w(?: +\d+)?)* +["']?(/[^\s"']*)`)
 	// barePath matches a path that a script has printed above or before the data of its znode.
-	barePath     = pattern(`/brokers/(?:topics|ids)[\w./-]*`)
-	shellFailure = pattern(`(Node does not exist|Insufficient permission|Authentication is not valid) ?: (/\S*)`)
-	childList    = pattern(`^(?:\S+ +)?\[([\w., -]*)\](?:cZxid.*)?$`)
+	barePath     = lazyRegexp(`/brokers/(?:topics|ids)[\w./-]*`)
+	shellFailure = lazyRegexp(`(Node does not exist|Insufficient permission|Authentication is not valid) ?: (/\S*)`)
+	childList    = lazyRegexp(`^(?:\S+ +)?\[([\w., -]*)\](?:cZxid.*)?$`)
 )
 
 const (
@@ -24,9 +24,9 @@ const (
 // zooKeeperShell reads a transcript of ZooKeeper's shell. It pairs each answer with its command, and passes both on
 // to znodeCopies. A transcript may hold passwords and SCRAM data, so only lines about /brokers are ever quoted.
 type zooKeeperShell struct {
-	// isOpen is set once a line has shown that the text is such a transcript.
-	isOpen bool
-	copies znodeCopies
+	// isDetected is set once a line has shown that the text is such a transcript.
+	isDetected bool
+	copies     znodeCopies
 	// pending are the commands without an answer. Only the last one counts, unless isBatch is set: then all were given
 	// before the shell started, as in a here-document, and their answers follow in order.
 	pending []shellRequest
@@ -51,12 +51,12 @@ func withoutPrompt(text string) string {
 	return shellPrompt().ReplaceAllString(text, "")
 }
 
-func (s *zooKeeperShell) line(text string, f *Fact) lineResult {
+func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
 	if strings.HasPrefix(text, "addauth ") {
-		s.isOpen = true
+		s.isDetected = true
 	}
 	if server, isBanner := strings.CutPrefix(text, "Connecting to "); isBanner && !strings.Contains(server, " ") {
-		s.isOpen = true
+		s.isDetected = true
 		s.isBatch = len(s.pending) > 1
 		s.nextPrompt = 0
 		s.copies.beginSession(server)
@@ -69,7 +69,7 @@ func (s *zooKeeperShell) line(text string, f *Fact) lineResult {
 		return s.continueAnswer(text, f)
 	}
 	if strings.Contains(text, "/") {
-		result := s.lineWithPath(text, f)
+		result := s.readLineWithPath(text, f)
 		if result != (lineResult{}) {
 			return result
 		}
@@ -78,7 +78,7 @@ func (s *zooKeeperShell) line(text string, f *Fact) lineResult {
 	if _, version, found := strings.Cut(text, "dataVersion = "); found && !s.isBatch && s.copies.lastState != nil {
 		s.copies.setVersion(number(version))
 	}
-	return s.answer(text, f)
+	return s.readAnswer(text, f)
 }
 
 // readPrompt returns the text after the prompt.
@@ -87,7 +87,7 @@ func (s *zooKeeperShell) readPrompt(text string) string {
 	if m == nil {
 		return text
 	}
-	s.isOpen = true
+	s.isDetected = true
 	count := number(m[2])
 	if m[1] != s.copies.server || count < s.nextPrompt {
 		s.copies.beginSession(m[1])
@@ -97,26 +97,26 @@ func (s *zooKeeperShell) readPrompt(text string) string {
 	return rest
 }
 
-// lineWithPath reads a command, an error, or a path that stands for a "get". The data may follow on the same line.
-func (s *zooKeeperShell) lineWithPath(text string, f *Fact) lineResult {
+// readLineWithPath reads a command, an error, or a path that stands for a "get". The data may follow on the same line.
+func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	beforeData, _, hasData := strings.Cut(text, "{")
 	if strings.Contains(beforeData, ": /") {
 		if m := shellFailure().FindStringSubmatch(beforeData); m != nil {
-			return s.failure(m[1], parseZnode(m[2]), text, f)
+			return s.readFailure(m[1], parseZnode(m[2]), text, f)
 		}
 	}
-	verb, path := commandIn(beforeData)
+	verb, path := parseShellCommand(beforeData)
 	if path == "" {
 		return lineResult{}
 	}
-	s.isOpen = s.isOpen || verb != ""
+	s.isDetected = s.isDetected || verb != ""
 	s.copies.lastState = nil
 	node := parseZnode(path)
 	switch {
 	case hasData:
-		return s.copies.data(node, text, verb == "set", f)
+		return s.copies.recordData(node, text, verb == "set", f)
 	case verb == "deleteall" || verb == "rmr" || (verb == "delete" && node.kind == stateZnode):
-		return s.copies.missing(node, text, f)
+		return s.copies.recordMissing(node, text, f)
 	case verb == "" || verb == "get" || strings.HasPrefix(verb, "ls"):
 		if s.isBatch || verb == "" {
 			s.pending = nil
@@ -127,8 +127,8 @@ func (s *zooKeeperShell) lineWithPath(text string, f *Fact) lineResult {
 	return lineResult{kind: shellCommands}
 }
 
-// commandIn returns the command in a text. The verb is empty for a path alone, and both are empty if there is no path.
-func commandIn(text string) (verb, path string) {
+// parseShellCommand returns the command in a text. The verb is empty for a path alone, and both are empty if there is no path.
+func parseShellCommand(text string) (verb, path string) {
 	mayBeCommand := strings.Contains(text, " /") || strings.Contains(text, ` "/`) || strings.Contains(text, " '/")
 	if mayBeCommand {
 		if m := shellCommand().FindStringSubmatch(text); m != nil {
@@ -141,8 +141,8 @@ func commandIn(text string) (verb, path string) {
 	return "", barePath().FindString(text)
 }
 
-func (s *zooKeeperShell) failure(message string, node znode, text string, f *Fact) lineResult {
-	s.isOpen = true
+func (s *zooKeeperShell) readFailure(message string, node znode, text string, f *Fact) lineResult {
+	s.isDetected = true
 	position := slices.IndexFunc(s.pending, func(r shellRequest) bool { return r.znode == node })
 	if s.isBatch && position >= 0 {
 		s.pending = slices.Delete(s.pending, position, position+1)
@@ -150,13 +150,13 @@ func (s *zooKeeperShell) failure(message string, node znode, text string, f *Fac
 		s.pending = nil
 	}
 	if message == "Node does not exist" {
-		return s.copies.missing(node, text, f)
+		return s.copies.recordMissing(node, text, f)
 	}
-	return s.copies.refused(node, message, f)
+	return s.copies.recordRefusal(node, message, f)
 }
 
-// answer reads a line that may be the answer to a pending command.
-func (s *zooKeeperShell) answer(text string, f *Fact) lineResult {
+// readAnswer reads a line that may be the answer to a pending command.
+func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	if len(s.pending) == 0 {
 		return lineResult{}
 	}
@@ -168,7 +168,7 @@ func (s *zooKeeperShell) answer(text string, f *Fact) lineResult {
 	if m := childList().FindStringSubmatch(text); m != nil {
 		node, found := s.takeRequest(func(r shellRequest) bool { return r.isList })
 		if found {
-			return s.copies.children(node, strings.FieldsFunc(m[1], func(c rune) bool { return c == ',' || c == ' ' }), text, f)
+			return s.copies.recordChildren(node, strings.FieldsFunc(m[1], func(c rune) bool { return c == ',' || c == ' ' }), text, f)
 		}
 	}
 	if !strings.Contains(text, "{") {
@@ -179,7 +179,7 @@ func (s *zooKeeperShell) answer(text string, f *Fact) lineResult {
 	if !found || kind == otherZnode {
 		return lineResult{}
 	}
-	return s.copies.data(node, text, false, f)
+	return s.copies.recordData(node, text, false, f)
 }
 
 // takeRequest removes the command to which an answer belongs, and returns its znode.
@@ -202,7 +202,7 @@ func bracketBalance(text string) int {
 
 // continueAnswer adds a line to an answer that has several, and reads the answer if it is complete.
 func (s *zooKeeperShell) continueAnswer(text string, f *Fact) lineResult {
-	verb, _ := commandIn(text)
+	verb, _ := parseShellCommand(text)
 	wasCut := verb != "" || len(s.unfinished) > maxAnswerLines
 	s.unfinished = append(s.unfinished, text)
 	s.openBrackets += bracketBalance(text)
@@ -214,12 +214,12 @@ func (s *zooKeeperShell) continueAnswer(text string, f *Fact) lineResult {
 	s.unfinishedLine = 0
 	s.openBrackets = 0
 	if wasCut {
-		result := s.lineWithPath(text, f)
+		result := s.readLineWithPath(text, f)
 		result.kind = shellCommands
 		result.isDamaged = true
 		return result
 	}
-	result := s.answer(whole, f)
+	result := s.readAnswer(whole, f)
 	result.quote = whole
 	if result.kind == "" {
 		result.kind = "ZooKeeper: parts of answers"

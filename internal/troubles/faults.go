@@ -41,13 +41,13 @@ var effectsOfActions = map[string][]Effect{
 
 // Spans returns the faults in a history.
 func Spans(events []histories.Event) []histories.FaultSpan {
-	var ofNemesis []histories.Event
+	var nemesisEvents []histories.Event
 	for i := range events {
 		if events[i].Process == histories.Nemesis {
-			ofNemesis = append(ofNemesis, events[i])
+			nemesisEvents = append(nemesisEvents, events[i])
 		}
 	}
-	return histories.FaultSpans(ofNemesis)
+	return histories.FaultSpans(nemesisEvents)
 }
 
 // FaultsIn returns the effects that the faults of package nemesis had in a history.

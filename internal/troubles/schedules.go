@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// line is one of a schedule. Its time counts from the beginning of a round.
-type line struct {
+// step is one of a schedule. Its time counts from the beginning of a round.
+type step struct {
 	at, length time.Duration
 	fault      string
 	awaits     nemesis.State // instead of a fault
@@ -26,47 +26,47 @@ const ms = time.Millisecond
 // One round of each trouble. A schedule's clock stands while it awaits a state, and faults stay in force.
 var (
 	// A commit and its push may be less than a millisecond apart, which no kill could hit. So the updates are lost first.
-	writeThenCrash = []line{
+	writeThenCrash = []step{
 		{length: 1500 * ms, fault: nemesis.DropAllUpdates},
 		{at: 500 * ms, awaits: nemesis.Written},
 		{at: 1000 * ms, length: 2000 * ms, fault: "kill-leader"},
 		{at: 1000 * ms, awaits: nemesis.FailedOver},
 	}
-	lostPush      = threeTimes(nemesis.DropUpdates)
-	reorderedPush = threeTimes(nemesis.ReorderUpdates)
+	lostPush      = repeatThreeTimes(nemesis.DropUpdates)
+	reorderedPush = repeatThreeTimes(nemesis.ReorderUpdates)
 	// The old controller comes back as soon as it is replaced, since it gives up its change once the successor has
 	// changed the same partition. A cut in the middle of a change might only lose the answer to a write that is committed.
-	failoverSkew = []line{
+	failoverSkew = []step{
 		{awaits: nemesis.Written},
 		{length: 100 * ms, fault: loseQuorum},
 		{awaits: nemesis.Elected},
 	}
 	// A controller repeats a lost push until it learns that it was replaced. So its pushes get through first.
-	zombieController = []line{
+	zombieController = []step{
 		{length: 2500 * ms, fault: nemesis.DropUpdates},
 		{at: 500 * ms, awaits: nemesis.Written},
 		{at: 1000 * ms, length: 3500 * ms, fault: loseQuorum},
 		{at: 1000 * ms, awaits: nemesis.FailedOver},
 	}
-	cutOffLeader = []line{
+	cutOffLeader = []step{
 		{length: 2000 * ms, fault: "isolate-leader"},
 		{awaits: nemesis.FailedOver},
 	}
 )
 
-// threeTimes repeats a fault whose effect is brief: the next change of a partition repairs it, often before a client has asked.
-func threeTimes(fault string) (round []line) {
+// repeatThreeTimes repeats a fault whose effect is brief: the next change of a partition repairs it, often before a client has asked.
+func repeatThreeTimes(fault string) (round []step) {
 	for i := range time.Duration(3) {
-		round = append(round, line{at: i * 2000 * ms, length: 1500 * ms, fault: fault})
+		round = append(round, step{at: i * 2000 * ms, length: 1500 * ms, fault: fault})
 	}
 	return round
 }
 
 const (
-	// mostRounds is how often a schedule aims at its moment.
-	mostRounds = 5
-	// rest is how long the cluster is left alone before a round, and after it.
-	rest = time.Second
+	// maxRounds is how often a schedule aims at its moment.
+	maxRounds = 5
+	// quietTime is how long the cluster is left alone before a round, and after it.
+	quietTime = time.Second
 )
 
 // Schedule returns the faults of the trouble as nemesis.ParseScript reads them, or why a cluster cannot have the trouble.
@@ -74,51 +74,51 @@ const (
 //
 // It has as many rounds as fit into a run of some length, and at least one. Each ends with a recovery, at which a
 // run leaves out the rest if the moment has come.
-func (t Trouble) Schedule(shape systems.Shape, patience, length time.Duration) (string, error) {
-	if err := t.possible(shape); err != nil {
+func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Duration) (string, error) {
+	if err := t.validateCluster(shape); err != nil {
 		return "", err
 	}
 	var period time.Duration
-	for _, l := range t.round {
-		period = max(period, rest+l.at+l.length+rest)
+	for _, s := range t.round {
+		period = max(period, quietTime+s.at+s.length+quietTime)
 	}
 	var text strings.Builder
-	write := func(from time.Duration, l line) {
+	write := func(from time.Duration, s step) {
 		switch {
-		case l.awaits != "":
-			l.fault = l.awaits.Await()
-			l.length = patience
-		case l.fault == loseQuorum && shape.Updates.By == systems.ByPush:
-			l.fault = "lose-store-leader"
-		case l.fault == loseQuorum:
-			l.fault = "lose-controllers-leader"
+		case s.awaits != "":
+			s.fault = s.awaits.Await()
+			s.length = failoverTimeout
+		case s.fault == loseQuorum && shape.Updates.By == systems.ByPush:
+			s.fault = "lose-store-leader"
+		case s.fault == loseQuorum:
+			s.fault = "lose-controllers-leader"
 		}
-		fmt.Fprintf(&text, "at %v for %v %s\n", from+l.at, l.length, l.fault)
+		fmt.Fprintf(&text, "at %v for %v %s\n", from+s.at, s.length, s.fault)
 	}
-	write(rest, line{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first
-	for round := range min(mostRounds, max(1, (length-2*rest)/period)) {
-		from := rest + round*period
-		for _, l := range t.round {
-			write(from+rest, l)
+	write(quietTime, step{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first
+	for round := range min(maxRounds, max(1, (length-2*quietTime)/period)) {
+		from := quietTime + round*period
+		for _, s := range t.round {
+			write(from+quietTime, s)
 		}
-		write(from+period, line{awaits: nemesis.Recovered})
+		write(from+period, step{awaits: nemesis.Recovered})
 	}
 	return text.String(), nil
 }
 
-func (t Trouble) possible(shape systems.Shape) error {
+func (t Trouble) validateCluster(shape systems.Shape) error {
 	isKRaft := shape.Updates.By == systems.ByFetch
-	leastControllers := 2
+	minControllers := 2
 	if isKRaft {
-		leastControllers = 3 // two of which are a majority
+		minControllers = 3 // two of which are a majority
 	}
 	switch roles := shape.Roles; {
 	case shape.Updates.By == "":
 		return errors.New("it needs a controller and brokers, which only Kafka and its models have")
 	case shape.Nodes == 1:
 		return errors.New("the cluster is a single broker, which has no other broker to disagree with and cannot have a stale leader")
-	case t.needsFailover && roles.Controllers < leastControllers:
-		return fmt.Errorf("the controller can be replaced only if at least %d nodes can be the controller, and the cluster has %d", leastControllers, roles.Controllers)
+	case t.needsFailover && roles.Controllers < minControllers:
+		return fmt.Errorf("the controller can be replaced only if at least %d nodes can be the controller, and the cluster has %d", minControllers, roles.Controllers)
 	case isKRaft && t.needsSeparateRoles != "" && roles.Controllers+roles.Brokers > shape.Nodes:
 		return fmt.Errorf("the controllers are brokers too, so %s; the trouble needs one role for each node in process.roles", t.needsSeparateRoles)
 	}

@@ -18,14 +18,14 @@ type Trouble struct {
 	// Guard is Kafka's protection against it, which it switches off in the model push. It is empty if there is none.
 	Guard string
 
-	round         []line // see Schedule
+	round         []step // see Schedule
 	needsFailover bool
 	// needsSeparateRoles says why KRaft's controllers must not be brokers too, or is empty.
 	needsSeparateRoles string
-	// find looks for the moment at one fault. It returns what happened, or "".
-	find func(*record, Fault) string
+	// findMoment looks for the moment at one fault. It returns what happened, or "".
+	findMoment func(*timeline, Fault) string
 	// findEffect, if not nil, looks for what only the moment can have caused, in case find has missed it.
-	findEffect func(*record) string
+	findEffect func(*timeline) string
 }
 
 // The names of the troubles.
@@ -45,7 +45,7 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft the change is in the log, and each broker fetches it from the successor before any later one.",
 		Moment:        "the controller dies after it has committed a change that no broker has",
 		Guard:         "resend-on-failover",
-		round:         writeThenCrash, needsFailover: true, find: (*record).crashAfterWrite,
+		round:         writeThenCrash, needsFailover: true, findMoment: (*timeline).findCrashAfterWrite,
 		needsSeparateRoles: "a change is committed only once other brokers have fetched it",
 	},
 	{
@@ -54,14 +54,14 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft a broker whose fetch is lost asks again from the same offset, so it cannot skip a change.",
 		Moment:        "a broker's update is lost, and it lacks a change that was committed",
 		Guard:         "resend-until-answered",
-		round:         lostPush, find: (*record).lostUpdate,
+		round:         lostPush, findMoment: (*timeline).findLostUpdate,
 	},
 	{
 		Name:          ReorderedPush,
 		WithZooKeeper: "A push arrives after newer ones and sets a broker back, since nothing protects the cache from which a broker answers clients.",
 		WithKRaft:     "In KRaft a broker takes only the answer to its latest fetch, so a late one changes nothing.",
 		Moment:        "a broker's update is held until the broker has a later change",
-		round:         reorderedPush, find: (*record).overtakenUpdate, findEffect: (*record).cacheSetBack,
+		round:         reorderedPush, findMoment: (*timeline).findOvertakenUpdate, findEffect: (*timeline).findCacheRegression,
 	},
 	{
 		Name:          FailoverSkew,
@@ -69,7 +69,7 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft a replaced controller finds no majority, so its change is never committed.",
 		Moment:        "the controller is replaced while a change waits, and comes back in time to finish it",
 		Guard:         "controller-epoch-check",
-		round:         failoverSkew, needsFailover: true, find: (*record).replacedDuringChange,
+		round:         failoverSkew, needsFailover: true, findMoment: (*timeline).findReplacementDuringChange,
 	},
 	{
 		Name:          ZombieController,
@@ -77,7 +77,7 @@ var all = []Trouble{
 		WithKRaft:     "In KRaft an old controller cannot push anything, and a broker fetches only what follows its own offset.",
 		Moment:        "a replaced controller can reach a broker again, which already has a change of the successor",
 		Guard:         "controller-epoch-gate",
-		round:         zombieController, needsFailover: true, find: (*record).zombie,
+		round:         zombieController, needsFailover: true, findMoment: (*timeline).findZombieController,
 		needsSeparateRoles: "a controller that is cut off from its quorum cannot reach those brokers either",
 	},
 	{
@@ -85,7 +85,7 @@ var all = []Trouble{
 		WithZooKeeper: "The controller is cut off from all nodes but not from clients, and answers them from memory while its successor makes changes.",
 		WithKRaft:     "In KRaft a node that is cut off falls behind too: one log removes divergence, not lag.",
 		Moment:        "a successor commits a change while the old controller is cut off",
-		round:         cutOffLeader, needsFailover: true, find: (*record).replacedWhileCutOff,
+		round:         cutOffLeader, needsFailover: true, findMoment: (*timeline).findReplacementWhileCutOff,
 	},
 }
 

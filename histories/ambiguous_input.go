@@ -15,13 +15,13 @@ import (
 // Unless ReadOptions.Literal is set, ReadHistory converts such a source if its meaning is plain, and
 // refuses it otherwise.
 
-const orLiteral = "; read it with package fromfile, or set ReadOptions.Literal if it is meant as it stands"
+const literalAdvice = "; read it with package fromfile, or set ReadOptions.Literal if it is meant as it stands"
 
 // fieldHints remembers what the names of additional fields suggest.
 type fieldHints map[string]lexicon.Hint
 
-// check returns an error if an additional field of an event may hold its outcome or its result.
-func (hints fieldHints) check(e *Event, line int) error {
+// checkExtraFields returns an error if an additional field of an event may hold its outcome or its result.
+func (hints fieldHints) checkExtraFields(e *Event, line int) error {
 	if e.Type != OK || !e.Process.IsClient() {
 		return nil
 	}
@@ -35,9 +35,9 @@ func (hints fieldHints) check(e *Event, line int) error {
 		switch {
 		case f.Value.IsNil() || f.Value == e.Value || f.Name == "error" || hint == lexicon.Measure:
 		case hint == lexicon.Result && ((isRead && e.Value.IsNil()) || f.Value == Bool(false)):
-			return &InputError{Line: line, Message: fmt.Sprintf("expected the result in the field value, found %s in %s%s", shown(f.Value), quoteShort(f.Name), orLiteral)}
+			return &InputError{Line: line, Message: fmt.Sprintf("expected the result in the field value, found %s in %s%s", shown(f.Value), quoteShort(f.Name), literalAdvice)}
 		case saysFailure(f, hint):
-			return &InputError{Line: line, Message: fmt.Sprintf("expected an ok to have succeeded, found %s in %s%s", shown(f.Value), quoteShort(f.Name), orLiteral)}
+			return &InputError{Line: line, Message: fmt.Sprintf("expected an ok to have succeeded, found %s in %s%s", shown(f.Value), quoteShort(f.Name), literalAdvice)}
 		}
 	}
 	return nil
@@ -54,13 +54,13 @@ func saysFailure(f Field, hint lexicon.Hint) bool {
 	})
 }
 
-var keysFound = Note{CodeLooksKeyed, "every value looks like [key value], and is read so; if one register holds these pairs, set ReadOptions.Literal"}
+var keysDetectedNote = Note{CodeLooksKeyed, "every value looks like [key value], and is read so; if one register holds these pairs, set ReadOptions.Literal"}
 
-// beginsKeyed reports whether all values at the beginning of a text are [key value], and some read is
+// headLooksKeyed reports whether all values at the beginning of a text are [key value], and some read is
 // invoked with [key nil].
-func beginsKeyed(head []byte, format Format) (keyed bool) {
+func headLooksKeyed(head []byte, format Format) (keyed bool) {
 	errNoPair := errors.New("no pair")
-	asked := map[int]Value{} // the key of each client's last call
+	invokedKey := map[int]Value{} // the key of each client's last call
 	_, err := ReadEvents(bytes.NewReader(head), ReadOptions{Format: format}, func(e *Event) error {
 		if !e.Process.IsClient() || e.Type > OK {
 			return nil
@@ -69,24 +69,24 @@ func beginsKeyed(head []byte, format Format) (keyed bool) {
 		if splitKey(&split, 0) != nil || split.Key.Kind() == ListKind {
 			return errNoPair
 		}
-		if e.Type == OK && !split.Key.IsNil() && split.Key != asked[e.Process.Client] {
+		if e.Type == OK && !split.Key.IsNil() && split.Key != invokedKey[e.Process.Client] {
 			return errNoPair
 		}
-		asked[e.Process.Client] = split.Key
+		invokedKey[e.Process.Client] = split.Key
 		keyed = keyed || (e.Type == Invoke && commonName(e.F) == knownFunctions[Read] && split.Value.IsNil())
 		return nil
 	})
 	return keyed && !errors.Is(err, errNoPair) // other errors may come from the cut at the end
 }
 
-// accountFor returns an error if a history as a whole seems to mean something else. It converts
+// validateAndConvertTimes returns an error if a history as a whole seems to mean something else. It converts
 // times that are plainly no nanoseconds. indexed is set if the source numbers its events.
-func accountFor(h *History, indexed bool) error {
+func validateAndConvertTimes(h *History, indexed bool) error {
 	if slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == CodeLooksKeyed }) {
 		return &InputError{Message: "every value looks like [key value]; set ReadOptions.Keyed, or ReadOptions.Literal if one register holds these pairs", Code: CodeLooksKeyed}
 	}
 	if how := h.TimeContradiction(); how != "" && !indexed {
-		return &InputError{Message: "the times contradict the order of the file: " + how + orLiteral, Code: CodeJoined}
+		return &InputError{Message: "the times contradict the order of the file: " + how + literalAdvice, Code: CodeJoined}
 	}
 	convertUnixTimes(h)
 	return nil
@@ -95,7 +95,7 @@ func accountFor(h *History, indexed bool) error {
 // convertUnixTimes converts times that count seconds, milliseconds or microseconds since 1970. They then
 // count from the first. As nanoseconds, they would make every lag look tiny.
 func convertUnixTimes(h *History) {
-	visit := func(each func(*int64)) {
+	forEachTime := func(each func(*int64)) {
 		for i := range h.Operations {
 			each(&h.Operations[i].Call)
 			each(&h.Operations[i].Return)
@@ -110,14 +110,14 @@ func convertUnixTimes(h *History) {
 	first := h.Operations[0].Call
 	last := h.Operations[0].Call
 	n := 0
-	visit(func(t *int64) {
+	forEachTime(func(t *int64) {
 		if *t != UnknownTime && *t != OpenTime {
 			first, last = min(first, *t), max(last, *t)
 			n++
 		}
 	})
 	unit := lexicon.UnixUnit(first, last, n)
-	if unit <= time.Nanosecond || !fasterThanNetworks(h) {
+	if unit <= time.Nanosecond || !hasImplausiblyFastOperations(h) {
 		return
 	}
 	for _, e := range h.Faults {
@@ -130,15 +130,15 @@ func convertUnixTimes(h *History) {
 	for invoked := range h.waits {
 		h.waits[invoked] *= int64(unit)
 	}
-	visit(func(t *int64) {
+	forEachTime(func(t *int64) {
 		if *t != UnknownTime && *t != OpenTime {
 			*t = (*t - first) * int64(unit)
 		}
 	})
 }
 
-// fasterThanNetworks reports whether most operations took less than 10 µs.
-func fasterThanNetworks(h *History) bool {
+// hasImplausiblyFastOperations reports whether most operations took less than 10 µs.
+func hasImplausiblyFastOperations(h *History) bool {
 	fast := 0
 	slow := 0
 	for i := range h.Operations {

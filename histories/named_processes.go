@@ -8,22 +8,22 @@ import (
 // The events of a process that has a name are faults, which no model checks. An operation
 // among them is rejected, since it might be the one that shows a violation.
 
-const namedClient = "expected a client's process to be a number, found the name %s, which would leave its %s out"
+const namedClientFormat = "expected a client's process to be a number, found the name %s, which would leave its %s out"
 
-// isOperation reports whether an event of a named process is an operation of a built-in
+// isBuiltInOperation reports whether an event of a named process is an operation of a built-in
 // model. Faults may be called delete or drain too, but they are of the type info.
-func isOperation(e *Event) bool {
+func isBuiltInOperation(e *Event) bool {
 	f := commonName(e.F)
 	if e.Process == Nemesis {
 		return e.Type == OK && f == knownFunctions[Read]
 	}
-	others := []string{"delete", "drain", "assign", "subscribe"}
+	otherFunctions := []string{"delete", "drain", "assign", "subscribe"}
 	return slices.Contains(knownFunctions, f) || (f == "" && isSteps(e.Value)) ||
-		(e.Type == OK && (slices.Contains(writesValue, f) || slices.Contains(others, f)))
+		(e.Type == OK && (slices.Contains(valueWritingFunctions, f) || slices.Contains(otherFunctions, f)))
 }
 
-// namedOperation returns an error if a named process completed a function that clients use.
-func namedOperation(h *History) error {
+// errIfNamedClient returns an error if a named process completed a function that clients use.
+func errIfNamedClient(h *History) error {
 	unused := map[string]bool{}
 	for i := range h.Faults {
 		e := &h.Faults[i]
@@ -32,7 +32,7 @@ func namedOperation(h *History) error {
 			continue
 		}
 		if slices.ContainsFunc(h.Operations, func(op Operation) bool { return h.Functions[op.F] == f }) {
-			return &InputError{Message: fmt.Sprintf("event %d: "+namedClient, e.Index, quoteShort(e.Process.Name), e.F)}
+			return &InputError{Message: fmt.Sprintf("event %d: "+namedClientFormat, e.Index, quoteShort(e.Process.Name), e.F)}
 		}
 		unused[f] = true
 	}

@@ -1,0 +1,185 @@
+package troubles
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/workloads/leadership"
+)
+
+// never is the end of what has not ended.
+const never = time.Duration(math.MaxInt64)
+
+// timeline is what a history of the workload leadership shows about changes, brokers and controllers.
+type timeline struct {
+	faults      []Fault
+	terms       []histories.Term // of the controllers
+	changes     []change         // in the order in which they became known
+	moves       []moveRequest    // in the order of their answers
+	brokers     []string
+	reads       map[brokerPartition][]brokerRead
+	displayName func(partition string) string
+}
+
+// change gives a partition a leader epoch of at least epoch. It was committed by the time known.
+type change struct {
+	partition string
+	epoch     int64
+	knownAt   time.Duration
+	leader    int32
+}
+
+type requestTimes struct{ sent, answered time.Duration }
+
+// moveRequest is a client's request for a change.
+type moveRequest struct {
+	requestTimes
+	partition string
+	target    int32 // the broker that it asks to elect; 0 for a reassignment
+	granted   bool
+}
+
+// brokerPartition is where answers about a partition come from.
+type brokerPartition struct{ broker, partition string }
+
+// brokerRead is what a broker has said about a partition, from either of its copies.
+type brokerRead struct {
+	requestTimes
+	epoch     int64
+	fromCache bool // the copy that updates go to
+}
+
+// pendingOp is an operation that has not completed.
+type pendingOp struct {
+	invoke     *histories.Event
+	knownEpoch int64 // epoch of its partition that was known when it began
+}
+
+func newTimeline(events []histories.Event) *timeline {
+	tl := &timeline{reads: map[brokerPartition][]brokerRead{}}
+	var controllerEvents []histories.Event
+	open := map[histories.Process]pendingOp{}
+	newest := map[histories.Value]int64{}
+	for i := range events {
+		switch e := &events[i]; {
+		case e.Process == histories.Cluster && e.Key.IsNil():
+			controllerEvents = append(controllerEvents, *e)
+		case !e.Process.IsClient():
+		case e.Type == histories.Invoke:
+			open[e.Process] = pendingOp{e, newest[e.Key]}
+		case open[e.Process].invoke != nil:
+			op := open[e.Process]
+			newest[op.invoke.Key] = max(newest[op.invoke.Key], tl.addOperation(op, e))
+		}
+	}
+	tl.terms = histories.Terms(controllerEvents)
+	return tl
+}
+
+// addOperation takes an operation with its completion. It returns the epoch that the operation has shown to be committed, or -1.
+func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed int64) {
+	partition, _ := op.invoke.Key.AsString()
+	times := requestTimes{time.Duration(op.invoke.Time), time.Duration(end.Time)}
+	text, _ := end.Value.AsString()
+	leader, epoch, hasEpoch := leadership.ParseText(text)
+	hasEpoch = hasEpoch && end.Type == histories.OK
+	target, isMove := leadership.Elects(op.invoke)
+	accepted := end.Error == leadership.Accepted
+	if isMove {
+		tl.moves = append(tl.moves, moveRequest{times, partition, target, hasEpoch || accepted})
+	}
+	committed = -1
+	switch path := protocol.ReadPath(op.invoke.Path); {
+	case op.invoke.F == "write" && hasEpoch:
+		committed = int64(epoch)
+	case target != 0 && accepted:
+		// Kafka answers an election once it is committed, but names no epoch. In a cluster whose log we cannot
+		// read, this is the only trace of a change that no broker has.
+		committed = op.knownEpoch + 1
+		leader = target
+	case op.invoke.F == "read" && path.OfBroker():
+		at := brokerPartition{op.invoke.Node, partition}
+		if !slices.Contains(tl.brokers, at.broker) {
+			tl.brokers = append(tl.brokers, at.broker)
+		}
+		if hasEpoch {
+			tl.reads[at] = append(tl.reads[at], brokerRead{times, int64(epoch), path == protocol.ReadBroker})
+		}
+	}
+	if committed >= 0 {
+		tl.changes = append(tl.changes, change{partition, committed, times.answered, leader})
+	}
+	return committed
+}
+
+// changesBetween returns the changes that became known in some time.
+func (tl *timeline) changesBetween(from, to time.Duration) (found []change) {
+	for _, c := range tl.changes {
+		if from <= c.knownAt && c.knownAt <= to {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+// leaderAt returns the broker that was last known to lead a partition.
+func (tl *timeline) leaderAt(partition string, t time.Duration) (leader int32) {
+	for _, c := range tl.changes {
+		if c.partition == partition && c.knownAt <= t {
+			leader = c.leader
+		}
+	}
+	return leader
+}
+
+// hadChange reports whether a broker had returned a change, or a later one of its partition, by some time.
+func (tl *timeline) hadChange(broker string, c change, by time.Duration) bool {
+	return slices.ContainsFunc(tl.reads[brokerPartition{broker, c.partition}], func(read brokerRead) bool { return read.epoch >= c.epoch && read.answered <= by })
+}
+
+// lackedChange reports whether a broker's cache was asked in some time, and did not have a change yet.
+func (tl *timeline) lackedChange(broker string, c change, from, to time.Duration) bool {
+	for _, read := range tl.reads[brokerPartition{broker, c.partition}] {
+		switch {
+		case !read.fromCache:
+		case read.epoch >= c.epoch: // an older answer after this one would mean that it went back
+			return false
+		case from <= read.sent && read.sent <= to:
+			return true
+		}
+	}
+	return false
+}
+
+// lastChangeReceived returns the last change that became known in some time, and that a broker returned before its end.
+func (tl *timeline) lastChangeReceived(broker string, from, to time.Duration) (_ change, ok bool) {
+	for _, c := range slices.Backward(tl.changesBetween(from, to)) {
+		if tl.hadChange(broker, c, to) {
+			return c, true
+		}
+	}
+	return change{}, false
+}
+
+// controllerAt returns the node that was last known to have become the controller, or "".
+func (tl *timeline) controllerAt(t time.Duration) (node string) {
+	for _, term := range tl.terms {
+		if time.Duration(term.Began.Latest) <= t {
+			node = term.Node
+		}
+	}
+	return node
+}
+
+// successorDuring returns the term of the node that took over during a fault at the controller.
+func (tl *timeline) successorDuring(f Fault) (_ histories.Term, ok bool) {
+	for _, term := range tl.terms {
+		if began := time.Duration(term.Began.Latest); f.From < began && began <= f.To && term.Node != f.Node {
+			return term, tl.controllerAt(f.From) == f.Node
+		}
+	}
+	return histories.Term{}, false
+}
