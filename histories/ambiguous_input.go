@@ -11,16 +11,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-// A source can follow all rules of its format, and still mean something else than what its events say.
-// Unless ReadOptions.Literal is set, ReadHistory converts such a source if its meaning is plain, and
-// refuses it otherwise.
+// A file can follow all rules of its format, and still mean something other than what its events
+// literally say. For example, an event of the type ok may have an extra field "success": false, or
+// times may be in milliseconds. Checking such a file literally would give a wrong verdict.
+//
+// ReadHistory uses this file to convert the input if its meaning is obvious, and to refuse it
+// otherwise. ReadOptions.Literal turns both off.
 
 const literalAdvice = "; read it with package fromfile, or set ReadOptions.Literal if it is meant as it stands"
 
-// fieldHints remembers what the names of additional fields suggest.
+// fieldHints caches lexicon.HintOf, which guesses from a field's name what the field holds, such as
+// a result or a measurement.
 type fieldHints map[string]lexicon.Hint
 
-// checkExtraFields returns an error if an additional field of an event may hold its outcome or its result.
+// checkExtraFields returns an error if e is a client's ok event, and one of its extra fields seems
+// to hold the real result, or says that the operation failed.
 func (hints fieldHints) checkExtraFields(e *Event, line int) error {
 	if e.Type != OK || !e.Process.IsClient() {
 		return nil
@@ -43,7 +48,8 @@ func (hints fieldHints) checkExtraFields(e *Event, line int) error {
 	return nil
 }
 
-// saysFailure reports whether a field, or an entry of the object in it, says that an operation failed.
+// saysFailure reports whether f says that an operation failed. If f holds an object, it looks at
+// the object's entries.
 func saysFailure(f Field, hint lexicon.Hint) bool {
 	if f.Value.Kind() != MapKind {
 		return hint != lexicon.NoHint && lexicon.SaysFailure(f.Name, functionName(f.Value))
@@ -56,8 +62,9 @@ func saysFailure(f Field, hint lexicon.Hint) bool {
 
 var keysDetectedNote = Note{CodeLooksKeyed, "every value looks like [key value], and is read so; if one register holds these pairs, set ReadOptions.Literal"}
 
-// headLooksKeyed reports whether all values at the beginning of a text are [key value], and some read is
-// invoked with [key nil].
+// headLooksKeyed reports whether the first bytes of a file show Jepsen's convention for histories
+// with several keys: every value is a pair [key value], each answer repeats the key of its request,
+// and some read is invoked with [key nil].
 func headLooksKeyed(head []byte, format Format) (keyed bool) {
 	errNoPair := errors.New("no pair")
 	invokedKey := map[int]Value{} // the key of each client's last call
@@ -76,11 +83,13 @@ func headLooksKeyed(head []byte, format Format) (keyed bool) {
 		keyed = keyed || (e.Type == Invoke && commonName(e.F) == knownFunctions[Read] && split.Value.IsNil())
 		return nil
 	})
-	return keyed && !errors.Is(err, errNoPair) // other errors may come from the cut at the end
+	return keyed && !errors.Is(err, errNoPair) // ignore other errors, since head may end within an event
 }
 
-// validateAndConvertTimes returns an error if a history as a whole seems to mean something else. It converts
-// times that are plainly no nanoseconds. indexed is set if the source numbers its events.
+// validateAndConvertTimes runs the checks that need the complete history. It refuses values that
+// look like [key value] pairs but were not read as such. It also refuses times that contradict the
+// order of events, unless the file numbers its events (indexed), which settles their order. Then it
+// converts times that are obviously not in nanoseconds.
 func validateAndConvertTimes(h *History, indexed bool) error {
 	if slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == CodeLooksKeyed }) {
 		return &InputError{Message: "every value looks like [key value]; set ReadOptions.Keyed, or ReadOptions.Literal if one register holds these pairs", Code: CodeLooksKeyed}
@@ -92,8 +101,10 @@ func validateAndConvertTimes(h *History, indexed bool) error {
 	return nil
 }
 
-// convertUnixTimes converts times that count seconds, milliseconds or microseconds since 1970. They then
-// count from the first. As nanoseconds, they would make every lag look tiny.
+// convertUnixTimes converts Unix times in seconds, milliseconds or microseconds into nanoseconds
+// since the earliest event. Read as nanoseconds, they would make every lag look tiny. It does so
+// only if the numbers are plausible dates in one of these units, and the operations would otherwise
+// be implausibly fast.
 func convertUnixTimes(h *History) {
 	forEachTime := func(each func(*int64)) {
 		for i := range h.Operations {
@@ -137,7 +148,8 @@ func convertUnixTimes(h *History) {
 	})
 }
 
-// hasImplausiblyFastOperations reports whether most operations took less than 10 µs.
+// hasImplausiblyFastOperations reports whether most successful operations took less than 10 µs,
+// which is too fast for a request over a network.
 func hasImplausiblyFastOperations(h *History) bool {
 	fast := 0
 	slow := 0

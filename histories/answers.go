@@ -5,15 +5,20 @@ import (
 	"slices"
 )
 
-// An answer adds results to a request: what was read, versions and offsets. It cannot
-// change what was requested, or a system could hide a write that it dropped.
+// This file helps the Builder to pair the invocation of an operation (its request) with the
+// completion (its answer). An answer may add results to the request: the values read, versions and
+// offsets. It must not change what was requested. Otherwise a system could hide a dropped write by
+// leaving it out of its answer.
+//
+// A step is one read or write within a transaction, and a Datum is a Value packed into 64 bits.
 
-// valueWritingFunctions lists the functions without a fixed number whose value is what they write.
+// valueWritingFunctions lists the operations that have no Func constant and whose value is what
+// they write. If the invocation of one has no value, the Builder takes it from the completion.
 var valueWritingFunctions = []string{"append", "transfer", "ack"}
 
-// matchesRequest reports whether the answer of a transaction has the steps of its request. A
-// request may leave a written value to the answer, or all steps. Reads may come in any
-// order if nothing is written.
+// matchesRequest reports whether the answer to a transaction has the same steps as its request. The
+// request may omit a written value, or omit all steps, and leave them to the answer. If the
+// transaction writes nothing, its reads may come in any order.
 func (d *Data) matchesRequest(request, answer Datum) bool {
 	if request == d.Asked(answer) || !isTransaction(answer) {
 		return true // the model rejects an answer that has no steps
@@ -25,7 +30,8 @@ func (d *Data) matchesRequest(request, answer Datum) bool {
 	})
 }
 
-// comparableSteps returns the steps of a transaction without their results.
+// comparableSteps returns the steps of the transaction x without the values that were read. It
+// sorts the steps of a read-only transaction by key, because their order does not matter.
 func (d *Data) comparableSteps(x Datum) (steps []Step) {
 	for n, to, _ := d.Steps(x); n < to; n++ {
 		s := d.Step(n)
@@ -40,7 +46,7 @@ func (d *Data) comparableSteps(x Datum) (steps []Step) {
 	return steps
 }
 
-// countSends counts the messages that the steps from a number on send.
+// countSends counts the steps that send a message, starting at the step with index from.
 func (t *transactions) countSends(from int) (n int) {
 	for _, s := range t.steps[from:] {
 		if s.head&changeBit != 0 {

@@ -7,12 +7,13 @@ import (
 	"strings"
 )
 
-// The events of faults and leaders often come from another program than the operations do, and spell
-// the same node or key in another way: n2 beside n2:2379, or "7" beside 7. The methods in this file
-// return them as the operations spell them.
+// Events about faults and leaders are often recorded by another program than the operations, and
+// may spell the same node or key differently: n2 instead of n2:2379, or "7" instead of 7. The
+// methods in this file read such events from History.Faults, which holds all events that are not
+// from clients, and translate their names into the spelling that the operations use.
 
-// FaultSpans is like the function of that name for h.Faults. A target that is a host stands for all
-// nodes at that host.
+// FaultSpans returns the faults of the history, as the function [FaultSpans] does for h.Faults. A
+// target that names only a host is replaced by all nodes on that host.
 func (h *History) FaultSpans() []FaultSpan {
 	spans := h.spans.faultSpans(h.Faults)
 	nodes := newNodeSpellings(h)
@@ -22,7 +23,7 @@ func (h *History) FaultSpans() []FaultSpan {
 	return spans
 }
 
-// Groups is like the function of that name for h.Faults.
+// Groups returns the members of the cluster by role, as the function [Groups] does for h.Faults.
 func (h *History) Groups() []Group {
 	groups := Groups(h.Faults)
 	nodes := newNodeSpellings(h)
@@ -32,11 +33,11 @@ func (h *History) Groups() []Group {
 	return groups
 }
 
-// Terms is like the function of that name for h.Faults.
+// Terms returns the leaders' terms of office, as the function [Terms] does for h.Faults.
 func (h *History) Terms() []Term { return buildTerms(h.RoleReports()) }
 
-// RoleReports returns all that h.Faults says about the roles of nodes, in order. Each election among them begins one
-// of the Terms.
+// RoleReports returns every recorded election, claim to leadership and resignation, in order. Each
+// election begins one of the [History.Terms].
 func (h *History) RoleReports() (reports []RoleReport) {
 	nodes := newNodeSpellings(h)
 	var keys map[Value]Value
@@ -64,7 +65,8 @@ func (h *History) RoleReports() (reports []RoleReport) {
 	return reports
 }
 
-// keySpellings returns the keys of operations and of their steps, by their LogKey.
+// keySpellings returns all keys that operations and transactions use, indexed by their normalized
+// form (LogKey), in which "7" and 7 are equal.
 func (h *History) keySpellings() map[Value]Value {
 	keys := map[Value]Value{}
 	for _, packed := range h.Data.StepKeys() {
@@ -77,10 +79,11 @@ func (h *History) keySpellings() map[Value]Value {
 	return keys
 }
 
-// nodeSpellings finds the nodes of operations that a name stands for.
+// nodeSpellings translates a node's name in a fault or leader event into the names that operations
+// use.
 type nodeSpellings struct {
-	used   map[string]bool
-	byHost map[string][]string
+	used   map[string]bool     // the node names in operations
+	byHost map[string][]string // the same names, grouped by host
 }
 
 func newNodeSpellings(h *History) nodeSpellings {
@@ -96,8 +99,9 @@ func newNodeSpellings(h *History) nodeSpellings {
 	return s
 }
 
-// resolve returns the nodes that have the host of a name and no other port. If there are none, it returns
-// the name.
+// resolve returns the nodes that name refers to. An exact match wins. Otherwise a node matches if
+// it is on the same host, unless both names have ports and the ports differ. For example, "n2"
+// matches "n2:2379", but "n2:2380" does not. If no node matches, the result is name itself.
 func (s nodeSpellings) resolve(name string) []string {
 	if s.used[name] {
 		return []string{name}

@@ -14,8 +14,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 )
 
-// Package runs imports this one, so these names cannot be aliases of its names. Both packages
-// leave the work on folders to runfolder.
+// This file keeps the deprecated API for the folder in which a run is stored. Its replacement is
+// package runs. That package imports this one, so the names here cannot be aliases for the new
+// names. Instead, both packages call internal/runfolder for the work on files.
 
 // The files of a run's folder.
 //
@@ -133,7 +134,8 @@ func OpenRun(path string) (*Run, error) {
 // Path returns the path of a file in the run's folder.
 func (r *Run) Path(name string) string { return filepath.Join(r.Dir, name) }
 
-// SetInfo rewrites run.json. Its version stays, and so do fields that RunInfo lacks.
+// SetInfo rewrites run.json. It keeps the file's version, and any fields that RunInfo does not
+// have.
 func (r *Run) SetInfo(info RunInfo) error {
 	info.Version = cmp.Or(r.Info.Version, RunVersion)
 	text, err := json.Marshal(info)
@@ -154,7 +156,8 @@ func (r *Run) SetInfo(info RunInfo) error {
 	return nil
 }
 
-// unknownFields returns the fields in the run's run.json that RunInfo lacks.
+// unknownFields returns the fields of the stored run.json that RunInfo does not have, such as
+// fields that package runs has written. It returns nil if the file cannot be read.
 func (r *Run) unknownFields() (fields map[string]json.RawMessage) {
 	if text, err := os.ReadFile(r.Path(RunFile)); err != nil || json.Unmarshal(text, &fields) != nil {
 		return nil

@@ -1,6 +1,11 @@
 package histories
 
-// InstanceRole is the role of the Group whose nodes are the instances of an application that elects a leader.
+// This file has the events for testing an application's leader election. In such a test no client
+// reads or writes. The history only records which instances (running copies of the application)
+// took or lost the leadership, and when they did work as the leader. Events are recorded when a
+// change is noticed, so each can also carry bounds on when it really happened.
+
+// InstanceRole is the Role of the Group that lists the application's instances.
 const InstanceRole = "instance"
 
 const (
@@ -10,13 +15,13 @@ const (
 	fieldExited = "exited"
 )
 
-// Instances returns the instances of an election, or nil if the history is none. An election is a history without
-// operations that lists members with the InstanceRole.
+// Instances returns the instances that take part in the election, or nil if the history is not an
+// election test. A history is one if it has no operations and lists members with the InstanceRole.
 func (h *History) Instances() (instances []string) {
 	if len(h.Operations) > 0 {
 		return nil
 	}
-	listed := map[string]bool{} // each file of a merged history may list them
+	listed := map[string]bool{} // a history merged from several files may list an instance repeatedly
 	for _, g := range h.Groups() {
 		for _, node := range g.Nodes {
 			if g.Role == InstanceRole && !listed[node] {
@@ -28,14 +33,16 @@ func (h *History) Instances() (instances []string) {
 	return instances
 }
 
-// Exits is like Resigns for an instance that lost its role because its process ended.
+// Exits is like Resigns, for an instance that lost the leadership because its process ended.
 func Exits(node string, earliest int64) Event {
 	e := Resigns(node, earliest)
 	e.Extra = append(e.Extra, Field{fieldExited, Bool(true)})
 	return e
 }
 
-// NoticedLate adds to an event of an election that it happened at least some nanoseconds before its time.
+// NoticedLate returns e with a field which says that the change happened at least by nanoseconds
+// before the event was recorded. This tightens the upper bound, Moment.Latest. The field counts
+// only in an event that also has a lower bound (the parameter earliest of Leads).
 func NoticedLate(e Event, by int64) Event {
 	if by > 0 {
 		e.Extra = append(e.Extra, Field{fieldLateNS, Int(by)})
@@ -46,12 +53,14 @@ func NoticedLate(e Event, by int64) Event {
 // Work is something that an instance did as leader.
 type Work struct {
 	Node string
-	// Token is its fencing token, if it has one: a number that is higher for each new leader.
+	// Token is the fencing token that came with the work, if any: a number that is higher for each
+	// new leader.
 	Token Version
 	At    Moment
 }
 
-// Works returns the event that records Work. earliest is as in Leads.
+// Works returns the event "works", which records that node did Work at some time from earliest on.
+// If earliest is UnknownTime, it did so at the time of the event.
 func Works(node string, token Version, earliest int64) Event {
 	e := termEvent(fWorks, node, earliest)
 	if n, known := token.Get(); known {
@@ -60,7 +69,7 @@ func Works(node string, token Version, earliest int64) Event {
 	return e
 }
 
-// Work returns what the events "works" record, in order.
+// Work returns all work that the history's "works" events record, in order.
 func (h *History) Work() (all []Work) {
 	for i := range h.Faults {
 		if e := &h.Faults[i]; e.F == fWorks && e.Node != "" {

@@ -1,41 +1,45 @@
 package histories
 
-// Fault is something that is done to a system to break it. A history records it as four
-// events of the nemesis:
+// Fault is something that is done to a system to break it, such as killing a node. The nemesis (the
+// process that injects faults) records each fault as four events, because injecting and healing
+// both take time:
 //
-//	start-NAME  it is about to begin
-//	start-NAME  it is in force, or has an error and is not
-//	stop-NAME   it is about to end
-//	stop-NAME   it has ended, or has an error and may not have
+//	start-NAME  the fault is about to begin
+//	start-NAME  it is in force, unless the event has an error
+//	stop-NAME   it is about to be healed
+//	stop-NAME   it has been healed; if the event has an error, it may not have been
 //
-// Faults may overlap. FaultSpans reads them back.
+// Faults may overlap. FaultSpans reads them back from the events.
 type Fault struct {
 	Name string
-	// Targets are the nodes that it hits.
+	// Targets are the nodes that the fault hits.
 	Targets []string
-	// What describes it in a sentence.
+	// What describes the fault in a sentence.
 	What string
-	// Traits is what it does to its targets. Declared is true if the history says so, which it also
-	// can of a fault that has none. Otherwise FaultSpans guesses them from the name. Events record
-	// the traits if either field is set.
+	// Traits says what the fault does to its targets, such as killing or pausing them. Declared is
+	// true if the history states the traits, even as an empty list. Otherwise FaultSpans guesses
+	// them from the fault's name. Event records the traits if either field is set.
 	Traits   Traits
 	Declared bool
-	// Deposes is true if it is meant to cost its target the leadership.
+	// Deposes is true if the fault is meant to make its target lose the leadership.
 	Deposes bool
-	// NoEffect says why it changed nothing, if that is known.
+	// NoEffect says why the fault changed nothing. It is empty unless that is known to be the case.
 	NoEffect string
-	// Leaked is true if nodes that it was to separate still reached each other. NoEffect says how.
+	// Leaked is true if nodes that the fault should have separated could still reach each other.
+	// NoEffect then says how.
 	Leaked bool
 	// Disks says what a power loss did to each target.
 	Disks []DiskLoss
-	// CutFrom names the store from which it cuts its targets off, such as ZooKeeper. It may be empty.
+	// CutFrom names the store, such as ZooKeeper, from which the fault disconnects its targets. It
+	// may be empty.
 	CutFrom string
-	// ShutsDown is true if its targets get SIGTERM. They may serve until it is in force, and are down from then on.
-	// The trait Restarts alone does not say that: a rolling upgrade is in force when all its targets are back.
+	// ShutsDown is true if the targets get SIGTERM. They may keep serving until the second start
+	// event, and are down from then on. The trait Restarts alone does not imply that: for a rolling
+	// upgrade, the second start event comes when all targets are running again.
 	ShutsDown bool
 }
 
-// The additional fields of a fault's events.
+// The names under which the fields of a Fault are stored in Event.Extra.
 const (
 	fieldWhat     = "what"
 	fieldTraits   = "traits"
@@ -48,12 +52,13 @@ const (
 	fieldShutsDown = "shuts-down"
 )
 
-// Begin calls inject, unless it is nil, between the two events that start the fault.
+// Begin records the two start events by calling note, and calls inject between them. inject may be
+// nil. Its error is returned, and is also recorded in the second event.
 func (f Fault) Begin(note func(Event), inject func() error) error {
 	return f.recordAround("start-", note, inject)
 }
 
-// End calls heal, unless it is nil, between the two events that stop the fault.
+// End is like Begin for the two stop events, and calls heal between them.
 func (f Fault) End(note func(Event), heal func() error) error {
 	return f.recordAround("stop-", note, heal)
 }
@@ -73,7 +78,8 @@ func (f Fault) recordAround(prefix string, note func(Event), action func() error
 	return err
 }
 
-// Event returns one event of the fault.
+// Event returns one of the fault's events. function is its name, such as "start-kill". err may be
+// nil.
 func (f Fault) Event(function string, err error) Event {
 	e := Event{Process: Nemesis, Type: Info, F: function, Value: stringList(f.Targets), Extra: []Field{{fieldWhat, String(f.What)}}}
 	if f.Deposes {
@@ -111,8 +117,9 @@ func stringList(texts []string) Value {
 	return List(values...)
 }
 
-// parseFault is the inverse of Fault.Event. It also reads the events of other tools: see
-// fault_foreign.go. A single target may be the event's node.
+// parseFault is the inverse of Fault.Event. It also understands the events of other tools, such as
+// Jepsen, with the helpers in fault_foreign.go. If the event's value lists no targets, the event's
+// node is the target.
 func parseFault(name string, e *Event, guessed traitGuessCache) Fault {
 	f := Fault{Name: name, Deposes: e.extraField(fieldDeposes) == Bool(true), Leaked: e.extraField(fieldLeaked) == Bool(true)}
 	f.What, _ = e.extraField(fieldWhat).AsString()
@@ -123,6 +130,7 @@ func parseFault(name string, e *Event, guessed traitGuessCache) Fault {
 	if f.Traits, f.Declared = parseTraits(e.extraField(fieldTraits)); !f.Declared {
 		f.Traits = guessed.guess(name)
 	}
+	// Jepsen describes a partition by a grudge, which says which nodes cannot hear which others.
 	if f.Targets = isolatedNodes(parseGrudge(e.Value)); f.Targets == nil {
 		f.Targets = parseTargets(e.Value)
 	} else if !f.Declared {
@@ -137,7 +145,7 @@ func parseFault(name string, e *Event, guessed traitGuessCache) Fault {
 	return f
 }
 
-// extraField returns an additional field of the event, or Nil.
+// extraField returns the field of e.Extra with the given name, or Nil if there is none.
 func (e *Event) extraField(name string) Value {
 	for _, f := range e.Extra {
 		if f.Name == name {

@@ -2,35 +2,39 @@ package histories
 
 import "encoding/json"
 
-// DiskLoss is what a power loss did to the disk of one node.
+// DiskLoss describes what a simulated power loss did to the files of one node. The fault undoes
+// changes that the node had not synced to disk. The history keeps this account, so that a report
+// can say what was really lost, and what the fault had to leave in place.
 type DiskLoss struct {
 	Node string `json:"node"`
-	// Dropped are the unsynced writes that were undone.
+	// Dropped counts the files with unsynced writes that were undone.
 	Dropped FileCount `json:"dropped"`
-	// Torn are those of the files that kept the first part of a write, and Bytes what they kept.
+	// Torn counts the files that kept only the first part of a write. Its Bytes are the bytes kept.
 	Torn FileCount `json:"torn,omitzero"`
-	// Reverted are the names whose creation, renaming or deletion was undone.
+	// Reverted counts the file names whose creation, renaming or deletion was undone.
 	Reverted FileCount `json:"reverted,omitzero"`
-	// Ext4Keeps are those of the dropped files that had replaced another by a rename, or were
-	// truncated to nothing and written again. POSIX allows that they lose their content, but by
-	// default ext4 begins to write it at the rename, or when the file is closed (auto_da_alloc).
+	// Ext4Keeps counts the dropped files that ext4 would probably have kept: a file that replaced
+	// another by a rename, or that was truncated to zero and written again. POSIX allows such a
+	// file to lose its content. But by default (auto_da_alloc), ext4 starts writing it at the
+	// rename, or when the file is closed.
 	Ext4Keeps FileCount `json:"ext4_keeps,omitzero"`
-	// LeftEmpty are those of the dropped files that had only just got their first content, and kept
-	// their names. On ext4, a new file loses its name too, unless the journal was committed meanwhile.
+	// LeftEmpty counts the dropped files that lost their first content, and still exist as empty
+	// files. On ext4 a new file would lose its name too, unless the journal was committed in
+	// between.
 	LeftEmpty FileCount `json:"left_empty,omitzero"`
-	// Spared is what survived although the node had not synced it.
+	// Spared lists, by reason, what survived although the node had not synced it.
 	Spared []Spared `json:"spared,omitempty"`
 }
 
-// FileCount counts files, and some bytes in them.
+// FileCount is a number of files, and the number of affected bytes in them.
 type FileCount struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
-	// Names are those of the first few files, within the node's data.
+	// Names has the paths of the first few files, relative to the node's data.
 	Names []string `json:"names,omitempty"`
 }
 
-// Spared is what a power loss has spared for one reason.
+// Spared counts the unsynced data that a power loss left in place for one reason.
 type Spared struct {
 	Reason SpareReason `json:"reason"`
 	FileCount
@@ -39,28 +43,29 @@ type Spared struct {
 // SpareReason is why a power loss has spared something that was not synced.
 type SpareReason string
 
-// The reasons.
+// The reasons for sparing unsynced data.
 const (
-	SparedMmap        SpareReason = "mmap"        // it was written through a mapping
+	SparedMmap        SpareReason = "mmap"        // the data was written through a memory mapping
 	SparedMsync       SpareReason = "msync"       // msync has synced another part of the file
-	SparedSyncWrite   SpareReason = "o-sync"      // so has a write with O_SYNC or O_DSYNC, or one was under way
+	SparedSyncWrite   SpareReason = "o-sync"      // a write with O_SYNC or O_DSYNC has synced another part, or was in progress
 	SparedSyncfs      SpareReason = "syncfs"      // syncfs was called on what may be the same file system
 	SparedOrder       SpareReason = "order"       // a later sync of something else has kept a name, as on ext4
-	SparedAge         SpareReason = "age"         // a kernel would have written it back by now
-	SparedLimit       SpareReason = "limit"       // too much was unsynced
+	SparedAge         SpareReason = "age"         // a kernel would have written the data back by now
+	SparedLimit       SpareReason = "limit"       // there was too much unsynced data to undo
 	SparedUnreadable  SpareReason = "unreadable"  // the node's memory or the file could not be read
 	SparedPermission  SpareReason = "permission"  // the file may not be opened
-	SparedUnsupported SpareReason = "unsupported" // the call cannot be undone
+	SparedUnsupported SpareReason = "unsupported" // the system call cannot be undone
 )
 
-// encodeDiskLosses returns losses as a field of an event.
+// encodeDiskLosses converts losses into the value of an event's field "disks".
 func encodeDiskLosses(losses []DiskLoss) Value {
-	text, _ := json.Marshal(losses) // they have only strings and numbers
+	text, _ := json.Marshal(losses) // cannot fail, since there are only strings and numbers
 	v, _ := ParseJSON(string(text))
 	return v
 }
 
-// decodeDiskLosses is the inverse. A field of another form, which another tool may have written, has none.
+// decodeDiskLosses is the inverse of encodeDiskLosses. It returns nil for a value of any other
+// form, since another tool may use a field of the same name.
 func decodeDiskLosses(v Value) (losses []DiskLoss) {
 	if v.IsNil() || json.Unmarshal(v.AppendJSON(nil), &losses) != nil {
 		return nil

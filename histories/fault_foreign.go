@@ -6,13 +6,17 @@ import (
 	"strings"
 )
 
-// This file reads what the events of other tools, and of our earlier releases, say about a fault.
-// No other code infers anything from the name of a fault.
+// The faults of other tools, such as Jepsen, and of our earlier releases do not declare their
+// Traits (whether they kill, pause or disconnect their targets). This file guesses the traits from
+// a fault's name, and finds the targets in the event's value. No other code infers anything from
+// the name of a fault.
 
 // wordInName matches the words of names such as kill-leader, kill_node, killNode and SIGKILL.
 var wordInName = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
 
-// traitsByWord match whole words of a name, which are in lower case and joined by hyphens.
+// traitsByWord gives the traits that a word in a fault's name implies. Each entry lists
+// alternatives, separated by spaces. They must match whole words of the name, after guessTraits has
+// put it into lower case and joined its words with hyphens.
 var traitsByWord = []struct {
 	words  string
 	traits Traits
@@ -28,7 +32,8 @@ var traitsByWord = []struct {
 	{"isolate isolated halves", Cuts},
 }
 
-// traitGuessCache remembers the results of guessTraits, which is slow. A history has many faults with few names.
+// traitGuessCache caches the results of guessTraits, which is slow. A history has many faults, but
+// only a few different names.
 type traitGuessCache map[string]Traits
 
 func (g traitGuessCache) guess(name string) Traits {
@@ -40,7 +45,8 @@ func (g traitGuessCache) guess(name string) Traits {
 	return traits
 }
 
-// killWithoutProcess matches names such as kill-session and kill-zk-connections, whose targets stay alive.
+// killWithoutProcess matches names such as kill-session and kill-zk-connections. They contain
+// "kill", but the target's process stays alive.
 var killWithoutProcess = regexp.MustCompile(`-(session|connection|lease)s?-`)
 
 // guessTraits returns the traits that the name of a fault suggests.
@@ -62,13 +68,15 @@ func guessTraits(name string) (t Traits) {
 	return t
 }
 
-// partitionsOneNode reports whether a fault is a partition that names one node, which is then the one
-// that is cut off. If it names several, they may be either side, or the ends of a link.
+// partitionsOneNode reports whether f is a network partition with exactly one target, which must
+// then be the node that is cut off. With several targets we cannot tell: they may be either side of
+// the partition, or the two ends of a broken link.
 func partitionsOneNode(f Fault) bool {
 	return len(f.Targets) == 1 && slices.Contains([]string{"partition", "network-partition", "partition-node", "partition-leader"}, f.Name)
 }
 
-// nodeName returns the name of a node, which may be a number or a keyword.
+// nodeName converts a string, keyword or number into a node's name. It returns false for other
+// values.
 func nodeName(v Value) (string, bool) {
 	if name, ok := v.Name(); ok {
 		return name, true
@@ -76,8 +84,9 @@ func nodeName(v Value) (string, bool) {
 	return numberAsName(v)
 }
 
-// nodeNames returns nil unless each value names a node. Keywords do so only if all are keywords:
-// in [:killed "n1"] the first is a remark.
+// nodeNames converts values into names of nodes, and returns nil if any value is not a name. It
+// also returns nil for a mix of keywords and other values: in [:killed "n1"], :killed is a remark
+// and not a node.
 func nodeNames(values []Value) (names []string) {
 	for _, v := range values {
 		name, ok := nodeName(v)
@@ -89,8 +98,9 @@ func nodeNames(values []Value) (names []string) {
 	return names
 }
 
-// parseTargets returns the nodes in a list, or in a map from nodes to results. A map with keywords as
-// keys has options instead.
+// parseTargets returns the nodes in the value of a fault's event. That is a list of nodes, or a map
+// from nodes to results, such as {"n1" :killed}. A map with keywords as keys holds options, and so
+// yields no targets.
 func parseTargets(v Value) []string {
 	nodes, _ := v.Elements()
 	results, _ := v.Pairs()
@@ -103,8 +113,9 @@ func parseTargets(v Value) []string {
 	return nodeNames(nodes)
 }
 
-// parseGrudge returns the partition that Jepsen records as [:isolated GRUDGE], or in early versions as
-// "Cut off GRUDGE". A grudge maps each node to those that it does not hear.
+// parseGrudge returns the grudge in the value of an event, or nil. A grudge is Jepsen's description
+// of a network partition: it maps each node to the nodes whose packets it drops. Jepsen records it
+// as [:isolated GRUDGE], and in early versions as the string "Cut off GRUDGE".
 func parseGrudge(v Value) (grudge []Pair) {
 	if text, ok := v.AsString(); ok {
 		if text, ok = strings.CutPrefix(text, "Cut off "); ok {
@@ -119,8 +130,9 @@ func parseGrudge(v Value) (grudge []Pair) {
 	return grudge
 }
 
-// isolatedNodes returns the nodes that hear fewer than half of the nodes in a grudge, themselves
-// included. In a ring or around a bridge there are none.
+// isolatedNodes returns the sorted nodes that cannot hear more than half of all nodes in a grudge.
+// For example, if n1 and n2 are split from n3, n4 and n5, it returns n1 and n2. In Jepsen's ring
+// and bridge partitions every node still hears a majority, so it returns none.
 func isolatedNodes(grudge []Pair) (nodes []string) {
 	all := map[string]bool{}
 	numBlocked := map[string]int{}

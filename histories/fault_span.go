@@ -7,33 +7,40 @@ import (
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-// FaultSpan is a fault from the first event that reports its start to the last one that
-// reports its end. It was certainly not in force outside its span.
+// This file pairs the events that start and stop faults into spans. Our own runs record each start
+// and each stop twice, before and after the action (see Fault). Other tools may record them once,
+// and often do not say which fault a stop belongs to.
+
+// FaultSpan is a fault together with its duration: from the first event that reports its start to
+// the last event that reports its end. The fault was certainly not in force outside this span.
 type FaultSpan struct {
 	Fault
-	// From and To are times, UnknownTime if the history has none. To is OpenTime if the
-	// fault never ended.
+	// From and To are times in nanoseconds, or UnknownTime if the history has no times. To is
+	// OpenTime if the fault never ended.
 	From, To int64
-	// Start and Stop are positions. Stop is Open if the fault never ended.
+	// Start and Stop are the positions of the same two events in the history. Stop is Open if the
+	// fault never ended.
 	Start, Stop int32
-	// Healing is the last part of that time, in which the fault was being undone, for example by a
-	// restart. It is 0 unless the end was recorded twice.
+	// Healing is the length of the last part of the span, in which the fault was being undone, for
+	// example by a restart. It is 0 unless the end was recorded twice.
 	Healing int64
 	// Failed is true if the fault could not begin. NoEffect then has the error.
 	Failed bool
-	// Beginning is the first part of its time, in which the fault was being injected. It is 0 unless
-	// the start was recorded twice.
+	// Beginning is the length of the first part of the span, in which the fault was being injected.
+	// It is 0 unless the start was recorded twice.
 	Beginning int64
-	// Exited is the position at which the targets of a fault that ShutsDown had exited. It is 0 unless the start of
-	// such a fault was recorded twice.
+	// Exited is, for a fault with ShutsDown, the position of the second start event. By then the
+	// targets had exited. It is 0 for other faults, and if the start was recorded only once.
 	Exited int32
 }
 
-// FaultSpans pairs the events that start and stop faults, such as those of History.Faults,
-// and returns the faults in the order in which they began. Besides the events that Fault
-// describes, it reads Jepsen's: start and stop, kill and start, pause and resume, and
-// bump-clock or strobe-clock and reset-clock. Each may be recorded once or twice. An event such as
-// heal, which names no fault that is in force, ends those that are.
+// FaultSpans pairs the events that start and stop faults, and returns the faults in the order in
+// which they began. events is usually History.Faults.
+//
+// Besides the events that Fault describes, it understands Jepsen's pairs: start and stop, kill and
+// start, pause and resume, and bump-clock or strobe-clock and reset-clock. Each may be recorded
+// once or twice. A general event such as "heal", which names no active fault, ends the active
+// faults.
 func FaultSpans(events []Event) []FaultSpan {
 	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
 	var hasStart, hasStop, hasNamedFault bool
@@ -70,28 +77,32 @@ func FaultSpans(events []Event) []FaultSpan {
 	return spans
 }
 
+// spanPairing is the state of FaultSpans while it goes through the events.
 type spanPairing struct {
 	all     []*pendingSpan
-	pending map[string][]*pendingSpan // by name: those that further events may belong to
-	// electedAt has the position of each node's last event "leads".
+	pending map[string][]*pendingSpan // by fault name: the spans that later events may still belong to
+	// electedAt has the position of each node's last "leads" event.
 	electedAt map[string]int32
 	guesses   traitGuessCache
 }
 
-// wasElectedSince reports whether a node was elected after a fault had killed or paused it. A supervisor has then restarted
-// it, and the next kill is another fault, not the second record of this one. A fault that describes itself is always
-// recorded twice.
+// wasElectedSince reports whether the node that s killed or paused has been elected leader since.
+// The node must then be running again, for example because a supervisor restarted it. So another
+// kill of that node is a new fault, and not the second start event of s. This does not apply to a
+// fault with a description (What), whose start is always recorded twice.
 func (p *spanPairing) wasElectedSince(s *pendingSpan) bool {
 	return s.What == "" && s.Traits.Any(Kills|Pauses) && len(s.Targets) == 1 && p.electedAt[s.Targets[0]] > s.Start
 }
 
+// pendingSpan is a span while its events are being collected.
 type pendingSpan struct {
 	FaultSpan
-	startEvents, stopEvents int      // events so far
-	healedNodes             []string // targets
+	startEvents, stopEvents int      // how many of each have been seen
+	healedNodes             []string // the nodes that stop events have named so far
 }
 
-// matches reports whether nothing in an event's fault contradicts the span.
+// matches reports whether f, which was parsed from an event, can be the same fault as s. Their
+// descriptions and targets must be equal, as far as both have them.
 func (s *pendingSpan) matches(f Fault) bool {
 	return (s.What == "" || f.What == "" || s.What == f.What) &&
 		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.targetsWithin(f.Targets)))
@@ -99,18 +110,21 @@ func (s *pendingSpan) matches(f Fault) bool {
 
 func (s *pendingSpan) hasTarget(node string) bool { return slices.Contains(s.Targets, node) }
 
-// targetsWithin reports whether all targets are among the nodes.
+// targetsWithin reports whether nodes includes all targets of s.
 func (s *pendingSpan) targetsWithin(nodes []string) bool {
 	return !slices.ContainsFunc(s.Targets, func(t string) bool { return !slices.Contains(nodes, t) })
 }
 
-// maxPendingSpans is how many faults of one name may begin between the two records of another. Without a limit, faults
-// whose ends are not recorded would take quadratic time.
+// maxPendingSpans limits how many recent spans of the same name startFault searches. Without a
+// limit, a history that never records the ends of its faults would take quadratic time.
 const maxPendingSpans = 64
 
+// startFault handles a start event e, which describes the fault f. The event either is the second
+// start event of a pending span, or begins a new span.
 func (p *spanPairing) startFault(f Fault, e *Event) {
-	// If a fault begins again, its earlier end was recorded only once.
 	older := max(0, len(p.pending[f.Name])-maxPendingSpans)
+	// If a fault starts again after one stop event, no second stop event will come. So that span is
+	// complete, and is no longer pending.
 	recent := slices.DeleteFunc(p.pending[f.Name][older:], func(s *pendingSpan) bool { return s.stopEvents > 0 && s.matches(f) })
 	i := slices.IndexFunc(recent, func(s *pendingSpan) bool {
 		return s.matches(f) && (s.startEvents == 1 || (f.What == "" && len(s.Targets) == 0)) && !p.wasElectedSince(s)
@@ -147,6 +161,8 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 	p.pending[f.Name] = append(p.pending[f.Name][:older], recent...)
 }
 
+// stopFault handles a stop event e, which describes the fault f. A span whose start was recorded
+// twice stays pending until its stop has been recorded twice too.
 func (p *spanPairing) stopFault(f Fault, e *Event) {
 	for _, s := range spansEndedBy(f, p.pending[f.Name]) {
 		if s.stopEvents == 1 && s.To != UnknownTime && e.Time != UnknownTime {
@@ -164,8 +180,10 @@ func (p *spanPairing) stopFault(f Fault, e *Event) {
 	p.pending[f.Name] = slices.DeleteFunc(p.pending[f.Name], func(s *pendingSpan) bool { return s.stopEvents >= min(s.startEvents, 2) })
 }
 
-// healUnnamed ends faults without a name to go by. To heal mostly means to repair the network, so processes
-// count as running again only if nothing else is broken.
+// healUnnamed handles an event such as "heal" or "stop-all", which does not say which fault it
+// ends. It always ends the faults that leave processes running, such as partitions. "heal" usually
+// means repairing the network, so it ends kills, pauses and power losses only if no other fault is
+// active. "heal-all", "stop-all" and "stop" end every fault.
 func (p *spanPairing) healUnnamed(e *Event) {
 	var processFaults, otherFaults []string
 	for name, spans := range p.pending {
@@ -184,15 +202,16 @@ func (p *spanPairing) healUnnamed(e *Event) {
 	}
 }
 
-// spansEndedBy returns the spans that an event ends. An event that describes its fault ends only
-// that one. Any other heals the nodes that it names, or all if it names none.
+// spansEndedBy returns the pending spans that a stop event for f ends. An event with a description
+// (What) ends only the first span that matches. Any other event heals the nodes that it names, or
+// all nodes if it names none, and a span ends once all its targets are healed.
 func spansEndedBy(f Fault, pending []*pendingSpan) (ended []*pendingSpan) {
 	if i := slices.IndexFunc(pending, func(s *pendingSpan) bool { return f.What != "" && s.matches(f) }); i >= 0 {
 		return pending[i : i+1]
 	}
 	for _, s := range pending {
 		if s.stopEvents > 0 && len(f.Targets) > 0 && len(s.Targets) > 0 && !slices.ContainsFunc(f.Targets, s.hasTarget) {
-			continue // the end of another fault is not the second record of its own
+			continue // the event is about other nodes, so it is not the second stop event of s
 		}
 		if s.healedNodes = append(s.healedNodes, f.Targets...); len(f.Targets) == 0 || s.targetsWithin(s.healedNodes) {
 			ended = append(ended, s)

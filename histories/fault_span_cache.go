@@ -5,17 +5,19 @@ import (
 	"sync"
 )
 
-// spanCache keeps the last result of FaultSpans for a fork of a history. A check needs the faults and terms in some
-// twenty places, and pairing thousands of events each time would take a tenth of the check.
+// spanCache caches the last result of FaultSpans for a history that a check has copied with
+// History.Fork. A check needs the spans in about twenty places, and pairing thousands of events
+// each time would take a tenth of its time.
 //
-// History.Faults is public and may change at any time. So the cache keeps its own copy of the events, and compares it.
+// History.Faults is a public field, which the caller may change at any time. So the cache keeps a
+// copy of the events, and recomputes the spans if they differ.
 type spanCache struct {
 	mu     sync.Mutex
 	events []Event
 	spans  []FaultSpan
 }
 
-// faultSpans is like FaultSpans. The cache may be nil.
+// faultSpans returns FaultSpans(events), from the cache if possible. c may be nil.
 func (c *spanCache) faultSpans(events []Event) []FaultSpan {
 	if c == nil || len(events) == 0 {
 		return FaultSpans(events)
@@ -32,7 +34,7 @@ func (c *spanCache) faultSpans(events []Event) []FaultSpan {
 	return slices.Clone(c.spans)
 }
 
-// equalForSpans compares the fields that FaultSpans reads.
+// equalForSpans reports whether two events are equal in all fields that FaultSpans reads.
 func equalForSpans(a, b Event) bool {
 	return a.Index == b.Index && a.Time == b.Time && a.F == b.F && a.Value == b.Value && a.Node == b.Node && a.Error == b.Error &&
 		slices.Equal(a.Extra, b.Extra)

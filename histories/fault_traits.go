@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// Traits is a set of things that a fault does to its targets. Code that needs to know what a fault
-// did reads these, and never its name.
+// Traits is a bit set of the things that a fault does to its target nodes. Code that needs to know
+// what a fault did reads its traits, and never its name.
 type Traits uint16
 
-// The members of the set. A fault may have none of them, as one that only slows a node.
+// The single traits. Each comment describes the fault's targets. A fault may have no trait at all,
+// for example if it only slows a node down.
 const (
 	Restarts  Traits = 1 << iota // their processes end, and start again without their memory
 	Kills                        // their processes end without warning
@@ -22,13 +23,13 @@ const (
 	Removes                      // they cease to be members of the cluster
 )
 
-// traitNames are in the order of the members.
+// traitNames has the name of each trait in history files, in the order of the bits.
 var traitNames = []string{"restarts", "kills", "cuts-power", "tears", "wipes", "pauses", "cuts", "removes"}
 
-// AllTraits is the set with every member.
+// AllTraits is the set of all traits.
 const AllTraits = Removes<<1 - 1
 
-// TraitNamed returns the member with a name, or the empty set if there is none.
+// TraitNamed returns the trait with the given name, or the empty set if the name is unknown.
 func TraitNamed(name string) Traits {
 	if i := slices.Index(traitNames, name); i >= 0 {
 		return 1 << i
@@ -36,10 +37,10 @@ func TraitNamed(name string) Traits {
 	return 0
 }
 
-// Any reports whether the two sets have a member in common.
+// Any reports whether the two sets have a trait in common.
 func (t Traits) Any(of Traits) bool { return t&of != 0 }
 
-// Names returns the names that the members have in files.
+// Names returns the names of the traits in the set, as they are written in history files.
 func (t Traits) Names() []string {
 	names := []string{}
 	for i, name := range traitNames {
@@ -56,8 +57,8 @@ func (t Traits) String() string { return strings.Join(t.Names(), ", ") }
 // MarshalJSON writes a list of names.
 func (t Traits) MarshalJSON() ([]byte, error) { return json.Marshal(t.Names()) }
 
-// UnmarshalJSON reads a list of names. It leaves out those that it does not know, which a later
-// version may have written.
+// UnmarshalJSON reads a list of names. It ignores unknown names, which a later release may have
+// written.
 func (t *Traits) UnmarshalJSON(text []byte) error {
 	var names []string
 	err := json.Unmarshal(text, &names)
@@ -68,8 +69,9 @@ func (t *Traits) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// parseTraits reads the field of an event, which is a list of names or one name. Like UnmarshalJSON,
-// it leaves out unknown names. declared is false if the field is absent or has another form.
+// parseTraits reads the field "traits" of an event, which is a list of names or a single name. Like
+// UnmarshalJSON, it ignores unknown names. declared is false if the field is absent or has another
+// form.
 func parseTraits(v Value) (t Traits, declared bool) {
 	names, isList := v.Elements()
 	if !isList {

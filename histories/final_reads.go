@@ -7,14 +7,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// finalMark is the field with which Jepsen marks the reads that must show the final state.
+// Final reads are made at the end of a test, after all faults are healed, and must show the final
+// state. Our runs record one event, "final-reads", before them. Jepsen instead marks each such read
+// with :final? true. This file lets the Builder translate Jepsen's marks into our event.
+
+// finalMark is the field with which Jepsen marks a final read.
 var finalMark = Field{Name: "final?", Value: Bool(true)}
 
 const finalReadsEvent = "final-reads"
 
-// finalReads has the positions of the events with finalMark.
+// finalReads is the set of positions of the read events that have finalMark.
 type finalReads map[int32]bool
 
+// recordEvent adds the position of e to the set, if e belongs to a read and has finalMark.
 func (marked *finalReads) recordEvent(e *Event, position int32) {
 	if !slices.Contains(e.Extra, finalMark) || !functions.Named(commonName(e.F)).Reads() {
 		return
@@ -25,14 +30,17 @@ func (marked *finalReads) recordEvent(e *Event, position int32) {
 	(*marked)[position] = true
 }
 
-// insertMarkerEvent adds the event final-reads before the marked reads that end a history. The event shares the
-// position of the one before them, so that none is renumbered. It returns a warning if other marked
-// reads come before ordinary ones.
+// insertMarkerEvent inserts the event "final-reads" before the marked reads at the end of h, unless
+// h already has that event. The new event shares its position with the event before those reads, so
+// that no event has to be renumbered.
+//
+// A marked read that is followed by a successful unmarked read is not at the end, and counts as an
+// ordinary read. The result has a warning if there are such reads.
 func (marked finalReads) insertMarkerEvent(h *History) (warnings []Note) {
 	if len(marked) == 0 || slices.ContainsFunc(h.Faults, func(e Event) bool { return e.F == finalReadsEvent }) {
 		return nil
 	}
-	var firstTrailing *Operation // of the last ones
+	var firstTrailing *Operation // the first marked read after the last unmarked one
 	numMarked := 0
 	numTrailing := 0
 	for i := range h.Operations {

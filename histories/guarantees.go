@@ -1,15 +1,20 @@
 package histories
 
+// Some conclusions about leaders rest on an assumption about the system, and a result normally
+// lists the assumptions that it needed. A history can declare that its system guarantees an
+// assumption.
+
 const fGuarantees = "guarantees"
 
-// Guarantees returns the event that says that some assumptions about leaders are true of the system, such as
-// "returns-following" of Raft. An answer does not name such an assumption. The event holds for the whole history,
-// unless the history contradicts it.
+// Guarantees returns the event "guarantees", which declares that the named assumptions about
+// leaders are true of the system. An example is "returns-following" for Raft. Results then no
+// longer list these assumptions. The event applies to the whole history, unless the history
+// contradicts it.
 func Guarantees(assumptions ...string) Event {
 	return Event{Process: Cluster, Type: Info, F: fGuarantees, Value: stringList(assumptions)}
 }
 
-// Guarantees returns the assumptions that the events "guarantees" of the history name.
+// Guarantees returns the names of all assumptions that the history's "guarantees" events declare.
 func (h *History) Guarantees() (assumptions []string) {
 	for i := range h.Faults {
 		if e := &h.Faults[i]; e.F == fGuarantees {

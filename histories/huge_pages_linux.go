@@ -5,8 +5,9 @@ import (
 	"unsafe"
 )
 
-// preferHugePages asks Linux for huge pages for the room of a long list. Checks go over the operations many times and key by
-// key, and with small pages they mostly wait for the TLB. An error only costs that time.
+// preferHugePages asks Linux to back the capacity of a long list with huge pages. Checks go through
+// the operations many times, jumping from one operation of a key to the next. With small pages,
+// most of that time is spent on TLB misses. This is only an optimization, so errors are ignored.
 func preferHugePages(list []Operation) {
 	const worthwhile = 8 << 20
 	if size := cap(list) * int(unsafe.Sizeof(Operation{})); size >= worthwhile {

@@ -5,15 +5,18 @@ const (
 	fieldWrites = "writes"
 )
 
-// LeaderOnly is what a node serves only while it takes itself for the leader. Other nodes refuse such
-// an operation, and do not forward it. So each one that succeeds shows the role of its node.
+// LeaderOnly declares which operations a node serves only while it believes that it is the leader.
+// Other nodes refuse these operations, and do not forward them. So each one that succeeds tells the
+// checker that its node was acting as the leader.
 type LeaderOnly struct {
-	// Paths are read paths. The empty name stands for reads without a path.
-	Paths  []string
+	// Paths names the leader-only read paths (ways to read, such as ZooKeeper's "sync"). The empty
+	// name stands for reads without a path.
+	Paths []string
+	// Writes is true if writes are leader-only.
 	Writes bool
 }
 
-// Event returns the event "leader-only". It holds for the whole history, wherever it stands.
+// Event returns the event "leader-only". It applies to the whole history, whatever its position.
 func (l LeaderOnly) Event() Event {
 	e := Event{Process: Cluster, Type: Info, F: fLeaderOnly, Value: stringList(l.Paths)}
 	if l.Writes {
@@ -22,7 +25,7 @@ func (l LeaderOnly) Event() Event {
 	return e
 }
 
-// LeaderOnly returns what the events "leader-only" of the history say together.
+// LeaderOnly returns the union of all "leader-only" events in the history.
 func (h *History) LeaderOnly() (l LeaderOnly) {
 	for i := range h.Faults {
 		e := &h.Faults[i]
@@ -35,7 +38,7 @@ func (h *History) LeaderOnly() (l LeaderOnly) {
 	return l
 }
 
-// namesIn returns the names in a list, or a single name.
+// namesIn returns the strings and keywords in v, which is a list or a single value.
 func namesIn(v Value) (names []string) {
 	elements, isList := v.Elements()
 	if !isList {

@@ -5,14 +5,15 @@ const (
 	fieldRole = "role"
 )
 
-// Group is the nodes of a cluster that have one role. Where all nodes are alike, Role is empty.
+// Group lists all nodes of a cluster that have one role, such as Kafka's brokers or its
+// controllers. Role is empty if all nodes of the cluster are alike.
 type Group struct {
 	Role  string
 	Nodes []string
 }
 
-// Event returns the event "members", with which a history says that these are all nodes of the role.
-// Operations name only the nodes that clients use.
+// Event returns the event "members", which records the group in a history. Without it, a checker
+// would not know of the nodes that no client has used.
 func (g Group) Event() Event {
 	e := Event{Process: Cluster, Type: Info, F: fMembers, Value: stringList(g.Nodes)}
 	if g.Role != "" {
@@ -21,7 +22,8 @@ func (g Group) Event() Event {
 	return e
 }
 
-// Groups returns the groups that events such as those of History.Faults record, in their order.
+// Groups returns the groups that the "members" events record, in order. events is usually
+// History.Faults.
 func Groups(events []Event) (groups []Group) {
 	for i := range events {
 		e := &events[i]

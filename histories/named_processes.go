@@ -5,13 +5,18 @@ import (
 	"slices"
 )
 
-// The events of a process that has a name are faults, which no model checks. An operation
-// among them is rejected, since it might be the one that shows a violation.
+// Clients are identified by numbers. A process with a name, such as "nemesis", is not a client, so
+// its events go to History.Faults and are not checked for consistency. If a recorder gives its
+// clients names by mistake, their operations would be skipped silently, including any that shows a
+// violation. The Builder uses this file to reject such a history.
 
+// namedClientFormat is the error message. Its arguments are the process's name and the operation's.
 const namedClientFormat = "expected a client's process to be a number, found the name %s, which would leave its %s out"
 
-// isBuiltInOperation reports whether an event of a named process is an operation of a built-in
-// model. Faults may be called delete or drain too, but they are of the type info.
+// isBuiltInOperation reports whether an event of a named process looks like a client operation that
+// the built-in models know, such as a read or a write. Names such as "delete" and "drain" are also
+// used for faults, so they count only with the type ok; faults have the type info. For the nemesis
+// itself, only a successful read counts.
 func isBuiltInOperation(e *Event) bool {
 	f := commonName(e.F)
 	if e.Process == Nemesis {
@@ -22,9 +27,10 @@ func isBuiltInOperation(e *Event) bool {
 		(e.Type == OK && (slices.Contains(valueWritingFunctions, f) || slices.Contains(otherFunctions, f)))
 }
 
-// errIfNamedClient returns an error if a named process completed a function that clients use.
+// errIfNamedClient catches the operations that isBuiltInOperation does not know. It returns an
+// error if a named process has successfully completed a function that the numbered clients use too.
 func errIfNamedClient(h *History) error {
-	unused := map[string]bool{}
+	unused := map[string]bool{} // caches the functions that no client uses
 	for i := range h.Faults {
 		e := &h.Faults[i]
 		f := commonName(e.F)

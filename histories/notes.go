@@ -4,7 +4,8 @@ package histories
 // stay the same from release to release. Texts may change.
 type Code string
 
-// The codes of the warnings about a history. Package checker has those of checks and runs.
+// The codes of warnings about reading a history. The codes for checks and runs are in package
+// checker.
 const (
 	CodeCutOff        Code = "cut-off"
 	CodeMiscounted    Code = "miscounted"
@@ -15,11 +16,13 @@ const (
 	CodeOtherAnswer   Code = "other-answer"
 	CodeStrayInfo     Code = "stray-info"
 	CodeNotFinal      Code = "not-final"
-	// CodeNoRealTime marks a history in which only the order of each client is known. Checks then decide no level with real time.
+	// CodeNoRealTime marks a history in which only the order of each client's own operations is
+	// known. Checks then cannot decide a consistency level that depends on real time, such as
+	// linearizability.
 	CodeNoRealTime Code = "no-real-time"
 )
 
-// A Note is a warning or a doubt, with its code.
+// A Note is a warning or a doubt, with its code. A doubt is a reason why a pass cannot be trusted.
 type Note struct {
 	Code Code   `json:"code"`
 	Text string `json:"text"`

@@ -4,15 +4,19 @@ import "slices"
 
 const fOrderedPerKey = "ordered-per-key"
 
-// OrderedPerKey returns the event which says that nodes update some read paths one key after another, in no
-// particular order. On such a path, a node may have a newer write to one key while it still lacks an older write
-// to another. That is not a divergence. The empty name stands for reads without a path. The event holds for the
-// whole history, wherever it stands.
+// OrderedPerKey returns the event "ordered-per-key", which declares that the given read paths (ways
+// to read, such as from a broker's cache) keep the order of writes only within each key. On such a
+// path, a node may show a newer write to one key while it still lacks an older write to another
+// key. The checker then does not report that as a divergence.
+//
+// The empty name stands for reads without a path. The event applies to the whole history, whatever
+// its position.
 func OrderedPerKey(paths ...string) Event {
 	return Event{Process: Cluster, Type: Info, F: fOrderedPerKey, Value: stringList(paths)}
 }
 
-// PathsOrderedPerKey returns the paths that the events "ordered-per-key" among some events name.
+// PathsOrderedPerKey returns all paths that the "ordered-per-key" events declare. events is usually
+// History.Faults.
 func PathsOrderedPerKey(events []Event) (paths []string) {
 	for i := range events {
 		if e := &events[i]; e.F == fOrderedPerKey && !e.Process.IsClient() {
@@ -22,7 +26,8 @@ func PathsOrderedPerKey(events []Event) (paths []string) {
 	return paths
 }
 
-// OrderedPerKey reports for each of Paths whether an event "ordered-per-key" names it.
+// OrderedPerKey reports, for each element of h.Paths, whether an "ordered-per-key" event declares
+// it.
 func (h *History) OrderedPerKey() []bool {
 	declared := PathsOrderedPerKey(h.Faults)
 	isDeclared := make([]bool, len(h.Paths))

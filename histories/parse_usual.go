@@ -1,13 +1,20 @@
 package histories
 
-// parseUsualEvent is canonicalEvent for lines as most libraries write them: the fields are in any
-// order, and a space may follow each colon and comma.
+// parseUsualEvent is a fast path for parsing a line of JSONL into e. canonicalEvent, the fastest
+// path, accepts only the exact form that our Recorder writes. This function accepts lines as most
+// JSON libraries write them: the fields are in any order, and a space may follow each colon and
+// comma. It returns false for anything else, such as an unknown or repeated field. The caller then
+// uses the general parser, which can also report errors.
+//
+// The interner avoids allocating repeated strings. If d is not nil, the steps of a transaction may
+// be left in d as unparsed text (see draft), and e.Value is then an empty list.
 func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	s := scanner{line, true}
 	*e = Event{Index: unknownIndex, Time: UnknownTime}
 	s.literal("{")
 	for seen := fieldSet(0); s.ok && len(s.rest) > 2; {
 		var field fieldSet
+		// Comparing the first letter of the field's name is cheaper than comparing the whole name.
 		switch c := s.rest[1]; {
 		case c == 'i' && s.skipWithSpace(`"index":`):
 			field = seenIndex
@@ -55,7 +62,8 @@ func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	return false
 }
 
-// skipWithSpace skips the given text if it is next, and a space after it. Something must follow.
+// skipWithSpace reports whether the input continues with text and at least one more byte. If so, it
+// consumes text, and one space after it if there is one.
 func (s *scanner) skipWithSpace(text string) bool {
 	n := len(text)
 	if len(s.rest) <= n || string(s.rest[:n]) != text {
@@ -68,6 +76,7 @@ func (s *scanner) skipWithSpace(text string) bool {
 	return true
 }
 
+// eventType consumes the value of the field "type". An unknown value clears s.ok.
 func (s *scanner) eventType() Type {
 	switch {
 	case s.has(`"invoke"`):

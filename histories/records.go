@@ -2,16 +2,20 @@ package histories
 
 import "io"
 
-// ReadRecords calls take with the fields of each object, map or line of a source, whatever
-// their names and values. With ParseEvent and Builder.AddAt, it serves readers of histories
-// that are spelt in other ways. Of the options, only Format and Name apply. The closing line
-// of JSONL is a record like any other.
+// This file lets other packages read histories whose fields do not have our names. They read raw
+// records (lists of named fields), rename the fields, convert them with ParseEvent, and pass the
+// events to Builder.AddAt.
+
+// ReadRecords calls take with the fields of each record in r, whatever their names and values. A
+// record is a JSON object, an EDN map or a line of text. Of the options, only Format and Name
+// apply. The closing line with which our JSONL files end is passed on like any other record.
 func ReadRecords(r io.Reader, o ReadOptions, take func(line int, fields []Field) error) (Summary, error) {
 	return readRecords(r, o, false, take)
 }
 
-// readRecords is ReadRecords. If the fields are lent, take does not keep them, and a client of Text
-// is a number.
+// readRecords implements ReadRecords. reuseFields avoids allocations for ScanRecords: take must
+// then not keep the slice of fields, and in the format Text a client's process is passed as a
+// number instead of a string.
 func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line int, fields []Field) error) (s Summary, err error) {
 	defer func() { err = nameInput(err, o.Name) }()
 	src, err := Decompress(r)
@@ -25,6 +29,7 @@ func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line in
 		}
 	}
 	w := newWindow(src)
+	// In raw mode, the JSON and EDN parsers interpret no field, and put all of them into d.Extra.
 	w.raw = true
 	w.lent = reuseFields
 	var fields []Field
@@ -33,6 +38,7 @@ func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line in
 		if s.Format != Text {
 			return take(d.line, d.Extra)
 		}
+		// A line of text has no field names, so give its columns the names that they have in JSONL.
 		process := Int(int64(d.Process.Client))
 		if !reuseFields || !d.Process.IsClient() {
 			process = String(d.Process.String())
@@ -49,8 +55,8 @@ func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line in
 	return s, err
 }
 
-// ParseEvent returns the event with these fields, which are named as in JSONL. Index and
-// Process.Client are -1 if they are not given.
+// ParseEvent builds an event from fields that are named as in JSONL. Index and Process.Client are
+// -1 if they are not given.
 func ParseEvent(all []Field) (e Event, err error) {
 	f := newFields(&e)
 	for _, field := range all {
@@ -62,8 +68,9 @@ func ParseEvent(all []Field) (e Event, err error) {
 	return e, err
 }
 
-// SplitKey moves the key out of the event's value, as ReadOptions.Keyed does.
+// SplitKey splits a value of the form [key value] into e.Key and e.Value, as ReadOptions.Keyed
+// does.
 func (e *Event) SplitKey() error { return splitKey(e, 0) }
 
-// AddAt is like Add, but errors and warnings name a line of the source.
+// AddAt is like Add, but its errors and warnings refer to the given line of the source.
 func (b *Builder) AddAt(e *Event, line int) error { return b.add(e, line, &draft{}) }

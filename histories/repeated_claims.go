@@ -7,16 +7,19 @@ import (
 	"sync"
 )
 
-// Many recorders write "leads" whenever a node says so, also if it has been deposed. This file tells such
-// claims from elections. With epochs that is easy. Without them, n1 has not been elected again here:
+// A "leads" event normally records an election. But many recorders poll the nodes, and write
+// "leads" whenever a node says that it is the leader, even if it has been deposed long ago. This
+// file tells such repeated claims from real elections. With epochs that is easy. Without them, the
+// timing can show it. Here n1 has not been elected again at 3 s:
 //
 //	1 s  n1 leads
-//	2 s  n1 leads              so somebody asks every second
-//	3 s  n2 leads, n1 leads    and n1 has never stopped saying so
+//	2 s  n1 leads              so the recorder polls every second
+//	3 s  n2 leads, n1 leads    n1 has claimed the role at every poll
 //
-// Where nothing shows that, the event counts as an election.
+// If nothing shows that an event is a repeated claim, it counts as an election.
 
-// markRepeatedClaims changes the kind of the reports that only seem to be elections.
+// markRepeatedClaims changes the Kind of each repeated claim from ElectionReport to ClaimReport.
+// faults returns the history's faults. It is called at most once, and only if they are needed.
 func markRepeatedClaims(reports []RoleReport, faults func() []FaultSpan) {
 	byKey := map[Value][]*RoleReport{}
 	for i := range reports {
@@ -31,29 +34,36 @@ func markRepeatedClaims(reports []RoleReport, faults func() []FaultSpan) {
 	}
 }
 
-// claimTracker follows the reports about the cluster, or about one key.
+// claimTracker goes through the reports about one leadership in order: the whole cluster's, or one
+// key's.
 type claimTracker struct {
-	faults       func() []FaultSpan
+	faults func() []FaultSpan
+	// pollInterval is the recorder's polling interval in nanoseconds, or 0 if it does not seem to
+	// poll.
 	pollInterval int64
+	// unresigned has each node that was elected and has not resigned since.
 	unresigned   map[string]*claimant
-	lastElection *RoleReport // election
+	lastElection *RoleReport
 	highestEpoch Version
-	// nextFault counts the faults that faultsInForce has passed, and inForce is its last result.
+	// nextFault is the index of the first fault that faultsInForce has not looked at yet, and
+	// inForce is that method's last result.
 	nextFault int
 	inForce   []*FaultSpan
 }
 
-// claimant is a node that was elected, and has not resigned.
+// claimant describes a node that was elected and has not resigned.
 type claimant struct {
 	epoch     Version
 	lastClaim Moment
 }
 
+// processReport reclassifies r if it is a repeated claim, and then updates the tracker's state.
+// later has the reports that follow r.
 func (c *claimTracker) processReport(r *RoleReport, later []*RoleReport) {
 	if r.Kind == ElectionReport && c.isRepeated(r, later) {
 		r.Kind = ClaimReport
 		r.Repeated = true
-		r.At.Earliest = r.At.Latest // it was a bound on the election
+		r.At.Earliest = r.At.Latest // Earliest was a bound on the supposed election, not on the claim
 	}
 	switch known := c.unresigned[r.Node]; {
 	case r.Kind == ResignationReport:
@@ -71,9 +81,12 @@ func (c *claimTracker) processReport(r *RoleReport, later []*RoleReport) {
 	}
 }
 
-// isRepeated reports whether an event "leads" is known to be no election.
+// isRepeated reports whether the "leads" event r is known to be a repeated claim, and not an
+// election.
 func (c *claimTracker) isRepeated(r *RoleReport, later []*RoleReport) bool {
 	known := c.unresigned[r.Node]
+	// With epochs, r is a repeat if its epoch is outdated, or is the one in which the node was
+	// elected.
 	if epoch, hasEpoch := r.Epoch.Get(); hasEpoch {
 		highest, hadEpoch := c.highestEpoch.Get()
 		if isOld := hadEpoch && epoch < highest; isOld || known == nil || known.epoch != (Version{}) {
@@ -86,9 +99,14 @@ func (c *claimTracker) isRepeated(r *RoleReport, later []*RoleReport) bool {
 	case c.isNextPoll(known.lastClaim.Latest, r):
 		return true
 	case r.Node == c.lastElection.Node:
-		// A bound after its last claim says that something new began.
+		// The node is already the newest leader. It was elected again only if the event says that
+		// the change happened after the node's last claim.
 		return !r.Dated || r.At.Earliest <= known.lastClaim.Latest
 	}
+	// An old leader claims the role again. Suppose that it was cut off or paused when its successor
+	// took over, that the successor has not resigned, and that no fault has begun since. A claim
+	// during the old leader's fault, or at the first poll after it, then only means that the node
+	// has not noticed that it was deposed.
 	fault := c.faultAtTakeover(r.Node)
 	if fault == nil || c.unresigned[c.lastElection.Node] == nil || c.faultBeganBetween(c.lastElection, r) {
 		return false
@@ -96,21 +114,24 @@ func (c *claimTracker) isRepeated(r *RoleReport, later []*RoleReport) bool {
 	return r.At.Position < fault.Stop || c.isNextPoll(fault.To, r) || c.isRecorderWavering(r, later)
 }
 
-// isNextPoll reports whether a report is the answer to the first question after some time.
+// isNextPoll reports whether r comes from the recorder's first poll after the given time. It allows
+// half an interval of delay.
 func (c *claimTracker) isNextPoll(after int64, r *RoleReport) bool {
 	return c.pollInterval > 0 && r.At.Latest-after <= c.pollInterval+c.pollInterval/2
 }
 
-// isRecorderWavering reports whether a recorder only wavered between two claimants. It could not date a report after the
-// newest election, and then named that leader again, with no fault in between.
+// isRecorderWavering reports whether the recorder only switched between two nodes that both claimed
+// the role, as in "n2 leads, n1 leads, n2 leads", where r is the middle event. That needs two
+// things. The bounds of r allow it to have happened before n2's election. And the next report about
+// another node names n2 as the leader again, with no fault in between.
 func (c *claimTracker) isRecorderWavering(r *RoleReport, later []*RoleReport) bool {
 	next := slices.IndexFunc(later, func(l *RoleReport) bool { return l.Node != r.Node })
 	return r.Dated && r.At.Earliest <= c.lastElection.At.Latest &&
 		next >= 0 && later[next].Node == c.lastElection.Node && later[next].Kind == ElectionReport && !c.faultBeganBetween(r, later[next])
 }
 
-// faultAtTakeover returns the fault that had cut off or paused a node when the newest leader was noticed. It
-// returns nil if there is none, or if its end is not recorded.
+// faultAtTakeover returns the fault that had cut off or paused node when the last election was
+// recorded. It returns nil if there is no such fault, or if the fault's end is not recorded.
 func (c *claimTracker) faultAtTakeover(node string) *FaultSpan {
 	at := c.lastElection.At.Position
 	for _, f := range c.faultsInForce(at) {
@@ -122,7 +143,8 @@ func (c *claimTracker) faultAtTakeover(node string) *FaultSpan {
 	return nil
 }
 
-// faultsInForce returns those at a position whose end is recorded. The position must not be before that of the last call.
+// faultsInForce returns the faults that are active at the position at, except for faults whose end
+// is not recorded. It works incrementally, so at must not decrease from call to call.
 func (c *claimTracker) faultsInForce(at int32) []*FaultSpan {
 	for faults := c.faults(); c.nextFault < len(faults) && faults[c.nextFault].Start < at; c.nextFault++ {
 		c.inForce = append(c.inForce, &faults[c.nextFault])
@@ -137,8 +159,8 @@ func (c *claimTracker) faultBeganBetween(first, second *RoleReport) bool {
 	return i < len(faults) && faults[i].Start < second.At.Position
 }
 
-// estimatePollInterval returns the usual time after which the only claimant is recorded again. It is 0 if only changes
-// are recorded.
+// estimatePollInterval returns the median time between two consecutive "leads" events for the same
+// node and epoch. It returns 0 if there are too few such pairs, as when only changes are recorded.
 func estimatePollInterval(reports []*RoleReport) int64 {
 	const minSamples = 3
 	var intervals []int64

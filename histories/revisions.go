@@ -4,17 +4,21 @@ import (
 	"slices"
 )
 
-// UseRevisions takes the versions in a history for revisions of the whole store, such as those in the
-// headers of etcd. They order the writes of all keys. A read returns the revision that the store had reached,
-// so its version becomes that of the last write to its key up to then.
+// UseRevisions interprets the versions in the history as revisions of the whole store, like the
+// revisions in etcd's response headers. Revisions order the writes of all keys. A read reports the
+// revision that the whole store had reached, but the checks need the version of the value that was
+// read. So each read gets the revision of the last write to its key, up to the revision it
+// reported.
 //
-// For example, a is written at revision 11, and b at 12. A read of a that returns revision 12 gets version 11.
+// For example, a is written at revision 11, and b at 12. A read of a that reports revision 12 gets
+// version 11.
 func (h *History) UseRevisions() {
 	h.Revisions = true
 	type write struct {
 		key   int32
 		value Datum
 	}
+	// Collect the revisions of each key's writes, and the writes whose revision is unknown.
 	revisions := make([][]int64, len(h.Keys))
 	lacksRevision := map[write]bool{}
 	for i := range h.Operations {
@@ -40,10 +44,11 @@ func (h *History) UseRevisions() {
 		after, isExact := slices.BinarySearch(ofKey, op.Version)
 		switch {
 		case len(ofKey) == 0 || lacksRevision[write{op.Key, op.Result}]:
+			// The read may have returned a write whose revision is unknown.
 			op.Version = UnknownVersion
 		case isExact:
 		case after == 0:
-			op.Version = 0 // of the initial value
+			op.Version = 0 // no write came before, so the read returned the initial value
 		default:
 			op.Version = ofKey[after-1]
 		}

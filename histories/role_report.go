@@ -1,35 +1,42 @@
 package histories
 
+// This file parses the events that say who is the leader: "leads", "claims" and "resigns". Each
+// becomes a RoleReport, and buildTerms combines the reports into the leaders' terms of office.
+
 // RoleReport is what one event "leads", "claims" or "resigns" says about a node.
 type RoleReport struct {
 	Kind RoleReportKind
 	Node string
-	// Key and Epoch are as in Term.
-	Key   Value
+	// Key is the key, log or shard whose leadership is meant, or Nil for the whole cluster.
+	Key Value
+	// Epoch is the system's number for the term, if the event has one.
 	Epoch Version
 	At    Moment
-	// Dated is set if the event has the field "earliest". Otherwise both bounds of At are its time.
+	// Dated is set if the event has the field "earliest", a lower bound on when the change
+	// happened. Otherwise both bounds of At are the time of the event.
 	Dated bool
-	// Repeated is set for an event "leads" that counts as a claim.
+	// Repeated is set for a "leads" event that only repeats an earlier claim, and so is a
+	// ClaimReport.
 	Repeated bool
-	// Exited is set for a resignation that was the end of the node's process: see Exits.
+	// Exited is set if the node resigned because its process ended. See Exits.
 	Exited bool
 }
 
-// RoleReportKind is what a node did.
+// RoleReportKind says what the node did.
 type RoleReportKind uint8
 
 // The kinds of reports.
 const (
-	ElectionReport    RoleReportKind = iota // it began a term
-	ClaimReport                             // it took itself for the leader, without a new election
-	ResignationReport                       // it no longer did
+	ElectionReport    RoleReportKind = iota // the node began a term
+	ClaimReport                             // the node said that it is the leader, without a new election
+	ResignationReport                       // the node stopped considering itself the leader
 )
 
-// roleReportKinds has the kind of each function, before repeated claims are told from elections.
+// roleReportKinds maps Event.F to the kind of report. markRepeatedClaims later turns some of the
+// elections into claims.
 var roleReportKinds = map[string]RoleReportKind{fLeads: ElectionReport, fClaims: ClaimReport, fResigns: ResignationReport}
 
-// roleHolder is a node as the leader of a key, or with Nil of the cluster.
+// roleHolder identifies a node as the leader of one key, or of the whole cluster if key is Nil.
 type roleHolder struct {
 	node string
 	key  Value
@@ -37,7 +44,8 @@ type roleHolder struct {
 
 func (r *RoleReport) holder() roleHolder { return roleHolder{r.Node, r.Key} }
 
-// parseRoleReport returns what an event says if it is read alone.
+// parseRoleReport converts one event, without regard to the events around it. ok is false if the
+// event is not about a node's role.
 func parseRoleReport(e *Event) (r RoleReport, ok bool) {
 	kind, ok := roleReportKinds[e.F]
 	if !ok || e.Node == "" {
@@ -49,7 +57,9 @@ func parseRoleReport(e *Event) (r RoleReport, ok bool) {
 	return r, true
 }
 
-// reportedMoment returns when the thing happened that an event reports, and whether the event has the field "earliest".
+// reportedMoment returns bounds on when the change that e reports really happened. An event is
+// recorded only when the change is noticed. Its field "earliest" gives a lower bound, and "late_ns"
+// moves the upper bound back from the event's time. dated reports whether e has "earliest".
 func (e *Event) reportedMoment() (_ Moment, dated bool) {
 	at := Moment{e.Time, e.Time, int32(e.Index)}
 	earliest, dated := integer(e.extraField(fieldEarliest))
@@ -61,13 +71,15 @@ func (e *Event) reportedMoment() (_ Moment, dated bool) {
 	return at, dated
 }
 
-// IsWholeNumber reports whether a field such as epoch or earliest can have the value. 7, 7.0 and "7" are the same there.
+// IsWholeNumber reports whether v is valid in an integer field such as "epoch" or "earliest". These
+// fields accept 7, 7.0 and "7" alike.
 func (v Value) IsWholeNumber() bool {
 	_, ok := integer(v)
 	return ok
 }
 
-// numberField returns an additional field that is an integer, if the event has it.
+// numberField returns the integer in the named field of e.Extra. The result is the zero (unknown)
+// Version if the field is missing or is not an integer.
 func (e *Event) numberField(name string) Version {
 	if n, ok := integer(e.extraField(name)); ok {
 		return At(n)
@@ -75,9 +87,10 @@ func (e *Event) numberField(name string) Version {
 	return Version{}
 }
 
-// buildTerms returns the terms that some reports begin.
+// buildTerms returns one term for each election in reports. A claim or a resignation is added to
+// the node's latest term, and is ignored if the node has no term or has already resigned.
 func buildTerms(reports []RoleReport) (terms []Term) {
-	unresigned := map[roleHolder]int{}
+	unresigned := map[roleHolder]int{} // the values are indexes into terms
 	for _, r := range reports {
 		n, leads := unresigned[r.holder()]
 		switch {

@@ -5,21 +5,27 @@ import (
 	"strings"
 )
 
+// This file has ScanRecords, the fast way to read the raw records (lists of named fields) of a
+// large file whose fields may have any names.
+
 // ScanOptions say how ScanRecords reads a source. Of the ReadOptions, only Format and Name apply.
 type ScanOptions struct {
 	ReadOptions
-	// List names the field that holds the records, if a JSON object wraps them.
+	// List names the field that holds the array of records, if the file is one JSON object that
+	// wraps them, as in {"events": [...]}.
 	List string
-	// IsList reports whether another array in that object holds records too. Member is called with the
-	// object's other fields, perhaps more than once. Both may be nil.
+	// IsList reports whether another array in the wrapping object holds records too. Member is
+	// called with each remaining field of that object, possibly more than once. Both may be nil.
 	IsList func(name string) bool
 	Member func(Field)
-	// Opens reports whether the caller wants only the entries of the object in a field. These may
-	// then follow as fields with names such as input.key, and the field itself holds an empty map.
+	// Opens reports whether the nested object in the named field should be flattened. The field may
+	// then hold an empty map, and be followed by the object's entries as fields with names such as
+	// input.key. Opens may be nil.
 	Opens func(name string) bool
 }
 
-// ScanRecords is a faster ReadRecords. The slice of fields is valid only until take returns.
+// ScanRecords is like ReadRecords, but faster. The slice of fields is valid only until take
+// returns.
 func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field) error) (s Summary, err error) {
 	src, err := Decompress(r)
 	if err == nil && o.Format == Auto {
@@ -38,32 +44,37 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 	return Summary{o.Format, records.numRecords, end.whole, Texts(end.notes), end.notes}, nameInput(err, o.Name)
 }
 
-// jsonRecords reads JSON objects as records. Most have the same fields in the same order, so the
-// text between two values is compared with what stood there the last time, and not parsed.
+// jsonRecords reads JSON objects as records. Most records in a file have the same fields in the
+// same order. So the reader remembers the text that followed each field's value last time, such as
+// `, "key":`. If the same text comes again, it knows the next field without parsing its name.
 type jsonRecords struct {
 	ScanOptions
 	take       func(line int, fields []Field) error
 	root       fieldNode
 	fields     []Field
-	numRecords int // of the records taken
-	attempt    int // to read one
-	numNodes   int
+	numRecords int // the records passed to take
+	attempt    int // counts the calls of readRecord, including failed ones
+	numNodes   int // the size of the tree below root
 }
 
-// fieldNode is a field that was seen in some record.
+// fieldNode is a node in the tree of all field names seen so far. Its children are the fields of a
+// flattened nested object.
 type fieldNode struct {
-	path        string // with the names of the objects around it
+	path        string // the full name, such as input.key
 	children    map[string]*fieldNode
-	first, next fieldPrediction // the field that began it, and the one that followed it
-	lastAttempt int             // the last try in which it stood
+	first, next fieldPrediction // predict the first child, and the field that follows this one
+	lastAttempt int             // the last attempt that saw this field, to detect duplicates
 }
 
+// fieldPrediction says which field came at some point of a record last time.
 type fieldPrediction struct {
-	text  string // from the value before up to the colon
+	text  string // the input from the end of the previous value through the field's colon
 	field *fieldNode
 }
 
+// readRecord parses one object, and passes its fields to take.
 func (r *jsonRecords) readRecord(p *jsonParser, line int) error {
+	// Bound the memory for files in which every record has new field names.
 	if r.numNodes > 16*mostFields {
 		r.root = fieldNode{}
 		r.numNodes = 0
@@ -77,6 +88,8 @@ func (r *jsonRecords) readRecord(p *jsonParser, line int) error {
 	return r.take(line, r.fields)
 }
 
+// readObject appends the fields of the next JSON object to r.fields. outer is the field that holds
+// the object, or &r.root for the record itself.
 func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 	for guess := &outer.first; ; {
 		if end := p.pos + len(guess.text); guess.field != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == guess.text {
@@ -113,7 +126,8 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 	}
 }
 
-// parseValueFast is value with a short way for integers and plain strings. It begins with c.
+// parseValueFast parses the next value, whose first byte is c. It has a fast path for integers and
+// for strings without escapes, and leaves everything else to p.value.
 func (p *jsonParser) parseValueFast(c byte) (Value, error) {
 	s := scanner{p.buf[p.pos:], true}
 	v := Nil
@@ -132,7 +146,7 @@ func (p *jsonParser) parseValueFast(c byte) (Value, error) {
 	return v, nil
 }
 
-// findOrAddField returns a field of an object.
+// findOrAddField returns the child of outer with the given name, and creates it if necessary.
 func (r *jsonRecords) findOrAddField(outer *fieldNode, name []byte) *fieldNode {
 	n := outer.children[string(name)]
 	if n == nil {
@@ -149,7 +163,9 @@ func (r *jsonRecords) findOrAddField(outer *fieldNode, name []byte) *fieldNode {
 	return n
 }
 
-// parsePlainEDNRecord is plainEDN for fields of any names. It reuses the additional fields of e.
+// parsePlainEDNRecord is the fast path for a record in EDN, as plainEDN is for an event. It puts
+// all fields of the map at the start of text into e.Extra, reusing that slice, and returns the
+// map's length in bytes. If ok is false, the caller must use the general parser.
 func parsePlainEDNRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
 	s := scanner{text, true}
 	s.literal("{")

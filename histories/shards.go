@@ -6,18 +6,22 @@ import (
 	"slices"
 )
 
-// A shard is a group of keys with one leader. An operation names its shard in the field "shard". An event about a
-// leader does so too, or has it in place of a key.
+// A shard is a group of keys that share one leader. An operation names its shard in the field
+// "shard". An event about a leader names the shard in the same field, or in its field "key". This
+// file connects the two, so that the checker knows whose leadership matters for an operation.
+
 const fieldShard = "shard"
 
-// shardTable has the shards that operations name.
+// shardTable stores the shard of each client event, because Operation has no room for it.
 type shardTable struct {
-	// byPosition has for each position the index of a name, plus one. It ends at the last event that has one.
+	// byPosition has, for each position in the history, 1 + the index into names, or 0 if the event
+	// has no shard. It ends at the last event that has one.
 	byPosition []int32
 	names      []Value
-	index      map[Value]int32
+	index      map[Value]int32 // from a name to 1 + its index into names
 }
 
+// recordEvent stores the shard of e, if it has one. Positions must increase from call to call.
 func (t *shardTable) recordEvent(e *Event, position int32) {
 	name := e.extraField(fieldShard)
 	if name.IsNil() {
@@ -34,8 +38,12 @@ func (t *shardTable) recordEvent(e *Event, position int32) {
 	t.byPosition = append(t.byPosition, t.index[name])
 }
 
-// withTermKeys returns the table with the names that the terms of a history have as their keys. It returns nil if no shard
-// has a leader, since the field may then mean anything.
+// withTermKeys returns a copy of the table in which each shard is named as in Term.Key, so that
+// callers can compare the two directly.
+//
+// It returns nil if no shard of an operation has a recorded leader, since the field "shard" may
+// then mean anything. It also returns nil if a leader event names a key that operations use, since
+// leaders then belong to single keys.
 func (t *shardTable) withTermKeys(h *History) *shardTable {
 	if len(t.names) == 0 {
 		return nil
@@ -63,7 +71,8 @@ func (t *shardTable) withTermKeys(h *History) *shardTable {
 	return renamed
 }
 
-// shardKey returns the Term.Key of a shard. The shard 7 is not the key 7.
+// shardKey returns the Term.Key for a shard. A number becomes a string such as "shard 7", so that
+// the shard 7 is not mistaken for the key 7.
 func shardKey(name Value) Value {
 	if number, isNumber := LogKey(name).AsInt(); isNumber {
 		return String(fmt.Sprint("shard ", number))
@@ -74,7 +83,8 @@ func shardKey(name Value) Value {
 // HasShards reports whether operations name shards that have leaders.
 func (h *History) HasShards() bool { return h.shards != nil }
 
-// ShardOf returns the shard of an operation, as the Key of its terms. It is Nil if the operation names none.
+// ShardOf returns the shard of an operation, in the form that Term.Key has. It returns Nil if the
+// operation names no shard.
 func (h *History) ShardOf(op *Operation) Value {
 	t := h.shards
 	if t == nil {

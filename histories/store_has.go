@@ -5,16 +5,17 @@ const (
 	fieldExcept = "except"
 )
 
-// StoreHas says which writes to registers the system's store has kept. It is for systems in which reads go to
-// caches, as with Kafka's brokers. If all caches lack a write, the reads alone cannot tell whether it is lost.
+// StoreHas records which acknowledged writes the system's durable store has kept. It is for systems
+// whose reads are served from caches, such as Kafka's brokers. If every cache lacks a write, the
+// reads alone cannot tell whether the write was lost or only never reached the caches.
 type StoreHas struct {
-	// Keys are the keys of which the store has every acknowledged write, apart from those in Except.
+	// Keys lists the keys for which the store has every acknowledged write that is not in Except.
 	Keys []Value
 	// Except are the acknowledged writes that the store lacks, each as a key and a value.
 	Except []Pair
 }
 
-// Event returns the event "store-has". It holds for the whole history, wherever it stands.
+// Event returns the event "store-has". It applies to the whole history, whatever its position.
 func (s StoreHas) Event() Event {
 	e := Event{Process: Cluster, Type: Info, F: fStoreHas, Value: List(s.Keys...)}
 	if len(s.Except) == 0 {
@@ -28,8 +29,9 @@ func (s StoreHas) Event() Event {
 	return e
 }
 
-// StoreHas returns what the events "store-has" of the history say together. It ignores an event whose exceptions
-// are malformed, since that would otherwise vouch for the very writes that it means to exclude.
+// StoreHas returns the union of all "store-has" events in the history. It ignores a whole event if
+// its field "except" is malformed. Ignoring only that field would claim that the store has the very
+// writes that the event meant to report as missing.
 func (h *History) StoreHas() (s StoreHas) {
 	for i := range h.Faults {
 		e := &h.Faults[i]
@@ -47,7 +49,8 @@ func (h *History) StoreHas() (s StoreHas) {
 	return s
 }
 
-// pairsIn converts a list of lists with two elements each. Nil counts as an empty list.
+// pairsIn converts a list such as [[k1 v1] [k2 v2]] into pairs. Nil counts as an empty list. ok is
+// false if v has any other form.
 func pairsIn(v Value) (pairs []Pair, ok bool) {
 	elements, isList := v.Elements()
 	if !isList {

@@ -3,29 +3,30 @@ package histories
 // Cluster is the process under which changes of the leader are recorded.
 var Cluster = Process{Name: "cluster"}
 
-// Term is the time in which one node led. A history records it as an event "leads" and, if
-// the node was seen to give up its role, an event "resigns". That may come after the
-// successor's "leads": in between, two nodes took themselves for the leader.
+// Term is one node's period as the leader. A history records its start as a "leads" event and, if
+// the node was seen to give up the role, its end as a "resigns" event. The resignation may come
+// after the successor's "leads". In between, both nodes believed that they were the leader.
 type Term struct {
 	Node string
-	// Key is the key, log or shard that it led; Nil if it led the cluster.
+	// Key is the key, log or shard that the node led, or Nil if it led the whole cluster.
 	Key Value
 	// Epoch is the system's number for the term, if it has one.
 	Epoch Version
-	// Began is when it took over. Resigned is when it gave up its role; nil if that is not
-	// recorded.
-	Began    Moment
+	// Began is when the node became the leader.
+	Began Moment
+	// Resigned is when the node gave up the role, or nil if that is not recorded.
 	Resigned *Moment
 	// Claimed is when the node last repeated its claim to this term, which may also be after the
 	// successor's "leads". It is nil if that is not recorded.
 	Claimed *Moment
 }
 
-// Moment is when something happened that was noticed only later.
+// Moment is the time of a change that was noticed only later, for example by polling.
 type Moment struct {
-	// Earliest and Latest are bounds on its time; UnknownTime if the history has no times.
+	// Earliest and Latest are bounds on the time of the change. Both are UnknownTime if the history
+	// has no times.
 	Earliest, Latest int64
-	// Position is that of the event that reports it.
+	// Position is the index in the history of the event that reports the change.
 	Position int32
 }
 
@@ -37,8 +38,8 @@ const (
 	fieldEarliest = "earliest"
 )
 
-// Leads returns the event that says that a node has become the leader, at some time from
-// earliest on. With UnknownTime, it did so at the time of the event.
+// Leads returns the event which says that node has become the leader, at some time between earliest
+// and the time of the event. If earliest is UnknownTime, it did so at the time of the event.
 func Leads(node string, epoch Version, earliest int64) Event {
 	e := termEvent(fLeads, node, earliest)
 	if n, known := epoch.Get(); known {
@@ -47,12 +48,12 @@ func Leads(node string, epoch Version, earliest int64) Event {
 	return e
 }
 
-// Resigns returns the event that says that a node no longer takes itself for the leader.
-// earliest is as in Leads.
+// Resigns returns the event which says that node no longer considers itself the leader. earliest is
+// as in Leads.
 func Resigns(node string, earliest int64) Event { return termEvent(fResigns, node, earliest) }
 
-// Claims returns the event that says that a node takes itself for the leader, without a new election.
-// It said so at some time from earliest on, which is when it was asked.
+// Claims returns the event which says that node still considers itself the leader, without a new
+// election. earliest is when the node was asked, so it made the claim between then and the event.
 func Claims(node string, earliest int64) Event { return termEvent(fClaims, node, earliest) }
 
 func termEvent(f, node string, earliest int64) Event {
@@ -63,15 +64,18 @@ func termEvent(f, node string, earliest int64) Event {
 	return e
 }
 
-// Terms returns the terms that events such as those of History.Faults record, in the order
-// in which they began. An event "leads" begins no term if its epoch is older than the newest one, or
-// if it repeats the node's own:
+// Terms returns the terms that the events record, in the order in which they began. events is
+// usually History.Faults.
+//
+// A "leads" event begins no new term if its epoch is older than the newest one, or is the epoch
+// that the node already has:
 //
 //	n1 leads in epoch 1
 //	n2 leads in epoch 2
 //	n1 leads in epoch 1    n1 has not noticed that it was deposed
 //
-// Without an epoch, it begins none if the node is known to have kept its role since its last one.
+// A "leads" event without an epoch begins no new term if the node is known to have considered
+// itself the leader ever since its previous "leads".
 func Terms(events []Event) (terms []Term) {
 	var reports []RoleReport
 	for i := range events {

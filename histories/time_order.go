@@ -7,19 +7,24 @@ import (
 	"time"
 )
 
-// TimeContradiction says how the times of a history contradict the order of its events, or returns "".
-// That happens if the files of several clients were joined one after the other.
+// TimeContradiction describes how the timestamps of a history contradict the order of its events,
+// or returns "" if they do not. Checks rely on the order of events, which is wrong if, for example,
+// the files of several clients were concatenated.
 //
-// Clients that race for a shared file cause small inversions, which do not count. They never cause an
-// operation that ended before one began that stands wholly before it. Nor do they make overlapping
-// operations all look sequential.
+// Small inversions are normal when clients race to append to a shared file, and are ignored. Such
+// races cannot cause either of the two contradictions that count:
+//
+//   - Operation a ends before b begins in the file, but by the timestamps b ended before a began.
+//   - No operations overlap in the file, but by the timestamps two of different clients do.
 func (h *History) TimeContradiction() string {
 	if !slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == CodeTimeBackwards }) {
 		return ""
 	}
 	completedAt := make([]*Operation, h.Events)
-	var lastStarted, lastEnded *Operation // of those that ended: the last to begin, and the last to end
-	var reversed, overlap string
+	// Among the operations that completed before op in the file, lastStarted has the latest start
+	// time, and lastEnded completed last in the file.
+	var lastStarted, lastEnded *Operation
+	var reversed, overlap string // the first example of each contradiction
 	sequential := true
 	position := int32(0)
 	for i := range h.Operations {

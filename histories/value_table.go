@@ -2,8 +2,9 @@ package histories
 
 import "hash/maphash"
 
-// valueTable numbers values. Compared with a map it has no pointers and a sixth of the
-// size, so a million strings cost a few cache misses each and nothing else.
+// valueTable is a hash index from a Value to its position in a slice that the caller keeps. It uses
+// open addressing with linear probing. Unlike a Go map it contains no pointers for the garbage
+// collector to scan, and needs a sixth of the memory. That matters for millions of strings.
 type valueTable struct {
 	slots []valueSlot // at most half are used; the length is a power of two
 	used  int
@@ -11,7 +12,7 @@ type valueTable struct {
 
 type valueSlot struct {
 	hash   uint32
-	number uint32 // plus one; 0 for an empty slot
+	number uint32 // 1 + the value's index in the slice; 0 for an empty slot
 }
 
 var valueSeed = maphash.MakeSeed()
@@ -23,8 +24,9 @@ func hashOf(v Value) uint32 {
 	return uint32(maphash.String(valueSeed, v.text))
 }
 
-// find returns the slot of a value among values, or the empty one for it. The table must
-// have slots.
+// find returns the slot that refers to v, or else the empty slot in which v belongs. values is the
+// indexed slice, and hash is hashOf(v). The caller must have called reserve, so that an empty slot
+// exists.
 func (t *valueTable) find(values []Value, v Value, hash uint32) *valueSlot {
 	for at := int(hash); ; at++ {
 		if s := &t.slots[at&(len(t.slots)-1)]; s.number == 0 || (s.hash == hash && values[s.number-1] == v) {
@@ -33,7 +35,7 @@ func (t *valueTable) find(values []Value, v Value, hash uint32) *valueSlot {
 	}
 }
 
-// reserve makes room for a number of values in all.
+// reserve grows the table, if necessary, so that it can hold the given total number of values.
 func (t *valueTable) reserve(values int) {
 	if 2*values <= len(t.slots) {
 		return

@@ -13,17 +13,25 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
+// This file applies a policy's allowances. An Allowance accepts one kind of anomaly until a date,
+// for example a known bug. A violated requirement is excused, and so counts as met, only if every
+// kind of anomaly that caused the violation is allowed.
+//
+// The methods belong to judge, which holds the state while Policy.Rule builds a Ruling. Their
+// parameter names lists the read paths whose allowances apply.
+
 var errNoHistory = errors.New("that takes the history, and only its verdict is at hand")
 
-// applyAllowances looks for allowances for every kind that caused a violation, under any of some
-// path names.
+// applyAllowances sets f.Excused if f is violated and all its kinds of anomalies are allowed, on
+// f's own path or on one of the named paths.
 func (j *judge) applyAllowances(f *Finding, names ...string) {
 	if f.Answer == checker.Violated {
 		f.Excused = j.allowanceReasons(f.Kinds, append(slices.Clip(names), f.Path))
 	}
 }
 
-// allowanceReasons returns why some kinds are allowed; nothing unless all of them are.
+// allowanceReasons returns the policy's reasons for allowing the kinds, or "" unless all of them
+// are allowed. It adds a note to the ruling for each expired allowance.
 func (j *judge) allowanceReasons(kinds []checker.Kind, names []string) string {
 	var reasons []string
 	for _, kind := range kinds {
@@ -41,7 +49,8 @@ func (j *judge) allowanceReasons(kinds []checker.Kind, names []string) string {
 	return strings.Join(reasons, "; ")
 }
 
-// findAllowance returns the allowance for a kind of anomaly that lasts longest, or nil.
+// findAllowance returns the allowance for a kind of anomaly that expires last, or nil if there is
+// none. The result may already have expired.
 func (j *judge) findAllowance(kind checker.Kind, names []string) (last *Allowance) {
 	if j.policy == nil {
 		return nil
@@ -64,15 +73,20 @@ func (j *judge) allowedKinds(names []string) []checker.Kind {
 	})
 }
 
-// narrowerKinds lists, for some kinds, the narrower kinds that such an anomaly may also be. A second check tells whether it is.
+// narrowerKinds lists the special cases of some kinds. For example, an anomaly that is reported as
+// a write skew may really be a lost update. If only the special case is allowed, checking the
+// history again shows whether it explains the anomaly.
 var narrowerKinds = map[checker.Kind][]checker.Kind{
 	checker.KindConflict:              {checker.KindDualLeader},
 	checker.Kind(isolation.ReadSkew):  {checker.Kind(isolation.LostUpdate), checker.Kind(isolation.FracturedRead)},
 	checker.Kind(isolation.WriteSkew): {checker.Kind(isolation.LostUpdate)},
 }
 
-// applyAllowancesToLevel excuses the violation of a level only if the level is shown to hold apart
-// from what is allowed. Otherwise it stays violated, or becomes undecided.
+// applyAllowancesToLevel is like applyAllowances for a finding about a consistency level on a set
+// of reads. It needs more care, because an allowed anomaly may hide one that is not allowed
+// (Verdict.MayHide). In that case the history is checked again without the allowed anomalies. The
+// finding is excused only if the level then holds. Otherwise it stays violated or becomes
+// undecided, with a reason that mentions the allowance.
 func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	if f.Answer != checker.Violated {
 		return
@@ -92,6 +106,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	if kinds = slices.DeleteFunc(kinds, func(k checker.Kind) bool { return !allows(k) }); len(kinds) == 0 {
 		return
 	}
+	// Decide whether the level holds apart from the allowed anomalies.
 	remaining, answer, why := v, checker.Holds, ""
 	if reasons == "" {
 		answer = checker.Violated
@@ -109,6 +124,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	if doubt := whyOtherAnomaliesPossible(remaining, f.Level, allows); answer == checker.Holds && doubt != "" {
 		answer, why = checker.Undecided, doubt
 	}
+	// Unless the finding is excused, give it a copy of the verdict that explains what remains.
 	reported := *v
 	switch others := slices.DeleteFunc(Breaking(f.Level, remaining), allows); {
 	case answer == checker.Holds:
@@ -129,8 +145,10 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	f.Answer, f.Why, f.Verdict = answer, reported.Reason, &reported
 }
 
-// whyOtherAnomaliesPossible returns why a verdict with only allowed anomalies does not rule out others.
+// whyOtherAnomaliesPossible explains why a verdict that shows only allowed anomalies still does not
+// prove the level. It returns "" if nothing speaks against the level.
 func whyOtherAnomaliesPossible(v *checker.Verdict, level checker.Level, allows func(checker.Kind) bool) string {
+	// The level None requires nothing. It is undecided only if the run itself is in doubt.
 	if v.Levels[checker.None] == checker.Undecided {
 		return "the run did not go as it should; see the warnings"
 	}

@@ -10,22 +10,28 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// Condition is an entry of fail-on: something that fails a history, whatever was promised or is allowed.
+// This file defines the conditions: requirements on a whole history that are not consistency
+// levels, such as "no lost writes". Users select most of them with fail-on. A condition can be
+// checked on three kinds of input: the reads and writes of a store, a test of an application's
+// leader election, and servers' log files. The table conditions has the rules for all three.
+
+// Condition is one entry under fail-on in a policy. It fails a history regardless of what the
+// system promised and of what the policy allows.
 type Condition struct {
 	// About is one of Conditions.
 	About checker.About
-	// System may be Every.
+	// System is the system that the entry applies to, or Every.
 	System string
-	// Line of the file.
+	// Line is the entry's line in the policy file.
 	Line int
 }
 
-// Conditions returns what fail-on takes.
+// Conditions returns the values that fail-on accepts.
 func Conditions() []checker.About {
 	return []checker.About{checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested}
 }
 
-// ParseCondition returns the one of Conditions with a name.
+// ParseCondition returns the element of Conditions with the given name.
 func ParseCondition(name string) (checker.About, error) {
 	if about := checker.About(name); slices.Contains(Conditions(), about) {
 		return about, nil
@@ -33,20 +39,24 @@ func ParseCondition(name string) (checker.About, error) {
 	return "", fmt.Errorf("unknown condition %q; %s", name, suggest.Among(name, Conditions()))
 }
 
-// conditionRules is all that differs between the requirements on a whole history. Each check answers Holds only if the
-// record would have shown the opposite.
+// conditionRules says how one condition is described and checked. A check answers Holds only if the
+// input would have shown a violation, had there been one. Otherwise it answers Undecided.
 type conditionRules struct {
-	// text says what is required, and electionText replaces it for an election. A limit may follow.
+	// text describes the requirement, and may be followed by a limit. electionText, if set,
+	// replaces it for an election.
 	text, electionText string
-	// checkData checks the reads and writes of a history, and so does not apply to an election. If it is nil, the condition
-	// is about leaders, and Verdict.JudgeLeaders checks it for both.
+	// checkData checks a condition about reads and writes, which therefore does not apply to an
+	// election. It is nil for a condition about leaders, which Verdict.JudgeLeaders checks.
 	checkData func(*checker.Verdict) (_ checker.Answer, why string)
-	// concernsEpisode reports whether an episode of a store is about the condition.
+	// concernsEpisode reports whether an episode (a period in which a node returned wrong values)
+	// is relevant to the condition, given the condition's answer. Reports use it to choose what to
+	// show.
 	concernsEpisode func(*checker.Episode, checker.Answer) bool
-	// isBrokenByOverlap reports whether an overlap in an election breaks it.
+	// isBrokenByOverlap reports whether a change of leader in an election violates the condition.
 	isBrokenByOverlap func(t checker.Takeover, limit time.Duration) bool
-	// isBrokenByLogFinding reports whether a finding in servers' logs breaks it. ofLogs gives the answer if none does. Both are nil if
-	// logs say nothing about it.
+	// isBrokenByLogFinding reports whether something found in servers' logs violates the condition.
+	// defaultForLogs gives the answer if nothing does. Both are nil if logs cannot show the
+	// condition.
 	isBrokenByLogFinding func(found forensics.Finding, limit time.Duration) bool
 	defaultForLogs       func(*forensics.Report) (_ checker.Answer, why string)
 }
@@ -100,21 +110,29 @@ var conditions = map[checker.About]conditionRules{
 	},
 }
 
+// involvesDeposedLeader reports whether an episode's node was a deposed leader. If the answer is
+// undecided, it also accepts an episode in which that question is open.
 func involvesDeposedLeader(e *checker.Episode, answer checker.Answer) bool {
 	return e.DeposedLeader || (e.Open != nil && answer == checker.Undecided)
 }
 
+// isMoreThanLag reports whether an episode shows a divergence or a rolled-back write, and not just
+// old values.
 func isMoreThanLag(e *checker.Episode, _ checker.Answer) bool {
 	return e.Diverges() || e.Kind == checker.EpisodeRolledBack
 }
 
+// exceeds reports whether a duration in milliseconds is known and longer than limit.
 func exceeds(ms *float64, limit time.Duration) bool { return ms != nil && *ms > float64(limit)/1e6 }
 
+// undecidedBecause returns a defaultForLogs function for a condition that logs can violate but
+// never prove.
 func undecidedBecause(why string) func(*forensics.Report) (checker.Answer, string) {
 	return func(*forensics.Report) (checker.Answer, string) { return checker.Undecided, why }
 }
 
-// checkCondition answers a finding about one of the conditions.
+// checkCondition checks the condition f.About on f.Verdict, and stores the answer in f. byWork is
+// as in Flags.
 func (f *Finding) checkCondition(byWork bool) {
 	switch c := conditions[f.About]; {
 	case c.checkData != nil:

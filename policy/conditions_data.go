@@ -2,6 +2,13 @@ package policy
 
 import "github.com/stalemate-io/stalemate/checker"
 
+// This file checks the two fail-on conditions about a history's data: divergence and lost writes.
+// Each check reads a finished verdict, and returns its answer with a reason for the user.
+
+// checkNoDivergenceInHistory checks that one order of the writes explains all reads. Stale reads
+// are acceptable, but a lost write is not. It looks at the verdict on what the clients saw, and
+// also at the verdict in which the system's own log has filled in unknown outcomes
+// (CompletedByLog).
 func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
 	for _, verdict := range []*checker.Verdict{v, v.CompletedByLog()} {
 		for _, name := range paths(verdict) {
@@ -29,13 +36,15 @@ func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
 
 func isLossSuspected(v *checker.Verdict) bool { return v.JudgeLoss().Status == checker.LossSuspected }
 
+// checkNoLostWrites checks that no acknowledged write was lost. A loss that is only suspected gives
+// Undecided.
 func checkNoLostWrites(v *checker.Verdict) (checker.Answer, string) {
 	switch loss := v.JudgeLoss(); {
 	case loss.Status == checker.LossProven:
 		return checker.Violated, loss.Reason
 	case loss.Status == checker.LossNone:
 		return checker.Holds, loss.Reason
-	case loss.Status == checker.LossUnknown && loss.Remedy != "": // a suspected loss has its remedy in a warning
+	case loss.Status == checker.LossUnknown && loss.Remedy != "": // for a suspected loss, a warning already gives the remedy
 		return checker.Undecided, loss.Reason + "; " + loss.Remedy
 	default:
 		return checker.Undecided, loss.Reason

@@ -8,11 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Applied returns the verdict with the policy's requirements in place of its promises,
-// for reports that compare promises with results. Without a policy it returns the verdict
-// itself.
+// Applied returns a copy of v that looks as if the system had promised what the policy requires. It
+// is for reports that only compare a verdict's promises with its results. Without a policy it
+// returns v itself.
 //
-// Deprecated: Give the verdict and the ruling to the reports, as in reports.Judged, or use [Ruling.Final].
+// Deprecated: Give the verdict and the ruling to the reports, as in reports.Judged, or use
+// [Ruling.Final].
 func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	if r == nil || r.Policy == "" {
 		return v
@@ -33,6 +34,8 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 		log.Holds = log.Kept
 		whole.WithLog = &log
 	}
+	// Build a verdict for each read path from its worst finding. Promise becomes the required
+	// level, and Kept the answer to it.
 	paths := map[string]*checker.Verdict{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
@@ -52,6 +55,7 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	} else {
 		whole.Paths = paths
 	}
+	// Take the overall class and reason from the paths that decided the answer.
 	for _, name := range slices.Sorted(maps.Keys(whole.Paths)) {
 		if p := whole.Paths[name]; p.Kept == r.Answer && p.Kept != checker.Holds {
 			if p.Verdict == checker.ClassDivergent || whole.Verdict == checker.ClassLinearizable {
@@ -63,9 +67,9 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 		}
 	}
 	for _, p := range paths {
-		p.Holds = p.Kept
+		p.Holds = p.Kept // Holds is the deprecated name for Kept
 	}
-	if f := r.Deciding(v); f != nil && f.About == checker.AboutReads { // its path has no verdict to take the reason from
+	if f := r.Deciding(v); f != nil && f.About == checker.AboutReads { // no read on its path succeeded, so the path has no verdict
 		whole.Reason = f.Why
 		whole.Doubts = []checker.Note{{Code: checker.CodePromiseUntested, Text: f.Why}}
 		if whole.Verdict != checker.ClassDivergent { // a divergence stays proven

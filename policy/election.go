@@ -7,10 +7,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// noReadsReason says why a requirement about reads does not apply.
+// This file has the requirements for a test of an application's leader election. Such a history has
+// no reads or writes. It only records which instance led when, and when each did work as the
+// leader. An overlap is a period in which two instances both acted as the leader.
+
+// noReadsReason explains why a requirement about reads does not apply to an election.
 const noReadsReason = "an election has no reads or writes"
 
-// checkElectionDefaults adds what is required of every election, unless one of the given requirements replaces it.
+// checkElectionDefaults adds the findings for the two things that every election must show: only
+// one leader at a time, and at least one change of leader. given has the user's own requirements. A
+// limit on overlaps replaces the first default, and fail-on untested replaces the second.
 func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
 	if !hasRequirement(given, checker.AboutOverlap) {
 		j.add(requirement{about: checker.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", v))
@@ -19,15 +25,16 @@ func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
 		return
 	}
 	leaderChange := requirement{about: checker.AboutUntested, source: Promise}.check("", v)
-	if leaderChange.Answer == checker.Violated { // which is no fault of the application
+	if leaderChange.Answer == checker.Violated { // the run tested nothing, which is not the application's fault
 		leaderChange.Answer = checker.Undecided
 	}
 	j.add(leaderChange)
 }
 
+// isByWork reports whether overlaps count only for the time in which both leaders did work.
 func (j *judge) isByWork() bool { return j.Flags.ByWork || (j.policy != nil && j.policy.ByWork) }
 
-// checkElection answers a requirement on the leaders of an election.
+// checkElection checks a requirement about leaders on an election, and stores the answer in f.
 func (f *Finding) checkElection(byWork bool) {
 	v := f.Verdict
 	f.Asked = cmp.Or(conditions[f.About].electionText, f.Asked)
@@ -41,14 +48,15 @@ func (f *Finding) checkElection(byWork bool) {
 	if f.About != checker.AboutUntested || f.From != Promise {
 		return
 	}
-	// The promise asks for less than the condition, so that a run which only kills leaders can pass.
+	// The default requirement is weaker than fail-on untested, which needs a living leader to be
+	// replaced. Any change of leader is enough, so that a run which only kills leaders can pass.
 	f.Asked = "a change of leader"
 	if v.Election.Changes > 0 {
 		f.setAnswer(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")
 	}
 }
 
-// isBrokenBy reports whether an overlap violates a requirement on overlaps.
+// isBrokenBy reports whether the change of leader t violates f's requirement.
 func (f *Finding) isBrokenBy(t checker.Takeover) bool {
 	if f.ByWork {
 		t = t.ByWork()
@@ -57,7 +65,8 @@ func (f *Finding) isBrokenBy(t checker.Takeover) bool {
 	return breaks != nil && breaks(t, f.Limit)
 }
 
-// isAboutData reports whether only operations can answer a requirement.
+// isAboutData reports whether the requirement is about reads or writes, and so cannot apply to an
+// election.
 func (req requirement) isAboutData() bool {
 	return req.path != "" || conditions[req.about].checkData != nil
 }

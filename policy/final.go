@@ -7,8 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Final returns the one answer about the verdict that r is the ruling on. All reports show it, and the
-// exit code follows from it.
+// A Ruling has one Finding for each requirement that was checked. This file condenses it into what
+// reports show first: the final answer, the finding that decided it, and the incident to describe.
+//
+// An episode is a period in which a node returned wrong values, or in which two leaders overlapped.
+// The incident is the one episode that a report explains in detail. A class is a verdict's summary,
+// such as linearizable, ordered lag or divergent.
+
+// Final returns the overall result for v, which must be the verdict that r was made from. All
+// reports show this result, and the exit code follows from it.
 func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	basis := r.Basis(v)
 	final := checker.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Verdict, Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
@@ -33,7 +40,8 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	return final
 }
 
-// collectAssumptions returns those of all findings, and of the incident if it accuses a deposed leader.
+// collectAssumptions returns the assumptions about leaders that the findings rest on. It adds the
+// incident's assumptions if the incident blames a deposed leader.
 func (r *Ruling) collectAssumptions(v *checker.Verdict) (all checker.Assumptions) {
 	for i := range r.Findings {
 		all |= r.Findings[i].Assumes
@@ -44,7 +52,8 @@ func (r *Ruling) collectAssumptions(v *checker.Verdict) (all checker.Assumptions
 	return all
 }
 
-// Requirements lists the findings, and then what was not applied.
+// Requirements lists every requirement with its status: first the checked ones, and then the ones
+// that were not applied.
 func (r *Ruling) Requirements() []checker.Requirement {
 	all := make([]checker.Requirement, 0, len(r.Findings)+len(r.Unapplied))
 	statuses := map[checker.Answer]checker.Status{checker.Holds: checker.StatusMet, checker.Violated: checker.StatusBroken}
@@ -61,8 +70,8 @@ func (r *Ruling) Requirements() []checker.Requirement {
 // byLogPrefix begins a reason that holds only if the system's own log is trusted.
 const byLogPrefix = "with the system's own log: "
 
-// Basis returns the verdict that the ruling rests on: v, or the one that the system's own log completed
-// if that answered a requirement.
+// Basis returns the verdict that the ruling rests on. That is v, unless some requirement was
+// decided with the help of the system's own log. Then it is v.CompletedByLog().
 func (r *Ruling) Basis(v *checker.Verdict) *checker.Verdict {
 	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.byLog }) {
 		return v.CompletedByLog()
@@ -70,9 +79,9 @@ func (r *Ruling) Basis(v *checker.Verdict) *checker.Verdict {
 	return v
 }
 
-// Deciding returns the finding that the answer about a verdict follows from, or nil for a pass. Of
-// several broken levels it takes that of a divergent path, and then that of the incident's path. Otherwise it
-// takes the first.
+// Deciding returns the finding that determines the ruling's answer, or nil for a pass. If several
+// levels are violated, it prefers a finding on a divergent path, and then a finding on the
+// incident's path. Otherwise it returns the first finding with the ruling's answer.
 func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 	if r.Answer == checker.Holds {
 		return nil
@@ -98,7 +107,7 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 	return deciding
 }
 
-// adjustClass returns the class of a history, given the finding that decides its answer.
+// adjustClass returns the class to report if f is the deciding finding. class is the verdict's own.
 func (f *Finding) adjustClass(class checker.Class) checker.Class {
 	switch {
 	case f.About == checker.AboutLog:
@@ -111,7 +120,9 @@ func (f *Finding) adjustClass(class checker.Class) checker.Class {
 	return class
 }
 
-// explainAnswer returns the reason for the answer, given the finding that decides it.
+// explainAnswer returns the reason to report if f is the deciding finding. It names f's path if
+// levels were checked on several paths, and mentions lost writes that f's own verdict does not
+// show.
 func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	reason := f.Why
 	switch {
@@ -124,7 +135,7 @@ func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	case !f.About.IsStaleness() && f.Level == "":
 		return reason
 	case f.Answer == checker.Undecided && r.Policy == "" && v.Kept == checker.Undecided, reason == v.Reason:
-		return v.Reason // it also says what the other paths proved
+		return v.Reason // the overall reason also says what the other paths proved
 	}
 	if slices.ContainsFunc(r.Findings, func(g Finding) bool { return g.Level != "" && g.Path != f.Path }) {
 		reason = "path " + f.Path + ": " + reason
@@ -135,7 +146,8 @@ func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	return reason
 }
 
-// worstAnswerOnPath returns the worst answer to what is required of the reads over a path.
+// worstAnswerOnPath returns the worst answer among the levels and staleness limits that apply to
+// the reads over a path.
 func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 	answer := checker.Holds
 	for i := range r.Findings {
@@ -152,8 +164,9 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 	return answer
 }
 
-// Incident returns the incident that reports tell, or nil. In an election that is an overlap which breaks the deciding
-// requirement, if one does: a long overlap without work does not explain a failure by work.
+// Incident returns the incident that reports should describe, or nil. For an election that failed,
+// it prefers an overlap that violates the deciding requirement. For example, if only overlaps with
+// work count, a longer overlap without work would not explain the failure.
 func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
 	incident := v.IncidentBy(r.IncidentRank)
 	if v.Election == nil || incident == nil || r.Answer != checker.Violated {
@@ -165,13 +178,15 @@ func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
 	case i <= 0:
 		return incident
 	case v.Incident != nil && v.Incident.Node == v.Episodes[i].Node && v.Incident.FirstEvent == v.Episodes[i].FirstEvent:
-		return v.Incident // which may have quotes
+		return v.Incident // the same episode, but it may have quotes from logs
 	}
 	return &checker.Incident{Episode: v.Episodes[i]}
 }
 
-// IncidentRank is like answerOn, for choosing the incident. A path also counts as violated if it breaks a
-// requirement that adds to the promises, unless some path breaks a promise.
+// IncidentRank returns the answer by which a path is ranked when the incident is chosen. That is
+// the worst answer to the levels and staleness limits on the path. A path also ranks as violated if
+// its reads show the violation of a condition, such as fail-on divergence, provided that no promise
+// or required level is violated.
 func (r *Ruling) IncidentRank(path string) checker.Answer {
 	blames := func(f Finding) bool { return f.Answer == checker.Violated && f.isShownByPath(path) }
 	if slices.ContainsFunc(r.Findings, blames) && r.WithoutAdded().Answer != checker.Violated {
@@ -180,9 +195,10 @@ func (r *Ruling) IncidentRank(path string) checker.Answer {
 	return r.worstAnswerOnPath(path)
 }
 
-// isShownByPath reports whether the reads over a path show what a condition or a limit on overlaps is about.
+// isShownByPath reports whether the reads over a path are evidence for f, which is a finding about
+// a condition or a limit on overlaps. It returns false for other findings.
 func (f *Finding) isShownByPath(path string) bool {
-	if f.About == checker.AboutOverlap { // an overlap needs no stale read, and so no episode
+	if f.About == checker.AboutOverlap { // leaders can overlap without a stale read, so there may be no episode
 		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool { return c.Path == path && exceeds(c.OverlapMS, f.Limit) })
 	}
 	if conditions[f.About].concernsEpisode == nil {
@@ -192,7 +208,7 @@ func (f *Finding) isShownByPath(path string) bool {
 	return slices.ContainsFunc(f.Verdict.Episodes, showsIt) || slices.ContainsFunc(f.Verdict.OtherDivergences, showsIt)
 }
 
-// Concerns reports whether an episode is of the kind that a finding is about.
+// Concerns reports whether an episode is relevant to the finding's requirement.
 func (f *Finding) Concerns(e *checker.Episode) bool {
 	if e.Takeover != nil && f.Answer == checker.Violated {
 		return f.isBrokenBy(*e.Takeover)

@@ -9,11 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// This file makes the findings on the reads of one path, or of several as one history.
+// This file checks the requirements on one readSet: the reads over one path, or over several paths
+// taken as one history. Each requirement gives a Finding. paths.go decides which sets are checked.
+//
+// A set has up to two verdicts. One is about what the clients saw. In the other, the system's own
+// log has filled in the outcomes that clients never learned. Requirements are checked on both.
 
-// judgeReadSet judges the reads of a part: as the clients saw them and, if the system's own log has
-// more information, as completed by the log. Neither may hide what the other shows; what is
-// undecided without the log may be decided with it.
+// judgeReadSet checks all requirements on a set, and adds the findings to the ruling. It also
+// stores the answer for the level in the set.
 func (j *judge) judgeReadSet(set *readSet) {
 	findings := j.checkWithAndWithoutLog(set, j.checkRequirements)
 	set.answer = findings[0].Counts()
@@ -22,7 +25,7 @@ func (j *judge) judgeReadSet(set *readSet) {
 	j.add(findings...)
 }
 
-// checkWithAndWithoutLog returns the findings of a part, with what the log decides.
+// checkWithAndWithoutLog calls check for each of the set's verdicts, and merges the findings.
 func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, *checker.Verdict) []Finding) []Finding {
 	findings := check(set, set.clientVerdict)
 	if set.logVerdict != nil {
@@ -31,12 +34,16 @@ func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, *check
 	return findings
 }
 
-// mergeLogFindings returns the findings with what the log decides.
+// mergeLogFindings merges the findings on what clients saw (seen) with the findings that use the
+// system's log (logged). Neither may hide a violation that the other shows. So a finding from the
+// log is used if it shows a new violation, if it decides what was undecided, or if it shows
+// anomalies where the clients' finding counts as met.
 func mergeLogFindings(seen, logged []Finding) []Finding {
 	indexOfSame := func(all []Finding, f Finding) int {
 		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked && g.From == f.From })
 	}
-	// A limit without a finding was kept.
+	// A limit that was undecided, and has no finding with the log, was kept. See
+	// checkStalenessBound.
 	seen = slices.DeleteFunc(seen, func(f Finding) bool {
 		return f.Level == "" && f.Answer == checker.Undecided && indexOfSame(logged, f) < 0
 	})
@@ -55,7 +62,8 @@ func mergeLogFindings(seen, logged []Finding) []Finding {
 	return seen
 }
 
-// checkRequirements returns the findings on one path's verdict, that of its level first.
+// checkRequirements returns the findings on v, which is one of the set's verdicts. The finding for
+// the level comes first.
 func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
 	out := []Finding{j.checkLevel(set, v, set.required.level, cmp.Or(set.required.source, j.promiseSource()))}
 	if req := set.required.extraLevel; req.level != "" {
@@ -64,7 +72,9 @@ func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
 	return slices.Concat(out, j.checkLimits(set, v), j.checkStalenessBound(set, v))
 }
 
-// checkLevel checks a level on one path's verdict, or its promise if the level is empty.
+// checkLevel checks a consistency level on v, or v's promise if level is empty. from says where the
+// requirement comes from. Some levels are computed only on request, so the history is checked again
+// if v has no answer for such a level.
 func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level, from string) Finding {
 	f := levelFinding(set.name, cmp.Or(level, v.Promise), from, v)
 	if level.IsOnRequest() && v.Levels[level] == "" {
@@ -78,7 +88,8 @@ func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level
 	return f
 }
 
-// checkLimits returns the findings on the policy's limits for one path's verdict.
+// checkLimits checks the policy's limits on staleness. If v cannot decide a limit, KeepsStaleness
+// may still show that it was kept.
 func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 	for _, req := range set.required.limits {
 		f := req.check(set.name, v)
@@ -91,8 +102,9 @@ func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 	return out
 }
 
-// checkStalenessBound returns the finding on the limit with which one path was checked. The verdict does not have that
-// limit, only what became of it. So a limit that was kept has a finding only if the flags name it.
+// checkStalenessBound returns the finding, if any, for the limit on staleness that was passed to
+// the checker itself. The verdict records only whether that limit was violated, and not its value.
+// So a limit that was kept gets a finding only if the flags give its value.
 func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding {
 	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
 	if req := (requirement{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); req.limit > 0 {
@@ -115,7 +127,7 @@ func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding 
 	return []Finding{f}
 }
 
-// levelFinding checks whether a level held.
+// levelFinding turns the verdict's answer for a level into a finding.
 func levelFinding(path string, level checker.Level, from string, v *checker.Verdict) Finding {
 	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
 	switch f.Answer {

@@ -7,12 +7,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// accessPatterns says in which order some client used one key, counting only the reads of one path. A guarantee about
-// sessions holds by itself if no client does what it is about.
+// FirstWithHistory writes an initial policy from one run, and should require only levels that the
+// run really tested. A session guarantee holds trivially if no client did what it is about. For
+// example, read-your-writes cannot fail if no client reads a key after writing it. This file
+// detects that.
+
+// accessPatterns says which sequences of successful operations some client performed on a single
+// key.
 type accessPatterns struct{ readsAgain, readsAfterWrite, writesAfterRead bool }
 
-// findAccessPatterns returns the habits of the clients on a path, or on all paths if the history has none of that name. It returns nil
-// for nil.
+// findAccessPatterns returns the patterns in h, counting only the reads over the given read path.
+// If h has no such path, all reads count. It returns nil if h is nil.
 func findAccessPatterns(h *histories.History, path string) *accessPatterns {
 	if h == nil {
 		return nil
@@ -39,7 +44,8 @@ func findAccessPatterns(h *histories.History, path string) *accessPatterns {
 	return patterns
 }
 
-// couldBreak reports whether reads of such clients can break a level. Unknown clients can break any.
+// couldBreak reports whether reads with these patterns could have violated a level. If c is nil,
+// the patterns are unknown, and it returns true.
 func (c *accessPatterns) couldBreak(level checker.Level) bool {
 	switch {
 	case c == nil:
@@ -51,5 +57,5 @@ func (c *accessPatterns) couldBreak(level checker.Level) bool {
 	case level == checker.WritesFollowReads:
 		return c.writesAfterRead
 	}
-	return level != checker.MonotonicWrites // which is about writes, and the same on every path
+	return level != checker.MonotonicWrites // this level is about writes, so no read path can break it
 }

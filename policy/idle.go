@@ -8,8 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Idle describes the entries under require and allow that have no effect on a history of a system. Without
-// any one of them, the same would be required, with the same answers. rule judges the history.
+// Idle returns a warning for each entry under require or allow that has no effect on one history of
+// the given system. Such an entry may be a mistake, or no longer needed. rule must judge that
+// history by the policy that it is given.
+//
+// Idle removes one entry at a time, and judges the history again. The entry has no effect if the
+// same requirements are checked, with the same answers.
 func (p *Policy) Idle(system string, rule func(*Policy) *Ruling) (warnings []string) {
 	baseline := summarizeFindings(rule(p))
 	var seen []string
@@ -37,8 +41,9 @@ func (p *Policy) Idle(system string, rule func(*Policy) *Ruling) (warnings []str
 	return warnings
 }
 
-// findingSummary is a finding without what does not matter to a pipeline. An entry that repeats a promise still has
-// an effect: it stays if the promise changes.
+// findingSummary is the part of a finding that Idle compares. It includes whether the requirement
+// comes from the system's own promise. So an entry that only repeats a promise counts as having an
+// effect: it would still apply if the promise changed.
 type findingSummary struct {
 	name     string
 	answer   checker.Answer

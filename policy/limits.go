@@ -8,14 +8,18 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Limit is the longest time that something may last.
+// This file checks the requirements that need only a finished verdict, and no second check of the
+// history: limits on staleness, outages and overlaps of leaders, and the fail-on conditions. Each
+// check stores its answer in a Finding.
+
+// Limit is a maximum duration from a policy file.
 type Limit struct {
 	Limit time.Duration
-	// Line of the file.
+	// Line is the limit's line in that file.
 	Line int
 }
 
-// OutageLimit is the longest time for which no write, or no read, may succeed.
+// OutageLimit is the maximum length of an outage: a period in which no write, or no read, succeeds.
 type OutageLimit = Limit
 
 // OutageLimitOf returns the limit for a system, or the zero OutageLimit. p may be nil.
@@ -28,15 +32,17 @@ func (p *Policy) OutageLimitOf(system string) OutageLimit {
 	return OutageLimit{}
 }
 
-// OutageRequirement returns the requirement of --max-outage, as one that counts and is yet to be measured.
+// OutageRequirement returns the requirement that --max-outage makes. Its answer is Undecided until
+// the caller checks it with Measure.
 func OutageRequirement(limit time.Duration) checker.Requirement {
 	req := requirement{about: checker.AboutOutages, limit: limit}
 	return checker.Requirement{Asked: req.text(), About: req.about, Limit: limit, Answer: checker.Undecided}
 }
 
-// Measure checks a limit or a condition again, on any verdict. It returns "" for other kinds of
-// requirements, and for a path that the verdict does not have. For the path together it takes the staleness
-// that the single paths show.
+// Measure checks a limit or a condition from an earlier ruling on another verdict. It returns ""
+// for other kinds of requirements, such as levels, and for a read path that v does not have. For
+// the path checker.Together, which stands for all reads, it uses the staleness that the single
+// paths show.
 func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
 	if r.About.IsStaleness() && r.Path != "" && r.Path != checker.Together && !slices.Equal(v.ReadPaths, []string{r.Path}) {
@@ -48,7 +54,8 @@ func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	return req.check("", v).Answer
 }
 
-// check checks a limit or a condition on the verdict of a path.
+// check checks a limit or a condition on v. path is the read path that v is about, or "" for the
+// whole history.
 func (req requirement) check(path string, v *checker.Verdict) Finding {
 	f := Finding{Path: path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Answer: checker.Holds, Verdict: v}
 	switch req.about {
@@ -70,14 +77,17 @@ func (req requirement) check(path string, v *checker.Verdict) Finding {
 	return f
 }
 
+// setAnswer replaces the finding's answer and reason, and clears the assumptions of the old answer.
 func (f *Finding) setAnswer(answer checker.Answer, why string) {
 	f.Answer = answer
 	f.Why = why
 	f.Assumes = 0
 }
 
-// downgradeIfRunInDoubt takes back a finding that rests on not having seen something, if the history shows less than it
-// seems to. A run that failed is not to blame for what it left untested, either.
+// downgradeIfRunInDoubt makes a finding undecided if something went wrong with the run itself. (The
+// level None requires nothing, and is undecided only in that case.) An answer of Holds rests on not
+// having seen a violation, and such a run may have missed one. A violation of fail-on untested is
+// downgraded too, since the run's own failure may be why nothing was tested.
 func (f *Finding) downgradeIfRunInDoubt() {
 	v := f.Verdict.CompletedByLog()
 	if v.Levels[checker.None] == checker.Undecided && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
@@ -85,9 +95,10 @@ func (f *Finding) downgradeIfRunInDoubt() {
 	}
 }
 
-// checkStaleness checks whether a quantile of staleness stayed within the limit. If some of it is
-// unknown, a limit that the rest keeps is undecided, and so is one that is kept only in some orders of
-// the writes.
+// checkStaleness checks that a quantile of the reads' staleness, such as the maximum, is within
+// f.Limit. If the order of some writes is unknown, the verdict has a lower and an upper value, and
+// the answer is undecided if the limit lies between them. A limit that is kept is also undecided if
+// the staleness of some reads could not be measured.
 func (f *Finding) checkStaleness(quantile func(checker.Spread) float64) {
 	v := f.Verdict
 	limit := float64(f.Limit) / 1e6

@@ -7,10 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// A run of Kafka ends with a comparison of all metadata. A difference there breaks the condition divergence. Some faults
-// require agreement by themselves.
+// A run against Kafka ends by comparing all copies of the cluster's metadata, and stores the result
+// in Verdict.Metadata. This file checks that result. A lasting difference violates fail-on
+// divergence. Some faults also require the copies to agree when the user has not asked for that.
 
-// faultRequirements returns what the faults of a run require, unless it is part of what was asked anyway.
+// faultRequirements returns the requirement that the metadata agrees, if one of the run's faults
+// demands it. It returns nothing if existing has the condition divergence, which includes that
+// check.
 func faultRequirements(v *checker.Verdict, existing []requirement) []requirement {
 	if !v.Metadata.IsRequired() || hasRequirement(existing, checker.AboutDivergence) {
 		return nil
@@ -18,6 +21,8 @@ func faultRequirements(v *checker.Verdict, existing []requirement) []requirement
 	return []requirement{{about: checker.AboutMetadata, source: "the fault " + v.Metadata.RequiredBy}}
 }
 
+// checkMetadataAgrees checks that the copies agree. The answer is undecided if the comparison was
+// incomplete.
 func checkMetadataAgrees(v *checker.Verdict) (checker.Answer, string) {
 	switch m := v.Metadata; {
 	case m == nil:
@@ -31,8 +36,9 @@ func checkMetadataAgrees(v *checker.Verdict) (checker.Answer, string) {
 	}
 }
 
-// checkNoDivergence checks the history and the metadata. If both diverge, it names the difference in the metadata, since
-// that is still there.
+// checkNoDivergence checks the condition divergence on both the history and the metadata, and
+// returns the worse answer. If both diverge, the reason names the difference in the metadata,
+// because that difference still exists.
 func checkNoDivergence(v *checker.Verdict) (checker.Answer, string) {
 	answer, why := checkNoDivergenceInHistory(v)
 	if v.Metadata == nil {
@@ -47,7 +53,8 @@ func checkNoDivergence(v *checker.Verdict) (checker.Answer, string) {
 	return answer, why
 }
 
-// IsBrokenByMetadata reports whether a difference in Kafka's metadata is why a requirement is broken.
+// IsBrokenByMetadata reports whether the finding is violated because of a difference in Kafka's
+// metadata.
 func (f *Finding) IsBrokenByMetadata() bool {
 	isAboutIt := slices.Contains([]checker.About{checker.AboutDivergence, checker.AboutMetadata}, f.About)
 	return isAboutIt && f.Answer == checker.Violated && f.Verdict != nil && f.Verdict.Metadata.Differs()

@@ -9,32 +9,42 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Recheck checks the history of a verdict again, with these values for Paths, Promise and
-// Allowed in its checker.Options. A policy may ask what the verdict does not say: whether
-// some paths hold together, or whether a level holds apart from allowed anomalies.
+// This file decides which sets of reads are checked, and against which level. findings.go then
+// checks each set.
+//
+// A path is a way to read from the system, such as ZooKeeper's "get" or "sync". Each path is judged
+// alone first. That is not enough, because two paths can each be consistent and still contradict
+// each other. So paths are also judged together, as one history. A policy can state requirements
+// for all reads under the special path name "together" (checker.Together).
+
+// Recheck checks a verdict's history again, with these values for Paths, Promise and Allowed in its
+// checker.Options. It is needed when a policy asks something that the verdict does not answer:
+// whether some paths keep a level together, or whether a level holds apart from allowed anomalies.
 type Recheck func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error)
 
-// readSet is the reads of one path, or of several as one history.
+// readSet is the reads over one path, or over several paths taken as one history.
 type readSet struct {
-	name  string   // in findings
+	name  string   // for Finding.Path
 	paths []string // nil if the reads have no paths
-	// clientVerdict is the verdict on what the clients saw, logged the one with the system's own log,
-	// or nil.
+	// clientVerdict is the verdict on what the clients saw. logVerdict also uses the outcomes in
+	// the system's own log, and is nil if there is no such verdict.
 	clientVerdict, logVerdict *checker.Verdict
 	required                  readRequirements
-	// allowancePaths lists the path names whose allowances apply.
+	// allowancePaths lists the paths whose allowances (accepted anomalies) apply to the set.
 	allowancePaths []string
-	// answer is the answer for the level, and excused whether it took an allowance.
+	// answer is the answer for the required level, once the set has been judged. excused is true if
+	// the level holds only because of an allowance.
 	answer  checker.Answer
 	excused bool
 }
 
-// level returns the level that the part must keep.
+// level returns the level that the set must keep: the policy's, or else the system's own promise.
 func (set *readSet) level() checker.Level {
 	return cmp.Or(set.required.level, set.clientVerdict.Promise)
 }
 
-// readSetsOf returns the parts of a verdict: each path alone, and several together or nil.
+// readSetsOf returns the sets that v has verdicts for: one for each path alone, and one for several
+// paths together. together is nil if v has no such verdict.
 func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	logged := &checker.Verdict{}
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
@@ -64,7 +74,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	return alone, together
 }
 
-// pathsIn returns the sorted paths of some parts.
+// pathsIn returns the paths of all the sets, sorted.
 func pathsIn(sets []*readSet) (all []string) {
 	for _, set := range sets {
 		all = append(all, set.paths...)
@@ -73,7 +83,7 @@ func pathsIn(sets []*readSet) (all []string) {
 	return all
 }
 
-// containsAll reports whether all has each of some.
+// containsAll reports whether every element of some is in all.
 func containsAll(all, some []string) bool {
 	if !slices.IsSorted(all) {
 		all = slices.Sorted(slices.Values(all))
@@ -81,7 +91,7 @@ func containsAll(all, some []string) bool {
 	return !slices.ContainsFunc(some, func(s string) bool { _, found := slices.BinarySearch(all, s); return !found })
 }
 
-// judgeAllPaths judges each path of a verdict, and then the paths together.
+// judgeAllPaths adds the findings for each path alone, and then for the paths together.
 func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	alone, together := readSetsOf(v)
 	if len(alone) == 1 {
@@ -119,7 +129,10 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	}
 }
 
-// judgePassingGroups judges the paths that keep a level as one history. together may be nil.
+// judgePassingGroups checks that paths which keep a level separately also keep it together. The
+// checker has already done that for the system's own promises, so this is needed only if the policy
+// has set a level or excused a violation. Each group is judged with and without its excused paths.
+// together may be nil.
 func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, together *readSet) {
 	changed := slices.ContainsFunc(alone, func(other *readSet) bool { return other.excused || other.required.level != "" })
 	if !changed && (together == nil || !together.excused) {
@@ -133,7 +146,8 @@ func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, togethe
 	}
 }
 
-// judgeTogetherLevel judges the level of the entry together on the reads of all paths, even if there is only one.
+// judgeTogetherLevel checks the level in the policy's entry "together" on the reads of all paths.
+// The entry gets a finding even if there is only one path.
 func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, together *readSet, togetherEntry readRequirements) {
 	required := readRequirements{level: togetherEntry.level, source: togetherEntry.source}
 	before := len(j.ruling.Findings)
@@ -150,8 +164,9 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 	}
 }
 
-// judgeTogetherLimits judges the limits of the entry together. A read can be staler among all reads than on its own
-// path, since one on another path may have shown the newer value earlier.
+// judgeTogetherLimits checks the staleness limits in the policy's entry "together". The results of
+// the single paths are not enough. A read can be staler among all reads than on its own path,
+// because a read on another path may have shown the newer value earlier.
 func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits []requirement) {
 	var all readSet
 	var err error
@@ -179,8 +194,10 @@ func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits
 
 const notTogetherPrefix = "these paths were not checked together: "
 
-// splitByRequirements divides paths that were checked as one history into those that the policy treats
-// alike. If they cannot be checked again, each class is judged by the whole history.
+// splitByRequirements handles paths that the checker treated as one history, although the policy
+// treats them differently. It returns one set for each group of paths with the same levels, limits
+// and allowances, or nil if there is only one group. Each group is checked again. If that is not
+// possible, it keeps the verdict on the whole history.
 func (j *judge) splitByRequirements(whole *readSet) (classes []*readSet) {
 	if j.policy == nil {
 		return nil
@@ -210,8 +227,8 @@ func (j *judge) splitByRequirements(whole *readSet) (classes []*readSet) {
 	return classes
 }
 
-// commonRequirement returns the strongest level that is required of each of some parts; nothing if
-// the policy sets none of their levels.
+// commonRequirement returns the strongest level that is implied by what each member must keep. It
+// returns the zero value if the policy sets no member's level, so that the promise applies.
 func commonRequirement(members []*readSet) readRequirements {
 	n := slices.IndexFunc(members, func(set *readSet) bool { return set.required.level != "" })
 	if n < 0 {
@@ -229,8 +246,9 @@ func commonRequirement(members []*readSet) readRequirements {
 	return r
 }
 
-// groupAllowancePaths returns the names whose allowances apply to some parts together: what a path
-// shows alone, it shows with others too.
+// groupAllowancePaths returns the paths whose allowances apply when the members are judged
+// together. That includes each member that was excused alone, because its anomaly shows up in the
+// group too.
 func groupAllowancePaths(members []*readSet) []string {
 	names := []string{checker.Together}
 	for _, set := range members {
@@ -241,7 +259,8 @@ func groupAllowancePaths(members []*readSet) []string {
 	return names
 }
 
-// judgeGroup judges some parts as one history, unless the answer is known.
+// judgeGroup checks the members' reads as one history, and adds the findings. It does nothing if
+// that has been done already, or if v shows that the level holds for them.
 func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required readRequirements) {
 	paths, level := pathsIn(members), required.level
 	judged := func(set *readSet) bool { return slices.Equal(set.paths, paths) && set.level().Implies(level) }
@@ -259,7 +278,7 @@ func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required read
 	j.judgeReadSet(set)
 }
 
-// showsLevelTogether reports whether a verdict shows that some paths keep a level together.
+// showsLevelTogether reports whether v already shows that the paths keep a level together.
 func showsLevelTogether(v *checker.Verdict, paths []string, level checker.Level) bool {
 	if len(v.Paths) == 0 {
 		return v.Levels[level] == checker.Holds
@@ -267,8 +286,9 @@ func showsLevelTogether(v *checker.Verdict, paths []string, level checker.Level)
 	if t := v.Paths[checker.Together]; t != nil {
 		return t.Levels[level] == checker.Holds && (t.ReadPaths == nil || containsAll(t.ReadPaths, paths))
 	}
-	// The paths with each of these promises were checked together. The verdict would say so
-	// if they broke linearizability or ordered lag although each of them keeps it.
+	// For each of these promises, the checker has checked together all paths that promise at least
+	// as much. If each of them keeps linearizability or ordered lag, but together they break it, v
+	// would have a verdict for Together. It has none, so they keep the level together.
 	for _, promise := range []checker.Level{checker.Linearizable, checker.OrderedLag, checker.None} {
 		var group []string
 		holds := level == checker.Linearizable || level == checker.OrderedLag
@@ -284,7 +304,8 @@ func showsLevelTogether(v *checker.Verdict, paths []string, level checker.Level)
 	return false
 }
 
-// recheckPaths checks the reads of some paths as one history.
+// recheckPaths runs the checker again on the reads of the paths as one history, ignoring the
+// allowed kinds of anomalies. It fails if the caller has given no Recheck function.
 func (j *judge) recheckPaths(paths []string, level checker.Level, allowed []checker.Kind) (*readSet, error) {
 	if j.Recheck == nil {
 		return nil, errNoHistory

@@ -10,19 +10,27 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// requirement is a single requirement, before it is checked. An entry of a policy may hold several.
+// This file turns a policy file and the command line's flags into lists of single requirements, and
+// decides which of them apply to a history. Some apply to the whole history. Others apply to the
+// reads over one path, which is a way to read from the system, such as ZooKeeper's "sync". A path's
+// promise is the consistency level that the system itself claims for it, and is required unless
+// something replaces it.
+
+// requirement is a single thing that is required, before it is checked. One entry of a policy may
+// give several, such as a level and a limit on staleness.
 type requirement struct {
-	// system is empty for a flag, and path for what concerns a whole history. Both may be Every.
+	// system is empty if a flag made the requirement, and path is empty if it concerns the whole
+	// history. Both may be Every.
 	system, path string
-	about        checker.About
+	about        checker.About // the kind of requirement
 	level        checker.Level
 	limit        time.Duration
-	line         int
-	source       string
-	byWork       bool
+	line         int    // in the policy file
+	source       string // for reports, such as "stalemate.yaml:12" or "--fail-on"
+	byWork       bool   // see Flags.ByWork
 }
 
-// text returns what is asked, in words.
+// text describes the requirement for reports, as in "staleness at most 1s".
 func (req requirement) text() string {
 	switch req.about {
 	case checker.AboutLevel:
@@ -43,7 +51,7 @@ func (req requirement) text() string {
 	return ""
 }
 
-// requirements returns all that a policy requires, in the order of the file. p may be nil.
+// requirements returns everything that the policy requires, in the order of the file. p may be nil.
 func (p *Policy) requirements() (all []requirement) {
 	if p == nil {
 		return nil
@@ -70,10 +78,11 @@ func (p *Policy) limitRequirement(system string, about checker.About, l Limit) r
 	return requirement{system: system, about: about, limit: l.Limit, line: l.Line, source: p.location(l.Line)}
 }
 
-// location returns the file with a line.
+// location returns a line of the policy file in the form "stalemate.yaml:12".
 func (p *Policy) location(line int) string { return fmt.Sprintf("%s:%d", p.Name, line) }
 
-// entryRequirements returns what the entry for a system and path requires, the level first.
+// entryRequirements returns the requirements in the policy's entry for exactly this system and
+// path. The level comes first.
 func (p *Policy) entryRequirements(system, path string) (all []requirement) {
 	r := p.Require[system][path]
 	for _, req := range []requirement{
@@ -92,14 +101,15 @@ func (p *Policy) entryRequirements(system, path string) (all []requirement) {
 	return all
 }
 
-// pathRequirements returns what a policy requires of the reads over a path, the most specific entry first.
-// names are the path, and Every if such entries count.
+// pathRequirements returns what the policy requires of the reads over one path, starting with the
+// most specific entry. names has the path, followed by Every if the entries for "*" apply too.
 //
-// An entry with a level replaces the later ones with a level. All other entries add what is still missing:
+// Once an entry has given a level, less specific entries that have a level are skipped entirely.
+// Every other entry adds the kinds of requirements that are still missing:
 //
 //	"*": {level: linearizable, max-staleness: 1s}
-//	a: ordered-lag             a has ordered lag, and no limit
-//	b: {max-staleness: 5s}     b is linearizable, with its own limit
+//	a: ordered-lag             a needs ordered lag, and has no limit
+//	b: {max-staleness: 5s}     b must be linearizable, with its own limit
 func (p *Policy) pathRequirements(system string, names ...string) (all []requirement) {
 	if p == nil {
 		return nil
@@ -123,29 +133,34 @@ func hasRequirement(all []requirement, about checker.About) bool {
 	return slices.ContainsFunc(all, func(req requirement) bool { return req.about == about })
 }
 
-// historyRequirements returns what a policy requires of a whole history of a system. A limit for that system replaces
-// the one for every system, and conditions add up.
+// historyRequirements returns what the policy requires of a system's whole history, as opposed to
+// single paths. A limit for that system replaces the same kind of limit for "*". Different
+// conditions add up.
 func (p *Policy) historyRequirements(system string) []requirement {
 	all := slices.DeleteFunc(p.requirements(), func(req requirement) bool { return req.path != "" || (req.system != system && req.system != Every) })
 	systemSpecific := slices.DeleteFunc(slices.Clone(all), func(req requirement) bool { return req.system == Every })
 	return slices.DeleteFunc(all, func(req requirement) bool { return req.system == Every && hasRequirement(systemSpecific, req.about) })
 }
 
-// Flags are what a command line requires besides the policy or the promises.
+// Flags are the requirements from the command line. They apply in addition to the policy or the
+// system's promises.
 type Flags struct {
-	// Level and MaxStaleness are those with which the history was checked, if a flag set them. The level
-	// replaces those of the policy.
+	// Level and MaxStaleness are the values with which the history was checked, if flags set them.
+	// Level replaces all levels in the policy.
 	Level        checker.Level
 	MaxStaleness time.Duration
-	// MaxOverlap, if positive, limits the overlap of every failover.
+	// MaxOverlap, if positive, limits how long the old and the new leader may both act in any
+	// failover.
 	MaxOverlap time.Duration
-	// FailOn has some of the Conditions.
+	// FailOn lists the conditions that fail a history. Each is one of [Conditions].
 	FailOn []checker.About
-	// ByWork makes all requirements on the overlaps of an election count only double work.
+	// ByWork applies to tests of an application's leader election. If it is set, requirements on
+	// overlaps count only the time in which both leaders did work.
 	ByWork bool
 }
 
-// requirements returns what the flags require of a whole history with a verdict.
+// requirements returns what the flags require of the whole history. The value of --max-outage is
+// taken from the verdict v.
 func (f Flags) requirements(v *checker.Verdict) (all []requirement) {
 	if v.OutageLimit != nil {
 		all = append(all, requirement{about: checker.AboutOutages, limit: v.OutageLimit.Limit, source: "--max-outage"})
@@ -161,23 +176,26 @@ func (f Flags) requirements(v *checker.Verdict) (all []requirement) {
 	return all
 }
 
-// readRequirements is what is required of the reads over some paths.
+// readRequirements is everything that is required of the reads over one or more paths.
 type readRequirements struct {
-	// level is empty if the promise counts.
+	// level is the level that the policy requires. It is empty if the promise applies.
 	level  checker.Level
 	source string
-	// extraLevel is a level that has to hold too, or the zero ask.
+	// extraLevel is a second level that must hold too. It is the zero value if there is none.
 	extraLevel requirement
 	limits     []requirement
 }
 
-// readRequirementsFor returns what is required of reads with a promise. names are as in asksOfPath.
+// readRequirementsFor combines the policy with a path's promise. names is as in pathRequirements.
+//
+// A level in the most specific entry replaces the promise. If that entry has only limits, the
+// promise still applies, in addition to any level from a less specific entry.
 func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (required readRequirements) {
 	for i, req := range j.policy.pathRequirements(j.System, names...) {
 		switch {
 		case req.about != checker.AboutLevel:
 			required.limits = append(required.limits, req)
-		case j.Flags.Level != "":
+		case j.Flags.Level != "": // --require has replaced the promise, and overrides the policy's levels
 		case i > 0 && promise.Implies(req.level): // the first entry has only limits, and so keeps the promise
 			required.extraLevel = req
 		default:

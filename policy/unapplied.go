@@ -11,17 +11,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// This file accounts for the requirements of a policy that were not checked on a history. One policy may
-// cover many systems and paths, so most of these do not count. Those that may be meant for the history
-// leave it undecided.
+// This file handles the requirements of a policy that were not checked on a history, so that none
+// is dropped silently. One policy may cover many systems and read paths, so most of these are
+// simply listed in Ruling.Unapplied, and do not affect the answer. But a requirement that was
+// probably meant for this history, such as one with a misspelt path, makes the answer undecided.
+// Otherwise a typo could turn a failure into a pass.
 
-// accountForUnapplied gives a status to every requirement of the policy that has no finding.
+// accountForUnapplied gives a status to every requirement of the policy that has no finding. It
+// must run after all other requirements have been checked.
 func (j *judge) accountForUnapplied(v *checker.Verdict) {
 	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(v), pathsIn(j.judged)))))
 	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == checker.Together })
 	applied := slices.Concat(j.policy.historyRequirements(j.System), j.policy.pathRequirements(j.System, checker.Together))
 	for _, path := range readPaths {
-		if path != "" || len(readPaths) == 1 { // the empty name stands for the paths that follow it
+		if path != "" || len(readPaths) == 1 { // beside real paths, "" is only the name of their combined verdict
 			applied = append(applied, j.policy.pathRequirements(j.System, path, Every)...)
 		}
 	}
@@ -48,7 +51,7 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 	}
 }
 
-// addUnapplied lists a requirement that does not count.
+// addUnapplied lists a requirement that does not affect the answer.
 func (j *judge) addUnapplied(req requirement, status checker.Status, why string) {
 	r := checker.Requirement{Path: req.path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Status: status, Why: why}
 	if status == checker.StatusOtherSystem {
@@ -57,14 +60,17 @@ func (j *judge) addUnapplied(req requirement, status checker.Status, why string)
 	j.ruling.Unapplied = append(j.ruling.Unapplied, r)
 }
 
-// addUndecidedEntry leaves a history undecided because of a requirement that may be meant for it.
+// addUndecidedEntry adds an undecided finding for a requirement that was not checked, but may have
+// been meant for this history.
 func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why string) {
 	j.add(Finding{Path: req.path, Asked: req.text(), About: checker.AboutEntry, From: req.source, Answer: checker.Undecided, Why: why, Verdict: v})
 	j.note(req.source + ": " + why)
 }
 
-// accountForUnansweredPath accounts for a path on which no read succeeded. Fewer than ten reads may all fall into one
-// election, so these count only if the policy names the path.
+// accountForUnansweredPath handles a path on which reads were tried, but none succeeded. If ten or
+// more were tried (a silent path) and something is required of the path, the answer is undecided.
+// Fewer reads may all have fallen into one election, so they make the answer undecided only if the
+// policy names the path explicitly.
 func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	req := requirement{path: path, source: j.promiseSource()}
 	candidates := slices.Concat(j.policy.pathRequirements(j.System, path, Every), j.policy.pathRequirements(j.System, checker.Together))
@@ -84,14 +90,17 @@ func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	}
 }
 
-// accountForOtherPath accounts for a requirement of a path on which nothing was read. tried are the paths of the history.
+// accountForOtherPath handles a requirement for a path that the history does not have. tried lists
+// the history's own paths. The answer becomes undecided if the name looks like a typo for one of
+// them, or if the entry is for a built-in system that has no such path.
 func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried []string) {
 	why := "there were no reads on the path " + req.path + ", so its requirement was not checked"
 	known := j.KnownPaths[req.system]
 	if req.system == Every {
 		known = slices.Concat(slices.Collect(maps.Values(j.KnownPaths))...)
 	}
-	// If the similar path has such a requirement too, the policy means two paths.
+	// A similar path that has this kind of requirement itself is no candidate for a typo. The
+	// policy then really means two different paths.
 	lacking := slices.DeleteFunc(tried, func(path string) bool { return hasRequirement(j.policy.entryRequirements(req.system, path), req.about) })
 	meant := likelyIntendedName(req.path, append(lacking, checker.Together))
 	switch {
@@ -107,8 +116,9 @@ func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried [
 	j.note(req.source + ": " + why)
 }
 
-// accountForOtherSystem accounts for a requirement of another system than that of the history. The name of a
-// built-in system is taken as it stands.
+// accountForOtherSystem handles a requirement for another system than the history's. The answer
+// becomes undecided if the name looks like a typo for the history's system, or if the history names
+// no system and would violate the requirement. Neither applies to the name of a built-in system.
 func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
 	_, builtIn := j.KnownPaths[req.system]
 	sameKey := func(other requirement) bool {
@@ -126,7 +136,8 @@ func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
 	j.addUnapplied(req, checker.StatusOtherSystem, "this history is not one of "+req.system)
 }
 
-// wouldBreak reports whether a history would break a requirement if it were one of the requirement's system.
+// wouldBreak reports whether the history would violate req if it came from req's system. It caches
+// one ruling for each system.
 func (j *judge) wouldBreak(req requirement, v *checker.Verdict) bool {
 	if j.asSystem[req.system] == nil {
 		request := j.Request
@@ -138,8 +149,8 @@ func (j *judge) wouldBreak(req requirement, v *checker.Verdict) bool {
 	})
 }
 
-// likelyIntendedName returns the name of which a word is probably a misspelling, or "". Names that differ only in their
-// digits, such as dc1 and dc2, are not taken for each other.
+// likelyIntendedName returns the name of which word is probably a misspelling, or "". Names that
+// differ only in their digits, such as dc1 and dc2, are not considered misspellings of each other.
 func likelyIntendedName(word string, names []string) string {
 	letters := func(name string) string { return strings.Join(strings.FieldsFunc(name, unicode.IsDigit), "") }
 	return suggest.Closest(word, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return letters(name) == letters(word) }))

@@ -6,22 +6,28 @@ import (
 	"strings"
 )
 
-// Client is what the log of a producer or consumer names.
+// Users sometimes pass the log of a Kafka producer or consumer instead of a broker's. Such a log
+// cannot show what the brokers believed. This file recognizes one, and extracts the topics and a
+// broker's address, so that the user can be told what to collect instead.
+
+// Client is what could be learned from the log of a producer or consumer.
 type Client struct {
-	// Topics are the first few topics in lines about an error. Without such lines, it has the first topic of any line.
+	// Topics are the first few topics named in errors about leadership. If there is no such error,
+	// it has the first topic that any line names.
 	Topics []string
 	// Bootstrap is the host:port of a broker, or empty.
 	Bootstrap string
 
-	fromErrors bool // the topics are from lines about an error
+	fromErrors bool // Topics comes from errors, and not from the fallback
 }
 
 // maxClientTopics is the maximum length of Client.Topics.
 const maxClientTopics = 5
 
 var (
-	// clientLine matches the lines of the Java client, of librdkafka and of Sarama, and brokerLine those that
-	// only a broker writes. A broker may have clients in it, for example to report metrics.
+	// clientLine matches the lines of the Java client, librdkafka and Sarama. brokerLine matches
+	// lines that only a broker writes. Both are needed, because a broker may run clients too, for
+	// example to report metrics.
 	clientLine = lazyRegexp(`\[(Producer|Consumer) (instanceId=\S+ )?clientId=|(Producer|Consumer)Config values:|#(producer|consumer)-\d+\||\[[sS]arama\] `)
 	brokerLine = lazyRegexp(`[ (]kafka\.(server|controller|log|cluster|zk|network|coordinator)\.|KafkaConfig values:`)
 
@@ -33,15 +39,16 @@ var (
 	bootstrapServers = lazyRegexp(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
 )
 
-// OfClient reports whether a text begins like the log of a producer or consumer of Kafka. Such a log shows
-// errors, but not what each broker believed, so it has no facts.
+// OfClient reports whether head, the beginning of a file, looks like the log of a Kafka producer or
+// consumer.
 func OfClient(head []byte) bool {
+	// The cheap searches come first. They omit the first letter, which may be in either case.
 	mentionsClient := slices.ContainsFunc([]string{"roducer", "onsumer", "arama"}, func(word string) bool { return bytes.Contains(head, []byte(word)) })
-	isJepsenLog := bytes.Contains(head, []byte("jepsen.")) // its history may follow
+	isJepsenLog := bytes.Contains(head, []byte("jepsen.")) // such a log may contain a history further on
 	return mentionsClient && !isJepsenLog && !bytes.Contains(head, []byte("(kafka.")) && clientLine().Match(head) && !brokerLine().Match(head)
 }
 
-// readLine notes what a line of the log names.
+// readLine updates c with the bootstrap server and the topic that a line of the log names.
 func (c *Client) readLine(text string) {
 	if c.Bootstrap == "" && strings.Contains(text, "bootstrap.servers") {
 		if m := bootstrapServers().FindStringSubmatch(text); m != nil {
@@ -53,7 +60,7 @@ func (c *Client) readLine(text string) {
 	if len(c.Topics) == maxClientTopics || (!isError && !wantsAnyTopic) {
 		return
 	}
-	m := partitionMention().FindStringSubmatch(strings.ReplaceAll(text, "consumer/broker/", "")) // which is no topic
+	m := partitionMention().FindStringSubmatch(strings.ReplaceAll(text, "consumer/broker/", "")) // Sarama's prefix would look like a topic "broker"
 	if m == nil {
 		return
 	}
@@ -66,7 +73,8 @@ func (c *Client) readLine(text string) {
 	}
 }
 
-// mayBeError is true for every line that clientError matches, and much faster.
+// mayBeError is a fast filter before the regular expression clientError. It returns true for every
+// line that the expression matches.
 func mayBeError(text string) bool {
 	return strings.Contains(text, "LEADER") || strings.Contains(text, "eader") || strings.Contains(text, "Expiring")
 }

@@ -10,7 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// digestSeed differs in each process, so a digest does not help to guess a secret.
+// This file decodes the JSON payload of one record of KRaft's metadata log, as printed by
+// kafka-dump-log --cluster-metadata-decoder. A logfact.Record keeps a digest of every payload, so
+// that the logs of different nodes can be compared. Records about topics, partitions and brokers
+// are also decoded into a logfact.Change.
+
+// digestSeed differs in each process. Payloads may contain secrets, and with a fixed seed a digest
+// would help to guess them.
 var digestSeed = maphash.MakeSeed()
 
 // recordData has the fields of all records about topics, partitions and brokers (KIP-631).
@@ -34,7 +40,8 @@ type recordData struct {
 	Fenced any `json:"fenced"`
 }
 
-// parsePayload fills in a record from its JSON. It reports whether that is a record of the metadata log.
+// parsePayload fills in record from its JSON payload. text is the whole line, which is kept for
+// quoting. The result is false if the payload is not a valid record of the metadata log.
 func parsePayload(payload, text string, record *logfact.Record) bool {
 	var envelope struct {
 		Type logfact.RecordType `json:"type"`
@@ -44,7 +51,8 @@ func parsePayload(payload, text string, record *logfact.Record) bool {
 		return false
 	}
 	record.Type = envelope.Type
-	// Mail and editors add spaces to JSON, and that must not look like another record.
+	// Ignore spaces. Mail programs and editors add them, and the record must still have the same
+	// digest.
 	record.Digest = maphash.String(digestSeed, strings.ReplaceAll(string(envelope.Data), " ", ""))
 	switch record.Type {
 	case logfact.TopicRecord, logfact.RemoveTopicRecord, logfact.PartitionRecord, logfact.PartitionChangeRecord,
@@ -58,7 +66,8 @@ func parsePayload(payload, text string, record *logfact.Record) bool {
 	return true
 }
 
-// toChange returns nil if the record changes nothing that is compared.
+// toChange converts the record into a change of the metadata. It returns nil if the record changes
+// nothing that is compared between nodes.
 func (d *recordData) toChange(recordType logfact.RecordType, text string) *logfact.Change {
 	c := &logfact.Change{Text: shortened(text), TopicID: d.TopicID, TopicName: d.Name, Broker: d.BrokerID}
 	switch recordType {
@@ -85,9 +94,12 @@ func (d *recordData) toChange(recordType logfact.RecordType, text string) *logfa
 	return c
 }
 
-// noLeaderChange is the leader in a change that keeps the leader. The tool usually omits it.
+// noLeaderChange is the value of "leader" in a change record that keeps the current leader.
+// kafka-dump-log usually omits the field in that case.
 const noLeaderChange = -2
 
+// toPartition returns the partition's fields in the record. A PartitionRecord has the whole state,
+// so omitted fields get their defaults. In a change record they stay unknown.
 func (d *recordData) toPartition(recordType logfact.RecordType) kafkameta.Partition {
 	p := kafkameta.NewPartition(*d.PartitionID)
 	p.Replicas = d.Replicas
@@ -102,6 +114,7 @@ func (d *recordData) toPartition(recordType logfact.RecordType) kafkameta.Partit
 	return p
 }
 
+// valueOr returns *p, or other if p is nil.
 func valueOr(p *int32, other int32) int32 {
 	if p == nil {
 		return other

@@ -6,12 +6,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// dumpedStates follows the states of the partitions through the dumps in one file. A record of a change has only the
-// fields that change, and no epochs.
+// dumpedStates replays the records of KRaft's metadata log to reconstruct each partition's state
+// (leader, epochs and ISR). That is necessary because a change record has only the fields that
+// changed, and no epochs.
+//
+// A dump is the output of kafka-dump-log for a log or for a snapshot. One file may contain several
+// dumps.
 type dumpedStates struct {
-	topicNames map[string]string // by id
-	states     map[partitionID]State
-	// snapshot is the last snapshot in the file, or nil. A log that follows may continue from its snapshotStates.
+	topicNames map[string]string     // by topic id
+	states     map[partitionID]State // in the current dump
+	// snapshot is the last snapshot in the file so far, or nil, and snapshotStates has the states
+	// at its end. The dump of a log that follows may continue from these states.
 	snapshot       *logfact.Dump
 	snapshotStates map[partitionID]State
 }
@@ -21,6 +26,7 @@ type partitionID struct {
 	index   int32
 }
 
+// endDump forgets the states of a finished dump, unless the dump is a snapshot.
 func (d *dumpedStates) endDump(dump *logfact.Dump) {
 	if dump.IsSnapshot {
 		d.snapshot = dump
@@ -29,7 +35,8 @@ func (d *dumpedStates) endDump(dump *logfact.Dump) {
 	d.states = nil
 }
 
-// applyRecord reports whether a record gives a partition a known state. If so, f becomes the fact of that state.
+// applyRecord applies one record, and reports whether it results in a known state of a partition.
+// If so, it fills in f as a Decided fact with that state.
 func (d *dumpedStates) applyRecord(dump *logfact.Dump, record logfact.Record, f *Fact) bool {
 	change := record.Change
 	if record.Type == logfact.TopicRecord {
@@ -67,8 +74,10 @@ func (d *dumpedStates) applyRecord(dump *logfact.Dump, record logfact.Record, f 
 	return true
 }
 
-// stateBefore returns the state of a partition before an offset. A segment often begins before the end of the
-// snapshot, and the snapshot already has the changes in between.
+// stateBefore returns the state of a partition before the record at offset. If the current dump has
+// not shown the partition yet, the last snapshot's state is used, on two conditions. There must be
+// no gap between the snapshot and the dump. And the record must come after the snapshot's end: a
+// log segment often begins earlier, and its first changes would otherwise be applied twice.
 func (d *dumpedStates) stateBefore(dump *logfact.Dump, offset int64, id partitionID) (state State, isKnown bool) {
 	state, isKnown = d.states[id]
 	if isKnown || d.snapshot == nil || offset < d.snapshot.EndOffset || dump.FirstOffset() > d.snapshot.EndOffset {
@@ -78,7 +87,8 @@ func (d *dumpedStates) stateBefore(dump *logfact.Dump, offset int64, id partitio
 	return state, isKnown
 }
 
-// stateAfterChange applies a change. If it has a leader, even the same one, the leader epoch is new.
+// stateAfterChange returns state with change applied. As in Kafka, a change that names a leader
+// increments the leader epoch, even if the leader stays the same.
 func stateAfterChange(state, change State) State {
 	state.ControllerEpoch = change.ControllerEpoch
 	state.PartitionEpoch++

@@ -4,16 +4,19 @@ import (
 	"strings"
 )
 
-// A fetcher is the thread with which a follower copies a partition from its leader. Fetchers write to
-// server.log, whereas by default a broker's roles are only in state-change.log.
+// This file turns log messages about fetchers into facts. A fetcher is the thread with which a
+// follower copies a partition from its leader. These messages matter because they are in
+// server.log, which users usually have. By default, a broker logs its roles (leader or follower)
+// only in state-change.log.
 
-// The speakers of the lines about fetchers.
+// The values of speaker.role, the component named in brackets before a message, for these messages.
 const (
 	fetcherRole        = "ReplicaFetcher"
 	fetcherManagerRole = "ReplicaFetcherManager"
 )
 
-// parseOffset reads the number with which a text begins, or returns -1. No letter may follow it.
+// parseOffset returns the number at the start of s. It returns -1 if there is none, or if a letter
+// follows the digits directly.
 func parseOffset(s string) int64 {
 	digits := leadingDigits(s)
 	if len(digits) < len(s) && isLetter(s[len(digits)]) {
@@ -22,7 +25,9 @@ func parseOffset(s string) int64 {
 	return parseInt64(digits, 10)
 }
 
-// fillFetchRefused builds a fact of the kind LeaderBehind or FollowerBehind.
+// fillFetchRefused makes f say that the leader refused a fetch of the named partition. k is
+// LeaderBehind or FollowerBehind. The result is false if the message is not from a fetcher or is
+// incomplete.
 func fillFetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 	f.Kind = k
 	f.Partition = partition(name)
@@ -30,13 +35,15 @@ func fillFetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 	return s.role == fetcherRole && s.id != Unknown && f.Partition != ""
 }
 
-// fetchers reads the lines in which a broker adds or removes fetchers. One line may name thousands of
-// partitions, so it tells only the facts that add to the other lines of the file.
+// fetchers parses the lines in which a broker adds or removes fetchers. One line may name thousands
+// of partitions, so it returns only the facts that add something to the rest of the file.
 type fetchers struct {
-	// hasRoles holds the brokers whose roles are in the file.
+	// hasRoles holds the brokers whose roles the file logs directly. Their added fetchers say
+	// nothing new.
 	hasRoles map[int32]bool
-	// removed holds the replicas that have not been refused a fetch since their fetcher was removed. The first removal
-	// in a file is always told, since the refusal may be in the file before.
+	// removed holds the replicas whose removal has been reported, and which have not been refused a
+	// fetch since. Further removals are skipped for them. The first removal in a file is always
+	// reported, because the refusal before it may be in the previous file.
 	removed map[replica]bool
 }
 
@@ -46,7 +53,8 @@ type replica struct {
 	partition string
 }
 
-// observeFact is told every other fact of the file.
+// observeFact updates hasRoles and removed. The reader calls it for each fact that the rules in
+// messages.go produce.
 func (fs *fetchers) observeFact(f *Fact) {
 	switch f.Kind {
 	case Role:
@@ -56,7 +64,8 @@ func (fs *fetchers) observeFact(f *Fact) {
 	}
 }
 
-// parseMessage returns the facts in a message of a broker's fetcher manager. Each begins as a copy of blank.
+// parseMessage returns the facts in a message, or nil if it is not from a broker's fetcher manager.
+// Each fact starts as a copy of blank, which has the line's position and time.
 func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []Fact) {
 	if s.role != fetcherManagerRole {
 		return nil
@@ -88,13 +97,14 @@ func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []
 	return all
 }
 
-// initOffset matches an entry up to Kafka 2.0, which has no epoch.
+// initOffset matches the entry for one added fetcher up to Kafka 2.0, which logs no leader epoch.
 var initOffset = lazyRegexp(`([\w.-]+-\d+|\[[\w.-]+,\d+\]), initOffset (\d+) to broker \D*(\d+)`)
 
 // parseBrokerID returns the id in a text such as "3" or "BrokerEndPoint(id=3, host=b3:9092)".
 func parseBrokerID(text string) int32 { return append(numbers(text), Unknown)[0] }
 
-// parseRemovals returns a copy of f for each partition in a list such as "Set(t-0, t-1)", unless its removal has been told.
+// parseRemovals returns a FetcherRemoved fact, based on f, for each partition in a list such as
+// "Set(t-0, t-1)". It skips the partitions whose removal has already been reported.
 func (fs *fetchers) parseRemovals(names string, f Fact) (all []Fact) {
 	for name := range strings.SplitSeq(strings.TrimSuffix(names[strings.IndexByte(names, '(')+1:], ")"), ",") {
 		f.Kind = FetcherRemoved
@@ -107,7 +117,9 @@ func (fs *fetchers) parseRemovals(names string, f Fact) (all []Fact) {
 	return all
 }
 
-// parseOffsetAndEpoch reads an entry of Kafka 2.1 to 2.7, where a follower begins at its high watermark.
+// parseOffsetAndEpoch fills in f from an entry such as "t-4 -> (offset=29, leaderEpoch=1", and
+// reports whether it could. Kafka 2.1 to 2.7 log this form. In these versions a follower starts
+// fetching at its high watermark.
 func parseOffsetAndEpoch(entry string, f *Fact) bool {
 	v, ok := match(entry, "* -> (offset=*, leaderEpoch=*")
 	if !ok {
@@ -120,7 +132,10 @@ func parseOffsetAndEpoch(entry string, f *Fact) bool {
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// parseFetchState reads an entry such as "t-4 -> InitialFetchState(Some(id),BrokerEndPoint(id=3, host=b3:9092),1,29)".
+// parseFetchState is like parseOffsetAndEpoch for the newer form, which ends with the leader epoch
+// and the offset:
+//
+//	t-4 -> InitialFetchState(Some(id),BrokerEndPoint(id=3, host=b3:9092),1,29)
 func parseFetchState(entry string, f *Fact) bool {
 	name, state, ok := strings.Cut(entry, " -> InitialFetchState(")
 	fields := strings.Split(state, ",")

@@ -6,10 +6,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
+// This file recognizes the errors in which a Kafka node finds that a topic id or cluster id differs
+// from its own, for example because a topic was deleted and created again under the same name.
+
 const inconsistentClusterID = "INCONSISTENT_CLUSTER_ID"
 
-// mismatchWordings are Kafka's messages about two different ids. Most are the texts of exceptions, so they may be
-// anywhere in a line. own, other and partition are the numbers of the stars that stand for them, or 0.
+// mismatchWordings lists these errors. Each * in a pattern matches any text (see match). Most
+// errors are the texts of exceptions, so they may appear anywhere in a line. own, other and
+// partition say which star, counting from 1, matches the node's own id, the other id and the
+// partition. They are 0 if the message does not have that part.
 var mismatchWordings = []struct {
 	pattern               string
 	kind                  logfact.MismatchKind
@@ -27,11 +32,13 @@ var mismatchWordings = []struct {
 
 var (
 	leadingNamePattern = lazyRegexp(`^(?:Some\(|Optional\[)?([\w.-]*[\w-])`)
-	// expectedCluster matches the id that a node found in place of the one on its disk.
+	// expectedCluster captures the cluster id that a node found when it expected the id stored on
+	// its disk.
 	expectedCluster = lazyRegexp(`The Cluster ID ([\w-]+) doesn't match|Expected ([\w-]+), but read`)
 )
 
-// parseIDMismatch reports whether a line has such a message. If so, f becomes its fact.
+// parseIDMismatch reports whether a line contains one of the mismatchWordings. If so, it fills in
+// f.
 func parseIDMismatch(text string, f *Fact) bool {
 	if !strings.Contains(text, "ID") && !strings.Contains(text, "Id in memory") {
 		return false
@@ -58,7 +65,8 @@ func parseIDMismatch(text string, f *Fact) bool {
 	return false
 }
 
-// leadingName returns the id or the partition with which a text begins, or "".
+// leadingName returns the id or partition name at the start of text, without a wrapper such as
+// "Some(". It returns "" if there is none.
 func leadingName(text string) string {
 	m := leadingNamePattern().FindStringSubmatch(text)
 	if m == nil {
@@ -71,7 +79,8 @@ func mismatchDetail(kind logfact.MismatchKind, own, other string) *logfact.Detai
 	return &logfact.Detail{Mismatch: &logfact.Mismatch{Kind: kind, Own: own, Other: other}}
 }
 
-// storedClusterMismatch returns the detail of a line in which a node refuses to start with the cluster id on its disk.
+// storedClusterMismatch describes an error in which a node refuses to start, because the cluster id
+// stored on its disk is not the cluster's. text is the line, and stored is the id on the disk.
 func storedClusterMismatch(text, stored string) *logfact.Detail {
 	expected := ""
 	if m := expectedCluster().FindStringSubmatch(text); m != nil {

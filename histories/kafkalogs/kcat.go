@@ -9,6 +9,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
+// This file parses the text that kcat -L prints. One answer is one broker's view of the metadata:
+//
+//	Metadata for all topics (from broker 1: b1:9092/1):
+//	 2 brokers:
+//	  broker 1 at b1:9092 (controller)
+//	  broker 2 at b2:9092
+//	 1 topics:
+//	  topic "orders" with 1 partitions:
+//	    partition 0, leader 2, replicas: 1,2, isrs: 1,2
+//
+// A file may hold several answers, and users often filter it with head or grep, so any line may be
+// missing. Lines may also have a prefix that names a host, as pdsh and Docker Compose add. Each
+// answer is collected in a logfact.Detail, whose field Copy is that broker's copy of the metadata.
+
 var (
 	kcatHead      = lazyRegexp(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
 	kcatCount     = lazyRegexp(`(\d+) (brokers|topics):$`)
@@ -17,14 +31,14 @@ var (
 	kcatPartition = lazyRegexp(`partition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
 )
 
-// kcatText reads the text of kcat -L, in which a line belongs to the broker and the topic
-// above it.
+// kcatText is the parser's state. A line belongs to the answer and the topic that were begun above
+// it.
 type kcatText struct {
 	answers openAnswers[kcatTextAnswer]
 }
 
-// kcatTextAnswer is an answer that is being read. Its lists are complete only if they are as long as announced, because
-// people cut the text with head and grep.
+// kcatTextAnswer is an answer that is being read. Its lists of brokers and topics count as complete
+// only if they are as long as the lines "N brokers:" and "N topics:" announced.
 type kcatTextAnswer struct {
 	*logfact.Detail
 	topic                             string
@@ -33,6 +47,9 @@ type kcatTextAnswer struct {
 	listedTopics                      int
 }
 
+// readLine parses one line, and fills in f if the line has a fact. The result is zero if the line
+// is not from kcat. Each of the read…Line methods that it calls gets the line's prefix, and the
+// submatches m of the line's regular expression.
 func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	var expected *regexp.Regexp
 	var read func(prefix string, m []string, f *Fact) lineResult
@@ -44,7 +61,7 @@ func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	case strings.Contains(text, " partitions:"):
 		expected, read = kcatTopic(), k.readTopicLine
 		if k.answers.last != nil && !expected.MatchString(text) {
-			k.answers.last.topic = "" // the partitions that follow are not of the last topic
+			k.answers.last.topic = "" // the line is damaged, so the topic of the next partitions is unknown
 		}
 	case strings.Contains(text, " (from broker "):
 		expected, read = kcatHead(), k.readHeadLine
@@ -60,11 +77,12 @@ func (k *kcatText) readLine(text string, f *Fact) lineResult {
 		return resultIfNoMatch
 	}
 	prefix, _, _ := strings.Cut(text, m[0])
-	m[0] = text // the whole line is quoted
+	m[0] = text // reports quote the whole line as evidence
 	return read(withoutTimes(prefix), m, f)
 }
 
-// newKcatAnswer begins an answer. An address that was given with -b has the id -1, and a name such as "host:9092/bootstrap".
+// newKcatAnswer returns an empty answer from the given broker. If kcat asked the address given with
+// -b, it prints the id -1 and a name such as "host:9092/bootstrap".
 func newKcatAnswer(broker int32, name string, f *Fact) *logfact.Detail {
 	answer := newCopyDetail(kafkameta.Broker, strings.TrimSuffix(name, "/bootstrap"), f)
 	if broker >= 0 {
@@ -73,12 +91,14 @@ func newKcatAnswer(broker int32, name string, f *Fact) *logfact.Detail {
 	return answer
 }
 
-// beginWithoutHead begins an answer whose first line is missing.
+// beginWithoutHead begins an answer whose first line ("Metadata for …") is missing. Callers use it
+// when a line cannot belong to the current answer, for example because it repeats a topic.
 func (k *kcatText) beginWithoutHead(prefix string, f *Fact) *kcatTextAnswer {
 	return k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(Unknown, cmp.Or(hostIn(prefix), f.Source), f)})
 }
 
-// findAnswer is like openAnswers.findAnswer. It falls back on the last answer, since an unknown prefix may differ in each line.
+// findAnswer returns the answer to which a line with this prefix belongs, or nil. If the prefix is
+// new, it returns the last answer, since a prefix of an unknown kind may differ in every line.
 func (k *kcatText) findAnswer(prefix string) *kcatTextAnswer {
 	return cmp.Or(k.answers.findByPrefix(prefix), k.answers.last)
 }
@@ -152,7 +172,7 @@ func (k *kcatText) readPartitionLine(prefix string, m []string, f *Fact) lineRes
 	return factResult
 }
 
-// fillFact makes f a fact of the answer.
+// fillFact makes f a fact that refers to this answer.
 func (a *kcatTextAnswer) fillFact(f *Fact) {
 	a.updateCompleteness()
 	f.Kind = logfact.Saved
@@ -165,7 +185,8 @@ func (a *kcatTextAnswer) updateCompleteness() {
 	a.Copy.HasAllTopics = a.isOfAllTopics && a.listedTopics >= a.announcedTopics
 }
 
-// addListedTopic adds a topic to an answer of kcat, and makes f the fact of its line. failure is the broker's error, or "".
+// addListedTopic adds a topic to an answer of kcat, and makes f a Listed fact for it. failure is
+// the error that the broker returned for the topic, or "". text is the line to quote as evidence.
 func addListedTopic(answer *logfact.Detail, name string, partitions int, failure, text string, f *Fact) {
 	f.Kind = Listed
 	f.Topic = name
@@ -176,7 +197,7 @@ func addListedTopic(answer *logfact.Detail, name string, partitions int, failure
 	case partitions > 0:
 		saved.AddTopic(name).PartitionCount = partitions
 	case failure == "" || strings.Contains(failure, "Unknown topic"):
-		saved.Topics[name] = nil
+		saved.Topics[name] = nil // the broker says that the topic does not exist
 	default:
 		saved.RefusedTopics[name] = shortened(failure)
 	}

@@ -10,17 +10,22 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// kcatMark is the key by which the output of kcat -L -J is known.
+// This file parses the JSON that kcat -L -J prints. Each object is one broker's answer to a request
+// for the cluster's metadata. It yields the same facts as the text form in kcat.go.
+
+// kcatMark is the JSON key by which that output is recognized.
 const kcatMark = `"originating_broker"`
 
-// kcatJSON collects the output of kcat -L -J, which is one line unless jq has spread it out.
+// kcatJSON collects the lines of one JSON object. kcat prints a single line, but jq may have spread
+// it over many.
 type kcatJSON struct {
 	text  strings.Builder
-	first int // the line in which the text begins, 0 outside an object
-	depth int
+	first int // the number of the object's first line, or 0 outside an object
+	depth int // the number of open braces
 }
 
-// addLine takes a line, and reports whether it completes an object.
+// addLine collects a line if it begins or continues an object, and reports whether the object is
+// now complete.
 func (k *kcatJSON) addLine(text string, line int) bool {
 	if k.first == 0 {
 		start := strings.IndexByte(text, '{')
@@ -71,11 +76,11 @@ func (list kcatReplicas) ids() []int32 {
 	return ids
 }
 
-// takeFacts returns the facts of the collected text, which are copies of blank, and forgets the
-// text. It may hold several answers, because kcat ends none with a newline. unread is the
-// line of an answer that is damaged, or 0.
+// takeFacts parses the collected text, and resets k. The text may hold several answers, because
+// kcat does not end its output with a newline. Each fact starts as a copy of blank. If an answer is
+// damaged, unread is the number of the text's first line; otherwise it is 0.
 func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, unread int) {
-	text := strings.TrimRight(k.text.String(), ",]") // of an array, as jq -s makes it
+	text := strings.TrimRight(k.text.String(), ",]") // left over from an array, as jq -s prints it
 	blank.Line = k.first
 	*k = kcatJSON{}
 	if !strings.Contains(text, kcatMark) {
@@ -95,7 +100,9 @@ func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, unread int) {
 	return facts, 0
 }
 
-// toFacts returns what an answer says. Their texts are summaries, since the line is too long to quote.
+// toFacts returns a fact for each topic and partition in the answer, preceded by a Listing fact if
+// kcat asked for all topics. Their texts are summaries, since the JSON is too long to quote.
+// isComplete is false if a required field is missing.
 func (a *kcatAnswer) toFacts(blank Fact) (facts []Fact, isComplete bool) {
 	answer := newKcatAnswer(valueOr(a.From.ID, Unknown), a.From.Name, &blank)
 	blank.Node = answer.Copy.Broker

@@ -2,7 +2,15 @@ package kafkalogs
 
 import "strings"
 
-// parseReplayedPartition reads a PartitionRecord: "orders-0 with topic ID X" and the whole state.
+// This file turns the log messages of KRaft controllers into facts: the partition records that a
+// controller replays (applies to its state), and the end of its leadership.
+//
+// The rules in messages.go call the functions with the parameters (s, v, f). s is the component
+// that logged the message, and v has the texts that matched the stars in the rule's pattern. Each
+// function fills in the Fact f, and reports whether the message had everything that the fact needs.
+
+// parseReplayedPartition handles a PartitionRecord. v[0] is like "orders-0 with topic ID X", and
+// v[1] has the partition's whole state.
 func parseReplayedPartition(s speaker, v []string, f *Fact) bool {
 	name, id, _ := strings.Cut(v[0], " with topic ID ")
 	f.Kind = Replayed
@@ -13,15 +21,17 @@ func parseReplayedPartition(s speaker, v []string, f *Fact) bool {
 	return ok
 }
 
-// parseReplayedChange reads a change such as "leader: 1 -> 2, leaderEpoch: 4 -> 5", which omits
-// what stays the same. Without a new leader epoch it tells nothing of leaders.
+// parseReplayedChange handles a change of a partition. v has the partition, the topic id, and a
+// text such as "leader: 1 -> 2, leaderEpoch: 4 -> 5", which omits the fields that stay the same. A
+// change without a new leader epoch says nothing about leaders, and gives no fact.
 func parseReplayedChange(s speaker, v []string, f *Fact) bool {
 	f.Kind, f.Controller, f.Partition, f.TopicID = Replayed, s.id, partition(v[0]), v[1]
 	f.State = parseStateInChange(v[2], true)
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// parseStateInChange returns the state before or after a change.
+// parseStateInChange returns one side of a text such as "leader: 1 -> 2, leaderEpoch: 4 -> 5": the
+// new state if after is true, and otherwise the old state. Omitted fields are Unknown.
 func parseStateInChange(change string, after bool) State {
 	side := func(key string) string {
 		value, _ := field(change, key)
@@ -38,8 +48,9 @@ func parseStateInChange(change string, after bool) State {
 	return st
 }
 
-// parseReplayedChangeRecord reads a PartitionChangeRecord with its topic, and the epochs that result
-// from it. Older versions do not add these.
+// parseReplayedChangeRecord handles a PartitionChangeRecord. v has the record's fields, the topic's
+// name, and the resulting epochs. Older versions of Kafka do not log these epochs, and so give no
+// fact.
 func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 	index, _ := field(v[0], "partitionId")
 	leader, _ := field(v[0], "leader")
@@ -54,7 +65,8 @@ func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// parseTransitionFromLeader reads a transition of Raft from the state Leader to any other.
+// parseTransitionFromLeader handles a Raft transition from the state Leader to any other. v[1] has
+// the fields of the state Leader.
 func parseTransitionFromLeader(s speaker, v []string, f *Fact) bool {
 	f.Kind = Resigned
 	epoch, _ := field(v[1], "epoch")
@@ -62,13 +74,14 @@ func parseTransitionFromLeader(s speaker, v []string, f *Fact) bool {
 	return s.id != Unknown && f.PreviousEpoch != Unknown
 }
 
-// parseEpochLed returns the epoch in which a node has led until a message, or Unknown.
+// parseEpochLed returns the epoch in which a node led until it logged this message, or Unknown.
 func parseEpochLed(message string) int32 {
 	if _, state, found := strings.Cut(message, " from Leader("); found {
 		epoch, _ := field(state, "epoch")
 		return number(epoch)
 	}
-	// The last wording belongs to an event that failed. Its epoch is the one that the controller had claimed.
+	// " at epoch " occurs in the message about a failed controller event. It names the epoch that
+	// the controller had claimed.
 	for _, words := range []string{"e were the leader at epoch ", "at oldEpoch ", " at epoch "} {
 		if _, rest, found := strings.Cut(message, words); found {
 			return number(leadingDigits(rest))
@@ -77,13 +90,15 @@ func parseEpochLed(message string) int32 {
 	return Unknown
 }
 
+// parseResignation handles a message in which a controller gives up its leadership. v[0] may name
+// the epoch in which it led.
 func parseResignation(s speaker, v []string, f *Fact) bool {
 	f.PreviousEpoch = parseEpochLed(v[0])
 	f.Kind = Resigned
 	return s.id != Unknown
 }
 
-// fillFollowing builds the fact that a node is not the leader of the quorum in an epoch.
+// fillFollowing makes f say that a node is not the leader of the quorum in the given epoch.
 func fillFollowing(epoch string, f *Fact) bool {
 	f.Kind, f.ControllerEpoch = Following, number(epoch)
 	return f.ControllerEpoch != Unknown

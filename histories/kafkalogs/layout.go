@@ -11,12 +11,16 @@ import (
 	"time"
 )
 
-// Collectors wrap Kafka's lines in prefixes, colours and JSON, and operators change log4j's
-// pattern. The message stays the same, so it is looked for anywhere in a line.
+// This file finds the time, level, message and logger in a log line of any layout. Log collectors
+// wrap Kafka's lines in prefixes, colours and JSON, and operators change log4j's pattern. Only the
+// message stays the same, so it is searched for anywhere in the line. Most messages can be
+// recognized by their speaker: the component that they name first, such as "[Broker id=2]".
 
 // timeLayout is how Kafka writes times by default.
 const timeLayout = "2006-01-02 15:04:05,000"
 
+// lazyRegexp returns a function that compiles a regular expression on first use, so that programs
+// which read no logs do not pay for it at startup.
 func lazyRegexp(text string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
 }
@@ -27,7 +31,7 @@ var (
 	levels  = lazyRegexp(`\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b\]?`)
 )
 
-// speakers are the beginnings of messages about leadership.
+// speakers lists the ways in which messages about leadership begin.
 var speakers = []string{
 	"[Broker id=", "[Controller ", "[Partition ", "[RaftManager ", "[QuorumController ", "[BrokerLifecycleManager ", "[SharedServer ",
 	"[ReplicaFetcher ", "[ReplicaFetcherManager ", "[Log partition=", "[ZooKeeperClient",
@@ -35,7 +39,8 @@ var speakers = []string{
 	"[Kafka Server ", "[KafkaApi-", "Partition [", "Cluster ID = ", "Error while creating ephemeral ", "Registered broker ",
 }
 
-// beginsSpeaker is true for the first two bytes of each speaker. Most places in a line fail that test.
+// beginsSpeaker[a][b] is true if one of the speakers starts with the bytes a and b. This table lets
+// indexOfSpeaker skip most positions in a line quickly.
 var beginsSpeaker = func() (pairs [128][128]bool) {
 	for _, name := range speakers {
 		pairs[name[0]][name[1]] = true
@@ -43,7 +48,8 @@ var beginsSpeaker = func() (pairs [128][128]bool) {
 	return pairs
 }()
 
-// cleanLine removes colours, the byte order mark of an appended file, and space around a line.
+// cleanLine removes colour codes, surrounding space, and the byte order mark that concatenating
+// files leaves at the start of a line. It also replaces non-breaking spaces.
 func cleanLine(s string) string {
 	if strings.Contains(s, "\x1b") || strings.Contains(s, "#033") {
 		s = colours().ReplaceAllString(s, "")
@@ -51,7 +57,8 @@ func cleanLine(s string) string {
 	return strings.TrimSpace(strings.TrimPrefix(strings.ReplaceAll(s, "\u00a0", " "), "\ufeff"))
 }
 
-// parseAnyLayout parses a plain line of a log. layout describes it, unless it is Kafka's default.
+// parseAnyLayout parses a log line that cleanLine has cleaned. layout describes the line's layout
+// for the user, and is empty for Kafka's default. ok is false if s is not a log line.
 func parseAnyLayout(s string) (l line, layout string, ok bool) {
 	if l, ok = splitLine(s); ok && l.logger != "" && len(l.time) == len(timeLayout) && l.time[10] == ' ' && indexOfSpeaker(l.message) <= 0 {
 		return l, "", true
@@ -66,7 +73,7 @@ func parseAnyLayout(s string) (l line, layout string, ok bool) {
 	return other, "lines with a prefix or another pattern than Kafka's own", true
 }
 
-// indexOfSpeaker returns where the first speaker is named, or -1.
+// indexOfSpeaker returns the index in s of the first of the speakers, or -1.
 func indexOfSpeaker(s string) int {
 	for i := range len(s) - 1 {
 		if beginsSpeaker[s[i]%128][s[i+1]%128] && slices.ContainsFunc(speakers, func(name string) bool { return strings.HasPrefix(s[i:], name) }) {
@@ -76,10 +83,12 @@ func indexOfSpeaker(s string) int {
 	return -1
 }
 
-// maxPrefixLength is how far into a line its time and level are looked for.
+// maxPrefixLength is how many bytes at the start of a line are searched for its time and level.
 const maxPrefixLength = 400
 
-// parseCustomLayout parses a line that names a speaker, or has a time and a level.
+// parseCustomLayout parses a line with an unknown prefix or log4j pattern. The message begins at
+// the speaker. A line without a speaker needs a time and a level, and its message begins after the
+// level.
 func parseCustomLayout(s string) (l line, ok bool) {
 	at := indexOfSpeaker(s)
 	if ok = at >= 0; !ok && (strings.Count(s, "-") < 2 || strings.Count(s, ":") < 2) {
@@ -97,6 +106,8 @@ func parseCustomLayout(s string) (l line, ok bool) {
 	l.time = lastTime(s[:min(at, maxPrefixLength)])
 	l.source = sourceIn(s[:min(at, maxPrefixLength)])
 	l.message = strings.TrimSpace(s[at:])
+	// Split off a logger such as "(kafka.server.KafkaServer)", unless a relevant message follows
+	// it.
 	if i := strings.LastIndex(l.message, " ("); i >= 0 {
 		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && countRelevantMessages(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
 			l.logger = logger
@@ -106,7 +117,8 @@ func parseCustomLayout(s string) (l line, ok bool) {
 	return l, ok || l.time != ""
 }
 
-// lastTime returns the last time in a text: a collector puts its own before Kafka's.
+// lastTime returns the last timestamp in s, in UTC and in timeLayout, or "". The last one is
+// Kafka's, because a collector puts its own timestamp in front.
 func lastTime(s string) string {
 	all := dates().FindAllStringSubmatch(s, -1)
 	if all == nil {
@@ -120,8 +132,8 @@ func lastTime(s string) string {
 	return t.UTC().Format(timeLayout)
 }
 
-// parseJSONLine parses the JSON of log4j, Logstash, ECS, Docker, journald and Loki. Its message
-// may be a whole line in another layout.
+// parseJSONLine parses a line in the JSON of log4j, Logstash, ECS, Docker, journald or Loki. The
+// message in it may itself be a whole log line in another layout.
 func parseJSONLine(s string) (l line, ok bool) {
 	var fields map[string]json.RawMessage
 	s = strings.TrimSuffix(s, ",")
@@ -147,7 +159,7 @@ func parseJSONLine(s string) (l line, ok bool) {
 	return l, message != ""
 }
 
-// parseUnixTime returns a time that is given as a number.
+// parseUnixTime returns the time of a JSON line that gives it as a number, in timeLayout, or "".
 func parseUnixTime(fields map[string]json.RawMessage) string {
 	var instant struct{ EpochSecond, NanoOfSecond int64 }
 	if json.Unmarshal(fields["instant"], &instant) == nil {
@@ -161,9 +173,12 @@ func parseUnixTime(fields map[string]json.RawMessage) string {
 	return ""
 }
 
-// countRelevantMessages counts the messages in a line that could show a divergence, by their words alone.
+// countRelevantMessages counts the messages in s that could be evidence of a divergence, going only
+// by their characteristic words. The reader uses it to notice an important line that it failed to
+// parse, so that the line is not dropped silently.
 func countRelevantMessages(s string) (n int) {
-	// Each group is searched only if the line has what its words share.
+	// For speed, each group of phrases is searched only if the line contains a part that they
+	// share.
 	if strings.Contains(s, "poch") {
 		for _, words := range []string{"starts at leader epoch", "starts at Leader Epoch", "as the controller. Epoch", "the active controller at epoch", "Partition with state LeaderAndIsr("} {
 			n += strings.Count(s, words)
@@ -193,7 +208,7 @@ func countRelevantMessages(s string) (n int) {
 	return n
 }
 
-// parseTopicID returns the topic id in a message, if there is one.
+// parseTopicID returns the id after " with topic id " in a message, or "".
 func parseTopicID(message string) string {
 	_, id, _ := strings.Cut(message, " with topic id ")
 	id, _, _ = strings.Cut(id, " ")

@@ -2,34 +2,50 @@ package kafkalogs
 
 import "strings"
 
-// The functions in this file build the facts of the rules about decisions, requests and roles.
+// This file turns log messages about the leadership of partitions into facts: what controllers
+// decided and sent, and what brokers received, became or refused. The kinds of facts are explained
+// in fact.go.
+//
+// The rules in messages.go call these functions. s is the component that logged the message, and v
+// has the texts that matched the stars in the rule's pattern. name is a partition, and stateText is
+// its state as Kafka prints it. A function with the parameter f fills in that Fact, and reports
+// whether the message had everything that the fact needs.
 
-// changeMessage has the state of a partition before and after a change.
+// changeMessage is the pattern of KRaft's message that has a partition's state both before and
+// after a change.
 const changeMessage = "partition change for * with topic ID *: *"
 
+// fillStale makes f say that broker acted as a partition's leader with an outdated state.
 func fillStale(broker int32, name, why string, f *Fact) bool {
 	f.Kind, f.Partition, f.To, f.Why = Stale, partition(name), []int32{broker}, why
 	return f.Partition != "" && broker != Unknown
 }
 
+// parseOldLeaderEpoch handles a leader's message that it could not change the ISR because of its
+// leader epoch.
 func parseOldLeaderEpoch(s speaker, _ []string, f *Fact) bool {
 	return fillStale(s.id, s.partition, "its leader epoch was old", f)
 }
 
+// parseOldVersion is like parseOldLeaderEpoch for an outdated zkVersion or partition epoch.
 func parseOldVersion(s speaker, _ []string, f *Fact) bool {
 	return fillStale(s.id, s.partition, "its version of the partition's state was old", f)
 }
 
+// fillJoined makes f say that a broker belongs to the cluster whose id is the first word of
+// cluster.
 func fillJoined(cluster string, f *Fact) bool {
 	f.Kind = Joined
 	f.Cluster, _, _ = strings.Cut(cluster, " ")
 	return f.Cluster != ""
 }
 
-// wrongCluster is the error of a broker that found another cluster in ZooKeeper than on its disk.
+// wrongCluster matches the error of a broker that finds another cluster id in ZooKeeper than on its
+// disk. It captures the id on the disk.
 var wrongCluster = lazyRegexp(`(?:match stored clusterId (?:Some\()?|Invalid cluster\.id in: .*, but read )([\w-]+)`)
 
-// parseWrongClusterError reads the cluster in which such a broker stays, although it has just logged the other's id.
+// parseWrongClusterError handles that error. The broker has just logged ZooKeeper's cluster id, but
+// refuses to join that cluster. So f says that it still belongs to the cluster on its disk.
 func parseWrongClusterError(text string, f *Fact) bool {
 	if !strings.Contains(text, "stored clusterId") && !strings.Contains(text, "Invalid cluster.id") {
 		return false
@@ -42,16 +58,21 @@ func parseWrongClusterError(text string, f *Fact) bool {
 	return fillJoined(m[1], f)
 }
 
+// fillDecided makes f say that the controller s decided on a partition's state.
 func fillDecided(s speaker, name, stateText string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch = Decided, s.id, s.epoch
 	return fillPartitionState(stateText, name, f)
 }
 
+// fillSent makes f say that the controller s sent a partition's state to the brokers listed in to.
+// k is SentRole or SentCache.
 func fillSent(k Kind, s speaker, stateText, to, name string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch, f.To = k, s.id, s.epoch, numbers(to)
 	return fillPartitionState(stateText, name, f)
 }
 
+// fillRole makes f say that a broker became a partition's leader or follower in a leader epoch.
+// fromOffsetText is the rest of the message after "from offset ".
 func fillRole(leader int32, name, epoch, fromOffsetText string, f *Fact) bool {
 	f.LogOffset = parseOffset(fromOffsetText)
 	f.HighWatermark = parseHighWatermark(fromOffsetText)
@@ -62,7 +83,8 @@ func fillRole(leader int32, name, epoch, fromOffsetText string, f *Fact) bool {
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// parseLegacyLeaderRole reads a role as Kafka 0.11 to 2.5 write it to server.log.
+// parseLegacyLeaderRole handles the message that Kafka 0.11 to 2.5 write to server.log when a
+// broker becomes a leader. v[1] is the leader epoch, and v[2] the text after "from offset ".
 func parseLegacyLeaderRole(s speaker, v []string, f *Fact) bool {
 	f.LeadersOnly = true
 	return s.role == "Partition" && fillRole(s.id, s.partition, v[1], v[2], f)
@@ -71,7 +93,9 @@ func parseLegacyLeaderRole(s speaker, v []string, f *Fact) bool {
 // stateInRequest matches a partition and its state in a request of Kafka 0.8.0.
 var stateInRequest = lazyRegexp(`\(([\w.-]+),(\d+)\) -> \(LeaderAndIsrInfo:(\([^)]*\))`)
 
-// parseWholeRequest returns the states that a broker of Kafka 0.8.0 received, which it logs in one line. Each begins as a copy of blank.
+// parseWholeRequest returns a Received fact for each partition in a LeaderAndIsr request, which a
+// broker of Kafka 0.8.0 logs in a single line. Each fact starts as a copy of blank. It returns nil
+// for other messages.
 func parseWholeRequest(s speaker, message string, blank *Fact) (all []Fact) {
 	if !strings.HasPrefix(message, "handling LeaderAndIsr request Name:") {
 		return nil
@@ -87,13 +111,17 @@ func parseWholeRequest(s speaker, message string, blank *Fact) (all []Fact) {
 	return all
 }
 
+// fillFenced makes f say that a broker rejected a whole request from a controller. controller,
+// epoch and correlation may be empty, since some messages lack them.
 func fillFenced(controller, epoch, correlation, why string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch, f.Correlation, f.Why = Fenced, number(controller), number(epoch), number(correlation), why
 	return f.Controller != Unknown || controller == ""
 }
 
-// parseRefusal builds a fact from controller, correlation, controller epoch, partition, the
-// refused leader epoch with how it compares, and the current one.
+// parseRefusal handles a message in which a broker rejects one partition's state because of its
+// leader epoch. v has the controller, the correlation id, the controller epoch, the partition, the
+// rejected leader epoch followed by words such as "is older than the", and the current leader
+// epoch.
 func parseRefusal(_ speaker, v []string, f *Fact) bool {
 	f.Kind, f.Controller, f.Correlation, f.ControllerEpoch, f.Partition = Refused, number(v[0]), number(v[1]), number(v[2]), partition(v[3])
 	epoch, how, _ := strings.Cut(v[4], " ")
@@ -103,7 +131,8 @@ func parseRefusal(_ speaker, v []string, f *Fact) bool {
 	return f.Partition != ""
 }
 
-// fillPartitionState reads a partition and its state.
+// fillPartitionState sets f.Partition and f.State. If name is not a partition, it looks for the
+// partition's name in stateText.
 func fillPartitionState(stateText, name string, f *Fact) bool {
 	st, ok := state(stateText)
 	if f.Partition = partition(name); f.Partition == "" {
@@ -113,7 +142,8 @@ func fillPartitionState(stateText, name string, f *Fact) bool {
 	return ok && f.Partition != "" && st.LeaderEpoch != Unknown
 }
 
-// factBeforeChange returns the earlier state that the message of a fact has too, if it does.
+// factBeforeChange returns a copy of f with the partition's previous state, if f was parsed from a
+// changeMessage that names the previous leader.
 func factBeforeChange(message string, f Fact) (Fact, bool) {
 	if f.Kind != Replayed {
 		return f, false

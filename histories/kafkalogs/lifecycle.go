@@ -6,22 +6,33 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// People grep for a partition, and so lose the lines with which a broker starts and stops. Those with which it loads
-// and gives up that partition remain.
+// This file turns log messages into facts about when a broker, or one of its replicas, starts and
+// stops. Users often grep a log for one partition, which removes the lines about the whole broker.
+// So the lines in which the broker loads and gives up that partition count too.
+//
+// The rules in messages.go call these functions. s is the component that logged the message, and v
+// has the texts that matched the stars in the rule's pattern. A function with the parameter f fills
+// in that Fact, and reports whether the message gives a fact.
 
+// fillPartitionLoaded makes f say that the broker loaded its replica of the named partition.
+// KRaft's own metadata log does not count.
 func fillPartitionLoaded(name string, f *Fact) bool {
 	f.Kind = logfact.Started
 	f.Partition = partition(name)
 	return f.Partition != "" && f.Partition != metadataPartition
 }
 
+// parsePartitionRemoved handles the message that the log of the partition v[0] was renamed for
+// deletion.
 func parsePartitionRemoved(_ speaker, v []string, f *Fact) bool {
 	f.Kind = logfact.Stopped
 	f.Partition = partition(v[0])
 	return f.Partition != ""
 }
 
-// brokerEventParser returns the rule for a message of a whole broker. Its threads use the same words.
+// brokerEventParser returns a rule's function for a message such as "shutting down", which gives a
+// fact of the kind k. It accepts the message only from the broker itself, because the broker's
+// threads log the same words.
 func brokerEventParser(k Kind) func(speaker, []string, *Fact) bool {
 	return func(s speaker, _ []string, f *Fact) bool {
 		f.Kind = k
@@ -29,18 +40,21 @@ func brokerEventParser(k Kind) func(speaker, []string, *Fact) bool {
 	}
 }
 
+// parseReplicasStopped handles a message in which a broker stops replicas without naming them.
 func parseReplicasStopped(s speaker, _ []string, f *Fact) bool {
 	f.Kind = logfact.ReplicasStopped
 	return s.role == "Broker" || s.role == "ReplicaManager"
 }
 
-// parseRoleGivenUp reads a message whose second part names a partition. The broker has heard of a change, but takes no new role.
+// parseRoleGivenUp handles a message which shows that the broker has heard of a change to the
+// partition v[1], but takes no new role for it.
 func parseRoleGivenUp(s speaker, v []string, f *Fact) bool {
 	f.Partition = partition(v[1])
 	return parseReplicasStopped(s, v, f) && f.Partition != ""
 }
 
-// parsePreviousEpoch returns the one that the message of a role names, or Unknown.
+// parsePreviousEpoch returns the previous leader epoch that a message about a new role names, or
+// Unknown.
 func parsePreviousEpoch(message string) int32 {
 	_, after, named := strings.Cut(message, "poch was")
 	if !named {
@@ -50,7 +64,8 @@ func parsePreviousEpoch(message string) int32 {
 	return number(epoch)
 }
 
-// parseRemovingReplicas returns the brokers from which a reassignment is taking the partition of a leader's message.
+// parseRemovingReplicas returns the brokers that a reassignment is removing from a partition, as
+// listed in a message of the partition's leader.
 func parseRemovingReplicas(message string) []int32 {
 	if v, ok := match(message, "*removing*[*]*"); ok {
 		return numbers(v[2])

@@ -15,7 +15,7 @@ type piece struct{ text, expression string }
 // beginsStatement matches a call of a logger, and a variable that gets a message for one.
 var beginsStatement = regexp.MustCompile(`\b(trace|debug|info|warn|error|fatal)\(|val \w*Message = `)
 
-// statementsIn returns those of a file in Scala or Java.
+// statementsIn returns the log statements in a Scala or Java source file.
 func statementsIn(source string) (all [][]piece) {
 	for _, at := range beginsStatement.FindAllStringIndex(source, -1) {
 		if pieces := piecesOf(firstArgument(source[at[1]:])); len(wordsOf(pieces)) > len("*: *") {

@@ -6,13 +6,17 @@ import (
 	"strings"
 )
 
-// Many lines name no broker, such as those about a truncated log. In a file with the lines of several brokers, only
-// what a collector has added shows whose they are.
+// This file finds out who wrote a line. Many messages name no broker, such as the messages about a
+// truncated log. If a file mixes the lines of several brokers, only the text that a log collector
+// has added shows whose line it is. That text, such as the name of a host or container, is called
+// the line's source.
 
-// varyingPrefixParts matches the parts of a prefix that differ from line to line: times, and the line numbers of grep.
+// varyingPrefixParts matches the parts of a prefix that differ from line to line: timestamps, and
+// the line numbers of grep -n.
 var varyingPrefixParts = lazyRegexp(`(\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} +\d+ )?\d\d:\d\d:\d\d([.,]\d+)?(Z|[+-]\d\d:?\d\d)?|(^|:)\d+:`)
 
-// sourceIn returns the source in the text before a message. It ends where Kafka's own time begins.
+// sourceIn returns the source in the text before a message: everything before the last timestamp,
+// which is Kafka's own. It returns "" if there is no timestamp.
 func sourceIn(beforeMessage string) string {
 	all := dates().FindAllStringIndex(beforeMessage, -1)
 	if all == nil {
@@ -21,6 +25,8 @@ func sourceIn(beforeMessage string) string {
 	return withoutTimes(beforeMessage[:all[len(all)-1][0]])
 }
 
+// withoutTimes removes timestamps, line numbers and surrounding punctuation from a prefix, so that
+// it is the same for all lines of one source.
 func withoutTimes(prefix string) string {
 	if strings.Contains(prefix, ":") {
 		prefix = varyingPrefixParts().ReplaceAllString(prefix, "")
@@ -33,6 +39,8 @@ var sourceFields = []string{
 	"_HOSTNAME", "_SYSTEMD_UNIT", "CONTAINER_NAME", "host", "hostname", "host.name", "source_host", "pod", "pod_name", "container", "container_name", "kubernetes", "labels",
 }
 
+// sourceInFields returns the source of a line in JSON. It joins the raw values of the sourceFields,
+// which is enough to tell sources apart.
 func sourceInFields(fields map[string]json.RawMessage) string {
 	var source strings.Builder
 	for _, name := range sourceFields {
@@ -41,7 +49,8 @@ func sourceInFields(fields map[string]json.RawMessage) string {
 	return source.String()
 }
 
-// parseFileHeading returns the name in a line such as "==> broker-1/server.log <==", which tail puts above each file.
+// parseFileHeading returns the file name in a line such as "==> broker-1/server.log <==", which
+// tail prints above each file.
 func parseFileHeading(text string) (name string, found bool) {
 	if v, ok := match(text, "==> * <=="); ok {
 		return v[0], true
@@ -49,21 +58,24 @@ func parseFileHeading(text string) (name string, found bool) {
 	return "", false
 }
 
-// Writer is a source of lines in a file. See [Fact.Source] and [Fact.Node].
+// Writer identifies who wrote some lines of a file. See [Fact.Source] and [Fact.Node].
 type Writer struct {
 	Source string
 	Node   int32
 }
 
-// maxWriters limits Reading.LastTimes, since an unknown prefix may differ in each line.
+// maxWriters limits the size of Reading.LastTimes. With an unknown kind of prefix, every line might
+// seem to have another source.
 const maxWriters = 10_000
 
-// rolesWithWriterID have the id of the node that writes the line. The number in other brackets may be anything.
+// rolesWithWriterID lists the components whose bracketed prefix, such as "[Broker id=2]", has the
+// id of the node that wrote the line. The number in other prefixes may mean anything.
 var rolesWithWriterID = []string{
 	"Broker", "Controller", "Partition", fetcherRole, fetcherManagerRole, "KafkaServer", "BrokerServer", "RaftManager", "QuorumController", "BrokerLifecycleManager",
 }
 
-// noteWriter records that the writer of a line was running at its time.
+// noteWriter records that the writer of a line was still running at the line's time. s is the
+// line's bracketed prefix, and f has its source and time.
 func (r *reader) noteWriter(s speaker, f *Fact) {
 	w := Writer{f.Source, Unknown}
 	if s.name != "" && slices.Contains(rolesWithWriterID, s.role) {

@@ -9,48 +9,65 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// statusReader reads the saved output of srvr, stat and mntr, which may have been filtered with grep.
+// This file parses saved output of ZooKeeper's status commands srvr, stat and mntr. Operators
+// usually ask every server in a shell loop, so a file holds several answers, often filtered with
+// grep. An answer does not name its server. The name comes from a heading above the answer, or from
+// a prefix on each line:
+//
+//	== zk1 ==                  zk1: Mode: follower
+//	Mode: follower             zk1: Node count: 5
+//	Node count: 5              zk2: Mode: leader
+//
+// A server that did not answer is reported too, since it might be a second leader. Package
+// fourletter parses the single lines.
+
+// statusReader groups the lines of one file into answers.
 type statusReader struct {
-	// open has the last answer of each server, by the prefix of its lines.
+	// open has the answers that further lines may belong to, by the prefix of their lines.
 	open       map[string]*statusAnswer
 	lastPrefix string
-	// ended has a fact for each earlier answer.
+	// ended has a fact for each finished answer.
 	ended []Fact
-	// heading is the last line that may name the server of the next answer, or nil.
+	// heading is the last line that may name the server of the next answer, or nil. It is stored as
+	// the fact to report if no answer follows.
 	heading *Fact
-	// unanswered are the headings without an answer.
+	// unanswered has the headings that no answer followed.
 	unanswered []Fact
-	// failures are the errors of programs that could not reach a server, and refusals of the command.
+	// failures has the connection errors, and the messages of servers that refused the command.
 	failures []Fact
-	// localhostHeading is the last heading if that is localhost:2181, and local has the answers below such headings. Every server
-	// calls itself so. The name counts only beside other names.
+	// localhostHeading is the last heading if that was localhost:2181, and localhostAnswers has the
+	// answers below such headings. Any server may be called localhost, so that name is used only if
+	// other answers in the file have real names.
 	localhostHeading string
 	localhostAnswers []*statusAnswer
 }
 
+// statusAnswer is one server's answer, while it is being read.
 type statusAnswer struct {
 	server, localhostName string
 	status                fourletter.Status
 	fields                []fourletter.Field
-	// fact is its line with the mode, or else its last one.
+	// fact has the line to quote for the answer: the line with the mode, or else the last line.
 	fact Fact
-	// countedServer is set once it has a number of znodes.
+	// countedServer is set once the answer's number of znodes has been read.
 	countedServer *Server
 }
 
 var (
 	// headingLine matches "== zk1 ==", "Server zk1:2181" and "$ echo srvr | nc zk1 2181".
 	headingLine = lazyRegexp(`^[-=#*>\[ ]*(?:(?i:server|host|node|pod|checking):? )?([\w./-]+(?::\d+)?)[-=#*<\]: ]*$|\| *(?:nc|ncat|netcat)(?: -[wq] ?\d+| -\w+)* ([\w.-]+ \d+)`)
-	// grepLineNumber matches what grep -n adds to a prefix. Ports have more digits.
+	// grepLineNumber matches the line number that grep -n adds to a prefix. A port has more digits.
 	grepLineNumber = lazyRegexp(`:\d{1,3}$`)
-	// hostPattern matches a name with a number or a domain, and an address.
+	// hostPattern matches an IP address, or a name that has a digit or a domain.
 	hostPattern = lazyRegexp(`^[A-Za-z].*(\d|\.\w)|^\d+\.\d+\.\d+\.\d+`)
 	// connectionError matches the errors of nc, telnet, bash and zkServer.sh.
 	connectionError = lazyRegexp(`^(?:(\S+):? +)?(?:(?:nc|Ncat|telnet|-?bash): .*(?:refused|timed out|TIMEOUT|No route|unreachable|not known|resol)|Error contacting service)|` +
 		`\] \d+ \(\S+\) : (?:Connection|No route)`)
 )
 
-// splitStatusLine is like fourletter.Split for a line that may have the prefix of pdsh, Compose or grep.
+// splitStatusLine splits a line such as "zk1: Mode: leader" into its prefix, field and value. The
+// prefix, which pdsh, Compose or grep may have added, is optional. field is fourletter.None if the
+// line is not part of an answer.
 func splitStatusLine(text string) (prefix string, field fourletter.Field, value string) {
 	if field, value = fourletter.Split(text); field != fourletter.None {
 		return "", field, value
@@ -67,15 +84,16 @@ func splitStatusLine(text string) (prefix string, field fourletter.Field, value 
 	return "", fourletter.None, ""
 }
 
-// readLine reads a line. The number of znodes completes a fact, since the mode and the zxid come before it.
-// told reports that f now holds a fact, and damaged that the line is a part of an answer but cannot be read.
+// readLine parses one line. isFact reports that it has filled in f. That happens at the number of
+// znodes, because the mode and the zxid come before it, and at a count of digest mismatches.
+// isDamaged reports that the line is part of an answer but cannot be parsed.
 func (r *statusReader) readLine(text string, f *Fact) (isFact, isDamaged bool) {
 	prefix, field, value := splitStatusLine(text)
 	if field == fourletter.None {
 		return r.readLineWithoutField(text, f)
 	}
 	prefix = grepLineNumber().ReplaceAllString(strings.Trim(prefix, "[]:|"), "")
-	for _, next := range []string{" Mode: ", " Node count: "} { // echo joins the lines that grep has left
+	for _, next := range []string{" Mode: ", " Node count: "} { // echo $(… | grep …) prints several fields on one line
 		if first, rest, joined := strings.Cut(value, next); joined {
 			_, damagedFirst := r.setField(prefix, field, first, text, f)
 			isFact, isDamaged = r.readLine(strings.TrimSpace(prefix+next+rest), f)
@@ -85,15 +103,16 @@ func (r *statusReader) readLine(text string, f *Fact) (isFact, isDamaged bool) {
 	return r.setField(prefix, field, value, text, f)
 }
 
-// setField adds the field of a line to its answer.
+// setField adds a field to the answer that it belongs to. The results are as in readLine.
 func (r *statusReader) setField(prefix string, field fourletter.Field, value, text string, f *Fact) (isFact, isDamaged bool) {
 	value = withoutRemark(value)
 	if field == fourletter.Mode && !fourletter.IsMode(value) {
-		return false, r.open[prefix] != nil || r.heading != nil // other programs use that word too
+		return false, r.open[prefix] != nil || r.heading != nil // other programs print "Mode:" too
 	}
 	a := r.answerFor(prefix, field, value)
 	if err := a.status.Set(field, value); err != nil {
-		// Other programs print "Outstanding" too, so it is damage only after ZooKeeper's version.
+		// Other programs print "Outstanding" too, so that field counts as damaged only after a line
+		// with ZooKeeper's version.
 		return false, field != fourletter.Outstanding || a.status.Version != ""
 	}
 	if field == fourletter.Mode || a.status.Mode == "" {
@@ -114,8 +133,9 @@ func (r *statusReader) setField(prefix string, field fourletter.Field, value, te
 	return true, false
 }
 
-// withoutRemark removes what somebody has written after a value, as in "leader   <-- this one too". A space
-// within a number is damage.
+// withoutRemark removes a remark that someone has written after a value, as in "leader <-- this one
+// too". If the second word is a number, the value is kept whole, so that a number with a space in
+// it is reported as damaged.
 func withoutRemark(value string) string {
 	words := strings.Fields(value)
 	if len(words) < 2 || value == fourletter.NotServing || leadingDigits(words[1]) != "" {
@@ -124,7 +144,8 @@ func withoutRemark(value string) string {
 	return words[0]
 }
 
-// answerFor returns the answer to which a field belongs. It may end the one before, and begin another.
+// answerFor returns the answer that a field belongs to. If the field cannot continue the open
+// answer with this prefix, it ends that answer and begins a new one.
 func (r *statusReader) answerFor(prefix string, field fourletter.Field, value string) *statusAnswer {
 	begun := r.open[r.lastPrefix]
 	onlyFirstLineHadPrefix := prefix == "" && r.lastPrefix != "" && len(begun.fields) == 1
@@ -149,13 +170,16 @@ func (r *statusReader) answerFor(prefix string, field fourletter.Field, value st
 	return a
 }
 
+// endsBefore reports whether field must belong to the next answer, for example because a already
+// has it, or because it is the version, which always comes first.
 func (a *statusAnswer) endsBefore(field fourletter.Field) bool {
 	comesBeforeCount := field == fourletter.Mode || field == fourletter.Zxid
 	return field == fourletter.Version || slices.Contains(a.fields, field) || a.status.Mode == fourletter.NotServing ||
 		(comesBeforeCount && a.countedServer != nil)
 }
 
-// endAnswer makes a fact of an answer, if there is one.
+// endAnswer finishes the open answer with this prefix, if there is one. It adds a fact to r.ended,
+// unless the answer has no mode, version or number of znodes.
 func (r *statusReader) endAnswer(prefix string) {
 	a := r.open[prefix]
 	delete(r.open, prefix)
@@ -169,7 +193,7 @@ func (r *statusReader) endAnswer(prefix string) {
 	}
 }
 
-// takeHeading returns the server that the last heading names, or "".
+// takeHeading consumes the pending heading and returns its server, or "" if there is none.
 func (r *statusReader) takeHeading() string {
 	if r.heading == nil {
 		return ""
@@ -179,24 +203,26 @@ func (r *statusReader) takeHeading() string {
 	return name
 }
 
-// withoutDigits returns a name without its digits, which is the same for the hosts of most ensembles.
+// withoutDigits removes the digits from a name. The result is the same for the hosts of most
+// ensembles, such as zk1 and zk2.
 func withoutDigits(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return '0' <= r && r <= '9' }), "")
 }
 
-// A text with no answer in its first maxLinesBeforeAnswers lines is not searched for headings and failures. They have
-// at most maxHeadingLength bytes.
+// A file that has no answer in its first maxLinesBeforeAnswers lines is not searched for further
+// headings and failures. Nor is a line with more than maxHeadingLength bytes.
 const (
 	maxLinesBeforeAnswers = 20
 	maxHeadingLength      = 200
 )
 
-// readLineWithoutField is like line for one that begins with no field.
+// readLineWithoutField is the part of readLine for a line that does not begin with a field.
 func (r *statusReader) readLineWithoutField(text string, f *Fact) (isFact, isDamaged bool) {
 	if len(text) > maxHeadingLength || (len(r.open) == 0 && f.Line > maxLinesBeforeAnswers) || strings.HasPrefix(text, "zk_") {
 		return false, false
 	}
-	// After echo -n, a host without an answer shares its line with the next one.
+	// If a script prints each host with echo -n and one host does not answer, the next host follows
+	// on the same line: "zk1 zk2 Mode: leader".
 	if words := strings.Fields(text); len(words) > 1 && hostPattern().MatchString(words[0]) && withoutDigits(words[0]) == withoutDigits(words[1]) {
 		r.readHeadingOrFailure(words[0], f)
 		r.leaveHeadingUnanswered()
@@ -206,7 +232,8 @@ func (r *statusReader) readLineWithoutField(text string, f *Fact) (isFact, isDam
 	return false, false
 }
 
-// readHeadingOrFailure looks for a heading or a failure.
+// readHeadingOrFailure records the line if it is a heading, a connection error or a refusal of the
+// command. blank has the line's position.
 func (r *statusReader) readHeadingOrFailure(text string, blank *Fact) {
 	noAnswerFact := func(server string) Fact {
 		f := *blank
@@ -249,8 +276,11 @@ func (r *statusReader) leaveHeadingUnanswered() {
 	}
 }
 
-// finish returns a fact for each answer and each missing one, at the end of a text of some lines. Failures
-// count only beside answers, or in a text that is too short to be about anything else.
+// finish returns a fact for each answer and each missing answer, in the order of the file. lines is
+// the length of the file.
+//
+// A heading without an answer counts only if it resembles the name of a server that did answer.
+// Failures count only if the file has answers, or is too short to be about anything else.
 func (r *statusReader) finish(lines int) []Fact {
 	for prefix := range r.open {
 		r.endAnswer(prefix)

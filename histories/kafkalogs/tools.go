@@ -8,13 +8,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// lineResult is what a reader of a tool's output made of a line. It is zero if the line is not from that tool.
+// Besides logs, an input file may contain the output of command-line tools: ZooKeeper's status
+// commands, kcat, kafka-topics and ZooKeeper's shell. This file offers each such line to the parser
+// of each tool, and has the helpers that these parsers share. An answer is what one server replied
+// to one command.
+
+// lineResult is what a tool's parser made of a line. It is zero if the line is not from that tool.
 type lineResult struct {
-	// isFact means that the reader has filled in the fact. Its text is quote, or else the whole line.
+	// isFact means that the parser has filled in the Fact. quote is then the text to show as
+	// evidence, or is empty to show the whole line.
 	isFact bool
 	quote  string
-	// kind describes a line without a fact. It never repeats the line, which may hold a secret.
-	kind      string
+	// kind is the category under which a line without a fact is counted in Reading.Others. It never
+	// repeats the line, which may hold a secret.
+	kind string
+	// isDamaged means that the line seems to be from the tool, but could not be parsed.
 	isDamaged bool
 }
 
@@ -23,7 +31,7 @@ var (
 	damagedResult = lineResult{kind: "damaged lines", isDamaged: true}
 )
 
-// readToolOutput reads a line that is not from a log.
+// readToolOutput parses a line that is not a log line, by trying each tool's parser in turn.
 func (r *reader) readToolOutput(text string, f *Fact) lineResult {
 	isCounted, isGarbled := r.statuses.readLine(text, f)
 	if isCounted {
@@ -43,6 +51,8 @@ func (r *reader) readToolOutput(text string, f *Fact) lineResult {
 	return result
 }
 
+// kindOfOtherLine returns the category of a line that none of these parsers accepted. It also
+// passes the headings of kafka-dump-log to r.log, and notes the output of unsupported tools.
 func (r *reader) kindOfOtherLine(text string) string {
 	switch {
 	case r.log.batch(text):
@@ -68,23 +78,26 @@ func (r *reader) kindOfOtherLine(text string) string {
 	return general(text)
 }
 
-// commandLines is the kind of the lines that start a tool. They may have passwords among their options.
+// commandLines is the category for lines that start a tool. Their words are not shown, because
+// their options may include passwords.
 const commandLines = "command lines"
 
-// newCopyDetail begins a saved copy at the line of a fact.
+// newCopyDetail returns an empty copy of Kafka's metadata, as one server has it. The copy begins at
+// the line of f, and the parser fills it from the following lines.
 func newCopyDetail(kind kafkameta.Kind, host string, f *Fact) *logfact.Detail {
 	saved := logfact.NewSavedCopy(kind, f.File, f.Line)
 	saved.Host = host
 	return &logfact.Detail{Copy: saved}
 }
 
+// quoteLine returns text as evidence from the line of f.
 func quoteLine(f *Fact, text string) logfact.Line {
 	return logfact.Line{Number: f.Line, Text: shortened(text)}
 }
 
 func partitionName(topic string, index int32) string { return topic + "-" + strconv.Itoa(int(index)) }
 
-// addShownPartition adds a partition to a broker's answer, and makes f the fact of its line.
+// addShownPartition adds a partition to a broker's answer, and makes f a Shown fact for it.
 func addShownPartition(answer *logfact.Detail, topic string, p kafkameta.Partition, text string, f *Fact) {
 	answer.Copy.SetPartition(topic, p, quoteLine(f, text))
 	f.Kind = Shown
@@ -95,15 +108,15 @@ func addShownPartition(answer *logfact.Detail, topic string, p kafkameta.Partiti
 	f.Detail = answer
 }
 
-// openAnswers has the answers to which further lines may belong. pdsh and Compose mix the lines of several hosts,
-// and only their prefixes tell them apart.
+// openAnswers has the answers that further lines may belong to. pdsh and Docker Compose interleave
+// the lines of several hosts, and only the prefixes of the lines tell them apart.
 type openAnswers[T any] struct {
 	byPrefix map[string]*T
 	last     *T
 }
 
-// findByPrefix returns the answer of a line with a prefix, or nil. A line without a prefix continues the last answer, because
-// "echo -n" puts a host only before the first line.
+// findByPrefix returns the answer that a line with this prefix belongs to, or nil. A line without a
+// prefix continues the last answer, because "echo -n" puts a host only before the first line.
 func (o *openAnswers[T]) findByPrefix(prefix string) *T {
 	if prefix == "" {
 		return o.last
@@ -120,7 +133,7 @@ func (o *openAnswers[T]) begin(prefix string, answer *T) *T {
 	return answer
 }
 
-// hostIn returns the prefix of a line if it looks like the name of a host or a file, and otherwise "".
+// hostIn returns prefix if it looks like the name of a host or a file, and otherwise "".
 func hostIn(prefix string) string {
 	if hostName().MatchString(prefix) {
 		return prefix

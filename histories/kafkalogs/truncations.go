@@ -8,9 +8,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// metadataPartition is KRaft's own log. It holds no records of producers.
+// This file turns log messages about truncation into facts. A follower truncates its log to match a
+// new leader. If it truncates below the high watermark (the offset up to which records were
+// committed), it drops committed records.
+//
+// The rules in messages.go call these functions. s is the component that logged the message, and v
+// has the texts that matched the stars in the rule's pattern. A function that fills in the Fact f
+// reports whether the message gives a fact.
+
+// metadataPartition is KRaft's own log. It holds no records from producers, so truncating it is
+// ignored.
 const metadataPartition = "__cluster_metadata-0"
 
+// fillTruncated makes f say that the named partition was truncated to the offset target.
 func fillTruncated(name, target string, f *Fact) bool {
 	f.Kind = Truncated
 	f.Partition = partition(name)
@@ -18,65 +28,78 @@ func fillTruncated(name, target string, f *Fact) bool {
 	return f.Partition != "" && f.Partition != metadataPartition && f.LogOffset >= 0
 }
 
-// parseFetcherTruncation reads a partition, the offset, and the rest of the message.
+// parseFetcherTruncation handles a message from a fetcher, the thread that copies from the leader.
+// v has the partition, the offset, and the rest of the message.
 func parseFetcherTruncation(s speaker, v []string, f *Fact) bool {
 	f.State.Leader = s.leader
 	f.HighWatermark = parseHighWatermark(v[2])
 	return s.role == fetcherRole && fillTruncated(v[0], v[1], f)
 }
 
+// parseLogTruncation handles a message from a partition's log. v[0] is the offset.
 func parseLogTruncation(s speaker, v []string, f *Fact) bool {
 	return (s.role == "Log" || s.role == "UnifiedLog") && fillTruncated(s.partition, v[0], f)
 }
 
-// parseTruncationBelowWatermark reads a partition, the offset and the high watermark.
+// parseTruncationBelowWatermark handles a message in which v has the partition, the offset and the
+// high watermark.
 func parseTruncationBelowWatermark(s speaker, v []string, f *Fact) bool {
 	f.State.Leader = s.leader
 	f.HighWatermark = parseOffset(v[2])
 	return !strings.Contains(v[0], " ") && f.HighWatermark >= 0 && fillTruncated(v[0], v[1], f)
 }
 
-// isAboutAnotherLog reports whether a message tells of a truncation that takes no records from a replica. A future log
-// is a copy that is being made on another disk.
+// isAboutAnotherLog reports whether a message is about a truncation that removes no records from a
+// replica: one of the metadata log, or of a "future" log, which is a copy being made on another
+// disk.
 func isAboutAnotherLog(message string) bool {
 	return strings.HasPrefix(message, "truncating future ") || strings.HasPrefix(message, "truncating "+metadataPartition)
 }
 
-// parseTruncationToWatermark reads a partition and its high watermark. Before Kafka 0.11 every new follower goes back to
-// there, and later each whose log has no epoch.
+// parseTruncationToWatermark handles a follower's truncation to its own high watermark. v has the
+// partition and that watermark. Before Kafka 0.11 every new follower does this. Later versions do
+// it only if the log has no leader epoch.
 func parseTruncationToWatermark(s speaker, v []string, f *Fact) bool {
 	f.State.Leader = s.leader
 	f.HighWatermark = parseOffset(v[1])
 	return !s.copiesToAnotherDisk() && fillTruncated(v[0], v[1], f)
 }
 
-// parseSegmentTruncation is like truncatedToWatermark for Kafka 0.8.0, which names a file in the partition's directory.
+// parseSegmentTruncation is like parseTruncationToWatermark for Kafka 0.8.0, where v[0] is the path
+// of a file in the partition's directory.
 func parseSegmentTruncation(s speaker, v []string, f *Fact) bool {
 	return parseTruncationToWatermark(s, []string{path.Base(path.Dir(v[0])), v[1]}, f)
 }
 
-// fillOffsetReset reads that a follower's offset was out of its leader's range. A reset forwards only skips expired records.
+// fillOffsetReset handles a follower whose offset was out of its leader's range, and was reset.
+// Only a reset backwards is a truncation. A reset forwards just skips expired records.
 func fillOffsetReset(s speaker, name, from, to string, f *Fact) bool {
 	f.State.Leader = s.leader
 	f.Records = parseOffset(from) - parseOffset(to)
 	return f.Records > 0 && !s.copiesToAnotherDisk() && fillTruncated(name, to, f)
 }
 
+// copiesToAnotherDisk reports whether s is the thread that moves a replica between a broker's
+// disks.
 func (s speaker) copiesToAnotherDisk() bool {
 	return strings.HasPrefix(s.role, "ReplicaAlterLogDirsThread")
 }
 
+// fillNotTruncated makes f say that a truncation to the offset target failed or had no effect.
 func fillNotTruncated(name, target string, f *Fact) bool {
 	ok := fillTruncated(name, target, f)
 	f.Kind = logfact.NotTruncated
 	return ok
 }
 
+// parseTruncationFailed handles a fetcher's error. v has the partition and the offset.
 func parseTruncationFailed(s speaker, v []string, f *Fact) bool {
 	return s.role == fetcherRole && fillNotTruncated(v[0], v[1], f)
 }
 
-// parseTruncationRefused reads the rest of the fatal message. Old versions name both brokers in it, and the oldest only the topic.
+// parseTruncationRefused handles the fatal message "log truncation is not allowed for …". The last
+// element of rest is the text after these words. Old versions of Kafka name both brokers in it, and
+// the oldest name only the topic instead of the partition.
 func parseTruncationRefused(s speaker, rest []string, f *Fact) bool {
 	v, ok := match(rest[len(rest)-1], "* *, *urrent leader*'s latest offset * is less than replica*'s latest offset *")
 	if !ok {
@@ -91,7 +114,7 @@ func parseTruncationRefused(s speaker, rest []string, f *Fact) bool {
 	return f.LogOffset >= 0 && f.HighWatermark > f.LogOffset
 }
 
-// parseHighWatermark returns the one that a message names, or -1.
+// parseHighWatermark returns the high watermark that a message names, or -1.
 func parseHighWatermark(message string) int64 {
 	_, after, named := strings.Cut(message, "high watermark ")
 	if !named {
@@ -100,7 +123,8 @@ func parseHighWatermark(message string) int64 {
 	return parseOffset(after)
 }
 
-// hasUnreadableNumber reports whether the message of a role has a number that could not be read.
+// hasUnreadableNumber reports whether a message about a broker's new role has an offset, high
+// watermark or leader that could not be parsed into the fact role.
 func hasUnreadableNumber(message string, role *Fact) bool {
 	return role.LogOffset < 0 || (role.HighWatermark < 0 && strings.Contains(message, "high watermark ")) ||
 		(role.State.Leader == Unknown && strings.Contains(message, "Current leader is "))

@@ -2,9 +2,12 @@ package kafkalogs
 
 import "strings"
 
-// unsupportedAnswers look like answers about leaders, but are not read. To skip them in silence could hide two leaders.
+// unsupportedAnswers recognizes tool output that says who leads, but that this package cannot
+// parse. Skipping it silently could hide that there are two leaders. So the reader marks the file
+// as not fully read, and advises the user what to collect instead.
 var unsupportedAnswers = []struct {
-	// begins and has are parts of one of its lines.
+	// A line of the output starts with begins, possibly after a host's prefix, and later contains
+	// has.
 	begins, has string
 	advice      string
 }{
@@ -24,8 +27,8 @@ const (
 	insteadOfAdminServer = "the JSON of ZooKeeper's AdminServer is not read; bring the output of srvr from each server instead"
 )
 
-// adviceOnUnsupported says what to bring if a line is part of such an answer, and otherwise returns "". The line may
-// have the prefix of pdsh, Compose or grep.
+// adviceOnUnsupported returns the advice for a line of unsupported output, or "" for any other
+// line.
 func adviceOnUnsupported(text string) string {
 	for _, u := range unsupportedAnswers {
 		prefix, rest, found := strings.Cut(text, u.begins)
@@ -36,6 +39,8 @@ func adviceOnUnsupported(text string) string {
 	return ""
 }
 
+// isHostPrefix reports whether prefix is empty, or is one word and a separator, as pdsh, Docker
+// Compose and grep put before a line.
 func isHostPrefix(prefix string) bool {
 	name := strings.TrimRight(prefix, " \t:|")
 	return prefix == "" || (name != prefix && !strings.ContainsAny(name, ` "`))

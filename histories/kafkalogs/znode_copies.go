@@ -12,16 +12,23 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// znodeCopies builds copies of Kafka's metadata from the answers in a transcript of ZooKeeper's shell.
+// znodeCopies reconstructs Kafka's metadata from a transcript of ZooKeeper's shell. zooKeeperShell
+// parses the transcript, and calls a record… method for each answer. The answers are collected in
+// copies (logfact.SavedCopy), each of which is the metadata as one ZooKeeper server showed it. The
+// copies are later compared with each other, and with the brokers' views.
 //
-// Within one session, a later answer replaces an earlier one. Otherwise a repeated znode begins another copy, because the
-// two answers may be from different servers that both call themselves localhost.
+// Within one session of the shell, a later answer about a znode replaces an earlier one. In another
+// session, a repeated znode begins a new copy, because the two answers may come from different
+// servers that are both called localhost.
+//
+// Each record… method also fills in f, the Fact for the current line.
 type znodeCopies struct {
-	server string
-	// session counts the sessions so far. It is 0 if no banner or prompt has shown one.
+	server string // of the current session
+	// session is the number of the current session. It is 0 until a banner or prompt has shown one.
 	session  int
 	byServer map[string]*serverCopy
-	// lastState is the partition to which a stat that follows belongs, or nil.
+	// lastState is the partition whose state was just read, or nil. The znode's version may follow
+	// in the next lines.
 	lastState *kafkameta.Partition
 }
 
@@ -37,7 +44,7 @@ func (z *znodeCopies) beginSession(server string) {
 	z.session++
 }
 
-// copyFor returns the copy to which an answer about a znode belongs, and makes f a fact of it.
+// copyFor returns the copy that an answer about node belongs to, and makes f refer to that copy.
 func (z *znodeCopies) copyFor(node znode, f *Fact) *logfact.SavedCopy {
 	current := z.byServer[z.server]
 	if current == nil {
@@ -53,6 +60,8 @@ func (z *znodeCopies) copyFor(node znode, f *Fact) *logfact.SavedCopy {
 	return current.Copy
 }
 
+// beginCopy begins a new copy for the current server. Its Place names the server's answers in
+// reports: the file, with a line number for every server after the first.
 func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 	next := &serverCopy{newCopyDetail(kafkameta.ZooKeeper, cmp.Or(f.Source, z.server), f), map[znode]int{}}
 	switch previous := z.byServer[z.server]; {
@@ -68,7 +77,8 @@ func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 	return next
 }
 
-// recordData reads the JSON in a line as the content of a znode. isSet means that the line writes it.
+// recordData parses the JSON in text as the content of a znode. isSet means that the line is a
+// "set" command, which writes the content.
 func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) lineResult {
 	z.lastState = nil
 	if node.kind == otherZnode || node.kind != kindOfData(text) {
@@ -80,6 +90,7 @@ func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) l
 	if err != nil || (node.kind == stateZnode && (data.Leader == nil || data.LeaderEpoch == nil)) {
 		return damagedResult
 	}
+	// Do not quote the text before the JSON if it may contain a password.
 	quote := text
 	if strings.Contains(text[:start], "addauth ") || strings.Contains(text[:start], "password") {
 		quote = text[start:]
@@ -98,6 +109,7 @@ func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) l
 	return lineResult{isFact: true, quote: quote}
 }
 
+// recordState records the content of a partition's state znode: its leader, epochs and ISR.
 func (z *znodeCopies) recordState(node znode, data znodeData, isSet bool, line logfact.Line, f *Fact) {
 	if isSet && z.changesLeaderWithinEpoch(node, data) {
 		z.beginCopy(f).Copy.IsEdited = true
@@ -116,8 +128,9 @@ func (z *znodeCopies) recordState(node znode, data znodeData, isSet bool, line l
 	f.ControllerEpoch = data.ControllerEpoch
 }
 
-// changesLeaderWithinEpoch reports whether a new state has another leader than the one that was read before, in the same epoch.
-// Kafka never writes such a state, so the earlier one is kept for the comparison.
+// changesLeaderWithinEpoch reports whether data has another leader than the state that was read
+// before, but the same leader epoch. Kafka never makes such a change, so it is a manual edit. The
+// caller then begins a new copy, to keep the earlier state for the comparison.
 func (z *znodeCopies) changesLeaderWithinEpoch(node znode, data znodeData) bool {
 	current := z.byServer[z.server]
 	if current == nil {
@@ -127,7 +140,8 @@ func (z *znodeCopies) changesLeaderWithinEpoch(node znode, data znodeData) bool 
 	return old != nil && old.LeaderEpoch == *data.LeaderEpoch && old.Leader != *data.Leader
 }
 
-// partitionWithReplicas returns a partition without a state. Its replicas are in another znode, and so they stay.
+// partitionWithReplicas returns a partition that has no state yet, but keeps the replicas that are
+// already known. They come from the topic's znode, so a new state does not affect them.
 func partitionWithReplicas(saved *logfact.SavedCopy, node znode) kafkameta.Partition {
 	p := kafkameta.NewPartition(node.number)
 	if old := saved.Topics[node.topic].Partition(node.number); old != nil {
@@ -136,12 +150,14 @@ func partitionWithReplicas(saved *logfact.SavedCopy, node znode) kafkameta.Parti
 	return p
 }
 
-// setVersion records the version of the znode that was read last.
+// setVersion records the version of the state znode that was just read. Kafka uses that version as
+// the partition epoch.
 func (z *znodeCopies) setVersion(version int32) {
 	z.lastState.PartitionEpoch = version
 	z.lastState = nil
 }
 
+// setAssignment records the content of a topic's znode: its id, and the replicas of each partition.
 func setAssignment(saved *logfact.SavedCopy, name string, data znodeData, line logfact.Line) {
 	topic := saved.AddTopic(name)
 	topic.ID = cmp.Or(data.TopicID, kafkameta.NoTopicID)
@@ -170,10 +186,11 @@ func (d *znodeData) addresses() map[string]string {
 	return addresses
 }
 
-// withoutBrackets writes an address of IPv6 as kcat does.
+// withoutBrackets removes the brackets around an IPv6 address, so that it is spelled as kcat prints
+// it.
 var withoutBrackets = strings.NewReplacer("[", "", "]", "")
 
-// recordChildren reads the answer to "ls".
+// recordChildren records the answer to "ls", which lists the names of a znode's children.
 func (z *znodeCopies) recordChildren(node znode, names []string, text string, f *Fact) lineResult {
 	if !node.isFolder() {
 		return lineResult{}
@@ -190,7 +207,7 @@ func (z *znodeCopies) recordChildren(node znode, names []string, text string, f 
 		saved.DeletingTopics = names
 	case partitionsZnode:
 		topic := saved.AddTopic(node.topic)
-		if topic.ID == "" { // otherwise the assignment was read, which has new partitions first
+		if topic.ID == "" { // otherwise keep the count from the topic's znode, where new partitions appear first
 			topic.PartitionCount = len(names)
 			saved.Lines[logfact.TopicSubject(node.topic)] = line
 		}
@@ -237,6 +254,8 @@ func (z *znodeCopies) recordMissing(node znode, text string, f *Fact) lineResult
 	return factResult
 }
 
+// removeState records that a partition has no state znode. That does not show whether the topic
+// exists, so a topic that is not known otherwise is marked as assumed.
 func removeState(saved *logfact.SavedCopy, node znode, line logfact.Line) {
 	topic, isKnown := saved.Topics[node.topic]
 	if topic == nil && (isKnown || saved.HasAllTopics) {

@@ -5,40 +5,57 @@ import (
 	"strings"
 )
 
+// This file parses transcripts of ZooKeeper's shell (zkCli.sh or zookeeper-shell), with which
+// operators look at Kafka's metadata:
+//
+//	[zk: localhost:2181(CONNECTED) 0] get /brokers/topics/t/partitions/0/state
+//	{"controller_epoch":1,"leader":2,"version":1,"leader_epoch":4,"isr":[2,1]}
+//
+// An answer does not name its znode, so it has to be paired with its command. The read… methods
+// fill in the Fact f if a line gives one, and return a zero lineResult if the line is not from the
+// shell.
+
 var (
 	shellPrompt = lazyRegexp(`\[zk: ([^\s(]+)\(\w+\) (\d+)\] *`)
 	// shellCommand matches a command with a path. It may also be an argument of zookeeper-shell, or be piped into it.
 	shellCommand = lazyRegexp(`(?:^|[\s"'])(get|ls2?|stat|set|create|delete|deleteall|rmr)(?: +-\w(?: +\d+)?)* +["']?(/[^\s"']*)`)
-	// barePath matches a path that a script has printed above or before the data of its znode.
+	// barePath matches a path without a command, as a script may print it before a znode's data.
 	barePath     = lazyRegexp(`/brokers/(?:topics|ids)[\w./-]*`)
 	shellFailure = lazyRegexp(`(Node does not exist|Insufficient permission|Authentication is not valid) ?: (/\S*)`)
 	childList    = lazyRegexp(`^(?:\S+ +)?\[([\w., -]*)\](?:cZxid.*)?$`)
 )
 
 const (
+	// shellCommands is the category under which lines with commands are counted.
 	shellCommands = "ZooKeeper: paths"
-	// maxAnswerLines limits an answer that jq or a terminal has spread over several lines.
+	// maxAnswerLines limits the length of an answer that jq or a terminal has spread over several
+	// lines.
 	maxAnswerLines = 100_000
 )
 
-// zooKeeperShell reads a transcript of ZooKeeper's shell. It pairs each answer with its command, and passes both on
-// to znodeCopies. A transcript may hold passwords and SCRAM data, so only lines about /brokers are ever quoted.
+// zooKeeperShell pairs each answer with its command, and passes both to znodeCopies, which rebuilds
+// the metadata from them. A transcript may contain passwords and SCRAM data, so only lines about
+// the znodes with Kafka's metadata are ever quoted.
 type zooKeeperShell struct {
-	// isDetected is set once a line has shown that the text is such a transcript.
+	// isDetected is set once a line has shown that the file contains such a transcript.
 	isDetected bool
 	copies     znodeCopies
-	// pending are the commands without an answer. Only the last one counts, unless isBatch is set: then all were given
-	// before the shell started, as in a here-document, and their answers follow in order.
+	// pending has the commands that have no answer yet. Normally an answer belongs to the last one.
+	// isBatch is set if several commands came before the shell's banner, as in a here-document.
+	// Their answers then follow in order.
 	pending []shellRequest
 	isBatch bool
-	// nextPrompt is the lowest number that the next prompt of the same session can have.
+	// nextPrompt is the lowest number that the next prompt of the same session can have. A lower
+	// number means that the shell was started again.
 	nextPrompt int32
-	// unfinished has the lines of an answer whose brackets are still open. unfinishedLine is the first of them, or 0.
+	// unfinished has the lines of an answer whose brackets are still open. unfinishedLine is the
+	// number of its first line, or 0.
 	unfinished     []string
 	unfinishedLine int
 	openBrackets   int
 }
 
+// shellRequest is an "ls" (isList) or a "get" of a znode.
 type shellRequest struct {
 	isList bool
 	znode  znode
@@ -51,6 +68,7 @@ func withoutPrompt(text string) string {
 	return shellPrompt().ReplaceAllString(text, "")
 }
 
+// readLine parses one line of the file.
 func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
 	if strings.HasPrefix(text, "addauth ") {
 		s.isDetected = true
@@ -74,14 +92,16 @@ func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
 			return result
 		}
 	}
-	// In a batch, a version may also be the answer to a "stat" of another znode.
+	// The znode's version follows its data. Ignore it in a batch, where it may be the answer to a
+	// "stat" of another znode.
 	if _, version, found := strings.Cut(text, "dataVersion = "); found && !s.isBatch && s.copies.lastState != nil {
 		s.copies.setVersion(number(version))
 	}
 	return s.readAnswer(text, f)
 }
 
-// readPrompt returns the text after the prompt.
+// readPrompt begins a new session if the prompt in text shows one, and returns the text after the
+// prompt.
 func (s *zooKeeperShell) readPrompt(text string) string {
 	m := shellPrompt().FindStringSubmatch(text)
 	if m == nil {
@@ -97,7 +117,8 @@ func (s *zooKeeperShell) readPrompt(text string) string {
 	return rest
 }
 
-// readLineWithPath reads a command, an error, or a path that stands for a "get". The data may follow on the same line.
+// readLineWithPath parses a command, an error, or a bare path, which stands for a command that
+// reads it. The znode's data may follow on the same line.
 func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	beforeData, _, hasData := strings.Cut(text, "{")
 	if strings.Contains(beforeData, ": /") {
@@ -127,7 +148,8 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	return lineResult{kind: shellCommands}
 }
 
-// parseShellCommand returns the command in a text. The verb is empty for a path alone, and both are empty if there is no path.
+// parseShellCommand returns the command in text. verb is empty for a bare path, and both results
+// are empty if there is no path.
 func parseShellCommand(text string) (verb, path string) {
 	mayBeCommand := strings.Contains(text, " /") || strings.Contains(text, ` "/`) || strings.Contains(text, " '/")
 	if mayBeCommand {
@@ -141,6 +163,8 @@ func parseShellCommand(text string) (verb, path string) {
 	return "", barePath().FindString(text)
 }
 
+// readFailure handles an error about a znode, which takes the place of the answer to a pending
+// command.
 func (s *zooKeeperShell) readFailure(message string, node znode, text string, f *Fact) lineResult {
 	s.isDetected = true
 	position := slices.IndexFunc(s.pending, func(r shellRequest) bool { return r.znode == node })
@@ -155,7 +179,7 @@ func (s *zooKeeperShell) readFailure(message string, node znode, text string, f 
 	return s.copies.recordRefusal(node, message, f)
 }
 
-// readAnswer reads a line that may be the answer to a pending command.
+// readAnswer parses a line that may be the answer to a pending command.
 func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	if len(s.pending) == 0 {
 		return lineResult{}
@@ -182,7 +206,8 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	return s.copies.recordData(node, text, false, f)
 }
 
-// takeRequest removes the command to which an answer belongs, and returns its znode.
+// takeRequest removes the pending command that an answer belongs to, and returns its znode. fits
+// reports whether a command can have produced the answer.
 func (s *zooKeeperShell) takeRequest(fits func(shellRequest) bool) (node znode, found bool) {
 	if !s.isBatch {
 		s.pending = s.pending[len(s.pending)-1:]
@@ -196,11 +221,14 @@ func (s *zooKeeperShell) takeRequest(fits func(shellRequest) bool) (node znode, 
 	return node, true
 }
 
+// bracketBalance returns how many more brackets and braces text opens than it closes.
 func bracketBalance(text string) int {
 	return strings.Count(text, "{") + strings.Count(text, "[") - strings.Count(text, "}") - strings.Count(text, "]")
 }
 
-// continueAnswer adds a line to an answer that has several, and reads the answer if it is complete.
+// continueAnswer adds a line to an answer that spans several lines, and parses the answer once its
+// brackets are closed. If a new command comes first, the answer was cut off, and is reported as
+// damaged.
 func (s *zooKeeperShell) continueAnswer(text string, f *Fact) lineResult {
 	verb, _ := parseShellCommand(text)
 	wasCut := verb != "" || len(s.unfinished) > maxAnswerLines

@@ -8,27 +8,33 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// Effect is what a fault contributes to a trouble.
+// A trouble is a failure scenario for Kafka, whose faults must hit at a certain moment. Real
+// clusters and the simulator use different faults for the same scenario. So this file reduces
+// faults to their effects, which is all that the search for the moment (Trouble.Confirm) needs to
+// know.
+
+// Effect is what a fault does to a node, as far as it matters for a trouble.
 type Effect int
 
-// The effects.
+// The effects. An update is a change of the metadata on its way from the controller to a broker.
 const (
 	Killed       Effect = iota + 1
-	CutOff              // from all other nodes
-	CannotCommit        // it reaches neither ZooKeeper nor a majority of the controllers
-	UpdatesLost         // the node is a broker
-	UpdatesHeld         // until the fault ends
+	CutOff              // the node can reach no other node
+	CannotCommit        // the node can reach neither ZooKeeper nor a majority of the controllers
+	UpdatesLost         // updates for this broker are dropped
+	UpdatesHeld         // updates for this broker are delayed until the fault ends
 )
 
 // Fault is one effect on one node.
 type Fault struct {
 	Effect Effect
 	Node   string
-	// From and To bound the time in which it was surely in force.
+	// From and To are the times between which the effect was certainly in force.
 	From, To time.Duration
 }
 
-// effectsOfActions has the actions of package nemesis that can bring a trouble about.
+// effectsOfActions maps the actions of package nemesis, which injects faults, to their effects.
+// Other actions play no part in any trouble.
 var effectsOfActions = map[string][]Effect{
 	"kill":                 {Killed},
 	"isolate":              {CutOff, CannotCommit},
@@ -39,7 +45,7 @@ var effectsOfActions = map[string][]Effect{
 	nemesis.ReorderUpdates: {UpdatesHeld},
 }
 
-// Spans returns the faults in a history.
+// Spans returns the faults that the nemesis recorded among the events, each with its start and end.
 func Spans(events []histories.Event) []histories.FaultSpan {
 	var nemesisEvents []histories.Event
 	for i := range events {
@@ -50,7 +56,8 @@ func Spans(events []histories.Event) []histories.FaultSpan {
 	return histories.FaultSpans(nemesisEvents)
 }
 
-// FaultsIn returns the effects that the faults of package nemesis had in a history.
+// FaultsIn returns the effects of the recorded faults, one for each effect and target. It skips
+// faults that are not in the nemesis's catalog, or that are known to have changed nothing.
 func FaultsIn(events []histories.Event) (faults []Fault) {
 	catalog := nemesis.Catalog(nemesis.Settings{})
 	for _, span := range Spans(events) {

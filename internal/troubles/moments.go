@@ -12,11 +12,21 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// Confirm looks for the trouble's moment in a complete history, which had some faults. topic is left out of the
-// names of its partitions, unless it is empty.
+// This file checks whether a run really produced a trouble's moment: the coincidence that the
+// scenario is meant to test, such as a controller dying just after it has committed a change.
 //
-// Only what clients saw counts. So a moment that no read revealed is missed. Clients also cannot see which update
-// was held, or why a controller made no change, so the moments of reordered-push and failover-skew are inferred.
+// Each trouble has a find… method on timeline, which is the history reduced to changes of partition
+// leaders, reads from brokers, and the controllers' terms. A method looks for the moment around the
+// fault f. It returns a sentence that describes the moment, or "" if it finds none. An update is a
+// change on its way from the controller to a broker.
+
+// Confirm searches a complete history for the trouble's moment. faults has the effects of the
+// history's faults. In the result's text, partitions of the given topic are called "partition N".
+// topic may be empty.
+//
+// Only what clients saw counts, so a moment that no read revealed is missed. Clients also cannot
+// see which update was held, or why a controller made no change. So the moments of reordered-push
+// and failover-skew are inferred.
 func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string) runs.Trouble {
 	tl := newTimeline(events)
 	tl.faults = faults
@@ -39,8 +49,9 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 	return runs.Trouble{Name: t.Name, Text: "the run shows no moment at which " + t.Moment}
 }
 
-// findCrashAfterWrite finds the moment of write-then-crash: a killed controller had committed a change that no broker has.
-// It leaves out the controller's own broker, which dies with it.
+// findCrashAfterWrite finds the moment of write-then-crash: the controller was killed after it had
+// committed a change that no broker had. The broker on the controller's own node is ignored,
+// because it dies too.
 func (tl *timeline) findCrashAfterWrite(f Fault) string {
 	if f.Effect != Killed || tl.controllerAt(f.From) != f.Node {
 		return ""
@@ -61,12 +72,14 @@ func (tl *timeline) findCrashAfterWrite(f Fault) string {
 	return ""
 }
 
-// findLostUpdate finds the moment of lost-push: a broker lacks a change while its updates are dropped.
+// findLostUpdate finds the moment of lost-push: a broker lacks a committed change while its updates
+// are being dropped.
 func (tl *timeline) findLostUpdate(f Fault) string {
 	if f.Effect != UpdatesLost {
 		return ""
 	}
-	// The latest change is the least likely to have been sent before the fault.
+	// Start with the latest change, which is the least likely to have been sent before the fault
+	// began.
 	for _, c := range slices.Backward(tl.changesBetween(f.From, f.To)) {
 		if tl.lackedChange(f.Node, c, c.knownAt, f.To) {
 			return fmt.Sprintf("updates for %s were lost from %s on, and it lacked %s", f.Node, formatSeconds(f.From), tl.describeChange(c))
@@ -75,8 +88,9 @@ func (tl *timeline) findLostUpdate(f Fault) string {
 	return ""
 }
 
-// findOvertakenUpdate finds the moment of reordered-push: a broker gets a change while an earlier one is held.
-// It needs two changes of one partition. If only the retry of a held update overtakes it, its arrival changes nothing.
+// findOvertakenUpdate finds the moment of reordered-push: a broker gets a change while an earlier
+// change of the same partition is held back. Two different changes are needed. If a held update is
+// only overtaken by its own retry, its late arrival changes nothing.
 func (tl *timeline) findOvertakenUpdate(f Fault) string {
 	if f.Effect != UpdatesHeld {
 		return ""
@@ -91,8 +105,9 @@ func (tl *timeline) findOvertakenUpdate(f Fault) string {
 	return ""
 }
 
-// findCacheRegression finds the effect of reordered-push: the cache of a broker goes back to an older epoch after a held update was
-// released. On a busy machine, clients learn of changes too late for overtakenUpdate to place them within one fault.
+// findCacheRegression finds the consequence of reordered-push: a broker's cache goes back to an
+// older epoch after a held update was released. This is a fallback for busy machines. There,
+// clients may learn of changes so late that findOvertakenUpdate cannot place both within one fault.
 func (tl *timeline) findCacheRegression() string {
 	byName := func(a, b brokerPartition) int {
 		return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.partition, b.partition))
@@ -113,7 +128,8 @@ func (tl *timeline) findCacheRegression() string {
 	return ""
 }
 
-// hadOnlyUpdatesHeld reports whether updates for a broker had been held and released by some time, and no other fault had hit it.
+// hadOnlyUpdatesHeld reports whether, by the given time, updates for the broker had been held and
+// released, and no other kind of fault had hit it.
 func (tl *timeline) hadOnlyUpdatesHeld(broker string, by time.Duration) (released bool) {
 	for _, f := range tl.faults {
 		switch {
@@ -127,8 +143,9 @@ func (tl *timeline) hadOnlyUpdatesHeld(broker string, by time.Duration) (release
 	return released
 }
 
-// findReplacementDuringChange finds the moment of failover-skew: a request waits at a controller until that is replaced.
-// It looks only at the oldest request that waited, since a controller works on one at a time.
+// findReplacementDuringChange finds the moment of failover-skew: a request to elect another leader
+// is still waiting at the controller when that controller is replaced. Only the oldest waiting
+// request counts, since a controller works on one request at a time.
 func (tl *timeline) findReplacementDuringChange(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CannotCommit || !replaced || f.To == never {
@@ -154,12 +171,14 @@ func (tl *timeline) findReplacementDuringChange(f Fault) string {
 		tl.displayName(oldest.partition), next.Node, f.Node, formatSeconds(time.Duration(next.Began.Latest)), formatSeconds(f.To))
 }
 
-// maxRequestAgeAtFault is how long before a fault a request may have been sent, to count as held up by it. A request
-// that never got an answer stays open until the history ends, and must not count for a later fault.
+// maxRequestAgeAtFault is how long before a fault a request may have been sent, and still count as
+// delayed by that fault. Without this limit, a request that never got an answer would count for
+// every later fault, because it stays open until the history ends.
 const maxRequestAgeAtFault = 250 * time.Millisecond
 
-// findZombieController finds the moment of zombie-controller: the old controller reaches a broker again that has heard from its successor.
-// f is the fault that deposed the controller. Another fault has kept its updates from the broker.
+// findZombieController finds the moment of zombie-controller: a replaced controller can reach a
+// broker again, after that broker has received a change from the successor. f is the fault that
+// deposed the controller. A second fault must have kept the controller's updates from the broker.
 func (tl *timeline) findZombieController(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CannotCommit || !replaced {
@@ -181,14 +200,15 @@ func (tl *timeline) findZombieController(f Fault) string {
 	return ""
 }
 
-// isKilledOrCutOff reports whether a node could reach no other at some time.
+// isKilledOrCutOff reports whether a node could reach no other node at the time t.
 func (tl *timeline) isKilledOrCutOff(node string, t time.Duration) bool {
 	return slices.ContainsFunc(tl.faults, func(f Fault) bool {
 		return f.Node == node && (f.Effect == Killed || f.Effect == CutOff) && f.From <= t && t < f.To
 	})
 }
 
-// findReplacementWhileCutOff finds the moment of cut-off-leader: a successor commits a change before the partition heals.
+// findReplacementWhileCutOff finds the moment of cut-off-leader: a successor commits a change while
+// the old controller is still cut off.
 func (tl *timeline) findReplacementWhileCutOff(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CutOff || !replaced {

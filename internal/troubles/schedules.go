@@ -10,22 +10,30 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// step is one of a schedule. Its time counts from the beginning of a round.
+// This file has the fault schedule of each trouble. A trouble is a failure scenario for Kafka whose
+// faults must hit at a certain moment, and a schedule may miss that moment. So it consists of
+// several identical rounds. A push is an update that the controller sends to a broker.
+
+// step is one line of a schedule. It either injects a fault for some length of time, or waits until
+// the cluster is in a state. at counts from the start of the round.
 type step struct {
 	at, length time.Duration
 	fault      string
 	awaits     nemesis.State // instead of a fault
 }
 
-// loseQuorum stands for the fault that keeps the controller from committing. It is all that differs between the
-// two designs: one commits to ZooKeeper, and the other to a majority of the controllers.
+// loseQuorum is a placeholder for the fault that keeps the controller from committing. It is the
+// only difference between the schedules for the two designs of Kafka: one commits to ZooKeeper, and
+// the other (KRaft) to a majority of the controllers.
 const loseQuorum = "lose-quorum"
 
 const ms = time.Millisecond
 
-// One round of each trouble. A schedule's clock stands while it awaits a state, and faults stay in force.
+// One round of each trouble. While a schedule waits for a state, its clock stops and its faults
+// stay in force.
 var (
-	// A commit and its push may be less than a millisecond apart, which no kill could hit. So the updates are lost first.
+	// A commit and its push may be less than a millisecond apart, and no kill could be timed that
+	// well. So the pushes are dropped first, and the controller is killed afterwards.
 	writeThenCrash = []step{
 		{length: 1500 * ms, fault: nemesis.DropAllUpdates},
 		{at: 500 * ms, awaits: nemesis.Written},
@@ -34,14 +42,17 @@ var (
 	}
 	lostPush      = repeatThreeTimes(nemesis.DropUpdates)
 	reorderedPush = repeatThreeTimes(nemesis.ReorderUpdates)
-	// The old controller comes back as soon as it is replaced, since it gives up its change once the successor has
-	// changed the same partition. A cut in the middle of a change might only lose the answer to a write that is committed.
+	// The fault ends as soon as the controller is replaced, because the old controller gives up its
+	// change once the successor has changed the same partition. The fault begins just after a
+	// change has completed. In the middle of one, it might only lose the answer to a write that is
+	// already committed.
 	failoverSkew = []step{
 		{awaits: nemesis.Written},
 		{length: 100 * ms, fault: loseQuorum},
 		{awaits: nemesis.Elected},
 	}
-	// A controller repeats a lost push until it learns that it was replaced. So its pushes get through first.
+	// A controller repeats a lost push until it learns that it was replaced. So its pushes must get
+	// through again before it regains its quorum.
 	zombieController = []step{
 		{length: 2500 * ms, fault: nemesis.DropUpdates},
 		{at: 500 * ms, awaits: nemesis.Written},
@@ -54,7 +65,8 @@ var (
 	}
 )
 
-// repeatThreeTimes repeats a fault whose effect is brief: the next change of a partition repairs it, often before a client has asked.
+// repeatThreeTimes returns a round that injects a fault three times. It is for faults whose effect
+// is easy to miss: the next change of the partition repairs it, often before any client has read.
 func repeatThreeTimes(fault string) (round []step) {
 	for i := range time.Duration(3) {
 		round = append(round, step{at: i * 2000 * ms, length: 1500 * ms, fault: fault})
@@ -63,17 +75,19 @@ func repeatThreeTimes(fault string) (round []step) {
 }
 
 const (
-	// maxRounds is how often a schedule aims at its moment.
+	// maxRounds limits how often a schedule tries to produce the moment.
 	maxRounds = 5
-	// quietTime is how long the cluster is left alone before a round, and after it.
+	// quietTime is how long the cluster is left alone before and after each round.
 	quietTime = time.Second
 )
 
-// Schedule returns the faults of the trouble as nemesis.ParseScript reads them, or why a cluster cannot have the trouble.
-// patience is how long the cluster may take to replace its controller.
+// Schedule returns the trouble's faults as a script for nemesis.ParseScript. It returns an error if
+// a cluster of this shape cannot have the trouble. failoverTimeout is how long the cluster may take
+// to replace its controller, and limits every wait.
 //
-// It has as many rounds as fit into a run of some length, and at least one. Each ends with a recovery, at which a
-// run leaves out the rest if the moment has come.
+// The script has as many rounds as fit into a run of the given length, from one to maxRounds. Each
+// round ends by waiting for the cluster to recover. At that point a run skips the remaining rounds
+// if the moment has occurred.
 func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Duration) (string, error) {
 	if err := t.validateCluster(shape); err != nil {
 		return "", err
@@ -95,7 +109,7 @@ func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Dura
 		}
 		fmt.Fprintf(&text, "at %v for %v %s\n", from+s.at, s.length, s.fault)
 	}
-	write(quietTime, step{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first
+	write(quietTime, step{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first write
 	for round := range min(maxRounds, max(1, (length-2*quietTime)/period)) {
 		from := quietTime + round*period
 		for _, s := range t.round {
@@ -106,11 +120,13 @@ func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Dura
 	return text.String(), nil
 }
 
+// validateCluster returns an error that says why a cluster of this shape cannot have the trouble,
+// or nil if it can.
 func (t Trouble) validateCluster(shape systems.Shape) error {
 	isKRaft := shape.Updates.By == systems.ByFetch
 	minControllers := 2
 	if isKRaft {
-		minControllers = 3 // two of which are a majority
+		minControllers = 3 // so that the other two are still a majority
 	}
 	switch roles := shape.Roles; {
 	case shape.Updates.By == "":

@@ -10,10 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// never is the end of what has not ended.
+// This file reduces a history to what the searches in moments.go need. The history comes from the
+// workload "leadership". Its clients write by asking Kafka's controller to move the leader of a
+// partition, and read by asking a broker for the partition's leader and leader epoch. All times
+// count from the start of the run.
+
+// never is the end time of something that has not ended.
 const never = time.Duration(math.MaxInt64)
 
-// timeline is what a history of the workload leadership shows about changes, brokers and controllers.
+// timeline is what a history shows about changes, brokers and controllers.
 type timeline struct {
 	faults      []Fault
 	terms       []histories.Term // of the controllers
@@ -24,7 +29,8 @@ type timeline struct {
 	displayName func(partition string) string
 }
 
-// change gives a partition a leader epoch of at least epoch. It was committed by the time known.
+// change is a committed change of a partition's leader. It raised the leader epoch to at least
+// epoch. knownAt is when a client learned that it was committed.
 type change struct {
 	partition string
 	epoch     int64
@@ -34,7 +40,7 @@ type change struct {
 
 type requestTimes struct{ sent, answered time.Duration }
 
-// moveRequest is a client's request for a change.
+// moveRequest is a client's request to change a partition's leader.
 type moveRequest struct {
 	requestTimes
 	partition string
@@ -45,17 +51,18 @@ type moveRequest struct {
 // brokerPartition is where answers about a partition come from.
 type brokerPartition struct{ broker, partition string }
 
-// brokerRead is what a broker has said about a partition, from either of its copies.
+// brokerRead is a broker's answer about a partition. A broker has two copies of a partition's
+// state: its metadata cache, and the role that its replica acts in.
 type brokerRead struct {
 	requestTimes
 	epoch     int64
-	fromCache bool // the copy that updates go to
+	fromCache bool // from the metadata cache, which is the copy that faults on updates affect
 }
 
-// pendingOp is an operation that has not completed.
+// pendingOp is an operation that has been invoked, while newTimeline waits for its completion.
 type pendingOp struct {
 	invoke     *histories.Event
-	knownEpoch int64 // epoch of its partition that was known when it began
+	knownEpoch int64 // the partition's newest epoch that was known at the invocation
 }
 
 func newTimeline(events []histories.Event) *timeline {
@@ -79,7 +86,8 @@ func newTimeline(events []histories.Event) *timeline {
 	return tl
 }
 
-// addOperation takes an operation with its completion. It returns the epoch that the operation has shown to be committed, or -1.
+// addOperation adds an operation, whose completion is end. It returns the leader epoch that the
+// operation shows to be committed, or -1.
 func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed int64) {
 	partition, _ := op.invoke.Key.AsString()
 	times := requestTimes{time.Duration(op.invoke.Time), time.Duration(end.Time)}
@@ -96,8 +104,9 @@ func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed 
 	case op.invoke.F == "write" && hasEpoch:
 		committed = int64(epoch)
 	case target != 0 && accepted:
-		// Kafka answers an election once it is committed, but names no epoch. In a cluster whose log we cannot
-		// read, this is the only trace of a change that no broker has.
+		// Kafka answers an election once it is committed, but does not return the new epoch. So we
+		// only know that the epoch has grown. If we cannot read the cluster's log, this is the only
+		// trace of a change that no broker has.
 		committed = op.knownEpoch + 1
 		leader = target
 	case op.invoke.F == "read" && path.OfBroker():
@@ -115,7 +124,7 @@ func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed 
 	return committed
 }
 
-// changesBetween returns the changes that became known in some time.
+// changesBetween returns the changes that became known between from and to, inclusive.
 func (tl *timeline) changesBetween(from, to time.Duration) (found []change) {
 	for _, c := range tl.changes {
 		if from <= c.knownAt && c.knownAt <= to {
@@ -125,7 +134,7 @@ func (tl *timeline) changesBetween(from, to time.Duration) (found []change) {
 	return found
 }
 
-// leaderAt returns the broker that was last known to lead a partition.
+// leaderAt returns the broker that was known to lead the partition at the time t, or 0.
 func (tl *timeline) leaderAt(partition string, t time.Duration) (leader int32) {
 	for _, c := range tl.changes {
 		if c.partition == partition && c.knownAt <= t {
@@ -135,17 +144,19 @@ func (tl *timeline) leaderAt(partition string, t time.Duration) (leader int32) {
 	return leader
 }
 
-// hadChange reports whether a broker had returned a change, or a later one of its partition, by some time.
+// hadChange reports whether the broker had returned c, or a later change of the same partition, by
+// the given time.
 func (tl *timeline) hadChange(broker string, c change, by time.Duration) bool {
 	return slices.ContainsFunc(tl.reads[brokerPartition{broker, c.partition}], func(read brokerRead) bool { return read.epoch >= c.epoch && read.answered <= by })
 }
 
-// lackedChange reports whether a broker's cache was asked in some time, and did not have a change yet.
+// lackedChange reports whether a read that was sent between from and to shows that the broker's
+// cache did not have c yet.
 func (tl *timeline) lackedChange(broker string, c change, from, to time.Duration) bool {
 	for _, read := range tl.reads[brokerPartition{broker, c.partition}] {
 		switch {
 		case !read.fromCache:
-		case read.epoch >= c.epoch: // an older answer after this one would mean that it went back
+		case read.epoch >= c.epoch: // the change has arrived; an older answer after this is a regression
 			return false
 		case from <= read.sent && read.sent <= to:
 			return true
@@ -154,7 +165,8 @@ func (tl *timeline) lackedChange(broker string, c change, from, to time.Duration
 	return false
 }
 
-// lastChangeReceived returns the last change that became known in some time, and that a broker returned before its end.
+// lastChangeReceived returns the last change that became known between from and to, and that the
+// broker also returned by the time to.
 func (tl *timeline) lastChangeReceived(broker string, from, to time.Duration) (_ change, ok bool) {
 	for _, c := range slices.Backward(tl.changesBetween(from, to)) {
 		if tl.hadChange(broker, c, to) {
@@ -164,7 +176,7 @@ func (tl *timeline) lastChangeReceived(broker string, from, to time.Duration) (_
 	return change{}, false
 }
 
-// controllerAt returns the node that was last known to have become the controller, or "".
+// controllerAt returns the node that was known to be the controller at the time t, or "".
 func (tl *timeline) controllerAt(t time.Duration) (node string) {
 	for _, term := range tl.terms {
 		if time.Duration(term.Began.Latest) <= t {
@@ -174,7 +186,8 @@ func (tl *timeline) controllerAt(t time.Duration) (node string) {
 	return node
 }
 
-// successorDuring returns the term of the node that took over during a fault at the controller.
+// successorDuring returns the term of the node that became the controller during f. ok is false if
+// there is none, or if f did not hit the controller.
 func (tl *timeline) successorDuring(f Fault) (_ histories.Term, ok bool) {
 	for _, term := range tl.terms {
 		if began := time.Duration(term.Began.Latest); f.From < began && began <= f.To && term.Node != f.Node {

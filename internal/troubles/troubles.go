@@ -1,30 +1,38 @@
-// Package troubles has the ways in which Kafka's brokers can come to disagree with its controller.
+// Package troubles defines the troubles: named failure scenarios in which Kafka's brokers can come
+// to disagree with its controller. Users select one with --trouble. Each can be run on Kafka with
+// ZooKeeper, where the controller pushes changes to the brokers, and on KRaft, where the brokers
+// fetch them from a log.
 //
-// A trouble is more than its faults: they must hit at a certain moment. A controller that is killed while
-// it has nothing to tell the brokers tests nothing. So each trouble has a schedule that aims at its moment, and
-// a search that confirms the moment from the history afterwards. The search does not trust the schedule.
-// It also serves the simulator, whose faults are drawn by package toys.
+// A trouble's faults must hit at a certain moment. For example, killing a controller that has
+// nothing to tell the brokers tests nothing. So each trouble has a schedule that tries to produce
+// the moment (schedules.go), and a search that afterwards confirms the moment from the history
+// (moments.go). The search does not rely on the schedule, so it also works for the simulator, whose
+// faults package toys generates.
 package troubles
 
 import "slices"
 
-// Trouble describes one of them.
+// Trouble describes one scenario.
 type Trouble struct {
 	Name string
-	// WithZooKeeper and WithKRaft say in a sentence each what it does to the two designs.
+	// WithZooKeeper and WithKRaft each say in a sentence what happens in that design.
 	WithZooKeeper, WithKRaft string
-	// Moment is a clause that says what must happen in a run.
+	// Moment is a clause that says what must happen for a run to have tested the trouble.
 	Moment string
-	// Guard is Kafka's protection against it, which it switches off in the model push. It is empty if there is none.
+	// Guard names Kafka's protection against the trouble, or is empty if there is none. Our model
+	// of Kafka with ZooKeeper, called push, can run with that protection switched off.
 	Guard string
 
 	round         []step // see Schedule
 	needsFailover bool
-	// needsSeparateRoles says why KRaft's controllers must not be brokers too, or is empty.
+	// needsSeparateRoles is set if the trouble cannot happen when KRaft's controllers are also
+	// brokers. It gives the reason, for the error message.
 	needsSeparateRoles string
-	// findMoment looks for the moment at one fault. It returns what happened, or "".
+	// findMoment looks for the moment around one fault. It returns a description, or "" if it finds
+	// none.
 	findMoment func(*timeline, Fault) string
-	// findEffect, if not nil, looks for what only the moment can have caused, in case find has missed it.
+	// findEffect is an optional fallback. It looks for a consequence that only the moment can have
+	// caused.
 	findEffect func(*timeline) string
 }
 
@@ -89,10 +97,10 @@ var all = []Trouble{
 	},
 }
 
-// All lists the troubles that can be played in every place.
+// All returns the troubles. Each can run on real servers as well as in the simulator.
 func All() []Trouble { return slices.Clone(all) }
 
-// Names lists their names.
+// Names returns the names of all troubles.
 func Names() (names []string) {
 	for _, t := range all {
 		names = append(names, t.Name)
@@ -100,7 +108,7 @@ func Names() (names []string) {
 	return names
 }
 
-// Named returns one of them.
+// Named returns the trouble with the given name.
 func Named(name string) (_ Trouble, ok bool) {
 	i := slices.IndexFunc(all, func(t Trouble) bool { return t.Name == name })
 	if i < 0 {
