@@ -87,7 +87,7 @@ func (p *printer) printTested(j *Judged) {
 	p.labelled("tested", operations(t)+prefixed(", in the topic ", t.Topic))
 	p.labelled("", harmlessFailuresText(t.Writes))
 	p.printFaults(t)
-	p.labelled("moment", momentText(t))
+	p.labelled("trouble", momentText(t))
 	if overlap := j.leadingOverlap(); overlap != "" {
 		p.labelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
 	} else if len(t.LeaderChanges) > 0 {

@@ -131,7 +131,7 @@ func (h *headline) findingClause() string {
 	case v.LostText() != "":
 		return h.lossClause()
 	case v.ProvenLosses() > 0:
-		clause := "it lost at least " + counted(v.ProvenLosses(), "acknowledged write")
+		clause := "the system lost at least " + counted(v.ProvenLosses(), "acknowledged write")
 		if story := h.story(); story != nil {
 			clause += prefixed(", such as ", story.LostChange)
 		}

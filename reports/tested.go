@@ -32,7 +32,7 @@ func Tested(t *checker.Tested) string {
 		}
 	}
 	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults + prefixed("; ", strings.Join(activity, ", ")) +
-		prefixed("; ", oldLeaders(t)) + prefixed("; the trouble's moment came: ", momentText(t))
+		prefixed("; ", oldLeaders(t)) + prefixed("; the trouble was triggered: ", momentText(t))
 }
 
 // momentText says what happened at the moment of a run's trouble. It is empty if none came.

@@ -64,9 +64,11 @@ func (d *demo) playDivergence(ctx context.Context) error {
 		d.tell(trouble.Name + ": " + trouble.WithZooKeeper + " " + trouble.WithKRaft)
 		for _, t := range simulatedRuns(trouble.Name, seed) {
 			d.print("  %s\n", t.command(d.table.program))
-			if err := d.playTrouble(ctx, t, newProgress(io.Discard)); err != nil {
+			v, err := d.playTrouble(ctx, t, newProgress(io.Discard))
+			if err != nil {
 				return err
 			}
+			d.print("    %s\n", reports.ByStoredAnswer("", v).Opening().FirstLine())
 		}
 	}
 	return nil
@@ -80,12 +82,15 @@ func (d *demo) startModels(ctx context.Context, group *errgroup.Group) {
 		d.mu.Lock()
 		d.table.cellOf(t) // so that push is told first, whichever ends first
 		d.mu.Unlock()
-		group.Go(func() error { return d.playTrouble(ctx, t, newProgress(io.Discard)) })
+		group.Go(func() error {
+			_, err := d.playTrouble(ctx, t, newProgress(io.Discard))
+			return err
+		})
 	}
 	group.Go(func() error {
 		for _, name := range slices.DeleteFunc(troubles.Names(), func(name string) bool { return name == troubles.ReorderedPush }) {
 			for _, t := range simulatedRuns(name, divergenceSeeds[name]) {
-				if err := d.playTrouble(ctx, t, newProgress(io.Discard)); err != nil {
+				if _, err := d.playTrouble(ctx, t, newProgress(io.Discard)); err != nil {
 					return err
 				}
 			}
@@ -108,16 +113,16 @@ func (d *demo) playKafka(ctx context.Context) error {
 	d.tell("Real Kafka meets the same trouble in both modes: some updates from the controller reach a broker after later ones. " +
 		"Clients move the leaders of partitions, and ask each broker who leads. This takes over a minute.")
 	for _, t := range all {
-		if err := d.playTrouble(ctx, t, d.report); err != nil {
+		if _, err := d.playTrouble(ctx, t, d.report); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// playTrouble repeats a real run until it shows what it should, and adds the last try to the table. A divergence that
-// should not be there is never tried away.
-func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) error {
+// playTrouble repeats a real run until it shows what it should, adds the last try to the table, and returns its verdict. A
+// divergence that should not be there is never tried away.
+func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) (*checker.Verdict, error) {
 	if t.Name == "" {
 		t.Name = "demo-" + t.title()
 	}
@@ -140,7 +145,7 @@ func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) 
 		return t.lacks(r.Verdict), nil
 	})
 	if err != nil {
-		return fmt.Errorf("%s: %w", t.title(), err)
+		return nil, fmt.Errorf("%s: %w", t.title(), err)
 	}
 	if tries > 1 {
 		d.note(fmt.Sprintf("%s under %s took %d tries. The table has the last.", t.system(), t.Trouble, tries))
@@ -148,7 +153,7 @@ func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.table.add(t, r)
-	return nil
+	return r.Verdict, nil
 }
 
 // shouldDiverge reports whether no guard stands between the trouble and the brokers.
