@@ -38,24 +38,36 @@ func newCheck() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check HISTORY|RUN|FOLDER...",
 		Short: "Check recorded histories and runs for consistency",
-		Long: `check tests recorded histories and runs for consistency.
+		Long: `check reads what clients did and saw, and tells whether it is consistent.
 
-A history is a file that records what clients did and saw. It may be JSONL, JSON
-or CSV, or the history or log of Jepsen or Maelstrom. It may be compressed with
-gzip or Zstandard. "-" reads standard input. See docs/check-a-history.md.
+  stalemate check history.jsonl
 
-A run is a folder that "stalemate run" wrote. It contains the model, the
-promises and all else that was required. check updates its verdict.json, unless
-flags require something else.
+A history is a log with a line for each operation, such as:
+
+  {"client":1,"op":"read","key":"k","value":7,"start":10,"end":15,"node":"db2"}
+
+It may be JSONL, JSON or CSV, or come from Jepsen or Maelstrom, and may be
+compressed with gzip or Zstandard. "-" reads standard input. The usual names of
+fields are recognized, and --explain-input shows how they were understood. See
+docs/check-a-history.md.
+
+By default, any stale read fails. These flags change that:
+
+  --require ordered-lag                         allow replicas to lag
+  --require ordered-lag --max-staleness 200ms   but only by this much
+  --require ordered-lag --fail-on stale-leader  but not a replaced leader
+
+A run is a folder that "stalemate run" wrote. It records what was required: its
+promises. check updates its verdict.json, unless flags require something else.
 
 Any other folder is searched for histories, runs and Kafka's logs. The output
-says what was taken and what was left. Of a store, check takes the latest run,
-with the model and the level that Jepsen or Maelstrom recorded.
+says what was taken and what was left. In a folder of runs, check takes the
+latest, with the model and the level that Jepsen or Maelstrom recorded.
 
 check also reads logs and dumps from Apache Kafka's brokers and controllers:
 state-change.log, controller.log, server.log, partition states from ZooKeeper,
 and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
---describe. Pass the files of all nodes together. The result lists deposed
+--describe. Pass the files of all nodes together. The result lists replaced
 leaders, dropped records, the epochs on which nodes disagreed, and updates that
 never arrived. Likewise it compares what ZooKeeper's servers answered to srvr.
 See docs/incidents.md.
@@ -71,6 +83,7 @@ failed.
   stalemate check history.edn --model cas-register --initial 0
   stalemate check history.jsonl --require ordered-lag --max-staleness 500ms
   stalemate check client-*.jsonl --merge --clock-error 5ms
+  stalemate check history.jsonl --report html=report.html
   stalemate check store/*/latest --json
   stalemate check broker-*/state-change.log controller.log`,
 		Args: arguments(1, -1),
@@ -79,19 +92,27 @@ failed.
 	flags := c.Flags()
 	f.bind(flags)
 	f.read.otherFormats = []string{kafkaLogs}
-	flags.StringVar(&f.format, "format", "auto", "format of the histories: "+historyFormats+" or kafka-logs")
+	flags.StringVar(&f.format, "format", "auto", "format of the input: "+historyFormats+" or kafka-logs")
 	f.asked.BoolVar(&f.merge, "merge", false, "merge the files, such as one per client, into one history by time")
 	flags.AddFlagSet(f.asked)
 	flags.BoolVar(&f.unrelated, "unrelated", false, "check each file alone, even if the files look like parts of one history")
 	c.MarkFlagsMutuallyExclusive("merge", "unrelated")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, verboseUsage)
-	flags.BoolVar(&f.json, "json", false, "print verdict.json instead of text")
+	flags.BoolVar(&f.json, "json", false, "print the result as JSON instead of text")
 	flags.BoolVar(&f.explain, "explain-input", false, "print how the history is read, and do not check it")
 	flags.StringVar(&f.saveMapping, "save-mapping", "", "like --explain-input, and write a new file for --mapping")
 	inGroup(flags, groupInput, "format", "merge", "unrelated", "explain-input", "save-mapping")
 	usual(flags, "format", "merge", "explain-input")
 	inGroup(flags, groupOutput, "verbose", "json")
+	annotate(flags.Lookup("json"), flagCommon, "true")
 	return c
+}
+
+// checkWithoutFlags checks a history as check does by default. It is for commands that lack the flags of check.
+func checkWithoutFlags(in *inputs, name string) (*reported, error) {
+	f := checkFlags{format: "auto"}
+	f.bind(pflag.NewFlagSet("defaults", pflag.ContinueOnError))
+	return f.reportedHistory(in, f.sources([]string{name})[0])
 }
 
 // historyFormats are the formats that histories may have.

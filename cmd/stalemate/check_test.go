@@ -22,10 +22,9 @@ func stalemate(t *testing.T, stdin string, args ...string) (out string, code int
 	t.Helper()
 	var b bytes.Buffer
 	root := newRootFor(args)
-	root.SetArgs(args)
 	root.SetIn(strings.NewReader(stdin))
 	escapeOutput(root, &b, &b)
-	err := root.ExecuteContext(t.Context())
+	err := execute(t.Context(), root, args)
 	if err == nil {
 		return b.String(), exitHolds
 	}

@@ -38,24 +38,19 @@ func placeContainers(set *pflag.FlagSet) error {
 // canAdopt reports whether a system takes these flags.
 func canAdopt(s systems.System) bool { return systems.SystemAbilitiesOf(s).Adoption != nil }
 
-// containersHint names the commands that take one of these flags.
-func containersHint(flag string) string {
-	var names []string
+// adoptableSystems names the systems that take these flags.
+func adoptableSystems() (names []string) {
 	for _, s := range experiment.Systems() {
 		if canAdopt(s) {
 			names = append(names, s.Describe().Name)
 		}
 	}
-	return fmt.Sprintf("to test containers that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(names))
+	return names
 }
 
-// noComposeFile accepts no arguments, and says where a Compose file belongs.
-func noComposeFile(c *cobra.Command, args []string) error {
-	err := arguments(0, 0)(c, args)
-	if err != nil && isExperiment(args[0]) {
-		err = fmt.Errorf("%w; %s", err, containersHint("compose "+args[0]))
-	}
-	return err
+// containersHint names the commands that take one of these flags.
+func containersHint(flag string) string {
+	return fmt.Sprintf("to test containers that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(adoptableSystems()))
 }
 
 // offerYes adds --yes to a command whose system may have nodes that stalemate did not start.

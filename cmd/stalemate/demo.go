@@ -28,15 +28,16 @@ func newDemo() *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "demo [SCENE...]",
-		Short: "Show when stale-leader reads occur in ZooKeeper, push and kraft",
+		Short: "Show stale leaders in ZooKeeper and in two models of Kafka",
 		Long: `demo runs prepared experiments, called scenes, and explains what they show.
 
-The default scene is stale-leaders, which takes about 70 seconds. It partitions
-the leader of three systems from the other nodes: a real ZooKeeper, and our own
-two models of Kafka's control plane. A table shows which nodes served stale
-reads, for how long, and which way to read avoids them. Then a late push makes a
-broker diverge, on a real ZooKeeper. The last table has this and five simulated
-troubles, and --report writes it as a page with their stories.
+The default scene is stale-leaders. It partitions the leader of three systems
+from the other nodes: a real ZooKeeper, and our own two models of Kafka's
+control plane. A table shows which nodes served stale reads, for how long, and
+which way to read avoids them. Then a delayed update makes a broker diverge, on
+a real ZooKeeper. The last table has this and five simulated races, which
+"stalemate help troubles" explains. Their stories are saved as troubles.html
+below --store, and --report writes that page to another file.
 
 The other scenes are:
 

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -212,11 +214,19 @@ func (d *demo) showTroubles() error {
 	if err := pageFormats.finish(d.c, r, exitHolds); err != nil {
 		return err
 	}
+	page := filepath.Join(d.store, "troubles.html") // where serve lists it
+	if len(r.Troubles) > 0 {
+		var text bytes.Buffer
+		err := pageFormats["html"](&text, r)
+		if err := (reportTarget{"html", page}).save(text.Bytes(), err); err != nil {
+			return &exitError{exitFailed, err}
+		}
+	}
 	for _, t := range reportsOf(d.c) {
 		d.print("\nThe page with the story of each trouble: %s\n", t.file)
 	}
 	if len(r.Troubles) > 0 && len(reportsOf(d.c)) == 0 {
-		d.print("\nFor a page with the pictures of each trouble, add --report html=troubles.html\n")
+		d.print("\nThe page with the story of each trouble: %s\n", page)
 	}
 	return nil
 }

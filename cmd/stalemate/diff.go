@@ -1,18 +1,13 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/cmd/internal/diff"
-	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -22,20 +17,30 @@ func newDiff() *cobra.Command {
 	var asJSON, all, levelsOnly bool
 	c := &cobra.Command{
 		Use:   "diff OLD... NEW",
-		Short: "Show what got worse since earlier runs",
-		Long: `diff compares a new run with a baseline of old ones. Each is the folder of a run or a
-verdict.json. OLD may also be a folder with several of them. For each read path diff shows which
-consistency levels held, how stale reads were, and which anomalies were found.
+		Short: "Compare two runs or histories, and show what got worse",
+		Long: `diff compares a new result with earlier ones, and fails if it got worse.
 
-Something is worse only if it is worse than in every old run. Staleness counts as worse if it grew
-by more than --tolerance plus --floor. So does a level that broke, a new kind of anomaly, and
-the first lost write. So does a limit, or a condition of --fail-on, that was kept and is broken
-now. It may come from any of the runs, or from the policy.
+  stalemate diff before.jsonl after.jsonl
 
-Real runs are never alike. In a pipeline, use five old runs and --levels-only. That leaves out
-staleness. Beyond what a path promises, it counts only that the path begins to diverge.
+Each side is a history, the folder of a run, or a verdict.json. OLD may also be
+a folder with several runs or verdicts. For each way to read, such as from the
+leader or from any replica, diff shows which consistency levels held, how stale
+the reads were, and which anomalies were found.
 
-A new run cannot be compared if it is undecided, or tested less than the old ones.
+These count as worse, if they are worse than in every old run:
+
+  - staleness that grew by more than --tolerance plus --floor
+  - a consistency level that no longer holds
+  - a new kind of anomaly, or the first lost write
+  - a limit or a condition of --fail-on that held and is now broken, whether
+    one of the runs or the policy set it
+
+Staleness varies between real runs. In CI, keep five old runs and use
+--levels-only. It ignores staleness, and it ignores levels that are not required
+unless the nodes begin to diverge.
+
+A new run cannot be compared if it is undecided, or tested less than the old
+ones.
 
 ` + exitCodes(map[int]string{
 			exitHolds: "nothing got worse", exitViolated: "something got worse",
@@ -66,7 +71,7 @@ A new run cannot be compared if it is undecided, or tested less than the old one
 	f := c.Flags()
 	f.Float64Var(&tolerance, "tolerance", 25, "percent by which staleness may grow")
 	f.DurationVar(&floor, "floor", 5*time.Millisecond, "growth of staleness that never counts as worse")
-	f.BoolVar(&levelsOnly, "levels-only", false, "compare only levels and kinds of anomaly, as far as they are promised")
+	f.BoolVar(&levelsOnly, "levels-only", false, "compare only the required levels and the anomalies that break them")
 	c.MarkFlagsMutuallyExclusive("levels-only", "tolerance")
 	c.MarkFlagsMutuallyExclusive("levels-only", "floor")
 	f.BoolVar(&all, "all", false, "also show what did not change")
@@ -100,26 +105,4 @@ func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff,
 	}
 	o.Limits = p.Judge(v, system, now()).Requirements()
 	return diff.Against(baseline, v, o), nil
-}
-
-// verdictNamed reads the verdict of a run's folder or of a file.
-func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
-	if folders.IsFolder(name) {
-		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
-		return r.Verdict, err
-	}
-	text, err := readSmall(c, name)
-	if err != nil {
-		return nil, err
-	}
-	var ofLogs forensics.Report
-	if json.Unmarshal(text, &ofLogs) == nil && ofLogs.Verdict != "" && ofLogs.Files != nil {
-		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
-			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
-	}
-	v, err := checker.ParseVerdict(text, name)
-	if err != nil {
-		return nil, &exitError{exitUsage, err}
-	}
-	return v, nil
 }

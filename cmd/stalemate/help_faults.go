@@ -85,7 +85,7 @@ func faultsOf(s systems.System) string {
 		})...)
 	}
 	if shapes[0].Updates.By != "" {
-		notes = append(notes, "--trouble aims some of these faults at one way to diverge; see docs/troubles.md.")
+		notes = append(notes, "--trouble aims some of these faults at one way to diverge; see \"stalemate help troubles\".")
 	}
 	notes = append(notes, `These are the faults of `+d.Name+` with its default settings. "stalemate help faults" also lists those that need other settings.`)
 	return listFaults(faults, d.Faults) + "\n\n" + strings.Join(notes, "\n\n")

@@ -23,10 +23,12 @@ func addListsOfNames(root *cobra.Command) {
 		text        func() string
 	}{
 		{"levels", "The consistency levels", listLevels},
+		{"troubles", "The races that --trouble aims at in Kafka", listTroubles},
+		{"exit-codes", "What the exit codes mean", listExitCodes},
 		{"models", "The models of histories", listModels},
 		{"anomalies", "The kinds of anomaly", listAnomalies},
 		{"fields", "The roles of fields in a history", listRoles},
-		{"guards", "The protections of push and kraft", listGuards},
+		{"guards", "Protections in the two models of Kafka", listGuards},
 		{"settings", "The keys of an experiment file", listSettings},
 	} {
 		c := &cobra.Command{Use: page.name, Short: page.about}
@@ -59,6 +61,19 @@ docs/reference/verdict.md defines them. The model of a history decides which lev
 		text += section("Levels of "+string(subject), withMeanings(levels, meanings))
 	}
 	return text
+}
+
+func listExitCodes() string {
+	return runCodes + `
+
+A promise is the consistency level that the system is expected to keep. Stale
+reads and even divergence exit with 0 if no promise forbids them. To fail on
+more, add --require linearizable, --max-staleness 200ms or --fail-on
+stale-leader,divergence. "stalemate help policy" shows how to keep these in a
+file.
+
+These are the codes of run and check. report exits with 0 once it has written
+its files, and diff exits with 1 if something got worse.`
 }
 
 func listModels() string {

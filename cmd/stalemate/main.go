@@ -49,7 +49,7 @@ func main() {
 	root := newRootFor(os.Args[1:])
 	escapeOutput(root, os.Stdout, os.Stderr)
 	log.SetOutput(root.ErrOrStderr()) // for libraries
-	err := root.ExecuteContext(ctx)
+	err := execute(ctx, root, os.Args[1:])
 	stop()
 	os.Exit(exitCode(root.ErrOrStderr(), err))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -45,10 +44,7 @@ func nameKinds() []nameKind {
 }
 
 // scheduleKind is never suggested, since any file might be one.
-var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", has: func(name string) bool {
-	_, err := os.Stat(name)
-	return err == nil
-}}
+var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", has: exists}
 
 // given returns the names that a command was given in the place for this kind.
 func (k nameKind) given(c *cobra.Command, args []string) []string {

@@ -25,6 +25,26 @@ func newPolicy() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "policy",
 		Short: "Create and check " + policy.File + ", the requirements of a CI pipeline",
+		Long: `A policy is a file that says what must hold, so that CI needs no flags. run,
+check and report read ` + policy.File + ` in the working directory, or the file
+that --policy names. To create one from what held in a run:
+
+  stalemate policy init store/latest
+
+This one allows 200 ms of lag, and fails on split brain and on lost writes:
+
+  version: 1
+  require:
+    "*":       # any system
+      "*": {level: ordered-lag, max-staleness: 200ms}  # any way to read
+  fail-on: [stale-leader, divergence, lost-writes]
+
+fail-on, like --fail-on, takes these conditions:
+
+  stale-leader  a replaced leader answered with an old value
+  divergence    no single order of the writes explains what clients saw
+  lost-writes   an acknowledged write disappeared
+  untested      the run could not have shown a stale leader`,
 	}
 	c.AddCommand(newPolicyInit(), newPolicyCheck())
 	return c

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -40,7 +41,7 @@ var reportFormats = map[string]reportFormat{
 	"json":     {file: runs.VerdictFile, about: "the verdict, for programs", write: one((*reported).json)},
 	"svg":      {file: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*reported).svg)},
 	"junit":    {file: "junit.xml", about: "test results, as Jenkins and GitLab read them", several: true, write: junitReport},
-	"markdown": {file: "report.md", about: "a job summary for GitHub", several: true, write: markdown},
+	"markdown": {file: "report.md", about: "text for an issue, or a job summary for GitHub", several: true, write: markdown},
 	"sarif":    {file: "report.sarif", about: "results for code scanning", several: true, write: sarif},
 }
 
@@ -51,6 +52,16 @@ func formatNamed(name string) (reportFormat, error) {
 		return f, fmt.Errorf("no format %q; %s", name, suggest.Among(name, slices.Sorted(maps.Keys(reportFormats))))
 	}
 	return f, nil
+}
+
+// formatOfFile returns the name of the format that a file's extension stands for, or "".
+func formatOfFile(file string) string {
+	return formatsByExtension[strings.ToLower(filepath.Ext(file))]
+}
+
+var formatsByExtension = map[string]string{
+	".html": "html", ".htm": "html", ".json": "json", ".svg": "svg",
+	".xml": "junit", ".md": "markdown", ".markdown": "markdown", ".sarif": "sarif",
 }
 
 func formatNames() string { return strings.Join(slices.Sorted(maps.Keys(reportFormats)), ", ") }
@@ -149,24 +160,33 @@ func newReport() *cobra.Command {
 		Short: "Write a report of a run or a history, as HTML or for a pipeline",
 		Long: `report writes the result of a check to a file, for people or for other tools.
 
-For a run, it uses the stored verdict and what was required of the run. If there
-is no verdict, or --fail-on or --policy require something else, it checks the
-run first. For other options, such as --require, use "stalemate check --report".
-For a history, it takes the same options as "stalemate check". "-" reads standard
-input. The formats and their files are:
+  stalemate report store/latest              an HTML page in the run's folder
+  stalemate report history.jsonl -o out.md   Markdown, as the name says
+
+Without --format, the ending of the name after -o chooses the format. With any
+other ending, or without -o, it is HTML. The formats and their usual files are:
 
 ` + formatTable() + `
-A run's reports go to its folder, unless they have another answer than the run.
-All others go to the working directory. Use -o to choose another file, or -o -
-for standard output.
+Without -o, a run's reports go to its folder. They go to the working directory
+for a history, and for a run whose result is changed by the flags. "-o -" writes
+to standard output, and "-" reads a history from standard input.
+
+For a history, report takes the same options as "stalemate check". For a run, it
+uses the stored result. It checks the run first if there is none, or if
+--fail-on or --policy require something else. To change other options of a run,
+such as --require, use "stalemate check RUN --report html=FILE".
 
 The exit code is 0 if the reports were written, even if a promise was broken.`,
-		Example: `  stalemate report store/latest
-  stalemate report store/latest --format html,junit,markdown
+		Example: `  stalemate report store/latest --format html,junit,markdown
   stalemate report store/latest --format markdown -o - >> "$GITHUB_STEP_SUMMARY"
   stalemate report history.edn --model cas-register -o report.html`,
 		Args: arguments(1, 1),
-		RunE: func(c *cobra.Command, args []string) error { return f.reportOf(c, args[0], formats, out) },
+		RunE: func(c *cobra.Command, args []string) error {
+			if format := formatOfFile(out); format != "" && !c.Flags().Changed("format") {
+				formats = []string{format}
+			}
+			return f.reportOf(c, args[0], formats, out)
+		},
 	}
 	f.bind(c.Flags())
 	c.Flags().StringVar(&f.format, "history-format", "auto", "format of the history: "+historyFormats)

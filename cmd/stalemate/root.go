@@ -15,7 +15,7 @@ func newRootFor(args []string) *cobra.Command {
 	// The flags of all systems take a tenth of the start-up time, so they are only built
 	// if they may be needed.
 	systemsOf := func(command string) []systems.System {
-		if !slices.Contains(args, command) {
+		if !slices.ContainsFunc(args, func(word string) bool { return word == command || mayMeanCommand(word, command) }) {
 			return nil
 		}
 		return experiment.Systems()
@@ -23,22 +23,28 @@ func newRootFor(args []string) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "stalemate",
 		Short: "Show when stale-leader reads occur",
-		Long: `stalemate shows when stale-leader reads occur: a leader has been replaced, and
-still answers with old values. It runs clients against a system while it injects
-faults. Then it checks what the clients saw, and reports one of three results:
+		Long: `stalemate finds stale reads and split brain in replicated systems. It runs
+clients while it injects faults such as network partitions, and checks what the
+clients saw. It also checks logs that you recorded yourself.
+
+  stalemate check history.jsonl                    check your own log
+  stalemate run zookeeper --faults isolate-leader  test a real system
+  stalemate run kafka --compose compose.yml        test your Compose project
+  stalemate serve                                  list earlier runs
+  stalemate demo                                   watch an example
+
+A result says how consistent the reads were:
 
   linearizable   every read returned the newest acknowledged write
   ordered lag    some reads were stale, but all nodes showed the writes in
                  the same order
   divergent      no single order explains what clients saw
 
-A read path is one way to read, such as from the leader or from any replica.
-Its promise is the consistency level that it is expected to keep.
+It also names stale leaders: nodes that were replaced as leader, and still
+answered with old values. A result fails if it breaks a promise: the consistency
+that the system is expected to keep, or that you ask for with --require.
 
 ` + runCodes,
-		Example: `  stalemate doctor --get java,zookeeper
-  stalemate demo
-  stalemate run zookeeper --faults isolate-leader`,
 		Version:       fullVersion(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

@@ -36,10 +36,28 @@ func newRun(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run SYSTEM | run FILE.yaml",
 		Short: "Test a system: run clients, inject faults, check what clients saw",
-		Long: `run starts a system, and runs clients against it while it injects faults. Then it
-checks whether each read path kept its promise. A read path is one way to read,
-such as from the leader or from any replica. Each run is saved in a folder
-below --store.
+		Long: `run starts a system, runs clients against it while it injects faults, and checks
+what the clients saw. It saves each run in a folder below ./store.
+
+  stalemate run zookeeper --faults isolate-leader --time 20s
+
+Name the system first. These flags are the most common, and "stalemate run
+SYSTEM --help" lists all:
+
+  --time 20s                how long clients run
+  --faults isolate-leader   what goes wrong, here a network partition around
+                            the leader; see "stalemate help faults"
+  --compose compose.yml     test the cluster of your Docker Compose file
+  --on connect --addr HOST:PORT
+                            test a cluster that already runs, without faults
+  --size 5                  number of servers
+
+Clients try each way to read that the system offers, such as from the leader or
+from any replica. Results call these read paths. Each path has a promise: the
+consistency level that it is expected to keep.
+
+"stalemate doctor" says which servers are installed, and how to get the others.
+push and kraft are simulated, and need nothing.
 
 FILE.yaml describes your own system: how to start its nodes, and a client in any
 language. "stalemate init" creates one. Like a Makefile, it contains commands
@@ -50,6 +68,7 @@ recorded. Press it twice to kill everything at once.
 
 ` + runCodes,
 		Example: `  stalemate run etcd --size 5 --faults isolate-leader --time 1m
+  stalemate run kafka --compose compose.yml
   stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379
   stalemate run experiment.yaml`,
 		// The flags after a file belong to the system that it describes.
@@ -97,9 +116,7 @@ func withFile(newOf func(experiment.Experiment) *cobra.Command) func(*cobra.Comm
 		}
 		of.Annotations[experimentFile] = args[0]
 		c.AddCommand(of)
-		root := c.Root()
-		root.SetArgs(append([]string{c.Name(), of.Name()}, args[1:]...))
-		return root.ExecuteContext(c.Context())
+		return execute(c.Context(), c.Root(), append([]string{c.Name(), of.Name()}, args[1:]...))
 	}
 }
 
@@ -180,7 +197,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	d := x.System.Describe()
 	c := &cobra.Command{
 		Use: d.Name, Short: d.About, Long: cmp.Or(d.Long, d.About+".") + readPaths(d.Workloads[0].Paths, x.Keys), Example: d.Example,
-		Args: noComposeFile,
+		Args: arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := useVersion(c, x); err != nil {
 				return err

@@ -28,18 +28,25 @@ type serveFlags struct {
 func newServe() *cobra.Command {
 	f := serveFlags{}
 	c := &cobra.Command{
-		Use:   "serve",
-		Short: "Show runs in a web browser",
-		Long: `serve starts a web server that shows the runs below --store. In your browser, you
-can list the runs, open the report of each, compare two, and follow a run that is
-in progress.
+		Use:   "serve [STORE|RUN|HISTORY]",
+		Short: "List earlier runs and show their pictures in a web browser",
+		Long: `serve shows earlier runs in your browser. It prints the address to open.
+
+  stalemate serve
+
+The first page lists the runs below ./store. Each run opens on its report, with
+a picture in which each server has a lane. You can also compare two runs, and
+follow one that is in progress.
+
+Name a folder of runs to list that instead. Name one run or a history file to
+get the address of its report.
 
 serve changes no files. It has no login, so it accepts connections only from this
 machine. --beyond-loopback lets other machines connect too.`,
-		Example: `  stalemate serve
-  stalemate serve --store results --listen 127.0.0.1:9000`,
-		Args: arguments(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error { return f.serve(c) },
+		Example: `  stalemate serve results --listen 127.0.0.1:9000
+  stalemate serve history.jsonl`,
+		Args: arguments(0, 1),
+		RunE: func(c *cobra.Command, args []string) error { return f.serve(c, args) },
 	}
 	fs := c.Flags()
 	fs.StringVar(&f.store, "store", "store", "folder in which runs are kept")
@@ -52,11 +59,16 @@ machine. --beyond-loopback lets other machines connect too.`,
 // shutdownTime is how long current requests may take when the server is told to stop.
 const shutdownTime = 2 * time.Second
 
-func (f *serveFlags) serve(c *cobra.Command) error {
+func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 	if err := f.allowed(); err != nil {
 		return &exitError{exitUsage, err}
 	}
-	s, err := serve.New(serve.Options{Store: f.store, Report: storedReport, Hosts: f.hosts, AnyAddress: f.beyond})
+	shown, err := f.target(c, args)
+	if err != nil {
+		return err
+	}
+	defer shown.removeIfTemporary()
+	s, err := serve.New(serve.Options{Store: shown.store, Report: storedReport, Hosts: f.hosts, AnyAddress: f.beyond})
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
@@ -74,7 +86,7 @@ func (f *serveFlags) serve(c *cobra.Command) error {
 		defer cancel()
 		stopped <- server.Shutdown(late)
 	}()
-	fmt.Fprintf(c.OutOrStdout(), "%s is shown at http://%s/ until you press Ctrl-C\n", f.store, l.Addr())
+	fmt.Fprintf(c.OutOrStdout(), "%s is shown at http://%s%s until you press Ctrl-C\n", shown.name, l.Addr(), shown.page)
 	if err = server.Serve(l); errors.Is(err, http.ErrServerClosed) {
 		err = <-stopped
 	}

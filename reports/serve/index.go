@@ -16,6 +16,7 @@ const runsOnPage = 100
 type indexView struct {
 	Title    string
 	Store    string
+	Pages    []string // see savedPages
 	Runs     []*entry
 	Total    int // that match the filter
 	Stored   int // all runs
@@ -41,6 +42,7 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 		Title: "Runs", Store: s.o.Store, Stored: len(all), System: q.Get("system"), Verdict: q.Get("verdict"),
 		Verdicts: []string{string(checker.ClassDivergent), string(checker.ClassOrderedLag), string(checker.ClassLinearizable), string(checker.ClassUndecided), notJudged},
 	}
+	v.Pages = s.store.savedPages()
 	var chosen []*entry
 	for _, e := range all {
 		if e.Info.System != "" && !slices.Contains(v.Systems, e.Info.System) {

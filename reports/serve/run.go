@@ -129,8 +129,9 @@ func (s *store) inside(dir string) (list []fileRow, more int, err error) {
 const reportFile = "report.html"
 
 // reportPolicy isolates a report: its own scripts run, without this server's origin,
-// and without access to anything. The page's own policy is even stricter.
-const reportPolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+// and without access to anything. The page's own policy is even stricter. Only this
+// server may put it in a frame, as the page of a run does.
+const reportPolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
 
 // report sends the report of a run, which is created if there is none.
 func (s *Server) report(w http.ResponseWriter, r *http.Request) error {
@@ -153,10 +154,16 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) error {
 		}
 		page = bytes.NewReader(text)
 	}
+	sendSandboxed(w, r, page)
+	return nil
+}
+
+// sendSandboxed sends a page that comes from the store, and is therefore not trusted.
+func sendSandboxed(w http.ResponseWriter, r *http.Request, page io.ReadSeeker) {
 	w.Header().Set("Content-Security-Policy", reportPolicy)
+	w.Header().Set("X-Frame-Options", "SAMEORIGIN")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	http.ServeContent(w, r, "", time.Time{}, page)
-	return nil
 }
 
 // made creates a report, one at a time: checking uses all processors.

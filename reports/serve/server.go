@@ -75,6 +75,7 @@ func New(o Options) (*Server, error) {
 	s.mux.HandleFunc("GET /run/{name}/{start}/report.html", s.page(s.report))
 	s.mux.HandleFunc("GET /run/{name}/{start}/live", s.page(s.live))
 	s.mux.HandleFunc("GET /run/{name}/{start}/files/{file...}", s.page(s.file))
+	s.mux.HandleFunc("GET /pages/{file}", s.page(s.savedPage))
 	s.mux.HandleFunc("GET /style.css", s.asset("text/css; charset=utf-8"))
 	s.mux.HandleFunc("GET /live.js", s.asset("text/javascript; charset=utf-8"))
 	return s, nil
@@ -84,7 +85,7 @@ func New(o Options) (*Server, error) {
 func (s *Server) Close() error { return s.store.root.Close() }
 
 // policy allows a page to use only what this server itself sends.
-const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // ServeHTTP answers requests that only read; others are refused.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {

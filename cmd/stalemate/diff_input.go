@@ -1,0 +1,68 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/shell"
+)
+
+// verdictNamed returns the verdict of a run's folder, of a verdict.json, or of a history, which it checks.
+func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
+	if folders.IsFolder(name) {
+		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
+		return r.Verdict, err
+	}
+	in := newInputs(c, 0)
+	defer in.close()
+	file, err := in.look(name)
+	if err != nil {
+		return nil, err
+	}
+	// Only the first JSON value is read, since a history may be large. The bytes are kept, since it may be a pipe.
+	var consumed bytes.Buffer
+	var first struct {
+		Format  int
+		Verdict string
+		Files   json.RawMessage
+	}
+	var value json.RawMessage
+	isJSON := json.NewDecoder(io.TeeReader(file.Plaintext, &consumed)).Decode(&value) == nil
+	_ = json.Unmarshal(value, &first) // a history has none of these fields
+	whole := io.MultiReader(&consumed, file.Plaintext)
+	switch {
+	case first.Verdict != "" && first.Files != nil:
+		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
+			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
+	case first.Format != 0, !isJSON && filepath.Ext(name) == ".json":
+		return readVerdict(whole, name)
+	}
+	text, err := histories.Decompress(whole)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	in.seen[name] = &input{Plaintext: text, name: file.name, files: []io.Closer{file}, isFile: file.isFile}
+	r, err := checkWithoutFlags(in, name)
+	if err != nil {
+		return nil, fmt.Errorf("%w\ndiff has no flags for reading a history. Give them to check, and compare the results that it saves:\n"+
+			"    stalemate check %s --report json=verdict.json", err, shell.Word(name))
+	}
+	return r.Verdict, nil
+}
+
+func readVerdict(r io.Reader, name string) (*checker.Verdict, error) {
+	text, err := io.ReadAll(r)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return checker.ParseVerdict(text, name)
+}

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/toys"
+)
+
+// troubleColumn is where the descriptions of troubles begin.
+const troubleColumn = 21
+
+func listTroubles() string {
+	var entries []string
+	for _, t := range troubles.All() {
+		about := t.WithZooKeeper + " " + t.WithKRaft
+		if t.Guard != "" {
+			about += " (Switched off in push: " + t.Guard + ".)"
+		}
+		entries = append(entries, listed(t.Name, about, troubleColumn))
+	}
+	var simulated []string
+	for _, f := range toys.Families() {
+		if _, isReal := troubles.Named(f.Name); !isReal {
+			simulated = append(simulated, listed(f.Name, f.About, troubleColumn))
+		}
+	}
+	return `A trouble is a set of faults, timed to trigger one race in which Kafka's brokers
+can come to disagree with their controller about who leads a partition.
+
+  stalemate run push --trouble lost-push         simulated, in seconds
+  stalemate run kafka-zk --trouble lost-push     real Kafka with ZooKeeper
+  stalemate run kafka-kraft --trouble lost-push  real Kafka with KRaft
+  stalemate run kafka --compose compose.yml --trouble lost-push
+  stalemate compare                              all troubles on both models
+
+push and kraft are stalemate's own models of Kafka's two designs. With
+ZooKeeper, the controller sends ("pushes") each change to the brokers. With
+KRaft, the brokers fetch the changes from one log. Where Kafka has a protection
+against a trouble, push runs without it, to show what it prevents.
+
+A run can miss the race. It then says so; try another --seed.` +
+		section("Troubles", []string{strings.Join(entries, "\n\n")}) + section("Only in the simulator", simulated)
+}

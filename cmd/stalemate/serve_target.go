@@ -1,0 +1,75 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/shell"
+)
+
+// serveTarget is what serve shows.
+type serveTarget struct {
+	name        string // as the user gave it
+	store       string
+	page        string // the path of the first one to open
+	isTemporary bool   // the store was created to hold one report
+}
+
+// target returns what the arguments ask to see: a store, a run, a history, or a report that exists.
+func (f *serveFlags) target(c *cobra.Command, args []string) (serveTarget, error) {
+	if len(args) == 0 {
+		return serveTarget{name: f.store, store: f.store, page: "/"}, nil
+	}
+	name := args[0]
+	switch {
+	case c.Flags().Changed("store"):
+		return serveTarget{}, fmt.Errorf("expected either --store or %s, found both", name)
+	case folders.IsFolder(name) && !folders.IsRun(name):
+		return serveTarget{name: name, store: name, page: "/"}, nil
+	}
+	// The report is served alone, since the folders around a run or a history need not be a store.
+	page, err := reportPage(c, name)
+	if err != nil {
+		return serveTarget{}, err
+	}
+	store, err := os.MkdirTemp("", "stalemate-serve-")
+	if err != nil {
+		return serveTarget{}, &exitError{exitFailed, err}
+	}
+	file := reportFormats["html"].file
+	if err := os.WriteFile(filepath.Join(store, file), page, 0o600); err != nil {
+		return serveTarget{}, &exitError{exitFailed, errors.Join(err, os.RemoveAll(store))}
+	}
+	return serveTarget{name: name, store: store, page: "/pages/" + file, isTemporary: true}, nil
+}
+
+// reportPage returns the HTML report of a run or a history, or the file itself if it is one.
+func reportPage(c *cobra.Command, name string) ([]byte, error) {
+	switch {
+	case folders.IsFolder(name):
+		return storedReport(c.Context(), name, os.DirFS(name))
+	case formatOfFile(name) == "html":
+		return os.ReadFile(name)
+	}
+	in := newInputs(c, 0)
+	defer in.close()
+	if _, err := in.look(name); err != nil {
+		return nil, err
+	}
+	r, err := checkWithoutFlags(in, name)
+	if err != nil {
+		return nil, fmt.Errorf("%w\nserve has no flags for reading a history. Give them to report, and open the page that it writes:\n    stalemate report %s", err, shell.Word(name))
+	}
+	return r.html()
+}
+
+func (t serveTarget) removeIfTemporary() {
+	if t.isTemporary {
+		_ = os.RemoveAll(t.store) // the system cleans its temporary folder anyway
+	}
+}
