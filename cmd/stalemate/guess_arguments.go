@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file corrects the guesses that no table can list, because they depend on the user's files.
@@ -57,6 +58,9 @@ func (l commandLine) correctMissingSystem(at int) []correction {
 		if system := systemOfComposeFile(f.value); system != "" {
 			return withSystem(system, "This Compose file runs "+system+":")
 		}
+		if isFlag(l.words[at]) {
+			return withSystem("zookeeper", "--compose works with "+systems.Either(adoptableSystems())+`. For any other system, "stalemate init" creates an experiment file. For ZooKeeper:`)
+		}
 	}
 	if !isFlag(l.words[at]) {
 		return nil // reading it as an experiment explains what to do for other systems
@@ -69,7 +73,7 @@ func (l commandLine) correctArguments() []correction {
 	if l.asksForHelp() {
 		return nil
 	}
-	command := l.command.Name()
+	command := topCommand(l.command)
 	if len(l.arguments) == 0 && exists(latestRun) {
 		withLatest := append(slices.Clone(l.words), latestRun)
 		switch command {

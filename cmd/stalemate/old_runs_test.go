@@ -35,7 +35,7 @@ func TestOldRunsAreRead(t *testing.T) {
 	if err != nil || len(folders) < 2 {
 		t.Fatalf("expected old runs, found %q, %v", folders, err)
 	}
-	home, get := serving(t, store)
+	home, get := serving(t, "--store", store)
 	_, list := get(t, home)
 	for _, run := range folders {
 		id, err := filepath.Rel(store, run)

@@ -31,7 +31,7 @@ func TestServe(t *testing.T) {
 		}
 	}
 
-	home, get := serving(t, store)
+	home, get := serving(t, "--store", store)
 	page, body := get(t, home+"latest")
 	if !bytes.Contains(body, []byte("has no verdict")) {
 		t.Errorf("the page of a run without a verdict does not say so: %s", body)
@@ -44,13 +44,28 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// serving serves a store until the test ends. It gives the address of the list of
-// runs, and what gets a page, with the address that it was found at.
-func serving(t *testing.T, store string) (home string, get func(t *testing.T, url string) (string, []byte)) {
+func TestServeShowsWhatItsArgumentNames(t *testing.T) {
+	t.Parallel()
+	run := recorded(t, allHeld).Dir
+	for argument, want := range map[string]string{
+		"../../examples/stale-leader.jsonl": "<title>FAIL",
+		run:                                 "<title>PASS",
+		filepath.Dir(filepath.Dir(run)):     `<table class="runs">`,
+	} {
+		address, get := serving(t, argument)
+		if _, body := get(t, address); !bytes.Contains(body, []byte(want)) {
+			t.Errorf("serve %s: no %s in %.500s", argument, want, body)
+		}
+	}
+}
+
+// serving runs serve until the test ends. It gives the address that serve
+// printed, and what gets a page, with the address that it was found at.
+func serving(t *testing.T, args ...string) (home string, get func(t *testing.T, url string) (string, []byte)) {
 	t.Helper()
 	read, write := io.Pipe()
 	root := newRoot()
-	root.SetArgs([]string{"serve", "--store", store, "--listen", "127.0.0.1:0"})
+	root.SetArgs(append([]string{"serve", "--listen", "127.0.0.1:0"}, args...))
 	root.SetOut(write)
 	ended := make(chan error, 1)
 	go func() { ended <- root.ExecuteContext(t.Context()) }()
@@ -64,7 +79,7 @@ func serving(t *testing.T, store string) (home string, get func(t *testing.T, ur
 	if err != nil {
 		t.Fatal(err)
 	}
-	home = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`).FindString(string(line[:n]))
+	home = regexp.MustCompile(`http://127\.0\.0\.1:\d+/\S*`).FindString(string(line[:n]))
 	if home == "" {
 		t.Fatalf("no address in %q", line[:n])
 	}
