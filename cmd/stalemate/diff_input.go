@@ -30,21 +30,21 @@ func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 	}
 	// Only the first JSON value is read, since a history may be large. The bytes are kept, since it may be a pipe.
 	var consumed bytes.Buffer
-	var first struct {
-		Format  int
-		Verdict string
-		Files   json.RawMessage
-	}
 	var value json.RawMessage
 	isJSON := json.NewDecoder(io.TeeReader(file.Plaintext, &consumed)).Decode(&value) == nil
+	var first struct {
+		Format  int             `json:"format"`
+		Verdict string          `json:"verdict"`
+		Files   json.RawMessage `json:"files"`
+	}
 	_ = json.Unmarshal(value, &first) // a history has none of these fields
 	whole := io.MultiReader(&consumed, file.Plaintext)
 	switch {
-	case first.Verdict != "" && first.Files != nil:
+	case first.Verdict != "" && bytes.HasPrefix(first.Files, []byte("[")):
 		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
 			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
 	case first.Format != 0, !isJSON && filepath.Ext(name) == ".json":
-		return readVerdict(whole, name)
+		return decodeVerdict(whole, name)
 	}
 	text, err := histories.Decompress(whole)
 	if err != nil {
@@ -53,13 +53,13 @@ func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 	in.seen[name] = &input{Plaintext: text, name: file.name, files: []io.Closer{file}, isFile: file.isFile}
 	r, err := checkWithoutFlags(in, name)
 	if err != nil {
-		return nil, fmt.Errorf("%w\ndiff has no flags for reading a history. Give them to check, and compare the results that it saves:\n"+
+		return nil, fmt.Errorf("%w\nThis file is no verdict, so it was read as a history. If it needs flags, give them to check, and compare the saved result:\n"+
 			"    stalemate check %s --report json=verdict.json", err, shell.Word(name))
 	}
 	return r.Verdict, nil
 }
 
-func readVerdict(r io.Reader, name string) (*checker.Verdict, error) {
+func decodeVerdict(r io.Reader, name string) (*checker.Verdict, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

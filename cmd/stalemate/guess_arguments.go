@@ -74,7 +74,7 @@ func (l commandLine) correctArguments() []correction {
 		return nil
 	}
 	command := topCommand(l.command)
-	if len(l.arguments) == 0 && exists(latestRun) {
+	if len(l.arguments) == 0 && pathExists(latestRun) {
 		withLatest := append(slices.Clone(l.words), latestRun)
 		switch command {
 		case "report", "logs":
@@ -86,7 +86,7 @@ func (l commandLine) correctArguments() []correction {
 	for _, i := range l.arguments {
 		name := l.words[i]
 		inStore := filepath.Join(filepath.Dir(latestRun), name)
-		if hasWord("check report logs diff serve", command) && filepath.Base(name) == "latest" && !exists(name) && exists(inStore) {
+		if hasWord("check report logs diff serve", command) && filepath.Base(name) == "latest" && !pathExists(name) && pathExists(inStore) {
 			return []correction{{words: l.replaced(i, 1, inStore)}}
 		}
 		if l.command.Flags().Lookup("compose") != nil && isComposeFile(name) {
@@ -100,14 +100,14 @@ func (l commandLine) asksForHelp() bool {
 	return slices.ContainsFunc(l.words, oneOf("-h --help --"+helpAll))
 }
 
-func exists(name string) bool {
+func pathExists(name string) bool {
 	_, err := os.Stat(name)
 	return err == nil
 }
 
 // isRecording reports whether a name may be a history or a run, as opposed to a system or an experiment file.
 func isRecording(name string) bool {
-	return exists(name) && !isExperiment(name) && experiment.Named(name) == nil
+	return pathExists(name) && !isExperiment(name) && experiment.Named(name) == nil
 }
 
 // composeImages returns the image of each service of a Compose file, or nil for any other file.

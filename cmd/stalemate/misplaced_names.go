@@ -44,7 +44,7 @@ func nameKinds() []nameKind {
 }
 
 // scheduleKind is never suggested, since any file might be one.
-var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", has: exists}
+var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", has: pathExists}
 
 // given returns the names that a command was given in the place for this kind.
 func (k nameKind) given(c *cobra.Command, args []string) []string {

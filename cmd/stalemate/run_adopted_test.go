@@ -24,7 +24,7 @@ func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
 		{"run zookeeper --on connect --addr a:1 --faults isolate-leader", "", "--compose or --containers"},
 		{"run kafka --addr a:1 --faults isolate-leader", "", "--faults works only with --compose or --containers"},
 		{"run compose.yml", "", "stalemate run SYSTEM --compose compose.yml"},
-		{"run zookeeper compose.yml", "", "stalemate run SYSTEM --compose compose.yml"},
+		{"run zookeeper compose.yml", "", "stalemate run zookeeper --compose compose.yml"},
 		{"run kafka-kraft --compose compose.yml", "", "where SYSTEM is zookeeper, postgres, etcd, redis, nats or kafka"},
 		{"run etcd --compose compose.yml --on local", "", "--compose and --on local cannot be used together"},
 		{"run etcd --compose compose.yml --containers a", "", "--compose and --containers cannot be used together"},

@@ -142,7 +142,7 @@ func TestARunsPage(t *testing.T) {
 
 	t.Run("it tells the verdict, what decided the run, and lists its files", func(t *testing.T) {
 		_, body, _ := s.get(first)
-		inOrder(t, body, "ordered lag", "kept", "1 of those stale", "report.html", "Read paths", "1 / 2", "stalemate run push", "push faults", "history.jsonl", "verdict.json")
+		inOrder(t, body, "report.html", "ordered lag", "kept", "1 of those stale", "Read paths", "1 / 2", "stalemate run push", "push faults", "history.jsonl", "verdict.json")
 	})
 	t.Run("a file is sent as text, and never as a page", func(t *testing.T) {
 		status, body, h := s.get(first + "files/history.jsonl")
