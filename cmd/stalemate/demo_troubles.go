@@ -214,19 +214,21 @@ func (d *demo) showTroubles() error {
 	if err := pageFormats.finish(d.c, r, exitHolds); err != nil {
 		return err
 	}
-	page := filepath.Join(d.store, "troubles.html") // where serve lists it
-	if len(r.Troubles) > 0 {
-		var text bytes.Buffer
-		err := pageFormats["html"](&text, r)
-		if err := (reportTarget{"html", page}).save(text.Bytes(), err); err != nil {
-			return &exitError{exitFailed, err}
-		}
+	if len(r.Troubles) == 0 {
+		return nil
 	}
-	for _, t := range reportsOf(d.c) {
+	inStore := reportTarget{"html", filepath.Join(d.store, "troubles.html")} // where serve lists it
+	var page bytes.Buffer
+	err := pageFormats[inStore.format](&page, r)
+	if err := inStore.save(page.Bytes(), err); err != nil {
+		return &exitError{exitFailed, err}
+	}
+	pages := reportsOf(d.c)
+	if len(pages) == 0 {
+		pages = reportTargets{inStore}
+	}
+	for _, t := range pages {
 		d.print("\nThe page with the story of each trouble: %s\n", t.file)
-	}
-	if len(r.Troubles) > 0 && len(reportsOf(d.c)) == 0 {
-		d.print("\nThe page with the story of each trouble: %s\n", page)
 	}
 	return nil
 }
