@@ -72,7 +72,7 @@ func TestBrowserWatchesARunUntilItsVerdict(t *testing.T) {
 	}
 	b.Shot("serve-live")
 	finish(t, run)
-	b.Await(`document.querySelector('.headline .ordered-lag') !== null && document.getElementById('live') === null`)
+	b.Await(`document.querySelector('.headline .result') !== null && document.getElementById('live') === null`)
 }
 
 func TestBrowserFitsAPhone(t *testing.T) {
