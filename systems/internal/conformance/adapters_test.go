@@ -29,7 +29,7 @@ var declaredElsewhere = []string{"nemesis.Faulting", "tree.System", "experiment.
 
 // namesakes are methods that have the name of an ability's, and nothing to do with it.
 var namesakes = []string{
-	"docker.Engine.Remove", "kafka.abortLog.Log", "links.socket.Reset", "links.tcpEnd.Reset", "own.System.Client", "places.Node.Client",
+	"docker.Engine.Remove", "kafka.abortLog.Log", "links.cableEnd.Reset", "links.tcpEnd.Reset", "own.System.Client", "places.Node.Client",
 	"processes.Settings.Topic", "systems.Credentials.Explain", "systems.Equipment.Lacks", "toys.Trial.Explain",
 	"docker.Member.Terminate", "local.Member.Terminate", "local.Process.Terminate",
 }
