@@ -101,7 +101,7 @@ func (o options) tryMutants(ctx context.Context, w io.Writer) error {
 	}
 	all := mutantsOf(sources)
 	if len(all) >= choice.MaxMutants {
-		return fmt.Errorf("there are %d mutants: raise choice.Most", len(all))
+		return fmt.Errorf("there are %d mutants: raise choice.MaxMutants", len(all))
 	}
 	entries, err := readEntries(o.equivalents, all)
 	if err != nil {
