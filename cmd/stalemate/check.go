@@ -44,7 +44,7 @@ func newCheck() *cobra.Command {
 
 A history is a log with a line for each operation, such as:
 
-  {"client":1,"op":"read","key":"k","value":7,"start":10,"end":15,"node":"db2"}
+  {"client":1,"op":"read","value":7,"start_ms":10,"end_ms":15,"node":"db2"}
 
 It may be JSONL, JSON or CSV, or come from Jepsen or Maelstrom, and may be
 compressed with gzip or Zstandard. "-" reads standard input. The usual names of
