@@ -57,7 +57,7 @@ func resultOf(r judge.Result, dir string) (*Result, error) {
 			result.Incidents = append(result.Incidents, Incident{Episode: e})
 		}
 	}
-	return result, r.Unkept
+	return result, r.RunErr
 }
 
 // String returns the text that the command prints after a run: the answer, and what happened.
@@ -77,7 +77,7 @@ func (r *Result) String() string {
 
 // WriteReport writes the report as one page of HTML.
 func (r *Result) WriteReport(w io.Writer) error {
-	page, err := r.judged.Drawn(html.Write)
+	page, err := r.judged.Render(html.Write)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 // JudgeRead is like Judge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
 	r := judge.Judge(ctx, judge.Subject{Name: run.Dir, Run: run, History: h}, judge.Options{Check: o})
-	return r.Verdict, cmp.Or(r.Err, r.Unkept)
+	return r.Verdict, cmp.Or(r.Err, r.RunErr)
 }
 
 // JudgeHistory checks the history of a run as its run.json describes it, with the

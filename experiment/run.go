@@ -69,7 +69,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
 	}
 	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: x.CheckTimeout, Engine: x.Engine})
 	if err == nil && ctx.Err() == nil && x.Engine != "" && x.Engine != checker.EngineAuto {
-		err = runcheck.Keep(r.Run, r.Verdict) // Judge takes it for a second opinion
+		err = runcheck.SaveVerdict(r.Run, r.Verdict) // Judge takes it for a second opinion
 	}
 	return r, err
 }

@@ -282,7 +282,7 @@ func resultCode(r *judge.Result) int {
 		return exitFailed
 	case r.Err != nil:
 		return exitUsage
-	case r.Unkept != nil:
+	case r.RunErr != nil:
 		return worse(r.Answer().ExitCode(), exitFailed)
 	}
 	return r.Answer().ExitCode()

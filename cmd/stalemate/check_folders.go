@@ -34,7 +34,7 @@ type source struct {
 
 // subject returns what is known of a source before it is read.
 func (s *source) subject() judge.Subject {
-	return judge.Subject{Name: s.Name, Test: s.Test, Accounts: s.accounts, Doubts: s.doubts}
+	return judge.Subject{Name: s.Name, Test: s.Test, FolderNotes: s.accounts, Doubts: s.doubts}
 }
 
 // search searches the arguments that are folders, except for runs.

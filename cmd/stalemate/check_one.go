@@ -41,7 +41,7 @@ func (f *checkFlags) oneHistory(in *inputs, s source, o judge.Options, read form
 	if s.Name == "-" {
 		subject.Name = reports.StandardInput
 	}
-	if err := judge.Unchecked(subject, o); err != nil {
+	if err := judge.ErrIfNothingToCheck(subject, o); err != nil {
 		return f.reportedFiles(judge.Failed(subject.Name, err), s, false)
 	}
 	if f.log != "" {
@@ -99,7 +99,7 @@ func (f *checkFlags) oneRun(in *inputs, s source, o judge.Options, read formats.
 	defer collectLessUnlessLarge(subject.History)()
 	r := &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
 	if r.Revised {
-		r.Unkept = renewReports(in.c, subject.Run)
+		r.RunErr = renewReports(in.c, subject.Run)
 	}
 	return r
 }

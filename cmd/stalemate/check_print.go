@@ -22,7 +22,7 @@ func (f *checkFlags) print(c *cobra.Command, r *reported, several bool, style re
 	if err := f.printVerdict(c, r, several, style); err != nil {
 		return err
 	}
-	if failed := cmp.Or(r.Err, r.Unkept); failed != nil {
+	if failed := cmp.Or(r.Err, r.RunErr); failed != nil {
 		return complain(c.ErrOrStderr(), named(r.Subject.Name, failed))
 	}
 	return r.tellNotice(c)

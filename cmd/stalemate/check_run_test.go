@@ -12,5 +12,5 @@ import (
 // checkRun judges a run again, as check does. The error has the exit code if there is no verdict.
 func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
 	r := judge.Judge(ctx, judge.OfRun(run), judge.Options{Check: o})
-	return r.Verdict, cmp.Or(failure(&r), r.Unkept)
+	return r.Verdict, cmp.Or(failure(&r), r.RunErr)
 }

@@ -324,9 +324,9 @@ func judgeKept(c *cobra.Command, dir string, tested bool) (*reported, error) {
 	}
 	o.OneOfMany = true
 	r := judge.Judge(c.Context(), judge.OfRun(run), o)
-	if !tested && r.Options.OneOfMany && r.Err == nil && r.Unkept == nil { // the run answers for the whole hunt
+	if !tested && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil { // the run answers for the whole hunt
 		r.Options.OneOfMany = false
 		r = judge.Rule(c.Context(), r.Subject, r.Verdict, r.Options)
 	}
-	return reportedRun(r), cmp.Or(r.Err, r.Unkept)
+	return reportedRun(r), cmp.Or(r.Err, r.RunErr)
 }

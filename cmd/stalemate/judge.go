@@ -34,12 +34,12 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 	}
 	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
 	r.IsOwn = true
-	r.Unkept = failed
+	r.RunErr = failed
 	final := r.Verdict.Final
 	final.ExitCode = r.code()
 	if crashed && final.ExitCode != exitViolated {
 		final.ExitCode = exitFailed // as for every run that fails
-		r.Unkept = errors.Join(failed, runcheck.Keep(run, r.Verdict))
+		r.RunErr = errors.Join(failed, runcheck.SaveVerdict(run, r.Verdict))
 	}
 	r.next = commandToTryNext(c, x, &run.Info, v)
 	f := checkFlags{json: asJSON}

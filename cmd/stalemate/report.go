@@ -311,8 +311,8 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 	return err
 }
 
-func (r *reported) html() ([]byte, error) { return r.Drawn(html.Write) }
-func (r *reported) svg() ([]byte, error)  { return r.Drawn(html.WriteSVG) }
+func (r *reported) html() ([]byte, error) { return r.Render(html.Write) }
+func (r *reported) svg() ([]byte, error)  { return r.Render(html.WriteSVG) }
 
 // leavePage writes report.html to the folder of a run that has been judged, and
 // prints where it is. If the page cannot be written, the verdict stays the same.

@@ -69,7 +69,7 @@ func (p *player) keep(run *runs.Run, failure error) error {
 	}
 	err := run.WriteWith(runs.HistoryFile, func(w io.Writer) error { return histories.WriteEvents(w, p.events) })
 	if err == nil {
-		err = runcheck.Keep(run, p.verdict)
+		err = runcheck.SaveVerdict(run, p.verdict)
 	}
 	return errors.Join(err, run.End(runs.Finished, err))
 }

@@ -70,22 +70,22 @@ func Rule(ctx context.Context, s Subject, v *checker.Verdict, o Options) Result 
 // options with what the history and its test record.
 func (r *Result) checkHistory(ctx context.Context) error {
 	s := &r.Subject
-	asked := r.Options.Check
+	given := r.Options.Check
 	finalNotes := s.markFinalReads()
 	if r.Options.FirstValues {
 		if !hasReads(s.History) {
 			return errors.New("--initial first-read needs operations called read or cas, and the history has none")
 		}
-		asked.Initial = checker.FirstValues(s.History)
+		given.Initial = checker.FirstValues(s.History)
 	}
 	test := s.Test
-	o, testNotes := withTest(asked, test)
+	o, testNotes := applyTestSettings(given, test)
 	v, err := checker.CheckWithLog(ctx, s.History, s.Log, o)
-	if err != nil && o.Model == (checker.Model{}) && o.Promise != asked.Promise {
+	if err != nil && o.Model == (checker.Model{}) && o.Promise != given.Promise {
 		// Jepsen records an isolation level even for workloads without transactions. The model
 		// that was detected then refuses it, and its own strictest level applies.
 		test.Level = ""
-		o, testNotes = withTest(asked, test)
+		o, testNotes = applyTestSettings(given, test)
 		v, err = checker.CheckWithLog(ctx, s.History, s.Log, o)
 	}
 	if err != nil {
@@ -94,42 +94,42 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	runcheck.WarnOfPausedAnswers(s.History, v)
 	v.Input = slices.Concat(testNotes, s.Input, finalNotes)
 	r.Verdict = v
-	r.checked = &o
+	r.usedCheckOptions = &o
 	return nil
 }
 
 // conclude turns a result that has only a verdict into the final one.
 func (r Result) conclude(ctx context.Context) Result {
-	r.addSubject()
+	r.addSubjectNotes()
 	if r.Options.MaxOutage > 0 {
 		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
 	}
 	r.rule(ctx)
-	r.warnOfUnrecorded()
+	r.warnOfUnrecordedEvents()
 	return r
 }
 
-// addSubject adds to the verdict what is known about its subject from outside.
-func (r *Result) addSubject() {
-	r.Verdict.Input = slices.Concat(r.Subject.Accounts, r.Verdict.Input)
-	r.Subject.doubt(r.Verdict)
+// addSubjectNotes adds to the verdict what is known about its subject from outside.
+func (r *Result) addSubjectNotes() {
+	r.Verdict.Input = slices.Concat(r.Subject.FolderNotes, r.Verdict.Input)
+	r.Subject.addDoubtsTo(r.Verdict)
 }
 
-// withoutDoubts is the requirement that a subject in doubt does not meet.
-const withoutDoubts = "a check without doubts"
+// noDoubtsRequirement is the requirement that a subject in doubt does not meet.
+const noDoubtsRequirement = "a check without doubts"
 
 // rule compares the verdict with the policy, or with its own promises.
 func (r *Result) rule(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{
-		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
+		System: r.Subject.System(), Now: o.Now, Recheck: r.newRecheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
 		KeepsStaleness: func(paths []string, limit time.Duration) bool { return r.keepsStaleness(ctx, paths, limit) },
 		Flags:          policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
-	withhold(r.Ruling, withoutDoubts, r.Verdict, r.doubts())
+	withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.collectDoubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
-	if r.Unkept != nil && r.Answer() == checker.Holds {
+	if r.RunErr != nil && r.Answer() == checker.Holds {
 		r.Verdict.Final.ExitCode = ExitFailed
 	}
 	r.chooseIncident()
@@ -152,9 +152,9 @@ func (r *Result) chooseIncident() {
 	}
 }
 
-// doubts returns the reasons not to pass under any policy: those of the subject, or else those that
+// collectDoubts returns the reasons not to pass under any policy: those of the subject, or else those that
 // the verdict already had, such as a run that failed. The latter leave even the level none undecided.
-func (r *Result) doubts() []checker.Note {
+func (r *Result) collectDoubts() []checker.Note {
 	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
 	if len(r.Subject.Doubts) == 0 && v.Levels[checker.None] == checker.Undecided {
 		return []checker.Note{{Code: checker.CodeNotDecided, Text: "the history shows less than it seems to; see the warnings"}}
@@ -162,9 +162,9 @@ func (r *Result) doubts() []checker.Note {
 	return r.Subject.Doubts
 }
 
-// withhold turns a pass into undecided if there are doubts. It looks neither at what the policy
+// withholdPass turns a pass into undecided if there are doubts. It looks neither at what the policy
 // requires nor at what it allows, so no policy can get around it.
-func withhold(ruling *policy.Ruling, asked string, v *checker.Verdict, doubts []checker.Note) {
+func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict, doubts []checker.Note) {
 	if ruling.WithoutAdded().Answer != checker.Holds { // otherwise a report would say that all else holds
 		return
 	}
@@ -172,13 +172,13 @@ func withhold(ruling *policy.Ruling, asked string, v *checker.Verdict, doubts []
 		if ruling.Answer == checker.Holds {
 			ruling.Answer = checker.Undecided
 		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: asked, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
+		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
 	}
 }
 
-// recheck returns what checks the subject again for a policy. Each of its verdicts has the doubts
+// newRecheck returns what checks the subject again for a policy. Each of its verdicts has the doubts
 // of the subject.
-func (r *Result) recheck(ctx context.Context) policy.Recheck {
+func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
 	s, first := r.Subject, r.checkOptions()
 	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
 		if err := s.load(); err != nil {
@@ -192,7 +192,7 @@ func (r *Result) recheck(ctx context.Context) policy.Recheck {
 		if err != nil {
 			return nil, err
 		}
-		s.doubt(v)
+		s.addDoubtsTo(v)
 		return v, nil
 	}
 }
@@ -222,8 +222,8 @@ func (s *Subject) checkLevel(ctx context.Context, o checker.Options) (*checker.V
 	return runcheck.JudgeHistory(ctx, &info, s.History, s.Log, o)
 }
 
-// Unchecked returns why a subject need not even be read, or nil.
-func Unchecked(s Subject, o Options) error {
+// ErrIfNothingToCheck returns why a subject need not even be read, or nil.
+func ErrIfNothingToCheck(s Subject, o Options) error {
 	if s.Test.Stateless && o.Check.Model == (checker.Model{}) {
 		return fmt.Errorf("%w: this is %s, which keeps no state", checker.ErrNothingChecked, s.Test.Workload)
 	}

@@ -198,8 +198,8 @@ func TestGroups(t *testing.T) {
 				p.Clients[client] = true
 			}
 			if c.began != nil {
-				p.first = c.began[i]
-				p.last = p.first + 10
+				p.firstTime = c.began[i]
+				p.lastTime = p.firstTime + 10
 			}
 			parts = append(parts, p)
 		}

@@ -15,25 +15,25 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 		report.Doubt(doubt.Text)
 	}
 	ruling := o.Policy.JudgeLogs(report, o.Now)
-	ruling.Findings = append(ruling.Findings, o.flagsOnLogs(report)...)
+	ruling.Findings = append(ruling.Findings, o.checkFlagsOnLogs(report)...)
 	for i := range ruling.Findings {
 		f := &ruling.Findings[i]
 		if policy.Worse(f.Counts(), ruling.Answer) {
 			ruling.Answer = f.Counts()
 		}
 	}
-	var all []checker.Note
+	var allDoubts []checker.Note
 	for _, text := range report.Doubts {
-		all = append(all, checker.Note{Text: text})
+		allDoubts = append(allDoubts, checker.Note{Text: text})
 	}
-	withhold(ruling, policy.OneOrder, nil, all)
-	report.Summary = cmp.Or(gravestFailure(report, ruling), report.Summary)
+	withholdPass(ruling, policy.OneOrder, nil, allDoubts)
+	report.Summary = cmp.Or(worstFailureSummary(report, ruling), report.Summary)
 	report.Final = new(finalOfLogs(report, ruling))
 	return ruling
 }
 
-// flagsOnLogs returns a finding for each requirement of the flags. They mean what they would in a policy.
-func (o *Options) flagsOnLogs(report *forensics.Report) []policy.Finding {
+// checkFlagsOnLogs returns a finding for each requirement of the flags. They mean what they would in a policy.
+func (o *Options) checkFlagsOnLogs(report *forensics.Report) []policy.Finding {
 	var p policy.Policy
 	for _, about := range slices.Compact(slices.Sorted(slices.Values(o.FailOn))) {
 		p.FailOn = append(p.FailOn, policy.Condition{About: about, System: policy.Logs})
@@ -51,8 +51,8 @@ func (o *Options) flagsOnLogs(report *forensics.Report) []policy.Finding {
 	return found
 }
 
-// gravestFailure returns the summary of the gravest finding that the policy does not allow, or "".
-func gravestFailure(report *forensics.Report, ruling *policy.Ruling) string {
+// worstFailureSummary returns the summary of the gravest finding that the policy does not allow, or "".
+func worstFailureSummary(report *forensics.Report, ruling *policy.Ruling) string {
 	for _, found := range report.Findings {
 		if slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == checker.Violated && f.IsBrokenInLogs(found) }) {
 			return found.Summary

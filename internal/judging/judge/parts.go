@@ -27,16 +27,16 @@ type Clients map[string]bool
 // A Part is what tells whether a file belongs with others.
 type Part struct {
 	Clients Clients
-	// first and last limit its times since 1970. Both are 0 if its clock has another origin.
-	first, last int64
+	// firstTime and last limit its times since 1970. Both are 0 if its clock has another origin.
+	firstTime, lastTime int64
 }
 
 // PartOf describes a file.
 func PartOf(file string, read formats.Result) Part {
 	p := Part{Clients: clientsOf(file, read)}
 	if first, last, ok := read.UnixTimes(); ok {
-		p.first = first
-		p.last = last
+		p.firstTime = first
+		p.lastTime = last
 	}
 	return p
 }
@@ -82,7 +82,7 @@ func numberedClients(h *histories.History) Clients {
 	return clients
 }
 
-func (c Clients) overlap(other Clients) bool {
+func (c Clients) overlaps(other Clients) bool {
 	for client := range other {
 		if c[client] {
 			return true
@@ -107,18 +107,18 @@ type Group struct {
 func Groups(parts []Part) (groups []Group) {
 	var dated, all []int
 	for i, p := range parts {
-		if p.first != 0 {
+		if p.firstTime != 0 {
 			dated = append(dated, i)
 		}
 		if len(p.Clients) > 0 {
 			all = append(all, i)
 		}
 	}
-	slices.SortStableFunc(dated, func(a, b int) int { return cmp.Compare(parts[a].first, parts[b].first) })
+	slices.SortStableFunc(dated, func(a, b int) int { return cmp.Compare(parts[a].firstTime, parts[b].firstTime) })
 	for len(dated) > 0 {
 		n := 1
-		for last := parts[dated[0]].last; n < len(dated) && parts[dated[n]].first <= last; n++ {
-			last = max(last, parts[dated[n]].last)
+		for last := parts[dated[0]].lastTime; n < len(dated) && parts[dated[n]].firstTime <= last; n++ {
+			last = max(last, parts[dated[n]].lastTime)
 		}
 		if n > 1 {
 			groups = append(groups, Group{Files: slices.Sorted(slices.Values(dated[:n])), Simultaneous: true})
@@ -143,29 +143,29 @@ func groupsByClients(parts []Part, members []int) (groups []Group) {
 	if len(members) > 0 && !slices.ContainsFunc(members, differs) {
 		return []Group{{Files: members}}
 	}
-	var taken []Clients // by group
+	var groupClients []Clients // by group
 	for _, i := range members {
-		group := slices.IndexFunc(taken, func(c Clients) bool { return !c.overlap(parts[i].Clients) })
+		group := slices.IndexFunc(groupClients, func(c Clients) bool { return !c.overlaps(parts[i].Clients) })
 		if group < 0 {
 			group = len(groups)
 			groups = append(groups, Group{Distinct: true})
-			taken = append(taken, Clients{})
+			groupClients = append(groupClients, Clients{})
 		}
 		groups[group].Files = append(groups[group].Files, i)
-		maps.Copy(taken[group], parts[i].Clients)
+		maps.Copy(groupClients[group], parts[i].Clients)
 	}
 	return groups
 }
 
 // MayBePart reports whether merging with other files could change a result enough to be worth
 // reading them again. found is set if the file was found in a folder, and not named.
-func (r *Result) MayBePart(found bool) bool {
+func (r *Result) MayBePart(foundInFolder bool) bool {
 	switch {
 	case errors.Is(r.Err, checker.ErrNothingChecked):
 		return true
 	case r.Err != nil, r.Subject.Run != nil:
 		return false
-	case found, r.hasPhantom(), r.Subject.isDated:
+	case foundInFolder, r.hasPhantom(), r.Subject.isDated:
 		return true
 	}
 	return len(numberedClients(r.Subject.History)) == 1
@@ -178,8 +178,8 @@ func (r *Result) hasPhantom() bool {
 // AsPartOf returns the result for a file, given the result for its whole group. It suggests --merge
 // if that changes the answer. The file does not pass unless its group does, if all were recorded at the
 // same time, or if it was found in a folder beside those of other clients.
-func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, found bool) Result {
-	binding := group.Simultaneous || (found && group.Distinct)
+func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundInFolder bool) Result {
+	likelyOneTest := group.Simultaneous || (foundInFolder && group.Distinct)
 	class := checker.ClassUndecided
 	if whole.Err == nil {
 		class = whole.Verdict.Verdict
@@ -195,11 +195,11 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, found b
 	passes := r.Answer() == checker.Holds
 	wholePasses := whole.Answer() == checker.Holds
 	switch {
-	case passes && !wholePasses && binding:
+	case passes && !wholePasses && likelyOneTest:
 		r.Remark(hint)
 		doubt := checker.Note{Code: checker.CodeTryMerge, Text: hint + ", or --unrelated if they are not"}
 		r.Subject.AddDoubt(doubt)
-		r.Subject.doubt(v)
+		r.Subject.addDoubtsTo(v)
 	case passes && whole.Answer() == checker.Violated:
 		r.Remark(hint) // a list shows no warnings for what passes
 		v.Warn(checker.CodeTryMerge, hint)

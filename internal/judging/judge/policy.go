@@ -56,7 +56,7 @@ func (o *Options) Reading(read formats.Options) formats.Options {
 	read = read.ForCheck(o.Check)
 	read.Timed = read.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
 	if p := o.Policy; p != nil {
-		read.Timed = read.Timed || boundsStaleness(p) || p.OutageLimitOf("").Limit > 0 || p.MaxOverlap[policy.Every].Limit > 0
+		read.Timed = read.Timed || limitsStaleness(p) || p.OutageLimitOf("").Limit > 0 || p.MaxOverlap[policy.Every].Limit > 0
 		read.BySession = true
 		read.Strict = read.Strict || p.StrictInput
 		read.AllowsUntimed = (read.AllowsUntimed || o.Check.Promise == "") && len(p.FailOn) == 0
@@ -65,8 +65,8 @@ func (o *Options) Reading(read formats.Options) formats.Options {
 	return read
 }
 
-// boundsStaleness reports whether a policy limits the staleness of any history.
-func boundsStaleness(p *policy.Policy) bool {
+// limitsStaleness reports whether a policy limits the staleness of any history.
+func limitsStaleness(p *policy.Policy) bool {
 	for _, r := range p.Require[policy.Every] {
 		if r.MaxStaleness > 0 || r.P99Staleness > 0 {
 			return true

@@ -21,70 +21,70 @@ type question struct {
 	isOwn bool
 	// own are the options of the run's own question.
 	own Options
-	// ignoresPolicy is set if the working directory has a policy, and the run's own applies instead.
-	ignoresPolicy bool
-	// finalStands is set if an earlier release kept the answer to the run's own question, but not the question.
-	finalStands bool
+	// ignoresLocalPolicy is set if the working directory has a policy, and the run's own applies instead.
+	ignoresLocalPolicy bool
+	// mustUseStoredAnswer is set if an earlier release kept the answer to the run's own question, but not the question.
+	mustUseStoredAnswer bool
 }
 
 // questionFor returns what some options ask about a run. stored is the answer in its folder, or nil.
 func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
 	required := run.Info.Required
 	if required == nil && stored != nil {
-		required = flagsIn(stored)
-		q.finalStands = required != nil || stored.Policy != ""
+		required = requiredFlagsOfOldVerdict(stored)
+		q.mustUseStoredAnswer = required != nil || stored.Policy != ""
 	}
-	if q.own, err = given.requiring(required); err != nil {
+	if q.own, err = given.withRequirements(required); err != nil {
 		return q, &histories.InputError{File: run.Path(runs.InfoFile), Message: "required: " + err.Error()}
 	}
 	var ownPolicy string
-	if q.finalStands {
+	if q.mustUseStoredAnswer {
 		ownPolicy = stored.Policy
 	} else if required != nil {
 		ownPolicy = required.Policy
 	}
 	q.Options = q.own
 	switch {
-	case given.givesRequirements() && (q.finalStands || !given.requiresTheSame(&q.own)):
+	case given.hasExplicitRequirements() && (q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)):
 		q.Options = given
-	case given.Policy == nil || given.hasTheSamePolicy(&q.own):
+	case given.Policy == nil || given.hasSamePolicy(&q.own):
 		q.isOwn = true
-	case yieldsToFoundPolicy(ownPolicy, stored):
+	case localPolicyTakesPrecedence(ownPolicy, stored):
 		q.Policy = given.Policy
 		q.Now = given.Now
 		q.OneOfMany = q.OneOfMany || given.OneOfMany
 	default:
 		q.isOwn = true
-		q.ignoresPolicy = true
+		q.ignoresLocalPolicy = true
 	}
-	q.isOwn = q.isOwn && checksAsRecorded(given.Check)
+	q.isOwn = q.isOwn && usesRunSettings(given.Check)
 	return q, nil
 }
 
-// yieldsToFoundPolicy reports whether the policy in the working directory replaces that of a run. A file that has
+// localPolicyTakesPrecedence reports whether the policy in the working directory replaces that of a run. A file that has
 // been edited may fail a run that passed. But it takes --policy to pass one that did not.
-func yieldsToFoundPolicy(ownPolicy string, stored *checker.Final) bool {
+func localPolicyTakesPrecedence(ownPolicy string, stored *checker.Final) bool {
 	return ownPolicy == "" || (ownPolicy == policy.File && stored != nil && stored.Answer == checker.Holds)
 }
 
-// checksAsRecorded reports whether options leave the model, the paths and the initial values to the run.
-func checksAsRecorded(o checker.Options) bool {
+// usesRunSettings reports whether options leave the model, the paths and the initial values to the run.
+func usesRunSettings(o checker.Options) bool {
 	return o.Model == checker.Model{} && len(o.Paths)+len(o.Allowed) == 0 && o.Default.IsNil()
 }
 
-// noticeOn returns what the user should know about how a result relates to the answer in the run's folder, or "".
-func (q *question) noticeOn(r *Result, stored *checker.Final) string {
+// noticeFor returns what the user should know about how a result relates to the answer in the run's folder, or "".
+func (q *question) noticeFor(r *Result, stored *checker.Final) string {
 	differs := stored != nil && stored.Answer != r.Answer()
 	switch {
 	case r.Revised:
-		return fmt.Sprintf("the stored answer was %s; this check replaces it", inWords(stored))
+		return fmt.Sprintf("the stored answer was %s; this check replaces it", formatAnswer(stored))
 	case differs && q.isOwn:
-		return fmt.Sprintf("the stored answer remains %s", inWords(stored))
+		return fmt.Sprintf("the stored answer remains %s", formatAnswer(stored))
 	case differs:
-		return fmt.Sprintf("this is not what was required of the run; its own answer remains %s", inWords(stored))
-	case q.ignoresPolicy:
+		return fmt.Sprintf("this is not what was required of the run; its own answer remains %s", formatAnswer(stored))
+	case q.ignoresLocalPolicy:
 		return fmt.Sprintf("the run is judged by what was required of it; to apply today's %s instead, add --policy %[1]s", policy.File)
-	case q.isOwn && q.finalStands:
+	case q.isOwn && q.mustUseStoredAnswer:
 		return "this is the answer that an earlier release stored; to check the run again, give its requirements as flags"
 	}
 	return ""

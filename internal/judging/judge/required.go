@@ -14,7 +14,7 @@ import (
 
 // Required returns the requirements for run.json, or nil if there are none besides the promises.
 func (o *Options) Required() *runs.Required {
-	if !o.givesRequirements() && o.Policy == nil {
+	if !o.hasExplicitRequirements() && o.Policy == nil {
 		return nil
 	}
 	r := &runs.Required{
@@ -35,9 +35,9 @@ func (o *Options) Required() *runs.Required {
 	return r
 }
 
-// requiring returns the options with other requirements, which may be nil. The options that only say how to
+// withRequirements returns the options with other requirements, which may be nil. The options that only say how to
 // check, such as the time limit, stay.
-func (o Options) requiring(r *runs.Required) (_ Options, err error) {
+func (o Options) withRequirements(r *runs.Required) (_ Options, err error) {
 	if r == nil {
 		r = &runs.Required{}
 	}
@@ -83,21 +83,21 @@ func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 	return all, nil
 }
 
-// givesRequirements reports whether the user has named a requirement. A policy that merely lies in the
+// hasExplicitRequirements reports whether the user has named a requirement. A policy that merely lies in the
 // working directory does not count.
-func (o *Options) givesRequirements() bool {
+func (o *Options) hasExplicitRequirements() bool {
 	return o.NamedPolicy() != "" || o.Check.Promise != "" || max(o.Check.MaxStaleness, o.MaxOutage, o.MaxOverlap) > 0 || len(o.FailOn) > 0 || o.ByWork
 }
 
-// requiresTheSame reports whether two options have the same requirements.
-func (o *Options) requiresTheSame(other *Options) bool {
+// hasSameRequirements reports whether two options have the same requirements.
+func (o *Options) hasSameRequirements(other *Options) bool {
 	sameConditions := o.ByWork == other.ByWork && slices.Equal(slices.Sorted(slices.Values(o.FailOn)), slices.Sorted(slices.Values(other.FailOn)))
 	sameLimits := o.Check.MaxStaleness == other.Check.MaxStaleness && o.MaxOutage == other.MaxOutage && o.MaxOverlap == other.MaxOverlap
-	return sameConditions && sameLimits && o.Check.Promise == other.Check.Promise && o.OneOfMany == other.OneOfMany && o.hasTheSamePolicy(other)
+	return sameConditions && sameLimits && o.Check.Promise == other.Check.Promise && o.OneOfMany == other.OneOfMany && o.hasSamePolicy(other)
 }
 
-// hasTheSamePolicy reports whether two policies have the same text, and the same allowances in force.
-func (o *Options) hasTheSamePolicy(other *Options) bool {
+// hasSamePolicy reports whether two policies have the same text, and the same allowances in force.
+func (o *Options) hasSamePolicy(other *Options) bool {
 	if o.Policy == nil || other.Policy == nil {
 		return o.Policy == other.Policy
 	}

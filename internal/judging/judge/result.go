@@ -24,8 +24,8 @@ type Result struct {
 	Ruling *policy.Ruling
 	// Err is why there is no verdict.
 	Err error
-	// Unkept is why the verdict of a run is not in its folder.
-	Unkept error
+	// RunErr is why the verdict of a run is not in its folder.
+	RunErr error
 
 	// IsOwn is set if this is the answer to a run's own question. Agrees is also set for another question, if
 	// the same requirement gives the same answer.
@@ -35,7 +35,7 @@ type Result struct {
 	// Notice says how it relates to the answer in that folder, if the user should know.
 	Notice string
 
-	checked *checker.Options // of the verdict, if they differ from Options.Check
+	usedCheckOptions *checker.Options // of the verdict, if they differ from Options.Check
 }
 
 // Failed returns the result for a subject that could not be judged.
@@ -59,8 +59,8 @@ func (r *Result) CheckOptions() (checker.Options, error) {
 
 // checkOptions is like CheckOptions, but leaves it to package runcheck to add those of a run.
 func (r *Result) checkOptions() checker.Options {
-	if r.checked != nil {
-		return *r.checked
+	if r.usedCheckOptions != nil {
+		return *r.usedCheckOptions
 	}
 	return r.Options.Check
 }

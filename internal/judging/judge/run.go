@@ -33,7 +33,7 @@ func Stored(ctx context.Context, s Subject, o Options) Result {
 		return Result{Subject: s, Options: o, Err: err}
 	}
 	r := judgeRun(ctx, s, stored, o, s.isUpToDate(stored))
-	r.Unkept = nil // it is made again next time
+	r.RunErr = nil // it is made again next time
 	return r
 }
 
@@ -50,12 +50,12 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	}
 	r := Result{Subject: s, Options: q.Options, Verdict: stored}
 	switch {
-	case q.isOwn && q.finalStands:
-		r.restore()
+	case q.isOwn && q.mustUseStoredAnswer:
+		r.restoreStoredAnswer()
 	case q.isOwn && reuse:
 		r = r.conclude(ctx)
 	default:
-		r = q.check(ctx, s, stored)
+		r = q.checkAndStore(ctx, s, stored)
 		if reuse && errors.Is(r.Err, fs.ErrNotExist) { // only the verdict was archived
 			r = Rule(ctx, s, stored, q.Options)
 		}
@@ -65,46 +65,46 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	}
 	r.IsOwn = q.isOwn && len(r.Subject.Doubts) == 0
 	r.Agrees = r.IsOwn || (final != nil && len(r.Subject.Doubts) == 0 && final.Answer == r.Answer() && final.Requirement == r.Verdict.Final.Requirement)
-	r.Notice = q.noticeOn(&r, final)
+	r.Notice = q.noticeFor(&r, final)
 	return r
 }
 
-// restore is like conclude for a stored verdict whose final answer stands.
-func (r *Result) restore() {
+// restoreStoredAnswer is like conclude for a stored verdict whose final answer stands.
+func (r *Result) restoreStoredAnswer() {
 	r.Ruling = reports.ByStoredAnswer(r.Subject.Name, r.Verdict).Ruling
-	r.addSubject()
+	r.addSubjectNotes()
 	if len(r.Subject.Doubts) > 0 {
-		withhold(r.Ruling, withoutDoubts, r.Verdict, r.Subject.Doubts)
+		withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.Subject.Doubts)
 		r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	}
 }
 
-// check answers the question by a new check of a run, and updates the verdict in its folder if that is right.
-func (q *question) check(ctx context.Context, s Subject, stored *checker.Verdict) Result {
+// checkAndStore answers the question by a new check of a run, and updates the verdict in its folder if that is right.
+func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict) Result {
 	v, err := s.checkRun(ctx, q.Check)
 	if err != nil {
 		return Result{Subject: s, Options: q.Options, Err: err}
 	}
-	lost := lostEvidence(stored, v)
-	if lost != "" && checksAsRecorded(q.Check) {
+	lost := findLostEvidence(stored, v)
+	if lost != "" && usesRunSettings(q.Check) {
 		s.AddDoubt(checker.Note{Code: checker.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
 	}
-	if s.readOnly != nil || lost != "" || !q.makesOwnVerdict() || (!q.isOwn && stored != nil) {
+	if s.readOnlyFiles != nil || lost != "" || !q.producesOwnVerdict() || (!q.isOwn && stored != nil) {
 		return Rule(ctx, s, v, q.Options)
 	}
 	// What was found beside the run's folder does not belong in it.
 	r := Rule(ctx, Subject{Name: s.Name, Run: s.Run, History: s.History, Log: s.Log}, new(*v), q.own)
 	if ctx.Err() == nil {
-		r.update(stored)
+		r.updateStoredVerdict(stored)
 	}
-	if q.isOwn && len(s.Accounts)+len(s.Doubts) == 0 && r.Unkept == nil {
+	if q.isOwn && len(s.FolderNotes)+len(s.Doubts) == 0 && r.RunErr == nil {
 		return r
 	}
-	return Result{Subject: s, Options: q.Options, Verdict: v, Unkept: r.Unkept, Revised: r.Revised}.conclude(ctx)
+	return Result{Subject: s, Options: q.Options, Verdict: v, RunErr: r.RunErr, Revised: r.Revised}.conclude(ctx)
 }
 
-// lostEvidence names what a stored verdict that did not pass had seen, and a new one lacks. It may return "".
-func lostEvidence(stored, v *checker.Verdict) string {
+// findLostEvidence names what a stored verdict that did not pass had seen, and a new one lacks. It may return "".
+func findLostEvidence(stored, v *checker.Verdict) string {
 	switch {
 	case stored == nil || stored.Final == nil || stored.Final.Answer == checker.Holds:
 		return ""
@@ -116,37 +116,37 @@ func lostEvidence(stored, v *checker.Verdict) string {
 	return ""
 }
 
-// makesOwnVerdict reports whether the checks are those of the run's own question. Another engine gives a second opinion.
-func (q *question) makesOwnVerdict() bool {
+// producesOwnVerdict reports whether the checks are those of the run's own question. Another engine gives a second opinion.
+func (q *question) producesOwnVerdict() bool {
 	usualEngine := q.Check.Engine == "" || q.Check.Engine == checker.EngineAuto
-	return usualEngine && checksAsRecorded(q.Check) && q.Check.Promise == q.own.Check.Promise && q.Check.MaxStaleness == q.own.Check.MaxStaleness
+	return usualEngine && usesRunSettings(q.Check) && q.Check.Promise == q.own.Check.Promise && q.Check.MaxStaleness == q.own.Check.MaxStaleness
 }
 
-// update replaces the verdict in a run's folder, which may be nil, by that of a later check. A check that gave up
+// updateStoredVerdict replaces the verdict in a run's folder, which may be nil, by that of a later check. A check that gave up
 // replaces none that came to an end.
-func (r *Result) update(stored *checker.Verdict) {
-	kept := *r.Verdict
-	if stored != nil && gaveUp(&kept) && !gaveUp(stored) {
+func (r *Result) updateStoredVerdict(stored *checker.Verdict) {
+	toStore := *r.Verdict
+	if stored != nil && hitSearchLimit(&toStore) && !hitSearchLimit(stored) {
 		return
 	}
 	if stored != nil && stored.Final != nil {
 		r.Revised = stored.Final.Answer != r.Answer()
 		if !r.Revised { // a run in which a node crashed has an exit code of its own
-			kept.Final = new(*kept.Final)
-			kept.Final.ExitCode = stored.Final.ExitCode
+			toStore.Final = new(*toStore.Final)
+			toStore.Final.ExitCode = stored.Final.ExitCode
 		}
 	}
-	r.Unkept = runcheck.Keep(r.Subject.Run, &kept)
-	r.Revised = r.Revised && r.Unkept == nil
+	r.RunErr = runcheck.SaveVerdict(r.Subject.Run, &toStore)
+	r.Revised = r.Revised && r.RunErr == nil
 }
 
-// gaveUp reports whether a search ran out of time, steps or memory.
-func gaveUp(v *checker.Verdict) bool {
+// hitSearchLimit reports whether a search ran out of time, steps or memory.
+func hitSearchLimit(v *checker.Verdict) bool {
 	return slices.ContainsFunc(v.Doubts, func(doubt checker.Note) bool { return doubt.Code == checker.CodeSearchLimit })
 }
 
-// inWords returns an answer with the requirement that decides it, such as "FAIL (no stale-leader reads)".
-func inWords(final *checker.Final) string {
+// formatAnswer returns an answer with the requirement that decides it, such as "FAIL (no stale-leader reads)".
+func formatAnswer(final *checker.Final) string {
 	if final.Requirement == "" {
 		return reports.Result(final.Answer)
 	}

@@ -59,28 +59,28 @@ func DoubtsOfOrphan(file string) []checker.Note {
 	if v == nil || v.Tested == nil || v.Final == nil || v.Final.Answer == checker.Holds {
 		return nil
 	}
-	text := fmt.Sprintf("this is a run with the answer %s, but its %s is missing; to check the history alone, name the file", inWords(v.Final), runs.InfoFile)
+	text := fmt.Sprintf("this is a run with the answer %s, but its %s is missing; to check the history alone, name the file", formatAnswer(v.Final), runs.InfoFile)
 	return []checker.Note{{Code: checker.CodeFilesUnread, Text: text}}
 }
 
 // Files returns the folder of the subject's run.
 func (s *Subject) Files() fs.FS {
-	if s.readOnly != nil {
-		return s.readOnly
+	if s.readOnlyFiles != nil {
+		return s.readOnlyFiles
 	}
 	return os.DirFS(s.Run.Dir)
 }
 
 func (s *Subject) readFile(name string) ([]byte, error) {
-	if s.readOnly != nil {
-		return fs.ReadFile(s.readOnly, name)
+	if s.readOnlyFiles != nil {
+		return fs.ReadFile(s.readOnlyFiles, name)
 	}
 	return os.ReadFile(s.Run.Path(name))
 }
 
 // ReadRun reads the files of a run as a subject. Judging it reads nothing else, and writes nothing.
 func ReadRun(name string, files fs.FS) (Subject, error) {
-	s := Subject{Name: name, Run: &runs.Run{}, readOnly: files}
+	s := Subject{Name: name, Run: &runs.Run{}, readOnlyFiles: files}
 	text, err := fs.ReadFile(files, runs.InfoFile)
 	if err != nil {
 		return s, err
@@ -89,8 +89,8 @@ func ReadRun(name string, files fs.FS) (Subject, error) {
 		return s, err
 	}
 	err = s.readHistory()
-	if _, absent := fs.Stat(files, runfolder.ClientsFile); errors.Is(err, fs.ErrNotExist) && absent == nil {
-		err = s.readWhatClientsSaw()
+	if _, statErr := fs.Stat(files, runfolder.ClientsFile); errors.Is(err, fs.ErrNotExist) && statErr == nil {
+		err = s.readClientEvents()
 	}
 	if err != nil {
 		return s, err
@@ -108,7 +108,7 @@ func ReadRun(name string, files fs.FS) (Subject, error) {
 }
 
 func (s *Subject) readHistory() error {
-	file, err := s.readOnly.Open(runs.HistoryFile)
+	file, err := s.readOnlyFiles.Open(runs.HistoryFile)
 	if err != nil {
 		return err
 	}
@@ -119,10 +119,10 @@ func (s *Subject) readHistory() error {
 	return err
 }
 
-// readWhatClientsSaw makes do without the history of a run that was killed before it learned what the system had
+// readClientEvents makes do without the history of a run that was killed before it learned what the system had
 // committed. Only the system's own code can read that from the nodes' disks.
-func (s *Subject) readWhatClientsSaw() error {
-	file, err := s.readOnly.Open(runfolder.ClientsFile)
+func (s *Subject) readClientEvents() error {
+	file, err := s.readOnlyFiles.Open(runfolder.ClientsFile)
 	if err != nil {
 		return err
 	}

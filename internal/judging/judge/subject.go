@@ -28,14 +28,14 @@ type Subject struct {
 	Events    []histories.Event
 	// Test is what Jepsen or Maelstrom recorded about the history.
 	Test folders.Test
-	// Accounts say what was taken from folders, and Input what was detected while reading.
-	Accounts, Input []string
+	// FolderNotes say what was taken from folders, and Input what was detected while reading.
+	FolderNotes, Input []string
 	// Doubts are reasons not to pass that no check of the history can find, such as an unread file
 	// beside it.
 	Doubts []checker.Note
 
-	// readOnly is set for a run whose folder must not change. See ReadRun.
-	readOnly fs.FS
+	// readOnlyFiles is set for a run whose folder must not change. See ReadRun.
+	readOnlyFiles fs.FS
 	// isDated is set if the times in its files count from 1970.
 	isDated bool
 }
@@ -67,7 +67,7 @@ func (s *Subject) load() (err error) {
 	if s.History, err = s.ReadHistory(); err != nil {
 		return err
 	}
-	if s.Run == nil || s.Log != nil || s.readOnly != nil {
+	if s.Run == nil || s.Log != nil || s.readOnlyFiles != nil {
 		return nil
 	}
 	s.Log, err = s.Run.Log()
@@ -80,7 +80,7 @@ func (s *Subject) load() (err error) {
 // checkRun checks a run.
 func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
 	switch {
-	case s.readOnly != nil:
+	case s.readOnlyFiles != nil:
 		return runcheck.JudgeHistory(ctx, &s.Run.Info, s.History, s.Log, o)
 	case s.History != nil:
 		return runcheck.JudgeRead(ctx, s.Run, s.History, o)
@@ -91,8 +91,8 @@ func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Ver
 // AddDoubt adds a doubt to this copy of a subject.
 func (s *Subject) AddDoubt(doubt checker.Note) { s.Doubts = append(slices.Clip(s.Doubts), doubt) }
 
-// doubt adds the doubts of the subject to a verdict. Those that it already has stay as they are.
-func (s *Subject) doubt(v *checker.Verdict) {
+// addDoubtsTo adds the doubts of the subject to a verdict. Those that it already has stay as they are.
+func (s *Subject) addDoubtsTo(v *checker.Verdict) {
 	for _, doubt := range s.Doubts {
 		v.Doubt(doubt.Code, doubt.Text)
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// warnOfUnrecorded says what the pass of a recorded history assumes about its old leaders. A run records its
+// warnOfUnrecordedEvents says what the pass of a recorded history assumes about its old leaders. A run records its
 // faults and asks nodes for their roles, so it assumes neither.
-func (r *Result) warnOfUnrecorded() {
+func (r *Result) warnOfUnrecordedEvents() {
 	h := r.Subject.History
 	v := r.Verdict
 	if r.Subject.Run != nil || h == nil || r.Answer() != checker.Holds || len(v.Failovers) == 0 {

@@ -47,7 +47,7 @@ func TestOnlyABrokerThatIsAloneCannotHaveAStaleLeader(t *testing.T) {
 			histories.Group{Role: "broker", Nodes: test.brokers}.Event(),
 			histories.Group{Role: "store", Nodes: []string{"zookeeper"}}.Event(),
 		}}
-		if got := singleBroker(h); (got != nil) != test.isAlone {
+		if got := singleBrokerWarnings(h); (got != nil) != test.isAlone {
 			t.Errorf("%+v: got %v", test, got)
 		}
 	}

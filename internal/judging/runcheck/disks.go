@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// sparedBecause explains the reasons for which a power loss spares something.
-var sparedBecause = map[histories.SpareReason]string{
+// spareExplanations explains the reasons for which a power loss spares something.
+var spareExplanations = map[histories.SpareReason]string{
 	histories.SparedMmap:        "written through mmap",
 	histories.SparedMsync:       "msync synced another part of the file",
 	histories.SparedSyncWrite:   "the file also has writes with O_SYNC or O_DSYNC",
@@ -29,49 +29,49 @@ var sparedBecause = map[histories.SpareReason]string{
 // unless it has passed, where they were harsher than ext4.
 func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 	var (
-		reasons          []histories.SpareReason
-		spared           []string // an example for each reason
-		emptied, fresh   string
-		shouldTear, tore bool
+		reasons                           []histories.SpareReason
+		sparedExamples                    []string // an example for each reason
+		replacedExample, leftEmptyExample string
+		shouldTear, didTear               bool
 	)
 	for _, f := range t.Faults {
 		shouldTear = shouldTear || (f.TookEffect && f.Traits.Any(histories.Tears))
 		for _, d := range f.Disks {
-			tore = tore || d.Torn.Files > 0
+			didTear = didTear || d.Torn.Files > 0
 			if d.Ext4Keeps.Files > 0 {
-				emptied = cmp.Or(emptied, filesOn(d.Node, d.Ext4Keeps))
+				replacedExample = cmp.Or(replacedExample, describeFiles(d.Node, d.Ext4Keeps))
 			}
 			if d.LeftEmpty.Files > 0 {
-				fresh = cmp.Or(fresh, filesOn(d.Node, d.LeftEmpty))
+				leftEmptyExample = cmp.Or(leftEmptyExample, describeFiles(d.Node, d.LeftEmpty))
 			}
 			for _, s := range d.Spared {
 				if !slices.Contains(reasons, s.Reason) {
 					reasons = append(reasons, s.Reason)
-					spared = append(spared, filesOn(d.Node, s.FileCount)+" ("+cmp.Or(sparedBecause[s.Reason], string(s.Reason))+")")
+					sparedExamples = append(sparedExamples, describeFiles(d.Node, s.FileCount)+" ("+cmp.Or(spareExplanations[s.Reason], string(s.Reason))+")")
 				}
 			}
 		}
 	}
-	if len(spared) > 0 {
-		warnings = append(warnings, note(checker.CodePowerLossMild, "a power loss spared what was not synced, so its loss was not tested: "+strings.Join(spared, "; ")))
+	if len(sparedExamples) > 0 {
+		warnings = append(warnings, newNote(checker.CodePowerLossMild, "a power loss spared what was not synced, so its loss was not tested: "+strings.Join(sparedExamples, "; ")))
 	}
-	if shouldTear && !tore {
-		warnings = append(warnings, note(checker.CodePowerLossMild, nemesis.TornPowerLoss+" dropped unsynced writes, but none was long enough to tear"))
+	if shouldTear && !didTear {
+		warnings = append(warnings, newNote(checker.CodePowerLossMild, nemesis.TornPowerLoss+" dropped unsynced writes, but none was long enough to tear"))
 	}
-	if emptied != "" && !passed {
-		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss dropped the content of "+emptied+
+	if replacedExample != "" && !passed {
+		warnings = append(warnings, newNote(checker.CodePowerLossHarsh, "a power loss dropped the content of "+replacedExample+
 			", which was renamed over another file, or truncated and written again, without a sync; "+
 			"POSIX allows that, but by default ext4 writes such a file early, at the rename or when it is closed (auto_da_alloc)"))
 	}
-	if fresh != "" && !passed {
-		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss left "+fresh+" empty; "+
+	if leftEmptyExample != "" && !passed {
+		warnings = append(warnings, newNote(checker.CodePowerLossHarsh, "a power loss left "+leftEmptyExample+" empty; "+
 			"ext4 would lose the content too, but usually also the name if the file is new, as folder-power-loss does"))
 	}
 	return warnings
 }
 
-// filesOn returns "log and 2 more on n1".
-func filesOn(node string, c histories.FileCount) string {
+// describeFiles returns "log and 2 more on n1".
+func describeFiles(node string, c histories.FileCount) string {
 	switch {
 	case len(c.Names) == 0:
 		return "files on " + node

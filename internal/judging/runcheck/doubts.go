@@ -11,30 +11,32 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// note returns a warning or a doubt.
-func note(code checker.Code, text string) checker.Note { return checker.Note{Code: code, Text: text} }
+// newNote returns a warning or a doubt.
+func newNote(code checker.Code, text string) checker.Note {
+	return checker.Note{Code: code, Text: text}
+}
 
-// doubts returns why a run did not reach its end, if it did not.
-func doubts(info *runs.Info, h *histories.History) []checker.Note {
-	if u := unfinished(info, h); u != nil {
-		return []checker.Note{note(checker.CodeUnfinished, u.String())}
+// earlyEndDoubts returns why a run did not reach its end, if it did not.
+func earlyEndDoubts(info *runs.Info, h *histories.History) []checker.Note {
+	if u := unfinishedProgress(info, h); u != nil {
+		return []checker.Note{newNote(checker.CodeUnfinished, u.String())}
 	}
 	if info.Outcome != runs.Broken {
 		return nil
 	}
 	if info.BrokenInvariant != "" {
-		return []checker.Note{note(checker.CodeRunFailed, "the run ended at the broken invariant")}
+		return []checker.Note{newNote(checker.CodeRunFailed, "the run ended at the broken invariant")}
 	}
 	reason := info.Error // the end of a log may follow it
 	if end := strings.IndexAny(reason, ";\n"); end > 0 {
 		reason = reason[:end]
 	}
-	return []checker.Note{note(checker.CodeRunFailed, "the run failed: "+reason)}
+	return []checker.Note{newNote(checker.CodeRunFailed, "the run failed: "+reason)}
 }
 
-// unfinished returns how far a run got that was interrupted or killed, or nil. The runs that a watch
+// unfinishedProgress returns how far a run got that was interrupted or killed, or nil. The runs that a watch
 // writes have no planned length, and are never unfinished.
-func unfinished(info *runs.Info, h *histories.History) *checker.Unfinished {
+func unfinishedProgress(info *runs.Info, h *histories.History) *checker.Unfinished {
 	planned, err := time.ParseDuration(info.Settings["time"])
 	if err != nil || (info.Outcome != runs.Interrupted && info.Outcome != runs.Running) {
 		return nil
@@ -49,14 +51,14 @@ func unfinished(info *runs.Info, h *histories.History) *checker.Unfinished {
 	return &checker.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}
 }
 
-// unguarded returns a warning if a run had guards switched off.
-func unguarded(info *runs.Info) []checker.Note {
+// guardsOffWarnings returns a warning if a run had guards switched off.
+func guardsOffWarnings(info *runs.Info) []checker.Note {
 	off := info.GuardsOff
 	switch len(off) {
 	case 0:
 		return nil
 	case 1:
-		return []checker.Note{note(checker.CodeGuardsOff, "the guard "+off[0]+" was switched off")}
+		return []checker.Note{newNote(checker.CodeGuardsOff, "the guard "+off[0]+" was switched off")}
 	}
-	return []checker.Note{note(checker.CodeGuardsOff, "the guards "+english.List(off)+" were switched off")}
+	return []checker.Note{newNote(checker.CodeGuardsOff, "the guards "+english.List(off)+" were switched off")}
 }

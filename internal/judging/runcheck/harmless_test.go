@@ -14,7 +14,7 @@ func TestHarmlessFailuresMustBeInTheHistory(t *testing.T) {
 		5: {Failed: 5}, // the history was cut short
 	} {
 		writes := checker.Outcomes{Failed: failed}
-		addHarmless(&writes, info)
+		addHarmlessFailures(&writes, info)
 		if writes != want {
 			t.Errorf("of %d failed writes: got %+v, want %+v", failed, writes, want)
 		}

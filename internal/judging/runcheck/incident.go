@@ -14,19 +14,19 @@ import (
 // logs, and why the system behaves so. files is the folder of the run. [Judge]
 // has done this, so it is needed only after choosing another incident.
 func ExplainIncident(info *runs.Info, files fs.FS, v *checker.Verdict) {
-	addQuotes(files, v)
+	addLogQuotes(files, v)
 	incident := v.Incident
 	if incident == nil {
 		return
 	}
 	incident.Quotes = v.Quotes
 	if incident.DeposedLeader {
-		incident.Why = failoverOf(info, incident.Key).Why
+		incident.Why = failoverDescription(info, incident.Key).Why
 	}
 }
 
-// failoverOf returns what the system of a run says about the leader of a key, or with "" of the cluster.
-func failoverOf(info *runs.Info, key string) systems.Failover {
+// failoverDescription returns what the system of a run says about the leader of a key, or with "" of the cluster.
+func failoverDescription(info *runs.Info, key string) systems.Failover {
 	s := Named(info.System)
 	switch {
 	case s == nil:
@@ -43,23 +43,23 @@ func overlapBound(info *runs.Info, v *checker.Verdict) string {
 	if worst == nil {
 		return ""
 	}
-	return failoverOf(info, worst.Key).Bound
+	return failoverDescription(info, worst.Key).Bound
 }
 
-// addQuotes sets the lines of the servers' logs that explain the incident. If a promise was broken
+// addLogQuotes sets the lines of the servers' logs that explain the incident. If a promise was broken
 // without one, as by a lost write, they are about the first proof.
-func addQuotes(files fs.FS, v *checker.Verdict) {
+func addLogQuotes(files fs.FS, v *checker.Verdict) {
 	var focus serverlog.Focus
-	var timed bool
+	var hasTimes bool
 	switch {
 	case v.Incident != nil && v.Incident.IsOnlyStory() && v.Incident.Proof != nil:
-		focus, timed = serverlog.FocusOnProof(*v.Incident.Proof)
+		focus, hasTimes = serverlog.FocusOnProof(*v.Incident.Proof)
 	case v.Incident != nil:
-		focus, timed = serverlog.FocusOn(v.Incident.Episode)
+		focus, hasTimes = serverlog.FocusOn(v.Incident.Episode)
 	case v.Answer() == checker.Violated && len(v.Anomalies) > 0:
-		focus, timed = serverlog.FocusOnProof(v.Anomalies[0])
+		focus, hasTimes = serverlog.FocusOnProof(v.Anomalies[0])
 	}
-	if !timed {
+	if !hasTimes {
 		return
 	}
 	quotes, err := serverlog.In(files, "").Quotes([]serverlog.Focus{focus})

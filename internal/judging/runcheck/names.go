@@ -21,8 +21,8 @@ var copyNames = map[string]string{
 	string(protocol.ReadQuorum): "controller, confirmed",
 }
 
-// namesOf returns what the stories of a run call its keys and copies.
-func namesOf(info *runs.Info, h *histories.History) divergence.Names {
+// displayNames returns what the stories of a run call its keys and copies.
+func displayNames(info *runs.Info, h *histories.History) divergence.Names {
 	names := divergence.Names{Keys: partitionNames(info.Topic, h)}
 	s := Named(info.System)
 	if s == nil || info.Model != checker.Leadership.String() {
@@ -73,20 +73,20 @@ func WithNodeNames(info *runs.Info, h *histories.History) *histories.History {
 	return named
 }
 
-// markExpectations marks the paths that users take for linearizable, although their system does not promise that.
-func markExpectations(info *runs.Info, v *checker.Verdict) {
+// markKnownStalePaths marks the paths that users take for linearizable, although their system does not promise that.
+func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
 	s := Named(info.System)
 	if s == nil {
 		return
 	}
 	for _, w := range s.Describe().Workloads {
 		for _, path := range w.Paths {
-			of := v.Paths[path.Name]
+			pathVerdict := v.Paths[path.Name]
 			if slices.Equal(v.ReadPaths, []string{path.Name}) {
-				of = v
+				pathVerdict = v
 			}
-			if of != nil && path.KnownStale {
-				of.OnlyExpected = checker.Linearizable
+			if pathVerdict != nil && path.KnownStale {
+				pathVerdict.OnlyExpected = checker.Linearizable
 			}
 		}
 	}

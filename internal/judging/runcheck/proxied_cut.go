@@ -8,10 +8,10 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// proxiedCut returns a doubt if proxies cut off the leader of an election, and that never moved the lead. A proxy keeps
+// proxiedCutDoubts returns a doubt if proxies cut off the leader of an election, and that never moved the lead. A proxy keeps
 // its sockets open, so the kernel answers keepalive probes for the leader. A lock that lasts as long as a connection,
 // such as PostgreSQL's advisory lock, is then never freed.
-func proxiedCut(info *runs.Info, v *checker.Verdict) []checker.Note {
+func proxiedCutDoubts(info *runs.Info, v *checker.Verdict) []checker.Note {
 	// The cuts of a schedule may be shorter than the lease on purpose.
 	if v.Election == nil || !info.Proxied || (info.Settings["schedule"] != "" && v.WhyUntested() == "") {
 		return nil
@@ -29,7 +29,7 @@ func proxiedCut(info *runs.Info, v *checker.Verdict) []checker.Note {
 	if name == "" {
 		return nil
 	}
-	return []checker.Note{note(checker.CodeProxiedCut, name+" moved no lead, so no partition was tested. The cut was made by a proxy, which keeps connections open. "+
+	return []checker.Note{newNote(checker.CodeProxiedCut, name+" moved no lead, so no partition was tested. The cut was made by a proxy, which keeps connections open. "+
 		"If the lock lasts as long as a connection, put the store under processes and let it listen on ${ip}, which gives real partitions. "+
 		"If a lease is longer than the cut was, raise --depose-within")}
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// connectAbout explains what a run on somebody else's brokers can show.
-const connectAbout = "what the system committed is not known, so a leader counts from when a client first saw it: " +
+// leadersAsSeenWarning explains what a run on somebody else's brokers can show.
+const leadersAsSeenWarning = "what the system committed is not known, so a leader counts from when a client first saw it: " +
 	"real lags may be longer, and changes that no client saw are not checked"
 
 // Judge checks a run as its folder describes it. The options take precedence; a promise that they name
@@ -32,7 +32,7 @@ const connectAbout = "what the system committed is not known, so a leader counts
 //
 // The history of a run that was killed is completed first.
 func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	finished, err := builtIn.CompleteHistory(ctx, run)
+	justRecovered, err := builtIn.CompleteHistory(ctx, run)
 	if err != nil {
 		return nil, err
 	}
@@ -40,17 +40,17 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 	if err != nil {
 		return nil, err
 	}
-	return explained(ctx, run, h, o, finished)
+	return judgeAndExplain(ctx, run, h, o, justRecovered)
 }
 
 // JudgeRead is like Judge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
-	return explained(ctx, run, h, o, false)
+	return judgeAndExplain(ctx, run, h, o, false)
 }
 
-// explained returns the verdict of a run, with what the other files of its folder explain. finished is set if
+// judgeAndExplain returns the verdict of a run, with what the other files of its folder explain. finished is set if
 // the history has just been completed.
-func explained(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, finished bool) (*checker.Verdict, error) {
+func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, justRecovered bool) (*checker.Verdict, error) {
 	log, err := run.Log()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -61,11 +61,11 @@ func explained(ctx context.Context, run *runs.Run, h *histories.History, o check
 	}
 	addCauses(ctx, run, v)
 	ExplainIncident(&run.Info, os.DirFS(run.Dir), v)
-	v.Advice = advice(&run.Info, v)
+	v.Advice = adviceForViolations(&run.Info, v)
 	if v.Warns(checker.CodeNeverResumed) && builtIn.HasFixedWriters(run) {
 		v.Advice = append(v.Advice, "if another node can take over, let writers follow it with writes: leader")
 	}
-	if finished || wasRecovered(run) {
+	if justRecovered || wasRecovered(run) {
 		v.Warn(checker.CodeRecovered, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")
 	}
 	return v, nil
@@ -79,36 +79,36 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if err != nil {
 		return nil, err
 	}
-	h, dropped := withoutVersions(WithNodeNames(info, h), o.Model)
-	o.Names = namesOf(info, h)
-	wipe := firstWipe(info, h)
+	h, droppedVersions := withoutVersions(WithNodeNames(info, h), o.Model)
+	o.Names = displayNames(info, h)
+	wipe := describeFirstWipe(info, h)
 	v, err := checker.CheckWithLog(ctx, h, log, o)
 	if err != nil && wipe != "" {
 		return nil, fmt.Errorf("%w\n%s; %s", err, wipe, tmpfsRemedy)
 	}
 	if err != nil {
-		return nil, afterCrashes(info, err)
+		return nil, prependCrashes(info, err)
 	}
-	if dropped {
+	if droppedVersions {
 		v.Warn(checker.CodeVersionsUnused, "the client returned versions, which the model "+v.Model+" does not check")
 	}
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
-		v.Warn(checker.CodeLeadersAsSeen, connectAbout)
+		v.Warn(checker.CodeLeadersAsSeen, leadersAsSeenWarning)
 	}
-	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
+	v.Tested, v.Unfinished = o.Model.Tested(h), unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
-	addHarmless(&v.Tested.Writes, info)
+	addHarmlessFailures(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
-	for _, n := range slices.Concat(unguarded(info), recorded, whyNotDeposed(info, h, v.Tested), silencedLeader(info, h, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
+	for _, n := range slices.Concat(guardsOffWarnings(info), recorded, noDeposedLeaderWarnings(info, h, v.Tested), silencedLeaderWarnings(info, h, v.Tested), noRecoveryWarnings(info, v.Tested), nodesDownWarnings(info, h)) {
 		v.Warn(n.Code, n.Text)
 	}
 	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
 		v.Unwarn(checker.CodeTryLoad) // a file's remark, such as one on slow programs, has its own remedy
 	}
-	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), stoppedNodeAnswers(info, h, v.Tested), proxiedCut(info, v), untested(info, recorded, v.Tested)) {
+	for _, n := range slices.Concat(addServerDetails(v.Tested, info), earlyEndDoubts(info, h), stoppedNodeDoubts(info, h, v.Tested), proxiedCutDoubts(info, v), untestedDoubts(info, recorded, v.Tested)) {
 		v.Doubt(n.Code, n.Text)
 	}
-	addTrouble(info, v)
+	addTroubleResult(info, v)
 	if v.Warns(checker.CodeNotBack) {
 		v.DoubtMajorities()
 	}
@@ -116,18 +116,18 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warn(n.Code, n.Text)
 	}
 	if wipe != "" {
-		v = afterWipe(v, wipe)
+		v = discountAfterWipe(v, wipe)
 	}
 	for _, n := range recorded {
 		if n.Code == checker.CodeDoubtfulAnswers { // others may have been misread unnoticed
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
-	markExpectations(info, v)
+	markKnownStalePaths(info, v)
 	v.OverlapBound = overlapBound(info, v)
 	v.SetRecorder(recorderOf(info))
-	var byPromises *policy.Policy
-	v.Final = new(byPromises.Judge(v, info.System, time.Time{}).Final(v))
+	var noPolicy *policy.Policy
+	v.Final = new(noPolicy.Judge(v, info.System, time.Time{}).Final(v))
 	return v, nil
 }
 
@@ -168,11 +168,11 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 	return o, nil
 }
 
-// Keep writes a run's verdict into its folder.
-func Keep(run *runs.Run, v *checker.Verdict) error {
+// SaveVerdict writes a run's verdict into its folder.
+func SaveVerdict(run *runs.Run, v *checker.Verdict) error {
 	text, err := VerdictJSON(v)
 	if err == nil {
-		err = saveFormer(run, v)
+		err = backUpStoredVerdict(run, v)
 	}
 	if err == nil {
 		err = run.WriteFile(runs.VerdictFile, text)
@@ -189,9 +189,9 @@ func VerdictJSON(v *checker.Verdict) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// advice returns what to do about the promises that a run broke, if its system knows. The most
+// adviceForViolations returns what to do about the promises that a run broke, if its system knows. The most
 // serious comes first: lost writes, then divergent paths, then the others.
-func advice(info *runs.Info, v *checker.Verdict) (advice []string) {
+func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) {
 	s := Named(info.System)
 	if s == nil {
 		return nil
@@ -222,9 +222,9 @@ func advice(info *runs.Info, v *checker.Verdict) (advice []string) {
 	return advice
 }
 
-// addHarmless adds the harmless failures that a run has counted to its writes,
+// addHarmlessFailures adds the harmless failures that a run has counted to its writes,
 // unless its history has fewer failures.
-func addHarmless(writes *checker.Outcomes, info *runs.Info) {
+func addHarmlessFailures(writes *checker.Outcomes, info *runs.Info) {
 	h := info.Harmless
 	if min(h.Accepted, h.Declined, h.Conflicts) < 0 || h.Accepted+h.Declined+h.Conflicts > writes.Failed {
 		return

@@ -11,9 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// afterCrashes puts a run's crashes before the error of a history that has nothing to check, since
+// prependCrashes puts a run's crashes before the error of a history that has nothing to check, since
 // they are the likely reason.
-func afterCrashes(info *runs.Info, err error) error {
+func prependCrashes(info *runs.Info, err error) error {
 	if !errors.Is(err, checker.ErrNothingChecked) {
 		return err
 	}
@@ -23,9 +23,9 @@ func afterCrashes(info *runs.Info, err error) error {
 	return err
 }
 
-// addServers adds what a run knows about its servers to what it tested, and returns the findings
+// addServerDetails adds what a run knows about its servers to what it tested, and returns the findings
 // that keep it from passing.
-func addServers(t *checker.Tested, info *runs.Info) (why []checker.Note) {
+func addServerDetails(t *checker.Tested, info *runs.Info) (doubts []checker.Note) {
 	if len(info.Activity) > 0 {
 		t.Activity = info.Activity
 	}
@@ -40,7 +40,7 @@ func addServers(t *checker.Tested, info *runs.Info) (why []checker.Note) {
 			t.Crashes = append(t.Crashes, checker.Crash{Node: n.Node, Fault: n.Fault})
 		}
 		t.NotRestarted = append(t.NotRestarted, checker.NotRestarted(n))
-		why = append(why, note(checker.CodeNotRestarted, checker.NotRestarted(n).String()))
+		doubts = append(doubts, newNote(checker.CodeNotRestarted, checker.NotRestarted(n).String()))
 	}
-	return why
+	return doubts
 }

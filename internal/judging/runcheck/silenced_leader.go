@@ -21,10 +21,10 @@ var (
 // one from an earlier failover would otherwise seem to be pending still.
 const maxWriteTime = time.Second
 
-// silencedLeader returns a warning if the run saw no stale leader only because of its own writes. A leader of ZooKeeper
+// silencedLeaderWarnings returns a warning if the run saw no stale leader only because of its own writes. A leader of ZooKeeper
 // before 3.6 answers no read while a write is pending, and a write at a cut-off leader stays pending. Reads that get no
 // answer there say nothing about what an application without that write would have read.
-func silencedLeader(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
+func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
 	version := info.Versions["zookeeper"]
 	if info.System != "zookeeper" || !fourletter.WriteBlocksReads(version) {
 		return nil
@@ -37,29 +37,29 @@ func silencedLeader(info *runs.Info, h *histories.History, t *checker.Tested) []
 			continue
 		}
 		firstWrite := int32(*change.FirstWriteEvent)
-		resigned := resignation(terms, change.Old, firstWrite)
+		resigned := resignationPosition(terms, change.Old, firstWrite)
 		if resigned < firstWrite { // it would have refused reads anyway
 			continue
 		}
-		if answeredBetween(h, change.Old, firstWrite, resigned) {
+		if answeredLocalReadBetween(h, change.Old, firstWrite, resigned) {
 			return nil
 		}
-		fault := lastFaultAt(faults, change.Old, firstWrite)
-		if fault == nil || warning != nil || !askedLocally(h, change.Old, fault) {
+		fault := lastCutOrPause(faults, change.Old, firstWrite)
+		if fault == nil || warning != nil || !gotLocalReadDuring(h, change.Old, fault) {
 			continue
 		}
-		if write := blockingWrite(h, change.Old, fault, firstWrite); write != nil {
+		if write := findBlockingWrite(h, change.Old, fault, firstWrite); write != nil {
 			text := fmt.Sprintf("the run's own write silenced the old leader %s, so no stale-leader read was tested: ZooKeeper %s answers no read "+
 				"while a write is pending, and the write at event %d could not be committed. Runs keep writes away in two of three failovers, so run again with a longer --time",
 				change.Old, version, write.Invoked)
-			warning = []checker.Note{note(checker.CodeLeaderSilenced, text)}
+			warning = []checker.Note{newNote(checker.CodeLeaderSilenced, text)}
 		}
 	}
 	return warning
 }
 
-// lastFaultAt returns the last fault before a position that hit a node, if it cut off or paused that node.
-func lastFaultAt(faults []histories.FaultSpan, node string, before int32) *histories.FaultSpan {
+// lastCutOrPause returns the last fault before a position that hit a node, if it cut off or paused that node.
+func lastCutOrPause(faults []histories.FaultSpan, node string, before int32) *histories.FaultSpan {
 	for _, f := range slices.Backward(faults) {
 		if f.Start > before || !slices.Contains(f.Targets, node) {
 			continue
@@ -72,8 +72,8 @@ func lastFaultAt(faults []histories.FaultSpan, node string, before int32) *histo
 	return nil
 }
 
-// resignation returns the position at which a node gave up the last term that it began before a position, or histories.Open.
-func resignation(terms []histories.Term, node string, before int32) int32 {
+// resignationPosition returns the position at which a node gave up the last term that it began before a position, or histories.Open.
+func resignationPosition(terms []histories.Term, node string, before int32) int32 {
 	for _, term := range slices.Backward(terms) {
 		if term.Node != node || term.Began.Position > before {
 			continue
@@ -86,9 +86,9 @@ func resignation(terms []histories.Term, node string, before int32) int32 {
 	return histories.Open
 }
 
-// answeredBetween reports whether a node answered a read from its memory that was sent and answered between two positions.
+// answeredLocalReadBetween reports whether a node answered a read from its memory that was sent and answered between two positions.
 // LeaderChange.Answered does not do, since it includes reads that waited in the client until the node was a follower.
-func answeredBetween(h *histories.History, node string, from, to int32) bool {
+func answeredLocalReadBetween(h *histories.History, node string, from, to int32) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.Invoked > from && op.Completed < to && op.Outcome == histories.Happened && isLocalRead(h, &op, node)
 	})
@@ -98,26 +98,26 @@ func isLocalRead(h *histories.History, op *histories.Operation, node string) boo
 	return h.Nodes[op.Node] == node && slices.Contains(zookeeperLocalPaths, h.Paths[op.Path])
 }
 
-// blockingWrite returns a write that was pending at the old leader before its successor's first write, or nil.
+// findBlockingWrite returns a write that was pending at the old leader before its successor's first write, or nil.
 // It was either sent there, or was on its way from a follower when the fault began.
-func blockingWrite(h *histories.History, old string, fault *histories.FaultSpan, firstWrite int32) *histories.Operation {
+func findBlockingWrite(h *histories.History, old string, fault *histories.FaultSpan, firstWrite int32) *histories.Operation {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Invoked > firstWrite {
 			break
 		}
-		writes := h.Functions[op.F] != "read" || slices.Contains(zookeeperWritingPaths, h.Paths[op.Path])
+		isWrite := h.Functions[op.F] != "read" || slices.Contains(zookeeperWritingPaths, h.Paths[op.Path])
 		reachedOld := h.Nodes[op.Node] == old || op.Call <= fault.From+fault.Beginning
-		metFault := op.Completed > fault.Start && op.Call > fault.From-int64(maxWriteTime)
-		if writes && reachedOld && metFault && op.Outcome != histories.Happened {
+		pendingDuringFault := op.Completed > fault.Start && op.Call > fault.From-int64(maxWriteTime)
+		if isWrite && reachedOld && pendingDuringFault && op.Outcome != histories.Happened {
 			return op
 		}
 	}
 	return nil
 }
 
-// askedLocally reports whether a node got a read during a fault that it could have answered from its memory.
-func askedLocally(h *histories.History, node string, fault *histories.FaultSpan) bool {
+// gotLocalReadDuring reports whether a node got a read during a fault that it could have answered from its memory.
+func gotLocalReadDuring(h *histories.History, node string, fault *histories.FaultSpan) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		duringFault := op.Completed > fault.Start && op.Invoked < fault.Stop
 		return duringFault && isLocalRead(h, &op, node)

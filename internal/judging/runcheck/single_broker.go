@@ -8,9 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// singleBroker returns a warning if the cluster of a run was one broker, with no controller but itself. No other
+// singleBrokerWarnings returns a warning if the cluster of a run was one broker, with no controller but itself. No other
 // fault and no longer run could show a stale leader there.
-func singleBroker(h *histories.History) []checker.Note {
+func singleBrokerWarnings(h *histories.History) []checker.Note {
 	var nodes []string
 	hasBrokers := false
 	for _, g := range h.Groups() {
@@ -24,6 +24,6 @@ func singleBroker(h *histories.History) []checker.Note {
 	if !hasBrokers || len(slices.Compact(nodes)) != 1 {
 		return nil
 	}
-	return []checker.Note{note(checker.CodeSingleBroker, "a single broker cannot have a stale leader, since no other broker can take over; "+
+	return []checker.Note{newNote(checker.CodeSingleBroker, "a single broker cannot have a stale leader, since no other broker can take over; "+
 		"add brokers, or use stalemate run kafka-zk or stalemate run kafka-kraft, which start a cluster of three")}
 }

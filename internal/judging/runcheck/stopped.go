@@ -18,18 +18,18 @@ import (
 // This file finds answers from nodes that were paused or dead. Either the fault missed some of the node's processes,
 // or the history names the wrong node.
 
-// stopTime is how long a node may take to stop after its fault is in force, and a line of its output to arrive.
-const stopTime = int64(250 * time.Millisecond)
+// stopGracePeriod is how long a node may take to stop after its fault is in force, and a line of its output to arrive.
+const stopGracePeriod = int64(250 * time.Millisecond)
 
-// roamingModels are those whose built-in clients may move to another node, or end a session by themselves.
-var roamingModels = []string{"leadership", "log", "coordination"}
+// modelsWithUnreliableNode are those whose built-in clients may move to another node, or end a session by themselves.
+var modelsWithUnreliableNode = []string{"leadership", "log", "coordination"}
 
-// stoppedNodeAnswers returns a doubt if some such node answered in a run, and marks the faults in t.
-func stoppedNodeAnswers(info *runs.Info, h *histories.History, t *checker.Tested) (doubts []checker.Note) {
+// stoppedNodeDoubts returns a doubt if some such node answered in a run, and marks the faults in t.
+func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested) (doubts []checker.Note) {
 	switch {
 	case info.Deployment == string(systems.Simulator), info.Deployment == string(systems.InProcess):
 		return nil
-	case isBuiltIn(info.System) && slices.Contains(roamingModels, info.Model):
+	case isBuiltIn(info.System) && slices.Contains(modelsWithUnreliableNode, info.Model):
 		return nil
 	}
 	// A read with a weaker promise may have come from a cache in the client.
@@ -40,13 +40,13 @@ func stoppedNodeAnswers(info *runs.Info, h *histories.History, t *checker.Tested
 	if info.Deployment != string(systems.Connected) || isInContainers(info) { // Kubernetes restarts a pod when it sees fit
 		traits |= histories.Kills
 	}
-	for i, why := range leaks(h, traits, needsNode) {
+	for i, why := range findActivityWhileStopped(h, traits, needsNode) {
 		if why == "" {
 			continue
 		}
 		t.Faults[i].TookEffect = false
 		t.Faults[i].Why = why
-		doubts = append(doubts, leakNote(t.Faults[i].Name, why))
+		doubts = append(doubts, notStoppedNote(t.Faults[i].Name, why))
 	}
 	return doubts[:min(1, len(doubts))]
 }
@@ -57,28 +57,28 @@ func isInContainers(info *runs.Info) bool {
 
 // WarnOfPausedAnswers adds a warning if a paused node acknowledged writes in a history that is checked without its run.
 func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) {
-	if slices.Contains(roamingModels, v.Model) {
+	if slices.Contains(modelsWithUnreliableNode, v.Model) {
 		return
 	}
-	found := leaks(h, histories.Pauses, func(op *histories.Operation) bool { return op.F == histories.Write })
+	found := findActivityWhileStopped(h, histories.Pauses, func(op *histories.Operation) bool { return op.F == histories.Write })
 	if i := slices.IndexFunc(found, func(why string) bool { return why != "" }); i >= 0 {
-		v.Warn(checker.CodeFaultLeaked, leakNote(h.FaultSpans()[i].Name, found[i]).Text)
+		v.Warn(checker.CodeFaultLeaked, notStoppedNote(h.FaultSpans()[i].Name, found[i]).Text)
 	}
 }
 
-func leakNote(fault, why string) checker.Note {
-	return note(checker.CodeFaultLeaked, fault+" did not stop its node: "+why+
+func notStoppedNote(fault, why string) checker.Note {
+	return newNote(checker.CodeFaultLeaked, fault+" did not stop its node: "+why+
 		". Its server may run outside the node's own processes. If a client went to another node, it has to name that in the field node")
 }
 
-// leaks says for each fault of a history how one of its targets answered, or has "". Only our own faults with one of
+// findActivityWhileStopped says for each fault of a history how one of its targets answered, or has "". Only our own faults with one of
 // some traits count, since nothing shows what a user's command did.
-func leaks(h *histories.History, traits histories.Traits, counts func(*histories.Operation) bool) []string {
+func findActivityWhileStopped(h *histories.History, traits histories.Traits, isEvidence func(*histories.Operation) bool) []string {
 	faults := h.FaultSpans()
 	work := h.Work()
 	found := make([]string, len(faults))
 	for i, f := range faults {
-		if !f.Declared || !f.Traits.Any(traits) || f.Traits.Any(histories.Removes) || f.Failed || f.From == histories.UnknownTime || !ourFaults()[f.Name] {
+		if !f.Declared || !f.Traits.Any(traits) || f.Traits.Any(histories.Removes) || f.Failed || f.From == histories.UnknownTime || !builtInFaultNames()[f.Name] {
 			continue
 		}
 		state := "dead"
@@ -86,17 +86,17 @@ func leaks(h *histories.History, traits histories.Traits, counts func(*histories
 			state = "paused"
 		}
 		for _, node := range f.Targets {
-			from, to := f.From+f.Beginning+stopTime, f.To-f.Healing
-			deeds := answersBetween(h, node, from, to, counts) + workBetween(work, node, from, to)
-			if deeds > 0 && !mayHaveRevived(faults, i, node) {
-				found[i] = fmt.Sprintf("%s was %s from %.1f s on, but completed %s in that time", node, state, time.Duration(f.From+f.Beginning).Seconds(), english.Count(deeds, "operation"))
+			from, to := f.From+f.Beginning+stopGracePeriod, f.To-f.Healing
+			numCompleted := countAnswersBetween(h, node, from, to, isEvidence) + countWorkBetween(work, node, from, to)
+			if numCompleted > 0 && !mayHaveRevived(faults, i, node) {
+				found[i] = fmt.Sprintf("%s was %s from %.1f s on, but completed %s in that time", node, state, time.Duration(f.From+f.Beginning).Seconds(), english.Count(numCompleted, "operation"))
 			}
 		}
 	}
 	return found
 }
 
-var ourFaults = sync.OnceValue(func() map[string]bool {
+var builtInFaultNames = sync.OnceValue(func() map[string]bool {
 	names := map[string]bool{}
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
 		names[f.Name()] = true
@@ -113,17 +113,17 @@ func mayHaveRevived(faults []histories.FaultSpan, during int, node string) bool 
 	})
 }
 
-func answersBetween(h *histories.History, node string, from, to int64, counts func(*histories.Operation) bool) (answers int) {
+func countAnswersBetween(h *histories.History, node string, from, to int64, isEvidence func(*histories.Operation) bool) (answers int) {
 	ops := h.Operations
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Call > from }); i < len(ops) && ops[i].Call < to; i++ {
-		if op := &ops[i]; op.Outcome == histories.Happened && op.Return < to && h.Nodes[op.Node] == node && counts(op) {
+		if op := &ops[i]; op.Outcome == histories.Happened && op.Return < to && h.Nodes[op.Node] == node && isEvidence(op) {
 			answers++
 		}
 	}
 	return answers
 }
 
-func workBetween(work []histories.Work, node string, from, to int64) (pieces int) {
+func countWorkBetween(work []histories.Work, node string, from, to int64) (pieces int) {
 	for i := sort.Search(len(work), func(i int) bool { return work[i].At.Latest > from }); i < len(work) && work[i].At.Latest < to; i++ {
 		if work[i].Node == node && work[i].At.Earliest > from {
 			pieces++

@@ -22,11 +22,11 @@ const formerVerdictFile = "verdict.former.json"
 // show, if there are such traces. Without them the verdict is just as good: it
 // has the causes that were stored with the run, or says why it names none.
 func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
-	found := len(v.Anomalies)
+	numAnomalies := len(v.Anomalies)
 	for _, path := range v.Paths {
-		found += len(path.Anomalies)
+		numAnomalies += len(path.Anomalies)
 	}
-	if found == 0 {
+	if numAnomalies == 0 {
 		return
 	}
 	err := builtIn.ExplainAnomalies(ctx, run, v)
@@ -37,13 +37,13 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	}
 	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
 		if e.Proof != nil { // the incident shares it
-			e.Proof.Cause = causeIn(v, e.Proof)
+			e.Proof.Cause = findCause(v, e.Proof)
 		}
 	}
 }
 
-// anomalies yields the anomalies of a verdict and of its paths.
-func anomalies(v *checker.Verdict) iter.Seq[*checker.Anomaly] {
+// allAnomalies yields the anomalies of a verdict and of its paths.
+func allAnomalies(v *checker.Verdict) iter.Seq[*checker.Anomaly] {
 	return func(yield func(*checker.Anomaly) bool) {
 		lists := [][]checker.Anomaly{v.Anomalies}
 		for _, path := range v.Paths {
@@ -61,12 +61,12 @@ func anomalies(v *checker.Verdict) iter.Seq[*checker.Anomaly] {
 	}
 }
 
-// causeIn returns the cause that a verdict names for the anomaly of the same kind and proof.
-func causeIn(v *checker.Verdict, a *checker.Anomaly) string {
+// findCause returns the cause that a verdict names for the anomaly of the same kind and proof.
+func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 	same := func(x, y checker.Witness) bool {
 		return x.Index == y.Index && x.Process == y.Process && x.Node == y.Node && x.Value == y.Value
 	}
-	for b := range anomalies(v) {
+	for b := range allAnomalies(v) {
 		if b.Cause != "" && a.Kind == b.Kind && a.Key == b.Key && slices.EqualFunc(a.Witness, b.Witness, same) {
 			return b.Cause
 		}
@@ -74,9 +74,9 @@ func causeIn(v *checker.Verdict, a *checker.Anomaly) string {
 	return ""
 }
 
-// storedVerdict returns a verdict in a run's folder and its text. One that is missing or
+// readStoredVerdict returns a verdict in a run's folder and its text. One that is missing or
 // damaged is empty, since checking the run again is the remedy for both.
-func storedVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
+func readStoredVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
 	if text, err := os.ReadFile(run.Path(file)); err == nil {
 		if v, err := checker.ParseVerdict(text, file); err == nil {
 			return v, text
@@ -89,10 +89,10 @@ func storedVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
 // reports whether there was any.
 func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 	for _, file := range []string{runs.VerdictFile, formerVerdictFile} {
-		stored, _ := storedVerdict(run, file)
-		for a := range anomalies(v) {
+		stored, _ := readStoredVerdict(run, file)
+		for a := range allAnomalies(v) {
 			if a.Cause == "" {
-				a.Cause = causeIn(stored, a)
+				a.Cause = findCause(stored, a)
 				inherited = inherited || a.Cause != ""
 			}
 		}
@@ -100,18 +100,18 @@ func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 	return inherited
 }
 
-// saveFormer copies the stored verdict if v, which is about to replace it, has another answer or lacks one of its
+// backUpStoredVerdict copies the stored verdict if v, which is about to replace it, has another answer or lacks one of its
 // causes. An existing copy stays: it is the one closest to the run.
-func saveFormer(run *runs.Run, v *checker.Verdict) error {
+func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 	if _, err := os.Stat(run.Path(formerVerdictFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	stored, text := storedVerdict(run, runs.VerdictFile)
+	stored, text := readStoredVerdict(run, runs.VerdictFile)
 	if stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer {
 		return run.WriteFile(formerVerdictFile, text)
 	}
-	for a := range anomalies(stored) {
-		if a.Cause != "" && causeIn(v, a) == "" {
+	for a := range allAnomalies(stored) {
+		if a.Cause != "" && findCause(v, a) == "" {
 			return run.WriteFile(formerVerdictFile, text)
 		}
 	}
@@ -120,6 +120,6 @@ func saveFormer(run *runs.Run, v *checker.Verdict) error {
 
 // wasRecovered reports whether an earlier check completed the run's history.
 func wasRecovered(run *runs.Run) bool {
-	stored, _ := storedVerdict(run, runs.VerdictFile)
+	stored, _ := readStoredVerdict(run, runs.VerdictFile)
 	return stored.Warns(checker.CodeRecovered)
 }

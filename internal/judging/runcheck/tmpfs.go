@@ -13,8 +13,8 @@ import (
 // A kill empties the tmpfs of a container, and a pod keeps only its volumes. No system promises to survive
 // that, so whatever goes wrong in such a run is not held against it.
 
-// firstWipe describes the first fault of a run that emptied a tmpfs or a pod, or returns "".
-func firstWipe(info *runs.Info, h *histories.History) string {
+// describeFirstWipe describes the first fault of a run that emptied a tmpfs or a pod, or returns "".
+func describeFirstWipe(info *runs.Info, h *histories.History) string {
 	inPods := info.Settings["pods"] != ""
 	if len(info.Tmpfs) == 0 && !inPods {
 		return ""
@@ -35,27 +35,27 @@ func firstWipe(info *runs.Info, h *histories.History) string {
 
 const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pause or partition"
 
-// afterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
-func afterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
+// discountAfterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
+func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 	lost := v.Lost != nil && v.Lost.Writes > 0
 	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && !v.Metadata.Differs() && len(v.Tested.Crashes) == 0 {
 		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
 		return v
 	}
-	var then string
+	var consequence string
 	switch {
 	case len(v.Tested.NotRestarted) > 0:
-		then = v.Tested.NotRestarted[0].Node + " did not come back"
+		consequence = v.Tested.NotRestarted[0].Node + " did not come back"
 	case len(v.Tested.Crashes) > 0:
-		then = v.Tested.Crashes[0].Node + " ended"
+		consequence = v.Tested.Crashes[0].Node + " ended"
 	case lost:
-		then = "writes were lost"
+		consequence = "writes were lost"
 	case v.Metadata.Differs():
-		then = "the metadata differs"
+		consequence = "the metadata differs"
 	default:
-		then = "the run did not pass"
+		consequence = "the run did not pass"
 	}
-	w := v.Withdrawn(checker.CodeTmpfsEmptied, wipe+", which may be why "+then+"; "+tmpfsRemedy)
+	w := v.Withdrawn(checker.CodeTmpfsEmptied, wipe+", which may be why "+consequence+"; "+tmpfsRemedy)
 	tested := *v.Tested
 	tested.Crashes = nil
 	tested.NotRestarted = nil

@@ -6,9 +6,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// addTrouble says in a verdict whether the moment of a run's trouble came. A real run cannot pass without it. A seed of
+// addTroubleResult says in a verdict whether the moment of a run's trouble came. A real run cannot pass without it. A seed of
 // the simulator keeps its answer, on which pipelines rely, unless they fail on the condition untested.
-func addTrouble(info *runs.Info, v *checker.Verdict) {
+func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 	t := info.Trouble
 	if t == nil {
 		return

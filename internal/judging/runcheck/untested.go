@@ -12,41 +12,41 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Writes have not resumed if at least stalledAttempts failed in a row at the end, and no fault
+// Writes have not resumed if at least minStalledAttempts failed in a row at the end, and no fault
 // was in force for recoveryMS of that time, or for shortRecoveryMS if they failed for most of the
 // run. Less than that may be an ordinary recovery that the end of the run cut short.
 const (
-	stalledAttempts = 3
-	recoveryMS      = 5000
-	shortRecoveryMS = 2000
+	minStalledAttempts = 3
+	recoveryMS         = 5000
+	shortRecoveryMS    = 2000
 )
 
-func neverResumed(s *checker.Stall) bool {
-	return s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || (s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2))
+func writesNeverResumed(s *checker.Stall) bool {
+	return s.Attempts >= minStalledAttempts && (s.HealthyMS >= recoveryMS || (s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2))
 }
 
-// unrecovered returns a warning if writes were failing at the end, but not for long enough to say
+// noRecoveryWarnings returns a warning if writes were failing at the end, but not for long enough to say
 // that they never resumed.
-func unrecovered(info *runs.Info, t *checker.Tested) []checker.Note {
+func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	s := t.Stalled
-	if s == nil || s.Attempts < stalledAttempts || s.HealthyMS < shortRecoveryMS || neverResumed(s) {
+	if s == nil || s.Attempts < minStalledAttempts || s.HealthyMS < shortRecoveryMS || writesNeverResumed(s) {
 		return nil
 	}
 	text := fmt.Sprintf("none of the last %d writes succeeded, from %.1f s to %.1f s, so the run does not show that the system recovers", s.Attempts, s.FromMS/1000, s.ToMS/1000)
-	if advice := longer(info, "--time or --fault-rest", "use a longer --time"); advice != "" {
+	if advice := adviceToRunLonger(info, "--time or --fault-rest", "use a longer --time"); advice != "" {
 		text += "; " + advice
 	}
-	return []checker.Note{note(checker.CodeNoRecoverySeen, text)}
+	return []checker.Note{newNote(checker.CodeNoRecoverySeen, text)}
 }
 
-// longer returns the advice to raise some flags, or scheduled if a schedule excludes them. It is empty for a
+// adviceToRunLonger returns the advice to raise some flags, or scheduled if a schedule excludes them. It is empty for a
 // run that did not use the time that it had.
-func longer(info *runs.Info, flags, scheduled string) string {
+func adviceToRunLonger(info *runs.Info, flags, adviceForSchedule string) string {
 	switch {
 	case info.Outcome != runs.Finished || hasNote(info, checker.CodeStoppedEarly):
 		return ""
 	case info.Settings["schedule"] != "":
-		return scheduled
+		return adviceForSchedule
 	}
 	return "use a longer " + flags
 }
@@ -56,16 +56,16 @@ func hasNote(info *runs.Info, code checker.Code) bool {
 	return slices.ContainsFunc(former.Notes(info.Warnings, info.Notes), func(n checker.Note) bool { return n.Code == code })
 }
 
-// untested returns the reasons why a run could not have shown what it was asked to test, each with
+// untestedDoubts returns the reasons why a run could not have shown what it was asked to test, each with
 // its remedy. recorded has the warnings of run.json.
-func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why []checker.Note) {
-	if s := t.Stalled; s != nil && neverResumed(s) {
-		why = append(why, note(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
+func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested) (doubts []checker.Note) {
+	if s := t.Stalled; s != nil && writesNeverResumed(s) {
+		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
 			"look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000)))
 	}
 	for _, n := range recorded {
 		if n.Code == checker.CodeScheduleUnplayed {
-			why = append(why, n)
+			doubts = append(doubts, n)
 		}
 	}
 	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
@@ -73,7 +73,7 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 		if info.Deployment == string(systems.Processes) && !isBuiltIn(info.System) { // containers name their own remedies
 			text += "; give each node its own address with ${ip} (docs/reference/experiment-files.md)"
 		}
-		return append(why, note(checker.CodeFaultLeaked, text))
+		return append(doubts, newNote(checker.CodeFaultLeaked, text))
 	}
 	setting := "faults"
 	if info.Settings["schedule"] != "" {
@@ -82,59 +82,59 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 	if info.Deployment == string(systems.Simulator) && info.Settings["faults"] == "" {
 		setting = "trouble"
 	}
-	switch asked := info.Settings[setting]; {
-	case asked == "" || asked == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }):
+	switch requested := info.Settings[setting]; {
+	case requested == "" || requested == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }):
 	case len(t.Faults) > 0:
-		why = append(why, note(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
+		doubts = append(doubts, newNote(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
 	case hasNote(info, checker.CodeStoppedEarly):
-		why = append(why, note(checker.CodeNoFault, "the run was stopped before its first fault"))
+		doubts = append(doubts, newNote(checker.CodeNoFault, "the run was stopped before its first fault"))
 	case info.Outcome == runs.Finished:
-		why = append(why, note(checker.CodeNoFault, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, asked)))
+		doubts = append(doubts, newNote(checker.CodeNoFault, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, requested)))
 	case info.Outcome != runs.Broken:
-		why = append(why, note(checker.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
+		doubts = append(doubts, newNote(checker.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
 	}
-	return why
+	return doubts
 }
 
-// whyNotDeposed returns a warning if a run could not depose a leader, or tried to in vain.
-func whyNotDeposed(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
-	if alone := singleBroker(h); alone != nil {
-		return alone
+// noDeposedLeaderWarnings returns a warning if a run could not depose a leader, or tried to in vain.
+func noDeposedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
+	if warnings := singleBrokerWarnings(h); warnings != nil {
+		return warnings
 	}
-	return undeposed(info, t)
+	return leaderUnchangedWarnings(info, t)
 }
 
-// undeposed returns a warning if faults were aimed at the leader and none of them deposed it.
-func undeposed(info *runs.Info, t *checker.Tested) []checker.Note {
-	var aimed []string
+// leaderUnchangedWarnings returns a warning if faults were aimed at the leader and none of them deposed it.
+func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
+	var faultNames []string
 	what := "the leader never changed under "
 	for _, f := range t.Faults {
 		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil {
 			continue
 		}
-		if *f.LeaderChanged && !replacedLate(f, t.LeaderChanges) {
+		if *f.LeaderChanged && !wasReplacedAfterFault(f, t.LeaderChanges) {
 			return nil
 		}
 		if *f.LeaderChanged {
 			what = "the leader changed only after the end of "
 		}
-		if !slices.Contains(aimed, f.Name) {
-			aimed = append(aimed, f.Name)
+		if !slices.Contains(faultNames, f.Name) {
+			faultNames = append(faultNames, f.Name)
 		}
 	}
-	if len(aimed) == 0 {
+	if len(faultNames) == 0 {
 		return nil
 	}
-	text := what + strings.Join(aimed, " and ") + ", so no deposed leader was tested"
-	if advice := longer(info, "--fault-for or --time", "make these faults longer in the schedule"); advice != "" {
+	text := what + strings.Join(faultNames, " and ") + ", so no deposed leader was tested"
+	if advice := adviceToRunLonger(info, "--fault-for or --time", "make these faults longer in the schedule"); advice != "" {
 		text += "; if the system elects leaders, " + advice
 	}
-	return []checker.Note{note(checker.CodeLeaderUnchanged, text)}
+	return []checker.Note{newNote(checker.CodeLeaderUnchanged, text)}
 }
 
-// replacedLate reports whether a leader got its successor only after a fault had healed. Leaders are
+// wasReplacedAfterFault reports whether a leader got its successor only after a fault had healed. Leaders are
 // noticed late, so the writes must agree: none succeeded for most of the fault.
-func replacedLate(f checker.TestedFault, changes []checker.LeaderChange) bool {
+func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange) bool {
 	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
 		return false
 	}

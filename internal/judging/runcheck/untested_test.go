@@ -31,7 +31,7 @@ func TestRunsThatTestedNothing(t *testing.T) {
 	} {
 		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
-		got := strings.Join(histories.Texts(slices.Concat(untested(info, nil, tested), undeposed(info, tested), unrecovered(info, tested))), "; ")
+		got := strings.Join(histories.Texts(slices.Concat(untestedDoubts(info, nil, tested), leaderUnchangedWarnings(info, tested), noRecoveryWarnings(info, tested))), "; ")
 		if !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
@@ -45,7 +45,7 @@ func TestALeaderThatIsReplacedOnlyAfterItsFaultWasNotDeposed(t *testing.T) {
 	}{{8100, 5100, true}, {7900, 5100, false}, {8100, 2000, false}} {
 		f := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: test.unavailableMS}
 		f.Fault = checker.Fault{Name: "isolate-leader", FromMS: new(3000.0), ToMS: new(8000.0)}
-		got := undeposed(new(runs.Info), &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: &test.changeMS}}})
+		got := leaderUnchangedWarnings(new(runs.Info), &checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: &test.changeMS}}})
 		if (got != nil) != test.warns {
 			t.Errorf("%+v: %v", test, got)
 		}
@@ -53,7 +53,7 @@ func TestALeaderThatIsReplacedOnlyAfterItsFaultWasNotDeposed(t *testing.T) {
 }
 
 func TestAdviceFitsTheRun(t *testing.T) {
-	stopped := []checker.Note{note(checker.CodeStoppedEarly, "stopped")}
+	stopped := []checker.Note{newNote(checker.CodeStoppedEarly, "stopped")}
 	kept := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(bool)}
 	stall := &checker.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}
 	for _, test := range []struct {
@@ -72,7 +72,7 @@ func TestAdviceFitsTheRun(t *testing.T) {
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{test.setting: "kill"}}
 		info.Warn(test.recorded...)
 		tested := &checker.Tested{Faults: test.faults, Stalled: stall}
-		got := histories.Texts(slices.Concat(untested(info, test.recorded, tested), undeposed(info, tested), unrecovered(info, tested)))
+		got := histories.Texts(slices.Concat(untestedDoubts(info, test.recorded, tested), leaderUnchangedWarnings(info, tested), noRecoveryWarnings(info, tested)))
 		if len(got) != 2 || strings.Contains(strings.Join(got, " "), test.advice) != test.given {
 			t.Errorf("%+v: %q", test, got)
 		}
@@ -95,7 +95,7 @@ func TestHowFarARunGot(t *testing.T) {
 		{runs.Running, "", 0, ""}, // of a watch
 	} {
 		info := &runs.Info{Outcome: test.outcome, LoadBegan: test.began, Settings: map[string]string{"time": test.planned}}
-		if got := strings.Join(histories.Texts(doubts(info, h)), "; "); got != test.want {
+		if got := strings.Join(histories.Texts(earlyEndDoubts(info, h)), "; "); got != test.want {
 			t.Errorf("%+v: %q", test, got)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/reports/html"
 )
 
-// Drawn returns a report that is drawn from the history, such as that of html.Write.
-func (r *Result) Drawn(write func(io.Writer, html.Input) error) ([]byte, error) {
+// Render returns a report that is drawn from the history, such as that of html.Write.
+func (r *Result) Render(write func(io.Writer, html.Input) error) ([]byte, error) {
 	h, err := r.Subject.ReadHistory()
 	if err != nil {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 
 // This file applies what a test of Jepsen or Maelstrom recorded about its history.
 
-// withTest completes options with the model and the level of a test. The notes say what was taken.
-func withTest(o checker.Options, t folders.Test) (_ checker.Options, notes []string) {
+// applyTestSettings completes options with the model and the level of a test. The notes say what was taken.
+func applyTestSettings(o checker.Options, t folders.Test) (_ checker.Options, notes []string) {
 	if o.Promise == "" {
 		notes = slices.Clone(t.Notes)
 	}

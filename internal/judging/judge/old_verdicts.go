@@ -8,8 +8,8 @@ import (
 // Release f523b8e kept no requirements in run.json. Its verdicts list what became of each, though not the
 // allowances of a policy. That is enough to report the stored answer, but not to work it out again.
 
-// flagsIn returns what flags required according to a stored answer, or nil if they required nothing.
-func flagsIn(final *checker.Final) *runs.Required {
+// requiredFlagsOfOldVerdict returns what flags required according to a stored answer, or nil if they required nothing.
+func requiredFlagsOfOldVerdict(final *checker.Final) *runs.Required {
 	var required runs.Required
 	for _, r := range final.Requirements {
 		switch r.From {

@@ -12,54 +12,54 @@ import (
 
 const (
 	// Followers serve a path if its reads of one key went back and forth between nodes so many times.
-	leastReturns = 3
+	minNodeSwitches = 3
 	// A node is down if so many reads failed there, for at least downFor. The last was at most that long before the end.
-	downReads = 3
-	downFor   = int64(2 * time.Second)
+	minFailedReads = 3
+	minDowntime    = int64(2 * time.Second)
 )
 
-// silence is the reads that have failed at a node since it last served anything.
-type silence struct {
+// failureStreak is the reads that have failed at a node since it last served anything.
+type failureStreak struct {
 	reads    int
 	from, to int64
 }
 
-// nodesDown returns a warning for each node that served nothing at the end, although the faults were over. Only
+// nodesDownWarnings returns a warning for each node that served nothing at the end, although the faults were over. Only
 // failures on paths that followers serve count: on any other, a history does not tell a dead node from one that refuses.
-func nodesDown(info *runs.Info, h *histories.History) (notes []checker.Note) {
+func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.Note) {
 	spans := h.FaultSpans()
 	if len(spans) == 0 || hasNote(info, checker.CodeNodesDown) || len(info.NotRestarted) > 0 {
 		return nil
 	}
-	var healed int32
+	var lastFaultEnd int32
 	for _, f := range spans {
-		healed = max(healed, f.Stop)
+		lastFaultEnd = max(lastFaultEnd, f.Stop)
 	}
-	served := servedInAnyRole(h, spans[0].Start)
-	silences := make([]silence, len(h.Nodes))
+	served := pathsServedByFollowers(h, spans[0].Start)
+	streaks := make([]failureStreak, len(h.Nodes))
 	var end int64 // of the reads on such paths
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.Invoked < healed {
+		if op.Invoked < lastFaultEnd {
 			continue
 		}
-		counts := served[nodePath{op.Node, op.Path}]
-		if counts {
+		isFollowerPath := served[nodePath{op.Node, op.Path}]
+		if isFollowerPath {
 			end = op.Call
 		}
-		switch s := &silences[op.Node]; {
+		switch s := &streaks[op.Node]; {
 		case op.Outcome == histories.Happened:
-			*s = silence{}
-		case counts && s.reads == 0:
-			*s = silence{reads: 1, from: op.Call, to: op.Call}
-		case counts:
+			*s = failureStreak{}
+		case isFollowerPath && s.reads == 0:
+			*s = failureStreak{reads: 1, from: op.Call, to: op.Call}
+		case isFollowerPath:
 			s.reads++
 			s.to = returnOrCall(op)
 		}
 	}
-	for node, s := range silences {
-		if s.reads >= downReads && s.to-s.from >= downFor && end-s.to <= downFor {
-			notes = append(notes, note(checker.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %.1f s on failed; look in its log for why",
+	for node, s := range streaks {
+		if s.reads >= minFailedReads && s.to-s.from >= minDowntime && end-s.to <= minDowntime {
+			notes = append(notes, newNote(checker.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %.1f s on failed; look in its log for why",
 				h.Nodes[node], s.reads, time.Duration(s.from).Seconds())))
 		}
 	}
@@ -75,14 +75,14 @@ func returnOrCall(op *histories.Operation) int64 {
 
 type nodePath struct{ node, path int16 }
 
-// servedInAnyRole returns the paths that each node served, before some position, at the same time as other nodes.
-func servedInAnyRole(h *histories.History, before int32) map[nodePath]bool {
+// pathsServedByFollowers returns the paths that each node served, before some position, at the same time as other nodes.
+func pathsServedByFollowers(h *histories.History, before int32) map[nodePath]bool {
 	type keyPath struct {
 		key  int32
 		path int16
 	}
 	servers := map[keyPath][]int16{} // the last one at the end
-	returns := make([]int, len(h.Paths))
+	switches := make([]int, len(h.Paths))
 	for i := 0; i < len(h.Operations) && h.Operations[i].Invoked < before; i++ {
 		op := &h.Operations[i]
 		if op.Outcome != histories.Happened || op.Node == 0 || op.Path == 0 {
@@ -93,7 +93,7 @@ func servedInAnyRole(h *histories.History, before int32) map[nodePath]bool {
 		if n := slices.Index(nodes, op.Node); n < 0 {
 			servers[at] = append(nodes, op.Node)
 		} else if n < len(nodes)-1 {
-			returns[op.Path]++
+			switches[op.Path]++
 			servers[at] = append(slices.Delete(nodes, n, n+1), op.Node)
 		}
 	}
@@ -101,7 +101,7 @@ func servedInAnyRole(h *histories.History, before int32) map[nodePath]bool {
 	served := map[nodePath]bool{}
 	for at, nodes := range servers {
 		for _, node := range nodes {
-			served[nodePath{node, at.path}] = returns[at.path] >= leastReturns && !slices.Contains(leaderOnly, h.Paths[at.path])
+			served[nodePath{node, at.path}] = switches[at.path] >= minNodeSwitches && !slices.Contains(leaderOnly, h.Paths[at.path])
 		}
 	}
 	return served
