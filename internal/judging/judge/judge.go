@@ -1,13 +1,20 @@
-// Package judge makes the final answer about a history or a run. Every command that passes or
-// fails something gets that answer here, and only prints it. Otherwise run, check and report could give one run three answers.
+// Package judge computes the final answer (holds, violated or undecided) for a history or a stored
+// run. Every command that passes or fails something gets its answer here, and only prints it.
+// Otherwise run, check and report could give three different answers for the same run.
 //
 //	Subject ─► Judge, Stored or Rule ─► Result
 //
-// The three differ only in where the verdict comes from: a new check, the folder of a run, or the
-// caller. All end in the same steps. The doubts of the subject are added, the verdict is compared
-// with the policy, and a subject in doubt is kept from passing.
+// The three functions differ only in where the checker's verdict comes from: a new check, the run's
+// folder, or the caller. The remaining steps are the same:
 //
-// A run keeps what was required of it. Judge and Stored apply that, unless the options ask another question.
+//   - Add the subject's doubts to the verdict. A doubt is a reason not to trust a pass, such as a
+//     file that could not be read.
+//   - Compare the verdict with the requirements, which gives a policy.Ruling. The requirements
+//     come from flags, from a policy file, or from the system's own promises.
+//   - Turn a pass into undecided if there is any doubt.
+//
+// A run stores the requirements with which it was made. Judge and Stored apply them, unless the
+// options give others. See question.go.
 package judge
 
 import (
@@ -24,11 +31,13 @@ import (
 
 // Options say what is required of a subject.
 type Options struct {
-	// Check has the options of the checks. They take precedence over what a run or a test recorded.
+	// Check has the checker's options. They take precedence over the settings that a run or a
+	// Jepsen test recorded.
 	Check checker.Options
 	// FirstValues takes the initial value of each key from its first read.
 	FirstValues bool
-	// Policy replaces the promises, unless it is nil. A promise in Check replaces its levels in turn.
+	// Policy, if not nil, replaces the system's promises. Check.Promise in turn replaces the
+	// policy's levels.
 	Policy *policy.Policy
 	// MaxOutage, if positive, limits the length of every outage, in addition to the policy.
 	MaxOutage time.Duration
@@ -40,17 +49,19 @@ type Options struct {
 	// Now decides which allowances of the policy have expired.
 	Now time.Time
 
-	// policyText is the content of the policy's file. policyFound is set if nobody named that file, and
-	// policyDeclined if the user asked for no policy.
+	// policyText is the content of the policy file. policyFound is set if the user did not name
+	// that file, but it was found in the working directory. policyDeclined is set if the user asked
+	// for no policy.
 	policyText                  string
 	policyFound, policyDeclined bool
 }
 
-// Judge checks a subject and returns the final answer. If that is the answer to a run's own question, it is also
-// written to the run's folder. A deadline of ctx covers the checks that a policy needs, too.
+// Judge checks a subject and returns the final answer. If the subject is a run that is judged by
+// its own requirements, the verdict is also written to the run's folder. The deadline of ctx also
+// covers any further checks that the policy needs.
 func Judge(ctx context.Context, s Subject, o Options) Result {
 	if s.Run != nil {
-		stored, _ := s.storedVerdict() // a new check is the remedy for a damaged one
+		stored, _ := s.storedVerdict() // if the stored verdict is damaged, this check replaces it
 		return judgeRun(ctx, s, stored, o, false)
 	}
 	r := Result{Subject: s, Options: o}
@@ -60,14 +71,14 @@ func Judge(ctx context.Context, s Subject, o Options) Result {
 	return r.conclude(ctx)
 }
 
-// Rule is like Judge for a subject that has just been checked with o.Check. It takes over v. It requires
-// only what the options say, and writes nothing.
+// Rule is like Judge for a verdict that the caller has just computed with o.Check. It modifies v
+// and keeps it in the result. It applies only the requirements in o, and writes no file.
 func Rule(ctx context.Context, s Subject, v *checker.Verdict, o Options) Result {
 	return Result{Subject: s, Options: o, Verdict: v}.conclude(ctx)
 }
 
-// checkHistory sets the verdict on a history that does not belong to a run, and completes the
-// options with what the history and its test record.
+// checkHistory checks a history that does not belong to a run, and sets r.Verdict. Options that the
+// user has not set are taken from the Jepsen or Maelstrom test that recorded the history.
 func (r *Result) checkHistory(ctx context.Context) error {
 	s := &r.Subject
 	given := r.Options.Check
@@ -82,8 +93,9 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	o, testNotes := applyTestSettings(given, test)
 	v, err := checker.CheckWithLog(ctx, s.History, s.Log, o)
 	if err != nil && o.Model == (checker.Model{}) && o.Promise != given.Promise {
-		// Jepsen records an isolation level even for workloads without transactions. The model
-		// that was detected then refuses it, and its own strictest level applies.
+		// Jepsen records an isolation level even for workloads without transactions. The detected
+		// model then refuses that level. So try again without it, and the model's own strictest
+		// level applies.
 		test.Level = ""
 		o, testNotes = applyTestSettings(given, test)
 		v, err = checker.CheckWithLog(ctx, s.History, s.Log, o)
@@ -98,7 +110,8 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	return nil
 }
 
-// conclude turns a result that has only a verdict into the final one.
+// conclude performs all steps after the check. r must have a Verdict, and the result also has the
+// Ruling.
 func (r Result) conclude(ctx context.Context) Result {
 	r.addSubjectNotes()
 	if r.Options.MaxOutage > 0 {
@@ -109,16 +122,17 @@ func (r Result) conclude(ctx context.Context) Result {
 	return r
 }
 
-// addSubjectNotes adds to the verdict what is known about its subject from outside.
+// addSubjectNotes adds the subject's notes and doubts to the verdict.
 func (r *Result) addSubjectNotes() {
 	r.Verdict.Input = slices.Concat(r.Subject.FolderNotes, r.Verdict.Input)
 	r.Subject.addDoubtsTo(r.Verdict)
 }
 
-// noDoubtsRequirement is the requirement that a subject in doubt does not meet.
+// noDoubtsRequirement is the name under which reports list doubts among the requirements.
 const noDoubtsRequirement = "a check without doubts"
 
-// rule compares the verdict with the policy, or with its own promises.
+// rule compares the verdict with the requirements, and sets r.Ruling and the verdict's final
+// answer.
 func (r *Result) rule(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{
@@ -135,11 +149,11 @@ func (r *Result) rule(ctx context.Context) {
 	r.chooseIncident()
 }
 
-// ExitFailed is the exit code of a run that failed, or whose verdict could not be kept.
+// ExitFailed is the exit code of a run that failed, or whose verdict could not be saved.
 const ExitFailed = 3
 
-// chooseIncident takes the incident from a path that breaks the policy, which need not be one that breaks
-// its promise.
+// chooseIncident selects the episode that reports explain in detail. The checker has chosen one by
+// the system's promises, but a policy may be violated on another read path.
 func (r *Result) chooseIncident() {
 	v := r.Verdict
 	chosen := r.Ruling.Incident(v)
@@ -152,8 +166,9 @@ func (r *Result) chooseIncident() {
 	}
 }
 
-// collectDoubts returns the reasons not to pass under any policy: those of the subject, or else those that
-// the verdict already had, such as a run that failed. The latter leave even the level none undecided.
+// collectDoubts returns the reasons not to pass under any policy. These are the subject's doubts.
+// If it has none, the verdict may have its own, such as a run that failed. They show in the level
+// None, which requires nothing and is undecided only because of a doubt.
 func (r *Result) collectDoubts() []checker.Note {
 	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
 	if len(r.Subject.Doubts) == 0 && v.Levels[checker.None] == checker.Undecided {
@@ -162,10 +177,13 @@ func (r *Result) collectDoubts() []checker.Note {
 	return r.Subject.Doubts
 }
 
-// withholdPass turns a pass into undecided if there are doubts. It looks neither at what the policy
-// requires nor at what it allows, so no policy can get around it.
+// withholdPass turns a pass into undecided if there are doubts, and adds a finding named
+// requirement for each. It ignores what the policy requires and allows, so no policy can get around
+// it.
 func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict, doubts []checker.Note) {
-	if ruling.WithoutAdded().Answer != checker.Holds { // otherwise a report would say that all else holds
+	// If only an added requirement, such as a fail-on condition, is unmet, still list the doubts.
+	// Otherwise a report would say that everything else holds.
+	if ruling.WithoutAdded().Answer != checker.Holds {
 		return
 	}
 	for _, doubt := range doubts {
@@ -176,8 +194,8 @@ func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict,
 	}
 }
 
-// newRecheck returns what checks the subject again for a policy. Each of its verdicts has the doubts
-// of the subject.
+// newRecheck returns the function with which a policy checks the subject again, for other read
+// paths, levels or allowed anomalies. Each new verdict gets the subject's doubts too.
 func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
 	s, first := r.Subject, r.checkOptions()
 	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
@@ -197,7 +215,8 @@ func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
 	}
 }
 
-// keepsStaleness implements policy.Request.KeepsStaleness. Only recorded histories have deletes or repeated values.
+// keepsStaleness implements policy.Request.KeepsStaleness. That is needed only for histories with
+// deletes or repeated values. Our own runs produce neither, so it does not load a run's history.
 func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.Duration) bool {
 	if r.Subject.History == nil {
 		return false
@@ -211,7 +230,7 @@ func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.
 	return err == nil && v.Kept == checker.Holds
 }
 
-// checkLevel checks a subject that is loaded, without any limit on staleness.
+// checkLevel checks the subject without any limit on staleness. The caller must have called load.
 func (s *Subject) checkLevel(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
 	o.MaxStaleness = 0
 	if s.Run == nil {
@@ -222,7 +241,8 @@ func (s *Subject) checkLevel(ctx context.Context, o checker.Options) (*checker.V
 	return runcheck.JudgeHistory(ctx, &info, s.History, s.Log, o)
 }
 
-// ErrIfNothingToCheck returns why a subject need not even be read, or nil.
+// ErrIfNothingToCheck returns an error if the subject's Jepsen or Maelstrom workload keeps no
+// state, so that its history need not even be read. It returns nil if the user has chosen a model.
 func ErrIfNothingToCheck(s Subject, o Options) error {
 	if s.Test.Stateless && o.Check.Model == (checker.Model{}) {
 		return fmt.Errorf("%w: this is %s, which keeps no state", checker.ErrNothingChecked, s.Test.Workload)

@@ -9,7 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// Logs is like Rule for a report on Kafka's logs or ZooKeeper's answers. It adds the doubts and the final answer to the report.
+// This file computes the final answer when the input is not a history, but Kafka's log files or the
+// saved answers of ZooKeeper's servers. Package forensics has already analyzed them into a Report.
+
+// Logs compares the report with the requirements in o, as Rule does for a verdict. doubts are
+// reasons not to trust a pass, such as unread files. Logs adds them to the report, and sets the
+// report's summary and final answer.
 func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ruling {
 	for _, doubt := range doubts {
 		report.Doubt(doubt.Text)
@@ -32,7 +37,8 @@ func Logs(report *forensics.Report, doubts []checker.Note, o Options) *policy.Ru
 	return ruling
 }
 
-// checkFlagsOnLogs returns a finding for each requirement of the flags. They mean what they would in a policy.
+// checkFlagsOnLogs returns a finding for each requirement of --fail-on and --max-overlap. It turns
+// the flags into a temporary policy, so that they mean exactly what they would in a policy file.
 func (o *Options) checkFlagsOnLogs(report *forensics.Report) []policy.Finding {
 	var p policy.Policy
 	for _, about := range slices.Compact(slices.Sorted(slices.Values(o.FailOn))) {
@@ -51,7 +57,8 @@ func (o *Options) checkFlagsOnLogs(report *forensics.Report) []policy.Finding {
 	return found
 }
 
-// worstFailureSummary returns the summary of the gravest finding that the policy does not allow, or "".
+// worstFailureSummary returns the summary of the most serious finding in the report that violates a
+// requirement, or "". The report's findings are sorted with the most serious first.
 func worstFailureSummary(report *forensics.Report, ruling *policy.Ruling) string {
 	for _, found := range report.Findings {
 		if slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == checker.Violated && f.IsBrokenInLogs(found) }) {
@@ -61,7 +68,8 @@ func worstFailureSummary(report *forensics.Report, ruling *policy.Ruling) string
 	return ""
 }
 
-// finalOfLogs is like Ruling.Final. Logs contain no reads, so their best class is ordered lag.
+// finalOfLogs is like Ruling.Final for a report. Logs contain no reads, and so cannot show
+// linearizability. Their best class is ordered lag.
 func finalOfLogs(report *forensics.Report, ruling *policy.Ruling) checker.Final {
 	classes := map[string]checker.Class{forensics.Divergent: checker.ClassDivergent, forensics.Undecided: checker.ClassUndecided}
 	final := checker.Final{

@@ -5,10 +5,14 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// Release f523b8e kept no requirements in run.json. Its verdicts list what became of each, though not the
-// allowances of a policy. That is enough to report the stored answer, but not to work it out again.
+// This file supports runs that were stored by release f523b8e. Today a run's requirements, such as
+// --fail-on stale-leader, are saved in its run.json, so that a later check applies them again. That
+// release did not save them. Its verdict.json does list each requirement with its result, but not
+// the anomalies that a policy allowed. That is enough to report the stored answer, but not to
+// compute it again.
 
-// requiredFlagsOfOldVerdict returns what flags required according to a stored answer, or nil if they required nothing.
+// requiredFlagsOfOldVerdict reconstructs the values of --fail-on and --max-overlap from the list of
+// requirements in such a verdict. It returns nil if the run had neither flag.
 func requiredFlagsOfOldVerdict(final *checker.Final) *runs.Required {
 	var required runs.Required
 	for _, r := range final.Requirements {

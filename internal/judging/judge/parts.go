@@ -14,24 +14,29 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 )
 
-// Files that are checked one by one may be the parts of one history. Alone, a client's file has
-// reads of values that nobody wrote, and hides reads that are stale:
+// When the user checks several files, each is checked alone. But they may be parts of one history,
+// such as one file for each client. Checked alone, a part can have reads of values that nobody
+// seems to have written, and can hide stale reads:
 //
 //	alice.csv   put 1                  get 1    linearizable
 //	bob.csv            put 2   get 2            linearizable
 //	merged      put 1  put 2   get 2   get 1    the last read is stale
+//
+// This file guesses which files belong together. The caller then checks each group as one merged
+// history, and AsPartOf adjusts the results of the single files.
 
 // Clients is the set of the clients in a file, by name or by number.
 type Clients map[string]bool
 
-// A Part is what tells whether a file belongs with others.
+// A Part has the properties of a file that show whether it belongs with other files.
 type Part struct {
 	Clients Clients
-	// firstTime and last limit its times since 1970. Both are 0 if its clock has another origin.
+	// firstTime and lastTime bound the file's events, in Unix time. Both are 0 if the file's times
+	// do not count from 1970, and so cannot be compared with other files.
 	firstTime, lastTime int64
 }
 
-// PartOf describes a file.
+// PartOf returns the Part for a file that has been read.
 func PartOf(file string, read formats.Result) Part {
 	p := Part{Clients: clientsOf(file, read)}
 	if first, last, ok := read.UnixTimes(); ok {
@@ -41,9 +46,9 @@ func PartOf(file string, read formats.Result) Part {
 	return p
 }
 
-// clientsOf returns the clients of a file. A history has only numbers, which begin at 0 in every
-// file whose clients have names or are not given. So the names count instead, and a single client
-// without any is known by its file.
+// clientsOf returns the clients in a file. It prefers their original names, because the reader
+// numbers named clients from 0 in every file. If the file does not identify clients and one client
+// could have made all calls, the file's name stands for that client.
 func clientsOf(file string, read formats.Result) Clients {
 	clients := Clients{}
 	for _, name := range read.ClientNames {
@@ -58,8 +63,8 @@ func clientsOf(file string, read formats.Result) Clients {
 	return numberedClients(read.History)
 }
 
-// isSequential reports whether one client can have made all calls: each follows the return of the
-// one before, unless that never returned.
+// isSequential reports whether a single client could have made all calls: each begins after the
+// previous one has returned, unless that one never returned.
 func isSequential(h *histories.History) bool {
 	for i := 1; i < len(h.Operations); i++ {
 		before := &h.Operations[i-1]
@@ -91,7 +96,7 @@ func (c Clients) overlaps(other Clients) bool {
 	return false
 }
 
-// Group is some files that may be one history.
+// Group is a set of files that may be one history.
 type Group struct {
 	// Files are indexes into the argument of Groups.
 	Files []int
@@ -101,9 +106,12 @@ type Group struct {
 	Simultaneous bool
 }
 
-// Groups returns the sets of files that may be one history. Files that were recorded at the same time are
-// a group, since each machine may number its clients from 0. So are files of different clients. A file
-// may be in one group of each kind.
+// Groups returns the sets of files that may be one history. There are two kinds, and a file may be
+// in one group of each:
+//
+//   - Files that were recorded at the same time. Their clients do not matter, since each machine
+//     may number its clients from 0.
+//   - Files that have different clients.
 func Groups(parts []Part) (groups []Group) {
 	var dated, all []int
 	for i, p := range parts {
@@ -133,9 +141,11 @@ func Groups(parts []Part) (groups []Group) {
 	return groups
 }
 
-// groupsByClients divides some files. Those that have a client in common are from different tests, so a
-// file joins the first group that has none of its clients. If each file has the same single client, that
-// may be only what every program calls itself, and all are one group that is not distinct.
+// groupsByClients groups the files with the indexes in members. Files that share a client are taken
+// to be from different tests, so each file joins the first group that has none of its clients.
+//
+// There is one exception. If all files have the same single client, that may just be a default name
+// that every program uses. They then form one group, which is not Distinct.
 func groupsByClients(parts []Part, members []int) (groups []Group) {
 	differs := func(i int) bool {
 		return len(parts[i].Clients) > 1 || !maps.Equal(parts[i].Clients, parts[members[0]].Clients)
@@ -143,7 +153,7 @@ func groupsByClients(parts []Part, members []int) (groups []Group) {
 	if len(members) > 0 && !slices.ContainsFunc(members, differs) {
 		return []Group{{Files: members}}
 	}
-	var groupClients []Clients // by group
+	var groupClients []Clients // the clients of each group so far
 	for _, i := range members {
 		group := slices.IndexFunc(groupClients, func(c Clients) bool { return !c.overlaps(parts[i].Clients) })
 		if group < 0 {
@@ -157,8 +167,8 @@ func groupsByClients(parts []Part, members []int) (groups []Group) {
 	return groups
 }
 
-// MayBePart reports whether merging with other files could change a result enough to be worth
-// reading them again. found is set if the file was found in a folder, and not named.
+// MayBePart reports whether merging the file with others might change the result, so that it is
+// worth reading them again. foundInFolder is set if the user named a folder, and not this file.
 func (r *Result) MayBePart(foundInFolder bool) bool {
 	switch {
 	case errors.Is(r.Err, checker.ErrNothingChecked):
@@ -171,13 +181,17 @@ func (r *Result) MayBePart(foundInFolder bool) bool {
 	return len(numberedClients(r.Subject.History)) == 1
 }
 
+// hasPhantom reports whether some read returned a value that nobody wrote.
 func (r *Result) hasPhantom() bool {
 	return r.Err == nil && r.Verdict.AnomalyCounts[checker.KindPhantom] > 0
 }
 
-// AsPartOf returns the result for a file, given the result for its whole group. It suggests --merge
-// if that changes the answer. The file does not pass unless its group does, if all were recorded at the
-// same time, or if it was found in a folder beside those of other clients.
+// AsPartOf adjusts the result for one file, given the result whole for its merged group. If merging
+// changes the answer, it suggests --merge.
+//
+// If the files very likely are one test, the file also cannot pass unless the group does. That is
+// the case if they were recorded at the same time, or if they were found in a folder and have
+// different clients.
 func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundInFolder bool) Result {
 	likelyOneTest := group.Simultaneous || (foundInFolder && group.Distinct)
 	class := checker.ClassUndecided
@@ -201,7 +215,7 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundIn
 		r.Subject.AddDoubt(doubt)
 		r.Subject.addDoubtsTo(v)
 	case passes && whole.Answer() == checker.Violated:
-		r.Remark(hint) // a list shows no warnings for what passes
+		r.Remark(hint) // the summary of several files omits the warnings of a file that passes
 		v.Warn(checker.CodeTryMerge, hint)
 	case !passes && (wholePasses || (r.hasPhantom() && whole.Err == nil && !whole.hasPhantom())):
 		v.Unwarn(checker.CodeTryInitial)

@@ -14,11 +14,14 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// NoPolicy stands for no policy, in place of the name of a file.
+// This file loads the policy, a file (usually stalemate.yaml) that says what a project requires of
+// its systems. It also tells the readers of histories which information these requirements need.
+
+// NoPolicy is the file name with which the user asks for no policy at all.
 const NoPolicy = "none"
 
-// WithPolicy returns options that have only the named policy. For "", that is stalemate.yaml in the working
-// directory if it exists.
+// WithPolicy returns Options in which only the policy is set. name is the policy's file, or
+// NoPolicy. If name is "", it uses stalemate.yaml in the working directory, if that exists.
 func WithPolicy(name string) (Options, error) {
 	if name == NoPolicy {
 		return Options{policyDeclined: true}, nil
@@ -35,12 +38,12 @@ func WithPolicy(name string) (Options, error) {
 	if err != nil {
 		return Options{}, fmt.Errorf("the policy: %w", err)
 	}
-	// YAML may be in UTF-16, which run.json cannot hold.
+	// The text is saved in run.json, which must be UTF-8, but a YAML file may be in UTF-16.
 	text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
 	return Options{Policy: p, policyText: string(text), policyFound: name == ""}, err
 }
 
-// NamedPolicy returns the argument that WithPolicy was given.
+// NamedPolicy returns the name that was passed to WithPolicy.
 func (o *Options) NamedPolicy() string {
 	switch {
 	case o.policyDeclined:
@@ -51,7 +54,9 @@ func (o *Options) NamedPolicy() string {
 	return o.Policy.Name
 }
 
-// Reading completes the options for reading files with what the requirements need.
+// Reading returns read, the options for reading a history file, adjusted to the requirements in o.
+// For example, a limit on outages depends on durations, so the reader must be certain of the unit
+// of the file's times.
 func (o *Options) Reading(read formats.Options) formats.Options {
 	read = read.ForCheck(o.Check)
 	read.Timed = read.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
@@ -65,7 +70,8 @@ func (o *Options) Reading(read formats.Options) formats.Options {
 	return read
 }
 
-// limitsStaleness reports whether a policy limits the staleness of any history.
+// limitsStaleness reports whether the policy limits staleness in an entry for all systems. Only
+// these entries apply to a file, which names no system.
 func limitsStaleness(p *policy.Policy) bool {
 	for _, r := range p.Require[policy.Every] {
 		if r.MaxStaleness > 0 || r.P99Staleness > 0 {

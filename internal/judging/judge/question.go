@@ -9,25 +9,33 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// question is what a command asks about a run that exists. The run's own question is whether it meets what was
-// required when it was made. Only the answer to that one is kept in its folder.
+// A stored run can be checked again, possibly with other flags or another policy. This file decides
+// which requirements then apply, and whether the result may replace the one in the run's folder.
+
+// question is the set of requirements by which a command judges a stored run. The run's own
+// question is whether it meets the requirements with which it was made. Only the answer to that
+// question is saved in its folder.
 //
 //	run --fail-on stale-leader
 //	check RUN                           the run's own question
 //	check RUN --fail-on stale-leader    the same
-//	check RUN --fail-on lost-writes     another, without stale-leader
+//	check RUN --fail-on lost-writes     another question, without stale-leader
 type question struct {
 	Options
+	// isOwn is set if this is the run's own question.
 	isOwn bool
-	// own are the options of the run's own question.
+	// own has the options of the run's own question.
 	own Options
-	// ignoresLocalPolicy is set if the working directory has a policy, and the run's own applies instead.
+	// ignoresLocalPolicy is set if the working directory has a policy, but the run's own policy
+	// applies instead.
 	ignoresLocalPolicy bool
-	// mustUseStoredAnswer is set if an earlier release kept the answer to the run's own question, but not the question.
+	// mustUseStoredAnswer is set if an earlier release saved the run's answer, but not all of its
+	// requirements. That answer cannot be computed again. See old_verdicts.go.
 	mustUseStoredAnswer bool
 }
 
-// questionFor returns what some options ask about a run. stored is the answer in its folder, or nil.
+// questionFor returns the question that the given options ask about a run. stored is the final
+// answer in the run's folder, or nil.
 func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
 	required := run.Info.Required
 	if required == nil && stored != nil {
@@ -61,18 +69,22 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 	return q, nil
 }
 
-// localPolicyTakesPrecedence reports whether the policy in the working directory replaces that of a run. A file that has
-// been edited may fail a run that passed. But it takes --policy to pass one that did not.
+// localPolicyTakesPrecedence reports whether the policy in the working directory replaces the run's
+// own, whose file name is ownPolicy. It does if the run had no policy, or if the run passed under
+// an earlier version of the same file. So editing the file can fail a run that passed, but only an
+// explicit --policy can pass a run that did not.
 func localPolicyTakesPrecedence(ownPolicy string, stored *checker.Final) bool {
 	return ownPolicy == "" || (ownPolicy == policy.File && stored != nil && stored.Answer == checker.Holds)
 }
 
-// usesRunSettings reports whether options leave the model, the paths and the initial values to the run.
+// usesRunSettings reports whether o leaves the model, the read paths, the allowed anomalies and the
+// initial values as the run recorded them.
 func usesRunSettings(o checker.Options) bool {
 	return o.Model == checker.Model{} && len(o.Paths)+len(o.Allowed) == 0 && o.Default.IsNil()
 }
 
-// noticeFor returns what the user should know about how a result relates to the answer in the run's folder, or "".
+// noticeFor returns a message on how r relates to the answer in the run's folder, or "" if there is
+// nothing to point out.
 func (q *question) noticeFor(r *Result, stored *checker.Final) string {
 	differs := stored != nil && stored.Answer != r.Answer()
 	switch {

@@ -9,7 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/reports/html"
 )
 
-// Render returns a report that is drawn from the history, such as that of html.Write.
+// Render returns a report that needs the history itself, and not just the verdict. write produces
+// the report, and is for example html.Write or html.WriteSVG. If the result is for a stored run,
+// Render reads the history from the run's folder if necessary, and also gives write the run's
+// settings and files.
 func (r *Result) Render(write func(io.Writer, html.Input) error) ([]byte, error) {
 	h, err := r.Subject.ReadHistory()
 	if err != nil {

@@ -10,9 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file converts between Options and the requirements that run.json keeps.
+// A run saves its requirements (flags such as --fail-on, and the text of its policy) in run.json,
+// so that a later check can apply the same ones. This file converts between Options and that saved
+// form, and compares requirements.
 
-// Required returns the requirements for run.json, or nil if there are none besides the promises.
+// Required returns the requirements to save in run.json. It returns nil if nothing is required
+// besides the system's own promises.
 func (o *Options) Required() *runs.Required {
 	if !o.hasExplicitRequirements() && o.Policy == nil {
 		return nil
@@ -35,8 +38,8 @@ func (o *Options) Required() *runs.Required {
 	return r
 }
 
-// withRequirements returns the options with other requirements, which may be nil. The options that only say how to
-// check, such as the time limit, stay.
+// withRequirements returns o with its requirements replaced by r, which may be nil for none. The
+// checker's other options, such as the time limit, stay.
 func (o Options) withRequirements(r *runs.Required) (_ Options, err error) {
 	if r == nil {
 		r = &runs.Required{}
@@ -69,7 +72,8 @@ func (o Options) withRequirements(r *runs.Required) (_ Options, err error) {
 	return o, err
 }
 
-// AddConditions adds those of a list that is separated by commas, as --fail-on takes it.
+// AddConditions parses a comma-separated list of conditions, as --fail-on takes it, and appends the
+// new ones to all.
 func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 	for name := range strings.SplitSeq(list, ",") {
 		about, err := policy.ParseCondition(strings.TrimSpace(name))
@@ -83,20 +87,22 @@ func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 	return all, nil
 }
 
-// hasExplicitRequirements reports whether the user has named a requirement. A policy that merely lies in the
-// working directory does not count.
+// hasExplicitRequirements reports whether the user has given any requirement. A policy that was
+// merely found in the working directory does not count.
 func (o *Options) hasExplicitRequirements() bool {
 	return o.NamedPolicy() != "" || o.Check.Promise != "" || max(o.Check.MaxStaleness, o.MaxOutage, o.MaxOverlap) > 0 || len(o.FailOn) > 0 || o.ByWork
 }
 
-// hasSameRequirements reports whether two options have the same requirements.
+// hasSameRequirements reports whether o and other require the same.
 func (o *Options) hasSameRequirements(other *Options) bool {
 	sameConditions := o.ByWork == other.ByWork && slices.Equal(slices.Sorted(slices.Values(o.FailOn)), slices.Sorted(slices.Values(other.FailOn)))
 	sameLimits := o.Check.MaxStaleness == other.Check.MaxStaleness && o.MaxOutage == other.MaxOutage && o.MaxOverlap == other.MaxOverlap
 	return sameConditions && sameLimits && o.Check.Promise == other.Check.Promise && o.OneOfMany == other.OneOfMany && o.hasSamePolicy(other)
 }
 
-// hasSamePolicy reports whether two policies have the same text, and the same allowances in force.
+// hasSamePolicy reports whether o and other have policies with the same text, or both have none.
+// Since a policy's allowances expire, the same ones must also be in force at o.Now and at
+// other.Now.
 func (o *Options) hasSamePolicy(other *Options) bool {
 	if o.Policy == nil || other.Policy == nil {
 		return o.Policy == other.Policy

@@ -9,39 +9,44 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// ErrInterrupted marks the error about a history that was not read to its end, because of a signal
-// or a time limit. Nothing is known against such a history, and nothing for it.
+// ErrInterrupted is wrapped by the error for a history that was not read to its end, because of a
+// signal or a time limit. Such a history has neither passed nor failed.
 var ErrInterrupted = errors.New("interrupted while reading")
 
-// Result is the final answer about a subject. Either Err is set, or Verdict and Ruling are.
+// Result is the outcome of judging a subject, which is a history or a stored run. Either Err is
+// set, or Verdict and Ruling are.
 type Result struct {
 	Subject Subject
 	Options Options
-	// Verdict is what the checks found, with the doubts of the subject. It is verdict.json, and has
-	// the final answer.
+	// Verdict is what the checker found, together with the subject's doubts and the final answer.
+	// It is the content of verdict.json.
 	Verdict *checker.Verdict
-	// Ruling compares the verdict with the policy, or with its own promises.
+	// Ruling has the answer to each requirement, from the flags, the policy or the system's own
+	// promises.
 	Ruling *policy.Ruling
-	// Err is why there is no verdict.
+	// Err says why there is no verdict.
 	Err error
-	// RunErr is why the verdict of a run is not in its folder.
+	// RunErr is an error that occurred although there is a verdict: the verdict could not be saved
+	// in the run's folder. Callers also put other failures of the run here.
 	RunErr error
 
-	// IsOwn is set if this is the answer to a run's own question. Agrees is also set for another question, if
-	// the same requirement gives the same answer.
+	// IsOwn is set if a run was judged by the requirements with which it was made. Agrees is set
+	// then too, and also if other requirements led to the stored answer, decided by the same
+	// requirement.
 	IsOwn, Agrees bool
-	// Revised is set if it has replaced another answer in the run's folder.
+	// Revised is set if this result has replaced a different answer in the run's folder.
 	Revised bool
-	// Notice says how it relates to the answer in that folder, if the user should know.
+	// Notice tells the user how this result relates to the answer in the run's folder. It may be
+	// empty.
 	Notice string
 
-	usedCheckOptions *checker.Options // of the verdict, if they differ from Options.Check
+	usedCheckOptions *checker.Options // Options.Check as completed from a Jepsen test, or nil
 }
 
 // Failed returns the result for a subject that could not be judged.
 func Failed(name string, why error) Result { return Result{Subject: Subject{Name: name}, Err: why} }
 
-// Answer returns the one answer that counts. It is "" if there is no verdict.
+// Answer returns the final answer, or "" if there is no verdict.
 func (r *Result) Answer() checker.Answer {
 	if r.Err != nil {
 		return ""
@@ -49,7 +54,8 @@ func (r *Result) Answer() checker.Answer {
 	return r.Ruling.Answer
 }
 
-// CheckOptions returns the options of the verdict, with what the run or the test recorded.
+// CheckOptions returns the options with which the history was checked, including the settings that
+// came from its run or its Jepsen test.
 func (r *Result) CheckOptions() (checker.Options, error) {
 	if r.Subject.Run != nil {
 		return runcheck.Options(&r.Subject.Run.Info, r.Options.Check)
@@ -57,7 +63,7 @@ func (r *Result) CheckOptions() (checker.Options, error) {
 	return r.checkOptions(), nil
 }
 
-// checkOptions is like CheckOptions, but leaves it to package runcheck to add those of a run.
+// checkOptions is like CheckOptions without a run's settings, which package runcheck adds itself.
 func (r *Result) checkOptions() checker.Options {
 	if r.usedCheckOptions != nil {
 		return *r.usedCheckOptions
@@ -65,12 +71,12 @@ func (r *Result) checkOptions() checker.Options {
 	return r.Options.Check
 }
 
-// Remark adds a line to what the verdict says about its input.
+// Remark adds a line to the verdict's notes about its input.
 func (r *Result) Remark(text string) {
 	r.Verdict.Input = append(slices.Clip(r.Verdict.Input), text)
 }
 
-// Release lets go of the history and the log, which are large.
+// Release drops the references to the history and the log, so that their memory can be freed.
 func (r *Result) Release() {
 	r.Subject.History = nil
 	r.Subject.Log = nil

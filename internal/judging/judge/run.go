@@ -13,9 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file judges runs, and decides what is written to their folders.
+// This file judges stored runs, and decides when the verdict in a run's folder is reused or
+// replaced. The folder holds the answer to the run's own question: whether it meets the
+// requirements with which it was made. A check with other requirements must not overwrite that
+// answer. See question.go.
 
-// Require makes the requirements of some options those of a new run, unless it has some.
+// Require saves the requirements in o in a new run's run.json, unless the run already has
+// requirements.
 func Require(run *runs.Run, o Options) error {
 	info := run.Info
 	info.Required = o.Required()
@@ -25,20 +29,20 @@ func Require(run *runs.Run, o Options) error {
 	return run.SetInfo(info)
 }
 
-// Stored is like Judge for a run. If the question is the run's own, it takes the verdict in the folder, unless that
-// is missing or out of date.
+// Stored is like Judge for a run, but avoids a new check if it can. For the run's own question, it
+// reuses the verdict in the folder, unless that is missing or out of date.
 func Stored(ctx context.Context, s Subject, o Options) Result {
 	stored, err := s.storedVerdict()
 	if err != nil {
 		return Result{Subject: s, Options: o, Err: err}
 	}
 	r := judgeRun(ctx, s, stored, o, s.isUpToDate(stored))
-	r.RunErr = nil // it is made again next time
+	r.RunErr = nil // failing to save is harmless here, since the next call just checks again
 	return r
 }
 
-// judgeRun answers a question about a run. stored is the verdict in its folder, or nil. If reuse is set, that
-// verdict may stand in for a new check.
+// judgeRun judges a run. stored is the verdict in its folder, or nil. If reuse is set, that verdict
+// may be used instead of a new check.
 func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Options, reuse bool) Result {
 	var final *checker.Final
 	if stored != nil {
@@ -56,7 +60,7 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 		r = r.conclude(ctx)
 	default:
 		r = q.checkAndStore(ctx, s, stored)
-		if reuse && errors.Is(r.Err, fs.ErrNotExist) { // only the verdict was archived
+		if reuse && errors.Is(r.Err, fs.ErrNotExist) { // the history is gone, and only the verdict was archived
 			r = Rule(ctx, s, stored, q.Options)
 		}
 	}
@@ -69,7 +73,8 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	return r
 }
 
-// restoreStoredAnswer is like conclude for a stored verdict whose final answer stands.
+// restoreStoredAnswer is like conclude for a stored answer that cannot be computed again. It
+// rebuilds the ruling from that answer. New doubts can still turn a pass into undecided.
 func (r *Result) restoreStoredAnswer() {
 	r.Ruling = reports.ByStoredAnswer(r.Subject.Name, r.Verdict).Ruling
 	r.addSubjectNotes()
@@ -79,7 +84,10 @@ func (r *Result) restoreStoredAnswer() {
 	}
 }
 
-// checkAndStore answers the question by a new check of a run, and updates the verdict in its folder if that is right.
+// checkAndStore answers the question by checking the run again. It also saves the verdict, judged
+// by the run's own requirements, if this is the run's own question or the folder has no verdict. It
+// saves nothing if the folder is read-only or has lost evidence, or if the check used other
+// settings than the run's.
 func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict) Result {
 	v, err := s.checkRun(ctx, q.Check)
 	if err != nil {
@@ -92,7 +100,8 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	if s.readOnlyFiles != nil || lost != "" || !q.producesOwnVerdict() || (!q.isOwn && stored != nil) {
 		return Rule(ctx, s, v, q.Options)
 	}
-	// What was found beside the run's folder does not belong in it.
+	// Leave out the subject's notes and doubts. They are about files outside the run's folder, and
+	// so do not belong in its verdict.
 	r := Rule(ctx, Subject{Name: s.Name, Run: s.Run, History: s.History, Log: s.Log}, new(*v), q.own)
 	if ctx.Err() == nil {
 		r.updateStoredVerdict(stored)
@@ -103,7 +112,9 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	return Result{Subject: s, Options: q.Options, Verdict: v, RunErr: r.RunErr, Revised: r.Revised}.conclude(ctx)
 }
 
-// findLostEvidence names what a stored verdict that did not pass had seen, and a new one lacks. It may return "".
+// findLostEvidence detects that files were removed from a run that did not pass, which must not
+// turn it into a pass. It names what the stored verdict had seen and the new verdict v has not, or
+// returns "".
 func findLostEvidence(stored, v *checker.Verdict) string {
 	switch {
 	case stored == nil || stored.Final == nil || stored.Final.Answer == checker.Holds:
@@ -116,14 +127,15 @@ func findLostEvidence(stored, v *checker.Verdict) string {
 	return ""
 }
 
-// producesOwnVerdict reports whether the checks are those of the run's own question. Another engine gives a second opinion.
+// producesOwnVerdict reports whether the checker runs with the same settings as for the run's own
+// question. A check with another engine does not count, since it is only a second opinion.
 func (q *question) producesOwnVerdict() bool {
 	usualEngine := q.Check.Engine == "" || q.Check.Engine == checker.EngineAuto
 	return usualEngine && usesRunSettings(q.Check) && q.Check.Promise == q.own.Check.Promise && q.Check.MaxStaleness == q.own.Check.MaxStaleness
 }
 
-// updateStoredVerdict replaces the verdict in a run's folder, which may be nil, by that of a later check. A check that gave up
-// replaces none that came to an end.
+// updateStoredVerdict saves r.Verdict in the run's folder. stored is the verdict that is there now,
+// or nil. A check that hit a search limit never replaces one that did not.
 func (r *Result) updateStoredVerdict(stored *checker.Verdict) {
 	toStore := *r.Verdict
 	if stored != nil && hitSearchLimit(&toStore) && !hitSearchLimit(stored) {
@@ -131,7 +143,7 @@ func (r *Result) updateStoredVerdict(stored *checker.Verdict) {
 	}
 	if stored != nil && stored.Final != nil {
 		r.Revised = stored.Final.Answer != r.Answer()
-		if !r.Revised { // a run in which a node crashed has an exit code of its own
+		if !r.Revised { // keep the stored exit code, which is special if a node crashed
 			toStore.Final = new(*toStore.Final)
 			toStore.Final.ExitCode = stored.Final.ExitCode
 		}
@@ -140,12 +152,13 @@ func (r *Result) updateStoredVerdict(stored *checker.Verdict) {
 	r.Revised = r.Revised && r.RunErr == nil
 }
 
-// hitSearchLimit reports whether a search ran out of time, steps or memory.
+// hitSearchLimit reports whether the checker ran out of time, steps or memory.
 func hitSearchLimit(v *checker.Verdict) bool {
 	return slices.ContainsFunc(v.Doubts, func(doubt checker.Note) bool { return doubt.Code == checker.CodeSearchLimit })
 }
 
-// formatAnswer returns an answer with the requirement that decides it, such as "FAIL (no stale-leader reads)".
+// formatAnswer returns an answer with its deciding requirement, such as "FAIL (no stale-leader
+// reads)".
 func formatAnswer(final *checker.Final) string {
 	if final.Requirement == "" {
 		return reports.Result(final.Answer)

@@ -15,21 +15,26 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// ErrUnreadable marks the error about a verdict.json that exists but cannot be read.
+// This file reads the folder of a stored run: its settings (run.json), its history, and the verdict
+// of an earlier check (verdict.json).
+
+// ErrUnreadable is wrapped by the error for a verdict.json that exists but cannot be read.
 var ErrUnreadable = errors.New("the stored verdict cannot be read")
 
-// isUpToDate reports whether a run's stored verdict, which may be nil, can be used without a new check.
+// isUpToDate reports whether the run's stored verdict v, which may be nil, can be used without a
+// new check.
 func (s *Subject) isUpToDate(v *checker.Verdict) bool {
 	switch outcome := s.Run.Info.Outcome; {
-	case v == nil, outcome == runs.Running: // its history may have grown since
+	case v == nil, outcome == runs.Running: // the history may have grown since v was stored
 		return false
 	case outcome == runs.Interrupted:
-		return v.Unfinished != nil // earlier releases let such a run pass
+		return v.Unfinished != nil // otherwise v is from an earlier release, which let interrupted runs pass
 	}
 	return true
 }
 
-// storedVerdict returns the verdict in a run's folder, or nil if there is none.
+// storedVerdict returns the verdict in the run's folder, or nil if there is none. A damaged verdict
+// is an error, except in a run that did not finish.
 func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 	text, err := s.readFile(runs.VerdictFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -48,8 +53,10 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 	return v, nil
 }
 
-// DoubtsOfOrphan returns a doubt if a file that was found in a folder is the history of a run that did not pass, and
-// has lost its run.json. Nothing else says what was required of it.
+// DoubtsOfOrphan handles a history file that was found in the folder of a run without run.json.
+// Only run.json says what was required of the run, so the history might now pass although the run
+// did not. If the folder's verdict shows that the run did not pass, it returns a doubt, which
+// prevents a pass.
 func DoubtsOfOrphan(file string) []checker.Note {
 	if filepath.Base(file) != runs.HistoryFile {
 		return nil
@@ -78,7 +85,8 @@ func (s *Subject) readFile(name string) ([]byte, error) {
 	return os.ReadFile(s.Run.Path(name))
 }
 
-// ReadRun reads the files of a run as a subject. Judging it reads nothing else, and writes nothing.
+// ReadRun loads a run from a file system, and returns it as a read-only subject. Judging that
+// subject reads only from files, and writes nothing.
 func ReadRun(name string, files fs.FS) (Subject, error) {
 	s := Subject{Name: name, Run: &runs.Run{}, readOnlyFiles: files}
 	text, err := fs.ReadFile(files, runs.InfoFile)
@@ -119,8 +127,9 @@ func (s *Subject) readHistory() error {
 	return err
 }
 
-// readClientEvents makes do without the history of a run that was killed before it learned what the system had
-// committed. Only the system's own code can read that from the nodes' disks.
+// readClientEvents is the fallback for a run that was killed before it wrote its history. It uses
+// the events that the clients recorded. They lack what the system committed, which only the
+// system's own code can read from the nodes' disks. So it also adds a doubt.
 func (s *Subject) readClientEvents() error {
 	file, err := s.readOnlyFiles.Open(runfolder.ClientsFile)
 	if err != nil {

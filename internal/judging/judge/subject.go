@@ -13,30 +13,35 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// Subject is a history, with all that is known about it from outside.
+// Subject is what gets judged: a history, together with everything else that is known about it. The
+// history comes from a stored run (Run is set), from a simulation that was not stored (Simulated is
+// set), or from the user's files.
 type Subject struct {
-	// Name is how the user knows it.
+	// Name identifies the subject in messages, and is usually a path.
 	Name string
 	// History is the history as it was read. For a run it may be nil, and is then read when needed.
 	History *histories.History
-	// Log is the system's own log, or nil. That of a run is read when needed.
+	// Log is the system's own record of what it committed, or nil. A run's log is read when needed.
 	Log *histories.Log
 	// Run is the run to which the history belongs, or nil.
 	Run *runs.Run
-	// Simulated names the system of a simulation without a run, and Events stand in for its History.
+	// Simulated names the simulated system, and Events then takes the place of History.
 	Simulated string
 	Events    []histories.Event
 	// Test is what Jepsen or Maelstrom recorded about the history.
 	Test folders.Test
-	// FolderNotes say what was taken from folders, and Input what was detected while reading.
+	// FolderNotes and Input are notes for the user. FolderNotes says which files were taken from
+	// folders, and Input what was detected while reading them.
 	FolderNotes, Input []string
-	// Doubts are reasons not to pass that no check of the history can find, such as an unread file
-	// beside it.
+	// Doubts are reasons not to trust a pass that the history itself cannot show, such as an unread
+	// file next to it. They turn a pass into undecided.
 	Doubts []checker.Note
 
-	// readOnlyFiles is set for a run whose folder must not change. See ReadRun.
+	// readOnlyFiles is the folder of a run that must not be changed, and is otherwise nil. See
+	// ReadRun.
 	readOnlyFiles fs.FS
-	// isDated is set if the times in its files count from 1970.
+	// isDated is set if the times in the subject's files are Unix times, which can be compared
+	// between files.
 	isDated bool
 }
 
@@ -77,7 +82,8 @@ func (s *Subject) load() (err error) {
 	return err
 }
 
-// checkRun checks a run.
+// checkRun runs the checker on the subject's run, and reads from its folder whatever is not loaded
+// yet.
 func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
 	switch {
 	case s.readOnlyFiles != nil:
@@ -88,10 +94,10 @@ func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Ver
 	return runcheck.Judge(ctx, s.Run, o)
 }
 
-// AddDoubt adds a doubt to this copy of a subject.
+// AddDoubt adds a doubt. It does not affect other copies of the subject.
 func (s *Subject) AddDoubt(doubt checker.Note) { s.Doubts = append(slices.Clip(s.Doubts), doubt) }
 
-// addDoubtsTo adds the doubts of the subject to a verdict. Those that it already has stay as they are.
+// addDoubtsTo adds the subject's doubts to a verdict. Calling it twice does not duplicate them.
 func (s *Subject) addDoubtsTo(v *checker.Verdict) {
 	for _, doubt := range s.Doubts {
 		v.Doubt(doubt.Code, doubt.Text)

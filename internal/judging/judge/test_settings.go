@@ -10,9 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 )
 
-// This file applies what a test of Jepsen or Maelstrom recorded about its history.
+// The folder of a Jepsen or Maelstrom test says which workload produced its history (folders.Test).
+// This file applies that knowledge, so that the user does not have to pass the model and the
+// consistency level as flags.
 
-// applyTestSettings completes options with the model and the level of a test. The notes say what was taken.
+// applyTestSettings fills in the model and the promise (the required level) from the test, unless o
+// already sets them. It skips a level that the model does not support. The notes tell the user what
+// was taken from the test.
 func applyTestSettings(o checker.Options, t folders.Test) (_ checker.Options, notes []string) {
 	if o.Promise == "" {
 		notes = slices.Clone(t.Notes)
@@ -32,7 +36,9 @@ func applyTestSettings(o checker.Options, t folders.Test) (_ checker.Options, no
 	return o, notes
 }
 
-// markFinalReads marks the final reads of a test that does not mark them itself.
+// markFinalReads marks the last reads of the history as final, if the workload is known to end with
+// such reads and the history has not marked them itself. Final reads come after the system has had
+// time to settle, and must show its final state.
 func (s *Subject) markFinalReads() (notes []string) {
 	if formats.MarkLastReads(s.History, s.Test.FinalReads) {
 		return []string{"the test ends with a pause and one read by each client, so these reads must show the final state"}

@@ -8,8 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// warnOfUnrecordedEvents says what the pass of a recorded history assumes about its old leaders. A run records its
-// faults and asks nodes for their roles, so it assumes neither.
+// warnOfUnrecordedEvents adds warnings to a pass that depends on events which the user's history
+// does not record. For example, --fail-on untested requires that a deposed leader was asked while
+// it was still alive and considered itself the leader. If the history has no faults, the old leader
+// may have been dead. If it has no resignations, the old leader may already have been a follower.
+//
+// Our own runs record their faults and ask the nodes for their roles, so they need no such warning.
 func (r *Result) warnOfUnrecordedEvents() {
 	h := r.Subject.History
 	v := r.Verdict

@@ -8,8 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// BuiltInPaths has the read paths of each system that comes with stalemate. Answers depend on them, so they
-// are known whatever a program imports. A test in package experiment compares them with the systems.
+// This file gives the package access to the systems that come with stalemate, such as ZooKeeper and
+// Kafka, without importing them. Importing them would link their client libraries into every
+// program that only checks histories. Instead, package experiment registers them at startup.
+
+// BuiltInPaths lists the read paths (ways to read) of each built-in system. It is a fixed table,
+// and not registered, because results depend on it and must be the same whatever a program imports.
+// A test in package experiment compares it with the systems.
 var BuiltInPaths = map[string][]string{
 	"zookeeper":   {"get", "sync", "write", "check", "watch"},
 	"postgres":    {"primary", "standby", "any"},
@@ -25,6 +30,7 @@ var BuiltInPaths = map[string][]string{
 
 func isBuiltIn(system string) bool { return BuiltInPaths[system] != nil }
 
+// recorderOf returns what kind of code recorded a run's history.
 func recorderOf(info *runs.Info) checker.Recorder {
 	switch {
 	case info.Deployment == string(systems.InProcess):
@@ -35,21 +41,22 @@ func recorderOf(info *runs.Info) checker.Recorder {
 	return checker.RecorderOfExperimentFile
 }
 
-// BuiltIn is what only the code of those systems can do: give advice and causes, and read the disks of nodes.
+// BuiltIn has the functions that need the code of the built-in systems.
 type BuiltIn struct {
 	Systems func() []systems.System
-	// CompleteHistory writes the history of a run that ended before it did so itself, and reports whether
-	// that was needed.
+	// CompleteHistory writes the history of a run that ended before it could do so, using the
+	// nodes' disks. It reports whether that was needed.
 	CompleteHistory func(context.Context, *runs.Run) (bool, error)
-	// ExplainAnomalies gives anomalies the causes that the traces of the run's nodes show.
+	// ExplainAnomalies sets the cause of each anomaly that the traces of the run's nodes explain.
 	ExplainAnomalies func(context.Context, *runs.Run, *checker.Verdict) error
-	// CauseOfDivergence returns such a cause without its details, or "" if it cannot make nodes diverge.
+	// CauseOfDivergence returns an anomaly's cause without its details, or "" if that cause cannot
+	// make nodes diverge.
 	CauseOfDivergence func(*checker.Anomaly) string
 	// HasFixedWriters reports whether the experiment file of a run names the nodes that get writes.
 	HasFixedWriters func(*runs.Run) bool
 }
 
-// builtIn knows no system until Register is called.
+// builtIn does nothing and knows no system until Register is called.
 var builtIn = BuiltIn{
 	Systems:           func() []systems.System { return nil },
 	CompleteHistory:   func(context.Context, *runs.Run) (bool, error) { return false, nil },
@@ -58,12 +65,12 @@ var builtIn = BuiltIn{
 	HasFixedWriters:   func(*runs.Run) bool { return false },
 }
 
-// Register is called when package experiment is initialized, as a driver registers with database/sql. A
-// program without that package cannot run these systems. If it checks one of their runs, the verdict lacks
-// their advice.
+// Register is called when package experiment is initialized, as a driver registers with
+// database/sql. A program without that package can still check a stored run of a built-in system,
+// but the verdict then lacks the system's advice.
 func Register(b BuiltIn) { builtIn = b }
 
-// Named returns the built-in system with a name, or nil if there is none.
+// Named returns the built-in system with the given name, or nil if there is none.
 func Named(name string) systems.System {
 	for _, s := range builtIn.Systems() {
 		if s.Describe().Name == name {
@@ -73,5 +80,5 @@ func Named(name string) systems.System {
 	return nil
 }
 
-// CauseOfDivergence is that of BuiltIn.
+// CauseOfDivergence calls the registered BuiltIn.CauseOfDivergence.
 func CauseOfDivergence(a *checker.Anomaly) string { return builtIn.CauseOfDivergence(a) }

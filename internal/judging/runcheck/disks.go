@@ -11,7 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// spareExplanations explains the reasons for which a power loss spares something.
+// A simulated power loss undoes the writes that a node had not synced to disk. It cannot imitate a
+// real one exactly. This file warns of the differences that affect how far a run's result can be
+// trusted.
+
+// spareExplanations has the user's text for each reason why a power loss left unsynced data in
+// place.
 var spareExplanations = map[histories.SpareReason]string{
 	histories.SparedMmap:        "written through mmap",
 	histories.SparedMsync:       "msync synced another part of the file",
@@ -25,8 +30,9 @@ var spareExplanations = map[histories.SpareReason]string{
 	histories.SparedUnsupported: "changed by a call that cannot be undone",
 }
 
-// diskWarnings says where the power losses of a run were milder than they could have been, and,
-// unless it has passed, where they were harsher than ext4.
+// diskWarnings returns warnings about the power losses among a run's faults. If one was milder than
+// it could have been, the run has tested less than it seems. If one was harsher than ext4 would be,
+// it may be the reason for a failure, so that warning is given only if the run has not passed.
 func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 	var (
 		reasons                           []histories.SpareReason
@@ -70,7 +76,7 @@ func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 	return warnings
 }
 
-// describeFiles returns "log and 2 more on n1".
+// describeFiles returns a text such as "log and 2 more on n1".
 func describeFiles(node string, c histories.FileCount) string {
 	switch {
 	case len(c.Names) == 0:

@@ -11,12 +11,15 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// newNote returns a warning or a doubt.
+// This file describes runs that did not go as planned. A doubt is a reason why a run shows less
+// than it seems to, and turns a pass into undecided. A warning only informs the user.
+
+// newNote returns a note, which can serve as a warning or as a doubt.
 func newNote(code checker.Code, text string) checker.Note {
 	return checker.Note{Code: code, Text: text}
 }
 
-// earlyEndDoubts returns why a run did not reach its end, if it did not.
+// earlyEndDoubts returns a doubt if the run was interrupted, was killed or failed.
 func earlyEndDoubts(info *runs.Info, h *histories.History) []checker.Note {
 	if u := unfinishedProgress(info, h); u != nil {
 		return []checker.Note{newNote(checker.CodeUnfinished, u.String())}
@@ -27,15 +30,16 @@ func earlyEndDoubts(info *runs.Info, h *histories.History) []checker.Note {
 	if info.BrokenInvariant != "" {
 		return []checker.Note{newNote(checker.CodeRunFailed, "the run ended at the broken invariant")}
 	}
-	reason := info.Error // the end of a log may follow it
+	reason := info.Error // keep only its first part, since an excerpt from a log may follow
 	if end := strings.IndexAny(reason, ";\n"); end > 0 {
 		reason = reason[:end]
 	}
 	return []checker.Note{newNote(checker.CodeRunFailed, "the run failed: "+reason)}
 }
 
-// unfinishedProgress returns how far a run got that was interrupted or killed, or nil. The runs that a watch
-// writes have no planned length, and are never unfinished.
+// unfinishedProgress returns how far an interrupted or killed run got, and nil for any other run. A
+// run whose stored outcome is still Running was killed. The runs that "stalemate watch" writes have
+// no planned length, so they are never unfinished.
 func unfinishedProgress(info *runs.Info, h *histories.History) *checker.Unfinished {
 	planned, err := time.ParseDuration(info.Settings["time"])
 	if err != nil || (info.Outcome != runs.Interrupted && info.Outcome != runs.Running) {
@@ -51,7 +55,8 @@ func unfinishedProgress(info *runs.Info, h *histories.History) *checker.Unfinish
 	return &checker.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}
 }
 
-// guardsOffWarnings returns a warning if a run had guards switched off.
+// guardsOffWarnings returns a warning if the run had guards switched off. A guard is a protection
+// in one of our models of Kafka, which users can disable to see what it prevents.
 func guardsOffWarnings(info *runs.Info) []checker.Note {
 	off := info.GuardsOff
 	switch len(off) {

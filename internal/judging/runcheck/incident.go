@@ -10,9 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// ExplainIncident adds what only a run knows to the incident of its verdict: the lines of the servers'
-// logs, and why the system behaves so. files is the folder of the run. [Judge]
-// has done this, so it is needed only after choosing another incident.
+// A verdict's incident is the one episode of wrong answers that reports explain in detail. The
+// checker finds it in the history alone. This file adds the explanations that only a run can give.
+
+// ExplainIncident adds the relevant lines of the servers' logs to v's incident. If the incident is
+// about a deposed leader, it also adds the system's own explanation of why that can happen. files
+// is the run's folder. [Judge] already does this, so call it only after choosing another incident.
 func ExplainIncident(info *runs.Info, files fs.FS, v *checker.Verdict) {
 	addLogQuotes(files, v)
 	incident := v.Incident
@@ -25,7 +28,8 @@ func ExplainIncident(info *runs.Info, files fs.FS, v *checker.Verdict) {
 	}
 }
 
-// failoverDescription returns what the system of a run says about the leader of a key, or with "" of the cluster.
+// failoverDescription returns how the run's system describes its own failovers: for the leader of a
+// key, or for the leader of the cluster if key is "". It is empty unless the system is built in.
 func failoverDescription(info *runs.Info, key string) systems.Failover {
 	s := Named(info.System)
 	switch {
@@ -37,7 +41,8 @@ func failoverDescription(info *runs.Info, key string) systems.Failover {
 	return s.Describe().KeyFailover
 }
 
-// overlapBound names what bounds the worst overlap of a run, or is empty if none was measured.
+// overlapBound names what limits the time in which an old and a new leader both act, for the run's
+// worst failover. It returns "" if no failover was measured.
 func overlapBound(info *runs.Info, v *checker.Verdict) string {
 	worst := v.WorstFailover()
 	if worst == nil {
@@ -46,8 +51,9 @@ func overlapBound(info *runs.Info, v *checker.Verdict) string {
 	return failoverDescription(info, worst.Key).Bound
 }
 
-// addLogQuotes sets the lines of the servers' logs that explain the incident. If a promise was broken
-// without one, as by a lost write, they are about the first proof.
+// addLogQuotes sets v.Quotes to the lines of the servers' logs that explain the incident. If there
+// is a violation but no incident, as with a lost write, it quotes the lines around the first
+// anomaly.
 func addLogQuotes(files fs.FS, v *checker.Verdict) {
 	var focus serverlog.Focus
 	var hasTimes bool

@@ -13,7 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// copyNames says which copy of Kafka's metadata each read path asks.
+// This file makes the verdict of a run easier to read, with names and facts that the history does
+// not have. Most of it is for the model Leadership, in which a key is a Kafka partition, and a
+// value such as "b1/7" is the partition's leader and leader epoch.
+
+// copyNames says which copy of Kafka's metadata each read path reads.
 var copyNames = map[string]string{
 	string(protocol.ReadBroker): "broker's cache",
 	string(protocol.ReadRole):   "broker's roles",
@@ -21,7 +25,8 @@ var copyNames = map[string]string{
 	string(protocol.ReadQuorum): "controller, confirmed",
 }
 
-// displayNames returns what the stories of a run call its keys and copies.
+// displayNames returns the names that the explanation of a divergence uses for the run's keys, read
+// paths and metadata store.
 func displayNames(info *runs.Info, h *histories.History) divergence.Names {
 	names := divergence.Names{Keys: partitionNames(info.Topic, h)}
 	s := Named(info.System)
@@ -29,13 +34,14 @@ func displayNames(info *runs.Info, h *histories.History) divergence.Names {
 		return names
 	}
 	names.Paths = copyNames
-	if info.Deployment != string(systems.Connected) { // there, changes are known only from what clients saw
+	if info.Deployment != string(systems.Connected) { // in the user's own cluster, we do not read the store
 		names.Store = s.Describe().MetadataStore
 	}
 	return names
 }
 
-// partitionNames leaves out the topic that a run has created, whose random name would bury the story.
+// partitionNames maps each partition of the topic that the run created to a name such as "partition
+// 3". The topic's random name would only clutter the explanation.
 func partitionNames(topic string, h *histories.History) map[string]string {
 	if topic == "" {
 		return nil
@@ -49,8 +55,9 @@ func partitionNames(topic string, h *histories.History) map[string]string {
 	return names
 }
 
-// WithNodeNames returns the history of a run with the same names in its values as in its operations and faults. The
-// value "b1/7" becomes "kafka-1/7" if that is the container of broker 1. It does not change h.
+// WithNodeNames returns a history whose values name brokers in the same way as its operations and
+// faults do. For example, the value "b1/7" becomes "kafka-1/7" if kafka-1 is the container of
+// broker 1. It does not change h.
 func WithNodeNames(info *runs.Info, h *histories.History) *histories.History {
 	if len(info.Brokers) == 0 || info.Model != checker.Leadership.String() {
 		return h
@@ -73,7 +80,8 @@ func WithNodeNames(info *runs.Info, h *histories.History) *histories.History {
 	return named
 }
 
-// markKnownStalePaths marks the paths that users take for linearizable, although their system does not promise that.
+// markKnownStalePaths marks the read paths that users expect to be linearizable, although the
+// system does not promise that.
 func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
 	s := Named(info.System)
 	if s == nil {

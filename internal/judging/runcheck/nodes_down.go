@@ -10,22 +10,30 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
+// This file warns of nodes that were still down at the end of a run, after all faults had been
+// healed. The history shows that only indirectly, through failed reads. But a healthy follower also
+// fails the reads that only a leader may serve. So only failures on read paths (ways to read) that
+// followers serve are counted.
+
 const (
-	// Followers serve a path if its reads of one key went back and forth between nodes so many times.
+	// Followers are taken to serve a path if its reads of a key switched back to an earlier node at
+	// least minNodeSwitches times before the first fault. A single leader would serve them all.
 	minNodeSwitches = 3
-	// A node is down if so many reads failed there, for at least downFor. The last was at most that long before the end.
+	// A node counts as down if at least minFailedReads failed there in a row, over at least
+	// minDowntime, and the last of them was at most minDowntime before the end of all such reads.
 	minFailedReads = 3
 	minDowntime    = int64(2 * time.Second)
 )
 
-// failureStreak is the reads that have failed at a node since it last served anything.
+// failureStreak counts the reads that have failed at a node since its last successful operation,
+// and has the times of the first and the last.
 type failureStreak struct {
 	reads    int
 	from, to int64
 }
 
-// nodesDownWarnings returns a warning for each node that served nothing at the end, although the faults were over. Only
-// failures on paths that followers serve count: on any other, a history does not tell a dead node from one that refuses.
+// nodesDownWarnings returns a warning for each node that was down at the end. It returns nothing if
+// the run has already reported such nodes itself.
 func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.Note) {
 	spans := h.FaultSpans()
 	if len(spans) == 0 || hasNote(info, checker.CodeNodesDown) || len(info.NotRestarted) > 0 {
@@ -37,7 +45,7 @@ func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.N
 	}
 	served := pathsServedByFollowers(h, spans[0].Start)
 	streaks := make([]failureStreak, len(h.Nodes))
-	var end int64 // of the reads on such paths
+	var end int64 // when the last read on a path for followers was sent
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Invoked < lastFaultEnd {
@@ -75,13 +83,14 @@ func returnOrCall(op *histories.Operation) int64 {
 
 type nodePath struct{ node, path int16 }
 
-// pathsServedByFollowers returns the paths that each node served, before some position, at the same time as other nodes.
+// pathsServedByFollowers returns the pairs of a node and a read path on which the node serves reads
+// even as a follower. It looks only at the operations before the given position.
 func pathsServedByFollowers(h *histories.History, before int32) map[nodePath]bool {
 	type keyPath struct {
 		key  int32
 		path int16
 	}
-	servers := map[keyPath][]int16{} // the last one at the end
+	servers := map[keyPath][]int16{} // the nodes that served such reads, with the most recent one last
 	switches := make([]int, len(h.Paths))
 	for i := 0; i < len(h.Operations) && h.Operations[i].Invoked < before; i++ {
 		op := &h.Operations[i]

@@ -8,15 +8,20 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// proxiedCutDoubts returns a doubt if proxies cut off the leader of an election, and that never moved the lead. A proxy keeps
-// its sockets open, so the kernel answers keepalive probes for the leader. A lock that lasts as long as a connection,
-// such as PostgreSQL's advisory lock, is then never freed.
+// proxiedCutDoubts checks a test of an application's leader election whose network partitions
+// ("cuts") were made by proxies. It returns a doubt, which keeps the run from passing, if the
+// leader was cut off but none of these cuts led to a new leader.
+//
+// The likely reason is the proxy. It keeps its sockets open, so the kernel answers keepalive probes
+// on behalf of the leader. A lock that lasts as long as a connection, such as PostgreSQL's advisory
+// lock, is then never released, and the run has not tested a real partition.
 func proxiedCutDoubts(info *runs.Info, v *checker.Verdict) []checker.Note {
-	// The cuts of a schedule may be shorter than the lease on purpose.
+	// The user's own schedule may make cuts shorter than the lease on purpose. So accept such a run
+	// if it has tested a change of leader in another way.
 	if v.Election == nil || !info.Proxied || (info.Settings["schedule"] != "" && v.WhyUntested() == "") {
 		return nil
 	}
-	name := ""
+	name := "" // of a cut that did not change the leader
 	for _, f := range v.Tested.Faults {
 		if !f.AimedAtLeader || f.ToMS == nil || f.Traits.Any(histories.Kills|histories.Restarts|histories.Pauses) {
 			continue

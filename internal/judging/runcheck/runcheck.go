@@ -1,7 +1,12 @@
-// Package runcheck checks a run as its folder describes it. It adds to the verdict on the history what
-// only the run knows: its crashes, what it left untested, and the lines of the servers' logs.
+// Package runcheck checks a run: one test of a system, stored in a folder with its history, its
+// settings (run.json) and the servers' logs. It calls the checker on the history, and adds what
+// only the run knows, such as crashes, what was left untested, and quotes from the logs.
 //
-// It imports no system, so a program that only checks histories compiles none. See Register.
+// Most additions are warnings or doubts. A warning only informs the user. A doubt is a reason why
+// the run shows less than it seems to, and turns a pass into undecided.
+//
+// The package imports no system under test, so a program that only checks histories links none. See
+// Register.
 package runcheck
 
 import (
@@ -23,14 +28,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// leadersAsSeenWarning explains what a run on somebody else's brokers can show.
+// leadersAsSeenWarning explains the limits of a run on the user's own Kafka brokers.
 const leadersAsSeenWarning = "what the system committed is not known, so a leader counts from when a client first saw it: " +
 	"real lags may be longer, and changes that no client saw are not checked"
 
-// Judge checks a run as its folder describes it. The options take precedence; a promise that they name
-// applies to every read path.
+// Judge checks a stored run. The options take precedence over the run's own settings. If they set a
+// promise (the required consistency level), it applies to every read path.
 //
-// The history of a run that was killed is completed first.
+// If the run was killed before it had written its history, Judge first recovers the history.
 func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
 	justRecovered, err := builtIn.CompleteHistory(ctx, run)
 	if err != nil {
@@ -48,8 +53,9 @@ func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o check
 	return judgeAndExplain(ctx, run, h, o, false)
 }
 
-// judgeAndExplain returns the verdict of a run, with what the other files of its folder explain. finished is set if
-// the history has just been completed.
+// judgeAndExplain checks h with JudgeHistory, and then adds what the other files in the run's
+// folder explain: causes, quotes from logs, and advice. justRecovered is set if the caller has just
+// recovered the history.
 func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, justRecovered bool) (*checker.Verdict, error) {
 	log, err := run.Log()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -71,9 +77,9 @@ func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o
 	return v, nil
 }
 
-// JudgeHistory checks the history of a run as its run.json describes it, with the
-// system's own log unless that is nil. If the run did not go as it should, what holds
-// is undecided.
+// JudgeHistory checks a run's history without reading any file. info is the content of run.json,
+// and log is the system's own record of what it committed, or nil. If there are doubts about the
+// run, everything that would hold becomes undecided.
 func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, log *histories.Log, o checker.Options) (*checker.Verdict, error) {
 	o, err := Options(info, o)
 	if err != nil {
@@ -103,7 +109,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warn(n.Code, n.Text)
 	}
 	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
-		v.Unwarn(checker.CodeTryLoad) // a file's remark, such as one on slow programs, has its own remedy
+		v.Unwarn(checker.CodeTryLoad) // the remark, such as one about slow programs, already gives a remedy
 	}
 	for _, n := range slices.Concat(addServerDetails(v.Tested, info), earlyEndDoubts(info, h), stoppedNodeDoubts(info, h, v.Tested), proxiedCutDoubts(info, v), untestedDoubts(info, recorded, v.Tested)) {
 		v.Doubt(n.Code, n.Text)
@@ -119,20 +125,21 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v = discountAfterWipe(v, wipe)
 	}
 	for _, n := range recorded {
-		if n.Code == checker.CodeDoubtfulAnswers { // others may have been misread unnoticed
+		if n.Code == checker.CodeDoubtfulAnswers { // more answers may have been misread, so even a violation cannot be trusted
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
 	markKnownStalePaths(info, v)
 	v.OverlapBound = overlapBound(info, v)
 	v.SetRecorder(recorderOf(info))
+	// A nil policy judges the verdict by the system's own promises.
 	var noPolicy *policy.Policy
 	v.Final = new(noPolicy.Judge(v, info.System, time.Time{}).Final(v))
 	return v, nil
 }
 
-// withoutVersions removes the versions that a model would refuse, and reports whether there
-// were any. One client may serve all workloads, and return versions in each.
+// withoutVersions returns h without its versions if the model m would refuse them, and reports
+// whether it removed any. A user's client may serve all workloads, and return versions in each.
 func withoutVersions(h *histories.History, m checker.Model) (*histories.History, bool) {
 	if m == (checker.Model{}) || m.IsRegister() || !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion }) {
 		return h, false
@@ -145,8 +152,8 @@ func withoutVersions(h *histories.History, m checker.Model) (*histories.History,
 	return &plain, true
 }
 
-// Options completes the options from run.json: model, promises and initial
-// values.
+// Options fills in o from run.json. The model, promises and limit on staleness are taken from the
+// run unless o sets them. The initial values always are.
 func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 	if o.Model == (checker.Model{}) {
 		var err error
@@ -183,14 +190,14 @@ func SaveVerdict(run *runs.Run, v *checker.Verdict) error {
 	return nil
 }
 
-// VerdictJSON is the content of verdict.json.
+// VerdictJSON returns the content of verdict.json.
 func VerdictJSON(v *checker.Verdict) ([]byte, error) {
 	text, err := json.MarshalIndent(v, "", "  ")
 	return append(text, '\n'), err
 }
 
-// adviceForViolations returns what to do about the promises that a run broke, if its system knows. The most
-// serious comes first: lost writes, then divergent paths, then the others.
+// adviceForViolations returns a built-in system's advice for the promises that the run violated.
+// The most serious comes first: lost writes, then divergent paths, then the other paths.
 func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) {
 	s := Named(info.System)
 	if s == nil {
@@ -222,8 +229,9 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 	return advice
 }
 
-// addHarmlessFailures adds the harmless failures that a run has counted to its writes,
-// unless its history has fewer failures.
+// addHarmlessFailures refines the counts of writes. The history records some writes as failed
+// although nothing was wrong, such as a write that lost a race, and only run.json has their
+// numbers. These numbers are ignored if they do not fit the history.
 func addHarmlessFailures(writes *checker.Outcomes, info *runs.Info) {
 	h := info.Harmless
 	if min(h.Accepted, h.Declined, h.Conflicts) < 0 || h.Accepted+h.Declined+h.Conflicts > writes.Failed {

@@ -11,8 +11,11 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// prependCrashes puts a run's crashes before the error of a history that has nothing to check, since
-// they are the likely reason.
+// This file brings what run.json records about the servers themselves, such as their crashes, into
+// the result of a check. The history does not have that information.
+
+// prependCrashes handles the error that a history has nothing to check. It puts the run's crashes
+// in front of that error, since they are the likely reason. Other errors are returned unchanged.
 func prependCrashes(info *runs.Info, err error) error {
 	if !errors.Is(err, checker.ErrNothingChecked) {
 		return err
@@ -23,8 +26,9 @@ func prependCrashes(info *runs.Info, err error) error {
 	return err
 }
 
-// addServerDetails adds what a run knows about its servers to what it tested, and returns the findings
-// that keep it from passing.
+// addServerDetails copies the run's information about its servers into t, the verdict's summary of
+// what was tested. It returns a doubt, which keeps the run from passing, for each node that could
+// not be restarted after a fault.
 func addServerDetails(t *checker.Tested, info *runs.Info) (doubts []checker.Note) {
 	if len(info.Activity) > 0 {
 		t.Activity = info.Activity
@@ -36,7 +40,7 @@ func addServerDetails(t *checker.Tested, info *runs.Info) (doubts []checker.Note
 		t.Crashes = append(t.Crashes, checker.Crash(c))
 	}
 	for _, n := range info.NotRestarted {
-		if n.Ended && info.Crashes == nil { // an earlier release made the run
+		if n.Ended && info.Crashes == nil { // earlier releases did not list crashes separately
 			t.Crashes = append(t.Crashes, checker.Crash{Node: n.Node, Fault: n.Fault})
 		}
 		t.NotRestarted = append(t.NotRestarted, checker.NotRestarted(n))

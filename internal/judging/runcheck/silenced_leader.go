@@ -11,19 +11,31 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// The read paths of ZooKeeper that a server answers from its memory, and those that send a write first.
+// This file detects a run that hid a stale leader from itself. Before ZooKeeper 3.6, a leader
+// answers no read while a write is pending, and a write at a leader that is cut off stays pending:
+//
+//	zk1 leads, and is cut off
+//	a client sends a write to zk1     it can never be committed
+//	zk2 takes over, and commits a write
+//	a client sends a read to zk1      it waits behind the pending write
+//
+// The run sees no stale read. But an application that had not sent the first write would have got
+// one.
+
+// ZooKeeper's read paths (ways to read). A server answers the local ones from its memory. The
+// others send a write first.
 var (
 	zookeeperLocalPaths   = []string{"get", "sync"}
 	zookeeperWritingPaths = []string{"write", "check"}
 )
 
-// maxWriteTime is how long a write takes at most without a fault. A write of unknown outcome never completes in a history, so
-// one from an earlier failover would otherwise seem to be pending still.
+// maxWriteTime is the longest that a write takes without a fault. It excludes old writes from the
+// search. A write with an unknown outcome never completes in a history, so one from an earlier
+// failover would otherwise still seem to be pending.
 const maxWriteTime = time.Second
 
-// silencedLeaderWarnings returns a warning if the run saw no stale leader only because of its own writes. A leader of ZooKeeper
-// before 3.6 answers no read while a write is pending, and a write at a cut-off leader stays pending. Reads that get no
-// answer there say nothing about what an application without that write would have read.
+// silencedLeaderWarnings returns a warning if a pending write silenced an old leader, and no old
+// leader answered a read after its successor's first write.
 func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
 	version := info.Versions["zookeeper"]
 	if info.System != "zookeeper" || !fourletter.WriteBlocksReads(version) {
@@ -58,7 +70,8 @@ func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Te
 	return warning
 }
 
-// lastCutOrPause returns the last fault before a position that hit a node, if it cut off or paused that node.
+// lastCutOrPause returns the last fault that hit node before the given position, provided that this
+// fault cut off or paused the node. Otherwise it returns nil.
 func lastCutOrPause(faults []histories.FaultSpan, node string, before int32) *histories.FaultSpan {
 	for _, f := range slices.Backward(faults) {
 		if f.Start > before || !slices.Contains(f.Targets, node) {
@@ -72,7 +85,8 @@ func lastCutOrPause(faults []histories.FaultSpan, node string, before int32) *hi
 	return nil
 }
 
-// resignationPosition returns the position at which a node gave up the last term that it began before a position, or histories.Open.
+// resignationPosition looks at the last term that node began before the given position. It returns
+// the position at which the node resigned from that term, or histories.Open if it never did.
 func resignationPosition(terms []histories.Term, node string, before int32) int32 {
 	for _, term := range slices.Backward(terms) {
 		if term.Node != node || term.Began.Position > before {
@@ -86,8 +100,9 @@ func resignationPosition(terms []histories.Term, node string, before int32) int3
 	return histories.Open
 }
 
-// answeredLocalReadBetween reports whether a node answered a read from its memory that was sent and answered between two positions.
-// LeaderChange.Answered does not do, since it includes reads that waited in the client until the node was a follower.
+// answeredLocalReadBetween reports whether node served a local read that was both sent and answered
+// between two positions. LeaderChange.Answered cannot be used instead, because it includes reads
+// that waited in the client until the node had become a follower.
 func answeredLocalReadBetween(h *histories.History, node string, from, to int32) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.Invoked > from && op.Completed < to && op.Outcome == histories.Happened && isLocalRead(h, &op, node)
@@ -98,8 +113,9 @@ func isLocalRead(h *histories.History, op *histories.Operation, node string) boo
 	return h.Nodes[op.Node] == node && slices.Contains(zookeeperLocalPaths, h.Paths[op.Path])
 }
 
-// findBlockingWrite returns a write that was pending at the old leader before its successor's first write, or nil.
-// It was either sent there, or was on its way from a follower when the fault began.
+// findBlockingWrite returns a write that was pending at the old leader before the successor's first
+// write, or nil. The write was either sent to the old leader, or was on its way there from a
+// follower when the fault began.
 func findBlockingWrite(h *histories.History, old string, fault *histories.FaultSpan, firstWrite int32) *histories.Operation {
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -116,7 +132,7 @@ func findBlockingWrite(h *histories.History, old string, fault *histories.FaultS
 	return nil
 }
 
-// gotLocalReadDuring reports whether a node got a read during a fault that it could have answered from its memory.
+// gotLocalReadDuring reports whether a local read was in progress at node during the fault.
 func gotLocalReadDuring(h *histories.History, node string, fault *histories.FaultSpan) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		duringFault := op.Completed > fault.Start && op.Invoked < fault.Stop

@@ -8,8 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// singleBrokerWarnings returns a warning if the cluster of a run was one broker, with no controller but itself. No other
-// fault and no longer run could show a stale leader there.
+// singleBrokerWarnings returns a warning if the run's Kafka cluster was one broker that was also
+// the only controller. No other node can take over in such a cluster, so it cannot have a stale
+// leader. The warning replaces the usual advice to try longer faults or a longer run.
 func singleBrokerWarnings(h *histories.History) []checker.Note {
 	var nodes []string
 	hasBrokers := false

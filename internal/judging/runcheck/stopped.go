@@ -15,16 +15,21 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// This file finds answers from nodes that were paused or dead. Either the fault missed some of the node's processes,
-// or the history names the wrong node.
+// This file finds operations that a node completed while a fault had supposedly paused or killed
+// it. Either the fault missed some of the node's processes, or the history names the wrong node. In
+// both cases the fault has not tested what it claims.
 
-// stopGracePeriod is how long a node may take to stop after its fault is in force, and a line of its output to arrive.
+// stopGracePeriod is how long a node may take to stop after its fault is in force, including the
+// time for its last output to arrive.
 const stopGracePeriod = int64(250 * time.Millisecond)
 
-// modelsWithUnreliableNode are those whose built-in clients may move to another node, or end a session by themselves.
+// modelsWithUnreliableNode lists the models whose built-in clients may move to another node, or
+// complete an operation by themselves when a session ends. A completed operation then does not
+// prove that the recorded node was running.
 var modelsWithUnreliableNode = []string{"leadership", "log", "coordination"}
 
-// stoppedNodeDoubts returns a doubt if some such node answered in a run, and marks the faults in t.
+// stoppedNodeDoubts returns a doubt, which keeps the run from passing, for the first fault whose
+// target kept working. It also marks every such fault in t as having had no effect.
 func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested) (doubts []checker.Note) {
 	switch {
 	case info.Deployment == string(systems.Simulator), info.Deployment == string(systems.InProcess):
@@ -32,12 +37,14 @@ func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested)
 	case isBuiltIn(info.System) && slices.Contains(modelsWithUnreliableNode, info.Model):
 		return nil
 	}
-	// A read with a weaker promise may have come from a cache in the client.
+	// Count only operations that must have reached the node. A read that is not promised to be
+	// linearizable may have come from a cache in the client.
 	needsNode := func(op *histories.Operation) bool {
 		return h.Paths[op.Path] == "" || info.Promises[h.Paths[op.Path]] == string(checker.Linearizable)
 	}
+	// Kills count too, except in pods, since Kubernetes may restart a killed pod at any time.
 	traits := histories.Pauses
-	if info.Deployment != string(systems.Connected) || isInContainers(info) { // Kubernetes restarts a pod when it sees fit
+	if info.Deployment != string(systems.Connected) || isInContainers(info) {
 		traits |= histories.Kills
 	}
 	for i, why := range findActivityWhileStopped(h, traits, needsNode) {
@@ -55,7 +62,8 @@ func isInContainers(info *runs.Info) bool {
 	return info.Settings["compose"]+info.Settings["containers"] != ""
 }
 
-// WarnOfPausedAnswers adds a warning if a paused node acknowledged writes in a history that is checked without its run.
+// WarnOfPausedAnswers is the check for a history without a run. It adds a warning to v if a paused
+// node acknowledged writes.
 func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) {
 	if slices.Contains(modelsWithUnreliableNode, v.Model) {
 		return
@@ -71,8 +79,12 @@ func notStoppedNote(fault, why string) checker.Note {
 		". Its server may run outside the node's own processes. If a client went to another node, it has to name that in the field node")
 }
 
-// findActivityWhileStopped says for each fault of a history how one of its targets answered, or has "". Only our own faults with one of
-// some traits count, since nothing shows what a user's command did.
+// findActivityWhileStopped returns one text for each of h.FaultSpans. The text says what a target
+// of the fault completed while it should have been stopped, and is empty if nothing. isEvidence
+// selects the operations that count.
+//
+// Only built-in faults with one of the given traits are examined, because we do not know what a
+// user's own command did.
 func findActivityWhileStopped(h *histories.History, traits histories.Traits, isEvidence func(*histories.Operation) bool) []string {
 	faults := h.FaultSpans()
 	work := h.Work()
@@ -104,7 +116,8 @@ var builtInFaultNames = sync.OnceValue(func() map[string]bool {
 	return names
 })
 
-// mayHaveRevived reports whether another fault may have started or resumed a node during one, as a liveness probe does.
+// mayHaveRevived reports whether another fault may have restarted or resumed node while
+// faults[during] was in force, as a liveness probe does.
 func mayHaveRevived(faults []histories.FaultSpan, during int, node string) bool {
 	f := faults[during]
 	return slices.ContainsFunc(faults, func(other histories.FaultSpan) bool {
@@ -113,6 +126,8 @@ func mayHaveRevived(faults []histories.FaultSpan, during int, node string) bool 
 	})
 }
 
+// countAnswersBetween counts the successful operations at node that began and ended between two
+// times, and that isEvidence accepts.
 func countAnswersBetween(h *histories.History, node string, from, to int64, isEvidence func(*histories.Operation) bool) (answers int) {
 	ops := h.Operations
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Call > from }); i < len(ops) && ops[i].Call < to; i++ {
@@ -123,6 +138,8 @@ func countAnswersBetween(h *histories.History, node string, from, to int64, isEv
 	return answers
 }
 
+// countWorkBetween counts what node did as the leader of an election, if it certainly happened
+// between two times.
 func countWorkBetween(work []histories.Work, node string, from, to int64) (pieces int) {
 	for i := sort.Search(len(work), func(i int) bool { return work[i].At.Latest > from }); i < len(work) && work[i].At.Latest < to; i++ {
 		if work[i].Node == node && work[i].At.Earliest > from {

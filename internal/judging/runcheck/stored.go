@@ -12,15 +12,16 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// Some parts of a verdict cannot always be computed again, and are taken from the stored one.
-// Causes need traces that may be gone, or a simulated system that may have changed.
+// A run can be checked again later, which replaces its stored verdict. This file keeps that from
+// losing information. The cause of an anomaly cannot always be found again, because it needs traces
+// from the nodes, which may be gone, or a simulated system, which may have changed. So causes are
+// inherited from the stored verdict, and that verdict is backed up if necessary.
 
-// formerVerdictFile keeps a verdict with another answer, or with causes that the present one lacks.
+// formerVerdictFile is the backup of a stored verdict. See backUpStoredVerdict.
 const formerVerdictFile = "verdict.former.json"
 
-// addCauses adds to a run's anomalies the causes that only the traces of its nodes
-// show, if there are such traces. Without them the verdict is just as good: it
-// has the causes that were stored with the run, or says why it names none.
+// addCauses sets the causes of v's anomalies from the traces of the run's nodes, and otherwise from
+// the stored verdict. Causes never change the answer, so an error only gives a warning.
 func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	numAnomalies := len(v.Anomalies)
 	for _, path := range v.Paths {
@@ -36,13 +37,13 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
 	}
 	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
-		if e.Proof != nil { // the incident shares it
+		if e.Proof != nil { // v.Incident has the same pointer, and so gets the cause too
 			e.Proof.Cause = findCause(v, e.Proof)
 		}
 	}
 }
 
-// allAnomalies yields the anomalies of a verdict and of its paths.
+// allAnomalies yields the anomalies of a verdict, including the anomalies of each read path.
 func allAnomalies(v *checker.Verdict) iter.Seq[*checker.Anomaly] {
 	return func(yield func(*checker.Anomaly) bool) {
 		lists := [][]checker.Anomaly{v.Anomalies}
@@ -61,7 +62,8 @@ func allAnomalies(v *checker.Verdict) iter.Seq[*checker.Anomaly] {
 	}
 }
 
-// findCause returns the cause that a verdict names for the anomaly of the same kind and proof.
+// findCause returns the cause that v gives for the same anomaly as a, or "". Two anomalies are the
+// same if they have the same kind, key and witnessing operations.
 func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 	same := func(x, y checker.Witness) bool {
 		return x.Index == y.Index && x.Process == y.Process && x.Node == y.Node && x.Value == y.Value
@@ -74,8 +76,9 @@ func findCause(v *checker.Verdict, a *checker.Anomaly) string {
 	return ""
 }
 
-// readStoredVerdict returns a verdict in a run's folder and its text. One that is missing or
-// damaged is empty, since checking the run again is the remedy for both.
+// readStoredVerdict returns the verdict in a file of the run's folder, and the file's content. If
+// the file is missing or damaged, it returns an empty verdict and no error, since checking the run
+// again is the remedy in both cases.
 func readStoredVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
 	if text, err := os.ReadFile(run.Path(file)); err == nil {
 		if v, err := checker.ParseVerdict(text, file); err == nil {
@@ -85,8 +88,8 @@ func readStoredVerdict(run *runs.Run, file string) (*checker.Verdict, []byte) {
 	return &checker.Verdict{}, nil
 }
 
-// inheritCauses gives anomalies without a cause the one that is stored with the run, and
-// reports whether there was any.
+// inheritCauses copies stored causes to the anomalies that have none, and reports whether it copied
+// any.
 func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 	for _, file := range []string{runs.VerdictFile, formerVerdictFile} {
 		stored, _ := readStoredVerdict(run, file)
@@ -100,8 +103,9 @@ func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 	return inherited
 }
 
-// backUpStoredVerdict copies the stored verdict if v, which is about to replace it, has another answer or lacks one of its
-// causes. An existing copy stays: it is the one closest to the run.
+// backUpStoredVerdict copies the stored verdict to formerVerdictFile if v, which is about to
+// replace it, has another answer or lacks one of its causes. An existing backup is never
+// overwritten, because it is the closest to the original run.
 func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 	if _, err := os.Stat(run.Path(formerVerdictFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -118,7 +122,8 @@ func backUpStoredVerdict(run *runs.Run, v *checker.Verdict) error {
 	return nil
 }
 
-// wasRecovered reports whether an earlier check completed the run's history.
+// wasRecovered reports whether an earlier check had to recover the run's history from the nodes'
+// disks.
 func wasRecovered(run *runs.Run) bool {
 	stored, _ := readStoredVerdict(run, runs.VerdictFile)
 	return stored.Warns(checker.CodeRecovered)

@@ -10,16 +10,19 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// A kill empties the tmpfs of a container, and a pod keeps only its volumes. No system promises to survive
-// that, so whatever goes wrong in such a run is not held against it.
+// This file handles runs in which a fault erased a node's data as a side effect. Killing a
+// container empties its tmpfs, and a replaced pod keeps only its persistent volumes. No system
+// promises to survive such a wipe, so what goes wrong in that run must not be reported as the
+// system's bug.
 
-// describeFirstWipe describes the first fault of a run that emptied a tmpfs or a pod, or returns "".
+// describeFirstWipe describes the first fault that emptied a tmpfs or erased a pod's data. It
+// returns "" if there was none.
 func describeFirstWipe(info *runs.Info, h *histories.History) string {
 	inPods := info.Settings["pods"] != ""
 	if len(info.Tmpfs) == 0 && !inPods {
 		return ""
 	}
-	instances := h.Instances() // whose election is kept in the store
+	instances := h.Instances() // ignore these: the state of their election is in the store, not on their disks
 	for _, f := range h.FaultSpans() {
 		f.Targets = slices.DeleteFunc(f.Targets, func(node string) bool { return slices.Contains(instances, node) })
 		if inPods && len(f.Targets) > 0 && f.Traits.Any(histories.Wipes) && !f.Failed {
@@ -35,7 +38,9 @@ func describeFirstWipe(info *runs.Info, h *histories.History) string {
 
 const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pause or partition"
 
-// discountAfterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
+// discountAfterWipe returns the verdict for a run that had a wipe. A clean pass stays, with a
+// warning. Any other verdict is replaced by an undecided one, which names the wipe as the possible
+// reason.
 func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 	lost := v.Lost != nil && v.Lost.Writes > 0
 	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && !v.Metadata.Differs() && len(v.Tested.Crashes) == 0 {

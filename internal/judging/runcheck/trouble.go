@@ -6,8 +6,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// addTroubleResult says in a verdict whether the moment of a run's trouble came. A real run cannot pass without it. A seed of
-// the simulator keeps its answer, on which pipelines rely, unless they fail on the condition untested.
+// addTroubleResult records in v whether the run produced its trouble. A trouble is a named failure
+// scenario whose faults must hit at a certain moment, such as between a controller's write and its
+// push to the brokers.
+//
+// A run on real servers that missed the moment gets a doubt, and so cannot pass. A simulated run
+// only gets a warning, because pipelines rely on each seed keeping its answer. They can use
+// --fail-on untested to fail on it.
 func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 	t := info.Trouble
 	if t == nil {

@@ -12,9 +12,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Writes have not resumed if at least minStalledAttempts failed in a row at the end, and no fault
-// was in force for recoveryMS of that time, or for shortRecoveryMS if they failed for most of the
-// run. Less than that may be an ordinary recovery that the end of the run cut short.
+// This file finds runs that did not test what they were meant to: writes never resumed, no fault
+// took effect, or no leader was deposed. The functions return doubts, which turn a pass into
+// undecided, or warnings, which only inform the user.
+
+// Writes count as never resumed if at least minStalledAttempts failed in a row at the end of the
+// run, and no fault was in force for recoveryMS of that time. If they failed for more than half of
+// the run, shortRecoveryMS is enough. Anything less may be an ordinary recovery that the end of the
+// run cut short.
 const (
 	minStalledAttempts = 3
 	recoveryMS         = 5000
@@ -25,8 +30,8 @@ func writesNeverResumed(s *checker.Stall) bool {
 	return s.Attempts >= minStalledAttempts && (s.HealthyMS >= recoveryMS || (s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2))
 }
 
-// noRecoveryWarnings returns a warning if writes were failing at the end, but not for long enough to say
-// that they never resumed.
+// noRecoveryWarnings returns a warning if writes were failing at the end, but not for long enough
+// to say that they never resumed.
 func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	s := t.Stalled
 	if s == nil || s.Attempts < minStalledAttempts || s.HealthyMS < shortRecoveryMS || writesNeverResumed(s) {
@@ -39,8 +44,9 @@ func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	return []checker.Note{newNote(checker.CodeNoRecoverySeen, text)}
 }
 
-// adviceToRunLonger returns the advice to raise some flags, or scheduled if a schedule excludes them. It is empty for a
-// run that did not use the time that it had.
+// adviceToRunLonger returns the advice to raise the named flags. If the run had a schedule of
+// faults, it returns adviceForSchedule instead, since not all of these flags apply then. It returns
+// "" for a run that ended early, because more time would not have helped.
 func adviceToRunLonger(info *runs.Info, flags, adviceForSchedule string) string {
 	switch {
 	case info.Outcome != runs.Finished || hasNote(info, checker.CodeStoppedEarly):
@@ -56,8 +62,8 @@ func hasNote(info *runs.Info, code checker.Code) bool {
 	return slices.ContainsFunc(former.Notes(info.Warnings, info.Notes), func(n checker.Note) bool { return n.Code == code })
 }
 
-// untestedDoubts returns the reasons why a run could not have shown what it was asked to test, each with
-// its remedy. recorded has the warnings of run.json.
+// untestedDoubts returns the reasons why a run could not have shown what it was asked to test, each
+// with its remedy. recorded has the warnings in run.json.
 func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested) (doubts []checker.Note) {
 	if s := t.Stalled; s != nil && writesNeverResumed(s) {
 		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
@@ -96,7 +102,8 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 	return doubts
 }
 
-// noDeposedLeaderWarnings returns a warning if a run could not depose a leader, or tried to in vain.
+// noDeposedLeaderWarnings returns a warning if the cluster was too small to depose a leader, or if
+// the run tried to depose one and failed.
 func noDeposedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
 	if warnings := singleBrokerWarnings(h); warnings != nil {
 		return warnings
@@ -104,7 +111,8 @@ func noDeposedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.T
 	return leaderUnchangedWarnings(info, t)
 }
 
-// leaderUnchangedWarnings returns a warning if faults were aimed at the leader and none of them deposed it.
+// leaderUnchangedWarnings returns a warning if faults were aimed at the leader, but none of them
+// deposed it while the fault was in force.
 func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	var faultNames []string
 	what := "the leader never changed under "
@@ -132,8 +140,9 @@ func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note 
 	return []checker.Note{newNote(checker.CodeLeaderUnchanged, text)}
 }
 
-// wasReplacedAfterFault reports whether a leader got its successor only after a fault had healed. Leaders are
-// noticed late, so the writes must agree: none succeeded for most of the fault.
+// wasReplacedAfterFault reports whether the leader was replaced only after the fault f had been
+// healed. The time of the change alone cannot show that, because new leaders are noticed late. So
+// the writes must confirm it: they were unavailable for at least 90 % of the fault.
 func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange) bool {
 	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
 		return false
