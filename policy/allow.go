@@ -14,11 +14,12 @@ import (
 )
 
 // This file applies a policy's allowances. An Allowance accepts one kind of anomaly until a date,
-// for example a known bug. A violated requirement is excused, and so counts as met, only if every
-// kind of anomaly that caused the violation is allowed.
+// for example a known bug. A Finding is one requirement with its answer. A violated finding is
+// excused, and so counts as met, only if every kind of anomaly that caused the violation is
+// allowed.
 //
-// The methods belong to judge, which holds the state while Policy.Rule builds a Ruling. Their
-// parameter names lists the read paths whose allowances apply.
+// The methods belong to judge, which holds the state while Policy.Rule collects the findings. Where
+// they take names, these are the read paths (ways to read) whose allowances apply.
 
 var errNoHistory = errors.New("that takes the history, and only its verdict is at hand")
 
@@ -36,7 +37,7 @@ func (j *judge) allowanceReasons(kinds []checker.Kind, names []string) string {
 	var reasons []string
 	for _, kind := range kinds {
 		switch a := j.findAllowance(kind, names); {
-		case a == nil:
+		case a == nil: // this kind is not allowed
 		case a.Expired(j.Now):
 			j.note(fmt.Sprintf("%s: %s was allowed until %s (%s), and no longer is", j.policy.location(a.Line), kind, a.Expires.Format(time.DateOnly), a.Reason))
 		default:
@@ -93,6 +94,8 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	}
 	v, allowed := f.Verdict, j.allowedKinds(set.allowancePaths)
 	allows := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
+	// Collect the kinds that caused the violation. If only a special case of a kind is allowed,
+	// assume that case for now. The second check below shows whether the assumption was right.
 	var kinds []checker.Kind
 	for _, k := range f.Kinds {
 		if n := slices.IndexFunc(narrowerKinds[k], allows); n >= 0 && !allows(k) && v.MayHide && j.Recheck != nil {
@@ -108,7 +111,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	}
 	// Decide whether the level holds apart from the allowed anomalies.
 	remaining, answer, why := v, checker.Holds, ""
-	if reasons == "" {
+	if reasons == "" { // some kind is not allowed
 		answer = checker.Violated
 	} else if v.MayHide {
 		if found, err := j.recheckPaths(set.paths, f.Level, allowed); err != nil {

@@ -14,9 +14,10 @@ import (
 // noReadsReason explains why a requirement about reads does not apply to an election.
 const noReadsReason = "an election has no reads or writes"
 
-// checkElectionDefaults adds the findings for the two things that every election must show: only
-// one leader at a time, and at least one change of leader. given has the user's own requirements. A
-// limit on overlaps replaces the first default, and fail-on untested replaces the second.
+// checkElectionDefaults adds a Finding (a requirement with its answer) for each of the two things
+// that every election must show: only one leader at a time, and at least one change of leader.
+// given has the user's own requirements. A limit on overlaps replaces the first default, and
+// --fail-on untested replaces the second.
 func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
 	if !hasRequirement(given, checker.AboutOverlap) {
 		j.add(requirement{about: checker.AboutOneLeader, source: Promise, byWork: j.isByWork()}.check("", v))
@@ -48,8 +49,9 @@ func (f *Finding) checkElection(byWork bool) {
 	if f.About != checker.AboutUntested || f.From != Promise {
 		return
 	}
-	// The default requirement is weaker than fail-on untested, which needs a living leader to be
-	// replaced. Any change of leader is enough, so that a run which only kills leaders can pass.
+	// The default requirement, whose source is Promise, is weaker than --fail-on untested, which
+	// needs a living leader to be replaced. Any change of leader is enough, so that a run which
+	// only kills leaders can pass.
 	f.Asked = "a change of leader"
 	if v.Election.Changes > 0 {
 		f.setAnswer(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")

@@ -7,12 +7,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// A Ruling has one Finding for each requirement that was checked. This file condenses it into what
-// reports show first: the final answer, the finding that decided it, and the incident to describe.
+// A Ruling has one Finding for each requirement that was checked. Finding.Counts is its answer
+// after the policy's allowances for known anomalies are applied. This file condenses a ruling into
+// what reports show first: the final answer, the finding that decided it, and the incident to
+// describe.
 //
 // An episode is a period in which a node returned wrong values, or in which two leaders overlapped.
 // The incident is the one episode that a report explains in detail. A class is a verdict's summary,
-// such as linearizable, ordered lag or divergent.
+// such as linearizable, ordered lag or divergent. A path is a way to read from the system.
 
 // Final returns the overall result for v, which must be the verdict that r was made from. All
 // reports show this result, and the exit code follows from it.
@@ -22,6 +24,7 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	if basis != v {
 		final.Reason = byLogPrefix + basis.Reason
 	}
+	// Each of the next three cases replaces the reason with a more relevant one.
 	if limit := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.About == checker.AboutOverlap || f.ByWork }); limit >= 0 && v.Election != nil {
 		final.Reason = r.Findings[limit].Why
 	}
@@ -33,7 +36,7 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 		final.Class = f.adjustClass(final.Class)
 		final.Reason = r.explainAnswer(f, v)
 	}
-	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || v.LostText() != "" { // a loss is not lag
+	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || v.LostText() != "" { // a lost write is a divergence, and never just lag
 		final.Class = checker.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))
@@ -155,8 +158,8 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 		if f.Level == "" && !f.About.IsStaleness() {
 			continue
 		}
-		merges := f.Verdict != nil && path != checker.Together && f.Path != checker.Together && slices.Contains(f.Verdict.ReadPaths, path)
-		covers := f.Path == "" || f.Path == path || merges
+		mergesPath := f.Verdict != nil && path != checker.Together && f.Path != checker.Together && slices.Contains(f.Verdict.ReadPaths, path)
+		covers := f.Path == "" || f.Path == path || mergesPath
 		if covers && Worse(f.Counts(), answer) {
 			answer = f.Counts()
 		}

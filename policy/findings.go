@@ -9,8 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// This file checks the requirements on one readSet: the reads over one path, or over several paths
-// taken as one history. Each requirement gives a Finding. paths.go decides which sets are checked.
+// This file checks the requirements on one readSet: the reads over one path (a way to read from the
+// system), or over several paths taken as one history. paths.go decides which sets are checked.
+// Each requirement gives a Finding, and Finding.Counts is its answer after the policy's allowances
+// for known anomalies are applied. The receiver, judge, collects the findings for Policy.Rule.
 //
 // A set has up to two verdicts. One is about what the clients saw. In the other, the system's own
 // log has filled in the outcomes that clients never learned. Requirements are checked on both.
@@ -53,7 +55,7 @@ func mergeLogFindings(seen, logged []Finding) []Finding {
 		switch n := indexOfSame(seen, f); {
 		case n < 0 && f.Answer == checker.Violated:
 			seen = append(seen, f)
-		case n < 0:
+		case n < 0: // only the log has this finding, and it is no violation
 		case f.Counts() == checker.Violated && seen[n].Counts() != checker.Violated, f.Counts() == checker.Holds && seen[n].Answer == checker.Undecided,
 			len(f.Kinds) > 0 && seen[n].Counts() == checker.Holds && (seen[n].Excused == "" || f.Excused == ""):
 			seen[n] = f
@@ -133,7 +135,7 @@ func levelFinding(path string, level checker.Level, from string, v *checker.Verd
 	switch f.Answer {
 	case checker.Violated:
 		f.Kinds = Breaking(level, v)
-	case checker.Holds, checker.Undecided:
+	case checker.Holds, checker.Undecided: // nothing to add
 	default:
 		f.Answer = checker.Undecided // an older verdict may have no answer
 	}

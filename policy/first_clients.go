@@ -31,7 +31,7 @@ func findAccessPatterns(h *histories.History, path string) *accessPatterns {
 		op := &h.Operations[i]
 		s := session{op.Process, op.Key}
 		switch {
-		case op.Outcome != histories.Happened:
+		case op.Outcome != histories.Happened: // only successful operations count
 		case op.F != histories.Read:
 			patterns.writesAfterRead = patterns.writesAfterRead || hasRead[s]
 			hasWritten[s] = true

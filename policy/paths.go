@@ -9,13 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// This file decides which sets of reads are checked, and against which level. findings.go then
-// checks each set.
+// This file decides which sets of reads are checked, and against which consistency level.
+// findings.go then checks each set. The receiver, judge, collects the findings for Policy.Rule.
 //
-// A path is a way to read from the system, such as ZooKeeper's "get" or "sync". Each path is judged
-// alone first. That is not enough, because two paths can each be consistent and still contradict
-// each other. So paths are also judged together, as one history. A policy can state requirements
-// for all reads under the special path name "together" (checker.Together).
+// A path is a way to read from the system, such as ZooKeeper's "get" or "sync", and its promise is
+// the level that the system claims for it. Each path is judged alone first. That is not enough,
+// because two paths can each be consistent and still contradict each other. So paths are also
+// judged together, as one history. A policy can state requirements for all reads under the special
+// path name "together" (checker.Together).
 
 // Recheck checks a verdict's history again, with these values for Paths, Promise and Allowed in its
 // checker.Options. It is needed when a policy asks something that the verdict does not answer:
@@ -46,6 +47,7 @@ func (set *readSet) level() checker.Level {
 // readSetsOf returns the sets that v has verdicts for: one for each path alone, and one for several
 // paths together. together is nil if v has no such verdict.
 func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
+	// logged is the verdict that also uses the system's own log. It is empty if there is none.
 	logged := &checker.Verdict{}
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
 		logged = v.WithLog.Judgement
@@ -56,7 +58,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 		switch {
 		case len(v.Paths) < 2 && len(logged.Paths) == 0 && logged.Levels != nil:
 			set.logVerdict = logged
-		case len(v.Paths) < 2:
+		case len(v.Paths) < 2: // a single verdict, whose ReadPaths are already in set.paths
 		case name == checker.Together:
 			together = set
 			continue
@@ -65,6 +67,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 		}
 		alone = append(alone, set)
 	}
+	// The paths may contradict each other only once the system's log is taken into account.
 	if t := logged.Paths[checker.Together]; together == nil && t != nil && t.Kept == checker.Violated {
 		together = &readSet{name: checker.Together, paths: t.ReadPaths, clientVerdict: t, logVerdict: t}
 	}
@@ -94,6 +97,7 @@ func containsAll(all, some []string) bool {
 // judgeAllPaths adds the findings for each path alone, and then for the paths together.
 func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	alone, together := readSetsOf(v)
+	// A single verdict may cover several paths, of which the policy requires different things.
 	if len(alone) == 1 {
 		if classes := j.splitByRequirements(alone[0]); len(classes) > 1 {
 			alone, together = classes, alone[0]
@@ -109,6 +113,8 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		set.allowancePaths = []string{name}
 		j.judgeReadSet(set)
 	}
+	// Without a level in the entry "together", the paths must jointly keep the strongest level that
+	// is required of every one of them.
 	togetherEntry := j.readRequirementsFor("", checker.Together)
 	if together != nil {
 		members := slices.DeleteFunc(slices.Clone(alone), func(set *readSet) bool { return !containsAll(together.paths, set.paths) })

@@ -187,6 +187,7 @@ type readRequirements struct {
 }
 
 // readRequirementsFor combines the policy with a path's promise. names is as in pathRequirements.
+// The receiver holds the policy, the flags and the history's system while Policy.Rule runs.
 //
 // A level in the most specific entry replaces the promise. If that entry has only limits, the
 // promise still applies, in addition to any level from a less specific entry.

@@ -40,7 +40,7 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 			j.addUnapplied(req, checker.StatusNotChecked, noReadsReason)
 		case req.about == checker.AboutLevel && j.Flags.Level != "":
 			j.addUnapplied(req, checker.StatusNotChecked, "--require replaces it")
-		case slices.Contains(applied, req):
+		case slices.Contains(applied, req): // it has a finding already
 		case slices.Contains(unanswered, req.path):
 			j.addUnapplied(req, checker.StatusNotChecked, "no read on the path "+req.path+" succeeded")
 		case req.path == "" || req.path == Every || req.path == checker.Together || slices.Contains(readPaths, req.path):
@@ -72,6 +72,8 @@ func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why strin
 // Fewer reads may all have fallen into one election, so they make the answer undecided only if the
 // policy names the path explicitly.
 func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
+	// Find a requirement that needed these reads: the policy's if it has one, and otherwise the
+	// system's own promise. req.system is set only if it is the policy's.
 	req := requirement{path: path, source: j.promiseSource()}
 	candidates := slices.Concat(j.policy.pathRequirements(j.System, path, Every), j.policy.pathRequirements(j.System, checker.Together))
 	if i := slices.IndexFunc(candidates, func(req requirement) bool { return req.level != checker.None }); i >= 0 {
@@ -104,7 +106,7 @@ func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried [
 	lacking := slices.DeleteFunc(tried, func(path string) bool { return hasRequirement(j.policy.entryRequirements(req.system, path), req.about) })
 	meant := likelyIntendedName(req.path, append(lacking, checker.Together))
 	switch {
-	case slices.Contains(known, req.path):
+	case slices.Contains(known, req.path): // a real path, which this run did not use
 	case meant != "":
 		j.addUndecidedEntry(req, v, why+"; "+suggest.Question(meant))
 		return
@@ -121,11 +123,13 @@ func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried [
 // no system and would violate the requirement. Neither applies to the name of a built-in system.
 func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
 	_, builtIn := j.KnownPaths[req.system]
+	// sameKey reports whether the policy has the same kind of entry for the history's own system.
+	// If so, it really means two different systems.
 	sameKey := func(other requirement) bool {
 		return other.system == j.System && (other.path == "") == (req.path == "") && (req.path != "" || other.about == req.about)
 	}
 	switch {
-	case builtIn || req.system == Logs:
+	case builtIn || req.system == Logs: // a real name, so it is no typo
 	case likelyIntendedName(req.system, []string{j.System}) != "" && !slices.ContainsFunc(j.policy.requirements(), sameKey):
 		j.addUndecidedEntry(req, v, "the requirements of the system "+req.system+" were not checked; "+suggest.Question(j.System))
 		return

@@ -3,11 +3,14 @@ package kafkalogs
 import "strings"
 
 // This file turns the log messages of KRaft controllers into facts: the partition records that a
-// controller replays (applies to its state), and the end of its leadership.
+// controller replays (applies to its state), and the end of its leadership. A Fact is one piece of
+// information from one line.
 //
-// The rules in messages.go call the functions with the parameters (s, v, f). s is the component
-// that logged the message, and v has the texts that matched the stars in the rule's pattern. Each
-// function fills in the Fact f, and reports whether the message had everything that the fact needs.
+// The rules in messages.go call the functions with the parameters (s, v, f). A rule has a pattern
+// such as "completed transition to * from Leader(*". v has the texts that matched its stars, and s
+// is the component that logged the message. Each function fills in f, and reports whether the
+// message had everything that the fact needs. The helper field finds "key=value" or "key: value" in
+// a text, and number returns Unknown for anything but a number.
 
 // parseReplayedPartition handles a PartitionRecord. v[0] is like "orders-0 with topic ID X", and
 // v[1] has the partition's whole state.

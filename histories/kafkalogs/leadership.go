@@ -3,13 +3,15 @@ package kafkalogs
 import "strings"
 
 // This file turns log messages about the leadership of partitions into facts: what controllers
-// decided and sent, and what brokers received, became or refused. The kinds of facts are explained
-// in fact.go.
+// decided and sent, and what brokers received, became or refused. A Fact is one piece of
+// information from one line; its kinds are explained in fact.go.
 //
-// The rules in messages.go call these functions. s is the component that logged the message, and v
-// has the texts that matched the stars in the rule's pattern. name is a partition, and stateText is
-// its state as Kafka prints it. A function with the parameter f fills in that Fact, and reports
-// whether the message had everything that the fact needs.
+// The rules in messages.go call these functions. A rule has a pattern such as "leader * starts at
+// leader epoch *". v has the texts that matched its stars, and s is the component that logged the
+// message, such as "[Broker id=2]". name is a partition, and stateText is its state as Kafka prints
+// it. A function with the parameter f fills in that Fact, and reports whether the message had
+// everything that the fact needs. For text that they cannot parse, number returns Unknown and
+// partition returns "".
 
 // changeMessage is the pattern of KRaft's message that has a partition's state both before and
 // after a change.

@@ -7,12 +7,13 @@ import (
 )
 
 // This file turns log messages into facts about when a broker, or one of its replicas, starts and
-// stops. Users often grep a log for one partition, which removes the lines about the whole broker.
-// So the lines in which the broker loads and gives up that partition count too.
+// stops. A Fact is one piece of information from one line. Users often grep a log for one
+// partition, which removes the lines about the whole broker. So the lines in which the broker loads
+// and gives up that partition count too.
 //
-// The rules in messages.go call these functions. s is the component that logged the message, and v
-// has the texts that matched the stars in the rule's pattern. A function with the parameter f fills
-// in that Fact, and reports whether the message gives a fact.
+// The rules in messages.go call these functions. A rule has a pattern such as "handling stop
+// replica * for partition *". v has the texts that matched its stars, and s is the component that
+// logged the message. A function that fills in f reports whether the message gives a fact.
 
 // fillPartitionLoaded makes f say that the broker loaded its replica of the named partition.
 // KRaft's own metadata log does not count.

@@ -2,14 +2,14 @@ package kafkalogs
 
 import "strings"
 
-// This file turns log messages into facts about a broker's registration. A broker registers with
-// ZooKeeper or with KRaft's controller, and must then stay in contact. Otherwise the controller
-// considers it dead and gives its partitions to other brokers, but cannot tell it so. The broker
-// may then go on acting as a leader.
+// This file turns log messages into facts about a broker's registration. A Fact is one piece of
+// information from one line. A broker registers with ZooKeeper or with KRaft's controller, and must
+// then stay in contact. Otherwise the controller considers it dead and gives its partitions to
+// other brokers, but cannot tell it so. The broker may then go on acting as a leader.
 //
-// The rules in messages.go call these functions. The speaker is the component that logged the
-// message, and v has the texts that matched the stars in the rule's pattern. Each function fills in
-// the Fact f, and reports whether the message gives a fact.
+// The rules in messages.go call these functions. A rule has a pattern such as "registered broker *
+// at path *". v has the texts that matched its stars, and the speaker is the component that logged
+// the message. Each function fills in f, and reports whether the message gives a fact.
 
 // fillUnregistered makes f say that a broker failed to register. broker begins with the broker's
 // id.

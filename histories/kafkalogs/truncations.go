@@ -8,13 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// This file turns log messages about truncation into facts. A follower truncates its log to match a
-// new leader. If it truncates below the high watermark (the offset up to which records were
-// committed), it drops committed records.
+// This file turns log messages about truncation into facts. A Fact is one piece of information from
+// one line. A follower truncates its log to match a new leader. If it truncates below the high
+// watermark (the offset up to which records were committed), it drops committed records.
 //
-// The rules in messages.go call these functions. s is the component that logged the message, and v
-// has the texts that matched the stars in the rule's pattern. A function that fills in the Fact f
-// reports whether the message gives a fact.
+// The rules in messages.go call these functions. A rule has a pattern such as "truncating log * to
+// offset *". v has the texts that matched its stars, and s is the component that logged the
+// message. A function that fills in f reports whether the message gives a fact.
 
 // metadataPartition is KRaft's own log. It holds no records from producers, so truncating it is
 // ignored.

@@ -116,7 +116,7 @@ func (tl *timeline) findCacheRegression() string {
 		var newest brokerRead
 		for _, read := range tl.reads[at] {
 			switch {
-			case !read.fromCache:
+			case !read.fromCache: // held updates only affect the cache
 			case read.epoch > newest.epoch:
 				newest = read
 			case read.epoch < newest.epoch && newest.answered < read.sent && tl.hadOnlyUpdatesHeld(at.broker, read.answered):
@@ -133,7 +133,7 @@ func (tl *timeline) findCacheRegression() string {
 func (tl *timeline) hadOnlyUpdatesHeld(broker string, by time.Duration) (released bool) {
 	for _, f := range tl.faults {
 		switch {
-		case f.Node != broker || f.From > by:
+		case f.Node != broker || f.From > by: // the fault is irrelevant
 		case f.Effect != UpdatesHeld:
 			return false
 		case f.To <= by:

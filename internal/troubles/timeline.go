@@ -74,7 +74,7 @@ func newTimeline(events []histories.Event) *timeline {
 		switch e := &events[i]; {
 		case e.Process == histories.Cluster && e.Key.IsNil():
 			controllerEvents = append(controllerEvents, *e)
-		case !e.Process.IsClient():
+		case !e.Process.IsClient(): // faults are passed to Confirm separately
 		case e.Type == histories.Invoke:
 			open[e.Process] = pendingOp{e, newest[e.Key]}
 		case open[e.Process].invoke != nil:
@@ -155,7 +155,7 @@ func (tl *timeline) hadChange(broker string, c change, by time.Duration) bool {
 func (tl *timeline) lackedChange(broker string, c change, from, to time.Duration) bool {
 	for _, read := range tl.reads[brokerPartition{broker, c.partition}] {
 		switch {
-		case !read.fromCache:
+		case !read.fromCache: // only the cache counts
 		case read.epoch >= c.epoch: // the change has arrived; an older answer after this is a regression
 			return false
 		case from <= read.sent && read.sent <= to:

@@ -53,11 +53,11 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 	}
 	q.Options = q.own
 	switch {
-	case given.hasExplicitRequirements() && (q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)):
+	case given.hasExplicitRequirements() && (q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)): // the user asks another question
 		q.Options = given
-	case given.Policy == nil || given.hasSamePolicy(&q.own):
+	case given.Policy == nil || given.hasSamePolicy(&q.own): // nothing differs from the run's own requirements
 		q.isOwn = true
-	case localPolicyTakesPrecedence(ownPolicy, stored):
+	case localPolicyTakesPrecedence(ownPolicy, stored): // keep the run's flags, but change the policy
 		q.Policy = given.Policy
 		q.Now = given.Now
 		q.OneOfMany = q.OneOfMany || given.OneOfMany

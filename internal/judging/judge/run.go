@@ -17,6 +17,9 @@ import (
 // replaced. The folder holds the answer to the run's own question: whether it meets the
 // requirements with which it was made. A check with other requirements must not overwrite that
 // answer. See question.go.
+//
+// Rule and conclude compare a verdict with the requirements. A doubt is a reason not to trust a
+// pass, and turns it into undecided.
 
 // Require saves the requirements in o in a new run's run.json, unless the run already has
 // requirements.
@@ -106,6 +109,8 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	if ctx.Err() == nil {
 		r.updateStoredVerdict(stored)
 	}
+	// r is also the result for the user, unless something has to be added. In that case, judge the
+	// verdict once more, with the user's requirements and the whole subject.
 	if q.isOwn && len(s.FolderNotes)+len(s.Doubts) == 0 && r.RunErr == nil {
 		return r
 	}

@@ -23,12 +23,13 @@ func (r *Result) warnOfUnrecordedEvents() {
 	requires := func(about checker.About) bool {
 		return slices.ContainsFunc(r.Ruling.Findings, func(f policy.Finding) bool { return f.About == about })
 	}
+	// A limit on outages also depends on the faults, to tell which nodes were cut off.
 	if requires(checker.AboutOutages) && len(h.FaultSpans()) == 0 {
 		v.Warn(checker.CodeUnrecorded, "the history records no faults, so a write ends an outage even if only a cut-off node took it")
 	}
 	answered := slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Answered > 0 })
 	switch {
-	case !requires(checker.AboutUntested):
+	case !requires(checker.AboutUntested): // the warnings below concern only that condition
 	case len(h.FaultSpans()) == 0 && !answered:
 		v.Warn(checker.CodeUnrecorded, "the history records no faults, so the old leaders that answered no read may have been dead")
 	case !slices.ContainsFunc(h.Terms(), func(t histories.Term) bool { return t.Resigned != nil }):

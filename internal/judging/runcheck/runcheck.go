@@ -104,6 +104,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Tested, v.Unfinished = o.Model.Tested(h), unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmlessFailures(&v.Tested.Writes, info)
+	// recorded has the warnings that the run itself saved in run.json.
 	recorded := former.Notes(info.Warnings, info.Notes)
 	for _, n := range slices.Concat(guardsOffWarnings(info), recorded, noDeposedLeaderWarnings(info, h, v.Tested), silencedLeaderWarnings(info, h, v.Tested), noRecoveryWarnings(info, v.Tested), nodesDownWarnings(info, h)) {
 		v.Warn(n.Code, n.Text)
@@ -213,7 +214,7 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 		}
 		for _, path := range append(w.Paths, systems.Path{Name: checker.Together, Advice: w.Together}) {
 			switch p := v.Paths[path.Name]; {
-			case p == nil || p.Answer() != checker.Violated:
+			case p == nil || p.Answer() != checker.Violated: // no advice is needed
 			case p.Verdict == checker.ClassDivergent:
 				divergent = append(divergent, path.Advice)
 			default:

@@ -21,7 +21,7 @@ func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 	v.Tested.Trouble = new(checker.TestedTrouble(*t))
 	text := "the trouble " + t.Name + " was not tested: " + t.Text
 	switch {
-	case t.MomentCame:
+	case t.MomentCame: // the run has tested its trouble
 	case info.Deployment == string(systems.Simulator):
 		v.Warn(checker.CodeMomentMissed, text)
 	default:

@@ -81,6 +81,7 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 		}
 		return append(doubts, newNote(checker.CodeFaultLeaked, text))
 	}
+	// Find the flag with which the user asked for faults, and add a doubt if none took effect.
 	setting := "faults"
 	if info.Settings["schedule"] != "" {
 		setting = "schedule"
@@ -89,7 +90,7 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 		setting = "trouble"
 	}
 	switch requested := info.Settings[setting]; {
-	case requested == "" || requested == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }):
+	case requested == "" || requested == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }): // no doubt
 	case len(t.Faults) > 0:
 		doubts = append(doubts, newNote(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
 	case hasNote(info, checker.CodeStoppedEarly):
