@@ -66,7 +66,7 @@ func (a *Application) ShardsWarning() string {
 // Doubt says why the lines show neither a pass nor a failure, or returns "". remedy is for output in blocks.
 func (a *Application) Doubt(remedy string) string {
 	for _, in := range a.instances {
-		if why := in.whyUntimely(remedy); why != "" {
+		if why := in.whyTimesAreUnreliable(remedy); why != "" {
 			return why
 		}
 	}

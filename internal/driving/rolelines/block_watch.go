@@ -17,7 +17,7 @@ const (
 type burst struct {
 	size, longestLine int
 	last              time.Time
-	tellsRole         bool
+	showsRole         bool
 }
 
 // isBlock reports whether the burst has the size of some buffers. It has whole lines, so it may differ by a line.
@@ -29,44 +29,44 @@ func (b burst) isBlock() bool {
 
 type burstSum struct {
 	count, size int
-	tellsRole   bool
+	showsRole   bool
 }
 
 // blockWatch finds out whether the output of an instance is buffered.
 type blockWatch struct {
-	present burst
+	current burst
 	// These have the earlier bursts, by whether they were blocks.
 	inBlocks, outside burstSum
 }
 
-func (w *blockWatch) add(size int, arrival time.Time, tellsRole bool) {
-	if arrival.Sub(w.present.last) > burstGap {
+func (w *blockWatch) add(size int, arrival time.Time, showsRole bool) {
+	if arrival.Sub(w.current.last) > burstGap {
 		w.endBurst()
 	}
-	w.present.size += size
-	w.present.longestLine = max(w.present.longestLine, size)
-	w.present.last = arrival
-	w.present.tellsRole = w.present.tellsRole || tellsRole
+	w.current.size += size
+	w.current.longestLine = max(w.current.longestLine, size)
+	w.current.last = arrival
+	w.current.showsRole = w.current.showsRole || showsRole
 }
 
 func (w *blockWatch) endBurst() {
-	if w.present.size == 0 {
+	if w.current.size == 0 {
 		return
 	}
 	sum := &w.outside
-	if w.present.isBlock() {
+	if w.current.isBlock() {
 		sum = &w.inBlocks
 	}
-	sum.size += w.present.size
+	sum.size += w.current.size
 	sum.count++
-	sum.tellsRole = sum.tellsRole || w.present.tellsRole
-	w.present = burst{}
+	sum.showsRole = sum.showsRole || w.current.showsRole
+	w.current = burst{}
 }
 
 // endProcess forgets the last burst unless it is a block, since a process empties its buffer when it exits.
 func (w *blockWatch) endProcess() {
-	if !w.present.isBlock() {
-		w.present = burst{}
+	if !w.current.isBlock() {
+		w.current = burst{}
 	}
 	w.endBurst()
 }
@@ -76,12 +76,12 @@ func (w *blockWatch) endProcess() {
 // that now and then takes so long over a block that it looks like two bursts.
 func (w *blockWatch) isBuffered() bool {
 	w.endBurst()
-	if !w.inBlocks.tellsRole {
+	if !w.inBlocks.showsRole {
 		return false
 	}
 	isMost := w.inBlocks.size > w.outside.size
 	isRepeated := w.inBlocks.count > 2
-	if !w.outside.tellsRole {
+	if !w.outside.showsRole {
 		return isMost || isRepeated
 	}
 	return isMost && isRepeated && w.inBlocks.count > w.outside.count/2

@@ -22,9 +22,9 @@ type Delays struct {
 	Silence time.Duration
 }
 
-// wakeTime is how long a leader that wakes from a pause may take to print that it has lost the lead. Even the most
+// maxWakeDelay is how long a leader that wakes from a pause may take to print that it has lost the lead. Even the most
 // careful one has to be scheduled first. Its work counts at once.
-const wakeTime = 100 * time.Millisecond
+const maxWakeDelay = 100 * time.Millisecond
 
 // Instance turns the output of one instance into signs of its role.
 type Instance struct {
@@ -36,8 +36,8 @@ type Instance struct {
 	mu sync.Mutex
 	// Output is the file with the lines of a process. It is nil if the place brings the lines.
 	Output *serverlog.Reader
-	// All lines up to completeUntil have arrived. streamAsked is when the open stream of a container was asked for, or zero.
-	completeUntil, streamAsked time.Time
+	// All lines up to completeUntil have arrived. streamRequestedAt is when the open stream of a container was asked for, or zero.
+	completeUntil, streamRequestedAt time.Time
 	// worstDelay is how late a line of an open stream has been.
 	worstDelay time.Duration
 
@@ -65,7 +65,7 @@ type Instance struct {
 func (in *Instance) Signs(alive time.Time) []systems.RoleSign {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.read(false)
+	in.readNewLines(false)
 	in.noteUnchanged(in.silentUntil(alive))
 	signs := in.pending
 	in.pending = nil
@@ -76,30 +76,30 @@ func (in *Instance) Signs(alive time.Time) []systems.RoleSign {
 // lock held, like the methods up to noteUnchanged.
 func (in *Instance) silentUntil(now time.Time) time.Time {
 	until := now.Add(-max(in.Delays.Silence, 2*in.worstDelay))
-	isFollowed := !in.streamAsked.IsZero() && in.streamAsked.Before(until)
+	isFollowed := !in.streamRequestedAt.IsZero() && in.streamRequestedAt.Before(until)
 	if complete := in.completeUntil.Add(-in.Delays.Line); !isFollowed && complete.Before(until) {
 		return complete
 	}
 	return until
 }
 
-// read takes the new lines of a process.
-func (in *Instance) read(hasEnded bool) {
+// readNewLines takes the new lines of a process.
+func (in *Instance) readNewLines(hasEnded bool) {
 	if in.Output == nil || len(in.patterns) == 0 {
 		return
 	}
 	since := in.completeUntil
 	in.completeUntil = time.Now()
-	err := in.Output.NewLines(hasEnded, func(line string) { in.takeLine(line, since, time.Now(), in.completeUntil) })
+	err := in.Output.NewLines(hasEnded, func(line string) { in.handleLine(line, since, time.Now(), in.completeUntil) })
 	in.failure = cmp.Or(in.failure, err)
 }
 
-// takeLine takes one that reached its file or its engine between two times. Lines that came together have about the
+// handleLine takes one that reached its file or its engine between two times. Lines that came together have about the
 // same arrival.
-func (in *Instance) takeLine(printed string, from, to, arrival time.Time) {
+func (in *Instance) handleLine(printed string, from, to, arrival time.Time) {
 	line := serverlog.WithoutColours(printed)
 	signs := in.patterns.signs(line, from.Add(-in.Delays.Line), to)
-	in.blocks.add(len(printed)+len("\n"), arrival, slices.ContainsFunc(signs, in.dependsOn))
+	in.blocks.add(len(printed)+len("\n"), arrival, slices.ContainsFunc(signs, in.isNeededForVerdict))
 	for _, sign := range signs {
 		in.matched[sign.Kind] = true
 		if sign.Kind == systems.Working {
@@ -107,18 +107,18 @@ func (in *Instance) takeLine(printed string, from, to, arrival time.Time) {
 			in.lastWork = &sign
 		} else {
 			in.shards.add(in.Name, sign.Kind, line)
-			in.takeRole(sign)
+			in.handleRole(sign)
 		}
 		in.pending = append(in.pending, sign)
 	}
 }
 
-// dependsOn reports whether a sign is of the kind that the verdict needs most: a role, or work if roles are asked for.
-func (in *Instance) dependsOn(sign systems.RoleSign) bool {
+// isNeededForVerdict reports whether a sign is of the kind that the verdict needs most: a role, or work if roles are asked for.
+func (in *Instance) isNeededForVerdict(sign systems.RoleSign) bool {
 	return sign.Kind != systems.Working || in.patterns[systems.Leading] == nil
 }
 
-func (in *Instance) takeRole(sign systems.RoleSign) {
+func (in *Instance) handleRole(sign systems.RoleSign) {
 	leads := sign.Kind == systems.Leading
 	if leads != in.leads && in.unchangedAt.After(sign.Until) {
 		in.overdue = max(in.overdue, time.Since(sign.Until))
@@ -149,24 +149,24 @@ func (in *Instance) noteUnchanged(at time.Time) {
 func (in *Instance) TakeStamped(line string, from, to time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if !in.streamAsked.IsZero() && from.After(in.streamAsked) {
+	if !in.streamRequestedAt.IsZero() && from.After(in.streamRequestedAt) {
 		in.worstDelay = max(in.worstDelay, time.Since(to))
 	}
-	in.takeLine(strings.TrimRight(line, "\r\n"), from, to, from)
+	in.handleLine(strings.TrimRight(line, "\r\n"), from, to, from)
 }
 
 // NoteStream is systems.Instances.Asked.
 func (in *Instance) NoteStream() (answered func(isComplete bool)) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.streamAsked = time.Now()
+	in.streamRequestedAt = time.Now()
 	return func(isComplete bool) {
 		in.mu.Lock()
 		defer in.mu.Unlock()
 		if isComplete {
-			in.completeUntil = in.streamAsked
+			in.completeUntil = in.streamRequestedAt
 		}
-		in.streamAsked = time.Time{}
+		in.streamRequestedAt = time.Time{}
 	}
 }
 
@@ -194,7 +194,7 @@ func (in *Instance) BeginRun() {
 func (in *Instance) NoteEnd() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.read(true)
+	in.readNewLines(true)
 	if !in.killedAt.IsZero() {
 		in.noteUnchanged(in.killedAt.Add(-in.Delays.Line))
 	}
@@ -225,7 +225,7 @@ func (in *Instance) NotePause() {
 func (in *Instance) NoteWaking() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.awakeAt = time.Now().Add(wakeTime)
+	in.awakeAt = time.Now().Add(maxWakeDelay)
 }
 
 // Leads reports whether its last line about its role said so.
@@ -248,8 +248,8 @@ func (in *Instance) hasLackedToken() bool {
 	return in.lacksToken
 }
 
-// whyUntimely returns why the times of its lines cannot be trusted, or "". remedy is for output in blocks.
-func (in *Instance) whyUntimely(remedy string) string {
+// whyTimesAreUnreliable returns why the times of its lines cannot be trusted, or "". remedy is for output in blocks.
+func (in *Instance) whyTimesAreUnreliable(remedy string) string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	switch {

@@ -27,8 +27,8 @@ var (
 	shardPattern = regexp.MustCompile(`(?i)\b(shard|partition)(_?id)?[\W_]*[\pL\pN]+([-_.]\d+)?$`)
 )
 
-// mostLabels limits what is kept of an instance that keeps saying that it leads.
-const mostLabels = 256
+// maxLabels limits what is kept of an instance that keeps saying that it leads.
+const maxLabels = 256
 
 // label is a word of a line that may name a shard. phrase is the text from the word before it to its own end.
 type label struct{ word, phrase, line string }
@@ -79,7 +79,7 @@ func (w *shardWatch) add(instance string, kind systems.RoleSignKind, line string
 		return
 	}
 	for _, l := range labels {
-		if leaders := w.ledBy[l.word]; !slices.Contains(leaders, instance) && (leaders != nil || len(w.ledBy) < mostLabels) {
+		if leaders := w.ledBy[l.word]; !slices.Contains(leaders, instance) && (leaders != nil || len(w.ledBy) < maxLabels) {
 			w.ledBy[l.word] = append(leaders, instance)
 		}
 	}
@@ -98,7 +98,7 @@ func (w *shardWatch) addRivals(earlier, later []label) {
 		return
 	}
 	for i := range earlier {
-		if earlier[i].word != later[i].word && len(w.rivals) < mostLabels {
+		if earlier[i].word != later[i].word && len(w.rivals) < maxLabels {
 			w.rivals = append(w.rivals, [2]label{earlier[i], later[i]})
 		}
 	}
