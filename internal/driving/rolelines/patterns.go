@@ -16,9 +16,6 @@ import (
 // Patterns are regular expressions for the lines in which an instance shows its role. Each may be empty.
 type Patterns struct{ Leads, Resigns, Works string }
 
-// OwnName stands in a pattern for the name of the instance that prints the line.
-const OwnName = "${node}"
-
 // CheckPattern returns what is wrong with a pattern.
 func CheckPattern(text string) error {
 	pattern, err := regexp.Compile(withName(text, "a1"))
@@ -40,11 +37,6 @@ func CheckWorks(text string) error {
 		return errors.New(`works has several groups; mark that of the fencing token, as in (?P<token>\d+), or write the others as (?:…)`)
 	}
 	return nil
-}
-
-// withName fills in OwnName. The name must be a whole word, or a1 would match a10.
-func withName(pattern, expression string) string {
-	return strings.ReplaceAll(pattern, OwnName, `(?:\b`+expression+`\b)`)
 }
 
 // Phrases implements systems.Phrasing, so that reports quote the lines.
