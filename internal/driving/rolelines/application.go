@@ -1,5 +1,5 @@
-// Package rolelines reads the roles of an application's instances from the lines that they print. It serves
-// experiment files and tests in virtual time alike.
+// Package rolelines reads the roles of an application's instances from the lines that they print. It
+// serves experiment files and tests in virtual time alike.
 package rolelines
 
 import (
@@ -10,14 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Application is all instances of an election.
+// Application has all instances of an election, and reports doubts about the lines that they printed.
 type Application struct {
 	patterns  Patterns
 	shards    *shardWatch
 	instances []*Instance
 }
 
-// NewApplication returns one without instances. The patterns must have been checked.
+// NewApplication returns an application without instances. The patterns must have passed CheckPattern
+// and CheckWorks.
 func NewApplication(p Patterns) *Application {
 	return &Application{patterns: p, shards: newShardWatch()}
 }
@@ -36,7 +37,9 @@ func (a *Application) hasMatched(kind systems.RoleSignKind) bool {
 	return slices.ContainsFunc(a.instances, func(in *Instance) bool { return in.HasMatched(kind) })
 }
 
-// ResignsWarning says why the pattern for resignations may be wrong, or returns "". It matters after two have led at once.
+// ResignsWarning says why the pattern for resignations may be wrong, or returns "". It matters if two
+// instances seem to have led at once, since a pattern that never matches makes every old leader seem
+// to go on.
 func (a *Application) ResignsWarning() string {
 	if a.patterns.Resigns == "" || a.hasMatched(systems.Following) {
 		return ""
@@ -55,7 +58,8 @@ func (a *Application) WorksWarning() string {
 	return ""
 }
 
-// ShardsWarning names a weak sign of shards, or returns "". A strong one is a doubt.
+// ShardsWarning warns if there is weak evidence that the application elects a leader for each shard,
+// or returns "". Doubt reports strong evidence.
 func (a *Application) ShardsWarning() string {
 	if two, areLikely := a.shards.shards(); two != nil && !areLikely {
 		return a.describeShards("there may be", two)
@@ -63,7 +67,8 @@ func (a *Application) ShardsWarning() string {
 	return ""
 }
 
-// Doubt says why the lines show neither a pass nor a failure, or returns "". remedy is for output in blocks.
+// Doubt says why the lines can show neither a pass nor a failure, or returns "". remedy is the advice
+// to give if an instance buffers its output.
 func (a *Application) Doubt(remedy string) string {
 	for _, in := range a.instances {
 		if why := in.whyTimesAreUnreliable(remedy); why != "" {

@@ -13,17 +13,24 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Delays say how late a place may be.
+// An instance shows its role in two ways. A line that matches a pattern shows a change. Silence shows
+// that the role has not changed, which is what proves that an old leader went on. But silence counts
+// only if a line would have arrived by now, and only while the instance was able to print. This file
+// turns both into systems.RoleSign values. A "place" is where the instance runs, such as a local
+// process, a container or a pod.
+
+// Delays say how late a place may deliver the lines of an instance.
 type Delays struct {
-	// Line is the time from when an instance prints a line until the line is in its file, or has the engine's timestamp.
+	// Line is the time from when an instance prints a line until the line is in its file, or has the
+	// engine's timestamp.
 	Line time.Duration
-	// Silence is the time until the run would know of that line, or of the end of the process. Only an older silence
-	// shows that nothing has changed.
+	// Silence is the time until the run would know of that line, or of the end of the process. Only
+	// an older silence shows that nothing has changed.
 	Silence time.Duration
 }
 
-// maxWakeDelay is how long a leader that wakes from a pause may take to print that it has lost the lead. Even the most
-// careful one has to be scheduled first. Its work counts at once.
+// maxWakeDelay is how long a leader that wakes from a pause may take to print that it has lost the
+// lead. Even the most careful one has to be scheduled first. Its work counts at once.
 const maxWakeDelay = 100 * time.Millisecond
 
 // Instance turns the output of one instance into signs of its role.
@@ -31,27 +38,30 @@ type Instance struct {
 	Name     string
 	patterns lineMatcher
 	Delays   Delays
-	shards   *shardWatch // of all instances
+	shards   *shardWatch // shared by all instances
 
 	mu sync.Mutex
 	// Output is the file with the lines of a process. It is nil if the place brings the lines.
 	Output *serverlog.Reader
-	// All lines up to completeUntil have arrived. streamRequestedAt is when the open stream of a container was asked for, or zero.
+	// All lines up to completeUntil have arrived. streamRequestedAt is when the open stream of a
+	// container was asked for, or zero.
 	completeUntil, streamRequestedAt time.Time
 	// worstDelay is how late a line of an open stream has been.
 	worstDelay time.Duration
 
 	leads bool
-	// unchangedAt is the last time at which the instance was said to have its present role.
+	// unchangedAt is the last time at which the instance was said to have its current role.
 	unchangedAt time.Time
 	// Silence shows nothing from pausedAt to awakeAt, which is zero during a pause.
 	pausedAt, awakeAt time.Time
-	// killedAt is when a fault began to kill the present process, or zero.
+	// killedAt is when a fault began to kill the current process, or zero.
 	killedAt time.Time
-	pending  []systems.RoleSign
-	// lastWork is that of its present role, or nil.
+	// pending has the signs that Signs has not yet returned.
+	pending []systems.RoleSign
+	// lastWork is the last work that it did in its current role, or nil.
 	lastWork *systems.RoleSign
 
+	// matched says which patterns have matched any line.
 	matched map[systems.RoleSignKind]bool
 	// lacksToken is set if the pattern for work has a group, and some line had no number there.
 	lacksToken bool
@@ -61,7 +71,8 @@ type Instance struct {
 	failure error
 }
 
-// Signs returns what the instance has shown since the last call. Its process was not known to have ended at alive.
+// Signs returns what the instance has shown since the last call. alive is a time at which its process
+// was not known to have ended.
 func (in *Instance) Signs(alive time.Time) []systems.RoleSign {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -72,8 +83,8 @@ func (in *Instance) Signs(alive time.Time) []systems.RoleSign {
 	return signs
 }
 
-// silentUntil returns the time up to which the lack of news shows that nothing has changed. It must be called with the
-// lock held, like the methods up to noteUnchanged.
+// silentUntil returns the time up to which the lack of news shows that nothing has changed. It must
+// be called with the lock held, like the methods up to noteUnchanged.
 func (in *Instance) silentUntil(now time.Time) time.Time {
 	until := now.Add(-max(in.Delays.Silence, 2*in.worstDelay))
 	isFollowed := !in.streamRequestedAt.IsZero() && in.streamRequestedAt.Before(until)
@@ -83,7 +94,8 @@ func (in *Instance) silentUntil(now time.Time) time.Time {
 	return until
 }
 
-// readNewLines takes the new lines of a process.
+// readNewLines handles the lines that a local process has appended to its file. hasEnded is set if no
+// more will come.
 func (in *Instance) readNewLines(hasEnded bool) {
 	if in.Output == nil || len(in.patterns) == 0 {
 		return
@@ -94,8 +106,8 @@ func (in *Instance) readNewLines(hasEnded bool) {
 	in.failure = cmp.Or(in.failure, err)
 }
 
-// handleLine takes one that reached its file or its engine between two times. Lines that came together have about the
-// same arrival.
+// handleLine handles a line that reached its file or its engine between two times. Lines that came
+// together have about the same arrival, which shows whether the output is buffered.
 func (in *Instance) handleLine(printed string, from, to, arrival time.Time) {
 	line := serverlog.WithoutColours(printed)
 	signs := in.patterns.signs(line, from.Add(-in.Delays.Line), to)
@@ -113,11 +125,15 @@ func (in *Instance) handleLine(printed string, from, to, arrival time.Time) {
 	}
 }
 
-// isNeededForVerdict reports whether a sign is of the kind that the verdict needs most: a role, or work if roles are asked for.
+// isNeededForVerdict reports whether the verdict depends on the time of a sign. That is true of a
+// change of role. It is true of work only if there is no pattern for roles, because the instances are
+// asked for them.
 func (in *Instance) isNeededForVerdict(sign systems.RoleSign) bool {
 	return sign.Kind != systems.Working || in.patterns[systems.Leading] == nil
 }
 
+// handleRole handles a line that shows a role. Until that line was printed, the instance still had
+// its previous role.
 func (in *Instance) handleRole(sign systems.RoleSign) {
 	leads := sign.Kind == systems.Leading
 	if leads != in.leads && in.unchangedAt.After(sign.Until) {
@@ -130,7 +146,9 @@ func (in *Instance) handleRole(sign systems.RoleSign) {
 	}
 }
 
-// noteUnchanged notes that the instance had printed nothing new about its role at some time.
+// noteUnchanged notes that the instance had printed nothing new about its role at some time, and so
+// still had its current role. A leader that is paused or being killed cannot print that it has lost
+// the lead, so its silence shows nothing.
 func (in *Instance) noteUnchanged(at time.Time) {
 	wasAsleep := !in.pausedAt.IsZero() && at.After(in.pausedAt) && (in.awakeAt.IsZero() || at.Before(in.awakeAt))
 	wasKilled := !in.killedAt.IsZero() && at.After(in.killedAt)
@@ -145,7 +163,7 @@ func (in *Instance) noteUnchanged(at time.Time) {
 	in.pending = append(in.pending, sign)
 }
 
-// TakeStamped takes a line that the place has received between two times.
+// TakeStamped handles a line that the place has received between two times.
 func (in *Instance) TakeStamped(line string, from, to time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -155,7 +173,8 @@ func (in *Instance) TakeStamped(line string, from, to time.Time) {
 	in.handleLine(strings.TrimRight(line, "\r\n"), from, to, from)
 }
 
-// NoteStream is systems.Instances.Asked.
+// NoteStream implements systems.Instances.Asked: the place has requested a stream of the output. It
+// calls the result when the stream ends.
 func (in *Instance) NoteStream() (answered func(isComplete bool)) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -170,15 +189,15 @@ func (in *Instance) NoteStream() (answered func(isComplete bool)) {
 	}
 }
 
-// NotePoll is systems.Instances.Polled.
+// NotePoll implements systems.Instances.Polled: the place has delivered all lines up to a time.
 func (in *Instance) NotePoll(completeUntil time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.completeUntil = completeUntil
 }
 
-// BeginRun forgets what went wrong before it. It shows the leader's last work again, since the next may come only
-// after the first fault.
+// BeginRun forgets the late lines from before the run. It also repeats the leader's last work, since
+// the next work may come only after the first fault.
 func (in *Instance) BeginRun() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -189,8 +208,8 @@ func (in *Instance) BeginRun() {
 	}
 }
 
-// NoteEnd notes that its process has ended, and its role with it. All its lines have arrived by now, so they show
-// whether it had the role until a kill.
+// NoteEnd notes that the instance's process has ended, and its role with it. All its lines have
+// arrived by now, so they show whether it had the role until a kill.
 func (in *Instance) NoteEnd() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -206,7 +225,7 @@ func (in *Instance) NoteEnd() {
 	in.pending = append(in.pending, systems.RoleSign{Kind: systems.Following, Since: time.Now().Add(-in.Delays.Silence), Exited: true})
 }
 
-// NoteKill says when a kill began, or with zero that it failed.
+// NoteKill notes when a kill began. The zero time says that the kill failed.
 func (in *Instance) NoteKill(at time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -228,7 +247,7 @@ func (in *Instance) NoteWaking() {
 	in.awakeAt = time.Now().Add(maxWakeDelay)
 }
 
-// Leads reports whether its last line about its role said so.
+// Leads reports whether the instance's last line about its role said that it leads.
 func (in *Instance) Leads() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -248,7 +267,8 @@ func (in *Instance) hasLackedToken() bool {
 	return in.lacksToken
 }
 
-// whyTimesAreUnreliable returns why the times of its lines cannot be trusted, or "". remedy is for output in blocks.
+// whyTimesAreUnreliable says why the times of the instance's lines cannot be trusted, or returns "".
+// remedy is the advice to give if the output is buffered.
 func (in *Instance) whyTimesAreUnreliable(remedy string) string {
 	in.mu.Lock()
 	defer in.mu.Unlock()

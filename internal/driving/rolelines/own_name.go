@@ -37,8 +37,8 @@ type neighbors uint8
 const (
 	// spelledWordChar is an underscore, or a letter or digit that the pattern has as literal text.
 	spelledWordChar neighbors = 1 << iota
-	// anyWordChar is a letter or digit that the pattern does not spell out. It stands for a dot, a class
-	// such as \d, and the edge of a pattern without an anchor.
+	// anyWordChar is a letter or digit that the pattern does not spell out. It stands for a dot, a
+	// class such as \d, and the edge of a pattern without an anchor.
 	anyWordChar
 )
 
@@ -96,8 +96,9 @@ const (
 	lastChar
 )
 
-// charsAtEdge returns the characters that a match of an expression may have at one edge. If the match may
-// be empty, the result includes beyond, which has the characters on the far side of the expression.
+// charsAtEdge returns the characters that a match of an expression may have at one edge. If the match
+// may be empty, the result includes beyond, which has the characters on the far side of the
+// expression.
 func charsAtEdge(re *syntax.Regexp, at edge, beyond neighbors) (chars neighbors) {
 	switch re.Op {
 	case syntax.OpLiteral:

@@ -13,10 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Patterns are regular expressions for the lines in which an instance shows its role. Each may be empty.
+// Patterns are regular expressions for the lines in which an instance shows its role. Each may be
+// empty.
 type Patterns struct{ Leads, Resigns, Works string }
 
-// CheckPattern returns what is wrong with a pattern.
+// CheckPattern returns an error if a pattern is no valid regular expression, or would match every line.
 func CheckPattern(text string) error {
 	pattern, err := regexp.Compile(withName(text, "a1"))
 	if err != nil {
@@ -28,7 +29,9 @@ func CheckPattern(text string) error {
 	return nil
 }
 
-// CheckWorks also refuses groups of which any could be the token. The number of a job grows too, and would pass for one.
+// CheckWorks is CheckPattern for the pattern of work. It also refuses several groups unless one is
+// named token, since any of them could be the fencing token. The number of a job grows too, and would
+// pass for a token.
 func CheckWorks(text string) error {
 	if err := CheckPattern(text); err != nil {
 		return err
@@ -51,7 +54,8 @@ func (p Patterns) Phrases() systems.Phrases {
 	return phrases
 }
 
-// phraseOf returns a pattern without its groups, which in a phrase would name a partition.
+// phraseOf returns a pattern for the lines of any instance. It removes the groups, because a group in
+// a phrase would be taken for the name of a partition.
 func phraseOf(pattern string) string {
 	parsed, _ := syntax.Parse(withName(pattern, `\S+`), syntax.Perl) // CheckPattern has checked it
 	var ungroup func(*syntax.Regexp)
@@ -70,6 +74,7 @@ func phraseOf(pattern string) string {
 // lineMatcher has the patterns of one instance, by what they show.
 type lineMatcher map[systems.RoleSignKind]*regexp.Regexp
 
+// of compiles the patterns for the named instance.
 func (p Patterns) of(instance string) lineMatcher {
 	m := lineMatcher{}
 	for kind, pattern := range map[systems.RoleSignKind]string{systems.Leading: p.Leads, systems.Following: p.Resigns, systems.Working: p.Works} {
@@ -80,8 +85,8 @@ func (p Patterns) of(instance string) lineMatcher {
 	return m
 }
 
-// signs returns what a line shows that was printed between two times. If it matches both patterns, as "not leader"
-// does with "leader", it is a resignation.
+// signs returns what a line shows, given that it was printed between two times. A line that matches
+// the patterns for both roles is a resignation, since "not leader" also matches "leader".
 func (m lineMatcher) signs(line string, since, until time.Time) (signs []systems.RoleSign) {
 	matches := func(kind systems.RoleSignKind) bool { return m[kind] != nil && m[kind].MatchString(line) }
 	if matches(systems.Following) {

@@ -11,26 +11,31 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// An application may elect a leader for each of its shards. One role for each instance then gives wrong answers of both
-// kinds. The sign of that is two lines that are in force at once, and differ in a word:
+// An application may elect a leader for each of its shards. We track only one role for each instance,
+// so we would then report overlaps that are none, and miss real ones. This file detects such
+// applications. The evidence is two lines that claim the lead at the same time, and differ in a word:
 //
 //	a1: 10:00:01 became leader of orders in term 4
 //	a1: 10:00:02 became leader of billing in term 5
 //
-// Times and terms differ too. But only the name of a shard comes up again when another instance takes over.
+// Times and terms differ too. But only the name of a shard comes up again when another instance takes
+// over.
 
 var (
 	wordPattern = regexp.MustCompile(`[\pL\pN]+(?:[-_.:/][\pL\pN]+)*`)
-	// timePattern matches a word that is a date or a time of day, as in 2026-03-02, 10:00:01, 1772445601.5 or klog's I0302.
+	// timePattern matches a word that is a date or a time of day, as in 2026-03-02, 10:00:01,
+	// 1772445601.5 or klog's I0302.
 	timePattern = regexp.MustCompile(`\d:\d\d|\d{4}[-/]\d\d|^\d{10}|^[IWE]\d{4}$`)
 	// shardPattern matches a phrase that says outright what it names.
 	shardPattern = regexp.MustCompile(`(?i)\b(shard|partition)(_?id)?[\W_]*[\pL\pN]+([-_.]\d+)?$`)
 )
 
-// maxLabels limits what is kept of an instance that keeps saying that it leads.
+// maxLabels limits the words and pairs that a shardWatch keeps, in case an instance keeps printing
+// new ones.
 const maxLabels = 256
 
-// label is a word of a line that may name a shard. phrase is the text from the word before it to its own end.
+// label is a word of a line that may name a shard. phrase is the text from the word before it to its
+// own end.
 type label struct{ word, phrase, line string }
 
 // shardWatch looks at the lines of all instances.
@@ -38,9 +43,10 @@ type shardWatch struct {
 	mu sync.Mutex
 	// inForce has the words of the first line by which each instance leads now.
 	inForce map[string][]label
-	// rivals are the words in which such a line differed from another.
+	// rivals are the pairs of words in which two such lines differed.
 	rivals [][2]label
-	// ledBy has the instances that had a word in a line for leads, and resigned the words in lines for resigns.
+	// ledBy maps a word to the instances that printed it in a line that matched leads. resigned has
+	// the words that later appeared in a line that matched resigns.
 	ledBy    map[string][]string
 	resigned map[string]bool
 	// hasBegun is set once faults may come, after which two leaders are no sign of shards.
@@ -51,6 +57,7 @@ func newShardWatch() *shardWatch {
 	return &shardWatch{inForce: map[string][]label{}, ledBy: map[string][]string{}, resigned: map[string]bool{}}
 }
 
+// labelsIn returns the words of a line, except for times and the instance's own name.
 func labelsIn(line, instance string) (labels []label) {
 	before := 0
 	for _, at := range wordPattern.FindAllStringIndex(line, -1) {
@@ -65,6 +72,7 @@ func labelsIn(line, instance string) (labels []label) {
 	return labels
 }
 
+// add notes a line in which an instance took or gave up the lead.
 func (w *shardWatch) add(instance string, kind systems.RoleSignKind, line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -93,6 +101,7 @@ func (w *shardWatch) add(instance string, kind systems.RoleSignKind, line string
 	}
 }
 
+// addRivals notes the words in which two lines differ, if the lines have the same number of words.
 func (w *shardWatch) addRivals(earlier, later []label) {
 	if len(earlier) != len(later) {
 		return
@@ -116,9 +125,9 @@ func (w *shardWatch) beginRun() {
 	w.hasBegun = true
 }
 
-// shards returns two labels that may be the names of shards, or nil. They are likely so if the lines call them that,
-// or if one has moved to another instance and was named when it was given up. Otherwise they may be the numbers of
-// heartbeats, which each instance counts anew.
+// shards returns two labels that may be the names of shards, or nil. areLikely is set if the lines
+// call them shards or partitions, or if one label has moved to another instance and was named when it
+// was given up. Otherwise they may be the numbers of heartbeats, which each instance counts anew.
 func (w *shardWatch) shards() (two []label, areLikely bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
