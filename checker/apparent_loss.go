@@ -67,10 +67,10 @@ func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) stri
 	first := loss.FirstSetback
 	subject := "the value"
 	if key := h.Keys[first.Read.Key]; !key.IsNil() {
-		subject = key.String()
+		subject = h.KeyLabel(key)
 	}
 	return fmt.Sprintf("%s to be lost. At %.1f s, %s went back from %s to %s, and the newer values were never read again",
-		count, float64(first.Read.Return)/1e9, subject, h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
+		count, float64(first.Read.Return)/1e9, subject, h.Label(h.Data.Unpack(first.From.Result)), h.Label(h.Data.Unpack(first.Read.Result)))
 }
 
 func describeLackedWrite(h *histories.History, lacked *incident.LackedWrite) string {

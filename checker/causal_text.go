@@ -119,17 +119,17 @@ func (c *check) objectText(op *histories.Operation) (text string) {
 	key := c.h.Keys[op.Key]
 	switch op.F {
 	case histories.Read:
-		text = assignmentText(key, c.h.Data.Unpack(op.Result))
+		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Result))
 	case histories.Write:
-		text = assignmentText(key, c.h.Data.Unpack(op.Argument))
+		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Argument))
 	case histories.CAS:
-		text = assignmentText(key, c.h.Data.Unpack(op.Argument)) + " to " + short(c.h.Data.Unpack(op.Result))
+		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Argument)) + " to " + c.h.Label(c.h.Data.Unpack(op.Result))
 	case histories.Txn:
 		text = c.transactionText(op)
 	default: // a delete
 		text = "the value"
 		if !key.IsNil() {
-			text = short(key)
+			text = c.h.KeyLabel(key)
 		}
 	}
 	if op.Version != histories.UnknownVersion {
@@ -148,11 +148,11 @@ func (c *check) transactionText(op *histories.Operation) string {
 		step := histories.TxnStep{F: function, Key: fields[1], Value: fields[2]}
 		switch {
 		case step.F == "append":
-			parts = append(parts, "appended "+short(step.Value)+" to "+short(step.Key))
+			parts = append(parts, "appended "+c.h.Label(step.Value)+" to "+c.h.KeyLabel(step.Key))
 		case step.Changes():
-			parts = append(parts, "wrote "+assignmentText(step.Key, step.Value))
+			parts = append(parts, "wrote "+assignmentText(c.h, step.Key, step.Value))
 		case op.Outcome == histories.Happened:
-			parts = append(parts, "read "+assignmentText(step.Key, step.Value))
+			parts = append(parts, "read "+assignmentText(c.h, step.Key, step.Value))
 		}
 	}
 	if len(steps) > mostSteps {
@@ -161,9 +161,9 @@ func (c *check) transactionText(op *histories.Operation) string {
 	return strings.Join(parts, " and ")
 }
 
-func assignmentText(key, value histories.Value) string {
+func assignmentText(h *histories.History, key, value histories.Value) string {
 	if key.IsNil() {
-		return short(value)
+		return h.Label(value)
 	}
-	return short(key) + "=" + short(value)
+	return h.KeyLabel(key) + "=" + h.Label(value)
 }

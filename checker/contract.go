@@ -209,7 +209,7 @@ func sharedSteps(h *histories.History) error {
 			key, _ := h.Data.StepKey(n)
 			if other := owners[key]; other != nil && other.Key != op.Key {
 				return model.Malformed(h, int32(i), "expected all steps on %s to have the same field key, found %s and %s; make that field a part of the keys in the steps, or remove it",
-					short(h.Data.Unpack(h.Data.StepKeys()[key])), short(h.Keys[other.Key]), short(h.Keys[op.Key]))
+					h.KeyLabel(h.Data.Unpack(h.Data.StepKeys()[key])), h.KeyLabel(h.Keys[other.Key]), h.KeyLabel(h.Keys[op.Key]))
 			}
 			owners[key] = op
 		}

@@ -17,6 +17,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		return
 	}
 	v.alignDoubts()
+	v.warnOfChangedType(h, &o)
 	if lacksRealTime(h) {
 		return
 	}

@@ -215,9 +215,9 @@ func (e *ending) fitsChanges(ctx context.Context, k *keyAccesses, read keyAccess
 }
 
 // ofKey returns words such as " of k0", or none if the history has no keys.
-func (k *keyAccesses) ofKey() string {
+func (k *keyAccesses) ofKey(h *histories.History) string {
 	if k.name.IsNil() {
 		return ""
 	}
-	return " of " + short(k.name)
+	return " of " + h.KeyLabel(k.name)
 }

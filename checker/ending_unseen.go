@@ -49,13 +49,13 @@ func (e *ending) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remed
 		}
 		tail, decided := e.staleTailOf(ctx, k)
 		if !decided {
-			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey() + " were stale", ""
+			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey(e.h) + " were stale", ""
 		}
 		if len(tail.reads) == 0 || e.isOrdinaryLag(k, tail, terms) {
 			continue
 		}
 		first := e.operation(tail.reads[0])
-		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(), words.Moment(first.Call, first.Invoked))
+		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(e.h), words.Moment(first.Call, first.Invoked))
 		if e.final == histories.Open {
 			remedy = recordFinalReads
 		}

@@ -77,7 +77,7 @@ func (j *judgement) nothingArrived() bool {
 			return false
 		}
 		start := j.h.Data.Unpack(j.spec.Start(op.Key))
-		if examine := j.model.end(start, nil, nil); examine != nil {
+		if examine := j.model.end(j.h, start, nil, nil); examine != nil {
 			if _, wrong := examine(j.h.Data.Unpack(op.Result)); wrong != "" {
 				return false
 			}
@@ -185,7 +185,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 			open = append(open, h.Data.Unpack(value))
 		}
 	}
-	examine := j.model.end(h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
+	examine := j.model.end(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
 	if examine == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
@@ -231,7 +231,7 @@ func (j *judgement) missedChange(read int32, changes []int32, position int32) []
 type endState func(read histories.Value) (state histories.Value, wrong string)
 
 // Any write may win, as under "last write wins" with clocks that differ.
-func endOfRegister(initial histories.Value, acknowledged, open []histories.Value) endState {
+func endOfRegister(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) endState {
 	return func(read histories.Value) (histories.Value, string) {
 		if slices.Contains(acknowledged, read) || slices.Contains(open, read) || (read == initial && len(acknowledged) == 0) {
 			return read, ""
@@ -240,7 +240,7 @@ func endOfRegister(initial histories.Value, acknowledged, open []histories.Value
 	}
 }
 
-func endOfSet(initial histories.Value, acknowledged, open []histories.Value) endState {
+func endOfSet(h *histories.History, initial histories.Value, acknowledged, open []histories.Value) endState {
 	initial.EachElement(func(v histories.Value) { acknowledged = append(acknowledged, v) })
 	added := map[histories.Value]bool{}
 	for _, v := range slices.Concat(acknowledged, open) {
@@ -251,18 +251,18 @@ func endOfSet(initial histories.Value, acknowledged, open []histories.Value) end
 		read.EachElement(func(v histories.Value) {
 			has[v] = true
 			if !added[v] && wrong == "" {
-				wrong = "has the element " + short(v) + ", which was not added"
+				wrong = "has the element " + h.Label(v) + ", which was not added"
 			}
 		})
 		if n := slices.IndexFunc(acknowledged, func(v histories.Value) bool { return !has[v] }); n >= 0 {
-			wrong = "lacks the element " + short(acknowledged[n])
+			wrong = "lacks the element " + h.Label(acknowledged[n])
 		}
 		return histories.Set(slices.Collect(maps.Keys(has))...), wrong
 	}
 }
 
 // endOfCounter returns nil if the open additions have too many sums.
-func endOfCounter(initial histories.Value, acknowledged, open []histories.Value) endState {
+func endOfCounter(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) endState {
 	const mostSums, mostSteps = 1 << 20, 1 << 26
 	number := func(v histories.Value) int64 { n, _ := v.AsInt(); return n }
 	sum := number(initial)

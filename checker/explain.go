@@ -148,7 +148,7 @@ func (x *explainer) isLost(i int32) bool {
 
 // deed describes what was done to what.
 func (x *explainer) deed(op *histories.Operation) string {
-	show := func(d histories.Datum) string { return short(x.h.Data.Unpack(d)) }
+	show := func(d histories.Datum) string { return x.h.Label(x.h.Data.Unpack(d)) }
 	to := x.key(op.Key)
 	switch op.F {
 	case histories.Read:
@@ -168,7 +168,7 @@ func (x *explainer) deed(op *histories.Operation) string {
 	case histories.Acquire, histories.Release:
 		return model.FunctionName(x.h, op.F) + prefixed(" of ", to)
 	case histories.Txn:
-		return "transaction " + short(x.value(op))
+		return "transaction " + x.h.Label(x.value(op))
 	}
 	if isDelete(x.h, op) && op.Argument == nilDatum && op.Result == nilDatum {
 		return "delete" + prefixed(" of ", to)
@@ -185,7 +185,7 @@ func (x *explainer) deed(op *histories.Operation) string {
 // key describes a key; empty if the history has only one object.
 func (x *explainer) key(key int32) string {
 	if k := x.h.Keys[key]; !k.IsNil() {
-		return short(k)
+		return x.h.KeyLabel(k)
 	}
 	return ""
 }
@@ -209,7 +209,7 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	read, missed := &h.Operations[s.Op], &h.Operations[s.Missed]
 	var b strings.Builder
 	b.WriteString(x.text(s.Op))
-	known := fmt.Sprintf(", though %s had been", short(h.Data.Unpack(order.WroteOrSaw(&x.h.Operations[s.Missed]))))
+	known := fmt.Sprintf(", though %s had been", x.h.Label(h.Data.Unpack(order.WroteOrSaw(&x.h.Operations[s.Missed]))))
 	if isDelete(h, missed) {
 		known = ", though a delete had been"
 	}
@@ -381,13 +381,6 @@ func (x *explainer) phantom(f *order.Flaw, failed []int32) string {
 	case len(failed) > 1:
 		return x.text(i) + ", a value whose writers all failed, such as the " + x.text(failed[0])
 	}
-	op := &x.h.Operations[i]
-	for j := range x.h.Operations {
-		w := &x.h.Operations[j]
-		if a, b := x.h.Data.Unpack(model.Written(w)), x.h.Data.Unpack(op.Result); order.Writes(w) && w.Key == op.Key && a != b && a.String() == b.String() {
-			return fmt.Sprintf("%s, a value that was never written: it is a %s, and the write of the %s %s is another value", x.text(i), b.Kind(), a.Kind(), a)
-		}
-	}
 	return x.text(i) + ", a value that was never written"
 }
 
@@ -495,7 +488,7 @@ func (x *explainer) lost(e element) Anomaly {
 	return Anomaly{
 		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
 		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
-			short(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
+			x.h.Label(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
 		Witness: x.witness(ops...),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/internal/shorten"
 )
 
 // Some proofs have more operations than anybody can follow. This file shows a few of them, and says
@@ -45,7 +46,7 @@ func (x *explainer) briefFlaw(f *order.Flaw, kind Kind) Anomaly {
 	if l := f.Leap; l != nil {
 		text = fmt.Sprintf("%s went back: in every order, %s in a row had brought it to the %s, or to one that began later; "+
 			"each write of %s was over before these began, or came too late for its %s",
-			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), short(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
+			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), x.h.Label(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
 	}
 	key := ""
 	if f.Key != order.NoKey {
@@ -56,6 +57,9 @@ func (x *explainer) briefFlaw(f *order.Flaw, kind Kind) Anomaly {
 
 // mostStates is how many states a text lists.
 const mostStates = 4
+
+// maxStateWidth is how many characters of a state a text shows.
+const maxStateWidth = 61
 
 // briefFailure describes a failure of the linearizability check by its brief.
 func (x *explainer) briefFailure(f *linear.Failure) Anomaly {
@@ -73,11 +77,11 @@ func (x *explainer) briefFailure(f *linear.Failure) Anomaly {
 	case c != nil && c.PassedOver:
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s was passed over: it had entered %s before, and can have left only %s, so it was there during the %s",
-			short(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
+			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
 	case c != nil:
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s came out too often: it had left %s, and can have entered only %s, by the end of the %s",
-			short(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
+			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
 	case b.States != nil:
 		a.Text = fmt.Sprintf("once the %s that had ended by event %d have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
 			plural(b.Before, "operation"), b.After, anyOf(b.States), these)
@@ -95,9 +99,10 @@ func (x *explainer) briefFailure(f *linear.Failure) Anomaly {
 // they all begin: in a queue, these are the elements that leave next.
 func anyOf(states []string) string {
 	if len(states) <= mostStates {
+		labels := shorten.Among(states, maxStateWidth)
 		var shown []string
 		for _, s := range states {
-			shown = append(shown, cutShort(s))
+			shown = append(shown, labels.Of(s))
 		}
 		return "the state " + strings.Join(shown, " or ")
 	}
@@ -109,7 +114,7 @@ func anyOf(states []string) string {
 	}
 	start := strings.Join(first[:n], " ")
 	if n == 0 || slices.ContainsFunc(states, func(s string) bool { return !strings.HasPrefix(s, start+" ") }) {
-		return fmt.Sprintf("one of %d states, such as %s", len(states), cutShort(states[0]))
+		return fmt.Sprintf("one of %d states, such as %s", len(states), shorten.Text(states[0], maxStateWidth))
 	}
-	return fmt.Sprintf("one of %d states that begin with %s", len(states), cutShort(start+" …"))
+	return fmt.Sprintf("one of %d states that begin with %s", len(states), shorten.Text(start+" …", maxStateWidth))
 }

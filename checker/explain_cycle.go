@@ -72,10 +72,10 @@ func (x *explainer) mention(op *histories.Operation) string {
 
 func (x *explainer) stateAndEvent(op *histories.Operation) string {
 	value := x.h.Data.Unpack(order.WroteOrSaw(op))
-	return fmt.Sprintf("%s (event %d)", assignmentText(x.h.Keys[op.Key], value), op.Invoked)
+	return fmt.Sprintf("%s (event %d)", assignmentText(x.h, x.h.Keys[op.Key], value), op.Invoked)
 }
 
 // state returns the value that an operation on a register wrote or saw.
 func (x *explainer) state(op *histories.Operation) string {
-	return short(x.h.Data.Unpack(order.WroteOrSaw(op)))
+	return x.h.Label(x.h.Data.Unpack(order.WroteOrSaw(op)))
 }

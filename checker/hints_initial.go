@@ -42,7 +42,7 @@ func otherInitial(ctx context.Context, h *histories.History, d *descriptor, o Op
 		o := o
 		o.Default = values[0]
 		if class, ok := better(o); ok {
-			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial %s", values[0], class, shell.Quoted(values[0].EDN()))
+			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial %s", h.Label(values[0]), class, shell.Quoted(values[0].EDN()))
 		}
 	}
 	all := make(map[histories.Value]histories.Value, len(o.Initial)+len(found))

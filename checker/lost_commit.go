@@ -144,7 +144,7 @@ func (c *check) addLostCommit(x *explainer, v *Verdict, key, write, read int32) 
 		}
 	}
 	if v.AnomalyCounts[KindLostCommit]++; v.AnomalyCounts[KindLostCommit] <= maxAnomalies {
-		name := short(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
+		name := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
 		v.Anomalies = append(v.Anomalies, Anomaly{
 			Kind: KindLostCommit, Key: name, Witness: x.witness(append(proofOfCommit(c.h, write), read)...),
 			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node lacked a write that it made to %s: %s", x.text(write), name, x.text(read)),

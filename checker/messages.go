@@ -143,7 +143,7 @@ func (c *check) countMessages(v *Verdict) error {
 		if _, _, ok := c.h.Data.Steps(x); !ok {
 			if op.F.HasSteps() && x != nilDatum {
 				return fmt.Errorf("event %d: expected a list of steps [:send log [offset message]] and [:poll {log [[offset message] …]}], found %s",
-					op.Invoked, short(c.h.Data.Unpack(x)))
+					op.Invoked, c.h.Label(c.h.Data.Unpack(x)))
 			}
 			continue
 		}
@@ -168,7 +168,7 @@ func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
 	all := slices.Concat(m, found.Support)
 	a := Anomaly{Kind: Kind(found.Kind), Witness: x.rows(all)}
 	log := x.h.Data.StepKeys()[x.h.Data.Step(m[0].Step).Key]
-	a.Key = short(x.h.Data.Unpack(log))
+	a.Key = x.h.KeyLabel(x.h.Data.Unpack(log))
 	a.Node = x.h.Nodes[x.h.Operations[m[len(m)-1].Op].Node]
 	first := x.sight(m[0])
 	second := ""
@@ -259,7 +259,7 @@ func (x *messenger) pollLinks(polls, sends []logs.Message) (links []Link) {
 		links = append(links, Link{
 			From: slices.Index(rows, sends[n]), To: slices.Index(rows, poll), Key: log, Label: "was polled by",
 			Text: fmt.Sprintf("the transaction of event %d sent %s to log %s, which that of event %d polled",
-				x.h.Operations[sends[n].Op].Invoked, short(x.h.Data.Unpack(step.Value)), short(log), x.h.Operations[poll.Op].Invoked),
+				x.h.Operations[sends[n].Op].Invoked, x.h.Label(x.h.Data.Unpack(step.Value)), x.h.KeyLabel(log), x.h.Operations[poll.Op].Invoked),
 		})
 	}
 	return links
@@ -279,7 +279,7 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 		switch at := t.Began.Position; {
 		case t.Key.IsNil() || histories.LogKey(t.Key) != log || at > to:
 		case at < from:
-			text = fmt.Sprintf("; %s led log %s", t.Node, short(log))
+			text = fmt.Sprintf("; %s led log %s", t.Node, x.h.KeyLabel(log))
 			leaders = []string{t.Node}
 		default:
 			leaders = append(leaders, t.Node)
@@ -308,7 +308,7 @@ func (x *messenger) client(op int32) string {
 // what describes a message by its value and its offset.
 func (x *messenger) what(m logs.Message) string {
 	step := x.h.Data.Step(m.Step)
-	text := short(x.h.Data.Unpack(step.Value))
+	text := x.h.Label(x.h.Data.Unpack(step.Value))
 	if offset, told := x.h.Data.StepVersion(m.Step).Get(); told {
 		text += fmt.Sprintf(" at offset %d", offset)
 	}
@@ -323,7 +323,7 @@ func (x *messenger) sight(m logs.Message) string {
 	if op.Node > 0 {
 		through = " through " + x.h.Nodes[op.Node]
 	}
-	log := short(x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key]))
+	log := x.h.KeyLabel(x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key]))
 	if step.Kind == histories.StepPoll {
 		text := fmt.Sprintf("%s polled %s of log %s%s", x.client(m.Op), x.what(m), log, through)
 		if op.Outcome == histories.Unknown {
@@ -331,7 +331,7 @@ func (x *messenger) sight(m logs.Message) string {
 		}
 		return text + x.at(" at ", op.Return, op.Completed)
 	}
-	text := fmt.Sprintf("%s sent %s to log %s%s", x.client(m.Op), short(x.h.Data.Unpack(step.Value)), log, through)
+	text := fmt.Sprintf("%s sent %s to log %s%s", x.client(m.Op), x.h.Label(x.h.Data.Unpack(step.Value)), log, through)
 	if op.Outcome == histories.Failed {
 		return text + ", which failed"
 	}
@@ -368,7 +368,7 @@ func (x *messenger) rows(messages []logs.Message) []Witness {
 		if step.Kind == histories.StepPoll {
 			w.F = "poll"
 		}
-		w.Key = short(x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key]))
+		w.Key = x.h.KeyLabel(x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key]))
 		if offset, told := x.h.Data.StepVersion(m.Step).Get(); told {
 			w.Version = &offset
 		}

@@ -102,7 +102,7 @@ type descriptor struct {
 	// causal lets the model be checked against Sequential and the causal levels.
 	causal bool
 	// end lets the model be checked against Eventual.
-	end func(initial histories.Value, sure, open []histories.Value) endState
+	end func(h *histories.History, initial histories.Value, sure, open []histories.Value) endState
 	// invariant checks what is true of every state, however old.
 	invariant func(*judgement, context.Context)
 	// leaveOut removes the allowed anomalies of a path from the history, if it is not a register.

@@ -31,6 +31,7 @@ const (
 	CodeVersionsUnused    Code = "versions-unused"
 	CodeInitialUnused     Code = "initial-unused"
 	CodeTryInitial        Code = "try-initial"
+	CodeChangedType       Code = "changed-type"
 	CodeTryModel          Code = "try-model"
 	CodeTryMerge          Code = "try-merge"
 	CodeAssumed           Code = "assumed"

@@ -270,7 +270,7 @@ func (x *logIndex) unwritten(r *resolution) {
 		if !ok || len(x.writers[keyedDatum{key, x.h.Data.Pack(w.Value)}]) > 0 {
 			continue
 		}
-		r.flaw(KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", short(w.Value), w.Version), key)
+		r.flaw(KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", x.h.Label(w.Value), w.Version), key)
 	}
 }
 

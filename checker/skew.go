@@ -19,7 +19,7 @@ func (j *judgement) describeSkew(skew *order.Skew) string {
 		unit = "partition"
 	}
 	keyName := func(read *histories.Operation) string {
-		key := short(h.Keys[read.Key])
+		key := h.KeyLabel(h.Keys[read.Key])
 		return cmp.Or(j.options.Names.Keys[key], key)
 	}
 	return fmt.Sprintf("at %s, %s had updated %s but not yet %s%s. That is no divergence, since this path is ordered only within each %s",

@@ -105,7 +105,7 @@ func byKey(v *order.View, stale []order.StaleRead) []Share {
 	}
 	out := shares(v, stale, len(h.Keys),
 		func(op *histories.Operation) int { return int(op.Key) },
-		func(k int) string { return short(h.Keys[k]) })
+		func(k int) string { return h.KeyLabel(h.Keys[k]) })
 	out = slices.DeleteFunc(out, func(s Share) bool { return s.StaleReads == 0 })
 	slices.SortStableFunc(out, func(a, b Share) int { return cmp.Compare(b.StalenessMS.Max, a.StalenessMS.Max) })
 	return out[:min(len(out), maxShares)]

@@ -24,7 +24,7 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	}
 	read := &c.h.Operations[s.Op]
 	missed := &c.h.Operations[s.Missed]
-	key := short(c.h.Data.Unpack(c.h.Data.StepKeys()[s.Key]))
+	key := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[s.Key]))
 	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.text(s.Op), key, x.at(" since ", missed.Return, missed.Completed), missed.Process)
 	if s.Behind == 0 {
 		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.text(s.Missed), x.text(s.Op), key)

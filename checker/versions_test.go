@@ -199,16 +199,6 @@ func TestHints(t *testing.T) {
 	}
 }
 
-func TestAPhantomOfAnotherType(t *testing.T) {
-	v := check(t, `
-		0ms 0: write x 1
-		2ms 1: read x "1"
-	`, checker.Options{})
-	if len(v.Anomalies) == 0 || !strings.Contains(v.Anomalies[0].Text, "it is a string, and the write of the integer 1 is another value") {
-		t.Errorf("%+v; want it to name the write of the integer", v.Anomalies)
-	}
-}
-
 // Only what was there before every change is an initial value: later reads contain what
 // clients added to it.
 func TestFirstValuesAreFromBeforeAnyChange(t *testing.T) {

@@ -191,7 +191,7 @@ func (d *drawing) describe(s drawnState) string {
 			return fmt.Sprintf("state %d", s.state)
 		}
 	}
-	return plain(short(d.h.Data.Unpack(histories.Datum(s.state))))
+	return plain(d.h.Label(d.h.Data.Unpack(histories.Datum(s.state))))
 }
 
 // plain replaces characters that a page could interpret as markup. porcupine's page

@@ -49,6 +49,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
+	h = h.Fork() // so that all steps share its labels
 	o.logged = true
 	o.losses = &narrate.Losses{ByLog: true}
 	o.account = &sharedAccount{h: h}

@@ -12,6 +12,4 @@ var (
 	seconds      = words.Seconds
 	plural       = english.Count
 	prefixed     = words.Prefixed
-	short        = words.Short
-	cutShort     = words.CutShort
 )

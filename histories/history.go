@@ -46,6 +46,8 @@ type History struct {
 	offsets offsetTable
 	// spans is shared by all forks of a fork, and nil in any other history.
 	spans *spanCache
+	// labels is shared in the same way, so that all parts of a verdict show a value alike.
+	labels *labelCache
 }
 
 // WaitedUntil returns when the client of an operation got its answer, or gave up. It is OpenTime if
@@ -67,6 +69,9 @@ func (h *History) Fork() *History {
 	own.Data = h.Data.Fork()
 	if own.spans == nil {
 		own.spans = &spanCache{}
+	}
+	if own.labels == nil {
+		own.labels = newLabelCache(h)
 	}
 	return &own
 }

@@ -237,7 +237,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
 		ops = ops[n:]
 	}
-	t := witnessTable(ops)
+	t := witnessTable(o.named, ops)
 	t.dropEmptyColumns()
 	t.Indent = indent
 	text := cycleSteps(a, o, indent) + t.String()
@@ -254,15 +254,17 @@ const maxProof = 20
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
 // returned.
-func witnessTable(ops []checker.Witness) *Table {
+func witnessTable(v *checker.Verdict, ops []checker.Witness) *Table {
 	t := NewTable("event", "called s", "returned s", "client", "node", "operation", "version")
+	nodes := naming.ShortenNodes(v, ops, maxNodeWidth)
+	ops, show := naming.ShortenOperations(ops, maxKeyAndValueWidth)
 	for _, op := range ops {
 		version := ""
 		if op.Version != nil {
 			version = strconv.FormatInt(*op.Version, 10)
 		}
 		t.Row(strconv.Itoa(op.Index), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
-			strconv.Itoa(op.Process), op.Node, cut(Deed(&op, " -> ", histories.Value.String, nil)), version)
+			strconv.Itoa(op.Process), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version)
 	}
 	return t
 }
@@ -302,12 +304,8 @@ func Deed(op *checker.Witness, arrow string, show func(histories.Value) string, 
 	return text
 }
 
-// maxDeed is how much of an operation is shown, in runes; values may be long.
-const maxDeed = 40
-
-func cut(s string) string {
-	if runes := []rune(s); len(runes) > maxDeed {
-		return string(runes[:maxDeed-3]) + "..."
-	}
-	return s
-}
+// The limits of the table of a proof, in characters.
+const (
+	maxKeyAndValueWidth = 36
+	maxNodeWidth        = 22
+)

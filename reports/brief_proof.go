@@ -36,9 +36,9 @@ func (p *printer) briefProof(j *Judged) {
 
 // speaksForItself reports whether the table of an anomaly's operations shows an old value in full.
 func speaksForItself(a *checker.Anomaly) bool {
+	_, show := naming.ShortenOperations(a.Witness, maxKeyAndValueWidth)
 	needsWords := func(op checker.Witness) bool {
-		deed := Deed(&op, " -> ", histories.Value.String, nil)
-		return op.F == "txn" || cut(deed) != deed
+		return op.F == "txn" || Deed(&op, "", show, nil) != Deed(&op, "", histories.Value.Display, nil)
 	}
 	isOld := a.Kind == checker.KindStale || a.Kind == checker.KindStuck || a.Kind == checker.KindRegress
 	return isOld && len(a.Cycle) == 0 && !slices.ContainsFunc(a.Witness, needsWords)

@@ -83,7 +83,7 @@ func (m *markdown) troubleStories(r grid.Row) {
 		m.part("#### " + inline(s.Subject+": "+s.Word) + "\n\n")
 		m.paragraphs(s.Text, s.Cause, s.MomentText)
 		if s.Copies != nil && s.Verdict == checker.ClassDivergent {
-			m.copies(s.Copies)
+			m.copies(s.Episode)
 		}
 		m.part("To repeat it: " + code(s.Command) + "\n\n")
 		if s.Dir != "" {

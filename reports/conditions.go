@@ -7,8 +7,8 @@ import (
 )
 
 // misleadingConditions returns the warnings without which the verdict on a run would mislead: a guard was
-// switched off, a fault that was asked for was not played, or a read path never answered. They belong
-// in the headline.
+// switched off, a fault that was asked for was not played, a read path never answered, or a value was
+// read with another type than it was written with. They belong in the headline.
 func misleadingConditions(v *checker.Verdict) (texts []string) {
 	for _, n := range v.Notes {
 		if isCondition(n) {
@@ -19,7 +19,7 @@ func misleadingConditions(v *checker.Verdict) (texts []string) {
 }
 
 func isCondition(n checker.Note) bool {
-	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed || n.Code == checker.CodePathUntested
+	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed || n.Code == checker.CodePathUntested || n.Code == checker.CodeChangedType
 }
 
 // conditionText returns the conditions as sentences, with a missed trouble unless that is the finding.

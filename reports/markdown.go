@@ -160,7 +160,7 @@ func (m *markdown) judged(j *Judged) {
 	for i, e := range j.WithCopies() {
 		if isIncident := i == 0 && o.Incident.Copies != nil; !isIncident && e.Divergence != nil {
 			m.part("The copies" + inline(prefixed(" on path ", e.Path)+", when "+e.Divergence.Summary) + ":\n\n")
-			m.copies(e.Copies)
+			m.copies(&e)
 		}
 	}
 	m.input(j.Verdict.Input)
@@ -196,7 +196,7 @@ func (m *markdown) incident(e *checker.Incident) {
 		m.part("**" + inline(e.Text) + "**\n\n")
 	}
 	if e.Copies != nil {
-		m.copies(e.Copies)
+		m.copies(&e.Episode)
 	}
 }
 
@@ -324,7 +324,7 @@ func (m *markdown) anomaly(t told) {
 	if a.Cause != "" {
 		text += " Cause: " + a.Cause + "."
 	}
-	m.fold(head, text, proof(a, TextOptions{Width: 100}, ""))
+	m.fold(head, text, proof(a, TextOptions{Width: 100, named: t.path.Verdict}, ""))
 }
 
 // strong prints the words of answers in bold, so that they are easy to find in a

@@ -4,22 +4,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
 
-// mostMoments is how many columns a summary has room for. A longer table leaves out the optional ones.
-const mostMoments = 7
-
 // copies writes what the picture of a divergence shows, since a job's summary cannot show SVG.
-func (m *markdown) copies(c *divergence.Copies) {
+func (m *markdown) copies(e *checker.Episode) {
+	c := cells.Proving(e)
 	var b strings.Builder
 	row := func(head string, cell func(moment int) string) {
 		b.WriteString("| " + head + " ")
-		for n, moment := range c.Moments {
-			if !moment.IsOptional || len(c.Moments) <= mostMoments {
-				b.WriteString("| " + cell(n) + " ")
-			}
+		for n := range c.Moments {
+			b.WriteString("| " + cell(n) + " ")
 		}
 		b.WriteString("|\n")
 	}
@@ -28,9 +25,9 @@ func (m *markdown) copies(c *divergence.Copies) {
 	for _, lane := range c.Lanes {
 		row("**"+inline(lane.Name)+"**"+prefixed(", ", inline(lane.Part))+prefixed(": ", inline(lane.Key)), func(n int) string { return markdownCell(lane.Cells[n]) })
 	}
-	legend := []string{cells.Explanation}
+	legend := []string{c.Explanation()}
 	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind} {
-		if cells.HasMark(c, mark) {
+		if cells.HasMark(c.Copies, mark) {
 			legend = append(legend, markSigns[mark]+cells.Meanings[mark]+".")
 		}
 	}

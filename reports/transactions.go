@@ -55,7 +55,7 @@ func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
 		if all, _ := w.Value.Elements(); len(all) > fewSteps {
 			keys = CycleKeys(a, n)
 		}
-		p.wrap(name, len(name), fmt.Sprintf("%s (%s)", steps(w, " -> ", histories.Value.String, keys), by))
+		p.wrap(name, len(name), fmt.Sprintf("%s (%s)", steps(w, " -> ", histories.Value.Display, keys), by))
 	}
 	return p.String()
 }

@@ -38,7 +38,7 @@ func (t *teller) incompatibleOrder(f finding, key string) Anomaly {
 	}
 	first, second := t.listAt(odd), t.listAt(longest)
 	if n := commonPrefix(first, second); n < min(len(first), len(second)) {
-		a.Text += fmt.Sprintf(": element %d is %.40s in one and %.40s in the other", n+1, first[n].String(), second[n].String())
+		a.Text += fmt.Sprintf(": element %d is %s in one and %s in the other", n+1, t.Label(first[n]), t.Label(second[n]))
 	}
 	return a
 }

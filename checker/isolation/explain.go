@@ -224,16 +224,8 @@ func (t *teller) tell(kind Kind, text string, named ...int32) Anomaly {
 	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, names...)}
 }
 
-func (t *teller) key(key int32) string { return "key " + t.value(t.Data.StepKeys()[key]) }
-
-// value formats a key or an element.
-func (t *teller) value(x histories.Datum) string {
-	const most = 40
-	s := t.Data.Unpack(x).String()
-	if len(s) > most {
-		return strings.ToValidUTF8(s[:most], "") + "…"
-	}
-	return s
+func (t *teller) key(key int32) string {
+	return "key " + t.KeyLabel(t.Data.Unpack(t.Data.StepKeys()[key]))
 }
 
 // mostTold is how many transactions of a cycle are reported. A longer one is truncated.
@@ -301,7 +293,7 @@ func (t *teller) link(a, b int32, e edge, from, to int) Link {
 	}
 	key, element := t.fact(a, b, e)
 	l.Key = t.Data.Unpack(t.Data.StepKeys()[key])
-	of, what := t.key(key), t.value(element)
+	of, what := t.key(key), t.Label(t.Data.Unpack(element))
 	wrote := "appended"
 	if t.registers != nil {
 		wrote = "wrote"

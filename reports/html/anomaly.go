@@ -131,10 +131,12 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
 		Severe: severe(from.Kind), key: -1, drawing: -1,
 	}
-	for i := range from.Witness {
-		w := &from.Witness[i]
-		row := newRow(w)
-		row.Label = reports.Deed(w, " → ", show, reports.CycleKeys(from, i))
+	inTable, showInTable := naming.ShortenOperations(from.Witness, maxText)
+	inDiagram, showInDiagram := naming.ShortenOperations(from.Witness, diagramKeyAndValueWidth)
+	for i := range inTable {
+		w := &inTable[i]
+		row := newRow(w, showInTable)
+		row.Label = reports.Deed(&inDiagram[i], " → ", showInDiagram, reports.CycleKeys(from, i))
 		if w.F == "txn" {
 			name := fmt.Sprintf("T%d: ", i+1) // as in texts
 			row.What, row.Label = name+row.What, name+row.Label
@@ -186,7 +188,7 @@ func (a *anomaly) locate(h *histories.History, c *clock) {
 	}
 }
 
-func newRow(w *checker.Witness) witnessRow {
+func newRow(w *checker.Witness, show func(histories.Value) string) witnessRow {
 	r := witnessRow{
 		Event: strconv.Itoa(w.Index), Called: seconds(w.CallMS), Returned: seconds(w.ReturnMS),
 		Client: strconv.Itoa(w.Process), Node: w.Node, What: reports.Deed(w, " → ", show, nil),

@@ -19,7 +19,7 @@ type clock struct {
 }
 
 func newClock(h *histories.History) *clock {
-	c := &clock{h: h, timed: true}
+	c := &clock{h: h.Fork(), timed: true} // a fork keeps its labels
 	for i := range h.Operations {
 		if h.Operations[i].Call == histories.UnknownTime {
 			c.timed = false

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/shorten"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
@@ -22,6 +23,8 @@ type copiesFigure struct {
 	edges    []float64
 	// tints has the colour of each value that the story is about.
 	tints map[keyedValue]string
+
+	nameLabels, partLabels, keyLabels *shorten.Labels
 }
 
 type keyedValue struct{ key, text string }
@@ -44,10 +47,26 @@ var (
 	markWidths  = map[divergence.Mark]float64{divergence.Wrong: 3, divergence.Behind: 2, divergence.Evidence: 1.2, "": 1}
 )
 
-func drawCopies(e *checker.Episode, v *checker.Verdict) string {
-	f := &copiesFigure{Copies: e.Copies}
+// newCopiesFigure prepares a picture of a part of a table. A value or a name looks the same in all parts.
+func newCopiesFigure(part, whole *divergence.Copies) *copiesFigure {
+	var names, parts, keys []string
+	for _, lane := range whole.Lanes {
+		names = append(names, lane.Name)
+		parts = append(parts, lane.Part)
+		keys = append(keys, lane.Key)
+	}
+	return &copiesFigure{
+		Copies:     part,
+		tints:      chooseTints(whole),
+		nameLabels: nameStyle.labelsFor(names, widestName),
+		partLabels: smallStyle.labelsFor(parts, widestName),
+		keyLabels:  plainStyle.labelsFor(keys, widestName),
+	}
+}
+
+func drawCopies(table cells.Table, e *checker.Episode, v *checker.Verdict) string {
+	f := newCopiesFigure(table.Copies, e.Copies)
 	f.layOutColumns(narrowestColumn, figureRight)
-	f.chooseTints()
 	title := e.Summary()
 	if e.Divergence.IsTold() {
 		title = e.Divergence.Summary
@@ -61,7 +80,7 @@ func drawCopies(e *checker.Episode, v *checker.Verdict) string {
 		y = f.drawParagraph(y+2, storyStyle, "This is only lag: one order of the changes explains all answers on this path.")
 	}
 	y = f.drawTable(y + 16)
-	y = f.drawLegend(y + 22)
+	y = f.drawLegend(y+22, table.Explanation())
 	return f.document(math.Round(f.right())+figureMargin, y+14, e.Text)
 }
 
@@ -96,16 +115,16 @@ func (f *copiesFigure) layOutColumns(narrowest, right float64) {
 	var names, keys float64
 	widths := slices.Repeat([]float64{narrowest}, len(f.Moments))
 	for _, lane := range f.Lanes {
-		names = max(names, nameStyle.estimatedWidth(lane.Name), smallStyle.estimatedWidth(lane.Part))
-		keys = max(keys, plainStyle.estimatedWidth(lane.Key))
+		names = max(names, nameStyle.estimatedWidth(f.nameLabels.Of(lane.Name)), smallStyle.estimatedWidth(f.partLabels.Of(lane.Part)))
+		keys = max(keys, plainStyle.estimatedWidth(f.keyLabels.Of(lane.Key)))
 		for n, cell := range lane.Cells {
 			for word := range strings.FieldsSeq(cell.Text) {
 				widths[n] = max(widths[n], min(valueStyle.estimatedWidth(word), widestText)+4*cellGap)
 			}
 		}
 	}
-	f.keysLeft = figureMargin + cellGap + min(names, widestName) + 8
-	f.edges = []float64{f.keysLeft + min(keys, widestName) + 8}
+	f.keysLeft = figureMargin + cellGap + names + 8
+	f.edges = []float64{f.keysLeft + keys + 8}
 	spare := right - f.edges[0]
 	for _, width := range widths {
 		spare -= width
@@ -116,22 +135,23 @@ func (f *copiesFigure) layOutColumns(narrowest, right float64) {
 }
 
 // chooseTints lets the eye follow a value from its write to the copies. No two values share a colour.
-func (f *copiesFigure) chooseTints() {
-	f.tints = map[keyedValue]string{}
+func chooseTints(c *divergence.Copies) map[keyedValue]string {
+	tints := map[keyedValue]string{}
 	count := map[keyedValue]int{}
-	for _, lane := range f.Lanes {
+	for _, lane := range c.Lanes {
 		for _, cell := range lane.Cells {
 			count[keyedValue{lane.Key, cell.Text}]++
 		}
 	}
-	for _, lane := range f.Lanes {
+	for _, lane := range c.Lanes {
 		for _, cell := range lane.Cells {
 			value := keyedValue{lane.Key, cell.Text}
-			if cell.Mark != "" && cell.Mark != divergence.Behind && count[value] > 1 && f.tints[value] == "" && len(f.tints) < len(valueTints) {
-				f.tints[value] = valueTints[len(f.tints)]
+			if cell.Mark != "" && cell.Mark != divergence.Behind && count[value] > 1 && tints[value] == "" && len(tints) < len(valueTints) {
+				tints[value] = valueTints[len(tints)]
 			}
 		}
 	}
+	return tints
 }
 
 // drawParagraph writes a text below y. Like the other methods that draw, it returns where that ends.
@@ -174,13 +194,13 @@ func (f *copiesFigure) drawCopy(lanes []divergence.Lane, top float64) float64 {
 	if first.OfWrites {
 		f.rect(figureMargin, top, f.right()-figureMargin, height, writesColor)
 	}
-	f.text(figureMargin+cellGap, top+18, nameStyle, nameStyle.cutToWidth(first.Name, widestName))
-	f.text(figureMargin+cellGap, top+31, smallStyle, smallStyle.cutToWidth(first.Part, widestName))
+	f.text(figureMargin+cellGap, top+18, nameStyle, f.nameLabels.Of(first.Name))
+	f.text(figureMargin+cellGap, top+31, smallStyle, f.partLabels.Of(first.Part))
 	f.drawStates(first.Cells, top, height)
 	y := top
 	for _, lane := range lanes {
 		middle := y + f.heightOf(lane)/2
-		f.text(f.keysLeft, middle+4, plainStyle, plainStyle.cutToWidth(lane.Key, widestName))
+		f.text(f.keysLeft, middle+4, plainStyle, f.keyLabels.Of(lane.Key))
 		f.drawLane(lane, middle)
 		y += f.heightOf(lane)
 	}
@@ -237,25 +257,15 @@ func (f *copiesFigure) drawLane(lane divergence.Lane, middle float64) {
 		}
 		switch {
 		case cell.Text == "":
-		case continuesWrite(lane, n):
+		case cells.ContinuesWrite(lane, n):
 			f.rect(f.edges[n]-cellGap-1, middle-bandHeight/2, width+1, bandHeight, tint)
-			if !continuesWrite(lane, n+1) {
+			if !cells.ContinuesWrite(lane, n+1) {
 				f.text(f.middleOf(n), middle+4, remarkStyle, "unchanged")
 			}
 		default:
 			f.drawCell(cell, tint, n, middle)
 		}
 	}
-}
-
-// continuesWrite reports whether the nth cell of a lane has the same write as the one before.
-func continuesWrite(lane divergence.Lane, n int) bool {
-	if !lane.OfWrites || n == 0 || n == len(lane.Cells) {
-		return false
-	}
-	before := lane.Cells[n-1]
-	cell := lane.Cells[n]
-	return cell.Mark == "" && cell.Index != nil && before.Index != nil && *cell.Index == *before.Index
 }
 
 func remarkStyleOf(cell divergence.Cell) textStyle {
@@ -286,7 +296,7 @@ func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, m
 	}
 }
 
-func (f *copiesFigure) drawLegend(y float64) float64 {
+func (f *copiesFigure) drawLegend(y float64, explanation string) float64 {
 	x := float64(figureMargin)
 	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind, divergence.Evidence} {
 		if cells.HasMark(f.Copies, mark) {
@@ -295,5 +305,5 @@ func (f *copiesFigure) drawLegend(y float64) float64 {
 			x += smallStyle.estimatedWidth(cells.Meanings[mark]) + 24
 		}
 	}
-	return f.drawParagraph(y+2, smallStyle, cells.Explanation+" Each tint stands for one value. Time is not to scale.")
+	return f.drawParagraph(y+2, smallStyle, explanation+" Each tint stands for one value. Time is not to scale.")
 }

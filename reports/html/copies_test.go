@@ -43,12 +43,40 @@ func TestThePictureShowsTheProofInHistoriesOfAnyLength(t *testing.T) {
 		texts := textsOfPicture(t, skippedAmidReads(t, reads))
 		rest := texts
 		for _, want := range []string{"n2 skipped the change of colour to blue", "30.000 s", "30.001 s",
-			"written", "colour", "blue", "red", "size", "large", "n2", "dead", "colour", "red", "size", "large"} {
+			"written", "colour", "blue", "size", "large", "n2", "dead", "colour", "red", "size", "large"} {
 			n := slices.Index(rest, want)
 			if n < 0 {
 				t.Fatalf("with %d reads, %q is not in its place: %q", reads, want, texts)
 			}
 			rest = rest[n+1:]
+		}
+	}
+}
+
+func TestThePageOpensWithTheProvingCellsAndFoldsTheRest(t *testing.T) {
+	in := skippedAmidReads(t, 100)
+	texts := textsOfPicture(t, in)
+	if slices.Contains(texts, "n3") || !strings.Contains(strings.Join(texts, " "), "The full table in the HTML report has 2 more cells.") {
+		t.Errorf("the picture must leave out n3, which proves nothing, and say so: %q", texts)
+	}
+	opening, folded, _ := strings.Cut(render(t, in, MaxDrawn), `<details class="full-table"><summary>The full table, with all 6 cells`)
+	folded, _, _ = strings.Cut(folded, "</details>")
+	if strings.Contains(opening, ">n3</text>") || !strings.Contains(folded, ">n3</text>") {
+		t.Error("n3 must be in the folded table, and only there")
+	}
+}
+
+func TestLanesWithLongNamesHaveDifferentLabels(t *testing.T) {
+	const host = "zookeeper-headless.kafka.svc.cluster.local-"
+	h := notation.History(t, "default every=1s; 0: A1 write x 1; 0: A1 write x 2; 1: A2 read x 1; 2: A1 read x 2; 1: A2 read x 1")
+	for i, node := range h.Nodes[1:] {
+		h.Nodes[i+1] = host + node
+	}
+	texts := textsOfPicture(t, testInput(t, "lag", h))
+	for _, node := range []string{"A1", "A2"} {
+		isLabel := func(text string) bool { return strings.Contains(text, "…") && strings.HasSuffix(text, node) }
+		if !slices.ContainsFunc(texts, isLabel) {
+			t.Errorf("no lane is labelled with %s: %q", node, texts)
 		}
 	}
 }

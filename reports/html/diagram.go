@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shorten"
 )
 
 // diagram is a space-time drawing of a witness: a row for each operation, a bar from
@@ -53,11 +54,20 @@ const (
 	barHeight     = 14.0
 )
 
+// How many characters the texts of a diagram have room for.
+const (
+	diagramTextWidth        = 30
+	diagramKeyAndValueWidth = 22 // the rest is for "read" and an arrow
+	diagramNodeWidth        = 16
+	diagramFaultWidth       = 40
+)
+
 func newDiagram(h *histories.History, line *checker.Timeline, c *clock, a *anomaly) *diagram {
 	if len(a.operations) == 0 {
 		return nil
 	}
 	scale := newGaps(h, c, a.operations)
+	nodes := shorten.Among(h.Nodes, diagramNodeWidth)
 	d := &diagram{Width: diagramWidth, Top: diagramHead}
 	for n, i := range a.operations {
 		op := &h.Operations[i]
@@ -72,14 +82,14 @@ func newDiagram(h *histories.History, line *checker.Timeline, c *clock, a *anoma
 			Write: op.F != histories.Read, Stale: line.Seen[i].Missed != checker.NoPlace || line.Broken[i] != "",
 		}
 		if r.What = a.Rows[n].Label; op.F == histories.Txn {
-			r.What, r.More = lines(r.What, 30)
+			r.What, r.More = lines(r.What, diagramTextWidth)
 		}
-		r.What, r.More = cut(r.What, 30), cut(r.More, 30)
 		if op.Node > 0 {
-			r.Who += " through " + cut(h.Nodes[op.Node], 16)
+			r.Who += " through " + nodes.Of(h.Nodes[op.Node])
 		}
 		d.Rows = append(d.Rows, r)
 	}
+	d.shortenTexts()
 	d.Bottom = diagramHead + rowHeight*float64(len(d.Rows))
 	d.Height = d.Bottom + 30
 	found := a.cycle
@@ -216,6 +226,11 @@ func (d *diagram) label(c *clock, g *gaps) {
 // band marks the faults that were active during that time.
 func (d *diagram) band(line *checker.Timeline, c *clock, g *gaps) {
 	first, last := g.times[0], g.times[len(g.times)-1]
+	var names []string
+	for i := range line.Faults {
+		names = append(names, faultName(&line.Faults[i]))
+	}
+	labels := shorten.Among(names, diagramFaultWidth)
 	for i := range line.Faults {
 		f := &line.Faults[i]
 		from, to := c.window(f)
@@ -223,7 +238,7 @@ func (d *diagram) band(line *checker.Timeline, c *clock, g *gaps) {
 			continue
 		}
 		x := g.at(from)
-		b := diagramBand{X: x, W: max(g.at(to)-x, 2), Text: cut(faultName(f), 40)}
+		b := diagramBand{X: x, W: max(g.at(to)-x, 2), Text: labels.Of(faultName(f))}
 		if n := len(d.Bands); n > 0 && b.X < d.Bands[n-1].X+150 {
 			b.Text = "" // its text would overlap the previous one
 		}
@@ -252,9 +267,16 @@ func lines(steps string, most int) (first, rest string) {
 	return steps[:at+1], steps[at+2:]
 }
 
-func cut(s string, n int) string {
-	if r := []rune(s); len(r) > n {
-		return string(r[:n-1]) + "…"
+// shortenTexts makes the texts of the rows fit into the gutter.
+func (d *diagram) shortenTexts() {
+	var texts []string
+	for _, r := range d.Rows {
+		texts = append(texts, r.What, r.More)
 	}
-	return s
+	labels := shorten.Among(texts, diagramTextWidth)
+	for i := range d.Rows {
+		r := &d.Rows[i]
+		r.What = labels.Of(r.What)
+		r.More = labels.Of(r.More)
+	}
 }

@@ -66,7 +66,7 @@ func (f *electionFigure) band(from, to, y, height float64, color string) {
 func (f *electionFigure) drawInstance(node string, y float64) {
 	const barHeight = 14
 	barY := y + 7
-	f.svg.text(figureMargin, y+19, nameStyle, nameStyle.cutToWidth(node, figureLeft-figureMargin))
+	f.svg.text(figureMargin, y+19, nameStyle, f.nodeLabel(node))
 	f.drawFaults(node, y, instanceHeight-4)
 	for _, t := range f.election.Tenures {
 		if t.Node == node {

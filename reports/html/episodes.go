@@ -69,7 +69,7 @@ func (c *clock) keyOf(e checker.Episode) int {
 			}
 		}
 	}
-	return slices.IndexFunc(c.h.Keys, func(key histories.Value) bool { return e.Key != "" && key.String() == e.Key })
+	return slices.IndexFunc(c.h.Keys, func(key histories.Value) bool { return e.Key != "" && c.h.KeyLabel(key) == e.Key })
 }
 
 func (p *picture) episodeMarks() []episodeMark {
@@ -121,7 +121,7 @@ func (p *picture) leaderChanges() []leaderChange {
 	for _, t := range c.h.Terms() {
 		led := "the cluster"
 		if !t.Key.IsNil() {
-			led = naming.Key(p.in.Verdict, show(t.Key))
+			led = naming.Key(p.in.Verdict, c.h.KeyLabel(t.Key))
 		}
 		if epoch, known := t.Epoch.Get(); known {
 			led += fmt.Sprintf(", epoch %d", epoch)

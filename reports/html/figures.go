@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
 
 // WriteSVG writes the picture of the incident that the page begins with, as a file of its own. Without
@@ -30,11 +31,27 @@ func WriteSVG(w io.Writer, in Input) error {
 }
 
 // figure is a picture at the top of the page.
-type figure struct{ SVG template.HTML }
+type figure struct {
+	SVG template.HTML
+	// Full is the whole table of copies if SVG has only the cells that prove the story. FullCells counts its cells.
+	Full      *figure
+	FullCells int
+}
 
 // File returns the picture as a URL.
 func (f figure) File() template.URL {
 	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(f.SVG)))
+}
+
+// drawStory draws the cells that prove the story of an episode, and the full table too if that has more.
+func drawStory(e *checker.Episode, v *checker.Verdict) figure {
+	proving := cells.Proving(e)
+	f := figure{SVG: template.HTML(drawCopies(proving, e, v))} // it escapes its texts
+	if proving.Omitted > 0 {
+		f.Full = &figure{SVG: template.HTML(drawCopies(cells.Table{Copies: e.Copies}, e, v))}
+		f.FullCells = cells.Count(e.Copies)
+	}
+	return f
 }
 
 // drawFigures draws what the opening tells, and first what its headline is about. A deposed leader that diverged gets
@@ -42,7 +59,7 @@ func (f figure) File() template.URL {
 func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 	j := in.judged()
 	incident := j.Incident()
-	add := func(svg string) { all = append(all, figure{template.HTML(svg)}) } // it escapes its texts
+	add := func(svg string) { all = append(all, figure{SVG: template.HTML(svg)}) } // it escapes its texts
 	if election := in.Verdict.Election; election != nil {
 		add(drawElection(election, incident, line, c))
 		return all
@@ -58,7 +75,7 @@ func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 		add(drawIncident(incident, line, c))
 	}
 	for _, e := range j.WithCopies() {
-		add(drawCopies(&e, in.Verdict))
+		all = append(all, drawStory(&e, in.Verdict))
 	}
 	if !beginsWithReads && incident.Successor != nil {
 		add(drawIncident(incident, line, c))

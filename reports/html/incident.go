@@ -90,7 +90,23 @@ func (f *incidentFigure) keyName() string {
 	if f.Key < 0 || f.h.Keys[f.Key].IsNil() {
 		return ""
 	}
-	return cmp.Or(f.incident.KeyName, show(f.h.Keys[f.Key]))
+	return cmp.Or(f.incident.KeyName, f.h.KeyLabel(f.h.Keys[f.Key]))
+}
+
+// withKeyName returns a prefix and the name of the incident's key, which is shortened to fit beside the lanes.
+func (f *incidentFigure) withKeyName(prefix string, style textStyle) string {
+	names := []string{f.keyName()}
+	if f.incident.KeyName == "" {
+		for _, key := range f.h.Keys {
+			names = append(names, f.h.KeyLabel(key))
+		}
+	}
+	return prefix + style.labelsFor(names, figureLeft-figureMargin-style.estimatedWidth(prefix)).Of(f.keyName())
+}
+
+// nodeLabel returns the name of a node's lane.
+func (f *incidentFigure) nodeLabel(node string) string {
+	return nameStyle.labelsFor(slices.Concat(f.nodes, f.h.Nodes), figureLeft-figureMargin).Of(node)
 }
 
 // collectReads sets the reads, and the nodes that get a lane: those of the incident, and then others
@@ -176,9 +192,9 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 	}
 	label := "leader"
 	if terms[0].Key >= 0 {
-		label += " of " + f.keyName()
+		label = f.withKeyName("leader of ", nameStyle)
 	}
-	f.svg.text(figureMargin, y+15, nameStyle, nameStyle.cutToWidth(label, figureLeft-figureMargin))
+	f.svg.text(figureMargin, y+15, nameStyle, label)
 	for _, t := range terms {
 		left := f.x(t.From)
 		width := f.x(t.To) - left - 1
@@ -206,9 +222,9 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 	if node == f.incident.Node {
 		f.drawWrongSpan(top, bottom)
 	}
-	f.svg.text(figureMargin, y+13, nameStyle, nameStyle.cutToWidth(cmp.Or(node, "all nodes"), figureLeft-figureMargin))
-	if key := f.keyName(); key != "" && len(f.reads[node]) > 0 {
-		f.svg.text(figureMargin, y+31, smallStyle, smallStyle.cutToWidth("its value of "+key, figureLeft-figureMargin))
+	f.svg.text(figureMargin, y+13, nameStyle, f.nodeLabel(cmp.Or(node, "all nodes")))
+	if f.keyName() != "" && len(f.reads[node]) > 0 {
+		f.svg.text(figureMargin, y+31, smallStyle, f.withKeyName("its value of ", smallStyle))
 	}
 	f.drawDeaths(node, "dead", f.ViewFrom, f.ViewTo, y+19, 16)
 	f.drawValues(f.reads[node], y+19)
@@ -345,7 +361,7 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 		drawn = right
 		shade = 1 - shade
 		f.rect(left, y, right-left, height, calmColors[shade])
-		value := show(f.h.Data.Unpack(ops[run[0]].Result))
+		value := f.h.Label(f.h.Data.Unpack(ops[run[0]].Result))
 		if stale >= 0 {
 			since := min(f.x(f.endOf(&ops[run[stale]])), right-2)
 			f.rect(since, y, right-since, height, lagColor)

@@ -130,7 +130,7 @@ func (f *messagesFigure) drawNodeLine(node string) {
 		f.drawReads(slices.DeleteFunc(f.reads[node], func(i int32) bool { return f.markOf(i) < staleMark }), y-8)
 	}
 	f.rect(figureLeft, y-0.75, figureRight-figureLeft, 1.5, inkColor)
-	f.svg.text(figureMargin, y+4, nameStyle, nameStyle.cutToWidth(node, figureLeft-figureMargin))
+	f.svg.text(figureMargin, y+4, nameStyle, f.nodeLabel(node))
 }
 
 // drawSeries draws the first message boldly, and faintly those of the others for which there is room.

@@ -68,7 +68,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	}
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, describeResult(p.in, op)), Class: "stale"}
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, p.describeResult(op)), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}
@@ -85,11 +85,11 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 }
 
 // describeResult returns what an operation that succeeded did: read r1 → 41.
-func describeResult(in Input, op *histories.Operation) string {
-	h := in.History
+func (p *picture) describeResult(op *histories.Operation) string {
+	h := p.h
 	w := checker.Witness{F: h.Functions[op.F], Value: h.Data.Unpack(op.Result), Outcome: histories.OK.String()}
 	if key := h.Keys[op.Key]; !key.IsNil() {
-		w.Key = naming.Key(in.Verdict, show(key))
+		w.Key = naming.Key(p.in.Verdict, h.KeyLabel(key))
 	}
 	switch op.F {
 	case histories.Write:
@@ -97,5 +97,5 @@ func describeResult(in Input, op *histories.Operation) string {
 	case histories.CAS:
 		w.Value = histories.List(h.Data.Unpack(op.Argument), w.Value)
 	}
-	return reports.Deed(&w, " → ", show, nil)
+	return reports.Deed(&w, " → ", h.Label, nil)
 }

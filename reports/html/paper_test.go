@@ -61,7 +61,7 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 	}
 
 	white, amber := 0, 0
-	pixels := append(printedPixels(t, pdf, "1"), printedPixels(t, pdf, "2")...) // the story may fill the first page
+	pixels := printedPixels(t, pdf, pageWithText(t, pdf, "What each node showed over time"))
 	for _, p := range pixels {
 		switch {
 		case p == [3]byte{255, 255, 255}:
@@ -71,10 +71,10 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 		}
 	}
 	if white < len(pixels)/2 {
-		t.Errorf("%d of %d pixels of the first two pages are white", white, len(pixels))
+		t.Errorf("%d of %d pixels of the page are white", white, len(pixels))
 	}
 	if amber < 1000 { // the legend's has some hundred
-		t.Errorf("%d pixels of the first two pages show lag: the picture is not there", amber)
+		t.Errorf("%d pixels show lag: the timeline is not on the page of its heading", amber)
 	}
 
 	if eval[int](b, `document.querySelectorAll('details[open]').length`) != 0 || !eval[bool](b, `document.documentElement.classList.contains('dark')`) {
@@ -128,6 +128,16 @@ func printedWords(t *testing.T, pdf []byte) []printed {
 			words = append(words, w)
 		}
 	}
+}
+
+// pageWithText returns the number of the first page that has a text.
+func pageWithText(t *testing.T, pdf []byte, text string) string {
+	t.Helper()
+	before, _, found := strings.Cut(string(poppler(t, pdf, "pdftotext", "-raw", "-", "-")), text)
+	if !found {
+		t.Fatalf("%q is not printed", text)
+	}
+	return strconv.Itoa(1 + strings.Count(before, "\f"))
 }
 
 // printedPixels returns the pixels of a page, 72 an inch.

@@ -3,10 +3,10 @@ package html
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shorten"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
@@ -39,20 +39,8 @@ func newPicture(in Input, line *checker.Timeline, clock *clock, anomalies []*ano
 	return p
 }
 
-// maxText is the maximum size of a value in the page, in bytes.
+// maxText is the maximum length of a value in the page, in characters.
 const maxText = 120
-
-// show formats a value as a person would write it.
-func show(v histories.Value) string {
-	s, ok := v.AsString()
-	if !ok {
-		s = v.String()
-	}
-	if len(s) > maxText {
-		s = strings.ToValidUTF8(s[:maxText], "") + "…"
-	}
-	return s
-}
 
 // value returns the number of a value's text.
 func (p *picture) value(d histories.Datum) int32 {
@@ -60,7 +48,7 @@ func (p *picture) value(d histories.Datum) int32 {
 	if !ok {
 		n = int32(len(p.texts))
 		p.values[d] = n
-		p.texts = append(p.texts, show(p.in.History.Data.Unpack(d)))
+		p.texts = append(p.texts, p.in.History.Data.Unpack(d).Display())
 	}
 	return n
 }
@@ -78,10 +66,13 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 	p.operations(c)
 	p.orders(c)
 	pages := drawings(anomalies)
+	keys := p.keyTexts()
+	values := p.valueTexts()
 	header := map[string]any{
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),
-		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keyTexts(p.in),
-		"values": p.texts, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
+		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keys,
+		"nameLabels": canvasLabels(slices.Concat(h.Nodes, h.Paths, keys), nameWidths), "valueLabels": canvasLabels(values, valueWidths),
+		"values": values, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
 		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in), "broken": p.broken(),
 		"episodes": p.episodeMarks(), "leaderChanges": p.leaderChanges(), "began": p.began(),
 		"drawingHead": pages.head, "drawingTail": pages.tail, "drawings": pages.middles,
@@ -241,12 +232,22 @@ func (p *picture) anomalies(list []*anomaly) []mark {
 	return out
 }
 
-func keyTexts(in Input) []string {
-	h := in.History
+// valueTexts returns the values that the operations and the orders refer to by number.
+func (p *picture) valueTexts() []string {
+	labels := shorten.Among(p.texts, maxText)
+	out := make([]string, len(p.texts))
+	for i, text := range p.texts {
+		out[i] = labels.Of(text)
+	}
+	return out
+}
+
+func (p *picture) keyTexts() []string {
+	h := p.h
 	out := make([]string, len(h.Keys))
 	for i, k := range h.Keys {
 		if !k.IsNil() {
-			out[i] = naming.Key(in.Verdict, show(k))
+			out[i] = naming.Key(p.in.Verdict, h.KeyLabel(k))
 		}
 	}
 	return out

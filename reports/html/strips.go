@@ -19,12 +19,10 @@ func drawStrips(c *divergence.Copies, perStrip int, title string) template.HTML 
 	if len(moments) == 0 {
 		return ""
 	}
-	whole := &copiesFigure{Copies: c}
-	whole.chooseTints()
 	strips := (len(moments) + perStrip - 1) / perStrip
 	var out strings.Builder
 	for some := range slices.Chunk(moments, (len(moments)+strips-1)/strips) {
-		f := &copiesFigure{Copies: copiesAt(c, some), tints: whole.tints}
+		f := newCopiesFigure(copiesAt(c, some), c)
 		f.layOutColumns(narrowestStripColumn, float64(figureLeft+perStrip*narrowestStripColumn))
 		bottom := f.drawTable(6)
 		out.WriteString(f.document(math.Round(f.right())+cellGap, bottom+cellGap, title))

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/shorten"
 )
 
 // svg builds a picture from shapes that carry their own colours, so that it looks the same in the page,
@@ -49,18 +50,22 @@ func (s textStyle) estimatedWidth(text string) float64 {
 	return float64(utf8.RuneCountInString(text)) * s.size * perRune
 }
 
-// cutToWidth cuts a text to a width.
+// capacity returns how many characters fit into a width.
+func (s textStyle) capacity(width float64) int { return max(1, int(width/s.estimatedWidth("x"))) }
+
+// cutToWidth cuts a text that need not be told from another, such as a title.
 func (s textStyle) cutToWidth(text string, width float64) string {
-	if s.estimatedWidth(text) <= width {
-		return text
-	}
-	runes := []rune(text)
-	return string(runes[:max(0, int(float64(len(runes))*width/s.estimatedWidth(text))-1)]) + "…"
+	return shorten.Text(text, s.capacity(width))
+}
+
+// labelsFor shortens names to a width, and keeps the places where they differ.
+func (s textStyle) labelsFor(names []string, width float64) *shorten.Labels {
+	return shorten.Among(names, s.capacity(width))
 }
 
 // wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must: at best after a hyphen.
 func (s textStyle) wrap(text string, width float64) (lines []string) {
-	perLine := max(1, int(width/s.estimatedWidth("x")))
+	perLine := s.capacity(width)
 	for utf8.RuneCountInString(text) > perLine {
 		runes := []rune(text)
 		text = string(runes)

@@ -100,7 +100,7 @@ func (p *Period) deedText(key string) string {
 func (c *Cluster) takeoverText(t *histories.Term) string {
 	text := nodeAsSubject(t.Node) + " took over"
 	if !t.Key.IsNil() {
-		text += " " + cmp.Or(c.KeyNames[words.Short(t.Key)], words.Short(t.Key))
+		text += " " + cmp.Or(c.KeyNames[c.History.KeyLabel(t.Key)], c.History.KeyLabel(t.Key))
 	}
 	return text + " " + boundsText(t.Began.Earliest, t.Began.Latest, words.Moment(t.Began.Latest, t.Began.Position)) + "."
 }

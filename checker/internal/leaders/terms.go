@@ -5,7 +5,6 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -20,6 +19,7 @@ type Term struct {
 	// Fault is the fault that cost the node the lead, or nil.
 	Fault *recorded.Fault
 
+	history *histories.History
 	// index is the place of the term in Terms.all, and in each stage's table.
 	index int
 	node  *node
@@ -61,7 +61,7 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 		if r.Kind == histories.ElectionReport {
 			// The model Leadership requires exact records of who led, so all its terms count as dated.
 			index := len(x.terms.all)
-			x.addTerm(&Term{Term: &terms[index], index: index, node: n, isDated: r.Dated || x.scopes.valuesAreLeaders})
+			x.addTerm(&Term{Term: &terms[index], history: x.h, index: index, node: n, isDated: r.Dated || x.scopes.valuesAreLeaders})
 		} else if t := lastOf(n.terms); t != nil && r.Kind == histories.ClaimReport {
 			t.claims = append(t.claims, r)
 		}
@@ -171,7 +171,7 @@ func (t *Term) KeyName() string {
 	if t.Key.IsNil() {
 		return ""
 	}
-	return words.Short(t.Key)
+	return t.history.KeyLabel(t.Key)
 }
 
 // replaced returns the terms that another node's term ended, in the order of the takeovers.

@@ -10,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -119,7 +118,7 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 	}
 	return slices.DeleteFunc(all, func(a *access) bool {
 		isAtOffset := part.Offset == nil || *part.Offset == a.version
-		return !isAtOffset || a.isWrite != part.IsSend || a.value() != part.Message || words.Short(a.key.value) != part.Log
+		return !isAtOffset || a.isWrite != part.IsSend || a.value() != part.Message || n.History.KeyLabel(a.key.value) != part.Log
 	})
 }
 

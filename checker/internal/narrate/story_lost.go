@@ -173,7 +173,7 @@ func (s *scene) lostMessage() *Tale {
 			}
 			t.cite(divergence.WrongRead, poll, note)
 			t.say("At %s %s %s.", t.when(poll), t.who(poll), t.had(poll))
-			t.say("No consumer ever got message %s.", words.Short(send.value()))
+			t.say("No consumer ever got message %s.", t.History.Label(send.value()))
 			t.Story.WhyNotLag = "A consumer that only lags gets each message in its turn."
 			return t
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -41,7 +40,7 @@ func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *Tale {
 		which = "which nobody had written yet"
 	}
 	if _, isCollection := k.object.(*collection); isCollection {
-		t.summarize("%s had the element %s in %s, %s", t.who(wrong), words.Short(value), k.name(), which)
+		t.summarize("%s had the element %s in %s, %s", t.who(wrong), t.History.Label(value), k.name(), which)
 	} else {
 		t.summarize("%s %s, %s", t.who(wrong), t.had(wrong), which)
 	}

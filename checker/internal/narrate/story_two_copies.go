@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -159,10 +158,10 @@ func (s *scene) tellForkedLists(a, b *access, x, y histories.Value, place int) *
 	if lists.elementsOf(a)[y] && lists.elementsOf(b)[x] {
 		t.Story.Kind = divergence.OppositeOrders
 		note = "opposite order"
-		t.summarize("%s had the elements %s and %s of %s in opposite orders", t.both(a, b), words.Short(x), words.Short(y), k.name())
+		t.summarize("%s had the elements %s and %s of %s in opposite orders", t.both(a, b), t.History.Label(x), t.History.Label(y), k.name())
 		t.say("Two appends were applied in opposite orders.")
 	} else {
-		t.summarize("%s disagreed on whether element number %s of %s is %s or %s", t.both(a, b), strconv.Itoa(place), k.name(), words.Short(x), words.Short(y))
+		t.summarize("%s disagreed on whether element number %s of %s is %s or %s", t.both(a, b), strconv.Itoa(place), k.name(), t.History.Label(x), t.History.Label(y))
 		t.say("One list went on in two ways.")
 	}
 	first := side{a, a, lists.additionOf(x, a), lists.additionOf(y, b)}
@@ -238,8 +237,8 @@ func (s *scene) tellTwoValuesOfVersion(a, b *access) *Tale {
 	number := strconv.FormatInt(a.version, 10)
 	unit := "version"
 	things := "values"
-	x := words.Short(a.value())
-	y := words.Short(b.value())
+	x := t.History.Label(a.value())
+	y := t.History.Label(b.value())
 	leaderOfA, _, _ := a.leadership()
 	leaderOfB, _, _ := b.leadership()
 	if s.Data == Logs {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
 const neverBack = "A copy that only lags never goes back."
@@ -63,9 +62,9 @@ func (s *scene) tellWentBack(newer, older *access) *Tale {
 		gone, _ := object.firstMissing(older, newer)
 		missed = object.additionOf(gone, newer)
 		t.watch(k, gone)
-		t.summarize("%s went back, and dropped %s from %s", t.who(older), words.Short(gone), k.name())
+		t.summarize("%s went back, and dropped %s from %s", t.who(older), t.History.Label(gone), k.name())
 		t.say("At %s it %s.", t.when(newer), t.had(newer))
-		t.say("At %s%s the %s was gone: it %s.", t.when(older), t.restartBetween(newer, older), words.Short(gone), t.had(older))
+		t.say("At %s%s the %s was gone: it %s.", t.when(older), t.restartBetween(newer, older), t.History.Label(gone), t.had(older))
 	case *counter:
 		t.summarize("%s went back from %s to %s", t.who(older), t.state(newer), t.bare(older))
 		t.say("At %s it %s.", t.when(newer), t.had(newer))

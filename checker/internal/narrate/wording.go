@@ -46,7 +46,7 @@ var nouns = map[Data]string{Registers: "register", Leaderships: "partition", Set
 
 // name returns what a sentence calls a key. A bare number would read as a value.
 func (k *key) name() string {
-	name := words.Short(k.value)
+	name := k.History.KeyLabel(k.value)
 	switch {
 	case k.value.IsNil():
 		return "the " + nouns[k.Data]
@@ -74,7 +74,7 @@ func (t *Tale) bare(a *access) string {
 	if leader, epoch, ok := a.leadership(); ok {
 		return leader + inEpoch(epoch)
 	}
-	text := words.Short(a.value())
+	text := t.History.Label(a.value())
 	_, isCollection := a.key.object.(*collection)
 	isTwin := func(b *access) bool {
 		return b.key == a.key && b.datum == a.datum && b.hasVersion() && b.version != a.version
@@ -102,15 +102,21 @@ func inEpoch(epoch string) string {
 }
 
 // excerpt shows only those elements of a long set or list that the story is about, or else its last one.
+// It includes those that differ only in their type: ["0" …] without 0.
 func (t *Tale) excerpt(read *access) string {
 	all, _ := read.value().Elements()
-	isWatched := slices.ContainsFunc(t.elements, func(e element) bool { return e.key == read.key })
+	watched := map[histories.Value]bool{}
+	for _, e := range t.elements {
+		if e.key == read.key {
+			watched[words.WithoutType(e.value)] = true
+		}
+	}
 	var shown, missing []string
 	isInGap := false
 	for i, e := range all {
-		isShown := slices.Contains(t.elements, element{read.key, e}) || (!isWatched && i == len(all)-1)
+		isShown := watched[words.WithoutType(e)] || (len(watched) == 0 && i == len(all)-1)
 		if isShown {
-			shown = append(shown, words.Short(e))
+			shown = append(shown, t.History.Label(e))
 		} else if !isInGap {
 			shown = append(shown, "…")
 		}
@@ -118,7 +124,7 @@ func (t *Tale) excerpt(read *access) string {
 	}
 	for _, e := range t.elements {
 		if e.key == read.key && !slices.Contains(all, e.value) {
-			missing = append(missing, words.Short(e.value))
+			missing = append(missing, t.History.Label(e.value))
 		}
 	}
 	opening := "["

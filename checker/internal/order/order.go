@@ -196,7 +196,7 @@ func (res *Result) whoShowedUnacknowledged(reg *keyOrder, state int32) string {
 	if len(nodes) != 1 || nodes[0] == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; only %s returned %s, which was never acknowledged", h.Nodes[nodes[0]], h.Data.Unpack(reg.states[state].Value))
+	return fmt.Sprintf("; only %s returned %s, which was never acknowledged", h.Nodes[nodes[0]], h.Label(h.Data.Unpack(reg.states[state].Value)))
 }
 
 // isRead reports whether an operation, by index, is a read.

@@ -584,5 +584,5 @@ func OnKey(h *histories.History, key int32) string {
 	if h.Keys[key].IsNil() {
 		return ""
 	}
-	return " (key " + h.Keys[key].String() + ")"
+	return " (key " + h.KeyLabel(h.Keys[key]) + ")"
 }

@@ -2,7 +2,6 @@
 package words
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,22 +69,6 @@ func Prefixed(prefix, s string) string {
 	return prefix + s
 }
 
-// maxShown is the length in bytes at which long values are cut.
-const maxShown = 60
-
-// Short formats a value, and cuts it if it is long.
-func Short(v histories.Value) string {
-	return CutShort(cmp.Or(v.String(), `""`))
-}
-
-// CutShort cuts a text if it is long.
-func CutShort(s string) string {
-	if len(s) <= maxShown {
-		return s
-	}
-	return strings.ToValidUTF8(s[:maxShown], "") + "…"
-}
-
 // Node returns how a sentence names a node. A bare number would read as a count.
 func Node(node string) string {
 	switch {
@@ -112,7 +95,7 @@ const NoLeader = "nobody"
 // Leadership splits a value of the model Leadership: "b2/5" has the leader b2 and the epoch 5. The epoch may be missing.
 func Leadership(v histories.Value) (leader, epoch string, ok bool) {
 	text, ok := v.AsString()
-	leader, epoch, _ = strings.Cut(CutShort(text), "/")
+	leader, epoch, _ = strings.Cut(text, "/")
 	if leader == "none" {
 		leader = NoLeader
 	}

@@ -22,6 +22,11 @@ async function unpack(text) {
   return data;
 }
 
+// labelsOf lists the forms of a text, from the whole to the shortest. Different texts differ in each form.
+function labelsOf(labels, text) {
+  return Object.hasOwn(labels, text) ? [text, ...labels[text]] : [text];
+}
+
 // end gives when an operation returned; an open one at the end of the run.
 function end(data, i) {
   return data.took[i] < 0 ? data.end : data.call[i] + data.took[i];

@@ -155,15 +155,15 @@ function leaderOf(scene, text) {
 }
 
 // label writes an answer into its box where there is room for it, else the leader
-// alone, else as much as fits. An epoch is never cut: it would read as another one.
+// alone, else a shorter label. An epoch is never cut: it would read as another one.
 function label(scene, text, x1, x2, y, h, color) {
   const left = Math.max(x1, scene.gutter) + 4, room = Math.min(x2, scene.width) - left - 2;
   if (h < 14 || room < 14) return;
   const { ctx } = scene;
   ctx.font = '11.5px ' + scene.colors.sans;
   ctx.fillStyle = color;
-  const leader = leaderOf(scene, text), some = Math.floor(room / 6.5) - 1;
-  const t = [text, leader || (some > 1 ? text.slice(0, some) + '…' : '')].find((t) => ctx.measureText(t).width <= room);
+  const leader = leaderOf(scene, text);
+  const t = (leader ? [text, leader] : labelsOf(scene.data.valueLabels, text)).find((t) => ctx.measureText(t).width <= room);
   if (t) ctx.fillText(t, left, y + h - 12);
 }
 
@@ -309,29 +309,28 @@ function drawSelected(scene) {
 
 function drawNames(scene) {
   const { ctx, data, colors } = scene;
-  const write = (text, x, y, font, color, room) => {
+  const write = (labels, x, y, font, color, room) => {
     ctx.font = font + ' ' + colors.sans;
     ctx.fillStyle = color;
-    let t = text;
-    while (t.length > 1 && ctx.measureText(t).width > room) t = t.slice(0, -1);
-    ctx.fillText(t === text ? t : t.slice(0, -1) + '…', x, y);
+    // If not even the shortest label fits, the canvas squeezes it.
+    ctx.fillText(labels.find((t) => ctx.measureText(t).width <= room) ?? labels.at(-1), x, y, room);
   };
   const keys = scene.lanes.keys.map((key) => data.keys[key]);
   const keyRoom = keys.some(Boolean) ? Math.floor(scene.gutter / 3) : 0;
   // A lane has its name at the left, and each of its rows its key at the right.
-  const nameLane = (text, top, weight) => {
+  const nameLane = (labels, top, weight) => {
     ctx.textAlign = 'left';
-    write(text, 8, top + scene.rowHeight * keys.length / 2, weight + ' 12px', colors.ink, scene.gutter - keyRoom - 14);
+    write(labels, 8, top + scene.rowHeight * keys.length / 2, weight + ' 12px', colors.ink, scene.gutter - keyRoom - 14);
     ctx.textAlign = 'right';
     const size = Math.min(11, scene.rowHeight - 1) + 'px';
-    keys.forEach((key, n) => write(key, scene.gutter - 4, top + (n + 0.5) * scene.rowHeight - 1, size, colors.soft, keyRoom));
+    keys.forEach((key, n) => write(labelsOf(data.nameLabels, key), scene.gutter - 4, top + (n + 0.5) * scene.rowHeight - 1, size, colors.soft, keyRoom));
   };
-  nameLane(scene.gutter < 90 ? 'truth' : 'true order', scene.truthY, '600');
-  for (const lane of scene.lanes.lanes) nameLane(lane.name, lane.y, '400');
+  nameLane([scene.gutter < 90 ? 'truth' : 'true order'], scene.truthY, '600');
+  for (const lane of scene.lanes.lanes) nameLane(lane.labels, lane.y, '400');
   ctx.textAlign = 'left';
   if (scene.terms.length) {
-    const led = scene.terms[0].key < 0 ? '' : ' of ' + keys[0];
-    write('leader' + led, 8, scene.top - TERMS + 9, '12px', colors.ink, scene.gutter - 10);
+    const labels = scene.terms[0].key < 0 ? ['leader'] : labelsOf(data.nameLabels, keys[0]).map((key) => 'leader of ' + key);
+    write(labels, 8, scene.top - TERMS + 9, '12px', colors.ink, scene.gutter - 10);
   }
   if (data.faults.length) {
     ctx.font = '11px ' + colors.sans;

@@ -49,13 +49,21 @@ function buildLanes(data, filter) {
 }
 
 function newLane(data, i, filter, keys) {
-  let name = data.node[i] > 0 ? data.nodes[data.node[i]] : 'client ' + data.process[i];
-  const node = data.node[i] > 0 ? name : '';
-  if (filter.path < 0 && data.paths.length > 1 && data.paths[data.path[i]]) name += ' ' + data.paths[data.path[i]];
+  const observer = data.node[i] > 0 ? data.nodes[data.node[i]] : 'client ' + data.process[i];
+  const node = data.node[i] > 0 ? observer : '';
+  const path = filter.path < 0 && data.paths.length > 1 ? data.paths[data.path[i]] : '';
+  const labels = laneLabels(data, observer, path), name = labels[0];
   const rows = keys.map((key) => ({
     key, ops: [], start: [], last: [], stop: [], value: [], place: [], lagFrom: [], lagTo: [], broken: [],
   }));
-  return { name, node, rows, weight: 0 };
+  return { name, labels, node, rows, weight: 0 };
+}
+
+// laneLabels lists the forms of a lane's name, in which the observer and the path get shorter together.
+function laneLabels(data, observer, path) {
+  const parts = (path ? [observer, path] : [observer]).map((text) => labelsOf(data.nameLabels, text));
+  const length = Math.max(...parts.map((labels) => labels.length));
+  return Array.from({ length }, (_, n) => parts.map((labels) => labels[n] ?? labels[0]).join(' '));
 }
 
 // extend adds a read to its row: to the last run where it gave the same answer,

@@ -1,0 +1,267 @@
+package checker
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A client that writes the number 7 often gets the string "7" back. These are different values, so the read returned
+// something that nobody wrote, and every write seems to be lost. The verdict stays, since the system may really have
+// changed the value, but a hint tells the user to look at the recording first.
+
+// warnOfChangedType adds that hint if a proof has a read of a value that was written only with another type. If both 7
+// and "7" were written, a read of either has an explanation, and there is no hint.
+func (v *Verdict) warnOfChangedType(h *histories.History, o *Options) {
+	reads := readsInProofs(h, v)
+	if len(reads) == 0 || v.Warns(CodeChangedType) {
+		return
+	}
+	matchWrites(h, o, reads)
+	for _, read := range reads {
+		if read.lookalike != nil && !read.wasWritten {
+			v.Warn(CodeChangedType, describeChangedType(h, read))
+			return
+		}
+	}
+}
+
+// valueUse is a value that an operation read or wrote.
+type valueUse struct {
+	// key is the key of the operation. stepKey is the key of the step, and nil outside transactions.
+	key, stepKey histories.Value
+	value        histories.Value
+	// isElement is set if the value is only one element of a set, a list or a queue.
+	isElement bool
+}
+
+func (u valueUse) withoutType() valueUse {
+	u.value = words.WithoutType(u.value)
+	return u
+}
+
+// provingRead is a value that an operation of a proof returned.
+type provingRead struct {
+	valueUse
+	op         *histories.Operation
+	wasWritten bool
+	// lookalike is the same value with another type, if the read could have returned that. It is the initial value, or was written.
+	lookalike          *histories.Value
+	lookalikeIsInitial bool
+}
+
+// readsInProofs returns each value once, with the first operation that read it. That excludes nil: it is what a key
+// has before any write, so it does not show that the string "null" has lost its type.
+func readsInProofs(h *histories.History, v *Verdict) (reads []*provingRead) {
+	positions := map[int32]bool{}
+	collectProofPositions(v, positions)
+	seen := map[valueUse]bool{}
+	for _, position := range slices.Sorted(maps.Keys(positions)) {
+		i, found := slices.BinarySearchFunc(h.Operations, position, func(op histories.Operation, at int32) int { return int(op.Invoked - at) })
+		if !found || h.Operations[i].Outcome != histories.Happened {
+			continue
+		}
+		op := &h.Operations[i]
+		visitReads(h, op, func(use valueUse) {
+			if !seen[use] && !use.value.IsNil() {
+				seen[use] = true
+				reads = append(reads, &provingRead{valueUse: use, op: op})
+			}
+		})
+	}
+	return reads
+}
+
+// collectProofPositions leaves out stale reads, since they return values that were written.
+func collectProofPositions(v *Verdict, positions map[int32]bool) {
+	anomalies := v.Anomalies
+	if v.WithLog != nil {
+		anomalies = slices.Concat(anomalies, v.WithLog.Anomalies)
+	}
+	for _, a := range anomalies {
+		if a.Kind == KindStale {
+			continue
+		}
+		for _, w := range a.Witness {
+			positions[int32(w.Index)] = true
+		}
+	}
+	for _, path := range v.Paths {
+		collectProofPositions(path, positions)
+	}
+}
+
+// visitWithElements visits a value as a whole, and each of its elements if it is a list or a set.
+func visitWithElements(use valueUse, visit func(valueUse)) {
+	visit(use)
+	use.value.EachElement(func(element histories.Value) {
+		visit(valueUse{key: use.key, stepKey: use.stepKey, value: element, isElement: true})
+	})
+}
+
+func visitReads(h *histories.History, op *histories.Operation, visit func(valueUse)) {
+	key := h.Keys[op.Key]
+	switch {
+	case op.F.HasSteps():
+		visitSteps(h, op, func(kind histories.StepKind, use valueUse) {
+			if kind == histories.StepRead || kind == histories.StepPoll {
+				visit(use)
+			}
+		})
+		steps, _ := h.Data.Unpack(op.Result).AsTransaction()
+		for _, step := range steps {
+			if !step.Changes() && step.Value.Kind() == histories.ListKind {
+				visitWithElements(valueUse{key: key, stepKey: step.Key, value: step.Value}, visit)
+			}
+		}
+	case op.F == histories.CAS: // it succeeded, so it found what it expected
+		visit(valueUse{key: key, value: h.Data.Unpack(op.Argument)})
+	case op.F == histories.Dequeue, op.F == histories.Pop:
+		visit(valueUse{key: key, value: h.Data.Unpack(op.Result), isElement: true})
+	default:
+		visitWithElements(valueUse{key: key, value: h.Data.Unpack(op.Result)}, visit)
+	}
+}
+
+func visitWrites(h *histories.History, op *histories.Operation, visit func(valueUse)) {
+	key := h.Keys[op.Key]
+	switch {
+	case op.F.HasSteps():
+		visitSteps(h, op, func(kind histories.StepKind, use valueUse) {
+			if kind >= histories.StepWrite {
+				visit(use)
+			}
+		})
+	case op.F == histories.Write:
+		visit(valueUse{key: key, value: h.Data.Unpack(op.Argument)})
+	case op.F == histories.CAS:
+		visit(valueUse{key: key, value: h.Data.Unpack(op.Result)})
+	case op.F != histories.Read && op.Argument != nilDatum: // such as add, enqueue or push
+		visit(valueUse{key: key, value: h.Data.Unpack(op.Argument), isElement: true})
+	}
+}
+
+// visitSteps visits the steps of an operation, except those that read a list, which have no single value.
+func visitSteps(h *histories.History, op *histories.Operation, visit func(histories.StepKind, valueUse)) {
+	for n, to := stepsOf(h, op); n < to; n++ {
+		if step := h.Data.Step(n); step.Kind != histories.StepList {
+			use := valueUse{key: h.Keys[op.Key], stepKey: h.Data.Unpack(h.Data.StepKeys()[step.Key]), value: h.Data.Unpack(step.Value)}
+			use.isElement = step.Kind != histories.StepWrite && step.Kind != histories.StepRead
+			visit(step.Kind, use)
+		}
+	}
+}
+
+// matchWrites sets wasWritten and lookalike of each read.
+func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
+	byValue := map[valueUse][]*provingRead{}
+	isKeyRead := make([]bool, len(h.Keys))
+	for _, read := range reads {
+		untyped := read.withoutType()
+		byValue[untyped] = append(byValue[untyped], read)
+		isKeyRead[read.op.Key] = true
+	}
+	for i := range h.Operations {
+		write := &h.Operations[i]
+		if !isKeyRead[write.Key] {
+			continue
+		}
+		visitWrites(h, write, func(use valueUse) {
+			for _, read := range byValue[use.withoutType()] {
+				if use.value == read.value {
+					read.wasWritten = true
+				} else if write.Outcome != histories.Failed && write.Invoked < read.op.Completed {
+					read.lookalike = new(use.value)
+				}
+			}
+		})
+	}
+	for _, read := range reads {
+		if read.lookalike != nil || !read.isElement {
+			read.matchInitialValue(o)
+		}
+	}
+}
+
+func (read *provingRead) matchInitialValue(o *Options) {
+	initial, isListed := o.Initial[read.key]
+	if !isListed {
+		initial = o.Default
+	}
+	if pairs, isMap := initial.Pairs(); isMap && !read.stepKey.IsNil() { // of transactions, with an entry for each key
+		initial = histories.Nil
+		if n := slices.IndexFunc(pairs, func(p histories.Pair) bool { return p.Key == read.stepKey }); n >= 0 {
+			initial = pairs[n].Value
+		}
+	}
+	if read.isElement {
+		elements, _ := initial.Elements()
+		read.wasWritten = read.wasWritten || slices.Contains(elements, read.value)
+		return
+	}
+	if initial == read.value {
+		read.wasWritten = true
+	} else if read.lookalike == nil && words.WithoutType(initial) == words.WithoutType(read.value) {
+		read.lookalike = &initial
+		read.lookalikeIsInitial = true
+	}
+}
+
+func describeChangedType(h *histories.History, read *provingRead) string {
+	written, returned := innermostDifference(*read.lookalike, read.value)
+	writtenType := typeName(written)
+	returnedType := typeName(returned)
+	finding := fmt.Sprintf("the value %s was written as %s and read as %s", h.Label(written), writtenType, returnedType)
+	if read.lookalikeIsInitial {
+		finding = fmt.Sprintf("the initial value %s was read as %s", h.Label(written), returnedType)
+	} else if written.IsNil() {
+		finding = "the value nil was written, and read as " + returnedType
+	}
+	return fmt.Sprintf("%s; %s and %s count as different values. If the client changed the type, record writes and reads with the same type, and check again",
+		finding, h.Label(written), h.Label(returned))
+}
+
+// innermostDifference returns the parts of two values whose types differ: 7 and "7" for [1 7] and [1 "7"].
+func innermostDifference(written, returned histories.Value) (histories.Value, histories.Value) {
+	if written.Kind() != returned.Kind() {
+		return written, returned
+	}
+	writtenParts := partsOf(written)
+	for n, part := range partsOf(returned) {
+		isLookalike := func(other histories.Value) bool {
+			return other != part && words.WithoutType(other) == words.WithoutType(part)
+		}
+		if n < len(writtenParts) && writtenParts[n] == part {
+			continue
+		}
+		if i := slices.IndexFunc(writtenParts, isLookalike); i >= 0 {
+			return innermostDifference(writtenParts[i], part)
+		}
+	}
+	return written, returned
+}
+
+// partsOf returns the elements of a list or a set, or the keys and values of a map.
+func partsOf(v histories.Value) []histories.Value {
+	parts, _ := v.Elements()
+	pairs, _ := v.Pairs()
+	for _, p := range pairs {
+		parts = append(parts, p.Key, p.Value)
+	}
+	return parts
+}
+
+func typeName(v histories.Value) string {
+	switch v.Kind() {
+	case histories.NilKind:
+		return "nil"
+	case histories.IntKind, histories.NumberKind:
+		return "a number"
+	case histories.FloatKind:
+		return "a floating-point number"
+	}
+	return "a " + v.Kind().String()
+}
