@@ -97,6 +97,16 @@ func (v *Verdict) concludeLevels() {
 	v.Kept = v.Levels[v.Promise]
 }
 
+// concludeUnclassified concludes a verdict from which Unclassify has withdrawn ordered lag.
+func (v *Verdict) concludeUnclassified(why string) {
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	v.Verdict = ClassUndecided
+	v.Reason = "the file leaves open whether that is lag or divergence: " + why
+	if v.Lost != nil {
+		v.concludeLoss(*v.Lost)
+	}
+}
+
 // classOf returns the class that follows from the levels. Messages have no level above ordered lag.
 func classOf(answers map[Level]Answer) Class {
 	linearizable, hasLevel := answers[Linearizable]

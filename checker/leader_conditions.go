@@ -47,6 +47,9 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	case about == AboutOverlap:
 		answer = found.OverlapWithin(limit)
 	}
+	if Answer(answer.Result) == Undecided && v.roleAdvice != "" && !v.NamesLeaders() {
+		answer.Why = "nothing shows which node led; to decide it, " + v.roleAdvice
+	}
 	if Answer(answer.Result) == Holds && about != AboutUntested && v.Warns(CodeUncheckedWork) {
 		return Undecided, uncheckedWork, 0
 	}

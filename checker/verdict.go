@@ -188,6 +188,8 @@ type Verdict struct {
 	//
 	// Deprecated: Use Kept, or Answer, which also considers the system's own log.
 	Holds Answer `json:"-"`
+
+	roleAdvice string // see AdviseOnRoles
 }
 
 // Spread summarizes a distribution over the stale reads, by nearest rank.

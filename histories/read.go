@@ -163,6 +163,10 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 			return summary, err
 		}
 	}
+	hintForText := ""
+	if summary.Format == Text {
+		hintForText = lexicon.HintForText(src.Head())
+	}
 	var order indexOrder
 	var by processes
 	var parser jsonParser
@@ -197,7 +201,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 	if summary.Events == 0 {
 		message := fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)
 		if summary.Format == Text {
-			message += "; a table with unusual names of columns needs a mapping. " + lexicon.ApplicationLogHint
+			message += "; " + hintForText
 		}
 		return summary, &InputError{Message: message}
 	}

@@ -20,6 +20,8 @@ import (
 type readFlags struct {
 	keyed             bool
 	unit, order       string
+	durationUnit      string
+	leaderPer         string
 	clockError        time.Duration
 	fields, functions pairsValue
 	words, returns    pairsValue
@@ -35,6 +37,8 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set = pflag.NewFlagSet("spelling", pflag.ContinueOnError)
 	f.set.BoolVar(&f.keyed, "keyed", false, "read each value as a pair [key value] (default: detected)")
 	f.set.StringVar(&f.unit, "time-unit", "auto", "unit of the times: auto, ns, us, ms or s")
+	f.set.StringVar(&f.durationUnit, "duration-unit", "", "unit of a field such as latency: ns, us, ms or s (default: detected)")
+	f.set.StringVar(&f.leaderPer, "leader-per", "", "what a node leads if it answers as leader: cluster or key (default: detected)")
 	f.set.StringVar(&f.order, "order", "", "what orders the events: file or time (default: the file, unless times contradict it)")
 	f.set.DurationVar(&f.clockError, "clock-error", 0, "largest difference between the clients' clocks; events are then ordered by time")
 	f.set.Var(&f.fields, "field", "where to find fields that have unusual names, such as call=t0,output=reply.data; see docs/check-a-history.md")
@@ -44,8 +48,8 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
 	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
-	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip and --time-unit would say")
-	inGroup(f.set, groupInput, "keyed", "time-unit", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
+	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit and --leader-per would say")
+	inGroup(f.set, groupInput, "keyed", "time-unit", "duration-unit", "leader-per", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }
 
@@ -56,7 +60,7 @@ func (f *readFlags) options(format string) (o formats.Options, err error) {
 	}
 	o.Mapping = o.With(formats.Mapping{
 		Fields: f.fields.byName(), Functions: f.functions.byName(), Words: f.words.byName(), Returns: f.returns.byName(), Ignore: f.ignore, Skip: f.skip,
-		IgnoreFiles: f.ignoreFiles,
+		IgnoreFiles: f.ignoreFiles, DurationUnit: f.durationUnit, LeaderPer: formats.LeaderScope(f.leaderPer),
 	})
 	if f.set.Changed("keyed") {
 		o.Keyed = &f.keyed

@@ -1,5 +1,25 @@
 package lexicon
 
+import "regexp"
+
+var (
+	markdownFence = regexp.MustCompile("(?m)^\\s*(```|~~~)")
+	// logfmtOperation matches a line such as "ts=… op=read key=a".
+	logfmtOperation = regexp.MustCompile(`(?im)^(\S+ )*(op|operation|f|action|method|cmd|msg)="?(read|write|get|put|set|cas)"? (\S+ )*\w+=`)
+)
+
+// HintForText says what to do about a text without any event, given its beginning.
+func HintForText(head []byte) string {
+	switch {
+	case markdownFence.Match(head):
+		return "the text has a Markdown code fence; remove the lines with ``` or ~~~, and any text around them"
+	case logfmtOperation.Match(head):
+		return "lines of the form name=value (logfmt) are not read; write the same fields as JSON or CSV, as in\n" +
+			`  {"client":1,"op":"read","key":"a","value":7,"start_ms":100,"latency_ms":12,"server":"db1"}`
+	}
+	return "a table with unusual names of columns needs a mapping. " + ApplicationLogHint
+}
+
 // ApplicationLogHint ends the error about a file that may be the log of an application.
 const ApplicationLogHint = `If it is an application's log, and you want to check its election, write an event for each line about the lead, as in
   {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"members","value":["a","b"],"role":"instance"}

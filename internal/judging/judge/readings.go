@@ -10,26 +10,41 @@ import (
 
 // Files is like Judge for a subject that was read from files. If these have several plausible
 // readings, there is a verdict only if all give the same final answer. A pass states what it assumes.
+// If they disagree on whether the history lags or diverges, the verdict claims neither.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
-	s.History = read.History
-	s.Input = read.Notes
 	_, _, s.isDated = read.UnixTimes()
-	r := Judge(ctx, s, o)
-	read.IsLinearizable = r.Err == nil && r.Verdict.Verdict == checker.ClassLinearizable
-	agreement, err := read.Confirm(formats.AnswerOf(r.Answer(), r.Err), func(h *histories.History, initial histories.Value) (formats.Answer, error) {
-		s.History = h
-		o.Check.Default = initial
-		other := Judge(ctx, s, o)
+	judgeReading := func(reading formats.Reading) Result {
+		s.History = reading.History
+		s.Input = reading.Notes
+		o.Check.Default = reading.Initial
+		return Judge(ctx, s, o)
+	}
+	r := judgeReading(formats.Reading{History: read.History, Initial: o.Check.Default, Notes: read.Notes})
+	agreement, err := read.Confirm(r.judgement(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
+		other := judgeReading(formats.Reading{History: h, Initial: initial})
 		if ctx.Err() != nil {
-			return "", ErrInterrupted
+			return formats.Judgement{}, ErrInterrupted
 		}
-		return formats.AnswerOf(other.Answer(), other.Err), nil
+		return other.judgement(), nil
 	})
 	if err != nil {
 		return Failed(s.Name, err)
 	}
 	if r.Err != nil {
 		return r
+	}
+	if d := agreement.Dispute; d != nil {
+		r = judgeReading(d.Lagging)
+		divergent := judgeReading(d.Divergent)
+		if r.Err != nil || divergent.Err != nil || ctx.Err() != nil { // both were checked before, so time has run out
+			return Failed(s.Name, ErrInterrupted)
+		}
+		r.Verdict.Unclassify(divergent.Verdict, d.Text)
+		r.rule(ctx)
+	}
+	if read.RoleAdvice != "" {
+		r.Verdict.AdviseOnRoles(read.RoleAdvice)
+		r.ruleAgainIfUndecided(ctx)
 	}
 	for _, assumption := range agreement.Assumptions {
 		if r.Answer() == checker.Holds {
@@ -42,4 +57,22 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Remark(agreement.Note)
 	}
 	return r
+}
+
+func (r *Result) judgement() formats.Judgement {
+	j := formats.Judgement{Answer: formats.AnswerOf(r.Answer(), r.Err)}
+	if r.Err == nil {
+		j.Class = r.Verdict.Verdict
+	}
+	return j
+}
+
+// ruleAgainIfUndecided gives undecided conditions on leaders the advice that the verdict has now.
+func (r *Result) ruleAgainIfUndecided(ctx context.Context) {
+	for _, f := range r.Ruling.Findings {
+		if f.Answer == checker.Undecided && (f.About == checker.AboutStaleLeader || f.About == checker.AboutOverlap || f.About == checker.AboutUntested) {
+			r.rule(ctx)
+			return
+		}
+	}
 }

@@ -47,6 +47,8 @@ func (r *reading) noteIdleEntries() {
 	idle := r.With(Mapping{})
 	idle.Fields = nil
 	idle.TimeUnit = ""
+	idle.DurationUnit = ""
+	idle.LeaderPer = ""
 	isInFiles := func(pattern string) bool {
 		return slices.ContainsFunc(r.names, func(name string) bool { return relate(pattern, name) != 0 })
 	}

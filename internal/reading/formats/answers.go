@@ -21,9 +21,15 @@ const (
 	notTried       Answer = "NOT TRIED"
 )
 
-// A Judge checks one reading, in which keys begin with the value initial. It returns "" if no model can
+// A Judgement is the answer about one reading, and the class of its verdict if it has one.
+type Judgement struct {
+	Answer Answer
+	Class  checker.Class
+}
+
+// A Judge checks one reading, in which keys begin with the value initial. The answer is "" if no model can
 // check the reading. It returns an error only if it was interrupted.
-type Judge func(h *histories.History, initial histories.Value) (Answer, error)
+type Judge func(h *histories.History, initial histories.Value) (Judgement, error)
 
 // AnswerOf returns the answer of a check that may have failed.
 func AnswerOf(a checker.Answer, err error) Answer {
@@ -52,13 +58,13 @@ func (o Options) ForCheck(check checker.Options) Options {
 
 // Checking returns the judge that only checks a history, without a policy.
 func Checking(ctx context.Context, o checker.Options) Judge {
-	return func(h *histories.History, initial histories.Value) (Answer, error) {
+	return func(h *histories.History, initial histories.Value) (Judgement, error) {
 		o.Default = initial
 		v, err := checker.CheckWithLog(ctx, h, nil, o)
 		if err != nil {
-			return AnswerOf("", err), ctx.Err()
+			return Judgement{Answer: AnswerOf("", err)}, ctx.Err()
 		}
-		return AnswerOf(v.Answer(), nil), ctx.Err()
+		return Judgement{AnswerOf(v.Answer(), nil), v.Verdict}, ctx.Err()
 	}
 }
 

@@ -40,6 +40,12 @@ const (
 	callRole
 	returnRole
 	eachRole
+	durationRole
+	// The last four are about leaders; see role_fields.go.
+	stateRole
+	followerRole
+	leaderRole
+	epochRole
 	roleCount
 	// wordRole is that of a signal which has no role, but for whose values the mapping has words.
 	wordRole
@@ -48,6 +54,7 @@ const (
 var roleNames = [roleCount]string{
 	"index", "time", "process", "type", "f", "key", "value", "node", "path", "version", "error",
 	"id", "outcome", "output", "expected", "new", "found", "missing", "unknown", "failed", "condition", "scope", "call", "return", "each",
+	"duration", "role", "follower", "leader", "epoch",
 }
 
 // eventRoles are the fields of an event.
@@ -62,6 +69,8 @@ type columns struct {
 	sole    [roleCount]*column // if get need not choose
 	signals []*signal
 	shapes  *shapes
+	// hasDurations and tellsRoles are those of the layout, which are too slow to ask for each record.
+	hasDurations, tellsRoles bool
 
 	row    int
 	inTurn []*column // the first of them are those of the record, in its order
@@ -107,9 +116,9 @@ type use struct {
 const mostNames = 100_000
 
 func compile(l *layout, names []string) *columns {
-	c := &columns{layout: l, byName: map[string]*column{}, shapes: newShapes()}
+	c := &columns{layout: l, byName: map[string]*column{}, shapes: newShapes(), hasDurations: l.hasDurations(), tellsRoles: l.tellsRoles()}
 	c.joins = !l.explicit || l.steps || len(l.Returns)+len(l.Skip) > 0 || slices.Contains(slices.Collect(maps.Values(l.Functions)), none) ||
-		slices.ContainsFunc(roleNames[idRole:], func(role string) bool { return len(l.of[role]) > 0 }) || l.hasScopedWords()
+		slices.ContainsFunc(roleNames[idRole:stateRole], func(role string) bool { return len(l.of[role]) > 0 }) || l.hasScopedWords()
 	for r := range c.sole {
 		c.sole[r] = new(column) // in no row
 	}

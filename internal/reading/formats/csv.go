@@ -49,7 +49,7 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 			}
 			names, _ := t.reader(bytes.NewReader(line)).Read()
 			has := func(role string) bool { return r.find(role, names) != "" }
-			if (has("call") && has("return")) || (has("process") && (has("type") || has("f"))) {
+			if (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
 				return t, true
 			}
 		}
@@ -110,10 +110,11 @@ func (r *rowReader) next() (row []string, line int, err error) {
 }
 
 // rows reads the rows below the header, except empty ones and repeated headers.
-func (r *reading) rows(s text, t table, take func(record) error) error {
+func (r *reading) rows(s text, t table, f *file) error {
 	r.change("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)
 	r.partial = true
 	r.format = "csv"
+	r.comma = t.comma
 	if _, err := io.CopyN(io.Discard, s.Plaintext, int64(t.offset)); err != nil {
 		return err
 	}
@@ -124,6 +125,9 @@ func (r *reading) rows(s text, t table, take func(record) error) error {
 	var rec record
 	at := item{file: s.name}
 	for {
+		if fields := in.eventAhead(); fields != nil && header != nil {
+			return f.refuseEventInTable(record{in.line + 1, fields})
+		}
 		row, line, err := in.next()
 		_, damaged := err.(*histories.InputError)
 		switch at.line = line; {
@@ -168,7 +172,7 @@ func (r *reading) rows(s text, t table, take func(record) error) error {
 					rec.fields = append(rec.fields, histories.Field{Name: name})
 				}
 			}
-			if err := take(rec); err != nil {
+			if err := f.add(rec); err != nil {
 				return err
 			}
 		}

@@ -34,6 +34,8 @@ func (l *layout) eventFields(s *sample, kind string) error {
 			continue
 		case "value":
 			name = cmp.Or(name, l.find("input", rest))
+		case "node":
+			name = l.find(role, only(rest, l.mayBeNodeByName))
 		case "f":
 			if other := l.find("type", rest); name == "" && isCalled(other, "type", "kind") {
 				name = other
@@ -130,7 +132,9 @@ func (l *layout) operationFields(s *sample) error {
 	}
 	asked := except(l.output)
 	for _, role := range []string{"call", "return"} {
-		l.set(role, l.find(role, asked))
+		if !l.hasDurations() {
+			l.set(role, l.find(role, asked))
+		}
 	}
 	return l.halves(s, asked, except(l.input))
 }
@@ -211,7 +215,7 @@ func (l *layout) halves(s *sample, asked, answered []string) error {
 	for _, role := range []string{"process", "key", "path"} {
 		l.alike(role, asked, only(answered, outside))
 	}
-	l.alike("node", answered, only(asked, outside))
+	l.alike("node", only(answered, l.mayBeNodeByName), only(only(asked, outside), l.mayBeNodeByName))
 	l.znodes(s)
 	l.positional(s)
 	for _, role := range []string{"found", "unknown", "error"} {
@@ -246,6 +250,12 @@ func (l *layout) functionField(s *sample, asked []string) {
 		if _, given := l.Fields["f"]; name == "" && !given {
 			name = cmp.Or(only(asked, func(name string) bool { return relate(other, name) == same })...)
 		}
+	}
+	if name == "" && !l.given("f") { // loggers put the name of what happened into the message
+		name = cmp.Or(only(asked, func(name string) bool {
+			return isCalled(name, "msg", "message", "event") && name != l.first("type") &&
+				s.all(name, func(v histories.Value) bool { return functions.Named(l.function(v)).Known() })
+		})...)
 	}
 	l.set("f", name)
 	if name == "" && l.isTagged(s, l.input) && l.Fields["f"] != none && len(l.findAll("key", l.entries(s, l.input))) == 0 {

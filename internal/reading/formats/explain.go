@@ -271,9 +271,9 @@ func (c *columns) rolesOf(col *column) (names []string) {
 
 // describeTimes says what the unit of a file's times is, and why.
 func (f *file) describeTimes() string {
-	byName := cmp.Or(f.layout.units[callRole], f.layout.units[timeRole])
+	byName := cmp.Or(f.layout.units[callRole], f.layout.units[timeRole], f.layout.units[returnRole])
 	switch {
-	case !f.cols.has(timeRole) && !f.cols.has(callRole):
+	case !f.cols.has(timeRole) && !f.cols.has(callRole) && !f.cols.hasDurations:
 		return "none"
 	case f.hasDates:
 		return "dates in ISO 8601"

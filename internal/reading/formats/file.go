@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,6 +26,9 @@ type file struct {
 	cols   *columns
 	trial  *trial // set while the first records are tried out
 
+	// These are set if records have durations: the step of their times, and the first of these.
+	stampResolution, firstStamp int64
+
 	unit                      time.Duration
 	splits, completes, byName bool // see looksKeyed, onlyCompletions and onlyNames
 	numbers                   map[string]int
@@ -34,6 +38,7 @@ type file struct {
 	lastIndex                 int
 	converted                 int // records
 	functions                 memo[histories.Value, *namedFunction]
+	states                    memo[histories.Value, nodeState]
 	meanings, kinds           memo[histories.Value, meaning]
 
 	// The present record: its function and type, its events, the column with its result, and whether that repeats its value.
@@ -131,6 +136,9 @@ func (f *file) start(all bool) error {
 	if len(f.raw) == 0 {
 		return nil
 	}
+	if err := f.refuseForeignEvents(); err != nil {
+		return err
+	}
 	l, s, err := f.detect()
 	f.layout = l
 	f.changed = f.changed || l.changed
@@ -196,6 +204,13 @@ func (f *file) adopt(l *layout, s *sample) {
 	f.inputs = append(f.inputs, l.input)
 	f.answers = append(f.answers, l.output)
 	f.pathOrKey = l.placeOrKey("path")
+	f.hostField = cmp.Or(l.hostField, f.hostField)
+	for _, role := range roleNames[stateRole:] {
+		f.roleFields = append(slices.Clip(f.roleFields), l.of[role]...)
+	}
+	if f.roleAdvice == "" {
+		f.roleAdvice = f.adviseOnRoles(s)
+	}
 	for _, text := range l.notes {
 		f.note("%s", text)
 	}
@@ -228,6 +243,9 @@ func (f *file) convert(rec record) error {
 	}
 	if err != nil {
 		return it.placed(err)
+	}
+	if n > 0 && f.cols.tellsRoles {
+		f.now[n-1].roleAnswer = f.numberRoleAnswer()
 	}
 	if n == 1 && it.Process.IsClient() && it.Type > histories.OK {
 		f.listIdleFields()
@@ -339,5 +357,5 @@ func (f *file) emit(it *item) error {
 	}
 	f.lastIndex = max(f.lastIndex, it.Index)
 	f.present(it)
-	return f.take(it)
+	return f.deliver(it)
 }

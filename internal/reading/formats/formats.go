@@ -69,8 +69,8 @@ type Result struct {
 	ClientNames []string
 	// Anonymous is set if the operations do not say whose they are.
 	Anonymous bool
-	// IsLinearizable may be set before Confirm. It then does not matter who asked and who answered.
-	IsLinearizable bool
+	// RoleAdvice says what to add to the files, in their own format, so that they show who led. It may be empty.
+	RoleAdvice string
 
 	initial   histories.Value
 	origin    int64 // the time in the files from which those of the history count
@@ -200,6 +200,8 @@ type item struct {
 	histories.Event
 	file string
 	line int
+	// roleAnswer is the number of what its record says about leaders, or 0.
+	roleAnswer int32
 }
 
 func (it *item) fail(format string, a ...any) error {

@@ -19,7 +19,9 @@ type input struct {
 	// late has the records of each source that brought a new field after the sample.
 	late [][]record
 	// signals are those of all sources. One client's file may lack a flag that is omitted if false.
-	signals    []roleOfField
+	signals []roleOfField
+	// rolePlan is set once a pass has found roles on answers.
+	rolePlan   *rolePlan
 	isObserved bool // see Explain
 	records    int  // how many of each source are read, or wholeFiles
 }
@@ -83,10 +85,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 		r = in.newDirectReading(o)
 		h, err = r.readDirect(&in.sources[0])
 	} else {
-		r, err = in.untilSettled(o, func(r *reading) (err error) {
-			h, err = r.build(func() error { return r.events(in.sources) })
-			return err
-		})
+		h, r, err = in.readRecords(o)
 	}
 	if err != nil {
 		return Result{}, r, r.advised(err)
@@ -95,6 +94,9 @@ func (in *input) history(o Options) (Result, *reading, error) {
 	r.acceptShards(h)
 	r.noteIdleParts()
 	r.askAboutIdleFields(h)
+	r.askAboutHost(in.sources[0].Name)
+	r.explainRolePlan(in.rolePlan, in.sources[0].Name)
+	r.askAboutRounding(h, in.sources[0].Name)
 	r.askAboutMembers()
 	r.askAboutAppends(h, in.sources[0].Name)
 	r.askAboutUnit(h, in.sources[0].Name)
@@ -106,9 +108,27 @@ func (in *input) history(o Options) (Result, *reading, error) {
 	return in.result(o, h, r, direct), r, nil
 }
 
+// readRecords returns the history of the records, with the events that roles on answers imply.
+func (in *input) readRecords(o Options) (h *histories.History, r *reading, err error) {
+	pass := func(r *reading) (err error) {
+		h, err = r.build(func() error { return r.events(in.sources) })
+		return err
+	}
+	r, err = in.untilSettled(o, pass)
+	if err != nil || in.rolePlan != nil || len(r.placedAnswers) == 0 || len(h.Terms()) > 0 {
+		return h, r, err
+	}
+	in.rolePlan = r.planRoleEvents(h)
+	r, err = in.untilSettled(o, pass)
+	return h, r, err
+}
+
 func (in *input) result(o Options, h *histories.History, r *reading, direct bool) Result {
+	if r.format == histories.Text.String() || (in.rolePlan == nil && len(h.Terms()) > 0) {
+		r.roleAdvice = "" // its lines have no named fields, or it has events about leaders
+	}
 	got := Result{
-		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous,
+		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous, RoleAdvice: r.roleAdvice,
 		initial: o.Initial, origin: r.clock.origin, isStrict: o.Strict && !r.isJepsen(), questions: r.questions,
 	}
 	if in.sources[0].Reopen != nil {
@@ -118,6 +138,7 @@ func (in *input) result(o Options, h *histories.History, r *reading, direct bool
 			other.Initial = cmp.Or(choices.initial, o.Initial)
 			other.Keyed = cmp.Or(choices.keyed, o.Keyed)
 			other.Order = cmp.Or(choices.order, o.Order)
+			other.ClockError = cmp.Or(choices.clockError, o.ClockError)
 			again := &input{sources: in.sources, survey: in.survey, late: in.late, records: records}
 			if records == wholeFiles {
 				again.head = in.head
@@ -141,11 +162,12 @@ func (in *input) confirm(o Options, judge Judge) (notes []string, err error) {
 	}
 	r.askAboutIdleFields(nil)
 	r.askAboutMembers()
-	if len(openQuestions(r.questions)) == 0 || judge == nil {
+	isSettled := len(openQuestions(r.questions)) == 0 || judge == nil
+	if isSettled && len(r.roleAnswers.all) == 0 {
 		return nil, nil
 	}
-	got, _, err := in.history(o)
-	if err != nil {
+	got, _, err := in.history(o) // which also plans the events for roles
+	if err != nil || judge == nil {
 		return nil, err
 	}
 	agreement, err := got.ConfirmWith(judge)
@@ -184,6 +206,7 @@ func (in *input) newDirectReading(o Options) *reading {
 	r.survey.written = in.head.survey.written // only events with further fields are going to be surveyed
 	r.notes = slices.Clone(in.head.notes)
 	r.indexed = in.head.indexed
+	r.roleAdvice = in.head.roleAdvice
 	r.keyed = in.head.keyed || (o.Keyed != nil && *o.Keyed)
 	r.explicit = true
 	r.ownNames = true

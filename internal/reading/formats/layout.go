@@ -34,14 +34,22 @@ var roles = map[string][]string{
 	"each":      {},
 	"list":      {"operations", "ops", "history", "events"},
 	"time":      {"time", "timestamp", "ts"},
-	"call":      {"call", "calltime", "start", "starttime", "invoke", "invoketime", "begin"},
-	"return":    {"return", "returntime", "end", "endtime", "complete", "completetime", "finish", "ret"},
+	"call":      {"call", "calltime", "start", "starttime", "invoke", "invoketime", "begin", "begintime", "started", "startedat", "startts", "starttimestamp", "tstart", "tsstart", "sentat"},
+	"return":    {"return", "returntime", "end", "endtime", "complete", "completetime", "finish", "ret", "finishtime", "ended", "endedat", "finished", "finishedat", "completedat", "endts", "endtimestamp", "tend", "tsend"},
+	"duration":  {"duration", "latency", "elapsed", "took", "dur", "lat", "rtt", "elapsedtime", "responsetime", "timetaken"},
 	"error":     {"error", "err", "errno"},
 	"index":     {"index"},
-	"node":      {"node"},
-	"path":      {"path"},
-	"version":   {"version"},
-	"revision":  {},
+	"node": {
+		"node", "servedby", "answeredby", "handledby", "server", "serverid", "servername", "serveraddr", "serveraddress", "serverhost", "nodeid", "nodename",
+		"broker", "brokerid", "replica", "replicaid", "replicaname", "member", "memberid", "backend", "upstream", "endpoint", "dbhost", "instance", "instanceid",
+	},
+	"role":     append([]string{"isleader", "isprimary", "ismaster", "iswritableprimary", "leader", "primary", "master"}, stateNames...),
+	"follower": {"isfollower", "isreplica", "isslave", "issecondary", "isstandby", "inrecovery", "isinrecovery", "pgisinrecovery", "follower", "replica", "standby"},
+	"leader":   {"leader", "leaderid", "leadername", "currentleader", "primary", "master"},
+	"epoch":    {"epoch", "term", "leaderepoch", "leaderterm", "raftterm", "currentterm"},
+	"path":     {"path"},
+	"version":  {"version"},
+	"revision": {},
 }
 
 // find returns the best name that has a role, or "".
@@ -57,7 +65,7 @@ func (m Mapping) findAll(role string, names []string) (all []string) {
 		}
 		return all
 	}
-	timed := role == "time" || role == "call" || role == "return"
+	timed := role == "time" || role == "call" || role == "return" || role == "duration"
 	folded := make([]string, len(names))
 	for i, name := range names {
 		folded[i] = fold(lastPart(name))
@@ -109,6 +117,8 @@ type layout struct {
 	preset    preset
 	intervals bool                // each record is a whole operation
 	untimed   bool                // but has no times for its call and return
+	stampRole role                // if records have a duration: the role of their one time
+	hostField string              // a field such as host, if only its values show that it is the node
 	explicit  bool                // each record is an event whose type says the outcome
 	of        map[string][]string // the fields that have a role, the best first
 	// input and output are the fields with the request and the answer, if these may be objects.
@@ -235,10 +245,11 @@ func (l *layout) matches(role, pattern, name string) bool {
 	return pattern == name || ((given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && relate(pattern, name) == same)
 }
 
-// hasRole reports whether a field has a role. The id is not kept in an event, so it counts only if withID is set.
-func (l *layout) hasRole(name string, withID bool) bool {
+// hasRole reports whether a field has a role. An event has no place for the id and for what an answer says about
+// leaders, so these count only if anyRole is set.
+func (l *layout) hasRole(name string, anyRole bool) bool {
 	for role, patterns := range l.of {
-		if (withID || role != "id") && slices.ContainsFunc(patterns, func(pattern string) bool { return l.matches(role, pattern, name) }) {
+		if (anyRole || (role != "id" && !isAboutLeaders(role))) && slices.ContainsFunc(patterns, func(pattern string) bool { return l.matches(role, pattern, name) }) {
 			return true
 		}
 	}
@@ -260,7 +271,7 @@ func (l *layout) isIdle(name string) bool {
 // mayHaveRole reports whether a field without a role could get one if further records were known.
 func (l *layout) mayHaveRole(name string) bool {
 	hint := lexicon.HintOf(name)
-	return strings.Contains(name, ".") || hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code ||
+	return strings.Contains(name, ".") || isCalled(name, hostNames...) || hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code ||
 		slices.ContainsFunc(roleNames[:], func(role string) bool { return l.find(role, []string{name}) != "" })
 }
 
@@ -272,6 +283,9 @@ func (l *layout) placeOrKey(role string) string {
 	}
 	return l.first(role)
 }
+
+// hasDurations reports whether each record has one time and a duration.
+func (l *layout) hasDurations() bool { return l.intervals && !l.untimed && len(l.of["duration"]) > 0 }
 
 // given reports whether the mapping says which field has a role.
 func (l *layout) given(role string) bool {
@@ -322,7 +336,14 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 	s := &sample{raw: slices.Concat(raw, late), first: len(raw)}
 	l.flatten(s)
 	kind := l.kindField(s)
-	l.intervals = l.find("call", s.names) != "" && l.find("return", s.names) != "" && !s.some(kind, l.means(called))
+	stampRole, hasDurations := l.findStampRole(s)
+	hasBothTimes := l.find("call", s.names) != "" && l.find("return", s.names) != ""
+	l.intervals = (hasBothTimes || hasDurations) && !s.some(kind, l.means(called))
+	if l.intervals && hasDurations {
+		l.stampRole = stampRole
+		l.set("duration", l.find("duration", s.names))
+		l.set(roleNames[stampRole], l.find(roleNames[stampRole], s.names))
+	}
 	if untimed {
 		l.intervals = true
 		l.set("time", l.orderField(s))
@@ -342,7 +363,7 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 		l.changed, err = true, l.operationFields(s)
 	case kind == "":
 		l.changed = !slices.Contains(s.names, "process")
-		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME", some(s.names))
+		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME or call=NAME,duration=NAME", some(s.names))
 		if list := cmp.Or(only(s.names, func(name string) bool { return s.some(name, isListOfObjects) })...); list != "" {
 			err = fmt.Errorf("%w; if %s has the records, set %s", err, list, fieldFlag("list", list))
 		} else if slices.ContainsFunc(s.names, lexicon.IsMessageField) {
@@ -354,12 +375,16 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 	if err != nil {
 		return l, s, err
 	}
+	l.findServerField(s)
+	if err := l.findRoleFields(s); err != nil {
+		return l, s, err
+	}
 	for role, name := range l.Fields {
 		if name == none {
 			l.Ignore = append(l.Ignore, only(Mapping{}.findAll(role, s.names), l.isExtra)...)
 		}
 	}
-	for _, r := range []role{timeRole, callRole, returnRole} {
+	for _, r := range []role{timeRole, callRole, returnRole, durationRole} {
 		l.units[r] = unitOfField(l.first(roleNames[r]), roles[roleNames[r]])
 	}
 	for f, how := range l.Returns {

@@ -69,7 +69,7 @@ func (f *file) eventInRow(from, to stamp) (n int, err error) {
 			f.idleField(col.name)
 		}
 	}
-	f.convertEarliest(first, callRole)
+	f.convertEarliest(first, cmp.Or(f.layout.stampRole, callRole))
 	if first.F != "leads" || last.Time-first.Time < shortestTerm {
 		return 1, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -40,6 +41,10 @@ type Mapping struct {
 	Skip []string `yaml:"skip,omitempty"`
 	// TimeUnit is the name of the unit of times that are numbers. Options.Unit takes precedence.
 	TimeUnit string `yaml:"time-unit,omitempty"`
+	// DurationUnit is the same for durations.
+	DurationUnit string `yaml:"duration-unit,omitempty"`
+	// LeaderPer says what a node leads if its answer has the role of the leader.
+	LeaderPer LeaderScope `yaml:"leader-per,omitempty"`
 	// IgnoreFiles has patterns for the files in a folder that are no histories, as for path.Match.
 	IgnoreFiles []string `yaml:"ignore-files,omitempty"`
 
@@ -49,6 +54,8 @@ type Mapping struct {
 	keyed *bool
 	// order is like Options.Order. Only a choice has it.
 	order Order
+	// clockError is like Options.ClockError. Only a choice has it.
+	clockError time.Duration
 	// consulted receives the keys of the Words that were found. It may be nil.
 	consulted map[string]bool
 }
@@ -59,7 +66,7 @@ const none = "none"
 // ParseMapping reads a mapping from YAML or JSON. A key may be repeated, like its flag, so that the answer to an
 // open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
-	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit: %w"
+	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit, duration-unit and leader-per: %w"
 	if err := yamltabs.RefuseOddSpaces(text); err != nil {
 		return m, err
 	}
@@ -122,7 +129,8 @@ func (m Mapping) With(other Mapping) Mapping {
 		Fields: both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
 		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), initial: cmp.Or(other.initial, m.initial), keyed: cmp.Or(other.keyed, m.keyed),
-		order: cmp.Or(other.order, m.order),
+		order: cmp.Or(other.order, m.order), clockError: cmp.Or(other.clockError, m.clockError),
+		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer),
 	}
 }
 
@@ -132,6 +140,12 @@ func Roles() []string { return slices.Sorted(maps.Keys(roles)) }
 func (m Mapping) check() error {
 	if _, err := ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
 		return fmt.Errorf("time-unit: %w", err)
+	}
+	if _, err := ParseUnit(m.DurationUnit); err != nil && m.DurationUnit != "" {
+		return fmt.Errorf("--duration-unit: %w", err)
+	}
+	if scopes := []LeaderScope{LeaderPerCluster, LeaderPerKey}; m.LeaderPer != "" && !slices.Contains(scopes, m.LeaderPer) {
+		return fmt.Errorf("--leader-per %s: %s", m.LeaderPer, suggest.Among(string(m.LeaderPer), scopes))
 	}
 	for _, pattern := range m.IgnoreFiles {
 		if _, err := path.Match(pattern, ""); err != nil {

@@ -34,7 +34,7 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 	}
 	var text bytes.Buffer
 	text.WriteString("# For stalemate check --mapping. What this file does not say is detected.\n")
-	if all := detected.With(r.Mapping); all.IsSet() || all.TimeUnit != "" || len(all.IgnoreFiles) > 0 { // no line can follow {}
+	if all := detected.With(r.Mapping); all.IsSet() || all.TimeUnit != "" || all.DurationUnit != "" || all.LeaderPer != "" || len(all.IgnoreFiles) > 0 { // no line can follow {}
 		encoder := yaml.NewEncoder(&text)
 		encoder.SetIndent(2)
 		if err := encoder.Encode(all); err != nil {
@@ -98,11 +98,17 @@ func (r *reading) detectedMapping() Mapping {
 			m.Ignore = append(m.Ignore, name)
 		}
 	}
-	if unit := max(seen.unit, r.Unit); (unit > time.Nanosecond || r.Unit != 0) && !r.isAsked("unit") {
-		m.TimeUnit = map[time.Duration]string{time.Nanosecond: "ns", time.Microsecond: "us", time.Millisecond: "ms", time.Second: "s"}[unit]
+	if unit := max(seen.unit, r.Unit); (unit > time.Nanosecond || r.Unit != 0) && !r.isAsked("unit") && r.guessedUnit == 0 {
+		m.TimeUnit = unitSymbols[unit]
 	}
-	if !r.isAsked("unit") && r.Strict {
+	if !r.isAsked("unit") && r.Strict && r.guessedUnit == 0 {
 		m.TimeUnit = cmp.Or(m.TimeUnit, r.unexplained.TimeUnit)
+	}
+	if !slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool { return q.about == aboutTiming }) {
+		m = m.With(r.guessedTiming)
+		if len(r.guessedTiming.Fields) > 0 { // the field is then the call or the return
+			delete(m.Fields, "time")
+		}
 	}
 	return m
 }
@@ -160,6 +166,12 @@ func (m Mapping) flowYAML() (lines []string) {
 	}
 	if m.TimeUnit != "" {
 		lines = append(lines, "time-unit: "+m.TimeUnit)
+	}
+	if m.DurationUnit != "" {
+		lines = append(lines, "duration-unit: "+m.DurationUnit)
+	}
+	if m.LeaderPer != "" {
+		lines = append(lines, "leader-per: "+string(m.LeaderPer))
 	}
 	return lines
 }

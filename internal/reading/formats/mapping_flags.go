@@ -28,6 +28,15 @@ func (m Mapping) flags() string {
 	if m.TimeUnit != "" {
 		add("time-unit", []string{m.TimeUnit})
 	}
+	if m.DurationUnit != "" {
+		add("duration-unit", []string{m.DurationUnit})
+	}
+	if m.LeaderPer != "" {
+		add("leader-per", []string{string(m.LeaderPer)})
+	}
+	if m.clockError != 0 {
+		add("clock-error", []string{strings.Replace(m.clockError.String(), "µ", "u", 1)})
+	}
 	if !m.initial.IsNil() {
 		add("initial", []string{m.initial.EDN()})
 	}

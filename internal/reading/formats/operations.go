@@ -20,12 +20,12 @@ func (f *file) operation() (n int, err error) {
 	if isWanted, err := f.beginOperation(); !isWanted || err != nil {
 		return 0, err
 	}
-	from, err := f.second.stamp(c.get(callRole), f.layout.units[callRole])
+	if c.hasDurations {
+		return f.operationWithDuration()
+	}
+	from, err := f.requiredStamp(callRole)
 	if err != nil {
 		return 0, err
-	}
-	if !from.known {
-		return 0, fmt.Errorf("expected a time in the field %s of this record, found none", f.layout.first("call"))
 	}
 	to, returns, err := f.returnTime(from)
 	if err != nil {
@@ -34,17 +34,33 @@ func (f *file) operation() (n int, err error) {
 	if !call.Process.IsClient() && namedEvents[call.F] != nil {
 		return f.eventInRow(from, to)
 	}
+	return 2, cmp.Or(f.complete(returns, returnRole), f.setTime(call, from), f.setTime(done, to))
+}
+
+// requiredStamp returns a time that every record must have.
+func (f *file) requiredStamp(r role) (stamp, error) {
+	at, err := f.second.stamp(f.cols.get(r), f.layout.units[r])
+	if err == nil && !at.known {
+		err = fmt.Errorf("expected a time in the field %s of this record, found none", f.layout.first(roleNames[r]))
+	}
+	return at, err
+}
+
+// complete sets how the operation of the record ended. The field with the role end says whether it returned.
+func (f *file) complete(returns bool, end role) (err error) {
+	call := &f.now[0]
+	done := &f.now[1]
 	if returns {
 		err = f.answer(call, done, returned)
 	} else {
 		done.Type = histories.Info
-		f.endings.count(reason{meaning: uncertain, field: f.layout.first("return"), value: c.get(returnRole)})
+		f.endings.count(reason{meaning: uncertain, field: f.layout.first(roleNames[end]), value: f.cols.get(end)})
 		f.listIdleFields()
 	}
 	if err == nil && f.splits {
 		err = cmp.Or(call.SplitKey(), done.SplitKey())
 	}
-	return 2, cmp.Or(err, f.setTime(call, from), f.setTime(done, to))
+	return err
 }
 
 // beginOperation sets the call of the record, and what its completion has in common with that.

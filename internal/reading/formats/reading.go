@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -38,6 +39,27 @@ type reading struct {
 	values    values
 	clock     clock
 	unread    error // why the beginning of a source cannot be parsed
+
+	isEDN bool // the present source is EDN
+	comma rune // between the columns of CSV
+
+	// How records with a duration are read.
+	timing             timing
+	guessedTiming      Mapping       // selects the parts of it that the files leave open
+	guessedUnit        time.Duration // of the times, if that is such a part
+	rounding           time.Duration // by how much a computed end may be wrong
+	hasCloseOperations bool          // one is called within that time after the end of another
+
+	// What answers say about leaders.
+	roleAnswers   roleAnswers
+	placedAnswers []placedAnswer
+	insertions    []insertion // those of the plan that are still to come
+	delivered     int32       // events of the files
+	roleFields    []string
+	roleAdvice    string
+
+	hostField          string // see layout.hostField
+	hasParallelClients bool   // some client has several operations at a time
 
 	// The fields, of all sources so far.
 	names           []string
@@ -86,6 +108,9 @@ func (in *input) newReading(o Options) *reading {
 	r := &reading{Options: o, input: in, merging: len(in.sources) > 1, ignored: o.Ignore}
 	r.forget()
 	r.earlier = in.survey
+	if in.rolePlan != nil {
+		r.insertions = in.rolePlan.insertions
+	}
 	if in.isObserved {
 		r.observer = newObserver()
 	}
@@ -175,6 +200,9 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 		}
 		if err := b.AddAt(&it.Event, it.line); err != nil {
 			return it.placed(err)
+		}
+		if it.roleAnswer != 0 && it.Type != histories.Invoke && it.Process.IsClient() {
+			r.placedAnswers = append(r.placedAnswers, placedAnswer{int32(position), it.roleAnswer})
 		}
 		position++
 		if !it.Process.IsClient() {

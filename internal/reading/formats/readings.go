@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -31,12 +32,14 @@ type Agreement struct {
 	Note string
 	// Assumptions has a sentence for each question whose unsupported choices give another answer, or may do so.
 	Assumptions []string
+	// Dispute is nil unless some of the readings lag and others are divergent.
+	Dispute *Dispute
 }
 
 // Confirm checks the other readings. first is the answer for r.History. If a supported reading gives
 // another answer, the error names the flags which select a reading.
-func (r Result) Confirm(first Answer, judge Judge) (Agreement, error) {
-	search := readingSearch{first: r, answer: cmp.Or(first, refusedInput), judge: judge, tried: 1, agreed: 1}
+func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
+	search := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: 1, agreed: 1}
 	queue := []branch{{questions: r.questions}}
 	for i := 0; i < len(queue); i++ {
 		more, err := search.vary(queue[i])
@@ -45,8 +48,8 @@ func (r Result) Confirm(first Answer, judge Judge) (Agreement, error) {
 		}
 		queue = append(queue, more...)
 	}
-	agreement := Agreement{Assumptions: describeAssumptions(search.assumed)}
-	if search.agreed > 1 {
+	agreement := Agreement{Assumptions: describeAssumptions(search.assumed), Dispute: search.dispute}
+	if search.agreed > 1 && search.dispute == nil {
 		agreement.Note = fmt.Sprintf("%d readings are plausible, and all give this answer; --explain-input shows what is open", search.agreed)
 	}
 	return agreement, nil
@@ -58,15 +61,20 @@ type branch struct {
 	departing     Mapping // those of them that are not the first of their question
 	isUnsupported bool    // some choice is
 	questions     []*question
+	// These are set when it has been checked. The queue does not keep them, since a history is large.
+	reading Reading
+	class   checker.Class
 }
 
 type readingSearch struct {
 	first  Result
 	answer Answer
+	class  checker.Class // of the first reading
 	judge  Judge
 	// tried and agreed count supported readings.
 	tried, agreed, triedUnsupported int
 	assumed                         []assumption
+	dispute                         *Dispute
 }
 
 // vary tries the other choices of each question of a branch. The questions before it keep their first
@@ -84,7 +92,7 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 			switch {
 			case answer == "":
 			case answer == s.answer:
-				agreeing = append(agreeing, next)
+				agreeing = append(agreeing, branch{chosen: next.chosen, departing: next.departing, isUnsupported: next.isUnsupported, questions: next.questions})
 			case next.isUnsupported && !(s.first.isStrict && s.answer == passes):
 				s.assume(q, c, answer, next.departing)
 				answer = ""
@@ -93,6 +101,7 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 			}
 			if answer == s.answer && !next.isUnsupported {
 				s.agreed++
+				s.compareClasses(q, c, b, next)
 			}
 			answers = append(answers, answer)
 		}
@@ -108,7 +117,7 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 func (s *readingSearch) try(b *branch, c choice) (Answer, error) {
 	passed := s.answer == passes
 	isAboutSessions := c.Fields["node"] != "" || c.Fields["process"] != ""
-	if (c.support == excuse && passed) || (isAboutSessions && s.first.IsLinearizable) {
+	if (c.support == excuse && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
 		return "", nil
 	}
 	b.isUnsupported = b.isUnsupported || c.support == unsupported || (c.support == weakExcuse && passed) || s.isRefutedEarly(b, c)
@@ -138,8 +147,10 @@ func (s *readingSearch) try(b *branch, c choice) (Answer, error) {
 		return c.unfit(), nil
 	}
 	b.questions = got.questions
-	answer, err := s.judge(got.History, got.initial)
-	return cmp.Or(answer, c.unfit()), err
+	b.reading = Reading{got.History, got.initial, got.Notes}
+	judged, err := s.judge(got.History, got.initial)
+	b.class = judged.Class
+	return cmp.Or(judged.Answer, c.unfit()), err
 }
 
 // isLong reports whether a history is so long that it is read again only if the answer may depend on that.

@@ -28,7 +28,7 @@ func answer(t *testing.T, o Options, texts ...string) Answer {
 	} else if err != nil {
 		t.Fatal(err)
 	}
-	return first
+	return first.Answer
 }
 
 func TestFlagsAsPeopleWriteThem(t *testing.T) {

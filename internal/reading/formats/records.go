@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -106,6 +107,9 @@ func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
 	return histories.Decompress(io.MultiReader(bytes.NewReader(empty), text))
 }
 
+// firstKeyword matches a text whose first map begins with a keyword, as in EDN.
+var firstKeyword = regexp.MustCompile(`^[^{"]*\{\s*:`)
+
 // records passes the records of a source to a file.
 func (r *reading) records(s text, f *file) error {
 	if (r.Format == histories.Auto || r.Format == histories.Text) && !r.CSV && firstStep.Match(s.Head()) {
@@ -118,11 +122,12 @@ func (r *reading) records(s text, f *file) error {
 		r.changed = true // package histories alone would not see a table here
 		return &histories.InputError{File: s.name, Line: t.line + 1, Message: fmt.Sprintf("expected at most %d lines above the header, found %d", mostTitles, t.line)}
 	case ok:
-		return r.rows(s, t, f.add)
+		return r.rows(s, t, f)
 	case r.CSV:
 		return &histories.InputError{File: s.name, Message: "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done"}
 	}
 	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, Opens: f.opens}
+	r.isEDN = r.Format == histories.EDN || firstKeyword.Match(s.Head())
 	r.unwrap(s, &o)
 	r.changed = r.changed || o.List != ""
 	declared := int64(-1) // the events that closing lines count, or -1 without such a line

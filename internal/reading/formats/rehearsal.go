@@ -14,6 +14,7 @@ import (
 type trial struct {
 	items  []item
 	stamps []placedStamp
+	timed  []timedOperation // if records have durations
 }
 
 // try converts the first records, to see what their values and times are like. An error in one of them
@@ -49,17 +50,26 @@ func (f *file) try() error {
 		f.earlier = first.survey
 	}
 	f.cols.forget()
-	return f.setClock(t.stamps)
+	if !f.cols.hasDurations {
+		return f.setClock(t.stamps)
+	}
+	f.chooseTiming(t.timed)
+	if err := f.setClock(t.stamps); err != nil {
+		return err
+	}
+	f.setResolutions(t.timed)
+	return nil
 }
 
 // rehearse converts the first records in a reading of its own, which it returns.
 func (f *file) rehearse() (*trial, *reading) {
-	t := &trial{make([]item, 0, len(f.raw)), make([]placedStamp, 0, len(f.raw))}
+	t := &trial{items: make([]item, 0, len(f.raw)), stamps: make([]placedStamp, 0, len(f.raw))}
 	scratch := *f.reading
 	scratch.forget()
 	scratch.earlier = newSurvey()
 	scratch.notes = nil
 	scratch.omitted = nil
+	scratch.roleAnswers = roleAnswers{}
 	scratch.observer = nil
 	rehearsal := &file{reading: &scratch, name: f.name, number: f.number, raw: f.raw, layout: f.layout, cols: f.cols, trial: t, splits: f.splits}
 	f.understood = -1

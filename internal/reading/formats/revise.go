@@ -23,6 +23,9 @@ func (f *file) revise(rec record) error {
 		return fmt.Errorf("expected at most %d records with new fields after the first %d, found more", mostRevisions, sampleSize)
 	}
 	*late = append(slices.Clip(*late), whole)
+	if err := f.refuseForeignEvents(); err != nil {
+		return err
+	}
 	l, s, err := f.detect()
 	if err != nil {
 		return err

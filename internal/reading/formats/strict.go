@@ -109,6 +109,9 @@ func (r *reading) refuseUnexplained() error {
 	if r.unexplained.TimeUnit != "" && (r.Timed || r.ClockError > 0) {
 		open = append(open, "the unit of the times")
 	}
+	if r.guessedTiming.flags() != "" {
+		open = append(open, "the times and durations")
+	}
 	if len(open) == 0 {
 		return r.refuseIdleParts()
 	}

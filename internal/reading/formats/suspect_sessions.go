@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // Who asked and who answered matters only for levels that allow stale reads, but no steps back.
@@ -32,10 +33,12 @@ func (r *reading) suspectNode(idle *idleField, h *histories.History) (s suspicio
 		u = calls.fields[idle.name]
 	}
 	isLabel := func(v histories.Value) bool { return isNumber(v) || (word(v) != v.EDN() && !isFlag(v)) }
-	if !r.BySession || h == nil || len(h.Nodes) > 1 || !u.only(isLabel) || len(u.values) == u.all {
+	// Even without such a level, the node tells lag from divergence.
+	namesMachine := isCalled(idle.name, serverNames...) || isCalled(idle.name, hostNames...) || lexicon.NamesMachine(lastPart(idle.name))
+	if (!r.BySession && !namesMachine) || h == nil || len(h.Nodes) > 1 || !u.only(isLabel) || (len(u.values) == u.all && !isCalled(idle.name, hostNames...)) {
 		return s
 	}
-	c := withRole("it is the node that answered", "node", idle.name)
+	c := withRole(isServerText, "node", idle.name)
 	c.isRefuted = func(_, this *histories.History) bool {
 		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return int32(op.Node) })
 	}

@@ -51,6 +51,10 @@ func (r *reading) askAboutIdleFields(h *histories.History) {
 		}
 		if len(roles) > 0 {
 			q.text = fmt.Sprintf("the field %s may be %s", idle.name, strings.Join(roles, " or "))
+			if isCalled(idle.name, hostNames...) && slices.Equal(roles, []string{"the node"}) {
+				q.text = hostQuestionText(idle.name)
+				q.choices[0].text = isClientMachineText
+			}
 			r.ask(q)
 		}
 	}

@@ -29,7 +29,10 @@ type timeline struct {
 }
 
 // label is what many events have in common.
-type label struct{ f, node, path, err string }
+type label struct {
+	f, node, path, err string
+	roleAnswer         int32
+}
 
 // span is an operation. If it has no completion, outcome is 0.
 type span struct {
@@ -152,7 +155,7 @@ func (t *timeline) add(it *item, extras bool) error {
 		s.outcome = it.Type
 	}
 	c.open = 1 - side
-	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.label(label{it.F, it.Node, it.Path, it.Error}), int32(it.line)}
+	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.label(label{it.F, it.Node, it.Path, it.Error, it.roleAnswer}), int32(it.line)}
 	if v, known := it.Version.Get(); known {
 		s.version = v + 1
 	}
@@ -173,6 +176,7 @@ func (t *timeline) event(it *item, e edge) {
 	}
 	it.file = t.clients[s.client].file
 	it.line = int(h.line)
+	it.roleAnswer = l.roleAnswer
 	if e.id%2 == 1 {
 		it.Type = s.outcome
 	}
@@ -181,8 +185,9 @@ func (t *timeline) event(it *item, e edge) {
 	}
 }
 
-// takeTurns orders the operations of a client. Rows need not be in that order.
-func (t *timeline) takeTurns(c *client, rows bool) {
+// takeTurns orders the operations of a client. Rows need not be in that order. If ends are computed from rounded
+// numbers, an operation that reaches up to rounding into the next one ends when that begins.
+func (t *timeline) takeTurns(c *client, rows bool, rounding time.Duration) {
 	start := func(i int32) int64 { return t.span(i).events[0].time }
 	end := func(i int32) int64 {
 		if s := t.span(i); s.outcome != 0 && s.outcome != histories.Info {
@@ -202,6 +207,9 @@ func (t *timeline) takeTurns(c *client, rows bool) {
 			if turn > 0 {
 				if order(c.spans[turn-1], i) > 0 {
 					return false, false
+				}
+				if excess := end(c.spans[turn-1]) - start(i); excess > 0 && excess <= int64(rounding) && !c.parallel {
+					t.span(c.spans[turn-1]).events[1].time = start(i)
 				}
 				overlap = overlap || start(i) < end(c.spans[turn-1])
 			}
@@ -269,7 +277,8 @@ func sortEdges(from []edge) []edge {
 func (r *reading) byTime() error {
 	t := r.timeline
 	for _, c := range t.clients {
-		t.takeTurns(c, r.intervals)
+		t.takeTurns(c, r.intervals, r.rounding)
+		r.hasParallelClients = r.hasParallelClients || (c.parallel && c.label != nobody.Client)
 	}
 	edges := t.edges(r.ClockError)
 	for from, to := 0, 0; from < len(edges); from = to {
@@ -280,6 +289,7 @@ func (r *reading) byTime() error {
 			t.breakTie(edges[from:to], r.touching)
 		}
 	}
+	r.hasCloseOperations = r.rounding > 0 && t.hasCallSoonAfterReturn(edges, r.rounding)
 	split := 0
 	sessions := make([]int32, 0, t.n)
 	it := new(item)
@@ -297,7 +307,7 @@ func (r *reading) byTime() error {
 			r.present(it)
 		}
 		it.Time -= r.clock.least
-		if err := r.take(it); err != nil {
+		if err := r.deliver(it); err != nil {
 			return err
 		}
 	}

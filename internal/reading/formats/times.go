@@ -20,6 +20,7 @@ var (
 	unitNames = map[time.Duration]string{
 		time.Nanosecond: "nanoseconds", time.Microsecond: "microseconds", time.Millisecond: "milliseconds", time.Second: "seconds",
 	}
+	unitSymbols = map[time.Duration]string{time.Nanosecond: "ns", time.Microsecond: "us", time.Millisecond: "ms", time.Second: "s"}
 )
 
 // ParseUnit returns the unit with a name; 0 for auto.
@@ -238,6 +239,8 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 	switch {
 	case r.Unit != 0 || len(numbers) == 0:
 		return r.Unit, true
+	case r.guessedUnit != 0:
+		return r.guessedUnit, true
 	case unit > time.Nanosecond:
 		r.change("times are %s since 1970; if not, set --time-unit", unitNames[unit])
 		return unit, true

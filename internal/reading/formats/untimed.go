@@ -42,8 +42,11 @@ func (l *layout) findRegisters(s *sample) (found bool, others []string) {
 	return found, others
 }
 
-func isOfFaults(c *columns) bool {
-	name, _ := c.get(processRole).Name()
+func isOfFaults(c *columns) bool { return isFaultProcess(c.get(processRole)) }
+
+// isFaultProcess reports whether a process is one of those that record faults and leaders.
+func isFaultProcess(process histories.Value) bool {
+	name, _ := process.Name()
 	return fold(name) == histories.Nemesis.Name || fold(name) == histories.Cluster.Name
 }
 

@@ -106,7 +106,7 @@ func (r *reading) surveyEvent(e *histories.Event, file string, line int) {
 	show := func() example { return example{file, line, fieldsOf(e)} }
 	for _, f := range e.Extra {
 		switch {
-		case f.Value.IsNil() || hasMeaningInEvents(f.Name):
+		case f.Value.IsNil() || hasMeaningInEvents(f.Name) || relates(r.roleFields, f.Name, same):
 		case g == nil:
 			r.idleField(f.Name)
 		default:

@@ -1,0 +1,215 @@
+package formats
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Advice on what to record is easiest to follow if it shows a line of the user's own file. This file writes such lines.
+
+// maxAdvisedLine is the length of the longest record that advice shows.
+const maxAdvisedLine = 200
+
+// adviseOnRoles says what each answer lacks to show who led. It returns "" if the file has no times.
+func (f *file) adviseOnRoles(s *sample) string {
+	l := f.layout
+	if l.untimed {
+		return ""
+	}
+	if l.tellsRoles() {
+		field := cmp.Or(l.first("role"), l.first("follower"), l.first("leader"))
+		if len(l.of["epoch"]) > 0 {
+			return fmt.Sprintf("fill in %s and %s on every answer", field, l.first("epoch"))
+		}
+		return fmt.Sprintf("fill in %s on every answer, and add the number of the leader's election in a field term", field)
+	}
+	answer := f.firstAnswer(s)
+	what := "its node's role"
+	var added []histories.Field
+	if !slices.ContainsFunc(l.of["node"], func(name string) bool { return len(s.valuesOf(name)) > 0 }) {
+		what = "its node and that node's role"
+		added = append(added, histories.Field{Name: unusedName(s, "node", "served_by"), Value: histories.String("n1")})
+	}
+	added = append(added, histories.Field{Name: unusedName(s, "role", "node_role"), Value: histories.String("leader")})
+	advice := fmt.Sprintf("add %s to each answer, leader or follower", what)
+	if f.isTable {
+		header := slices.Concat(f.raw[0].fields, added)
+		if row := f.row(header, slices.Concat(answer, added)); len(row) <= maxAdvisedLine {
+			return fmt.Sprintf("%s, as in the header %s and the row %s", advice, f.cells(fieldNames([]record{{fields: header}})), row)
+		}
+		return fmt.Sprintf("%s, in the columns %s", advice, f.cells(fieldNames([]record{{fields: added}})))
+	}
+	if line := f.object(slices.Concat(answer, added)); len(answer) > 0 && len(line) <= maxAdvisedLine {
+		return advice + ", as in " + line
+	}
+	return advice + ", as in " + f.object(added)
+}
+
+// unusedName returns the first of two names, or the second if the sample already uses the first.
+func unusedName(s *sample, name, other string) string {
+	if slices.Contains(s.names, name) {
+		return other
+	}
+	return name
+}
+
+// firstAnswer returns the fields of the first record that has the answer to an operation, or nil.
+func (f *file) firstAnswer(s *sample) []histories.Field {
+	l := f.layout
+	for i, rec := range s.records {
+		isCall := !l.intervals && l.meaning(rec.get(l.first("type"))) == called
+		if !isCall && !isFaultProcess(rec.get(l.first("process"))) {
+			return s.raw[i].fields
+		}
+	}
+	return nil
+}
+
+// object writes some fields as an object of JSON, or as a map if the file is EDN.
+func (f *file) object(fields []histories.Field) string {
+	var entries []string
+	for _, field := range fields {
+		if f.isEDN {
+			entries = append(entries, ":"+field.Name+" "+field.Value.EDN())
+			continue
+		}
+		name, _ := histories.String(field.Name).MarshalJSON()
+		value, _ := field.Value.MarshalJSON()
+		entries = append(entries, string(name)+":"+string(value))
+	}
+	if f.isEDN {
+		return "{" + strings.Join(entries, ", ") + "}"
+	}
+	return "{" + strings.Join(entries, ",") + "}"
+}
+
+// row writes some fields as a row of the table with these columns.
+func (f *file) row(columns, fields []histories.Field) string {
+	var cells []string
+	for _, column := range columns {
+		v := record{fields: fields}.get(column.Name)
+		text := word(v)
+		if v.Kind() == histories.ListKind {
+			list, _ := v.MarshalJSON()
+			text = string(list)
+		}
+		cells = append(cells, text)
+	}
+	return f.cells(cells)
+}
+
+func (f *file) cells(cells []string) string {
+	var text strings.Builder
+	w := csv.NewWriter(&text)
+	w.Comma = f.comma
+	_ = w.WriteAll([][]string{cells}) // a Builder never fails
+	return strings.TrimSuffix(text.String(), "\n")
+}
+
+// isOwnEvent reports whether a record is an event about a fault or a leader, as stalemate writes them.
+func isOwnEvent(rec record) bool {
+	return isFaultProcess(rec.get("process")) && !rec.get("type").IsNil() && !rec.get("f").IsNil()
+}
+
+// refuseForeignEvents returns an error if somebody has appended events in stalemate's format to a file with other
+// field names. They are not translated silently, because nothing says whether their times are on the file's clock.
+func (f *file) refuseForeignEvents() error {
+	all := slices.Concat(f.raw, f.input.late[f.number])
+	at := slices.IndexFunc(all, isOwnEvent)
+	if at < 0 {
+		return nil
+	}
+	event := all[at]
+	return f.refuseIfForeign(event, slices.DeleteFunc(all, isOwnEvent))
+}
+
+// refuseEventInTable returns the error for an event in JSON among the rows of a table.
+func (f *file) refuseEventInTable(event record) error {
+	return cmp.Or(f.refuseIfForeign(event, f.raw), f.at(event).fail("expected a row of the table, found an event in JSON; write its fields into the columns"))
+}
+
+// refuseIfForeign returns an error that translates an event, unless it has the field names of the operations.
+func (f *file) refuseIfForeign(event record, operations []record) error {
+	if len(operations) == 0 {
+		return nil
+	}
+	l, _, err := detect(f.found.With(f.Mapping), operations, nil)
+	if err != nil || l.untimed {
+		return nil
+	}
+	clock := timeRole
+	if l.intervals {
+		clock = cmp.Or(l.stampRole, callRole)
+	}
+	isMissing := func(role string) bool {
+		return len(l.of[role]) > 0 && !slices.ContainsFunc(event.fields, func(field histories.Field) bool { return relates(l.of[role], field.Name, same) })
+	}
+	if !isMissing("process") && !isMissing("f") && !(l.intervals && isMissing(roleNames[clock])) {
+		return nil
+	}
+	if len(l.of["process"]) == 0 {
+		return f.at(event).fail("this event needs a file whose operations name their client; add a field such as client to each")
+	}
+	line := f.object(translateEvent(l, event, clock))
+	if f.isTable {
+		line = f.row(f.raw[0].fields, translateEvent(l, event, clock))
+	}
+	return f.at(event).fail("this event has other field names than the operations; write it like them, with its time on their clock:\n  %s", line)
+}
+
+// translateEvent returns the fields of an event under the names of a layout. clock is the role of its time there.
+func translateEvent(l *layout, event record, clock role) (fields []histories.Field) {
+	for _, field := range event.fields {
+		role := field.Name
+		if role == "time" {
+			role = roleNames[clock]
+		}
+		if field.Name == "time" || field.Name == earliestField {
+			field.Value = inUnit(field.Value, l.units[clock])
+		}
+		if role == "type" && l.intervals {
+			continue
+		}
+		field.Name = cmp.Or(l.first(role), field.Name)
+		fields = append(fields, field)
+	}
+	return fields
+}
+
+// inUnit converts a time from nanoseconds, if it is a whole number in the other unit. Other times were probably
+// written in that unit already.
+func inUnit(v histories.Value, unit time.Duration) histories.Value {
+	if n, ok := v.AsInt(); ok && unit > 0 && n%int64(unit) == 0 {
+		return histories.Int(n / int64(unit))
+	}
+	return v
+}
+
+// eventAhead returns the fields of the next line of a table, if that is an event in JSON. It does not consume the line.
+func (r *rowReader) eventAhead() []histories.Field {
+	ahead, _ := r.buffered.Peek(r.buffered.Buffered())
+	if len(ahead) == 0 || ahead[0] != '{' {
+		return nil
+	}
+	line, _, _ := bytes.Cut(ahead, []byte{'\n'})
+	var object histories.Value
+	if object.UnmarshalJSON(line) != nil {
+		return nil
+	}
+	var rec record
+	pairs, _ := object.Pairs()
+	for _, p := range pairs {
+		rec.fields = append(rec.fields, histories.Field{Name: word(p.Key), Value: p.Value})
+	}
+	if !isOwnEvent(rec) {
+		return nil
+	}
+	return rec.fields
+}

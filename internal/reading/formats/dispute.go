@@ -1,0 +1,40 @@
+package formats
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A Reading is the history that some choices give.
+type Reading struct {
+	History *histories.History
+	// Initial is the initial value of its keys.
+	Initial histories.Value
+	Notes   []string
+}
+
+// A Dispute is two supported readings with the same answer, of which one only lags and the other is divergent.
+type Dispute struct {
+	// Text names the question, and the flags that select each reading.
+	Text               string
+	Lagging, Divergent Reading
+}
+
+// compareClasses notes the first dispute. other is the branch that follows from parent by the choice c.
+func (s *readingSearch) compareClasses(q *question, c choice, parent, other branch) {
+	if s.dispute != nil {
+		return
+	}
+	first := Reading{s.first.History, s.first.initial, s.first.Notes}
+	ifFirst := fmt.Sprintf("if %s (%s)", q.choices[0].text, parent.departing.With(q.choices[0].Mapping).flags())
+	ifOther := fmt.Sprintf("if %s (%s)", c.text, other.departing.flags())
+	const text = "%s. It only lags %s. It diverges %s"
+	switch {
+	case s.class == checker.ClassOrderedLag && other.class == checker.ClassDivergent:
+		s.dispute = &Dispute{fmt.Sprintf(text, q.text, ifFirst, ifOther), first, other.reading}
+	case s.class == checker.ClassDivergent && other.class == checker.ClassOrderedLag:
+		s.dispute = &Dispute{fmt.Sprintf(text, q.text, ifOther, ifFirst), other.reading, first}
+	}
+}

@@ -1,0 +1,132 @@
+package formats
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file finds the field with the node that answered, if that field is not called "node".
+
+// hostNames are the folded names of fields that may hold either the server or the client's own machine.
+var hostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "peer", "target", "url", "port"}
+
+// mayBeNodeByName reports whether a field is the node whatever its values are. Other standard names need findServerField.
+func (l *layout) mayBeNodeByName(name string) bool { return isCalled(name, "node") || l.assigned(name) }
+
+// findServerField gives the role node to a field such as server, unless operations already have a node.
+func (l *layout) findServerField(s *sample) {
+	operations := s.operationRecords(l)
+	hasNode := slices.ContainsFunc(l.of["node"], func(name string) bool { return len(valuesIn(operations, name)) > 0 })
+	if hasNode || l.given("node") {
+		return
+	}
+	candidates := only(s.names, func(name string) bool {
+		mayBeNode := l.find("node", []string{name}) != "" || isCalled(name, hostNames...)
+		return mayBeNode && !isCalled(name, "node") && l.isFree(name) && areNodeNames(valuesIn(operations, name))
+	})
+	server := l.find("node", candidates)
+	if server == "" {
+		server = l.findHostOfServer(operations, candidates)
+		l.hostField = server
+	}
+	if server != "" {
+		// Events about leaders may still use the field node.
+		l.of["node"] = append([]string{server}, l.of["node"]...)
+	}
+}
+
+// isFree reports whether detection may still give a role to a field.
+func (l *layout) isFree(name string) bool {
+	return l.isIdle(name) && !l.assigned(name) && !relates(l.Ignore, name, same|within)
+}
+
+// findHostOfServer returns the field among some that differs between the operations of one client, or "". A client
+// stays on its machine, so such a field names the server.
+func (l *layout) findHostOfServer(operations []record, candidates []string) string {
+	for _, usual := range hostNames {
+		for _, name := range candidates {
+			if isCalled(name, usual) && l.someClientChanges(operations, name) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// someClientChanges reports whether a field has several values for one client, and some value comes up again.
+// A port or an address that is new in each record identifies a connection.
+func (l *layout) someClientChanges(operations []record, name string) bool {
+	ofClient := map[histories.Value]histories.Value{}
+	seen := map[histories.Value]bool{}
+	changes := false
+	repeats := false
+	for _, rec := range operations {
+		client := rec.get(l.first("process"))
+		v := rec.get(name)
+		if client.IsNil() || !isFilled(v) {
+			continue
+		}
+		if earlier, ok := ofClient[client]; ok && earlier != v {
+			changes = true
+		}
+		ofClient[client] = v
+		repeats = repeats || seen[v]
+		seen[v] = true
+	}
+	return changes && repeats
+}
+
+// areNodeNames reports whether some values can name servers. The flag in replica=true cannot, nor can the route
+// in endpoint=/kv/a.
+func areNodeNames(values []histories.Value) bool {
+	isOther := func(v histories.Value) bool {
+		text, isText := v.Name()
+		if _, afterScheme, ok := strings.Cut(text, "://"); ok {
+			text = strings.TrimSuffix(afterScheme, "/")
+		}
+		return !isNumber(v) && (!isText || strings.Contains(text, "/"))
+	}
+	isName := func(v histories.Value) bool {
+		return isNumber(v) || (isFilled(v) && !isFlag(v) && stateOfWord(v) == unknownState)
+	}
+	return slices.ContainsFunc(values, isName) && !slices.ContainsFunc(values, isOther)
+}
+
+// operationRecords returns the records of the sample that are not about faults or leaders.
+func (s *sample) operationRecords(l *layout) []record {
+	process := l.find("process", s.names)
+	return slices.DeleteFunc(slices.Clone(s.records), func(rec record) bool { return isFaultProcess(rec.get(process)) })
+}
+
+// valuesIn returns what some records have in a field, without nil.
+func valuesIn(records []record, name string) (values []histories.Value) {
+	for _, rec := range records {
+		if v := rec.get(name); !v.IsNil() {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// askAboutHost doubts that a field such as host is the server, if clients overlap themselves. Each machine may then
+// number its own clients from 0, which only looks like a client that moves between hosts.
+func (r *reading) askAboutHost(file string) {
+	if r.hostField == "" || !r.hasParallelClients {
+		return
+	}
+	r.ask(&question{
+		about: "field " + r.hostField, field: r.hostField, text: hostQuestionText(r.hostField), example: example{file: file},
+		choices: []choice{withRole(isServerText, "node", r.hostField), {text: isClientMachineText, Mapping: Mapping{Ignore: []string{r.hostField}}}},
+	})
+}
+
+const (
+	isServerText        = "it is the node that answered"
+	isClientMachineText = "it is the client's machine"
+)
+
+func hostQuestionText(field string) string {
+	return "the values of the field " + field + " do not show whether it is the node that answered or the client's machine"
+}

@@ -1,0 +1,258 @@
+package formats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// The checks learn who leads from the events "leads", "claims" and "resigns". If a file has a role on each answer
+// instead, it is read twice. The first pass collects the answers, and the second inserts the events that they imply:
+//
+//	db1 answers as primary    db1 leads
+//	db2 answers as primary    db2 leads
+//	db1 answers as primary    db1 claims, just after that answer
+//	db1 answers as replica    db1 resigns, just before that request
+//
+// So the checks see that db1 had the role throughout the third operation, and not during the fourth. elections.go
+// decides whether an answer such as the third is a claim or a new election.
+
+// A LeaderScope says what a node leads if it answers as leader. The zero value is detected.
+type LeaderScope string
+
+// The scopes.
+const (
+	LeaderPerCluster LeaderScope = "cluster"
+	LeaderPerKey     LeaderScope = "key"
+)
+
+// A roleSighting is an operation whose answer shows the state of its node.
+type roleSighting struct {
+	*histories.Operation
+	state nodeState
+	epoch histories.Version
+}
+
+// position returns where the event about the sighting would stand.
+func (s roleSighting) position() int32 {
+	if s.state == following {
+		return s.Invoked
+	}
+	return s.Completed
+}
+
+// An insertion is an event, and its place among those of the files.
+type insertion struct {
+	event    histories.Event
+	position int32
+	isAfter  bool // it follows the event at that position
+}
+
+// A rolePlan is the events that the roles on answers imply.
+type rolePlan struct {
+	insertions []insertion // in order
+	scope      LeaderScope
+	// mayBeCluster is set if the scope is the key, but one leader for all keys would explain the answers too.
+	mayBeCluster bool
+	// unknownRoles counts the successful operations that tell no role.
+	unknownRoles int
+}
+
+// A placedAnswer is the number of a roleAnswer, and the position of the completion that has it.
+type placedAnswer struct{ position, number int32 }
+
+// planRoleEvents returns the plan for the history of a first pass.
+func (r *reading) planRoleEvents(h *histories.History) *rolePlan {
+	sightings, unknownRoles := r.collectSightings(h)
+	plan := &rolePlan{scope: r.LeaderPer, unknownRoles: unknownRoles}
+	if plan.scope == "" {
+		plan.scope, plan.mayBeCluster = detectLeaderScope(sightings)
+	}
+	byKey := make([][]roleSighting, len(h.Keys))
+	if plan.scope == LeaderPerKey {
+		for _, s := range sightings {
+			byKey[s.Key] = append(byKey[s.Key], s)
+		}
+	} else {
+		byKey[0] = sightings
+	}
+	writes := indexWrites(h)
+	for i, ofKey := range byKey {
+		key := histories.Nil
+		if plan.scope == LeaderPerKey {
+			key = h.Keys[i]
+		}
+		plan.insertions = append(plan.insertions, traceElections(h, writes, key, ofKey)...)
+	}
+	if len(plan.insertions) > 0 && len(h.Groups()) == 0 {
+		plan.insertions = slices.Insert(plan.insertions, 0, insertion{event: membersOf(h, unknownRoles > 0)})
+	}
+	slices.SortStableFunc(plan.insertions, func(a, b insertion) int {
+		return cmp.Or(cmp.Compare(a.position, b.position), compareTrueFirst(b.isAfter, a.isAfter))
+	})
+	return plan
+}
+
+// membersOf returns the event that lists the nodes. It tells the checks that no answer can belong to a term that is
+// missing. That is only so if every answer has a role.
+func membersOf(h *histories.History, mayMissTerms bool) histories.Event {
+	e := histories.Group{Nodes: slices.Sorted(slices.Values(h.Nodes[1:]))}.Event()
+	if mayMissTerms {
+		e.Extra = append(e.Extra, histories.Field{Name: lexicon.Polled, Value: yes})
+	}
+	return e
+}
+
+// collectSightings returns the sightings in the order of their positions.
+//
+// An operation without an answer is none: after a timeout, a script can only log what it believed before. A node that
+// refuses a request as a follower did answer. A refusal as leader is left out, since it may be such a belief too.
+func (r *reading) collectSightings(h *histories.History) (sightings []roleSighting, unknownRoles int) {
+	var writesWithoutRole []*histories.Operation
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		var answer roleAnswer
+		at, found := slices.BinarySearchFunc(r.placedAnswers, op.Completed, func(a placedAnswer, position int32) int { return cmp.Compare(a.position, position) })
+		if found && op.Node != 0 {
+			answer = r.roleAnswers.all[r.placedAnswers[at].number-1]
+		}
+		state := answer.stateOf(h.Nodes[op.Node])
+		switch {
+		case state == following || (state == leading && op.Outcome == histories.Happened):
+			sightings = append(sightings, roleSighting{op, state, answer.epoch})
+		case op.Outcome == histories.Happened:
+			unknownRoles++
+			if op.Node != 0 && isWrite(h, op) {
+				writesWithoutRole = append(writesWithoutRole, op)
+			}
+		}
+	}
+	byPosition := func(a, b roleSighting) int { return cmp.Compare(a.position(), b.position()) }
+	slices.SortFunc(sightings, byPosition)
+	sightings = append(sightings, writesOfLaterLeaders(sightings, writesWithoutRole)...)
+	slices.SortFunc(sightings, byPosition)
+	return sightings, unknownRoles
+}
+
+// writesOfLaterLeaders returns a sighting for each write without a role whose node next answers as leader, and did not
+// last answer as follower. Some scripts log the role only for reads, which would hide the order of the leaders.
+func writesOfLaterLeaders(sightings []roleSighting, writes []*histories.Operation) (implied []roleSighting) {
+	if len(writes) == 0 {
+		return nil
+	}
+	byNode := map[int16][]roleSighting{}
+	for _, s := range sightings {
+		byNode[s.Node] = append(byNode[s.Node], s)
+	}
+	for _, write := range writes {
+		own := byNode[write.Node]
+		next, _ := slices.BinarySearchFunc(own, write.Completed, func(s roleSighting, position int32) int { return cmp.Compare(s.position(), position) })
+		if next < len(own) && own[next].state == leading && (next == 0 || own[next-1].state == leading) {
+			implied = append(implied, roleSighting{write, leading, own[next].epoch})
+		}
+	}
+	return implied
+}
+
+// detectLeaderScope tells one leader for all keys from leaders of partitions. The latter shows when a node goes on
+// leading a key that the newest leader never leads:
+//
+//	a leads x; b leads y; a leads x
+//
+// But a may also be a deposed leader, and b was just not asked about x. That remains possible if some key did change its
+// leader, and b never goes on in the same way.
+func detectLeaderScope(sightings []roleSighting) (scope LeaderScope, mayBeCluster bool) {
+	type nodeAndKey struct {
+		node int16
+		key  int32
+	}
+	everLeads := map[nodeAndKey]bool{}
+	for _, s := range sightings {
+		if s.state == leading {
+			everLeads[nodeAndKey{s.Node, s.Key}] = true
+		}
+	}
+	var newest int16
+	leaderOfKey := map[int32]roleSighting{}
+	lastFollowing := map[int16]roleSighting{}
+	hasLed := map[int16]bool{}
+	goesOn := map[int16]bool{}
+	someLeaderChanged := false
+	for _, s := range sightings {
+		if s.state == following {
+			lastFollowing[s.Node] = s
+			continue
+		}
+		previous, hadLeader := leaderOfKey[s.Key]
+		follows, hasFollowed := lastFollowing[s.Node]
+		if hadLeader && hasFollowed && previous.Node == s.Node && previous.Precedes(follows.Operation) && follows.Precedes(s.Operation) && !everLeads[nodeAndKey{s.Node, follows.Key}] {
+			return LeaderPerKey, false // it followed for another key in between
+		}
+		someLeaderChanged = someLeaderChanged || (hadLeader && previous.Node != s.Node)
+		if hasLed[s.Node] && s.Node != newest && !everLeads[nodeAndKey{newest, s.Key}] {
+			goesOn[s.Node] = true
+		}
+		leaderOfKey[s.Key] = s
+		hasLed[s.Node] = true
+		newest = s.Node
+	}
+	if len(goesOn) == 0 {
+		return LeaderPerCluster, false
+	}
+	return LeaderPerKey, len(goesOn) == 1 && someLeaderChanged
+}
+
+// deliver passes an event of the files to r.take, with the planned events before and after it.
+func (r *reading) deliver(it *item) error {
+	if len(r.insertions) == 0 {
+		return r.take(it)
+	}
+	if err := r.insertPlanned(it, false); err != nil {
+		return err
+	}
+	if err := r.take(it); err != nil {
+		return err
+	}
+	err := r.insertPlanned(it, true)
+	r.delivered++
+	return err
+}
+
+func (r *reading) insertPlanned(beside *item, isAfter bool) error {
+	for len(r.insertions) > 0 && r.insertions[0].position == r.delivered && r.insertions[0].isAfter == isAfter {
+		inserted := item{Event: r.insertions[0].event, file: beside.file, line: beside.line}
+		inserted.Index = -1
+		inserted.Time = beside.Time
+		r.insertions = r.insertions[1:]
+		if err := r.take(&inserted); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// explainRolePlan notes how the roles were read, and asks about the scope if that is open.
+func (r *reading) explainRolePlan(plan *rolePlan, file string) {
+	if plan == nil || len(plan.insertions) == 0 {
+		return
+	}
+	if plan.scope == LeaderPerKey {
+		r.note("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
+	} else {
+		r.note("each answer tells whether its node leads")
+	}
+	if plan.unknownRoles > 0 {
+		r.note("answers without a role: %d", plan.unknownRoles)
+	}
+	if plan.mayBeCluster {
+		r.ask(&question{
+			about: "leader scope", text: "two nodes answer as leader at the same time, for different keys", example: example{file: file},
+			choices: []choice{
+				{text: "each key has its own leader", Mapping: Mapping{LeaderPer: LeaderPerKey}},
+				{text: "one node should lead all keys", Mapping: Mapping{LeaderPer: LeaderPerCluster}},
+			},
+		})
+	}
+}
