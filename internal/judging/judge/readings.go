@@ -42,8 +42,8 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Verdict.Unclassify(divergent.Verdict, d.Text)
 		r.rule(ctx)
 	}
-	if read.RoleAdvice != "" {
-		r.Verdict.AdviseOnRoles(read.RoleAdvice)
+	if read.RoleAdvice != "" || read.Resignation != "" {
+		r.Verdict.AdviseOnRoles(read.RoleAdvice, read.Resignation)
 		r.ruleAgainIfUndecided(ctx)
 	}
 	for _, assumption := range agreement.Assumptions {

@@ -31,14 +31,14 @@ func (f *file) adviseOnRoles(s *sample) string {
 		return fmt.Sprintf("fill in %s on every answer, and add the number of the leader's election in a field term", field)
 	}
 	answer := f.firstAnswer(s)
-	what := "its node's role"
+	what := "the role of its node"
 	var added []histories.Field
 	if !slices.ContainsFunc(l.of["node"], func(name string) bool { return len(s.valuesOf(name)) > 0 }) {
-		what = "its node and that node's role"
+		what = "its node, and that node's role"
 		added = append(added, histories.Field{Name: unusedName(s, "node", "served_by"), Value: histories.String("n1")})
 	}
 	added = append(added, histories.Field{Name: unusedName(s, "role", "node_role"), Value: histories.String("leader")})
-	advice := fmt.Sprintf("add %s to each answer, leader or follower", what)
+	advice := fmt.Sprintf("give each answer %s (leader or follower)", what)
 	if f.isTable {
 		header := slices.Concat(f.raw[0].fields, added)
 		if row := f.row(header, slices.Concat(answer, added)); len(row) <= maxAdvisedLine {
@@ -50,6 +50,37 @@ func (f *file) adviseOnRoles(s *sample) string {
 		return advice + ", as in " + line
 	}
 	return advice + ", as in " + f.object(added)
+}
+
+// exampleOfResignation returns a line in which the first leader of the sample resigns when the second takes over.
+// It returns "" if the sample has no two leaders.
+func (f *file) exampleOfResignation(s *sample) string {
+	l := f.layout
+	leads := slices.DeleteFunc(slices.Clone(s.raw), func(rec record) bool { return word(rec.get(l.first("f"))) != "leads" })
+	if len(leads) < 2 {
+		return ""
+	}
+	var fields []histories.Field
+	for _, field := range leads[1].fields {
+		switch {
+		case field.Name == epochField || field.Name == l.first("index"):
+			continue
+		case field.Name == l.first("f"):
+			field.Value = histories.String("resigns")
+		case slices.Contains(l.of["node"], field.Name):
+			field.Value = leads[0].get(field.Name)
+		}
+		fields = append(fields, field)
+	}
+	return f.line(fields)
+}
+
+// line writes some fields as a record of the file.
+func (f *file) line(fields []histories.Field) string {
+	if f.isTable {
+		return f.row(f.raw[0].fields, fields)
+	}
+	return f.object(fields)
 }
 
 // unusedName returns the first of two names, or the second if the sample already uses the first.
@@ -154,13 +185,11 @@ func (f *file) refuseIfForeign(event record, operations []record) error {
 	if !isMissing("process") && !isMissing("f") && !(l.intervals && isMissing(roleNames[clock])) {
 		return nil
 	}
+	f.changed = true // package histories alone would complain about the first operation
 	if len(l.of["process"]) == 0 {
 		return f.at(event).fail("this event needs a file whose operations name their client; add a field such as client to each")
 	}
-	line := f.object(translateEvent(l, event, clock))
-	if f.isTable {
-		line = f.row(f.raw[0].fields, translateEvent(l, event, clock))
-	}
+	line := f.line(translateEvent(l, event, clock))
 	return f.at(event).fail("this event has other field names than the operations; write it like them, with its time on their clock:\n  %s", line)
 }
 

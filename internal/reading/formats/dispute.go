@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // A Reading is the history that some choices give.
@@ -30,11 +31,11 @@ func (s *readingSearch) compareClasses(q *question, c choice, parent, other bran
 	first := Reading{s.first.History, s.first.initial, s.first.Notes}
 	ifFirst := fmt.Sprintf("if %s (%s)", q.choices[0].text, parent.departing.With(q.choices[0].Mapping).flags())
 	ifOther := fmt.Sprintf("if %s (%s)", c.text, other.departing.flags())
-	const text = "%s. It only lags %s. It diverges %s"
+	const text = "%s. It only lags %s, and it diverges %s"
 	switch {
 	case s.class == checker.ClassOrderedLag && other.class == checker.ClassDivergent:
-		s.dispute = &Dispute{fmt.Sprintf(text, q.text, ifFirst, ifOther), first, other.reading}
+		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.text), ifFirst, ifOther), first, other.reading}
 	case s.class == checker.ClassDivergent && other.class == checker.ClassOrderedLag:
-		s.dispute = &Dispute{fmt.Sprintf(text, q.text, ifOther, ifFirst), other.reading, first}
+		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.text), ifOther, ifFirst), other.reading, first}
 	}
 }

@@ -165,7 +165,7 @@ func (r *reading) askAboutRounding(h *histories.History, file string) {
 	}
 	rounded := choice{text: fmt.Sprintf("they are rounded to %v", r.rounding), Mapping: Mapping{clockError: r.rounding}, support: excuse}
 	if r.rounding >= time.Second && len(h.Operations) <= sampleSize {
-		rounded.support = unsupported // few operations are so slow that they reach into the next second
+		rounded.support = unlikelyExcuse // few operations are so slow that they reach into the next second
 	}
 	r.ask(&question{
 		about: "rounding", example: example{file: file},

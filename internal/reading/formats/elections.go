@@ -70,7 +70,7 @@ func traceElections(h *histories.History, writes *writeIndex, key histories.Valu
 
 func (t *electionTracer) sawFollower(n *tracedNode, s roleSighting) {
 	if n.hasRole {
-		t.insert(histories.Resigns(n.name, n.lastLeading.Return), s.Invoked, false)
+		t.insert(t.withoutClockError(histories.Resigns(n.name, n.lastLeading.Return)), s.Invoked, false)
 		n.resignedBy = s.Operation
 	}
 	n.hasRole = false
@@ -163,7 +163,7 @@ func (t *electionTracer) elect(n *tracedNode, s roleSighting, earliest int64, po
 	if s.Call == histories.UnknownTime {
 		earliest = histories.UnknownTime
 	}
-	t.insert(histories.Leads(n.name, s.epoch, earliest), position, false)
+	t.insert(t.withoutClockError(histories.Leads(n.name, s.epoch, earliest)), position, false)
 	if epoch, hasEpoch := s.epoch.Get(); hasEpoch {
 		t.highestEpoch = epoch
 		if t.leader == nil {
@@ -193,6 +193,15 @@ func (t *electionTracer) claim(n *tracedNode, s roleSighting) {
 		t.insert(e, s.Invoked, false)
 	}
 	t.insert(e, s.Completed, true)
+}
+
+// withoutClockError keeps the checks from allowing for the error of clocks in an event. They do so for the events of
+// another recorder, but this one is on the clock of the operation beside it.
+func (t *electionTracer) withoutClockError(e histories.Event) histories.Event {
+	if t.h.ClockError > 0 {
+		e.Extra = append(e.Extra, histories.Field{Name: lateField, Value: histories.Int(int64(t.h.ClockError))})
+	}
+	return e
 }
 
 func (t *electionTracer) insert(e histories.Event, position int32, isAfter bool) {

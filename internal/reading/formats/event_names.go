@@ -32,13 +32,13 @@ var (
 		"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm,
 		"cut-from": textForm, "shuts-down": flagForm,
 	}
-	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm, "late_ns": integerForm, "exited": flagForm}
+	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm, lateField: integerForm, "exited": flagForm}
 
 	namedEvents = map[string]eventFields{
 		"leads":           roleFields,
 		"claims":          roleFields,
 		"resigns":         roleFields,
-		"works":           {"token": integerForm, earliestField: integerForm, "late_ns": integerForm},
+		"works":           {"token": integerForm, earliestField: integerForm, lateField: integerForm},
 		membersEvent:      {"role": textForm, lexicon.Polled: flagForm},
 		"leader-only":     {"writes": flagForm},
 		guaranteesEvent:   {},

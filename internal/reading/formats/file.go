@@ -210,6 +210,7 @@ func (f *file) adopt(l *layout, s *sample) {
 	}
 	if f.roleAdvice == "" {
 		f.roleAdvice = f.adviseOnRoles(s)
+		f.resignation = f.exampleOfResignation(s)
 	}
 	for _, text := range l.notes {
 		f.note("%s", text)

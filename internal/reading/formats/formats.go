@@ -71,6 +71,8 @@ type Result struct {
 	Anonymous bool
 	// RoleAdvice says what to add to the files, in their own format, so that they show who led. It may be empty.
 	RoleAdvice string
+	// Resignation is an example of the event "resigns" in that format, if the files record only takeovers.
+	Resignation string
 
 	initial   histories.Value
 	origin    int64 // the time in the files from which those of the history count

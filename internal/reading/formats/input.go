@@ -115,7 +115,7 @@ func (in *input) readRecords(o Options) (h *histories.History, r *reading, err e
 		return err
 	}
 	r, err = in.untilSettled(o, pass)
-	if err != nil || in.rolePlan != nil || len(r.placedAnswers) == 0 || len(h.Terms()) > 0 {
+	if err != nil || in.rolePlan != nil || len(r.placedAnswers) == 0 || hasEvent(h, "leads") {
 		return h, r, err
 	}
 	in.rolePlan = r.planRoleEvents(h)
@@ -124,12 +124,16 @@ func (in *input) readRecords(o Options) (h *histories.History, r *reading, err e
 }
 
 func (in *input) result(o Options, h *histories.History, r *reading, direct bool) Result {
-	if r.format == histories.Text.String() || (in.rolePlan == nil && len(h.Terms()) > 0) {
-		r.roleAdvice = "" // its lines have no named fields, or it has events about leaders
-	}
 	got := Result{
-		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous, RoleAdvice: r.roleAdvice,
+		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous,
 		initial: o.Initial, origin: r.clock.origin, isStrict: o.Strict && !r.isJepsen(), questions: r.questions,
+	}
+	switch {
+	case r.format == histories.Text.String(): // its lines have no named fields
+	case in.rolePlan != nil || !hasEvent(h, "leads"):
+		got.RoleAdvice = r.roleAdvice
+	case !hasEvent(h, "resigns"):
+		got.Resignation = r.resignation
 	}
 	if in.sources[0].Reopen != nil {
 		got.again = func(choices Mapping, records int) (Result, error) {
@@ -207,6 +211,7 @@ func (in *input) newDirectReading(o Options) *reading {
 	r.notes = slices.Clone(in.head.notes)
 	r.indexed = in.head.indexed
 	r.roleAdvice = in.head.roleAdvice
+	r.resignation = in.head.resignation
 	r.keyed = in.head.keyed || (o.Keyed != nil && *o.Keyed)
 	r.explicit = true
 	r.ownNames = true

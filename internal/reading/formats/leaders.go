@@ -14,6 +14,7 @@ import (
 const (
 	shardField    = "shard"
 	earliestField = "earliest"
+	lateField     = "late_ns"
 )
 
 // mattersForRegisters reports whether package histories looks at an additional field of a read or a write.
@@ -82,4 +83,9 @@ func namesAssumptions(e *histories.Event) bool {
 	names := (&histories.History{Faults: []histories.Event{*e}}).Guarantees()
 	isUnknown := func(name string) bool { return !slices.Contains(lexicon.Assumptions(), name) }
 	return len(names) > 0 && !slices.ContainsFunc(names, isUnknown)
+}
+
+// hasEvent reports whether a history has an event with a function, besides its operations.
+func hasEvent(h *histories.History, function string) bool {
+	return slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == function })
 }

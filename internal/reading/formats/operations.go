@@ -54,7 +54,9 @@ func (f *file) complete(returns bool, end role) (err error) {
 		err = f.answer(call, done, returned)
 	} else {
 		done.Type = histories.Info
-		f.endings.count(reason{meaning: uncertain, field: f.layout.first(roleNames[end]), value: f.cols.get(end)})
+		if !isOfFaults(f.cols) {
+			f.endings.count(reason{meaning: uncertain, field: f.layout.first(roleNames[end]), value: f.cols.get(end)})
+		}
 		f.listIdleFields()
 	}
 	if err == nil && f.splits {

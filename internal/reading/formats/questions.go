@@ -42,12 +42,14 @@ const (
 	excuse
 	// weakExcuse is like excuse, but a pass only makes it unsupported.
 	weakExcuse
+	// unlikelyExcuse is unsupported if the first choice does not pass. Otherwise that pass rules it out.
+	unlikelyExcuse
 	unsupported
 )
 
 // isOpen reports whether the values may support a second choice.
 func (q *question) isOpen() bool {
-	return slices.ContainsFunc(q.choices[1:], func(c choice) bool { return c.support != unsupported })
+	return slices.ContainsFunc(q.choices[1:], func(c choice) bool { return c.support < unlikelyExcuse })
 }
 
 func openQuestions(all []*question) []*question {

@@ -56,7 +56,8 @@ type reading struct {
 	insertions    []insertion // those of the plan that are still to come
 	delivered     int32       // events of the files
 	roleFields    []string
-	roleAdvice    string
+	roleAdvice    string // see Result.RoleAdvice
+	resignation   string // see Result.Resignation
 
 	hostField          string // see layout.hostField
 	hasParallelClients bool   // some client has several operations at a time

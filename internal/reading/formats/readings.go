@@ -117,10 +117,10 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 func (s *readingSearch) try(b *branch, c choice) (Answer, error) {
 	passed := s.answer == passes
 	isAboutSessions := c.Fields["node"] != "" || c.Fields["process"] != ""
-	if (c.support == excuse && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
+	if ((c.support == excuse || c.support == unlikelyExcuse) && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
 		return "", nil
 	}
-	b.isUnsupported = b.isUnsupported || c.support == unsupported || (c.support == weakExcuse && passed) || s.isRefutedEarly(b, c)
+	b.isUnsupported = b.isUnsupported || c.support >= unlikelyExcuse || (c.support == weakExcuse && passed) || s.isRefutedEarly(b, c)
 	if b.isUnsupported && !s.mayTryUnsupported() {
 		return notTried, nil
 	}

@@ -29,6 +29,20 @@ func (r *reading) isRemark(name string) bool {
 	return r.ownNames && slices.Contains([]string{"expect", "final", "offset", "request", "target", "op-index"}, name)
 }
 
+// isLogLevel reports whether a field is the level that a logger adds to each line, and is harmless wherever an
+// operation seems to have succeeded. INFO does not mean an unknown outcome there, as it does in Jepsen.
+func (r *reading) isLogLevel(name string) bool {
+	if !isCalled(name, "level", "lvl", "loglevel", "levelname", "severity") {
+		return false
+	}
+	isAlarming := func(c *valueCount) bool {
+		return c.happened > 0 && !slices.Contains([]string{"info", "debug", "trace"}, fold(word(c.value)))
+	}
+	return !slices.ContainsFunc(r.survey.groups, func(g *group) bool {
+		return g.fields[name] != nil && slices.ContainsFunc(g.fields[name].values, isAlarming)
+	})
+}
+
 // askAboutIdleFields asks what the fields without a role are. h is nil if no history was built.
 func (r *reading) askAboutIdleFields(h *histories.History) {
 	for _, idle := range r.idle {
@@ -76,7 +90,7 @@ type suspicion struct {
 func (r *reading) suspectsFor(name string) []suspect {
 	isLabel := r.numbersRecords(name) && lexicon.HintOf(lastPart(name)) != lexicon.Result
 	switch {
-	case isMeasurement(name) || isLabel || r.isRemark(name):
+	case isMeasurement(name) || isLabel || r.isRemark(name) || r.isLogLevel(name):
 		return nil
 	case isCalled(name, serverNames...):
 		return []suspect{r.suspectNode}

@@ -95,7 +95,8 @@ func (f *file) chooseTiming(operations []timedOperation) {
 	var offered []timing
 	for i, t := range rated {
 		isRepeated := slices.ContainsFunc(offered, func(other timing) bool { return !f.Timed && t.ordersLike(other) })
-		if i > 0 && (isRepeated || !t.isPossible()) {
+		isFarFetched := open.stampUnit && t.stampUnit != t.durationUnit && !isSupported(t)
+		if i > 0 && (isRepeated || isFarFetched || !t.isPossible()) {
 			continue
 		}
 		offered = append(offered, t.timing)
@@ -196,8 +197,8 @@ func rateTiming(t timing, operations []timedOperation) ratedTiming {
 		if !fits {
 			length = math.MaxInt64 / 4
 		}
-		if length > 0 {
-			lengths = append(lengths, length)
+		if op.took.whole > 0 || op.took.part > 0 {
+			lengths = append(lengths, max(length, 1))
 		}
 		if i > 0 && at > t.timeOf(operations[i-1].at) {
 			pauses = append(pauses, at-t.timeOf(operations[i-1].at))
