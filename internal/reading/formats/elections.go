@@ -14,7 +14,7 @@ import (
 //	write 1 at a; write 2 at b; read 2 at a    a has caught up, so it leads again
 //	write 1 at a; write 2 at b; write 3 at a   nothing shows which it is
 //
-// The last gives an event "leads" without a date, which the checks know may only repeat an old claim.
+// In the last case b's next answers may tell. If they do not, there is no event, and the checks leave the write open.
 
 // electionTracer turns the sightings of the cluster, or of one key, into events.
 type electionTracer struct {
@@ -40,6 +40,8 @@ type tracedNode struct {
 	// resignedBy is the operation that showed the end of its last term, or nil.
 	resignedBy *histories.Operation
 	hasRole    bool
+	// mayLeadAgain is set if it has taken a write since it was replaced, and nothing shows by what right.
+	mayLeadAgain bool
 	// termBegan is the position of its last election, or -1.
 	termBegan int32
 	// nextFinding is the result of the last look ahead, which holds up to the position findingUntil.
@@ -112,13 +114,27 @@ func (t *electionTracer) electOrClaim(n *tracedNode, s roleSighting) {
 		t.elect(n, s, n.earliestElection(), s.Completed)
 	case finding == missedWrite && (n.hasRole || t.leader.leadsNext()):
 		t.claim(n, s)
-	case !n.hasRole || !t.leader.hasRole || (finding == caughtUp && (tookWrite || t.leader.nextPosition() > n.findingUntil)):
+	case !n.hasRole || !t.leader.hasRole || t.showsReturn(n, finding, tookWrite):
 		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), s.Completed)
 	case tookWrite:
-		t.elect(n, s, histories.UnknownTime, s.Completed)
-	default:
+		n.mayLeadAgain = true
+	case !n.mayLeadAgain:
 		t.claim(n, s)
 	}
+}
+
+// showsReturn reports whether the next answers show that an old leader has the lead again, although neither it nor its
+// successor has answered as follower so far. finding is what its own reads show.
+func (t *electionTracer) showsReturn(n *tracedNode, finding readFinding, tookWrite bool) bool {
+	successor := t.leader
+	switch {
+	case finding == caughtUp:
+		return tookWrite || successor.nextPosition() > n.findingUntil
+	case !tookWrite || len(successor.pending) == 0:
+		return false
+	}
+	// The successor steps down, or it sees or misses the write.
+	return !successor.leadsNext() || t.lookAhead(successor) != noFinding
 }
 
 // earliestElection returns the time from which a node may have had the term that it shows now.
@@ -163,6 +179,9 @@ func (t *electionTracer) elect(n *tracedNode, s roleSighting, earliest int64, po
 	if s.Call == histories.UnknownTime {
 		earliest = histories.UnknownTime
 	}
+	if n.hasRole && n != t.leader { // it did not serve this operation in its old term
+		t.insert(t.withoutClockError(histories.Resigns(n.name, n.lastLeading.Return)), s.Invoked, false)
+	}
 	t.insert(t.withoutClockError(histories.Leads(n.name, s.epoch, earliest)), position, false)
 	if epoch, hasEpoch := s.epoch.Get(); hasEpoch {
 		t.highestEpoch = epoch
@@ -173,6 +192,7 @@ func (t *electionTracer) elect(n *tracedNode, s roleSighting, earliest int64, po
 	t.leader = n
 	t.electedBy = s.Operation
 	n.termBegan = position
+	n.mayLeadAgain = false
 }
 
 // addEarlierTerm puts a term before all others, for a node whose epoch shows that it led before the log began.
