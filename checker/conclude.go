@@ -101,7 +101,7 @@ func (v *Verdict) concludeLevels() {
 func (v *Verdict) concludeUnclassified(why string) {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = ClassUndecided
-	v.Reason = "the file does not show whether it lags or diverges. " + why
+	v.Reason = "reads were stale, but it is not known whether that is lag or divergence. " + why
 	if v.Lost != nil {
 		v.concludeLoss(*v.Lost)
 	}

@@ -163,9 +163,9 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 			return summary, err
 		}
 	}
-	hintForText := ""
+	var beginning []byte
 	if summary.Format == Text {
-		hintForText = lexicon.HintForText(src.Head())
+		beginning = slices.Clone(src.Head())
 	}
 	var order indexOrder
 	var by processes
@@ -201,7 +201,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 	if summary.Events == 0 {
 		message := fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)
 		if summary.Format == Text {
-			message += "; " + hintForText
+			message += "; " + lexicon.HintForText(beginning)
 		}
 		return summary, &InputError{Message: message}
 	}

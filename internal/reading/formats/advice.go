@@ -17,6 +17,8 @@ import (
 // maxAdvisedLine is the length of the longest record that advice shows.
 const maxAdvisedLine = 200
 
+const adviceOnTerms = "give each answer the field term, with the number of the election that its node knows"
+
 // adviseOnRoles says what each answer lacks to show who led. It returns "" if the file has no times.
 func (f *file) adviseOnRoles(s *sample) string {
 	l := f.layout
@@ -28,7 +30,7 @@ func (f *file) adviseOnRoles(s *sample) string {
 		if len(l.of["epoch"]) > 0 {
 			return fmt.Sprintf("fill in %s and %s on every answer", field, l.first("epoch"))
 		}
-		return fmt.Sprintf("fill in %s on every answer, and add the number of the leader's election in a field term", field)
+		return fmt.Sprintf("fill in %s on every answer, and %s", field, adviceOnTerms)
 	}
 	answer := f.firstAnswer(s)
 	what := "the role of its node"

@@ -160,6 +160,8 @@ func (r *reading) rows(s text, t table, f *file) error {
 				names = append(names, cmp.Or(name, fmt.Sprintf("column %d", i+1)))
 			}
 		case len(row) == 0 || slices.Equal(row, header) || (cells == 1 && row[0][0] == '#'):
+		case cells == 1 && strings.HasPrefix(row[0], "```"):
+			return at.fail("expected a row, found a Markdown code fence; remove the lines with ```")
 		case cells < len(header) || len(row) > len(header):
 			return at.fail("expected %d columns as in the header, found %d", len(header), cells)
 		default:

@@ -130,6 +130,8 @@ func (in *input) result(o Options, h *histories.History, r *reading, direct bool
 	}
 	switch {
 	case r.format == histories.Text.String(): // its lines have no named fields
+	case in.rolePlan != nil && in.rolePlan.unknownRoles == 0 && !r.roleAnswers.haveEpochs():
+		got.RoleAdvice = adviceOnTerms
 	case in.rolePlan != nil || !hasEvent(h, "leads"):
 		got.RoleAdvice = r.roleAdvice
 	case !hasEvent(h, "resigns"):

@@ -41,7 +41,7 @@ var roles = map[string][]string{
 	"index":     {"index"},
 	"node": {
 		"node", "servedby", "answeredby", "handledby", "server", "serverid", "servername", "serveraddr", "serveraddress", "serverhost", "nodeid", "nodename",
-		"broker", "brokerid", "replica", "replicaid", "replicaname", "member", "memberid", "backend", "upstream", "endpoint", "dbhost", "instance", "instanceid",
+		"broker", "brokerid", "replica", "replicaid", "replicaname", "memberid", "backend", "upstream", "endpoint", "dbhost", "instance", "instanceid",
 	},
 	"role":     append([]string{"isleader", "isprimary", "ismaster", "iswritableprimary", "leader", "primary", "master"}, stateNames...),
 	"follower": {"isfollower", "isreplica", "isslave", "issecondary", "isstandby", "inrecovery", "isinrecovery", "pgisinrecovery", "follower", "replica", "standby"},

@@ -10,7 +10,7 @@ import (
 // This file finds the field with the node that answered, if that field is not called "node".
 
 // hostNames are the folded names of fields that may hold either the server or the client's own machine.
-var hostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "peer", "target", "url", "port"}
+var hostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "target", "url", "port"}
 
 // mayBeNodeByName reports whether a field is the node whatever its values are. Other standard names need findServerField.
 func (l *layout) mayBeNodeByName(name string) bool { return isCalled(name, "node") || l.assigned(name) }
@@ -47,7 +47,8 @@ func (l *layout) isFree(name string) bool {
 func (l *layout) findHostOfServer(operations []record, candidates []string) string {
 	for _, usual := range hostNames {
 		for _, name := range candidates {
-			if isCalled(name, usual) && l.someClientChanges(operations, name) {
+			mayBeKey := len(l.of["key"]) == 0 && !isCalled(name, "host", "hostname") // as an address or a target may
+			if isCalled(name, usual) && !mayBeKey && l.someClientChanges(operations, name) {
 				return name
 			}
 		}

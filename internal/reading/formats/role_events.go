@@ -54,8 +54,8 @@ type insertion struct {
 type rolePlan struct {
 	insertions []insertion // in order
 	scope      LeaderScope
-	// mayBeCluster is set if the scope is the key, but one leader for all keys would explain the answers too.
-	mayBeCluster bool
+	// mayBePerKey is set if the scope is the cluster, but leaders of partitions would explain the answers too.
+	mayBePerKey bool
 	// unknownRoles counts the successful operations that tell no role.
 	unknownRoles int
 }
@@ -68,7 +68,7 @@ func (r *reading) planRoleEvents(h *histories.History) *rolePlan {
 	sightings, unknownRoles := r.collectSightings(h)
 	plan := &rolePlan{scope: r.LeaderPer, unknownRoles: unknownRoles}
 	if plan.scope == "" {
-		plan.scope, plan.mayBeCluster = detectLeaderScope(sightings)
+		plan.scope, plan.mayBePerKey = detectLeaderScope(sightings)
 	}
 	byKey := make([][]roleSighting, len(h.Keys))
 	if plan.scope == LeaderPerKey {
@@ -156,52 +156,50 @@ func writesOfLaterLeaders(sightings []roleSighting, writes []*histories.Operatio
 	return implied
 }
 
-// detectLeaderScope tells one leader for all keys from leaders of partitions. The latter shows when a node goes on
-// leading a key that the newest leader never leads:
+// detectLeaderScope tells one leader for all keys from leaders of partitions. Each of these shows partitions:
 //
-//	a leads x; b leads y; a leads x
+//	a leads x; a follows for y; a leads x         with no change of any key's leader in between
+//	a leads x; b leads y; a leads x               and no key ever changes its leader
+//	a leads x; b leads y; a leads x; b leads y    before any key has changed its leader
 //
-// But a may also be a deposed leader, and b was just not asked about x. That remains possible if some key did change its
-// leader, and b never goes on in the same way.
-func detectLeaderScope(sightings []roleSighting) (scope LeaderScope, mayBeCluster bool) {
-	type nodeAndKey struct {
-		node int16
-		key  int32
-	}
-	everLeads := map[nodeAndKey]bool{}
-	for _, s := range sightings {
-		if s.state == leading {
-			everLeads[nodeAndKey{s.Node, s.Key}] = true
-		}
-	}
+// If a goes on leading x only after b has taken over another key, a partition may have moved. But a may also be a
+// deposed leader, and b was just not asked about x. The scope is then open.
+func detectLeaderScope(sightings []roleSighting) (scope LeaderScope, isOpen bool) {
 	var newest int16
+	lastChange := int32(-1) // the position at which some key last changed its leader
 	leaderOfKey := map[int32]roleSighting{}
+	firstLeading := map[int16]roleSighting{}
 	lastFollowing := map[int16]roleSighting{}
-	hasLed := map[int16]bool{}
 	goesOn := map[int16]bool{}
-	someLeaderChanged := false
 	for _, s := range sightings {
 		if s.state == following {
 			lastFollowing[s.Node] = s
 			continue
 		}
 		previous, hadLeader := leaderOfKey[s.Key]
-		follows, hasFollowed := lastFollowing[s.Node]
-		if hadLeader && hasFollowed && previous.Node == s.Node && previous.Precedes(follows.Operation) && follows.Precedes(s.Operation) && !everLeads[nodeAndKey{s.Node, follows.Key}] {
-			return LeaderPerKey, false // it followed for another key in between
-		}
-		someLeaderChanged = someLeaderChanged || (hadLeader && previous.Node != s.Node)
-		if hasLed[s.Node] && s.Node != newest && !everLeads[nodeAndKey{newest, s.Key}] {
-			goesOn[s.Node] = true
+		switch {
+		case hadLeader && previous.Node != s.Node:
+			lastChange = s.Completed
+		case hadLeader:
+			follows, hasFollowed := lastFollowing[s.Node]
+			followedInBetween := hasFollowed && follows.Key != s.Key && previous.Precedes(follows.Operation) && follows.Precedes(s.Operation)
+			if s.Node != newest && firstLeading[newest].Precedes(s.Operation) {
+				goesOn[s.Node] = true
+			}
+			if (followedInBetween && lastChange < previous.Completed) || (len(goesOn) > 1 && lastChange < 0) {
+				return LeaderPerKey, false
+			}
 		}
 		leaderOfKey[s.Key] = s
-		hasLed[s.Node] = true
+		if _, hasLed := firstLeading[s.Node]; !hasLed {
+			firstLeading[s.Node] = s
+		}
 		newest = s.Node
 	}
-	if len(goesOn) == 0 {
-		return LeaderPerCluster, false
+	if len(goesOn) > 0 && lastChange < 0 {
+		return LeaderPerKey, false
 	}
-	return LeaderPerKey, len(goesOn) == 1 && someLeaderChanged
+	return LeaderPerCluster, len(goesOn) > 0
 }
 
 // deliver passes an event of the files to r.take, with the planned events before and after it.
@@ -246,12 +244,12 @@ func (r *reading) explainRolePlan(plan *rolePlan, file string) {
 	if plan.unknownRoles > 0 {
 		r.note("answers without a role: %d", plan.unknownRoles)
 	}
-	if plan.mayBeCluster {
+	if plan.mayBePerKey {
 		r.ask(&question{
-			about: "leader scope", text: "two nodes answer as leader at the same time, for different keys", example: example{file: file},
+			about: "leader scope", text: "two nodes answer as leader by turns, for different keys", example: example{file: file},
 			choices: []choice{
-				{text: "each key has its own leader", Mapping: Mapping{LeaderPer: LeaderPerKey}},
 				{text: "one node should lead all keys", Mapping: Mapping{LeaderPer: LeaderPerCluster}},
+				{text: "each key has its own leader", Mapping: Mapping{LeaderPer: LeaderPerKey}},
 			},
 		})
 	}

@@ -57,7 +57,10 @@ func stateOfFlag(v histories.Value, ifSet nodeState) nodeState {
 func isAboutLeaders(role string) bool { return slices.Contains(roleNames[stateRole:], role) }
 
 // stateNames are the folded names of fields that hold the role only if their values are words for one.
-var stateNames = []string{"role", "noderole", "serverrole", "raftrole", "state", "nodestate", "serverstate", "raftstate", "mode", "servermode"}
+var stateNames = []string{
+	"role", "noderole", "serverrole", "replicarole", "brokerrole", "instancerole", "hostrole", "dbrole", "raftrole", "replicationrole",
+	"state", "nodestate", "serverstate", "raftstate", "mode", "servermode",
+}
 
 // findRoleFields finds the fields with which an answer tells the role of its node.
 func (l *layout) findRoleFields(s *sample) error {
@@ -76,7 +79,8 @@ func (l *layout) findRoleFields(s *sample) error {
 	}
 	find("role", func(name string, values []histories.Value) bool {
 		if isCalled(name, stateNames...) {
-			return slices.ContainsFunc(values, func(v histories.Value) bool { return stateOfWord(v) != unknownState })
+			// On its own, "active" may be the state of anything.
+			return slices.ContainsFunc(values, func(v histories.Value) bool { return stateOfWord(v) != unknownState && fold(word(v)) != "active" })
 		}
 		// With the nodes 0 and 1, leader=1 may be a flag or a name.
 		return areFlags(values) && (strings.HasPrefix(fold(lastPart(name)), "is") || !slices.ContainsFunc(values, namesNode))
@@ -158,6 +162,10 @@ func (t *roleAnswers) number(a roleAnswer) int32 {
 		t.numbers[a] = int32(len(t.all))
 	}
 	return t.numbers[a]
+}
+
+func (t *roleAnswers) haveEpochs() bool {
+	return slices.ContainsFunc(t.all, func(a roleAnswer) bool { return a.epoch != histories.Version{} })
 }
 
 // numberRoleAnswer returns the number of what the present record says about who leads, or 0 if it says nothing.

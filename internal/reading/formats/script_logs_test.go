@@ -158,6 +158,7 @@ func TestRolesOnAnswers(t *testing.T) {
 		"only writes alternate":     {failover + "a leader write x 3; b leader write x 4; a leader write x 5", holds, open},
 		"partitions":                {partitions + "a follower read y 1; b follower read x 1; a leader read x 2; b leader read y 2", holds, holds},
 		"a partition moves":         {partitions + "b leader write x 3; a follower read x 2; b leader read y 2", holds, holds},
+		"partitions swap leaders":   {partitions + "b leader write x 3; a leader write y 3; b leader read x 3; a leader read y 3", holds, holds},
 		"old leader of partition":   {partitions + "c leader write x 3; b leader read y 2; a leader read x 2", violated, violated},
 	} {
 		staleLeader, overlap := judgeLeaders(t, mustRead(t, Options{}, roleLog(test.steps)).History)
@@ -242,5 +243,18 @@ func TestLinesOfAStructuredLogger(t *testing.T) {
 		`"time":"2026-03-02T10:00:00.016345Z","level":"INFO","msg":"get","client":0,"key":"a","value":1,"duration":3034567`)
 	if got := answer(t, Options{}, text); got != passes {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestTheScopeOfLeadersMayBeOpen(t *testing.T) {
+	// Either a is deposed and still serves y, or only the partition of x has moved.
+	text := roleLog("a leader write x 1; a leader write y 1; b leader write x 2; a leader read y 1")
+	if got := mustRead(t, Options{}, text); len(openQuestions(got.questions)) != 1 {
+		t.Errorf("got the questions %+v", got.questions)
+	}
+	for scope, want := range map[LeaderScope]checker.Answer{LeaderPerCluster: checker.Violated, LeaderPerKey: checker.Holds} {
+		if _, got := judgeLeaders(t, mustRead(t, Options{Mapping: Mapping{LeaderPer: scope}}, text).History); got != want {
+			t.Errorf("%s: got %s for the overlap, want %s", scope, got, want)
+		}
 	}
 }
