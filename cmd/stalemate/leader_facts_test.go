@@ -23,7 +23,7 @@ func TestFactsAboutLeadersOutrankAssumptions(t *testing.T) {
 		{"polled-resigns.jsonl", gate, exitUndecided, "give each event resigns the field earliest"},
 		{"before-resigns.jsonl", gate, exitUndecided, "the event resigns, with the field earliest"},
 		{"more-often.jsonl", gate, exitViolated, "record the event resigns with earliest"},
-		{"no-leaders.jsonl", gate, exitUndecided, "the event leads, with the field earliest"},
+		{"no-leaders.jsonl", gate, exitUndecided, `"role":"leader"}`},
 		{"split-vote.jsonl", gate, exitHolds, "no stale-leader reads --fail-on held"},
 		{"killed-leader.jsonl", limit, exitHolds, "--max-overlap held"},
 		{"clock-error", gate + " --merge --clock-error 500ms", exitUndecided, "with one clock"},
