@@ -81,7 +81,7 @@ func (s storyteller) tellEpisode(e *Episode, splits splitEpisodes) (isMerged boo
 	tale := s.tell(e.Path, proof)
 	parts := s.partsOf(e.Path, proof).With(wrong)
 	if tale == nil && len(parts.Parts) > len(proof.Witness) && slices.Contains(toldKinds, proof.Kind) {
-		tale = s.Tell(parts)
+		tale = s.FindStory(parts)
 	}
 	// Deposed leaders and rolled-back writes have episodes of their own kinds, which already name the right node.
 	isOfSplit := func() bool { return tale != nil && tale.Split != nil && e.Kind == EpisodeContradiction }
@@ -100,11 +100,11 @@ func (s storyteller) tellEpisode(e *Episode, splits splitEpisodes) (isMerged boo
 		}
 		e.setStory(tale.Story)
 	default:
-		tale = s.Untold(parts, wrong)
+		tale = s.BuildWithoutStory(parts, wrong)
 	}
 	if e.Proof != nil {
-		tale.Include(s.partsOf(e.Path, e.Proof))
-		e.Copies = tale.Copies(s.causesOf(e))
+		tale.AddProofToTable(s.partsOf(e.Path, e.Proof))
+		e.Copies = tale.BuildTable(s.causesOf(e))
 	}
 	return isMerged
 }
@@ -119,11 +119,11 @@ func (s storyteller) proofOfRead(path string, index int) *Anomaly {
 	return &Anomaly{Kind: KindNotLinearizable, Witness: []Witness{{Index: index}}}
 }
 
-func (s storyteller) tell(path string, proof *Anomaly) *narrate.Tale {
+func (s storyteller) tell(path string, proof *Anomaly) *narrate.StoryBuilder {
 	if !slices.Contains(toldKinds, proof.Kind) {
 		return nil
 	}
-	return s.Tell(s.partsOf(path, proof))
+	return s.FindStory(s.partsOf(path, proof))
 }
 
 func (e *Episode) setStory(story divergence.Story) {
@@ -142,8 +142,8 @@ func (s storyteller) showLag(e *Episode) {
 	if _, _, namesLeader := words.Leadership(e.Proof.Witness[0].Value); !namesLeader {
 		return
 	}
-	if tale := s.Lag(proof); tale != nil {
-		e.Copies = tale.Copies(s.causesOf(e))
+	if tale := s.BuildForStaleRead(proof); tale != nil {
+		e.Copies = tale.BuildTable(s.causesOf(e))
 	}
 }
 
@@ -170,9 +170,9 @@ func (s storyteller) tellFirstLoss() {
 	}
 	write := &s.History.Operations[s.Losses.Writes[0]]
 	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: -1}
-	if tale := s.Tell(proof); tale != nil && tale.Story.Kind == divergence.Lost {
+	if tale := s.FindStory(proof); tale != nil && tale.Story.Kind == divergence.Lost {
 		// A loss concerns all paths. With that of the worst episode, it is ranked beside that episode.
-		path := s.History.Paths[tale.Climax().Path]
+		path := s.History.Paths[tale.ViolatingOp().Path]
 		if ranked := s.v.RankedEpisodes(nil); len(ranked) > 0 {
 			path = ranked[0].Path
 		}
@@ -209,7 +209,7 @@ func (s storyteller) tellPath(name string, of *Verdict) {
 	}
 	proof := mainProof(of)
 	if anyStoryMatters && !s.allowsAnomalies {
-		if tale := s.TellNearby(s.partsOf(path, proof)); tale != nil {
+		if tale := s.FindStoryNearby(s.partsOf(path, proof)); tale != nil {
 			s.addOther(path, tale, nil)
 			return
 		}
@@ -220,7 +220,7 @@ func (s storyteller) tellPath(name string, of *Verdict) {
 }
 
 // tellAnomaly returns the first anomaly of a path that shows a story, or nil.
-func (s storyteller) tellAnomaly(path string, of *Verdict) (*narrate.Tale, *Anomaly) {
+func (s storyteller) tellAnomaly(path string, of *Verdict) (*narrate.StoryBuilder, *Anomaly) {
 	for _, a := range of.Anomalies {
 		if tale := s.tell(path, &a); tale != nil {
 			return tale, &a
@@ -231,7 +231,7 @@ func (s storyteller) tellAnomaly(path string, of *Verdict) (*narrate.Tale, *Anom
 		if len(a.Cycle) == 0 || of.Verdict != ClassDivergent {
 			continue
 		}
-		if tale := s.Tell(s.partsOf(path, &a)); tale != nil {
+		if tale := s.FindStory(s.partsOf(path, &a)); tale != nil {
 			return tale, &a
 		}
 	}
@@ -255,15 +255,15 @@ func (s storyteller) addUntold(path string, proof *Anomaly) {
 			conflicting = append(conflicting, w.Index)
 		}
 	}
-	tale := s.Untold(s.partsOf(path, proof), conflicting...)
-	if tale.Climax() != nil {
+	tale := s.BuildWithoutStory(s.partsOf(path, proof), conflicting...)
+	if tale.ViolatingOp() != nil {
 		tale.Story.Summary = words.Node("") + " " + incident.FitsNoOrder
 		s.addOther(path, tale, proof)
 	}
 }
 
-func (s storyteller) addOther(path string, tale *narrate.Tale, proof *Anomaly) {
-	op := tale.Climax()
+func (s storyteller) addOther(path string, tale *narrate.StoryBuilder, proof *Anomaly) {
+	op := tale.ViolatingOp()
 	e := Episode{Node: tale.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof}
 	e.FirstEvent = int(op.Completed)
 	e.FromMS = words.KnownMS(op.Return)
@@ -277,7 +277,7 @@ func (s storyteller) addOther(path string, tale *narrate.Tale, proof *Anomaly) {
 	if tale.Split != nil {
 		e.blameSplit(tale)
 	}
-	e.Copies = tale.Copies(s.causesOf(&e))
+	e.Copies = tale.BuildTable(s.causesOf(&e))
 	s.v.OtherDivergences = append(s.v.OtherDivergences, e)
 }
 

@@ -32,7 +32,7 @@ type splitEpisodes map[splitKey]*splitEpisode
 
 // add gives an episode to the node that its tale blames. It reports whether the episode was merged into an earlier one,
 // and so has to be removed.
-func (all splitEpisodes) add(e *Episode, tale *narrate.Tale) (isMerged bool) {
+func (all splitEpisodes) add(e *Episode, tale *narrate.StoryBuilder) (isMerged bool) {
 	key := splitKey{tale.Story.Blamed, e.Path, tale.Split.Fault.Start}
 	first, isMerged := all[key]
 	if isMerged {
@@ -56,7 +56,7 @@ func (all splitEpisodes) add(e *Episode, tale *narrate.Tale) (isMerged bool) {
 }
 
 // blameSplit makes an episode one of the node that took writes during a split, with that fault as its only cause.
-func (e *Episode) blameSplit(tale *narrate.Tale) {
+func (e *Episode) blameSplit(tale *narrate.StoryBuilder) {
 	e.Node = tale.Story.Blamed
 	e.Candidates = nil
 	e.Fault = new(faultOf(&tale.Split.Fault.FaultSpan))
@@ -86,7 +86,7 @@ func (e *Episode) include(other *Episode) {
 
 // ownFaultAfterSplit returns the story of the last read of an episode, if that is wrong for another reason than a split
 // brain. For example, a node may first lack a write of a leader that was cut off, and then get stuck.
-func (s storyteller) ownFaultAfterSplit(e *Episode) *narrate.Tale {
+func (s storyteller) ownFaultAfterSplit(e *Episode) *narrate.StoryBuilder {
 	last := operationCompletedAt(s.History, int32(e.LastEvent))
 	if e.ContradictoryReads < 2 || last == nil {
 		return nil

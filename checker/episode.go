@@ -114,7 +114,7 @@ const maxEpisodes = 200
 // cluster returns what package incident needs to describe wrong reads.
 func (c *check) cluster() *incident.Cluster {
 	return &incident.Cluster{
-		History: c.h, Index: c.index(), Faults: c.faults, Account: c.account, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
+		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.account, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
 		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
 	}
 }
@@ -133,7 +133,7 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 		proven := map[string]bool{} // by path
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
-			story := cluster.Tell(p)
+			story := cluster.Describe(p)
 			e := episodeOf(p, story)
 			e.KeyName = cluster.KeyNames[e.Key]
 			if len(p.Contradictory) > 0 {
@@ -153,7 +153,7 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 	}
 }
 
-func episodeOf(p *incident.Period, story incident.Story) Episode {
+func episodeOf(p *incident.Period, story incident.Description) Episode {
 	e := Episode{
 		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
 		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,

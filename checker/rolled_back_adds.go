@@ -65,7 +65,7 @@ func lostAddsByNode(h *histories.History) (texts []string) {
 	for _, add := range firsts[:min(len(firsts), incident.MaxNamed)] {
 		node := h.Nodes[add.Node]
 		missed := firstMiss(h, add, final)
-		at := incident.Between(add.Invoked, missed, node)
+		at := incident.OnsetBetween(add.Invoked, missed, node)
 		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
 			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCause(at.Candidates(faults), add)))
 	}

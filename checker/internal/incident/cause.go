@@ -39,8 +39,8 @@ type Onset struct {
 	messagesFrom int32
 }
 
-// Between returns the onset at some nodes between two positions.
-func Between(good, bad int32, nodes ...string) Onset {
+// OnsetBetween returns the onset at some nodes between two positions.
+func OnsetBetween(good, bad int32, nodes ...string) Onset {
 	return Onset{nodes: nodes, good: good, bad: bad, sourcesGood: good, messagesFrom: good}
 }
 
@@ -158,7 +158,7 @@ func wasCutOff(h *histories.History, faults []recorded.Fault, op *histories.Oper
 
 // cutsOfNode returns the partitions that separated the node of an operation from the others while it ran.
 func cutsOfNode(h *histories.History, faults []recorded.Fault, op *histories.Operation) []*recorded.Fault {
-	at := Between(op.Invoked, op.Completed, h.Nodes[op.Node])
+	at := OnsetBetween(op.Invoked, op.Completed, h.Nodes[op.Node])
 	return slices.DeleteFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
 		return !f.Traits.Any(histories.Cuts) || !f.Hits(h.Nodes[op.Node])
 	})

@@ -34,9 +34,9 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 		proof = proof[1:]
 		first = &ops[proof[0]]
 	}
-	o := Between(-1, 0)
+	o := OnsetBetween(-1, 0)
 	if first != nil {
-		o = Between(first.Invoked, 0)
+		o = OnsetBetween(first.Invoked, 0)
 	}
 	for _, i := range proof {
 		op := &ops[i]
@@ -106,7 +106,7 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 			break
 		}
 	}
-	o := Between(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
+	o := OnsetBetween(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
 	o.Sources = terms.leadersDuring(good, o.good, o.bad)
 	return o
 }

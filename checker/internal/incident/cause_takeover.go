@@ -16,7 +16,7 @@ import (
 // so that write counts only if it leaves a candidate.
 func (c *Cluster) possibleCauses(term *leaders.Term, takeover histories.Moment) []*recorded.Fault {
 	since := func(good int32) []*recorded.Fault {
-		o := Between(good, takeover.Position, term.Node)
+		o := OnsetBetween(good, takeover.Position, term.Node)
 		found := o.Candidates(c.Faults)
 		return slices.DeleteFunc(slices.Clone(found), func(f *recorded.Fault) bool {
 			if f.To < term.ReplacedBy.Began.Earliest-leaders.LongestElection {
@@ -47,7 +47,7 @@ func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 // of the term.
 func (c *Cluster) lastWrite(term *leaders.Term, before int32) int32 {
 	ops := c.History.Operations
-	scopes := c.Account().Scopes
+	scopes := c.Timeline().Scopes
 	led := term.ReplacedBy.Began.Earliest
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
 		op := &ops[i]

@@ -8,7 +8,7 @@
 //
 // It works in steps. [Cluster.WrongReads] finds the origin of each wrong read (origins.go). [Cluster.Periods] groups
 // the reads. It asks package leaders whether a deposed leader served them, and looks for writes that a successor never
-// got (stranded.go). [Cluster.Tell] adds the causes (cause.go) and the text.
+// got (stranded.go). [Cluster.Describe] adds the causes (cause.go) and the text.
 package incident
 
 import (
@@ -27,8 +27,8 @@ type Cluster struct {
 	Index   *written.Index
 	Faults  []recorded.Fault
 	Roles   *recorded.Roles
-	// Account returns the account of the whole history, also if History has only some of its paths.
-	Account func() *leaders.Timeline
+	// Timeline returns the account of the whole history, also if History has only some of its paths.
+	Timeline func() *leaders.Timeline
 	// ValuesAreLeaders is set for the model Leadership, and OfRegisters if each read returns the value of one key.
 	ValuesAreLeaders, OfRegisters bool
 	// HasVersions is set if the system returned any.

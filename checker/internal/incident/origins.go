@@ -206,7 +206,7 @@ func (q *originFinder) sawWrong(r *WrongRead) {
 // messageFaultsSince returns the faults of the messages to the node of a read, since a write that it missed. A change may
 // first be only late, and turn into a contradiction when the message with it is lost. Faults at the same time count once.
 func (q *originFinder) messageFaultsSince(missed, read *histories.Operation) []*recorded.Fault {
-	since := Between(missed.Invoked, read.Completed, q.h.Nodes[read.Node])
+	since := OnsetBetween(missed.Invoked, read.Completed, q.h.Nodes[read.Node])
 	faults := slices.DeleteFunc(since.Candidates(q.faults), func(f *recorded.Fault) bool { return !f.OfMessage() })
 	return slices.CompactFunc(faults, func(a, b *recorded.Fault) bool { return a.From == b.From && a.Title() == b.Title() })
 }
@@ -236,7 +236,7 @@ func (q *originFinder) causesOfSetback(r *WrongRead, from *histories.Operation) 
 		// What a node acknowledged while it was cut off was doomed, however long it went on showing it.
 		good = min(good, missed.Invoked)
 	}
-	o := Between(good, read.Completed, q.h.Nodes[read.Node])
+	o := OnsetBetween(good, read.Completed, q.h.Nodes[read.Node])
 	o.Sources = q.leaders.leadersDuring(read, good, o.bad)
 	if old := q.leaders.unresignedPreviousTerm(read, good); old != nil && old.Resigned != nil {
 		o.Sources = append(o.Sources, old.Node) // it still took itself for the leader
@@ -270,7 +270,7 @@ func (q *originFinder) earliestLateMessage(r *WrongRead) int32 {
 func (q *originFinder) causesOfLag(r *WrongRead, last observedRead, node *nodeAnswers, unwatched bool) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
-	o := Between(-1, read.Completed, q.h.Nodes[read.Node])
+	o := OnsetBetween(-1, read.Completed, q.h.Nodes[read.Node])
 	if n, _ := slices.BinarySearch(node.goodReads, missed.Invoked); n > 0 {
 		o.good = node.goodReads[n-1]
 	}

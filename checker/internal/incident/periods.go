@@ -75,7 +75,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		return nil
 	}
 	c.stories = storiesOnDemand(c.Index)
-	a := c.Account()
+	a := c.Timeline()
 	g := &grouping{Cluster: c, account: a, open: map[periodKey]*Period{}}
 	if c.OfRegisters && a.NamesLeaders() && !c.ValuesAreLeaders {
 		g.stranded = newStrandedFinder(c.History, a, c.stories, c.HasVersions)

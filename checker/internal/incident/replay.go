@@ -27,7 +27,7 @@ import (
 // the read ended. It returns nil if there is none.
 func restartBefore(h *histories.History, faults []recorded.Fault, since int32, read *histories.Operation) *recorded.Fault {
 	node := h.Nodes[read.Node]
-	o := Between(since, read.Completed, node)
+	o := OnsetBetween(since, read.Completed, node)
 	for _, f := range slices.Backward(o.Candidates(faults)) {
 		if f.Kills() && f.Hits(node) {
 			return f
@@ -74,7 +74,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 			if wentBack := next[node] != nil && next[node].value.Known < s.value.Begun; wentBack {
 				continue
 			}
-			since := Between(s.Invoked, read.Completed, h.Nodes[node])
+			since := OnsetBetween(s.Invoked, read.Completed, h.Nodes[node])
 			if !slices.ContainsFunc(since.Candidates(faults), mayCostWrites) {
 				return h.Nodes[node]
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// Story is what is told about a period.
-type Story struct {
+// Description is what is told about a period.
+type Description struct {
 	// Candidates are the faults that may be the cause.
 	Candidates []*recorded.Fault
 	// Successor is who had taken over from its node, or nil.
@@ -28,8 +28,8 @@ type Story struct {
 // FitsNoOrder is what is said of a node whose contradictory reads have no story.
 const FitsNoOrder = "gave answers that no single order explains"
 
-// Tell returns the story of one of the Periods.
-func (c *Cluster) Tell(p *Period) Story {
+// Describe returns the story of one of the Periods.
+func (c *Cluster) Describe(p *Period) Description {
 	var successor *histories.Term
 	var story []string
 	candidates := p.origin.candidates
@@ -65,7 +65,7 @@ func (c *Cluster) Tell(p *Period) Story {
 	if text := c.replayText(p); text != "" {
 		story = append(story, text)
 	}
-	told := Story{Candidates: candidates, Successor: successor, Text: strings.Join(story, " ")}
+	told := Description{Candidates: candidates, Successor: successor, Text: strings.Join(story, " ")}
 	told.Before = told.Text
 	if p.Kind == Contradiction {
 		story[deed] = fmt.Sprintf("%s %s served %s.", english.Capitalized(p.When()), words.Node(p.Node), p.countsText())

@@ -12,7 +12,7 @@ import (
 
 // table makes the Copies of a tale.
 type table struct {
-	*Tale
+	*StoryBuilder
 	// shown are the accesses of the story and its proof.
 	shown     []*access
 	shownKeys []*key
@@ -29,10 +29,10 @@ const (
 	mostControllers = 2
 )
 
-// Copies returns what was written and what the copies answered during a tale, or nil if its proof has no reads or
+// BuildTable returns what was written and what the copies answered during a tale, or nil if its proof has no reads or
 // writes. causes are faults that get a moment.
-func (t *Tale) Copies(causes []histories.FaultSpan) *divergence.Copies {
-	b := &table{Tale: t}
+func (t *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Copies {
+	b := &table{StoryBuilder: t}
 	b.chooseAccesses()
 	if len(b.shown) == 0 {
 		return nil
@@ -68,8 +68,8 @@ func (t *Tale) Copies(causes []histories.FaultSpan) *divergence.Copies {
 	return c
 }
 
-// Include adds the operations of another proof to the table of a tale.
-func (t *Tale) Include(p Proof) {
+// AddProofToTable adds the operations of another proof to the table of a tale.
+func (t *StoryBuilder) AddProofToTable(p Proof) {
 	other := t.newScene(p)
 	t.reads = slices.Concat(t.reads, other.reads)
 	t.writes = slices.Concat(t.writes, other.writes)

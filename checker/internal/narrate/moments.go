@@ -48,7 +48,7 @@ func (b *table) setAccessMoments() {
 func (b *table) addEventMoments(causes []histories.FaultSpan) {
 	from := b.moments[0].from
 	to := b.moments[len(b.moments)-1].position
-	if climax := b.Climax(); climax != nil && b.Story.Kind != divergence.Other {
+	if climax := b.ViolatingOp(); climax != nil && b.Story.Kind != divergence.Other {
 		to = min(to, climax.Completed)
 	}
 	var faults []*recorded.Fault

@@ -140,22 +140,22 @@ type Part struct {
 	IsSend  bool
 }
 
-// Tell returns the story that a proof shows, or nil if it fits none.
-func (n *Narrator) Tell(p Proof) *Tale {
+// FindStory returns the story that a proof shows, or nil if it fits none.
+func (n *Narrator) FindStory(p Proof) *StoryBuilder {
 	s := n.newScene(p)
 	// The order decides between stories that are both true. A node that went back for good has never caught up either.
-	patterns := []func() *Tale{
+	patterns := []func() *StoryBuilder{
 		s.lostWrite, s.twoValuesOfVersion, s.neverWritten, s.wentBack, s.cameBack, s.missedByAllBrokers, s.skipped,
 		s.forkedLists, s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.cameBackEarlier,
 		s.neverCaughtUp, s.shortSum, s.differentEnds, s.rivalOfVersion,
 	}
 	if n.Data == Logs {
-		patterns = []func() *Tale{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}
+		patterns = []func() *StoryBuilder{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}
 	}
 	return firstTale(patterns...)
 }
 
-func firstTale(patterns ...func() *Tale) *Tale {
+func firstTale(patterns ...func() *StoryBuilder) *StoryBuilder {
 	for _, pattern := range patterns {
 		if t := pattern(); t != nil {
 			return t
@@ -164,9 +164,9 @@ func firstTale(patterns ...func() *Tale) *Tale {
 	return nil
 }
 
-// Untold returns a tale without a story, so that the table of a proof can be made. wrong has the positions at which
+// BuildWithoutStory returns a tale without a story, so that the table of a proof can be made. wrong has the positions at which
 // the reads began that complete the contradiction.
-func (n *Narrator) Untold(p Proof, wrong ...int) *Tale {
+func (n *Narrator) BuildWithoutStory(p Proof, wrong ...int) *StoryBuilder {
 	s := n.newScene(p)
 	t := s.begin(divergence.Other, slices.Concat(s.writes, s.reads)...)
 	for _, read := range s.reads {
@@ -177,8 +177,8 @@ func (n *Narrator) Untold(p Proof, wrong ...int) *Tale {
 	return t
 }
 
-// Lag is like Untold for the proof of a stale read. It returns nil if the proof has no such read.
-func (n *Narrator) Lag(p Proof) *Tale {
+// BuildForStaleRead is like BuildWithoutStory for the proof of a stale read. It returns nil if the proof has no such read.
+func (n *Narrator) BuildForStaleRead(p Proof) *StoryBuilder {
 	s := n.newScene(p)
 	for _, read := range slices.Backward(s.reads) {
 		missed := s.missedBy(read)

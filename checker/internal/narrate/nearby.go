@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// nearbyOperations is how far from a proof TellNearby looks for reads, in each direction.
+	// nearbyOperations is how far from a proof FindStoryNearby looks for reads, in each direction.
 	nearbyOperations = 48
-	// mostAdditions limits the sets, counters and lists that TellNearby searches. Each read costs a pass over them.
+	// mostAdditions limits the sets, counters and lists that FindStoryNearby searches. Each read costs a pass over them.
 	mostAdditions = 1000
 )
 
-// TellNearby returns a story that the reads around the end of a proof show, or nil. A proof is minimal, so it may lack
+// FindStoryNearby returns a story that the reads around the end of a proof show, or nil. A proof is minimal, so it may lack
 // the read that tells most. Here the proof has only the two appends, and the story needs the read:
 //
 //	append 1, and then append 2
 //	n2 reads [2]      n2 skipped a change
-func (n *Narrator) TellNearby(p Proof) *Tale {
+func (n *Narrator) FindStoryNearby(p Proof) *StoryBuilder {
 	if n.Data == Logs || len(p.Parts) == 0 {
 		return nil
 	}

@@ -33,13 +33,13 @@ func (k *key) readAround(o order.Observer, position int32, fits func(*access) bo
 }
 
 // sayPeer says what another node had. The read may be nil, or one that the story has told already.
-func (t *Tale) sayPeer(read *access) {
+func (t *StoryBuilder) sayPeer(read *access) {
 	if read != nil && !t.cites(read) {
 		t.sayOfPeer(read, "%s %s at %s.", t.subject(read), t.had(read), t.when(read))
 	}
 }
 
-func (t *Tale) sayOfPeer(read *access, format string, parts ...string) {
+func (t *StoryBuilder) sayOfPeer(read *access, format string, parts ...string) {
 	t.cite(divergence.PeerRead, read, "")
 	t.say(format, parts...)
 }

@@ -52,7 +52,7 @@ func gallop(n int, fits func(int) bool) int {
 
 const unknownOutcome = "It is not known whether this healed."
 
-func (t *Tale) sayRecovery(r recovery) {
+func (t *StoryBuilder) sayRecovery(r recovery) {
 	switch {
 	case r.isHealed:
 		t.cite(divergence.HealedRead, r.read, "healed")
@@ -79,7 +79,7 @@ func (t *Tale) sayRecovery(r recovery) {
 }
 
 // sayAgreement says whether the copies of two conflicting reads returned the same value afterwards.
-func (t *Tale) sayAgreement(a, b *access) {
+func (t *StoryBuilder) sayAgreement(a, b *access) {
 	if a.isWrite || b.isWrite || a.observer() == b.observer() {
 		t.say(unknownOutcome)
 		return
@@ -127,7 +127,7 @@ func (t *Tale) sayAgreement(a, b *access) {
 
 // sayFinalAgreement ends the story of a conflicting read, if its copy and all others returned one value in their final
 // reads. Otherwise the outcome is unknown.
-func (t *Tale) sayFinalAgreement(conflicting *access) {
+func (t *StoryBuilder) sayFinalAgreement(conflicting *access) {
 	finals := conflicting.key.finalReads()
 	own := slices.IndexFunc(finals, func(read *access) bool { return read.observer() == conflicting.observer() })
 	differs := func(read *access) bool { return read.datum != finals[own].datum || read.version != finals[own].version }
@@ -142,7 +142,7 @@ func (t *Tale) sayFinalAgreement(conflicting *access) {
 
 // sayBothHealed ends the story of two copies, whose reads first conflicted and were then right. The first %s of the
 // format is the time of the later right read.
-func (t *Tale) sayBothHealed(conflicting, right []*access, format string, parts ...string) {
+func (t *StoryBuilder) sayBothHealed(conflicting, right []*access, format string, parts ...string) {
 	for _, read := range right {
 		t.cite(divergence.HealedRead, read, "healed")
 	}

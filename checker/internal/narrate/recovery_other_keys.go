@@ -117,7 +117,7 @@ func (s *scene) isStaleByOwnFault(read *access) bool {
 }
 
 // sayOtherKeys sets the outcome of a story whose own key is right again, and says what became of the other keys.
-func (t *Tale) sayOtherKeys(r *recovery) {
+func (t *StoryBuilder) sayOtherKeys(r *recovery) {
 	switch {
 	case r == nil:
 		t.Story.Outcome = divergence.Healed

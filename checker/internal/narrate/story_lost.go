@@ -9,7 +9,7 @@ import (
 )
 
 // lostWrite finds a lost write that a read of the proof returned or missed, or that the proof is made of.
-func (s *scene) lostWrite() *Tale {
+func (s *scene) lostWrite() *StoryBuilder {
 	if !s.Losses.Any {
 		return nil
 	}
@@ -64,7 +64,7 @@ func firstLostBefore(write *access) *access {
 	return write
 }
 
-func (s *scene) tellLost(write *access) *Tale {
+func (s *scene) tellLost(write *access) *StoryBuilder {
 	if seen, _ := s.tracesOf(firstLostBefore(write)); seen != nil {
 		write = firstLostBefore(write)
 	}
@@ -131,7 +131,7 @@ func (s *scene) holdsLostValue(read *access) bool {
 	return s.holdsOneValue() && s.isLost(read.key.newestHeld(read))
 }
 
-func (t *Tale) beginLoss(write *access) {
+func (t *StoryBuilder) beginLoss(write *access) {
 	t.Story.Outcome = divergence.Lasted
 	t.Story.WhyNotLag = lagArrives
 	t.cite(divergence.MissedWrite, write, "acknowledged"+words.Prefixed(" by ", write.node())+", but lost")
@@ -146,7 +146,7 @@ func (t *Tale) beginLoss(write *access) {
 }
 
 // acknowledged returns a sentence without its period: At 5.0 s n1 acknowledged the change of colour to blue.
-func (t *Tale) acknowledged(write *access) string {
+func (t *StoryBuilder) acknowledged(write *access) string {
 	preposition := "At "
 	if t.isDatedBySending(write) {
 		preposition = "After "
@@ -155,7 +155,7 @@ func (t *Tale) acknowledged(write *access) string {
 }
 
 // lostMessage tells of an acknowledged message that nobody got, although a consumer reached its offset.
-func (s *scene) lostMessage() *Tale {
+func (s *scene) lostMessage() *StoryBuilder {
 	for _, send := range s.writes {
 		k := send.key
 		if !s.ShowsLoss || !send.hasVersion() || wasEverPolled(send) {

@@ -15,7 +15,7 @@ const (
 	lagArrives = "With mere lag, every acknowledged write arrives in the end."
 )
 
-func (s *scene) neverCaughtUp() *Tale {
+func (s *scene) neverCaughtUp() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		if !wrong.isFinal() {
 			continue
@@ -43,7 +43,7 @@ func (s *scene) neverCaughtUp() *Tale {
 const mostAlsoStuck = 4
 
 // sayStuck tells of a copy that lacked something in a final read, and of the others on its path that did too.
-func (t *Tale) sayStuck(r recovery, missed, had string, lacks func(*access) bool) {
+func (t *StoryBuilder) sayStuck(r recovery, missed, had string, lacks func(*access) bool) {
 	wrong := r.wrong
 	did := "never caught up"
 	if r.isHealed || r.read == nil {
@@ -63,7 +63,7 @@ func (t *Tale) sayStuck(r recovery, missed, had string, lacks func(*access) bool
 }
 
 // sayOthersStuck names the other nodes on the path of a wrong read whose final reads lacked the same.
-func (t *Tale) sayOthersStuck(wrong *access, lacks func(*access) bool) {
+func (t *StoryBuilder) sayOthersStuck(wrong *access, lacks func(*access) bool) {
 	var others []string
 	for _, read := range wrong.key.finalReads() {
 		if read.Path == wrong.Path && read.Node != wrong.Node && read.Node != 0 && lacks(read) && len(others) < mostAlsoStuck {
@@ -78,7 +78,7 @@ func (t *Tale) sayOthersStuck(wrong *access, lacks func(*access) bool) {
 }
 
 // shortSum is neverCaughtUp and lostWrite for a counter whose sum does not show which additions it lacks.
-func (s *scene) shortSum() *Tale {
+func (s *scene) shortSum() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		c, isCounter := wrong.key.object.(*counter)
 		if !isCounter || !wrong.isFinal() || c.mayFallAfter(s.final) {

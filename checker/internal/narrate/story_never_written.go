@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-func (s *scene) neverWritten() *Tale {
+func (s *scene) neverWritten() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if value, found := read.key.unwritten(read); found {
 			return s.tellNeverWritten(read, value)
@@ -17,7 +17,7 @@ func (s *scene) neverWritten() *Tale {
 	return nil
 }
 
-func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *Tale {
+func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *StoryBuilder {
 	k := wrong.key
 	// An attempt to write the value has failed, or comes too late.
 	var attempt *access
@@ -84,7 +84,7 @@ func (k *key) lastWriteBefore(read *access) *access {
 }
 
 // sayDelivered ends the story of a message that a consumer should not have got.
-func (t *Tale) sayDelivered() {
+func (t *StoryBuilder) sayDelivered() {
 	t.Story.Outcome = divergence.Lasted
 	t.say("This cannot heal, since a delivery cannot be taken back.")
 }

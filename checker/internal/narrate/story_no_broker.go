@@ -11,7 +11,7 @@ import (
 
 // missedByAllBrokers finds a change of leader that reached no broker, as when a controller commits it and dies. The
 // proof names one broker, but that one is no more wrong than the others.
-func (s *scene) missedByAllBrokers() *Tale {
+func (s *scene) missedByAllBrokers() *StoryBuilder {
 	if s.Data != Leaderships {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (k *key) anyMayHave(reads []written.Entry, change *access) bool {
 	})
 }
 
-func (s *scene) tellMissedByAllBrokers(missed, wrong *access) *Tale {
+func (s *scene) tellMissedByAllBrokers(missed, wrong *access) *StoryBuilder {
 	if split := splitBehind(missed, wrong); split != nil {
 		return s.tellSplitBrain(split, missed, wrong, nil, nil)
 	}

@@ -35,7 +35,7 @@ func (a *access) isReadAgain() bool {
 	return false
 }
 
-func (s *scene) skipped() *Tale {
+func (s *scene) skipped() *StoryBuilder {
 	for ahead, wrong := range s.views {
 		// A transaction need not be one snapshot. If it read the old value first, both changes may have come in between.
 		mayComeBetween := func(missed *access) bool {
@@ -51,7 +51,7 @@ func (s *scene) skipped() *Tale {
 	return nil
 }
 
-func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *Tale {
+func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *StoryBuilder {
 	if split := splitBehind(missed, wrong); split != nil {
 		return s.tellSplitBrain(split, missed, wrong, later, ahead)
 	}
@@ -91,7 +91,7 @@ func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *Tale {
 	return t
 }
 
-func (t *Tale) sayPeerWithBoth(wrong, missed, later *access) {
+func (t *StoryBuilder) sayPeerWithBoth(wrong, missed, later *access) {
 	// A peer with a newer value may have skipped the change too.
 	first := peerOf(wrong, func(read *access) bool { return read.key.returns(read, missed) })
 	if first == nil {

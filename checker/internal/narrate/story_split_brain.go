@@ -8,7 +8,7 @@ import (
 
 // tellSplitBrain tells of a read that lacks a write because of a split. ahead is a read of the same copy that has the
 // later write. Both are nil if the read is final, and so needs no later write to be more than lag.
-func (s *scene) tellSplitBrain(split *Split, missed, victim, later, ahead *access) *Tale {
+func (s *scene) tellSplitBrain(split *Split, missed, victim, later, ahead *access) *StoryBuilder {
 	t := s.begin(divergence.SplitBrain, missed, missed.shownBy(), victim, later, ahead)
 	t.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
 	t.summarize("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.tookVerb(), t.change(missed), split.briefly())
@@ -38,7 +38,7 @@ func (s *scene) tellSplitBrain(split *Split, missed, victim, later, ahead *acces
 }
 
 // blameSplit blames the node that took a write during a split.
-func (t *Tale) blameSplit(split *Split, write *access) {
+func (t *StoryBuilder) blameSplit(split *Split, write *access) {
 	t.Split = split
 	t.Story.Blamed = write.node()
 	if write.Outcome == histories.Happened {
@@ -52,7 +52,7 @@ func (t *Tale) blameSplit(split *Split, write *access) {
 
 // blameEitherSide blames the node of one of two conflicting writes, if a split kept only that one from the other nodes.
 // The write of each side may be nil. It reports whether it has blamed a node.
-func (t *Tale) blameEitherSide(a, b side) bool {
+func (t *StoryBuilder) blameEitherSide(a, b side) bool {
 	splitOfA := splitBehind(a.had, b.behind)
 	splitOfB := splitBehind(b.had, a.behind)
 	if splitOfA != nil && splitOfB != nil {

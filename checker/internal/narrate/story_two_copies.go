@@ -17,7 +17,7 @@ const (
 )
 
 // oppositeValues finds a copy of a register that returned x and then y, and another that returned y and then x.
-func (s *scene) oppositeValues() *Tale {
+func (s *scene) oppositeValues() *StoryBuilder {
 	for a1, a2 := range s.successions {
 		for b1, b2 := range s.successions {
 			if a1.observer() >= b1.observer() || !areOtherWrites(a1, a2) || !areSameWrite(a1, b2) || !areSameWrite(a2, b1) {
@@ -46,7 +46,7 @@ func (s *scene) oppositeValues() *Tale {
 type side struct{ ahead, behind, had, lacked *access }
 
 // oppositeChanges finds two copies that each had a change that the other still lacked.
-func (s *scene) oppositeChanges() *Tale {
+func (s *scene) oppositeChanges() *StoryBuilder {
 	held := map[*access][]*access{}
 	for _, read := range s.reads {
 		held[read] = s.heldBy(read)
@@ -77,7 +77,7 @@ func (s *scene) oppositeChanges() *Tale {
 	return nil
 }
 
-func (s *scene) tellOppositeChanges(a, b side) *Tale {
+func (s *scene) tellOppositeChanges(a, b side) *StoryBuilder {
 	t := s.begin(divergence.OppositeOrders, a.ahead, a.behind, b.ahead, b.behind)
 	t.watch(a.had.key, a.had.value())
 	t.watch(b.had.key, b.had.value())
@@ -116,7 +116,7 @@ func (s *scene) tellOppositeChanges(a, b side) *Tale {
 
 // sayWhoseOrderIsWrong blames the copy that had the later of two writes first, if their order is known and no split
 // brain explains it. A write may be nil.
-func (t *Tale) sayWhoseOrderIsWrong(a, b side) {
+func (t *StoryBuilder) sayWhoseOrderIsWrong(a, b side) {
 	if t.blameEitherSide(a, b) {
 		return
 	}
@@ -132,7 +132,7 @@ func (t *Tale) sayWhoseOrderIsWrong(a, b side) {
 }
 
 // forkedLists finds two lists that have different elements in one place.
-func (s *scene) forkedLists() *Tale {
+func (s *scene) forkedLists() *StoryBuilder {
 	for a, b := range s.pairs {
 		if s.Data != Lists || a.key != b.key || a.value().Kind() != histories.ListKind || b.value().Kind() != histories.ListKind {
 			continue
@@ -148,7 +148,7 @@ func (s *scene) forkedLists() *Tale {
 	return nil
 }
 
-func (s *scene) tellForkedLists(a, b *access, x, y histories.Value, place int) *Tale {
+func (s *scene) tellForkedLists(a, b *access, x, y histories.Value, place int) *StoryBuilder {
 	k := a.key
 	lists := k.object.(*collection)
 	t := s.begin(divergence.TwoValues, a, b)
@@ -180,7 +180,7 @@ func (s *scene) tellForkedLists(a, b *access, x, y histories.Value, place int) *
 }
 
 // twoValuesOfVersion finds a version, an epoch or an offset with two values.
-func (s *scene) twoValuesOfVersion() *Tale {
+func (s *scene) twoValuesOfVersion() *StoryBuilder {
 	all := slices.Concat(s.reads, s.writes)
 	all = slices.DeleteFunc(all, func(a *access) bool { return !a.hasVersion() || a.Outcome == histories.Failed })
 	for i, a := range all {
@@ -195,7 +195,7 @@ func (s *scene) twoValuesOfVersion() *Tale {
 
 // rivalOfVersion is like twoValuesOfVersion, but looks beyond the proof. A verdict lists only a few proofs, so a later
 // episode may have nothing but its read.
-func (s *scene) rivalOfVersion() *Tale {
+func (s *scene) rivalOfVersion() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if !read.hasVersion() {
 			continue
@@ -229,7 +229,7 @@ func (s *scene) asRead(a *access) *access {
 	return a
 }
 
-func (s *scene) tellTwoValuesOfVersion(a, b *access) *Tale {
+func (s *scene) tellTwoValuesOfVersion(a, b *access) *StoryBuilder {
 	if b.Completed < a.Completed {
 		a, b = b, a
 	}
@@ -276,7 +276,7 @@ func (s *scene) tellTwoValuesOfVersion(a, b *access) *Tale {
 
 // sayNewerVersion ends the story of a version with two values, of which only one copy returned any. That has healed
 // once the copy has a newer version, whichever value was right.
-func (t *Tale) sayNewerVersion(a, b *access) {
+func (t *StoryBuilder) sayNewerVersion(a, b *access) {
 	last := b
 	if b.isWrite {
 		last = a
@@ -293,7 +293,7 @@ func (t *Tale) sayNewerVersion(a, b *access) {
 }
 
 // differentEnds finds two final reads of a register that returned different writes, both of which had long been known.
-func (s *scene) differentEnds() *Tale {
+func (s *scene) differentEnds() *StoryBuilder {
 	for a, b := range s.pairs {
 		k := a.key
 		if !a.isFinal() || !b.isFinal() || !areOtherWrites(a, b) || k.isOlder(a, b) || k.isOlder(b, a) {

@@ -8,7 +8,7 @@ import (
 
 const neverBack = "A copy that only lags never goes back."
 
-func (s *scene) wentBack() *Tale {
+func (s *scene) wentBack() *StoryBuilder {
 	for newer, older := range s.successions {
 		if newer.key == older.key && older.key.isOlder(older, newer) {
 			return s.tellWentBack(newer, older)
@@ -19,7 +19,7 @@ func (s *scene) wentBack() *Tale {
 
 // wentBackEarlier looks beyond the proof. That of a node which is stuck has only its final read, although the node may
 // have had the newer value long before.
-func (s *scene) wentBackEarlier() *Tale {
+func (s *scene) wentBackEarlier() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		k := wrong.key
 		newer := wrong.earlierRead(func(read *access) bool { return k.isOlder(wrong, read) })
@@ -48,7 +48,7 @@ func (a *access) earlierRead(fits func(*access) bool) *access {
 	return k.read(earlier[len(earlier)-1-back])
 }
 
-func (s *scene) tellWentBack(newer, older *access) *Tale {
+func (s *scene) tellWentBack(newer, older *access) *StoryBuilder {
 	k := older.key
 	isRight := func(read *access) bool { return k.covers(read, newer) }
 	r := recoveryAfter(older, isRight, func(read *access) bool { return k.isOlder(read, newer) })
@@ -87,7 +87,7 @@ func (s *scene) tellWentBack(newer, older *access) *Tale {
 	return t
 }
 
-func (t *Tale) summarizeSetback(from, to *access) {
+func (t *StoryBuilder) summarizeSetback(from, to *access) {
 	if _, _, ok := from.leadership(); ok {
 		t.summarize("%s went back, and %s", t.who(to), t.had(to))
 		return
@@ -96,7 +96,7 @@ func (t *Tale) summarizeSetback(from, to *access) {
 }
 
 // restartBetween returns a clause if the node of two reads was killed between them.
-func (t *Tale) restartBetween(first, second *access) string {
+func (t *StoryBuilder) restartBetween(first, second *access) string {
 	for _, f := range t.faults {
 		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
 		if isBetween && f.Hits(second.node()) && stateUnder(&f) == divergence.Dead {
@@ -107,7 +107,7 @@ func (t *Tale) restartBetween(first, second *access) string {
 }
 
 // cameBack finds a copy that returned x, then y, and then x again, where nothing else orders the two writes.
-func (s *scene) cameBack() *Tale {
+func (s *scene) cameBack() *StoryBuilder {
 	for first, middle := range s.successions {
 		for other, last := range s.successions {
 			if other == middle && returnsToWrite(first, middle, last) {
@@ -120,7 +120,7 @@ func (s *scene) cameBack() *Tale {
 
 // cameBackEarlier is like cameBack, but looks beyond the proof. It finds a deleted key that is back, although the read
 // of nil may have been of the delete or of the initial state.
-func (s *scene) cameBackEarlier() *Tale {
+func (s *scene) cameBackEarlier() *StoryBuilder {
 	for _, last := range slices.Backward(s.reads) {
 		if !s.holdsOneValue() || last.key.newestHeld(last) == nil {
 			continue
@@ -146,7 +146,7 @@ func returnsToWrite(first, middle, last *access) bool {
 	return !isInvented
 }
 
-func (s *scene) tellCameBack(first, middle, last *access) *Tale {
+func (s *scene) tellCameBack(first, middle, last *access) *StoryBuilder {
 	k := last.key
 	t := s.begin(divergence.WentBack, first, middle, last)
 	t.cite(divergence.EarlierRead, first, "")

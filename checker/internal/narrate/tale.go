@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Tale is a story with the accesses behind it.
-type Tale struct {
+// StoryBuilder is a story with the accesses behind it.
+type StoryBuilder struct {
 	Story divergence.Story
 	// Split is set if the story blames a node for a split brain.
 	Split *Split
@@ -41,8 +41,8 @@ type element struct {
 }
 
 // begin starts a tale. Some of the cast may be nil.
-func (s *scene) begin(kind divergence.Kind, cast ...*access) *Tale {
-	t := &Tale{scene: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}}
+func (s *scene) begin(kind divergence.Kind, cast ...*access) *StoryBuilder {
+	t := &StoryBuilder{scene: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}}
 	t.Story.Facts = []divergence.Fact{} // a list in JSON, even if the tale cites nothing
 	t.cast = slices.DeleteFunc(cast, func(a *access) bool { return a == nil })
 	for _, a := range t.cast {
@@ -59,7 +59,7 @@ func (s *scene) begin(kind divergence.Kind, cast ...*access) *Tale {
 	return t
 }
 
-func (t *Tale) timesDiffer() bool {
+func (t *StoryBuilder) timesDiffer() bool {
 	times := map[string]int64{}
 	for _, a := range t.cast {
 		at := t.instantOf(a)
@@ -72,7 +72,7 @@ func (t *Tale) timesDiffer() bool {
 }
 
 // watch makes the words for a long set or list say whether it has an element.
-func (t *Tale) watch(k *key, value histories.Value) {
+func (t *StoryBuilder) watch(k *key, value histories.Value) {
 	if e := (element{k, value}); !slices.Contains(t.elements, e) {
 		t.elements = append(t.elements, e)
 	}
@@ -84,7 +84,7 @@ type instant struct {
 	position int32
 }
 
-func (t *Tale) instantOf(a *access) instant {
+func (t *StoryBuilder) instantOf(a *access) instant {
 	if t.isDatedBySending(a) {
 		return instant{a.Call, a.Invoked}
 	}
@@ -93,7 +93,7 @@ func (t *Tale) instantOf(a *access) instant {
 
 // isDatedBySending reports whether an access has no answer, or is a write that was read before its acknowledgement. A
 // story would otherwise say: at 6.0 s it had x = 1, written at 6.3 s.
-func (t *Tale) isDatedBySending(a *access) bool {
+func (t *StoryBuilder) isDatedBySending(a *access) bool {
 	if a.Outcome != histories.Happened || a.Completed == histories.Open {
 		return true
 	}
@@ -101,7 +101,7 @@ func (t *Tale) isDatedBySending(a *access) bool {
 	return a.isWrite && slices.ContainsFunc(t.cast, readsItEarlier)
 }
 
-func (t *Tale) label(at instant) string {
+func (t *StoryBuilder) label(at instant) string {
 	if at.time == histories.UnknownTime {
 		return words.Moment(at.time, at.position)
 	}
@@ -111,10 +111,10 @@ func (t *Tale) label(at instant) string {
 	return fmt.Sprintf("%.*f s", t.digits, float64(at.time)/1e9)
 }
 
-func (t *Tale) when(a *access) string { return t.label(t.instantOf(a)) }
+func (t *StoryBuilder) when(a *access) string { return t.label(t.instantOf(a)) }
 
 // cite adds a fact, unless the story has that access already.
-func (t *Tale) cite(role divergence.Role, a *access, note string) {
+func (t *StoryBuilder) cite(role divergence.Role, a *access, note string) {
 	if t.cites(a) {
 		return
 	}
@@ -126,22 +126,24 @@ func (t *Tale) cite(role divergence.Role, a *access, note string) {
 	t.Story.Facts = append(t.Story.Facts, fact)
 }
 
-func (t *Tale) cites(a *access) bool {
+func (t *StoryBuilder) cites(a *access) bool {
 	return slices.ContainsFunc(t.cited, func(c citation) bool { return c.access == a })
 }
 
 // blame cites a read as wrong, and its node with it.
-func (t *Tale) blame(read *access, note string) {
+func (t *StoryBuilder) blame(read *access, note string) {
 	t.cite(divergence.WrongRead, read, note)
 	t.Story.Blamed = read.node()
 }
 
 // say adds a sentence. Each %s of the format stands for one of the parts.
-func (t *Tale) say(format string, parts ...string) {
+func (t *StoryBuilder) say(format string, parts ...string) {
 	t.Story.Sentences = append(t.Story.Sentences, fill(format, parts))
 }
 
-func (t *Tale) summarize(format string, parts ...string) { t.Story.Summary = fill(format, parts) }
+func (t *StoryBuilder) summarize(format string, parts ...string) {
+	t.Story.Summary = fill(format, parts)
+}
 
 func fill(format string, parts []string) string {
 	arguments := make([]any, len(parts))
@@ -151,8 +153,8 @@ func fill(format string, parts []string) string {
 	return fmt.Sprintf(format, arguments...)
 }
 
-// Climax returns the operation at which the contradiction became visible, or nil.
-func (t *Tale) Climax() *histories.Operation {
+// ViolatingOp returns the operation at which the contradiction became visible, or nil.
+func (t *StoryBuilder) ViolatingOp() *histories.Operation {
 	var found *access
 	for _, c := range t.cited {
 		switch {

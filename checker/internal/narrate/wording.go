@@ -12,7 +12,7 @@ import (
 )
 
 // who names the copy that a read asked. It names the path too if the story has several.
-func (t *Tale) who(a *access) string {
+func (t *StoryBuilder) who(a *access) string {
 	name := words.Node(a.observer().Name(t.History))
 	if a.Node == 0 && t.Data != Logs { // the client itself did nothing wrong
 		name += "'s view"
@@ -24,7 +24,7 @@ func (t *Tale) who(a *access) string {
 }
 
 // subject is like who, for the beginning of a sentence. The name of a node keeps its spelling.
-func (t *Tale) subject(a *access) string {
+func (t *StoryBuilder) subject(a *access) string {
 	if words.Node(a.node()) == a.node() {
 		return t.who(a)
 	}
@@ -32,7 +32,7 @@ func (t *Tale) subject(a *access) string {
 }
 
 // both names the copies of two reads.
-func (t *Tale) both(a, b *access) string {
+func (t *StoryBuilder) both(a, b *access) string {
 	if a.observer() == b.observer() {
 		return "two reads of " + t.who(a)
 	}
@@ -70,7 +70,7 @@ func (a *access) leadership() (leader, epoch string, ok bool) {
 const longestWhole = 20
 
 // bare returns the value of an access without its key: blue, b2 (epoch 5), [1 4] or [… 17 …] without 16.
-func (t *Tale) bare(a *access) string {
+func (t *StoryBuilder) bare(a *access) string {
 	if leader, epoch, ok := a.leadership(); ok {
 		return leader + inEpoch(epoch)
 	}
@@ -103,7 +103,7 @@ func inEpoch(epoch string) string {
 
 // excerpt shows only those elements of a long set or list that the story is about, or else its last one.
 // It includes those that differ only in their type: ["0" …] without 0.
-func (t *Tale) excerpt(read *access) string {
+func (t *StoryBuilder) excerpt(read *access) string {
 	all, _ := read.value().Elements()
 	watched := map[histories.Value]bool{}
 	for _, e := range t.elements {
@@ -137,7 +137,7 @@ func (t *Tale) excerpt(read *access) string {
 }
 
 // state returns the value of an access with its key: colour = blue, or b2 leads t-0 (epoch 5).
-func (t *Tale) state(a *access) string {
+func (t *StoryBuilder) state(a *access) string {
 	if leader, epoch, ok := a.leadership(); ok {
 		return leader + " leads " + a.key.name() + inEpoch(epoch)
 	}
@@ -151,7 +151,7 @@ func (t *Tale) state(a *access) string {
 }
 
 // had returns what a copy did in a read: had colour = blue, or said that b2 leads t-0 (epoch 5).
-func (t *Tale) had(read *access) string {
+func (t *StoryBuilder) had(read *access) string {
 	switch _, _, namesLeader := read.leadership(); {
 	case namesLeader:
 		return "said that " + t.state(read)
@@ -164,7 +164,7 @@ func (t *Tale) had(read *access) string {
 }
 
 // change names a write: the change of colour to blue.
-func (t *Tale) change(write *access) string {
+func (t *StoryBuilder) change(write *access) string {
 	name := write.key.name()
 	if leader, epoch, ok := write.leadership(); ok {
 		if t.isMove(write) || epoch == "" {
@@ -189,7 +189,7 @@ func (t *Tale) change(write *access) string {
 
 // isMove reports whether a write gave a partition a leader that the older answers of the story do not name. A new epoch
 // may also keep the leader, or have none.
-func (t *Tale) isMove(write *access) bool {
+func (t *StoryBuilder) isMove(write *access) bool {
 	leader, _, ok := write.leadership()
 	namesIt := func(read *access) bool {
 		other, _, _ := read.leadership()
@@ -201,7 +201,7 @@ func (t *Tale) isMove(write *access) bool {
 var participles = map[Data]string{Sets: "added", Counters: "added", Lists: "appended", Logs: "acknowledged"}
 
 // made says when a write was made: written at 5.0 s.
-func (t *Tale) made(write *access) string {
+func (t *StoryBuilder) made(write *access) string {
 	if t.isDatedBySending(write) {
 		return "sent at " + t.when(write)
 	}
@@ -212,7 +212,7 @@ func (t *Tale) made(write *access) string {
 }
 
 // hadWith says that a read has a write: had size = large, written at 5.0 s.
-func (t *Tale) hadWith(read, write *access) string {
+func (t *StoryBuilder) hadWith(read, write *access) string {
 	switch {
 	case !t.holdsOneValue():
 		return fmt.Sprintf("%s, which includes the %s %s", t.had(read), t.bare(write), t.made(write))
@@ -223,7 +223,7 @@ func (t *Tale) hadWith(read, write *access) string {
 }
 
 // hadWithout says that a read lacks a write: still had colour = red, although the change to blue was written at 3.0 s.
-func (t *Tale) hadWithout(read, write *access) string {
+func (t *StoryBuilder) hadWithout(read, write *access) string {
 	if !t.holdsOneValue() {
 		return fmt.Sprintf("%s, although %s was %s", t.had(read), t.bare(write), t.made(write))
 	}
@@ -237,7 +237,7 @@ func (t *Tale) hadWithout(read, write *access) string {
 }
 
 // sayHowKnown says how a write is known to have taken effect before an access began, unless its acknowledgement shows that.
-func (t *Tale) sayHowKnown(write, later *access) {
+func (t *StoryBuilder) sayHowKnown(write, later *access) {
 	isAcknowledged := write.Outcome == histories.Happened && write.Precedes(later.Operation)
 	switch shown := write.shownBy(); {
 	case isAcknowledged:
@@ -249,7 +249,7 @@ func (t *Tale) sayHowKnown(write, later *access) {
 }
 
 // sayIfOnlyClient names what a story about two reads of one client assumes. The client may have changed its node.
-func (t *Tale) sayIfOnlyClient(read *access) {
+func (t *StoryBuilder) sayIfOnlyClient(read *access) {
 	if read.Node == 0 {
 		t.say("These reads name no node, so their client counts as one copy.")
 	}
