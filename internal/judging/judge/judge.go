@@ -117,7 +117,7 @@ func (r Result) conclude(ctx context.Context) Result {
 	if r.Options.MaxOutage > 0 {
 		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
 	}
-	r.rule(ctx)
+	r.applyRequirements(ctx)
 	r.warnOfUnrecordedEvents()
 	return r
 }
@@ -131,9 +131,9 @@ func (r *Result) addSubjectNotes() {
 // noDoubtsRequirement is the name under which reports list doubts among the requirements.
 const noDoubtsRequirement = "a check without doubts"
 
-// rule compares the verdict with the requirements, and sets r.Ruling and the verdict's final
+// applyRequirements compares the verdict with the requirements, and sets r.Ruling and the verdict's final
 // answer.
-func (r *Result) rule(ctx context.Context) {
+func (r *Result) applyRequirements(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{
 		System: r.Subject.System(), Now: o.Now, Recheck: r.newRecheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,

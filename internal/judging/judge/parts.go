@@ -175,7 +175,7 @@ func (r *Result) MayBePart(foundInFolder bool) bool {
 		return true
 	case r.Err != nil, r.Subject.Run != nil:
 		return false
-	case foundInFolder, r.hasPhantom(), r.Subject.isDated:
+	case foundInFolder, r.hasPhantom(), r.Subject.hasUnixTimes:
 		return true
 	}
 	return len(numberedClients(r.Subject.History)) == 1
@@ -223,6 +223,6 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundIn
 	default:
 		return r
 	}
-	r.rule(ctx)
+	r.applyRequirements(ctx)
 	return r
 }

@@ -12,7 +12,7 @@ import (
 // readings, there is a verdict only if all give the same final answer. A pass states what it assumes.
 // If they disagree on whether the history lags or diverges, the verdict claims neither.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
-	_, _, s.isDated = read.UnixTimes()
+	_, _, s.hasUnixTimes = read.UnixTimes()
 	judgeReading := func(reading formats.Reading) Result {
 		s.History = reading.History
 		s.Input = reading.Notes
@@ -20,12 +20,12 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		return Judge(ctx, s, o)
 	}
 	r := judgeReading(formats.Reading{History: read.History, Initial: o.Check.Default, Notes: read.Notes})
-	agreement, err := read.Confirm(r.judgement(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
+	agreement, err := read.Confirm(r.answerAndClass(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
 		other := judgeReading(formats.Reading{History: h, Initial: initial})
 		if ctx.Err() != nil {
 			return formats.Judgement{}, ErrInterrupted
 		}
-		return other.judgement(), nil
+		return other.answerAndClass(), nil
 	})
 	if err != nil {
 		return Failed(s.Name, err)
@@ -40,11 +40,11 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 			return Failed(s.Name, ErrInterrupted)
 		}
 		r.Verdict.Unclassify(divergent.Verdict, d.Text)
-		r.rule(ctx)
+		r.applyRequirements(ctx)
 	}
 	if read.RoleAdvice != "" || read.Resignation != "" {
 		r.Verdict.AdviseOnRoles(read.RoleAdvice, read.Resignation)
-		r.ruleAgainIfUndecided(ctx)
+		r.refreshUndecidedLeaderFindings(ctx)
 	}
 	for _, assumption := range agreement.Assumptions {
 		if r.Answer() == checker.Holds {
@@ -59,7 +59,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	return r
 }
 
-func (r *Result) judgement() formats.Judgement {
+func (r *Result) answerAndClass() formats.Judgement {
 	j := formats.Judgement{Answer: formats.AnswerOf(r.Answer(), r.Err)}
 	if r.Err == nil {
 		j.Class = r.Verdict.Verdict
@@ -67,11 +67,11 @@ func (r *Result) judgement() formats.Judgement {
 	return j
 }
 
-// ruleAgainIfUndecided gives undecided conditions on leaders the advice that the verdict has now.
-func (r *Result) ruleAgainIfUndecided(ctx context.Context) {
+// refreshUndecidedLeaderFindings gives undecided conditions on leaders the advice that the verdict has now.
+func (r *Result) refreshUndecidedLeaderFindings(ctx context.Context) {
 	for _, f := range r.Ruling.Findings {
 		if f.Answer == checker.Undecided && (f.About == checker.AboutStaleLeader || f.About == checker.AboutOverlap || f.About == checker.AboutUntested) {
-			r.rule(ctx)
+			r.applyRequirements(ctx)
 			return
 		}
 	}

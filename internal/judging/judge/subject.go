@@ -40,9 +40,9 @@ type Subject struct {
 	// readOnlyFiles is the folder of a run that must not be changed, and is otherwise nil. See
 	// ReadRun.
 	readOnlyFiles fs.FS
-	// isDated is set if the times in the subject's files are Unix times, which can be compared
+	// hasUnixTimes is set if the times in the subject's files are Unix times, which can be compared
 	// between files.
-	isDated bool
+	hasUnixTimes bool
 }
 
 // OfRun returns a run as a subject.
