@@ -131,8 +131,8 @@ func (r *Result) addSubjectNotes() {
 // noDoubtsRequirement is the name under which reports list doubts among the requirements.
 const noDoubtsRequirement = "a check without doubts"
 
-// applyRequirements compares the verdict with the requirements, and sets r.Ruling and the verdict's final
-// answer.
+// applyRequirements compares the verdict with the requirements, and sets r.Ruling and the verdict's
+// final answer. It may be called again after the verdict has changed.
 func (r *Result) applyRequirements(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{

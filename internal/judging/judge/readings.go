@@ -8,9 +8,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 )
 
-// Files is like Judge for a subject that was read from files. If these have several plausible
-// readings, there is a verdict only if all give the same final answer. A pass states what it assumes.
-// If they disagree on whether the history lags or diverges, the verdict claims neither.
+// A file from another tool can be ambiguous. For example, a column of times may hold the start or
+// the end of each operation. Each way to interpret the file is called a reading, and gives another
+// history. This file judges all plausible readings, so that no answer rests on a guess.
+
+// Files is like Judge for a subject that was read from files. read has the first reading, and can
+// produce the others. If the plausible readings give different final answers, the result is an
+// error that names the flags which select one. A pass warns of each less plausible reading that may
+// give another answer.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
 	_, _, s.hasUnixTimes = read.UnixTimes()
 	judgeReading := func(reading formats.Reading) Result {
@@ -33,6 +38,8 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	if r.Err != nil {
 		return r
 	}
+	// The readings have the same answer, but one shows only lag and another a divergence. The
+	// verdict must then claim neither.
 	if d := agreement.Dispute; d != nil {
 		r = judgeReading(d.Lagging)
 		divergent := judgeReading(d.Divergent)
@@ -42,6 +49,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Verdict.Unclassify(divergent.Verdict, d.Text)
 		r.applyRequirements(ctx)
 	}
+	// The reader may have better advice than the checker on how this file could record who leads.
 	if read.RoleAdvice != "" || read.Resignation != "" {
 		r.Verdict.AdviseOnRoles(read.RoleAdvice, read.Resignation)
 		r.refreshUndecidedLeaderFindings(ctx)
@@ -59,6 +67,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	return r
 }
 
+// answerAndClass returns the part of the result that is compared between readings.
 func (r *Result) answerAndClass() formats.Judgement {
 	j := formats.Judgement{Answer: formats.AnswerOf(r.Answer(), r.Err)}
 	if r.Err == nil {
@@ -67,7 +76,8 @@ func (r *Result) answerAndClass() formats.Judgement {
 	return j
 }
 
-// refreshUndecidedLeaderFindings gives undecided conditions on leaders the advice that the verdict has now.
+// refreshUndecidedLeaderFindings applies the requirements again if a condition about leaders is
+// undecided. The reason in such a finding includes the verdict's advice, which has just changed.
 func (r *Result) refreshUndecidedLeaderFindings(ctx context.Context) {
 	for _, f := range r.Ruling.Findings {
 		if f.Answer == checker.Undecided && (f.About == checker.AboutStaleLeader || f.About == checker.AboutOverlap || f.About == checker.AboutUntested) {

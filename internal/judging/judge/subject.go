@@ -40,8 +40,8 @@ type Subject struct {
 	// readOnlyFiles is the folder of a run that must not be changed, and is otherwise nil. See
 	// ReadRun.
 	readOnlyFiles fs.FS
-	// hasUnixTimes is set if the times in the subject's files are Unix times, which can be compared
-	// between files.
+	// hasUnixTimes is set if the times in the subject's files count from 1970, and so can be
+	// compared between files.
 	hasUnixTimes bool
 }
 
