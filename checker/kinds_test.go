@@ -8,7 +8,7 @@ import (
 
 func TestEveryKindIsDescribed(t *testing.T) {
 	var about []byte
-	for _, page := range []string{"../docs/reference/verdict.md", "../docs/reference/levels.md"} {
+	for _, page := range []string{"../docs/reference/verdict.md", "../docs/reference/levels.md", "../docs/reference/verdict-json.md"} {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
