@@ -17,7 +17,7 @@ func (d *descriptor) hasRegistersAsKeys() bool {
 }
 
 // findApparentLoss returns the writes that may be lost although nothing proves it.
-func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdict) incident.ApparentLoss {
+func findApparentLoss(h *histories.History, d *descriptor, o *Options, state checkState, v *Verdict) incident.ApparentLoss {
 	if v.Levels[Linearizable] == Holds || (d.subject != OfObjects && d.subject != OfTransactions) || d.valueKind() == written.Opaque {
 		return incident.ApparentLoss{}
 	}
@@ -27,8 +27,8 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdic
 		return incident.ApparentLoss{}
 	}
 	search := incident.LossSearch{
-		History: h.Fork(), Index: o.indexOf(h, Model{d}), Kind: d.valueKind(), HasLists: d.collects && d.subject == OfTransactions,
-		ValuesAreLeaders: d.leaders, IsCovered: keysCoveredByStore(h, o, v), IsLinearizable: linearizablePaths(h, v),
+		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collects && d.subject == OfTransactions,
+		ValuesAreLeaders: d.leaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
 	}
 	wentBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
 	if wentBack && d.hasRegistersAsKeys() && !d.leaders {
@@ -39,8 +39,8 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, v *Verdic
 
 // keysCoveredByStore returns a function that reports whether the system's own log or the event "store-has" says which
 // writes to a key are lost. Reads add nothing to that.
-func keysCoveredByStore(h *histories.History, o *Options, v *Verdict) func(written.Key) bool {
-	if v.WithLog != nil && v.WithLog.Complete && !o.hasOnlyLastLists {
+func keysCoveredByStore(h *histories.History, state checkState, v *Verdict) func(written.Key) bool {
+	if v.WithLog != nil && v.WithLog.Complete && !state.hasOnlyLastLists {
 		return func(written.Key) bool { return true }
 	}
 	named := map[histories.Value]bool{}

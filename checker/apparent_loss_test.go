@@ -9,7 +9,7 @@ import (
 )
 
 func warningOfApparentLoss(h *histories.History, v *Verdict) string {
-	loss := findApparentLoss(h, Register.d, &Options{}, v)
+	loss := findApparentLoss(h, Register.d, &Options{}, checkState{}, v)
 	if len(loss.Writes) == 0 {
 		return ""
 	}

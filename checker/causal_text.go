@@ -11,7 +11,7 @@ import (
 
 // causalAnomaly tells what each client of a flaw did, and what follows from that.
 func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
-	x := &explainer{h: c.h, faults: c.faults, gone: c.options.lost}
+	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
 	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
 	byVersions := ""
 	if c.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {

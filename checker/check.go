@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -51,17 +50,15 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	h = h.Fork() // so that all steps share what is derived from its faults
-	o.account = &sharedAccount{h: h}
-	o.index = &sharedIndex{h: h}
-	o.losses = &narrate.Losses{}
+	state := newCheckState(h)
 	log := LastLists(h)
 	if log == nil {
-		v, err := checkSeen(ctx, h, o)
-		v.review(ctx, h, nil, o)
+		v, err := checkSeen(ctx, h, o, state)
+		v.review(ctx, h, nil, o, state)
 		return v, err
 	}
-	o.hasOnlyLastLists = true
-	v, err := CheckWithLog(ctx, h, log, o)
+	state.hasOnlyLastLists = true
+	v, err := checkWithLog(ctx, h, log, o, state)
 	if err == nil && v.Lost != nil && v.Lost.Writes > 0 {
 		v.Warn(CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
 		if len(o.Paths)+len(o.Allowed) == 0 {
@@ -72,21 +69,21 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 }
 
 // checkSeen judges what clients saw, without any log.
-func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
-	v, err := checkOnce(ctx, h, o)
+func checkSeen(ctx context.Context, h *histories.History, o Options, state checkState) (*Verdict, error) {
+	v, err := checkOnce(ctx, h, o, state)
 	if err == nil && lacksRealTime(h) {
 		v = v.withoutRealTime(h)
 		v.warnOfUnwritten(h, o)
 	} else if err == nil {
 		gatherEpisodes(h, v)
-		addHints(ctx, h, o, v)
+		addHints(ctx, h, o, state, v)
 	}
 	v.setHolds()
 	return v, err
 }
 
 // checkOnce judges a history with exactly the given options.
-func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
+func checkOnce(ctx context.Context, h *histories.History, o Options, state checkState) (*Verdict, error) {
 	given := h
 	h = h.Fork()
 	d, s, err := newSpec(h, &o)
@@ -94,11 +91,11 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		return nil, err
 	}
 	h, withIgnoredVersions := withDeletesAsWrites(h, &s)
-	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
+	c := &check{h: h, model: d, spec: s, options: &o, state: state, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
 	c.withIgnoredVersions = withIgnoredVersions
 	c.clients = recorded.ClientOrderOf(h)
 	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.leaders) })
-	c.account = sync.OnceValue(func() *leaders.Timeline { return o.accountOf(given, Model{d}) })
+	c.timeline = sync.OnceValue(func() *leaders.Timeline { return state.timelineOf(given, Model{d}, &o) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}
@@ -109,7 +106,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if d.searched != nil && o.Model == (Model{}) && !h.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
 		// If a value was written twice, a search has to find out which write each read saw.
 		o.Model = Model{d.searched}
-		if v, err := checkOnce(ctx, h, o); v != nil || errors.Is(err, ErrNothingChecked) {
+		if v, err := checkOnce(ctx, h, o, state); v != nil || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
 	}
@@ -213,13 +210,14 @@ func pathName(path string) string {
 
 // check is one history being judged.
 type check struct {
-	h       *histories.History
-	model   *descriptor
-	spec    model.Spec
-	options *Options
-	faults  []recorded.Fault
-	scopes  func() *leaders.Scopes
-	account func() *leaders.Timeline
+	h        *histories.History
+	model    *descriptor
+	spec     model.Spec
+	options  *Options
+	state    checkState
+	faults   []recorded.Fault
+	scopes   func() *leaders.Scopes
+	timeline func() *leaders.Timeline
 	// clients is about the whole history. Its indexes do not fit a part.
 	clients recorded.ClientOrder
 	// versions reports whether the system returned any.

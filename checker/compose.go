@@ -42,7 +42,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	if j.set != nil {
 		v.Elements = &j.set.Elements
 	}
-	x := &explainer{h: j.h, faults: j.faults, order: j.order, index: j.pathIndex, gone: j.options.lost}
+	x := &explainer{h: j.h, faults: j.faults, order: j.order, index: j.pathIndex, gone: j.state.lostInvocations}
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
 	if j.order != nil {
 		x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }

@@ -93,7 +93,7 @@ func (c *check) revealedBy(op *histories.Operation, act model.Action) model.Evid
 		if !s.Model.Register || op.Version == histories.UnknownVersion {
 			return model.NoEvidence
 		}
-		if !c.options.logged {
+		if !c.state.hasLog {
 			return model.HalfEvidence
 		}
 	case s.Model.Evidence != nil:

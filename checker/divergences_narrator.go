@@ -12,7 +12,7 @@ import (
 )
 
 // tellDivergences adds the stories and the tables of copies, if package narrate understands the data of the model.
-func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Options) {
+func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Options, state checkState) {
 	data, hasStories := d.narratedData(h)
 	if !hasStories {
 		return
@@ -20,7 +20,7 @@ func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Option
 	h = h.Fork()
 	spec := specOf(h, d.object, o)
 	h, _ = withDeletesAsWrites(h, &spec)
-	n := &narrate.Narrator{History: h, Index: o.indexOf(h, Model{d}), Data: data, Spec: spec, Names: o.Names, Losses: *o.losses, IsSettled: settled(h)}
+	n := &narrate.Narrator{History: h, Index: state.indexOf(h, Model{d}, o), Data: data, Spec: spec, Names: o.Names, Losses: *state.losses, IsSettled: settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
 	if d.leaders {
 		n.AsksBroker = leaders.ScopesOf(h, true).AsBroker

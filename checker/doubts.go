@@ -12,7 +12,7 @@ import (
 
 // review adds what concerns a history as a whole, after all checks and the system's own log have
 // had their say. The verdict and the log may be nil.
-func (v *Verdict) review(ctx context.Context, h *histories.History, log *histories.Log, o Options) {
+func (v *Verdict) review(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
 	if v == nil {
 		return
 	}
@@ -22,11 +22,11 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		return
 	}
 	d := o.modelOf(h, v)
-	end := newEnding(h, d, o, v)
-	apparent := findApparentLoss(h, d, &o, v)
+	end := newEnding(h, d, o, state, v)
+	apparent := findApparentLoss(h, d, &o, state, v)
 	v.reviewLoss(ctx, end, apparent)
-	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v, apparent.Writes))
-	if failed := safely(func() { v.setFailovers(h, d, o.accountOf(h, Model{d})) }); failed != "" {
+	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, state, v, apparent.Writes))
+	if failed := safely(func() { v.setFailovers(h, d, state.timelineOf(h, Model{d}, &o)) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
 	if d.leaders {
@@ -34,7 +34,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	if failed := safely(func() { v.tellDivergences(h, d, &o) }); failed != "" {
+	if failed := safely(func() { v.tellDivergences(h, d, &o, state) }); failed != "" {
 		v.Warn(CodeInternalError, "some divergences are not told: "+failed)
 	}
 	v.Incident = v.IncidentBy(nil)

@@ -43,8 +43,8 @@ type keyState struct {
 }
 
 // newEnding returns an ending without keys if no read can have been stale.
-func newEnding(h *histories.History, d *descriptor, o Options, v *Verdict) *ending {
-	e := &ending{check: &check{h: h, model: d, options: &o}, final: recorded.FinalReads(h)}
+func newEnding(h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) *ending {
+	e := &ending{check: &check{h: h, model: d, options: &o, state: state}, final: recorded.FinalReads(h)}
 	if v.Verdict == ClassLinearizable || (d.subject != OfObjects && d.subject != OfTransactions) {
 		return e
 	}

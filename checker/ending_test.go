@@ -120,7 +120,7 @@ func TestALastReadThatWasNotExaminedDoesNotCountAsFresh(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := newEnding(h, o.modelOf(h, v), o, v)
+		e := newEnding(h, o.modelOf(h, v), o, checkState{}, v)
 		e.work = work
 		lost, _ := e.findUnseenWrite(t.Context(), v)
 		e.reviewUnreadNodes(t.Context(), v)

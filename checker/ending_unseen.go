@@ -41,7 +41,7 @@ const mostStatesTried = 16
 // every key are fresh, or show only ordinary lag.
 func (e *ending) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
 	terms := e.h.Terms()
-	isCovered := keysCoveredByStore(e.h, e.options, v)
+	isCovered := keysCoveredByStore(e.h, e.state, v)
 	for n := range e.keys {
 		k := &e.keys[n]
 		if isCovered(e.keyOf(k)) {

@@ -114,7 +114,7 @@ const maxEpisodes = 200
 // cluster returns what package incident needs to describe wrong reads.
 func (c *check) cluster() *incident.Cluster {
 	return &incident.Cluster{
-		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.account, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
+		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
 		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
 	}
 }

@@ -24,7 +24,7 @@ type explainer struct {
 	index  *written.Index
 	// wrong, if it is set, returns the stale and contradictory reads.
 	wrong func() []incident.WrongRead
-	gone  []int32 // lost writes, see Options
+	gone  []int32 // lost writes, see checkState.lostInvocations
 	// contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
 	contradiction func(read int32) *Anomaly
 	// describe, if it is set, says what an operation did, in place of deed.

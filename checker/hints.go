@@ -7,7 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -15,7 +14,7 @@ import (
 // trusting a verdict.
 
 // addHints adds what a reader of the verdict should know or try.
-func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) {
+func addHints(ctx context.Context, h *histories.History, o Options, state checkState, v *Verdict) {
 	d := o.modelOf(h, v)
 	if v.Verdict == ClassLinearizable && !overlaps(h) {
 		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so this verdict says little; record several clients at once")
@@ -23,21 +22,11 @@ func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) 
 	if ctx.Err() != nil {
 		return // the other hints check the history again
 	}
-	checked := o
-	index := func() *written.Index { return checked.indexOf(h, Model{d}) }
-	// Hints check with other options.
-	o.losses = nil
-	o.index = nil
-	if hint := otherInitial(ctx, h, d, o, v); hint != "" {
-		v.Warn(CodeTryInitial, hint)
-	} else if hint := initialZero(ctx, h, d, o, v); hint != "" {
-		v.Warn(CodeTryInitial, hint)
-	} else if hint := initialExpected(ctx, h, index, o, v); hint != "" {
-		v.Warn(CodeTryInitial, hint)
-	} else if hint := nilReads(ctx, h, index, d, o, v); hint != "" {
+	hints := &initialValueHints{h: h, model: d, options: o, state: state, verdict: v}
+	if hint := hints.find(ctx); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	}
-	if hint := otherQueue(ctx, h, d, o, v); hint != "" {
+	if hint := otherQueue(ctx, h, d, o, state.forHint(), v); hint != "" {
 		v.Warn(CodeTryModel, hint)
 	}
 }
@@ -45,12 +34,12 @@ func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) 
 // otherQueue suggests what to try for a queue that is not linearizable when its kind was
 // not given: it may keep no order, or else its messages can be checked for loss and
 // duplicates.
-func otherQueue(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
+func otherQueue(ctx context.Context, h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) string {
 	if o.Model != (Model{}) || d.unordered == nil || v.Verdict != ClassDivergent {
 		return ""
 	}
 	o.Model = Model{d.unordered}
-	if again, err := checkOnce(ctx, h, o); err != nil || again.Verdict != ClassLinearizable {
+	if again, err := checkOnce(ctx, h, o, state); err != nil || again.Verdict != ClassLinearizable {
 		return "to see which elements were lost and which came twice, try --model message-queue"
 	}
 	return "only the order in which elements were dequeued is wrong; if the system does not promise the oldest first, try --model unordered-queue"

@@ -14,21 +14,60 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// otherInitial suggests the initial values that would improve the verdict: those that
+// initialValueHints finds out whether a bad verdict is only due to wrong initial values. By default
+// every key starts as nil, so "read 0" before any write looks like a value that nobody wrote,
+// although the test may simply have set all keys to 0 before it began to record.
+//
+// Each try method guesses initial values and checks the history again. If the verdict gets better,
+// it returns a hint that names the flag --initial, and otherwise "". The verdict itself never
+// changes, because only the user knows what the keys held.
+type initialValueHints struct {
+	h     *histories.History
+	model *descriptor
+	// options and state belong to the check that gave the verdict.
+	options Options
+	state   checkState
+	verdict *Verdict
+}
+
+// find returns the hint of the first guess that improves the verdict, or "".
+func (f *initialValueHints) find(ctx context.Context) string {
+	for _, try := range []func(context.Context) string{f.tryUnwrittenValues, f.tryZero, f.tryFirstObservedValue, f.tryIgnoringNilReads} {
+		if hint := try(ctx); hint != "" {
+			return hint
+		}
+	}
+	return ""
+}
+
+// recheck checks the history again with guessed initial values.
+func (f *initialValueHints) recheck(ctx context.Context, guessed Options) (*Verdict, error) {
+	return checkOnce(ctx, f.h, guessed, f.state.forHint())
+}
+
+// index returns the index of the history's writes, with the original initial values.
+func (f *initialValueHints) index() *written.Index {
+	return f.state.indexOf(f.h, Model{f.model}, &f.options)
+}
+
+// tryUnwrittenValues suggests the initial values that would improve the verdict: those that
 // were read or expected although no client wrote them.
-func otherInitial(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
+func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
+	h := f.h
+	v := f.verdict
+	o := f.options
 	if (v.Verdict != ClassDivergent && v.Verdict != ClassOrderedLag) || !isPhantom(v) {
 		return ""
 	}
 	better := func(o Options) (Class, bool) {
-		again, err := checkOnce(ctx, h, o)
+		again, err := f.recheck(ctx, o)
 		if err != nil || ctx.Err() != nil || rankOf[again.Verdict] >= rankOf[v.Verdict] {
 			return "", false
 		}
 		return again.Verdict, true
 	}
-	if d.firstState != nil && o.Default.IsNil() {
-		o.Default = d.firstState(h)
+	if f.model.firstState != nil && o.Default.IsNil() {
+		o.Default = f.model.firstState(h)
 		if class, ok := better(o); ok {
 			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial %s", class, shell.Quoted(o.Default.EDN()))
 		}
@@ -77,9 +116,12 @@ func firstOfSteps(h *histories.History) histories.Value {
 	return histories.Map(pairs...)
 }
 
-// nilReads explains why Knossos passes a history that fails only because of reads that found nothing.
-func nilReads(ctx context.Context, h *histories.History, index func() *written.Index, d *descriptor, o Options, v *Verdict) string {
-	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || !d.mayBeZero {
+// tryIgnoringNilReads explains why Knossos passes a history that fails only because of reads that found nothing.
+func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
+	h := f.h
+	v := f.verdict
+	o := f.options
+	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || !f.model.mayBeZero {
 		return ""
 	}
 	if o.Initial != nil {
@@ -104,10 +146,10 @@ func nilReads(ctx context.Context, h *histories.History, index func() *written.I
 	if v.Engine == EngineFast && len(h.Operations) >= longHistory && isWritten(h, o.Default) {
 		return "" // values would repeat, and the search would take many times as long as the check did
 	}
-	if len(o.Paths)+len(o.Allowed) == 0 && hasStaleReadOfWrittenValue(h, index()) {
+	if len(o.Paths)+len(o.Allowed) == 0 && hasStaleReadOfWrittenValue(h, f.index()) {
 		return "" // a second check would only find that read again
 	}
-	if again, err := checkOnce(ctx, h, o); err != nil || again.Verdict != ClassLinearizable {
+	if again, err := f.recheck(ctx, o); err != nil || again.Verdict != ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value, where Knossos lets it match any; if nil means that the result is unknown, the verdict is linearizable; try --initial 0"
@@ -141,9 +183,12 @@ func isWritten(h *histories.History, value histories.Value) bool {
 	})
 }
 
-// initialZero suggests the initial value of many of Jepsen's tests, which clients write too.
-func initialZero(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
-	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !d.mayBeZero {
+// tryZero suggests the initial value of many of Jepsen's tests, which clients write too.
+func (f *initialValueHints) tryZero(ctx context.Context) string {
+	h := f.h
+	v := f.verdict
+	o := f.options
+	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !f.model.mayBeZero {
 		return ""
 	}
 	o.Default = histories.Int(0)
@@ -164,16 +209,19 @@ func initialZero(ctx context.Context, h *histories.History, d *descriptor, o Opt
 	}) && !isPhantom(v)) {
 		return ""
 	}
-	again, err := checkOnce(ctx, h, o)
+	again, err := f.recheck(ctx, o)
 	if err != nil || ctx.Err() != nil || ((again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict]) && answerRank[again.Kept] >= answerRank[v.Kept]) {
 		return ""
 	}
 	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
 }
 
-// initialExpected suggests the value that the first change expected, if that is a cas, or else the value of the first
+// tryFirstObservedValue suggests the value that the first change expected, if that is a cas, or else the value of the first
 // read. FirstValues leaves out such a value if it is written later.
-func initialExpected(ctx context.Context, h *histories.History, index func() *written.Index, o Options, v *Verdict) string {
+func (f *initialValueHints) tryFirstObservedValue(ctx context.Context) string {
+	h := f.h
+	v := f.verdict
+	o := f.options
 	if v.Verdict != ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
 		return ""
 	}
@@ -182,12 +230,12 @@ func initialExpected(ctx context.Context, h *histories.History, index func() *wr
 		o.Default = h.Data.Unpack(h.Operations[first].Argument)
 	}
 	if o.Default.IsNil() && o.Initial == nil {
-		o.Default = firstReadBeforeItsWrite(h, index())
+		o.Default = firstReadBeforeItsWrite(h, f.index())
 	}
 	if o.Default.IsNil() {
 		return ""
 	}
-	again, err := checkOnce(ctx, h, o)
+	again, err := f.recheck(ctx, o)
 	if err != nil || ctx.Err() != nil || again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict] {
 		return ""
 	}
@@ -296,7 +344,7 @@ func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Valu
 			}
 		}
 	}
-	index := new(Options).indexOf(h, RWRegister)
+	index := checkState{}.indexOf(h, RWRegister, &Options{})
 	for n, name := range h.Data.StepKeys() {
 		key := ^written.Key(n)
 		for _, read := range index.Reads(key) {

@@ -157,8 +157,8 @@ func (r *resolution) lose(writes []int32) {
 // besidesLost judges what clients read using only the writes that were not lost, each
 // path separately: lost writes contradict everything after them, and would make every
 // path look divergent. The result is never better than seen, the verdict with them.
-func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost []int32, o Options) (*Verdict, error) {
-	v, err := checkSeen(ctx, without(h, lost), o)
+func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost []int32, o Options, state checkState) (*Verdict, error) {
+	v, err := checkSeen(ctx, without(h, lost), o, state)
 	if errors.Is(err, ErrNothingChecked) {
 		return seen, nil
 	}

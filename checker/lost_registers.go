@@ -78,7 +78,7 @@ func (c *check) countLostWrites(v *Verdict) {
 		return
 	}
 	isExact := store.covers != nil && store.uncovered == 0
-	if losses := c.options.losses; losses != nil {
+	if losses := c.state.losses; losses != nil {
 		losses.Writes = slices.Sorted(slices.Values(lost))
 		losses.ByLog = len(lost) == len(store.lost)
 	}

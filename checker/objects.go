@@ -86,7 +86,7 @@ func (j *judgement) flaw(kind Kind, why string, ops ...int32) {
 
 // explainObjects adds the anomalies that flaw recorded.
 func (j *judgement) explainObjects(v *Verdict) {
-	x := &explainer{h: j.h, faults: j.faults, gone: j.options.lost}
+	x := &explainer{h: j.h, faults: j.faults, gone: j.state.lostInvocations}
 	for _, f := range j.flaws {
 		if v.AnomalyCounts[f.kind]++; v.AnomalyCounts[f.kind] <= maxAnomalies {
 			i := f.ops[len(f.ops)-1]

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -44,12 +43,4 @@ type Options struct {
 	// and 2048 MB. A violation that was found in time stays one.
 	Timeout  time.Duration
 	MemoryMB int
-
-	logged bool // the system's own log may contradict the history
-	// hasOnlyLastLists is set if LastLists stands in for that log, which then covers only some keys.
-	hasOnlyLastLists bool
-	lost             []int32 // the invocations of writes that count as failed because they were lost, in order
-	account          *sharedAccount
-	index            *sharedIndex
-	losses           *narrate.Losses // gets the lost writes, unless it is nil
 }

@@ -28,14 +28,14 @@ type cutOffWrites struct {
 }
 
 // findCutOffWrites takes the proven losses from a verdict, and adds the writes that appear to be lost. The log may be nil.
-func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
+func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	var named map[int32]bool
 	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	if showsLoss && slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }) {
-		named, complete = namedLosses(h, log, o, v)
+		named, complete = namedLosses(h, log, o, state, v)
 		for write := range apparent {
 			named[write.Invoked] = true
 		}
@@ -106,7 +106,7 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 }
 
 // namedLosses returns where some lost writes were invoked, and whether these are all.
-func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict) (invoked map[int32]bool, complete bool) {
+func namedLosses(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict) (invoked map[int32]bool, complete bool) {
 	h = h.Fork()
 	invoked = map[int32]bool{}
 	var lost []int32
@@ -120,7 +120,7 @@ func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict
 		lost = addsInNoFinalRead(h)
 		complete = true
 	case d.hasRegistersAsKeys() && !d.leaders:
-		lost = slices.Collect(maps.Keys(findRolledBack(h, o.indexOf(h, Model{d})).lost))
+		lost = slices.Collect(maps.Keys(findRolledBack(h, state.indexOf(h, Model{d}, &o)).lost))
 	}
 	for _, i := range lost {
 		invoked[h.Operations[i].Invoked] = true

@@ -17,7 +17,7 @@ import (
 // tells. That changes no level: such a history is divergent anyway.
 func (c *check) nameRolledBack(v *Verdict) {
 	switch {
-	case c.options.logged:
+	case c.state.hasLog:
 	case c.model.growth != nil:
 		c.countLostAdds(v)
 	case c.model.hasRegistersAsKeys():

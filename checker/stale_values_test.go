@@ -76,7 +76,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 		}
 		v := order.NewView(h, order.EveryPath)
 		res := order.Find(&v, &s, histories.Open)
-		if !res.MeasureByValue(new(Options).indexOf(h, CASRegister), 0) {
+		if !res.MeasureByValue(checkState{}.indexOf(h, CASRegister, &Options{}), 0) {
 			continue
 		}
 		found[values]++

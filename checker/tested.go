@@ -149,8 +149,8 @@ func (m Model) Tested(h *histories.History) *Tested {
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
 	faults := recorded.Faults(h)
-	leaders := m.accountOf(h, &Options{})
-	changes := leaders.Failovers.Changes()
+	timeline := checkState{}.timelineOf(h, m, &Options{})
+	changes := timeline.Failovers.Changes()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
 	if changes != nil {
 		t.LeaderChanges = []LeaderChange{}
@@ -158,12 +158,12 @@ func (m Model) Tested(h *histories.History) *Tested {
 	for _, c := range changes {
 		t.LeaderChanges = append(t.LeaderChanges, LeaderChange(c))
 	}
-	t.LedKeys = leaders.Scopes.LedKeys()
+	t.LedKeys = timeline.Scopes.LedKeys()
 	for i := range faults {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{
 			Fault: faultOf(&f.FaultSpan), HealingMS: ms(f.Healing), Traits: f.Traits, TookEffect: f.NoEffect == "", Why: f.NoEffect, Leaked: f.Leaked, Disks: f.Disks, AimedAtLeader: f.Deposes,
-			LeaderChanged:       leaders.Terms.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
+			LeaderChanged:       timeline.Terms.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
 			WritesUnavailableMS: ms(writes.longestWithoutSuccess(f)), ReadsUnavailableMS: ms(reads.longestWithoutSuccess(f)),
 		})
 	}

@@ -104,7 +104,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if len(paths) < 2 || tooManyPaths(h, paths) {
 		paths = []int16{order.EveryPath}
 	}
-	index := o.indexOf(h, Register)
+	index := checkState{}.indexOf(h, Register, &o)
 	for _, p := range paths {
 		t.measure(h, &s, onPath(index, p), p)
 	}

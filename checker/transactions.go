@@ -62,7 +62,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		v.Levels[Level(l)] = Answer(a)
 	}
 	v.Levels[Linearizable], v.Levels[OrderedLag] = v.Levels[StrictSerializable], Answer(found.Lag)
-	x := &explainer{h: c.h, faults: c.faults, gone: c.options.lost}
+	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
 	var contradictory []int32
 	for _, a := range found.Anomalies {
 		if Kind(a.Kind).Divergent() {

@@ -302,7 +302,7 @@ func TestTransactionsThatStayBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checkSeen(t.Context(), h, Options{})
+		v, err := checkSeen(t.Context(), h, Options{}, checkState{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -50,11 +49,15 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	h = h.Fork() // so that all steps share its labels
-	o.logged = true
-	o.losses = &narrate.Losses{ByLog: true}
-	o.account = &sharedAccount{h: h}
-	o.index = &sharedIndex{h: h}
-	v, err := checkSeen(ctx, h, o)
+	return checkWithLog(ctx, h, log, o, newCheckState(h))
+}
+
+// checkWithLog does the work of CheckWithLog. h is a fork of the caller's history, and ctx has the
+// time limit.
+func checkWithLog(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) (*Verdict, error) {
+	state.hasLog = true
+	state.losses.ByLog = true
+	v, err := checkSeen(ctx, h, o, state)
 	if err != nil {
 		return nil, err
 	}
@@ -62,14 +65,14 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	r := resolve(h, log)
 	if lost, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
 		for _, i := range lost {
-			o.lost = append(o.lost, h.Operations[i].Invoked)
+			state.lostInvocations = append(state.lostInvocations, h.Operations[i].Invoked)
 		}
 		if len(lost) > 0 {
-			if v, err = besidesLost(ctx, v, h, lost, o); err != nil {
+			if v, err = besidesLost(ctx, v, h, lost, o, state); err != nil {
 				return nil, err
 			}
 			r.lose(lost)
-			o.losses.Writes = lost
+			state.losses.Writes = lost
 		}
 		v.concludeLoss(Lost{len(lost), acknowledged})
 	}
@@ -78,7 +81,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 		Anomalies: []Anomaly{},
 	}
 	if r.changed() {
-		j, err := checkSeen(ctx, r.History, o)
+		j, err := checkSeen(ctx, r.History, o, state)
 		switch {
 		case errors.Is(err, ErrNothingChecked): // every write was lost, or never happened
 		case err != nil:
@@ -89,7 +92,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	v.WithLog.contradict(h, r)
 	v.concludeLog()
-	v.review(ctx, h, log, o)
+	v.review(ctx, h, log, o, state)
 	v.setHolds()
 	return v, nil
 }

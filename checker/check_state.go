@@ -1,0 +1,104 @@
+package checker
+
+import (
+	"cmp"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// checkState is what the steps of one call of CheckContext or CheckWithLog share, besides the
+// caller's Options. Such a call may check a history several times: as the clients saw it, without
+// its lost writes, with the outcomes from the system's own log, and with other initial values.
+//
+// A checkState is passed by value, and its copies share the caches and losses. The zero value is
+// valid, and caches nothing.
+type checkState struct {
+	// hasLog is set if the history is compared with the system's own log of committed writes.
+	hasLog bool
+	// hasOnlyLastLists is set if that log was made from the final reads by LastLists, and so covers
+	// only some keys.
+	hasOnlyLastLists bool
+	// lostInvocations has the positions at which the writes that the log lacks were invoked, in
+	// order. These writes count as failed, and explanations call them lost.
+	lostInvocations []int32
+
+	// losses collects the proven losses for the stories of divergences, unless it is nil.
+	losses *narrate.Losses
+
+	indexCache    *indexCache
+	timelineCache *timelineCache
+}
+
+// newCheckState returns the state for a check of h, with empty caches.
+func newCheckState(h *histories.History) checkState {
+	return checkState{losses: &narrate.Losses{}, indexCache: &indexCache{h: h}, timelineCache: &timelineCache{h: h}}
+}
+
+// forHint returns the state for a repeated check with other options. Its losses must not get into
+// the stories of the real verdict, and it needs its own index, which depends on the initial values.
+func (s checkState) forHint() checkState {
+	s.losses = nil
+	s.indexCache = nil
+	return s
+}
+
+// indexCache keeps the index of a history's writes, which takes a pass over the history to build.
+type indexCache struct {
+	mu    sync.Mutex
+	h     *histories.History
+	model Model
+	index *written.Index
+}
+
+// indexOf returns the index that tells which writes each read of h may have returned or missed. o
+// gives the initial values. The index is cached only for the history that the check began with.
+func (s checkState) indexOf(h *histories.History, m Model, o *Options) *written.Index {
+	cache := s.indexCache
+	if cache == nil || !haveSameOperations(h, cache.h) {
+		cache = &indexCache{}
+	}
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	if cache.index == nil || cache.model != m {
+		d := m.described()
+		fork := h.Fork()
+		cache.index = written.NewIndex(fork, m.rolesIn(h), d.valueKind(), specOf(fork, cmp.Or(d.object, model.Register), o))
+		cache.model = m
+	}
+	return cache.index
+}
+
+// haveSameOperations reports whether two histories share one slice of operations, as a history and
+// its fork do. A check that changes or removes operations works on a copy of the slice.
+func haveSameOperations(a, b *histories.History) bool {
+	return len(a.Operations) == len(b.Operations) && len(a.Operations) > 0 && &a.Operations[0] == &b.Operations[0]
+}
+
+// timelineCache keeps the leaders.Timeline of a history, which both episodes and failovers need.
+type timelineCache struct {
+	mu       sync.Mutex
+	h        *histories.History
+	model    Model
+	timeline *leaders.Timeline
+}
+
+// timelineOf returns which node acted as leader at which time in h. o gives the initial values. The
+// timeline is cached only for the history that the check began with.
+func (s checkState) timelineOf(h *histories.History, m Model, o *Options) *leaders.Timeline {
+	cache := s.timelineCache
+	if cache == nil || h != cache.h {
+		cache = &timelineCache{}
+	}
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	if cache.timeline == nil || cache.model != m {
+		cache.timeline = leaders.NewTimeline(h, m.rolesIn(h), s.indexOf(h, m, o), m.described().leaders)
+		cache.model = m
+	}
+	return cache.timeline
+}
