@@ -31,8 +31,8 @@ func (c *check) allowsFlaw(f *order.Flaw) bool {
 	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
 }
 
-// apartFrom returns the same question for transactions.
-func (c *check) apartFrom(promise Level) isolation.Apart {
+// allowedForTransactions returns the same question for transactions.
+func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
 	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
 		a.Final = final
@@ -53,42 +53,42 @@ func (c *check) apartFrom(promise Level) isolation.Apart {
 	return a
 }
 
-// mayHide reports whether the anomalies of a verdict may hide other kinds. Stale reads and
+// mayHideOtherKinds reports whether the anomalies of a verdict may hide other kinds. Stale reads and
 // broken sessions hide nothing, and queues and locks have only one kind.
-func (j *judgement) mayHide() bool {
+func (j *judgement) mayHideOtherKinds() bool {
 	return j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds && (j.hasReads() || j.model.invariant != nil)
 }
 
-// mostRounds limits how often anomalies are taken out to find those behind them.
-const mostRounds = 200
+// maxRemovalRounds limits how often anomalies are taken out to find those behind them.
+const maxRemovalRounds = 200
 
-// apart is path for a history of objects without its allowed anomalies.
-func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict, error) {
+// checkPathWithoutAllowedAnomalies is path for a history of objects without its allowed anomalies.
+func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16, promise Level) (*Verdict, error) {
 	rest := *c
 	rest.h = without(c.h, nil)
 	if c.spec.Model.Register {
 		v := order.NewView(rest.h, path)
-		for n := 0; n < mostRounds && ctx.Err() == nil && rest.withoutAllowedResults(order.FindContext(ctx, &v, &c.spec, histories.Open).Flaws); n++ {
+		for n := 0; n < maxRemovalRounds && ctx.Err() == nil && rest.forgetResultsOfAllowedFlaws(order.FindContext(ctx, &v, &c.spec, histories.Open).Flaws); n++ {
 		}
-	} else if c.model.leaveOut != nil {
-		c.model.leaveOut(&rest, path)
+	} else if c.model.removeAllowed != nil {
+		c.model.removeAllowed(&rest, path)
 	}
 	j, err := rest.judge(ctx, path)
 	if err != nil {
 		return nil, err
 	}
 	f := j.findings(ctx, promise)
-	f.apart = &findingsApart{}
-	f.apart.promise, f.apart.reason = j.keptApart(f.evidence)
+	f.ignoringAllowed = &findingsIgnoringAllowed{}
+	f.ignoringAllowed.promise, f.ignoringAllowed.reason = j.judgePromiseIgnoringAllowed(f.evidence)
 	if !c.allows(KindTooStale) {
-		f.apart.bound = f.bound
+		f.ignoringAllowed.bound = f.bound
 	}
 	return conclude(f), nil
 }
 
-// keptApart returns whether the promise holds apart from the allowed anomalies that are left in the
+// judgePromiseIgnoringAllowed returns whether the promise holds apart from the allowed anomalies that are left in the
 // evidence. The reason is "" unless those of the checks do not explain the answer.
-func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
+func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, reason string) {
 	promise := evidence.Promise
 	breaks := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
 	switch {
@@ -98,7 +98,7 @@ func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
 		return Undecided, ""
 	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
 		return Undecided, "the allowed anomaly may hide others"
-	case !promise.Implies(OrderedLag) || !j.mayHide():
+	case !promise.Implies(OrderedLag) || !j.mayHideOtherKinds():
 		if j.answers[promise] == Undecided {
 			return Undecided, ""
 		}
@@ -110,9 +110,9 @@ func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
 	return Holds, ""
 }
 
-// withoutAllowedResults drops the result of one operation of each allowed flaw, a read if it has one. It
+// forgetResultsOfAllowedFlaws drops the result of one operation of each allowed flaw, a read if it has one. It
 // reports whether there was any, and none that is not allowed.
-func (c *check) withoutAllowedResults(flaws []order.Flaw) (some bool) {
+func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (some bool) {
 	for _, f := range flaws {
 		if !c.allowsFlaw(&f) || f.Key == order.NoKey {
 			return false

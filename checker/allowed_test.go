@@ -15,7 +15,7 @@ func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
 		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 info": 1,
 	} {
 		c := checkOf(t, script, Options{Allowed: []Kind{KindConflict}})
-		if !c.withoutAllowedResults([]order.Flaw{{Kind: order.Kind(KindConflict), Ops: []int32{0, noOp, 1, 2}}}) || c.h.Operations[want].Outcome != histories.Unknown {
+		if !c.forgetResultsOfAllowedFlaws([]order.Flaw{{Kind: order.Kind(KindConflict), Ops: []int32{0, noOp, 1, 2}}}) || c.h.Operations[want].Outcome != histories.Unknown {
 			t.Errorf("%s: operation %d is not forgotten: %+v", script, want, c.h.Operations)
 		}
 	}

@@ -27,11 +27,11 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 		return incident.ApparentLoss{}
 	}
 	search := incident.LossSearch{
-		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collects && d.subject == OfTransactions,
-		ValuesAreLeaders: d.leaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
+		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collectsElements && d.subject == OfTransactions,
+		ValuesAreLeaders: d.valuesAreLeaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
 	}
 	wentBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
-	if wentBack && d.hasRegistersAsKeys() && !d.leaders {
+	if wentBack && d.hasRegistersAsKeys() && !d.valuesAreLeaders {
 		search.BrokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }
 	}
 	return search.Run()

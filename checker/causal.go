@@ -23,22 +23,22 @@ func (l Level) IsAboutSessions() bool { return l != None && slices.Contains(caus
 // A causalCheck decides a level of package causal for one history.
 type causalCheck func(causal.Level, causal.Stop) causal.Result
 
-// addCausal completes the evidence about a promise that is a causal level. decide is called unless the other
+// addCausalLevels completes the evidence about a promise that is a causal level. decide is called unless the other
 // levels settle it, and imply applies the implications to v. The reason is "" if the usual one will do.
-func (c *check) addCausal(ctx context.Context, v *Verdict, decide causalCheck, imply func()) (reason string, limited bool) {
-	asked := causal.Level(slices.Index(causalLevels, v.Promise))
-	for _, l := range causalLevels[min(causal.Causal, asked) : asked+1] {
+func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCheck, imply func()) (reason string, limited bool) {
+	promised := causal.Level(slices.Index(causalLevels, v.Promise))
+	for _, l := range causalLevels[min(causal.Causal, promised) : promised+1] {
 		v.Levels[l] = Undecided
 	}
 	imply()
 	if v.Levels[v.Promise] != Undecided {
 		return "", false
 	}
-	result := c.askCausal(ctx, asked, decide)
-	if held := causalLevels[min(result.Held, asked)]; v.Levels[held] == Undecided {
+	result := c.runCausalCheck(ctx, promised, decide)
+	if held := causalLevels[min(result.Held, promised)]; v.Levels[held] == Undecided {
 		v.Levels[held] = Holds
 	}
-	if result.Flaw != nil && result.Flaw.Breaks <= asked {
+	if result.Flaw != nil && result.Flaw.Breaks <= promised {
 		reason = c.addCausalFlaw(v, result.Flaw)
 	}
 	imply()
@@ -48,8 +48,8 @@ func (c *check) addCausal(ctx context.Context, v *Verdict, decide causalCheck, i
 	return result.Undecided, !result.IsBug
 }
 
-// askCausal runs a check within the limits of time and memory.
-func (c *check) askCausal(ctx context.Context, level causal.Level, decide causalCheck) (result causal.Result) {
+// runCausalCheck runs a check within the limits of time and memory.
+func (c *check) runCausalCheck(ctx context.Context, level causal.Level, decide causalCheck) (result causal.Result) {
 	stop := func(held int64) string { return c.searchOptions().Exceeded(ctx, held) }
 	if failed := safely(func() { result = decide(level, stop) }); failed != "" {
 		return causal.Result{Undecided: failed, IsBug: true}
@@ -67,9 +67,9 @@ func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
 	return a.Text
 }
 
-// addUnaskedFlaw adds a flaw, which may be nil, in a level that is not the promise. The reason is "" unless
+// addFlawOfOtherLevel adds a flaw, which may be nil, in a level that is not the promise. The reason is "" unless
 // nothing else breaks the promise.
-func (c *check) addUnaskedFlaw(v *Verdict, flaw *causal.Flaw, imply func()) (reason string) {
+func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func()) (reason string) {
 	if flaw == nil {
 		return ""
 	}
@@ -83,8 +83,8 @@ func (c *check) addUnaskedFlaw(v *Verdict, flaw *causal.Flaw, imply func()) (rea
 	return ""
 }
 
-// addCausalOfTransactions completes the levels of transactions. Its results are those of addCausal.
-func (c *check) addCausalOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
+// addCausalLevelsOfTransactions completes the levels of transactions. Its results are those of addCausalLevels.
+func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
 	imply := func() { applyImplications(v.Levels) }
 	decide := func(level causal.Level, stop causal.Stop) causal.Result {
 		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
@@ -97,16 +97,16 @@ func (c *check) addCausalOfTransactions(ctx context.Context, v *Verdict) (reason
 	if v.Promise == Sequential {
 		v.Levels[Sequential] = Undecided
 	} else if v.Promise.IsAboutSessions() {
-		return c.addCausal(ctx, v, decide, imply)
+		return c.addCausalLevels(ctx, v, decide, imply)
 	}
 	imply()
 	// All isolation levels that imply causal also imply this one. A flaw may be an allowed anomaly under another name.
 	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
-	result := c.askCausal(ctx, causal.Causal, decide)
+	result := c.runCausalCheck(ctx, causal.Causal, decide)
 	isStopped := result.Held == causal.None && result.Flaw == nil && !result.IsBug
-	return c.addUnaskedFlaw(v, result.Flaw, imply), isStopped && v.Promise.Implies(Causal)
+	return c.addFlawOfOtherLevel(v, result.Flaw, imply), isStopped && v.Promise.Implies(Causal)
 }
 
 // decideCausal is the causalCheck for objects.

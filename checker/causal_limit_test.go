@@ -18,7 +18,7 @@ func TestACausalCheckOfTransactionsSaysThatItReachedItsLimit(t *testing.T) {
 	for _, promise := range []Level{StrongSessionReadAtomic, Causal} {
 		v := newEvidence(RWRegister.String(), promise, EngineFast)
 		c := &check{h: h, options: &Options{}}
-		if reason, limited := c.addCausalOfTransactions(ctx, v); !limited || reason == "" || v.Levels[promise] != Undecided {
+		if reason, limited := c.addCausalLevelsOfTransactions(ctx, v); !limited || reason == "" || v.Levels[promise] != Undecided {
 			t.Errorf("%s is %s (%s), limited: %v", promise, v.Levels[promise], reason, limited)
 		}
 	}

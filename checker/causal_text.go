@@ -24,7 +24,7 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	case causal.CircularReads:
 		conclusion = "so a read comes before the write that it returned"
 	case causal.MissedWrite:
-		conclusion = fmt.Sprintf("so client %d missed that client %d %s", c.h.Operations[f.Read].Process, c.h.Operations[f.Missed].Process, c.didText(&c.h.Operations[f.Missed]))
+		conclusion = fmt.Sprintf("so client %d missed that client %d %s", c.h.Operations[f.Read].Process, c.h.Operations[f.Missed].Process, c.describeAction(&c.h.Operations[f.Missed]))
 	case causal.NoOrderOfWrites:
 		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
 	case causal.NoOrderOfAll:
@@ -35,7 +35,7 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	}
 	a.Text = "no order of all operations keeps each client's order, and makes each read return the last write; a search has tried them all"
 	if f.Ops != nil {
-		a.Text = c.chainText(f.Ops) + "; " + conclusion
+		a.Text = c.describeOpsByClient(f.Ops) + "; " + conclusion
 	}
 	if len(f.Chain) > 1 && !f.IsOneOfMany { // else the steps hold only for one choice of the writes
 		const fewOperations = 6 // which one sentence sums up well
@@ -52,10 +52,10 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link) {
 	for n, i := range f.Chain {
 		first, second := &x.h.Operations[i], &x.h.Operations[f.Chain[(n+1)%len(f.Chain)]]
-		link := Link{From: placeIn(witness, first), To: placeIn(witness, second), Key: x.h.Keys[first.Key]}
+		link := Link{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.h.Keys[first.Key]}
 		a, b := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
 		if first.F != histories.Txn {
-			a, b = x.mention(first), x.mention(second)
+			a, b = x.describeOp(first), x.describeOp(second)
 		}
 		switch {
 		case f.Shape == causal.MissedWrite && n == len(f.Chain)-1:
@@ -74,31 +74,31 @@ func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link
 	return links
 }
 
-// chainText lists operations by client, as in "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil".
-func (c *check) chainText(ops []int32) string {
-	const mostTold = 24
+// describeOpsByClient lists operations by client, as in "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil".
+func (c *check) describeOpsByClient(ops []int32) string {
+	const maxOpsInText = 24
 	var clients []int32
-	told := map[int32]string{}
+	textByClient := map[int32]string{}
 	last := map[int32]*histories.Operation{}
-	for _, i := range ops[:min(len(ops), mostTold)] {
+	for _, i := range ops[:min(len(ops), maxOpsInText)] {
 		op := &c.h.Operations[i]
 		switch before := last[op.Process]; {
 		case before == nil:
 			clients = append(clients, op.Process)
-			told[op.Process] = fmt.Sprintf("client %d %s", op.Process, c.didText(op))
+			textByClient[op.Process] = fmt.Sprintf("client %d %s", op.Process, c.describeAction(op))
 		case before.F == op.F:
-			told[op.Process] += ", then " + c.objectText(op)
+			textByClient[op.Process] += ", then " + c.describeKeyAndValue(op)
 		default:
-			told[op.Process] += ", then " + c.didText(op)
+			textByClient[op.Process] += ", then " + c.describeAction(op)
 		}
 		last[op.Process] = op
 	}
 	var parts []string
 	for _, client := range clients {
-		parts = append(parts, told[client])
+		parts = append(parts, textByClient[client])
 	}
-	if len(ops) > mostTold {
-		parts = append(parts, plural(len(ops)-mostTold, "more operation")+" follow")
+	if len(ops) > maxOpsInText {
+		parts = append(parts, plural(len(ops)-maxOpsInText, "more operation")+" follow")
 	}
 	return strings.Join(parts, "; ")
 }
@@ -106,16 +106,16 @@ func (c *check) chainText(ops []int32) string {
 // pastVerbs say what the functions on registers did. The steps of a transaction have their own verbs.
 var pastVerbs = map[histories.Func]string{histories.Read: "read ", histories.Write: "wrote ", histories.CAS: "changed "}
 
-// didText says what an operation or a transaction did, as in "wrote x=1".
-func (c *check) didText(op *histories.Operation) string {
+// describeAction says what an operation or a transaction did, as in "wrote x=1".
+func (c *check) describeAction(op *histories.Operation) string {
 	if isDelete(c.h, op) {
-		return "deleted " + c.objectText(op)
+		return "deleted " + c.describeKeyAndValue(op)
 	}
-	return pastVerbs[op.F] + c.objectText(op)
+	return pastVerbs[op.F] + c.describeKeyAndValue(op)
 }
 
-// objectText is what follows the verb in didText.
-func (c *check) objectText(op *histories.Operation) (text string) {
+// describeKeyAndValue is what follows the verb in describeAction.
+func (c *check) describeKeyAndValue(op *histories.Operation) (text string) {
 	key := c.h.Keys[op.Key]
 	switch op.F {
 	case histories.Read:
@@ -125,7 +125,7 @@ func (c *check) objectText(op *histories.Operation) (text string) {
 	case histories.CAS:
 		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Argument)) + " to " + c.h.Label(c.h.Data.Unpack(op.Result))
 	case histories.Txn:
-		text = c.transactionText(op)
+		text = c.describeTransaction(op)
 	default: // a delete
 		text = "the value"
 		if !key.IsNil() {
@@ -138,11 +138,11 @@ func (c *check) objectText(op *histories.Operation) (text string) {
 	return text
 }
 
-func (c *check) transactionText(op *histories.Operation) string {
-	const mostSteps = 6
+func (c *check) describeTransaction(op *histories.Operation) string {
+	const maxStepsInText = 6
 	steps, _ := (&explainer{h: c.h}).value(op).Elements()
 	var parts []string
-	for _, value := range steps[:min(len(steps), mostSteps)] {
+	for _, value := range steps[:min(len(steps), maxStepsInText)] {
 		fields, _ := value.Elements() // a fourth is the version
 		function, _ := fields[0].Name()
 		step := histories.TxnStep{F: function, Key: fields[1], Value: fields[2]}
@@ -155,8 +155,8 @@ func (c *check) transactionText(op *histories.Operation) string {
 			parts = append(parts, "read "+assignmentText(c.h, step.Key, step.Value))
 		}
 	}
-	if len(steps) > mostSteps {
-		parts = append(parts, "took "+plural(len(steps)-mostSteps, "more step"))
+	if len(steps) > maxStepsInText {
+		parts = append(parts, "took "+plural(len(steps)-maxStepsInText, "more step"))
 	}
 	return strings.Join(parts, " and ")
 }

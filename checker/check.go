@@ -47,14 +47,14 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
 		return nil, errNoInstances
 	}
-	ctx, cancel := o.limited(ctx)
+	ctx, cancel := o.withTimeLimit(ctx)
 	defer cancel()
 	h = h.Fork() // so that all steps share what is derived from its faults
 	state := newCheckState(h)
 	log := LastLists(h)
 	if log == nil {
 		v, err := checkSeen(ctx, h, o, state)
-		v.review(ctx, h, nil, o, state)
+		v.reviewWholeHistory(ctx, h, nil, o, state)
 		return v, err
 	}
 	state.hasOnlyLastLists = true
@@ -94,18 +94,18 @@ func checkOnce(ctx context.Context, h *histories.History, o Options, state check
 	c := &check{h: h, model: d, spec: s, options: &o, state: state, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
 	c.withIgnoredVersions = withIgnoredVersions
 	c.clients = recorded.ClientOrderOf(h)
-	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.leaders) })
+	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.valuesAreLeaders) })
 	c.timeline = sync.OnceValue(func() *leaders.Timeline { return state.timelineOf(given, Model{d}, &o) })
-	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
+	if err := cmp.Or(c.validateOptions(), errIfKeysDifferOnlyInType(h, o.Default)); err != nil {
 		return nil, err
 	}
 	v, err := d.judge(c, ctx)
 	if err == nil {
 		return c.finish(v)
 	}
-	if d.searched != nil && o.Model == (Model{}) && !h.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
+	if d.fallback != nil && o.Model == (Model{}) && !h.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
 		// If a value was written twice, a search has to find out which write each read saw.
-		o.Model = Model{d.searched}
+		o.Model = Model{d.fallback}
 		if v, err := checkOnce(ctx, h, o, state); v != nil || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
@@ -115,11 +115,11 @@ func checkOnce(ctx context.Context, h *histories.History, o Options, state check
 
 // finish completes the verdict of any model.
 func (c *check) finish(v *Verdict) (*Verdict, error) {
-	if err := c.unused(v); err != nil {
+	if err := c.reportIgnoredInput(v); err != nil {
 		return nil, err
 	}
-	c.nameRolledBack(v)
-	c.warnOfObservers(v)
+	c.countRolledBackWrites(v)
+	c.warnOfMissingClientsAndNodes(v)
 	if len(v.Paths) == 0 {
 		v.ReadPaths = c.answeredPaths()
 	}
@@ -131,12 +131,12 @@ func (c *check) objects(ctx context.Context) (*Verdict, error) {
 	if len(c.options.Paths) > 0 {
 		c = c.only(c.selected(), false)
 	}
-	if err := checkable(c.h, &c.spec, c.options.Model != Model{}); err != nil {
+	if err := validateOperations(c.h, &c.spec, c.options.Model != Model{}); err != nil {
 		return nil, err
 	}
 	v, err := c.withoutIgnored(ctx)
 	if err == nil && v.Levels[Linearizable] != Violated {
-		err = c.unearned()
+		err = c.errIfNothingChecked()
 	}
 	return v, err
 }
@@ -172,7 +172,7 @@ func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
 	}
 	h := c.h
 	paths := readPaths(h)
-	if many := c.onlyTogether(paths); len(paths) < 2 || many {
+	if many := c.checksPathsOnlyTogether(paths); len(paths) < 2 || many {
 		promise := c.promiseOfAll()
 		if len(paths) > 0 {
 			promise = c.promise(h.Paths[paths[0]])
@@ -182,11 +182,11 @@ func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
 			v.warnOfHistory(h)
 		}
 		if many {
-			v.warnOfPaths(paths)
+			v.warnOfManyPaths(paths)
 		}
 		return v, err
 	}
-	all, err := c.eachPath(ctx, paths, c.path)
+	all, err := c.judgeEachPath(ctx, paths, c.path)
 	if err != nil {
 		return nil, err
 	}
@@ -242,7 +242,7 @@ func (c *check) promise(path string) Level {
 // path judges the reads of one read path.
 func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, error) {
 	if len(c.options.Allowed) > 0 {
-		return c.apart(ctx, path, promise)
+		return c.checkPathWithoutAllowedAnomalies(ctx, path, promise)
 	}
 	j, err := c.judge(ctx, path)
 	if err != nil {
@@ -260,7 +260,7 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 		// The order of versions is needed whatever the search finds, so both run at once.
 		found.Go(func() { j.findOrder(ctx) })
 	}
-	if overlap := len(c.clients.Overlaps) > 0; !overlap || !j.searchInTurns(ctx) {
+	if overlap := len(c.clients.Overlaps) > 0; !overlap || !j.searchInClientOrder(ctx) {
 		j.lacksClientOrder = overlap
 		j.linear = linear.Check(ctx, c.h, v.Keys, c.searched(), c.searchOptions())
 	}
@@ -275,9 +275,9 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 		j.judgeObject(ctx)
 	}
 	if j.lacksClientOrder {
-		j.followOverlappingClients(ctx)
+		j.addClientOrderViolations(ctx)
 	}
-	j.abridge(ctx)
+	j.abridgeProofs(ctx)
 	return j, nil
 }
 
@@ -304,7 +304,7 @@ type judgement struct {
 	reason    string // why something is undecided
 	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
 	lacksClientOrder bool
-	// valuesFitTurns is set if searchInTurns has succeeded.
+	// valuesFitTurns is set if searchInClientOrder has succeeded.
 	valuesFitTurns bool
 
 	order    *order.Result
@@ -418,7 +418,7 @@ func (j *judgement) byRevisions() {
 	lastInvoked := noOp
 	for _, i := range writes {
 		if lastInvoked != noOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
-			j.flaw(KindConflict, "the revisions order two writes against real time", i, lastInvoked)
+			j.addFlaw(KindConflict, "the revisions order two writes against real time", i, lastInvoked)
 			return
 		}
 		lastInvoked = max(lastInvoked, i)

@@ -97,7 +97,7 @@ func (s checkState) timelineOf(h *histories.History, m Model, o *Options) *leade
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if cache.timeline == nil || cache.model != m {
-		cache.timeline = leaders.NewTimeline(h, m.rolesIn(h), s.indexOf(h, m, o), m.described().leaders)
+		cache.timeline = leaders.NewTimeline(h, m.rolesIn(h), s.indexOf(h, m, o), m.described().valuesAreLeaders)
 		cache.model = m
 	}
 	return cache.timeline

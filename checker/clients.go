@@ -21,8 +21,8 @@ func (l Level) needsClients() bool {
 }
 
 const (
-	noClients     = "the history names no clients, or each has only one operation"
-	recordClients = "record the client of each operation"
+	noClientsText       = "the history names no clients, or each has only one operation"
+	recordClientsAdvice = "record the client of each operation"
 )
 
 // withholdClientLevels takes back the levels that hold only because no client has two operations. Those that
@@ -36,25 +36,25 @@ func withholdClientLevels(answers map[Level]Answer) {
 	applyImplications(answers)
 }
 
-// warnOfObservers names what a check could not see without clients or nodes. Neither matters to a
+// warnOfMissingClientsAndNodes names what a check could not see without clients or nodes. Neither matters to a
 // linearizable history.
-func (c *check) warnOfObservers(v *Verdict) {
+func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	lags := false
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
 	}
 	if c.model.subject == OfMessages {
 		if lags && c.h.Data.StepCount() > 0 && !c.clients.IsShown { // only logs have steps, and consumers with a position
-			v.Warn(CodeNoClients, noClients+", so a consumer that skips messages or goes back is not noticed; "+recordClients)
+			v.Warn(CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
 		}
 		return
 	}
 	if lags && !c.clients.IsShown {
-		v.Warn(CodeNoClients, noClients+", so a client that goes back or misses its own write is not noticed; "+recordClients)
+		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
 	// Objects have this warning for each path, and the isolation levels keep the order of clients exactly.
 	if len(c.clients.Overlaps) > 0 && (c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)) {
-		v.Warn(CodeClientsOverlap, clientsOverlap)
+		v.Warn(CodeClientsOverlap, clientsOverlapText)
 	}
 	if lags && c.hasReadWithoutNode() {
 		v.Warn(CodeNoNodes, "reads do not name their node, so a node that goes back to an older state is noticed only if one client saw both")

@@ -23,10 +23,10 @@ import (
 // next. That asks too much, and only a pass counts. Otherwise it is checked as it is, which asks too little,
 // and the checks that follow clients add their violations.
 
-// searchInTurns looks for a linearization that keeps the order of overlapping clients. If it finds one, it sets
+// searchInClientOrder looks for a linearization that keeps the order of overlapping clients. If it finds one, it sets
 // the result of the search.
-func (j *judgement) searchInTurns(ctx context.Context) (found bool) {
-	result := linear.Check(ctx, inTurns(j.h, recorded.ClientOrderOf(j.h).Overlaps), j.view.Keys, j.searched(), j.searchOptions())
+func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
+	result := linear.Check(ctx, withClientOrderEnforced(j.h, recorded.ClientOrderOf(j.h).Overlaps), j.view.Keys, j.searched(), j.searchOptions())
 	if result.Err != nil || result.Answer != linear.Holds {
 		return false
 	}
@@ -36,11 +36,11 @@ func (j *judgement) searchInTurns(ctx context.Context) (found bool) {
 	return true
 }
 
-// inTurns returns a history in which the earlier operation of each turn ends just before the later one begins.
-func inTurns(h *histories.History, turns []recorded.Turn) *histories.History {
-	tight := *h
-	tight.Operations = slices.Clone(h.Operations)
-	ops := tight.Operations
+// withClientOrderEnforced returns a history in which the earlier operation of each turn ends just before the later one begins.
+func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histories.History {
+	ordered := *h
+	ordered.Operations = slices.Clone(h.Operations)
+	ops := ordered.Operations
 	inserted := make([]int32, h.Events) // by position: how many completions move to before it
 	for _, t := range turns {
 		inserted[ops[t.Later].Invoked]++
@@ -48,7 +48,7 @@ func inTurns(h *histories.History, turns []recorded.Turn) *histories.History {
 	for at := 1; at < len(inserted); at++ {
 		inserted[at] += inserted[at-1]
 	}
-	tight.Events += len(turns)
+	ordered.Events += len(turns)
 	for i := range ops {
 		ops[i].Invoked += inserted[ops[i].Invoked]
 		if ops[i].Completed != histories.Open {
@@ -60,7 +60,7 @@ func inTurns(h *histories.History, turns []recorded.Turn) *histories.History {
 			earlier.Completed = min(earlier.Completed, ops[t.Later].Invoked-1)
 		}
 	}
-	return &tight
+	return &ordered
 }
 
 // undisturbedTurns returns the overlapping turns on one key that positions can express: no other client
@@ -89,13 +89,13 @@ func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	return turns
 }
 
-// followOverlappingClients adds what the order of clients shows, if the search did not keep it.
-func (j *judgement) followOverlappingClients(ctx context.Context) {
+// addClientOrderViolations adds what the order of clients shows, if the search did not keep it.
+func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	for _, f := range j.sessions.Flaws {
 		first := &j.h.Operations[f.First]
 		second := &j.h.Operations[f.Second]
 		if Level(f.Level) == MonotonicReads && j.answers[OrderedLag] != Violated && order.ObserverOf(j.h, first) == order.ObserverOf(j.h, second) {
-			j.flaw(KindRegress, "a client read an older value after a newer one", f.First, f.Second)
+			j.addFlaw(KindRegress, "a client read an older value after a newer one", f.First, f.Second)
 		}
 	}
 	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
@@ -111,9 +111,9 @@ func (j *judgement) followOverlappingClients(ctx context.Context) {
 		return
 	}
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
-		for _, f := range linear.Check(ctx, inTurns(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
+		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
 			if len(f.Witness) > 0 {
-				j.flaw(KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
+				j.addFlaw(KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
 			}
 		}
 	}
@@ -130,7 +130,7 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	if !j.spec.Model.Register || (!mayBreak && !slices.ContainsFunc(sessionGuarantees, isOpen)) {
 		return ""
 	}
-	result := j.askCausal(ctx, causal.Sequential, j.decideCausal)
+	result := j.runCausalCheck(ctx, causal.Sequential, j.decideCausal)
 	if result.Held == causal.Sequential && v.Levels[OrderedLag] == Holds {
 		for _, l := range sessionGuarantees {
 			if isOpen(l) {
@@ -141,7 +141,7 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	if v.Levels[Linearizable] != Holds {
 		return ""
 	}
-	return j.addUnaskedFlaw(v, result.Flaw, j.applyImplications)
+	return j.addFlawOfOtherLevel(v, result.Flaw, j.applyImplications)
 }
 
 // applyImplications is like the function, except that real time says nothing for clients whose order it lacks.
@@ -152,5 +152,5 @@ func (j *judgement) applyImplications() {
 	})
 }
 
-// clientsOverlap is the text of CodeClientsOverlap.
-const clientsOverlap = "some operations of one client are closer than the clocks can tell; a violation that takes both their order and real time to show may be missed"
+// clientsOverlapText is the text of CodeClientsOverlap.
+const clientsOverlapText = "some operations of one client are closer than the clocks can tell; a violation that takes both their order and real time to show may be missed"

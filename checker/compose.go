@@ -27,7 +27,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	v.ConfirmedBy = Engine(j.linear.ConfirmedBy)
 	v.Measured = j.stale.Measured
 	v.StaleReads = len(j.stale.Stale)
-	v.MayHide = j.mayHide()
+	v.MayHide = j.mayHideOtherKinds()
 	v.BoundUndecided = j.bound() == Undecided
 	j.count(v)
 	v.measure(j.stale.Stale)
@@ -52,14 +52,14 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	}
 	limited := j.linear.Answer == linear.Undecided
 	if promise.IsAboutSessions() {
-		reason, limited = j.addCausal(ctx, v, j.decideCausal, j.applyImplications)
+		reason, limited = j.addCausalLevels(ctx, v, j.decideCausal, j.applyImplications)
 	} else if j.lacksClientOrder {
 		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
 	}
 	j.setEpisodes(v, x)
 	j.warn(v)
 	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
-	return findings{evidence: v, describe: describe, bound: j.bound(), limited: limited, hasNoClients: !j.clients.IsShown}
+	return findings{evidence: v, describe: describe, bound: j.bound(), hitSearchLimit: limited, hasNoClients: !j.clients.IsShown}
 }
 
 // staleReads returns those that episodes tell of.
@@ -195,8 +195,8 @@ func (c *check) hasVersionWithTwoValues(ops []int32) bool {
 
 // namesLeaders reports whether some operations are on a key whose values are leaders.
 func (c *check) namesLeaders(ops []int32) bool {
-	if !c.model.leaders || len(ops) == 0 {
-		return c.model.leaders
+	if !c.model.valuesAreLeaders || len(ops) == 0 {
+		return c.model.valuesAreLeaders
 	}
 	return c.scopes().NamesLeaders(&c.h.Operations[ops[0]])
 }
@@ -233,7 +233,7 @@ func (j *judgement) warn(v *Verdict) {
 		v.Warn(CodeBoundUndecided, "the bound on staleness is not decided: "+j.boundOpen)
 	}
 	if j.lacksClientOrder && v.Levels[OrderedLag] != Violated && !v.Promise.IsAboutSessions() {
-		v.Warn(CodeClientsOverlap, clientsOverlap)
+		v.Warn(CodeClientsOverlap, clientsOverlapText)
 	}
 	if v.Reads == v.Operations {
 		v.Warn(CodeNoWrite, "the history has no write, so nothing could be stale")
@@ -273,16 +273,16 @@ func (j *judgement) sentence(v *Verdict) string {
 	}
 	reason := cmp.Or(j.reason, "what was observed does not decide it")
 	if j.unclassified() {
-		told := cmp.Or(staleClause(v), noOrderInRealTime)
+		told := cmp.Or(describeWorstStaleEpisode(v), noOrderInRealTime)
 		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
 			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
 				told = were(v.StaleReads, "read") + " stale"
 			}
-			return told + openClass + ": " + reason
+			return told + undecidedClassSuffix + ": " + reason
 		}
 		v.Warn(CodeOpenClass, reason)
 		if v.Kept == Holds {
-			return told + openClass
+			return told + undecidedClassSuffix
 		}
 		return told
 	}

@@ -25,8 +25,8 @@ import (
 // history leaves open. Withdrawn makes a new verdict that decides nothing. Package policy compares the
 // verdict with what is required, which gives the Final answer.
 
-// rankOf orders classes from best to worst.
-var rankOf = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
+// classRank orders classes from best to worst.
+var classRank = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
 
 // answerRank orders answers from best to worst.
 var answerRank = map[Answer]int{Holds: 0, Undecided: 1, Violated: 2}
@@ -48,12 +48,12 @@ func conclude(f findings) *Verdict {
 	v.concludeLevels()
 	v.Kept = worseAnswer(v.Kept, f.bound)
 	v.Reason = f.describe(v)
-	if f.limited {
-		v.doubtBy(CodeSearchLimit)
+	if f.hitSearchLimit {
+		v.setDoubtIfUndecided(CodeSearchLimit)
 	}
-	if f.apart != nil {
-		v.Kept = worseAnswer(f.apart.promise, f.apart.bound)
-		v.Reason = cmp.Or(f.apart.reason, v.Reason)
+	if f.ignoringAllowed != nil {
+		v.Kept = worseAnswer(f.ignoringAllowed.promise, f.ignoringAllowed.bound)
+		v.Reason = cmp.Or(f.ignoringAllowed.reason, v.Reason)
 	}
 	if f.hasNoClients {
 		v.concludeWithoutClients()
@@ -77,7 +77,7 @@ func (v *Verdict) concludeElection() {
 	default:
 		v.Verdict = ClassUndecided
 	}
-	v.doubtBy(CodeNotDecided)
+	v.setDoubtIfUndecided(CodeNotDecided)
 	v.setHolds()
 }
 
@@ -85,8 +85,8 @@ func (v *Verdict) concludeElection() {
 func (v *Verdict) concludeWithoutClients() {
 	if v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
 		v.Kept = Undecided
-		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClients, recordClients)
-		v.doubtBy(CodeNoClients)
+		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClientsText, recordClientsAdvice)
+		v.setDoubtIfUndecided(CodeNoClients)
 	}
 }
 
@@ -142,7 +142,7 @@ func (v *Verdict) concludePaths() {
 		}
 	}
 	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool { // which were checked only for some paths
-		isUnchecked := func(name string) bool { return !v.Paths[name].shows(l) }
+		isUnchecked := func(name string) bool { return !v.Paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
@@ -150,8 +150,8 @@ func (v *Verdict) concludePaths() {
 	v.Reason = v.reasonOfPaths(names, decisive)
 }
 
-// shows reports whether a level holds, even if v has no answer for it.
-func (v *Verdict) shows(l Level) bool {
+// impliesLevel reports whether a level holds, even if v has no answer for it.
+func (v *Verdict) impliesLevel(l Level) bool {
 	return slices.ContainsFunc(v.StrongestHeld, func(held Level) bool { return held.Implies(l) })
 }
 
@@ -160,7 +160,7 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 	if v.Verdict == ClassOrderedLag && other.Verdict == ClassOrderedLag {
 		return v.StalenessMS.Max > other.StalenessMS.Max
 	}
-	return rankOf[v.Verdict] > rankOf[other.Verdict]
+	return classRank[v.Verdict] > classRank[other.Verdict]
 }
 
 // concludeBesidesLost makes a verdict without the lost writes no better than seen, the one with them.
@@ -172,7 +172,7 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 		}
 	}
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	if rankOf[seen.Verdict] > rankOf[v.Verdict] {
+	if classRank[seen.Verdict] > classRank[v.Verdict] {
 		v.Verdict = seen.Verdict
 	}
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
@@ -196,7 +196,7 @@ func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 		v.Reason = string(v.Promise) + " holds; without invokes, nothing shows whether reads were stale"
 	case v.Promise.needsRealTime():
 		v.Reason = fmt.Sprintf("%s needs real time, and the history has no invokes; require a level such as %s", v.Promise, Causal)
-		v.doubtBy(histories.CodeNoRealTime)
+		v.setDoubtIfUndecided(histories.CodeNoRealTime)
 	default:
 		v.Reason = timed.Reason
 		v.Doubts = timed.Doubts
@@ -313,7 +313,7 @@ func (v *Verdict) Doubt(code Code, text string) {
 	}
 	v.Final = nil
 	v.doubtLossDecision()
-	v.markUnsettled(Note{Code: code, Text: text})
+	v.markUndecided(Note{Code: code, Text: text})
 	if code == CodeRunFailed || code == CodeNotRestarted {
 		v.DoubtMajorities()
 	}
@@ -347,7 +347,7 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 	return w
 }
 
-func (v *Verdict) markUnsettled(why Note) {
+func (v *Verdict) markUndecided(why Note) {
 	for level, answer := range v.Levels {
 		if answer == Holds {
 			v.Levels[level] = Undecided
@@ -355,7 +355,7 @@ func (v *Verdict) markUnsettled(why Note) {
 	}
 	v.StrongestHeld = []Level{}
 	if len(v.Doubts) == 0 { // the first doubt is always the one in Reason
-		v.doubtBy(CodeNotDecided)
+		v.setDoubtIfUndecided(CodeNotDecided)
 	}
 	if v.Kept == Holds {
 		v.Kept = Undecided
@@ -371,7 +371,7 @@ func (v *Verdict) markUnsettled(why Note) {
 		v.Doubts = append(slices.Clip(v.Doubts), why) // a path may share them with the whole
 	}
 	for _, path := range v.Paths {
-		path.markUnsettled(why)
+		path.markUndecided(why)
 	}
 	w := v.WithLog
 	if w == nil {
@@ -383,12 +383,12 @@ func (v *Verdict) markUnsettled(why Note) {
 		w.Verdict = ClassUndecided
 	}
 	if w.Judgement != nil {
-		w.Judgement.markUnsettled(why)
+		w.Judgement.markUndecided(why)
 	}
 }
 
-// doubtBy gives the code for the reason of a verdict, if its promise is undecided.
-func (v *Verdict) doubtBy(code Code) {
+// setDoubtIfUndecided gives the code for the reason of a verdict, if its promise is undecided.
+func (v *Verdict) setDoubtIfUndecided(code Code) {
 	if v.Kept == Undecided {
 		v.Doubts = []Note{{Code: code, Text: v.Reason}}
 	}
@@ -409,20 +409,20 @@ func (v *Verdict) alignDoubts() {
 	if len(v.Doubts) > 0 {
 		code = v.Doubts[0].Code
 	}
-	v.doubtBy(code)
+	v.setDoubtIfUndecided(code)
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
 		v.WithLog.Judgement.alignDoubts()
 	}
 }
 
-// concludeFormerDoubts sets the doubts of a stored verdict from a release that had none. They were
+// concludeLegacyDoubts sets the doubts of a stored verdict from a release that had none. They were
 // among its warnings.
-func (v *Verdict) concludeFormerDoubts(doubts []Note) {
+func (v *Verdict) concludeLegacyDoubts(doubts []Note) {
 	if v.Kept != Undecided || len(v.Doubts) > 0 {
 		return
 	}
 	if !slices.ContainsFunc(doubts, func(n Note) bool { return n.Text == v.Reason }) {
-		v.doubtBy(CodeNotDecided)
+		v.setDoubtIfUndecided(CodeNotDecided)
 	}
 	v.Doubts = append(v.Doubts, doubts...)
 }

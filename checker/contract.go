@@ -13,8 +13,8 @@ import (
 // Every model keeps one contract. What a history and the options say takes effect or is
 // refused, and a history in which nothing could have contradicted the model does not pass.
 
-// askable returns an error for a promise that does not apply to the model, or a path that does not exist.
-func (c *check) askable() error {
+// validateOptions returns an error for a promise that does not apply to the model, or a path that does not exist.
+func (c *check) validateOptions() error {
 	err := c.validateLevel(c.promise(""))
 	for _, path := range slices.Sorted(maps.Keys(c.options.Promises)) {
 		err = cmp.Or(err, c.validateLevel(c.options.Promises[path]))
@@ -40,51 +40,51 @@ func (c *check) validateLevel(l Level) error {
 	return err
 }
 
-// checkable returns an error if no operation that could be checked returned, or if the
+// validateOperations returns an error if no operation that could be checked returned, or if the
 // model does not fit the history.
-func checkable(h *histories.History, s *model.Spec, named bool) error {
+func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) error {
 	for _, key := range append(sortedKeys(s.Initial), 0) {
 		if _, err := model.NewProgram(h, nil, s, key); err != nil {
 			return err // the model cannot have this initial value
 		}
 	}
-	some := false
-	changes := false
-	found := false
+	hasResult := false
+	hasChange := false
+	hasReadOfNewValue := false
 	acts := s.Actions(h)
-	typed := !s.Model.Register
+	needsTypeCheck := !s.Model.Register
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
-			changes = changes || (acts[op.F] != model.ActRead && acts[op.F] != model.NoAction) // it must not be read
+			hasChange = hasChange || (acts[op.F] != model.ActRead && acts[op.F] != model.NoAction) // it must not be read
 			continue
 		}
 		act := acts[op.F]
 		if act == model.NoAction {
 			return &model.UnsupportedError{Model: s.Model, Function: model.FunctionName(h, op.F)}
 		}
-		if typed {
+		if needsTypeCheck {
 			if err := s.Refuse(h, int32(i), act); err != nil {
 				return err
 			}
 		}
-		changes = changes || act != model.ActRead
+		hasChange = hasChange || act != model.ActRead
 		if op.Outcome == histories.Happened && !model.SkipsRead(s, op, act) {
-			some = true
-			found = found || (act == model.ActRead && op.Result != s.Start(op.Key))
+			hasResult = true
+			hasReadOfNewValue = hasReadOfNewValue || (act == model.ActRead && op.Result != s.Start(op.Key))
 		}
 	}
-	if !some {
+	if !hasResult {
 		return ErrNothingChecked
 	}
-	if found && !changes && !named {
+	if hasReadOfNewValue && !hasChange && !isModelGiven {
 		return fmt.Errorf("%w: only reads, and no write to compare them with; if nothing was written, set --model", ErrNothingChecked)
 	}
 	return nil
 }
 
-// revealedBy returns what an operation that happened reveals.
-func (c *check) revealedBy(op *histories.Operation, act model.Action) model.Evidence {
+// evidenceFrom returns what an operation that happened reveals.
+func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Evidence {
 	s := &c.spec
 	switch {
 	case model.SkipsRead(s, op, act):
@@ -102,14 +102,14 @@ func (c *check) revealedBy(op *histories.Operation, act model.Action) model.Evid
 	return model.FullEvidence
 }
 
-// unearned returns ErrNothingChecked if a history of objects has no results to compare.
-func (c *check) unearned() error {
+// errIfNothingChecked returns ErrNothingChecked if a history of objects has no results to compare.
+func (c *check) errIfNothingChecked() error {
 	s := &c.spec
 	acts := s.Actions(c.h)
 	sums := make([]model.Evidence, len(c.h.Keys))
 	for i := range c.h.Operations {
 		if op := &c.h.Operations[i]; op.Outcome == histories.Happened {
-			if sums[op.Key] += c.revealedBy(op, acts[op.F]); sums[op.Key] >= model.FullEvidence {
+			if sums[op.Key] += c.evidenceFrom(op, acts[op.F]); sums[op.Key] >= model.FullEvidence {
 				return nil
 			}
 		}
@@ -118,9 +118,9 @@ func (c *check) unearned() error {
 	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
 }
 
-// unused returns an error for input that the model would ignore. If that is documented, it
+// reportIgnoredInput returns an error for input that the model would ignore. If that is documented, it
 // adds a warning to the verdict instead.
-func (c *check) unused(v *Verdict) error {
+func (c *check) reportIgnoredInput(v *Verdict) error {
 	s := &c.spec
 	isOfWholeTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
 	unchecked := c.withIgnoredVersions
@@ -128,7 +128,7 @@ func (c *check) unused(v *Verdict) error {
 		unchecked = c.h
 	}
 	if unchecked != nil {
-		if i := c.oddVersion(unchecked); i != noOp && !c.model.users {
+		if i := c.findSuspiciousVersion(unchecked); i != noOp && !c.model.isUserDefined {
 			if v.Kept != Violated {
 				return model.Malformed(unchecked, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, unchecked.Operations[i].Version)
 			}
@@ -142,15 +142,15 @@ func (c *check) unused(v *Verdict) error {
 	if s.Model.Own != nil && !s.Model.Own.Starts() && (s.Fallback != nilDatum || len(s.Initial) > 0) {
 		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
 	}
-	if c.model.ambiguous != nil && c.options.Model == (Model{}) && v.Levels[Linearizable] != Violated {
-		return c.model.ambiguous(c.h)
+	if c.model.errIfAmbiguous != nil && c.options.Model == (Model{}) && v.Levels[Linearizable] != Violated {
+		return c.model.errIfAmbiguous(c.h)
 	}
 	return nil
 }
 
-// oddVersion returns an operation whose version may show a violation, or noOp: one that is lower
+// findSuspiciousVersion returns an operation whose version may show a violation, or noOp: one that is lower
 // than that of an earlier change of its key, or the same for another change.
-func (c *check) oddVersion(h *histories.History) int32 {
+func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 	newest := make([]*histories.Operation, len(h.Keys))
 	roles := Model{c.model}.rolesIn(h)
 	for i := range h.Operations {
@@ -169,9 +169,9 @@ func (c *check) oddVersion(h *histories.History) int32 {
 	return noOp
 }
 
-// fallingTokens returns an error if it matters whether a lock is a mutex or a fenced lock:
+// errIfTokensFall returns an error if it matters whether a lock is a mutex or a fenced lock:
 // its acquires return different integers, and these do not increase.
-func fallingTokens(h *histories.History) error {
+func errIfTokensFall(h *histories.History) error {
 	last := make([]*histories.Operation, len(h.Keys))
 	falls := noOp
 	differ := false
@@ -196,9 +196,9 @@ func fallingTokens(h *histories.History) error {
 	return model.Malformed(h, falls, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
-// sharedSteps returns an error if operations with different keys have steps on the same
+// errIfStepKeysAreShared returns an error if operations with different keys have steps on the same
 // key. These would be separate objects, but transactions and logs are checked as one.
-func sharedSteps(h *histories.History) error {
+func errIfStepKeysAreShared(h *histories.History) error {
 	if len(h.Keys) < 2 {
 		return nil
 	}

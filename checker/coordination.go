@@ -39,18 +39,18 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	}
 	x := &explainer{h: c.h, faults: c.faults}
 	x.describe = func(i int32) string { return found.Describe(i, x.key(c.h.Operations[i].Key)) }
-	open := ""
+	whyUndecided := ""
 	if len(found.Unread) > 0 {
-		open = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
+		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
 	}
 	if found.Unexplained >= 0 {
-		open = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
+		whyUndecided = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
 	}
-	if open != "" {
+	if whyUndecided != "" {
 		v.Levels[OrderedLag] = Undecided
 		v.Levels[Linearizable] = Undecided
 	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
-		open = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
+		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
 		v.Levels[Linearizable] = Undecided
 	}
 	var contradictory []int32
@@ -82,12 +82,12 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	v.MayHide = open != "" && v.breaksAnyLevel()
+	v.MayHide = whyUndecided != "" && v.breaksAnyLevel()
 	describe := func(v *Verdict) string {
 		if v.Verdict == ClassDivergent {
-			return messageSentence(v, open, 0)
+			return messageSentence(v, whyUndecided, 0)
 		}
-		return cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
+		return cmp.Or(whyUndecided, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
 			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), english.Count(found.Watches, "watch")))
 	}
 	if recorded.FinalReads(c.h) == histories.Open {
@@ -122,6 +122,6 @@ func (x *explainer) coordinationAnomaly(found coordination.Anomaly) Anomaly {
 	op := &x.h.Operations[last]
 	return Anomaly{
 		Kind: Kind(found.Kind), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
-		Text: found.Why + ": " + strings.Join(steps, "; ") + x.during(last, found.Ops...), Witness: x.witness(found.Ops...),
+		Text: found.Why + ": " + strings.Join(steps, "; ") + x.causeClause(last, found.Ops...), Witness: x.witness(found.Ops...),
 	}
 }

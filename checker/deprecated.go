@@ -110,7 +110,7 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 		found = strings.TrimPrefix(rest, "; ")
 	}
 	if v.Kept == Violated {
-		found = strings.TrimSuffix(found, openClass)
+		found = strings.TrimSuffix(found, undecidedClassSuffix)
 	}
 	if v.Verdict == ClassUndecided && v.Kept != Undecided && v.Levels[Linearizable] == Violated {
 		found = strings.TrimPrefix(found, notLinearizable+"; ")

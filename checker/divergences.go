@@ -18,20 +18,20 @@ import (
 
 // This file adds the stories of divergences to a verdict. That comes last, since a story must know which writes are lost.
 
-// mostStories is how many episodes get a story, besides the worst of each path. No report lists more. After a split
+// maxStories is how many episodes get a story, besides the worst of each path. No report lists more. After a split
 // brain all get one, since any of them may be about a healthy node.
-const mostStories = 50
+const maxStories = 50
 
-// toldKinds are the anomalies that a story can stand for. Others, such as a cycle of transactions, have names of their
+// kindsWithStories are the anomalies that a story can stand for. Others, such as a cycle of transactions, have names of their
 // own. A story among their operations could be true, and yet not be why a level is broken.
-var toldKinds = []Kind{
+var kindsWithStories = []Kind{
 	KindConflict, KindDualLeader, KindPhantom, KindFork, KindRegress, KindStuck, KindUnconverged, KindLost, KindLostCommit, KindNotLinearizable,
 	Kind(isolation.Garbage), Kind(isolation.AbortedRead), Kind(isolation.IncompatibleOrder), Kind(isolation.LongFork),
 	Kind(logs.InconsistentOffsets), Kind(logs.Unsent), Kind(logs.LostWrite), Kind(logs.OffsetReused),
 }
 
-// untoldDivergence returns the story of a contradictory read until more is known.
-func untoldDivergence(h *histories.History, read *histories.Operation) *divergence.Story {
+// placeholderStory returns the story of a contradictory read until more is known.
+func placeholderStory(h *histories.History, read *histories.Operation) *divergence.Story {
 	node := h.Nodes[read.Node]
 	return &divergence.Story{
 		Kind: divergence.Other, Summary: words.Node(node) + " " + incident.FitsNoOrder, Outcome: divergence.Unknown,
@@ -39,78 +39,78 @@ func untoldDivergence(h *histories.History, read *histories.Operation) *divergen
 	}
 }
 
-// storyteller adds the stories to one verdict.
-type storyteller struct {
+// storyWriter adds the stories to one verdict.
+type storyWriter struct {
 	*narrate.Narrator
 	v *Verdict
 	// allowsAnomalies is set if the verdict leaves out some kinds, which a search beyond its proofs would find again.
 	allowsAnomalies bool
 }
 
-func (s storyteller) tellAll() {
+func (s storyWriter) addAllStories() {
 	v := s.v
 	splits := splitEpisodes{}
 	var merged []int
 	for i := range v.Episodes {
 		switch e := &v.Episodes[i]; {
-		case e.Divergence != nil && (e.Proof != nil || i < mostStories || len(splits) > 0):
-			if s.tellEpisode(e, splits) {
+		case e.Divergence != nil && (e.Proof != nil || i < maxStories || len(splits) > 0):
+			if s.addEpisodeStory(e, splits) {
 				merged = append(merged, i)
 			}
 		case e.Proof != nil && s.Data == narrate.Leaderships && !e.DeposedLeader:
-			s.showLag(e)
+			s.addCopiesOfLag(e)
 		}
 	}
 	for _, i := range slices.Backward(merged) {
 		v.Episodes = slices.Delete(v.Episodes, i, i+1)
 	}
-	s.tellFirstLoss()
-	s.tellPath(cmp.Or(v.ReadPaths...), v)
+	s.addStoryOfFirstLoss()
+	s.addStoryOfPath(cmp.Or(v.ReadPaths...), v)
 	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
-		s.tellPath(name, v.Paths[name])
+		s.addStoryOfPath(name, v.Paths[name])
 	}
 }
 
-// tellEpisode adds the story of an episode. It reports whether the episode was merged into an earlier one.
-func (s storyteller) tellEpisode(e *Episode, splits splitEpisodes) (isMerged bool) {
+// addEpisodeStory adds the story of an episode. It reports whether the episode was merged into an earlier one.
+func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged bool) {
 	wrong := e.Divergence.Facts[0].Index
 	proof := e.Proof
 	if proof == nil || !proof.Kind.Divergent() {
 		proof = s.proofOfRead(e.Path, wrong)
 	}
-	tale := s.tell(e.Path, proof)
-	parts := s.partsOf(e.Path, proof).With(wrong)
-	if tale == nil && len(parts.Parts) > len(proof.Witness) && slices.Contains(toldKinds, proof.Kind) {
-		tale = s.FindStory(parts)
+	builder := s.findStory(e.Path, proof)
+	parts := s.proofForNarrator(e.Path, proof).With(wrong)
+	if builder == nil && len(parts.Parts) > len(proof.Witness) && slices.Contains(kindsWithStories, proof.Kind) {
+		builder = s.FindStory(parts)
 	}
 	// Deposed leaders and rolled-back writes have episodes of their own kinds, which already name the right node.
-	isOfSplit := func() bool { return tale != nil && tale.Split != nil && e.Kind == EpisodeContradiction }
+	isOfSplit := func() bool { return builder != nil && builder.Split != nil && e.Kind == EpisodeContradiction }
 	if isOfSplit() {
-		tale = cmp.Or(s.ownFaultAfterSplit(e), tale)
+		builder = cmp.Or(s.findUnrelatedStory(e), builder)
 	}
 	switch {
 	case isOfSplit():
-		isMerged = splits.add(e, tale)
-	case tale != nil:
-		tale.Story.Before = e.Divergence.Before
-		tale.Story.After = e.Divergence.After
-		isOfTwo := tale.Story.Kind == divergence.OppositeOrders || tale.Story.Kind == divergence.TwoValues
-		if isOfTwo && (tale.Story.Blamed == "" || tale.Story.Blamed != e.Node) {
-			tale.Story.After = "" // it counts the reads of one of two nodes as wrong
+		isMerged = splits.addOrMerge(e, builder)
+	case builder != nil:
+		builder.Story.Before = e.Divergence.Before
+		builder.Story.After = e.Divergence.After
+		isOfTwo := builder.Story.Kind == divergence.OppositeOrders || builder.Story.Kind == divergence.TwoValues
+		if isOfTwo && (builder.Story.Blamed == "" || builder.Story.Blamed != e.Node) {
+			builder.Story.After = "" // it counts the reads of one of two nodes as wrong
 		}
-		e.setStory(tale.Story)
+		e.setStory(builder.Story)
 	default:
-		tale = s.BuildWithoutStory(parts, wrong)
+		builder = s.BuildWithoutStory(parts, wrong)
 	}
 	if e.Proof != nil {
-		tale.AddProofToTable(s.partsOf(e.Path, e.Proof))
-		e.Copies = tale.BuildTable(s.causesOf(e))
+		builder.AddProofToTable(s.proofForNarrator(e.Path, e.Proof))
+		e.Copies = builder.BuildTable(s.causesOf(e))
 	}
 	return isMerged
 }
 
 // proofOfRead returns a divergent anomaly that has a read. If the verdict lists none, the read stands alone.
-func (s storyteller) proofOfRead(path string, index int) *Anomaly {
+func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
 	for _, a := range cmp.Or(s.v.Paths[pathName(path)], s.v).Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == index }) {
 			return &a
@@ -119,11 +119,11 @@ func (s storyteller) proofOfRead(path string, index int) *Anomaly {
 	return &Anomaly{Kind: KindNotLinearizable, Witness: []Witness{{Index: index}}}
 }
 
-func (s storyteller) tell(path string, proof *Anomaly) *narrate.StoryBuilder {
-	if !slices.Contains(toldKinds, proof.Kind) {
+func (s storyWriter) findStory(path string, proof *Anomaly) *narrate.StoryBuilder {
+	if !slices.Contains(kindsWithStories, proof.Kind) {
 		return nil
 	}
-	return s.FindStory(s.partsOf(path, proof))
+	return s.FindStory(s.proofForNarrator(path, proof))
 }
 
 func (e *Episode) setStory(story divergence.Story) {
@@ -136,19 +136,19 @@ func (e *Episode) setStory(story divergence.Story) {
 	e.Text = strings.TrimSpace(strings.Join(parts, " "))
 }
 
-// showLag adds the copies to the episode of a broker that was only behind, so that it can be compared with a divergence.
-func (s storyteller) showLag(e *Episode) {
-	proof := s.partsOf(e.Path, e.Proof)
+// addCopiesOfLag adds the copies to the episode of a broker that was only behind, so that it can be compared with a divergence.
+func (s storyWriter) addCopiesOfLag(e *Episode) {
+	proof := s.proofForNarrator(e.Path, e.Proof)
 	if _, _, namesLeader := words.Leadership(e.Proof.Witness[0].Value); !namesLeader {
 		return
 	}
-	if tale := s.BuildForStaleRead(proof); tale != nil {
-		e.Copies = tale.BuildTable(s.causesOf(e))
+	if builder := s.BuildForStaleRead(proof); builder != nil {
+		e.Copies = builder.BuildTable(s.causesOf(e))
 	}
 }
 
 // causesOf returns the faults that may have caused an episode, unless they are too many to show.
-func (s storyteller) causesOf(e *Episode) []histories.FaultSpan {
+func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
 	if len(e.Faults()) == 0 || len(e.Faults()) > 2 {
 		return nil
 	}
@@ -160,8 +160,8 @@ func (s storyteller) causesOf(e *Episode) []histories.FaultSpan {
 	})
 }
 
-// tellFirstLoss tells of a lost write, if the worst episode of no path does.
-func (s storyteller) tellFirstLoss() {
+// addStoryOfFirstLoss tells of a lost write, if the worst episode of no path does.
+func (s storyWriter) addStoryOfFirstLoss() {
 	tellsLoss := func(e Episode) bool {
 		return e.Copies != nil && e.Divergence.IsTold() && e.Divergence.Kind == divergence.Lost
 	}
@@ -170,19 +170,19 @@ func (s storyteller) tellFirstLoss() {
 	}
 	write := &s.History.Operations[s.Losses.Writes[0]]
 	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: -1}
-	if tale := s.FindStory(proof); tale != nil && tale.Story.Kind == divergence.Lost {
+	if builder := s.FindStory(proof); builder != nil && builder.Story.Kind == divergence.Lost {
 		// A loss concerns all paths. With that of the worst episode, it is ranked beside that episode.
-		path := s.History.Paths[tale.ViolatingOp().Path]
+		path := s.History.Paths[builder.ViolatingOp().Path]
 		if ranked := s.v.RankedEpisodes(nil); len(ranked) > 0 {
 			path = ranked[0].Path
 		}
-		s.addOther(path, tale, nil)
+		s.addOtherDivergence(path, builder, nil)
 	}
 }
 
-// tellPath tells the divergence of a path whose episodes do not. Sets, counters and messages have no such episodes.
-func (s storyteller) tellPath(name string, of *Verdict) {
-	if of.Verdict != ClassDivergent && of.ProvenLosses() == 0 {
+// addStoryOfPath tells the divergence of a path whose episodes do not. Sets, counters and messages have no such episodes.
+func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
+	if verdict.Verdict != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
 	}
 	path := name
@@ -190,81 +190,81 @@ func (s storyteller) tellPath(name string, of *Verdict) {
 		path = ""
 	}
 	shown := slices.DeleteFunc(slices.Concat(s.v.Episodes, s.v.OtherDivergences), func(e Episode) bool {
-		return e.Divergence == nil || e.Copies == nil || (e.Path != path && of != s.v)
+		return e.Divergence == nil || e.Copies == nil || (e.Path != path && verdict != s.v)
 	})
 	if slices.ContainsFunc(shown, func(e Episode) bool { return e.Divergence.IsTold() }) {
 		return
 	}
 	// If read committed is broken, a node that went back elsewhere is beside the point.
-	anyStoryMatters := of.Kept != Violated || of.Promise.Implies(OrderedLag)
+	anyStoryMatters := verdict.Kept != Violated || verdict.Promise.Implies(OrderedLag)
 	if len(shown) > 0 && !anyStoryMatters {
 		return
 	}
-	if tale, proof := s.tellAnomaly(path, of); tale != nil {
-		s.addOther(path, tale, proof)
+	if builder, proof := s.findStoryAmongAnomalies(path, verdict); builder != nil {
+		s.addOtherDivergence(path, builder, proof)
 		return
 	}
-	if of.Verdict != ClassDivergent || len(of.Anomalies) == 0 {
+	if verdict.Verdict != ClassDivergent || len(verdict.Anomalies) == 0 {
 		return
 	}
-	proof := mainProof(of)
+	proof := mainProof(verdict)
 	if anyStoryMatters && !s.allowsAnomalies {
-		if tale := s.FindStoryNearby(s.partsOf(path, proof)); tale != nil {
-			s.addOther(path, tale, nil)
+		if builder := s.FindStoryNearby(s.proofForNarrator(path, proof)); builder != nil {
+			s.addOtherDivergence(path, builder, nil)
 			return
 		}
 	}
 	if len(shown) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
-		s.addUntold(path, proof)
+		s.addTableWithoutStory(path, proof)
 	}
 }
 
-// tellAnomaly returns the first anomaly of a path that shows a story, or nil.
-func (s storyteller) tellAnomaly(path string, of *Verdict) (*narrate.StoryBuilder, *Anomaly) {
-	for _, a := range of.Anomalies {
-		if tale := s.tell(path, &a); tale != nil {
-			return tale, &a
+// findStoryAmongAnomalies returns the first anomaly of a path that shows a story, or nil.
+func (s storyWriter) findStoryAmongAnomalies(path string, verdict *Verdict) (*narrate.StoryBuilder, *Anomaly) {
+	for _, a := range verdict.Anomalies {
+		if builder := s.findStory(path, &a); builder != nil {
+			return builder, &a
 		}
 	}
 	// A list that shrinks may show only as a cycle by the order of its client.
-	for _, a := range of.Anomalies {
-		if len(a.Cycle) == 0 || of.Verdict != ClassDivergent {
+	for _, a := range verdict.Anomalies {
+		if len(a.Cycle) == 0 || verdict.Verdict != ClassDivergent {
 			continue
 		}
-		if tale := s.FindStory(s.partsOf(path, &a)); tale != nil {
-			return tale, &a
+		if builder := s.FindStory(s.proofForNarrator(path, &a)); builder != nil {
+			return builder, &a
 		}
 	}
 	return nil, nil
 }
 
 // mainProof returns the anomaly that says most about why a verdict is divergent.
-func mainProof(of *Verdict) *Anomaly {
-	n := slices.IndexFunc(of.Anomalies, func(a Anomaly) bool { return a.Kind.Divergent() })
+func mainProof(verdict *Verdict) *Anomaly {
+	n := slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind.Divergent() })
 	if n < 0 {
-		n = slices.IndexFunc(of.Anomalies, func(a Anomaly) bool { return a.Kind == KindNotLinearizable })
+		n = slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind == KindNotLinearizable })
 	}
-	return new(of.Anomalies[max(0, n)])
+	return new(verdict.Anomalies[max(0, n)])
 }
 
-// addUntold adds the table of a proof that fits no story.
-func (s storyteller) addUntold(path string, proof *Anomaly) {
+// addTableWithoutStory adds the table of a proof that fits no story.
+func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 	var conflicting []int
 	if proof.Kind.Divergent() { // the reads of another proof may only lag
 		for _, w := range proof.Witness {
 			conflicting = append(conflicting, w.Index)
 		}
 	}
-	tale := s.BuildWithoutStory(s.partsOf(path, proof), conflicting...)
-	if tale.ViolatingOp() != nil {
-		tale.Story.Summary = words.Node("") + " " + incident.FitsNoOrder
-		s.addOther(path, tale, proof)
+	builder := s.BuildWithoutStory(s.proofForNarrator(path, proof), conflicting...)
+	if builder.ViolatingOp() != nil {
+		builder.Story.Summary = words.Node("") + " " + incident.FitsNoOrder
+		s.addOtherDivergence(path, builder, proof)
 	}
 }
 
-func (s storyteller) addOther(path string, tale *narrate.StoryBuilder, proof *Anomaly) {
-	op := tale.ViolatingOp()
-	e := Episode{Node: tale.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof}
+func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuilder, proof *Anomaly) {
+	op := builder.ViolatingOp()
+	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof}
 	e.FirstEvent = int(op.Completed)
 	e.FromMS = words.KnownMS(op.Return)
 	if op.Completed == histories.Open {
@@ -273,15 +273,15 @@ func (s storyteller) addOther(path string, tale *narrate.StoryBuilder, proof *An
 	}
 	e.LastEvent = e.FirstEvent
 	e.ToMS = e.FromMS
-	e.setStory(tale.Story)
-	if tale.Split != nil {
-		e.blameSplit(tale)
+	e.setStory(builder.Story)
+	if builder.Split != nil {
+		e.blameSplit(builder)
 	}
-	e.Copies = tale.BuildTable(s.causesOf(&e))
+	e.Copies = builder.BuildTable(s.causesOf(&e))
 	s.v.OtherDivergences = append(s.v.OtherDivergences, e)
 }
 
-func (s storyteller) partsOf(path string, a *Anomaly) narrate.Proof {
+func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 	p := narrate.Proof{
 		Path:      int16(slices.Index(s.History.Paths, path)),
 		ShowsLoss: a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused),

@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// tellDivergences adds the stories and the tables of copies, if package narrate understands the data of the model.
-func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Options, state checkState) {
+// addDivergenceStories adds the stories and the tables of copies, if package narrate understands the data of the model.
+func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *Options, state checkState) {
 	data, hasStories := d.narratedData(h)
 	if !hasStories {
 		return
@@ -22,18 +22,18 @@ func (v *Verdict) tellDivergences(h *histories.History, d *descriptor, o *Option
 	h, _ = withDeletesAsWrites(h, &spec)
 	n := &narrate.Narrator{History: h, Index: state.indexOf(h, Model{d}, o), Data: data, Spec: spec, Names: o.Names, Losses: *state.losses, IsSettled: settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
-	if d.leaders {
+	if d.valuesAreLeaders {
 		n.AsksBroker = leaders.ScopesOf(h, true).AsBroker
 		n.LogLag = recorded.NewLogLag(h)
 		v.setRecordsBehind(h, n.LogLag)
 	}
-	storyteller{Narrator: n, v: v, allowsAnomalies: len(o.Allowed) > 0}.tellAll()
+	storyWriter{Narrator: n, v: v, allowsAnomalies: len(o.Allowed) > 0}.addAllStories()
 }
 
 // narratedData returns what the keys of a history hold, and whether there are stories about such data.
 func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasStories bool) {
 	switch kind := d.valueKind(); {
-	case d.leaders:
+	case d.valuesAreLeaders:
 		return narrate.Leaderships, true
 	case kind == written.Sets:
 		return narrate.Sets, true
@@ -45,7 +45,7 @@ func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasS
 		return 0, false
 	case d.subject == OfMessages:
 		return narrate.Logs, true
-	case d.collects:
+	case d.collectsElements:
 		return narrate.Lists, true
 	case slices.Contains(h.Functions, functions.Append.Name()): // a read returns no single write's value
 		return 0, false

@@ -30,13 +30,13 @@ type splitKey struct {
 // splitEpisodes has the worst episode of each split brain on each path.
 type splitEpisodes map[splitKey]*splitEpisode
 
-// add gives an episode to the node that its tale blames. It reports whether the episode was merged into an earlier one,
+// addOrMerge gives an episode to the node that its builder blames. It reports whether the episode was merged into an earlier one,
 // and so has to be removed.
-func (all splitEpisodes) add(e *Episode, tale *narrate.StoryBuilder) (isMerged bool) {
-	key := splitKey{tale.Story.Blamed, e.Path, tale.Split.Fault.Start}
+func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (isMerged bool) {
+	key := splitKey{builder.Story.Blamed, e.Path, builder.Split.Fault.Start}
 	first, isMerged := all[key]
 	if isMerged {
-		first.include(e)
+		first.mergeReads(e)
 	} else {
 		first = &splitEpisode{Episode: e}
 		all[key] = first
@@ -46,7 +46,7 @@ func (all splitEpisodes) add(e *Episode, tale *narrate.StoryBuilder) (isMerged b
 		slices.Sort(first.readers)
 	}
 	if !isMerged {
-		e.blameSplit(tale)
+		e.blameSplit(builder)
 	}
 	story := *first.Divergence
 	story.After = fmt.Sprintf("The split brain explains %s%s at %s.",
@@ -56,17 +56,17 @@ func (all splitEpisodes) add(e *Episode, tale *narrate.StoryBuilder) (isMerged b
 }
 
 // blameSplit makes an episode one of the node that took writes during a split, with that fault as its only cause.
-func (e *Episode) blameSplit(tale *narrate.StoryBuilder) {
-	e.Node = tale.Story.Blamed
+func (e *Episode) blameSplit(builder *narrate.StoryBuilder) {
+	e.Node = builder.Story.Blamed
 	e.Candidates = nil
-	e.Fault = new(faultOf(&tale.Split.Fault.FaultSpan))
-	story := tale.Story
-	story.Before = incident.FaultSentence(tale.Split.Fault, e.Node)
+	e.Fault = new(faultOf(&builder.Split.Fault.FaultSpan))
+	story := builder.Story
+	story.Before = incident.FaultSentence(builder.Split.Fault, e.Node)
 	e.setStory(story)
 }
 
-// include adds the reads of another episode.
-func (e *Episode) include(other *Episode) {
+// mergeReads adds the reads of another episode.
+func (e *Episode) mergeReads(other *Episode) {
 	e.StaleReads += other.StaleReads
 	e.ContradictoryReads += other.ContradictoryReads
 	e.VersionsBehind = max(e.VersionsBehind, other.VersionsBehind)
@@ -84,18 +84,18 @@ func (e *Episode) include(other *Episode) {
 	}
 }
 
-// ownFaultAfterSplit returns the story of the last read of an episode, if that is wrong for another reason than a split
+// findUnrelatedStory returns the story of the last read of an episode, if that is wrong for another reason than a split
 // brain. For example, a node may first lack a write of a leader that was cut off, and then get stuck.
-func (s storyteller) ownFaultAfterSplit(e *Episode) *narrate.StoryBuilder {
+func (s storyWriter) findUnrelatedStory(e *Episode) *narrate.StoryBuilder {
 	last := operationCompletedAt(s.History, int32(e.LastEvent))
 	if e.ContradictoryReads < 2 || last == nil {
 		return nil
 	}
-	tale := s.tell(e.Path, s.proofOfRead(e.Path, int(last.Invoked)))
-	if tale == nil || tale.Split != nil || tale.Story.Blamed != e.Node {
+	builder := s.findStory(e.Path, s.proofOfRead(e.Path, int(last.Invoked)))
+	if builder == nil || builder.Split != nil || builder.Story.Blamed != e.Node {
 		return nil
 	}
-	return tale
+	return builder
 }
 
 // operationCompletedAt returns the operation that ended at a position, or nil.

@@ -63,12 +63,12 @@ const (
 	CutByEnd = leaders.CutByEnd
 )
 
-// shortestVacancy is the shortest time without a leader that a verdict lists.
-const shortestVacancy = int64(100 * time.Millisecond)
+// minListedVacancy is the shortest time without a leader that a verdict lists.
+const minListedVacancy = int64(100 * time.Millisecond)
 
 // checkElection judges a history in which instances elect a leader, and no client does anything.
 func checkElection(h *histories.History, o Options) (*Verdict, error) {
-	if err := checkableElection(h, o); err != nil {
+	if err := validateElection(h, o); err != nil {
 		return nil, err
 	}
 	measured := leaders.MeasureElection(h)
@@ -82,7 +82,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
 	for _, vacancy := range measured.Vacancies {
-		if vacancy.To-vacancy.From >= shortestVacancy {
+		if vacancy.To-vacancy.From >= minListedVacancy {
 			v.Outages = append(v.Outages, outageOfVacancy(vacancy))
 		}
 	}
@@ -93,8 +93,8 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	return v, nil
 }
 
-// shortestElection is the length below which a history probably counts its time in another unit than it seems to.
-const shortestElection = int64(10 * time.Millisecond)
+// minPlausibleElection is the length below which a history probably counts its time in another unit than it seems to.
+const minPlausibleElection = int64(10 * time.Millisecond)
 
 func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.MeasuredElection) {
 	// A history may well end during a failover, or just after its instances were shut down.
@@ -104,20 +104,20 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	} else if isLeftVacant {
 		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(ms(measured.FinalVacancy))+"; look in their logs for why")
 	}
-	if measured.Changes > 0 && measured.Length < shortestElection {
-		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), giveTimeUnit))
+	if measured.Changes > 0 && measured.Length < minPlausibleElection {
+		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), timeUnitAdvice))
 	}
 }
 
 const (
-	giveTimeUnit  = "if its times are not nanoseconds, give their unit with --time-unit"
-	uncheckedWork = "the events works were not checked, since a history with operations is no election; check it once more without its operations"
+	timeUnitAdvice    = "if its times are not nanoseconds, give their unit with --time-unit"
+	uncheckedWorkText = "the events works were not checked, since a history with operations is no election; check it once more without its operations"
 )
 
 // warnOfUncheckedWork looks at a history with operations.
 func (v *Verdict) warnOfUncheckedWork(h *histories.History) {
 	if len(h.Operations) > 0 && len(h.Work()) > 0 {
-		v.Warn(CodeUncheckedWork, uncheckedWork)
+		v.Warn(CodeUncheckedWork, uncheckedWorkText)
 	}
 }
 
@@ -125,7 +125,7 @@ func (v *Verdict) warnOfUncheckedWork(h *histories.History) {
 var errNoInstances = fmt.Errorf("%w: it has no operations. To check it as an election, list the instances in an event such as "+
 	`{"time":0,"process":"cluster","type":"info","f":"members","value":["a1","a2"],"role":"instance"}`, ErrNothingChecked)
 
-func checkableElection(h *histories.History, o Options) error {
+func validateElection(h *histories.History, o Options) error {
 	if o.Model != (Model{}) || (o.Promise != "" && o.Promise != None) || o.MaxStaleness > 0 || len(o.Paths) > 0 {
 		return fmt.Errorf("%w: it is an election, which has no reads, so no model, level or staleness applies", ErrNothingChecked)
 	}
@@ -157,7 +157,7 @@ func outageOfVacancy(vacancy leaders.Vacancy) Outage {
 	for _, f := range vacancy.Faults {
 		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Majority: MajorityUnknown})
 	}
-	o.Text = o.sentences()
+	o.Text = o.describe()
 	return o
 }
 
@@ -179,8 +179,8 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 	case AboutUntested:
 		return found.Tested()
 	case AboutOverlap:
-		if v.Warns(CodeBriefElection) && len(v.Episodes) > 0 && int64(limit) >= shortestElection {
-			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + giveTimeUnit}
+		if v.Warns(CodeBriefElection) && len(v.Episodes) > 0 && int64(limit) >= minPlausibleElection {
+			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + timeUnitAdvice}
 		}
 		return found.OverlapWithin(limit)
 	case AboutOneLeader:

@@ -11,15 +11,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// ending tells whether the last reads of a history were stale, over all paths and in any model of objects or
+// endCheck tells whether the last reads of a history were stale, over all paths and in any model of objects or
 // transactions. Such a read is lag only if the lag ended, which the history then does not show. See
 // ending_unread.go for nodes that may be stuck, and ending_unseen.go for writes that may be lost.
-type ending struct {
+type endCheck struct {
 	*check
 	final  int32
 	writes *written.Index
 	keys   []keyAccesses
-	work   int // see mostEndingWork
+	work   int // see maxEndCheckWork
 }
 
 // keyAccesses has the successful reads of a key, and its changes that did not fail, in order of invocation.
@@ -42,9 +42,9 @@ type keyState struct {
 	list  histories.Prefix
 }
 
-// newEnding returns an ending without keys if no read can have been stale.
-func newEnding(h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) *ending {
-	e := &ending{check: &check{h: h, model: d, options: &o, state: state}, final: recorded.FinalReads(h)}
+// newEndCheck returns an ending without keys if no read can have been stale.
+func newEndCheck(h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) *endCheck {
+	e := &endCheck{check: &check{h: h, model: d, options: &o, state: state}, final: recorded.FinalReads(h)}
 	if v.Verdict == ClassLinearizable || (d.subject != OfObjects && d.subject != OfTransactions) {
 		return e
 	}
@@ -65,11 +65,11 @@ func newEnding(h *histories.History, d *descriptor, o Options, state checkState,
 }
 
 // hasSteps reports whether the keys are those of the steps of transactions.
-func (e *ending) hasSteps() bool {
+func (e *endCheck) hasSteps() bool {
 	return e.model.subject == OfTransactions || e.spec.Model == model.Registers
 }
 
-func (e *ending) addOperations() {
+func (e *endCheck) addOperations() {
 	reads := make([]int, len(e.h.Keys))
 	others := make([]int, len(e.h.Keys))
 	for i := range e.h.Operations {
@@ -96,7 +96,7 @@ func (e *ending) addOperations() {
 	}
 }
 
-func (e *ending) addSteps() {
+func (e *endCheck) addSteps() {
 	for key, name := range e.h.Data.StepKeys() {
 		e.keys = append(e.keys, keyAccesses{index: int32(key), name: e.h.Data.Unpack(name)})
 	}
@@ -117,34 +117,34 @@ func (e *ending) addSteps() {
 }
 
 // keyOf returns how the index of writes names a key.
-func (e *ending) keyOf(k *keyAccesses) written.Key {
+func (e *endCheck) keyOf(k *keyAccesses) written.Key {
 	if e.hasSteps() {
 		return ^written.Key(k.index)
 	}
 	return written.Key(k.index)
 }
 
-func (e *ending) operation(a keyAccess) *histories.Operation { return &e.h.Operations[a.op] }
+func (e *endCheck) operation(a keyAccess) *histories.Operation { return &e.h.Operations[a.op] }
 
-// wasDue reports whether a change was acknowledged before a read began.
-func (e *ending) wasDue(change, read keyAccess) bool {
+// wasAcknowledgedBefore reports whether a change was acknowledged before a read began.
+func (e *endCheck) wasAcknowledgedBefore(change, read keyAccess) bool {
 	return e.operation(change).Outcome == histories.Happened && e.operation(change).Precedes(e.operation(read))
 }
 
-// missedBy returns the first change that was due and that a read lacks, or noOp if the read may be fresh. If
+// findMissedChange returns the first change that was due and that a read lacks, or noOp if the read may be fresh. If
 // the model does not tell which one it lacks, or a search gave up, it returns the last that was due.
-func (e *ending) missedBy(ctx context.Context, k *keyAccesses, read keyAccess) (missed int32, decided bool) {
+func (e *endCheck) findMissedChange(ctx context.Context, k *keyAccesses, read keyAccess) (missed int32, decided bool) {
 	switch {
-	case e.model.collects:
-		return e.firstAbsent(k, read), true
-	case e.namesMissedWrite():
-		return e.firstNewer(k, read), true
+	case e.model.collectsElements:
+		return e.firstMissingElement(k, read), true
+	case e.readsIdentifyMissedWrite():
+		return e.firstNewerWrite(k, read), true
 	}
 	for _, change := range slices.Backward(k.changes) {
-		if !e.wasDue(change, read) {
+		if !e.wasAcknowledgedBefore(change, read) {
 			continue
 		}
-		if fits := e.fitsChanges(ctx, k, read); fits != Holds {
+		if fits := e.checkReadAgainstChanges(ctx, k, read); fits != Holds {
 			return change.op, fits == Violated
 		}
 		break
@@ -152,13 +152,13 @@ func (e *ending) missedBy(ctx context.Context, k *keyAccesses, read keyAccess) (
 	return noOp, true
 }
 
-// namesMissedWrite reports whether a stale read shows which write it lacks, as a sum does not.
-func (e *ending) namesMissedWrite() bool {
-	return e.model.collects || e.hasSteps() || e.spec.Model.Register
+// readsIdentifyMissedWrite reports whether a stale read shows which write it lacks, as a sum does not.
+func (e *endCheck) readsIdentifyMissedWrite() bool {
+	return e.model.collectsElements || e.hasSteps() || e.spec.Model.Register
 }
 
-// firstAbsent is missedBy for sets and lists.
-func (e *ending) firstAbsent(k *keyAccesses, read keyAccess) int32 {
+// firstMissingElement is findMissedChange for sets and lists.
+func (e *endCheck) firstMissingElement(k *keyAccesses, read keyAccess) int32 {
 	has := make(map[histories.Datum]bool, len(k.changes))
 	if list := read.state.list; list.Length > 0 {
 		e.h.Data.EachOfList(list.List, func(element histories.Datum, known bool, length uint32) {
@@ -170,15 +170,15 @@ func (e *ending) firstAbsent(k *keyAccesses, read keyAccess) int32 {
 		e.h.Data.Unpack(read.state.value).EachElement(func(v histories.Value) { has[e.h.Data.Pack(v)] = true })
 	}
 	for _, change := range k.changes {
-		if e.wasDue(change, read) && !has[change.state.value] {
+		if e.wasAcknowledgedBefore(change, read) && !has[change.state.value] {
 			return change.op
 		}
 	}
 	return noOp
 }
 
-// firstNewer is missedBy for registers.
-func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
+// firstNewerWrite is findMissedChange for registers.
+func (e *endCheck) firstNewerWrite(k *keyAccesses, read keyAccess) int32 {
 	missed := e.writes.Register(e.keyOf(k)).MissedAcknowledgement(written.Entry{Operation: e.operation(read), Datum: read.state.value})
 	if missed == nil {
 		return noOp
@@ -186,18 +186,18 @@ func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
 	return recorded.IndexOf(e.h, missed)
 }
 
-// mostEndingWork limits the searches of fitsChanges. Each counts as the changes of its key.
-const mostEndingWork = 1 << 22
+// maxEndCheckWork limits the searches of checkReadAgainstChanges. Each counts as the changes of its key.
+const maxEndCheckWork = 1 << 22
 
-// fitsChanges answers whether a read is linearizable with the changes alone.
-func (e *ending) fitsChanges(ctx context.Context, k *keyAccesses, read keyAccess) Answer {
-	if e.work > mostEndingWork {
+// checkReadAgainstChanges answers whether a read is linearizable with the changes alone.
+func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, read keyAccess) Answer {
+	if e.work > maxEndCheckWork {
 		return Undecided
 	}
 	e.work += len(k.changes)
 	ops := []int32{read.op}
 	first := k.reads[0] // may be all that shows the initial state
-	if first != read && !slices.ContainsFunc(k.changes, func(change keyAccess) bool { return e.wasDue(change, first) }) {
+	if first != read && !slices.ContainsFunc(k.changes, func(change keyAccess) bool { return e.wasAcknowledgedBefore(change, first) }) {
 		ops = append(ops, first.op)
 	}
 	for _, change := range k.changes {

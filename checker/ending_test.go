@@ -115,12 +115,12 @@ func TestTheLastOfManyCountersMayHaveLostAnAddition(t *testing.T) {
 func TestALastReadThatWasNotExaminedDoesNotCountAsFresh(t *testing.T) {
 	h := scripted(t, "a add 1; 1: b read 0; 1: b read 1")
 	o := Options{Model: Counter, Promise: OrderedLag}
-	for work, wantWarnings := range map[int]bool{0: false, mostEndingWork + 1: true} {
+	for work, wantWarnings := range map[int]bool{0: false, maxEndCheckWork + 1: true} {
 		v, err := Check(h, o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := newEnding(h, o.modelOf(h, v), o, checkState{}, v)
+		e := newEndCheck(h, o.modelOf(h, v), o, checkState{}, v)
 		e.work = work
 		lost, _ := e.findUnseenWrite(t.Context(), v)
 		e.reviewUnreadNodes(t.Context(), v)

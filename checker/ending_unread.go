@@ -17,8 +17,8 @@ import (
 // A node looks stuck if it missed a write for so long with no fault in force.
 const looksStuckAfter = int64(5 * time.Second)
 
-// mostUnreadNamed is how many nodes a warning names.
-const mostUnreadNamed = 6
+// maxNodesInWarning is how many nodes a warning names.
+const maxNodesInWarning = 6
 
 // reviewUnreadNodes reports the nodes that the final reads left out, although they were stale:
 //
@@ -29,32 +29,32 @@ const mostUnreadNamed = 6
 //
 // Nothing shows that b caught up. That is a warning, and a doubt if b looks stuck on a path that promises to
 // catch up. A pass without any final reads gets only the warning. In any case, Verdict.LookStuck names b.
-func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
+func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	hasFinalReads := e.final != histories.Open
 	needsNoWarning := !hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))
 	if (needsNoWarning && v.Verdict == ClassDivergent) || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
 		return
 	}
-	ofLeaders := pathsOfLeaders(e.h, false)
+	isLeaderOnly := leaderOnlyPaths(e.h, false)
 	var lagging, stuck []string
 	stale := "stale"
 	for n := range e.keys {
 		k := &e.keys[n]
-		for _, read := range e.lastReadsBeforeFinal(k, ofLeaders) {
+		for _, read := range e.lastReadsBeforeFinal(k, isLeaderOnly) {
 			op := e.operation(read)
 			path := e.h.Paths[op.Path]
 			if len(e.options.Paths) > 0 && !slices.Contains(e.options.Paths, path) {
 				continue
 			}
 			name := cmp.Or(e.h.Nodes[op.Node], "a client") + words.Prefixed(" on path ", path)
-			missed, decided := e.missedBy(ctx, k, read)
+			missed, decided := e.findMissedChange(ctx, k, read)
 			if !decided {
 				stale = "possibly stale"
 			}
 			if missed == noOp {
 				continue
 			}
-			looksStuck := e.calmTimeBetween(e.firstMissedChange(op, missed), op) >= looksStuckAfter && !e.allows(KindStuck)
+			looksStuck := e.faultFreeTimeBetween(e.firstMissedChange(op, missed), op) >= looksStuckAfter && !e.allows(KindStuck)
 			if looksStuck {
 				v.LookStuck = append(v.LookStuck, name)
 			}
@@ -71,38 +71,38 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	switch {
 	case needsNoWarning:
 	case len(stuck) > 0:
-		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, someOf(stuck), "being "+stale+" for seconds with no fault in force"))
+		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, listSomeNodes(stuck), "being "+stale+" for seconds with no fault in force"))
 	case len(lagging) > 0:
-		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, someOf(lagging), "a last read that was "+stale))
+		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(lagging), "a last read that was "+stale))
 	}
 }
 
-// firstMissedChange returns the operation since which a read was stale. For a counter, missedBy names only the last
+// firstMissedChange returns the operation since which a read was stale. For a counter, findMissedChange names only the last
 // change that was due, so a stuck node would always seem to be only one change late.
-func (e *ending) firstMissedChange(read *histories.Operation, missed int32) *histories.Operation {
-	if e.namesMissedWrite() {
+func (e *endCheck) firstMissedChange(read *histories.Operation, missed int32) *histories.Operation {
+	if e.readsIdentifyMissedWrite() {
 		return &e.h.Operations[missed]
 	}
 	return written.FirstToComplete(&e.h.Operations[missed], e.writes.FirstMissed(read))
 }
 
-func someOf(names []string) string {
+func listSomeNodes(names []string) string {
 	slices.Sort(names)
 	names = slices.Compact(names)
-	if more := len(names) - mostUnreadNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:mostUnreadNamed], ", "), more)
+	if more := len(names) - maxNodesInWarning; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNodesInWarning], ", "), more)
 	}
 	return words.Nodes(names)
 }
 
 // lastReadsBeforeFinal returns the last read of a key on each node and path that has no final read of it. On a
 // path of leaders, only the last node counts.
-func (e *ending) lastReadsBeforeFinal(k *keyAccesses, ofLeaders []bool) (reads []keyAccess) {
+func (e *endCheck) lastReadsBeforeFinal(k *keyAccesses, isLeaderOnly []bool) (reads []keyAccess) {
 	seen := map[recorded.NodeAndPath]bool{}
 	var previous recorded.NodeAndPath
 	for n, read := range slices.Backward(k.reads) {
 		at := read.at
-		if ofLeaders[at.Path] {
+		if isLeaderOnly[at.Path] {
 			at.Node = 0
 		}
 		isRepeated := n < len(k.reads)-1 && at == previous
@@ -118,9 +118,9 @@ func (e *ending) lastReadsBeforeFinal(k *keyAccesses, ofLeaders []bool) (reads [
 	return reads
 }
 
-// calmTimeBetween returns how long before a read both a write and all faults had ended. It is at most 0
+// faultFreeTimeBetween returns how long before a read both a write and all faults had ended. It is at most 0
 // without times.
-func (e *ending) calmTimeBetween(write, read *histories.Operation) int64 {
+func (e *endCheck) faultFreeTimeBetween(write, read *histories.Operation) int64 {
 	if write.Return == histories.UnknownTime || read.Call == histories.UnknownTime {
 		return 0
 	}
@@ -133,13 +133,13 @@ func (e *ending) calmTimeBetween(write, read *histories.Operation) int64 {
 	return read.Call - since
 }
 
-// pathsOfLeaders reports for each path whether only leaders serve it, so that a former one owes no final
+// leaderOnlyPaths reports for each path whether only leaders serve it, so that a former one owes no final
 // read. Either the history says so, or all nodes that answered on it have led, and no two of them served a
-// key together before the first fault or in the final reads. If ofCluster is set, leaders of keys do not count.
-func pathsOfLeaders(h *histories.History, ofCluster bool) []bool {
+// key together before the first fault or in the final reads. If onlyClusterLeaders is set, leaders of keys do not count.
+func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 	hasLed := make([]bool, len(h.Nodes))
 	for _, t := range h.Terms() {
-		if node := slices.Index(h.Nodes, t.Node); node > 0 && (t.Key.IsNil() || !ofCluster) {
+		if node := slices.Index(h.Nodes, t.Node); node > 0 && (t.Key.IsNil() || !onlyClusterLeaders) {
 			hasLed[node] = true
 		}
 	}
@@ -152,13 +152,13 @@ func pathsOfLeaders(h *histories.History, ofCluster bool) []bool {
 	}
 	servers := map[service][]int16{} // in the order in which they began
 	roles := recorded.RolesIn(h, nil, nil)
-	only := slices.Repeat([]bool{true}, len(h.Paths))
+	isLeaderOnly := slices.Repeat([]bool{true}, len(h.Paths))
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if !only[op.Path] || op.Outcome != histories.Happened || !roles.Reads(op) {
+		if !isLeaderOnly[op.Path] || op.Outcome != histories.Happened || !roles.Reads(op) {
 			continue
 		}
-		only[op.Path] = hasLed[op.Node]
+		isLeaderOnly[op.Path] = hasLed[op.Node]
 		s := service{op.Key, op.Path, op.Invoked > final}
 		if op.Invoked > firstFault && !s.isFinal {
 			continue
@@ -166,14 +166,14 @@ func pathsOfLeaders(h *histories.History, ofCluster bool) []bool {
 		switch nodes := servers[s]; {
 		case len(nodes) > 0 && nodes[len(nodes)-1] == op.Node:
 		case len(nodes) > 0 && s.isFinal, slices.Contains(nodes, op.Node):
-			only[op.Path] = false
+			isLeaderOnly[op.Path] = false
 		default:
 			servers[s] = append(nodes, op.Node)
 		}
 	}
 	declared := h.LeaderOnly().Paths
 	for path, name := range h.Paths {
-		only[path] = only[path] || slices.Contains(declared, name)
+		isLeaderOnly[path] = isLeaderOnly[path] || slices.Contains(declared, name)
 	}
-	return only
+	return isLeaderOnly
 }

@@ -28,18 +28,18 @@ import (
 //   - only one read is stale, at another node, or
 //   - the reads were stale only for the last moment of the history.
 
-// The last moment is shorter than lastMoment, and than this part of the history.
+// The last moment is shorter than maxOrdinaryLag, and than this part of the history.
 const (
-	lastMoment     = int64(time.Second)
-	lastMomentPart = 10
+	maxOrdinaryLag     = int64(time.Second)
+	ordinaryLagDivisor = 10
 )
 
-// mostStatesTried is how many different results at the end of a key are looked at.
-const mostStatesTried = 16
+// maxStatesTried is how many different results at the end of a key are looked at.
+const maxStatesTried = 16
 
 // findUnseenWrite returns why a write may be lost, and what would decide that. Both are empty if the last reads of
 // every key are fresh, or show only ordinary lag.
-func (e *ending) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
+func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
 	terms := e.h.Terms()
 	isCovered := keysCoveredByStore(e.h, e.state, v)
 	for n := range e.keys {
@@ -47,7 +47,7 @@ func (e *ending) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remed
 		if isCovered(e.keyOf(k)) {
 			continue
 		}
-		tail, decided := e.staleTailOf(ctx, k)
+		tail, decided := e.findStaleTail(ctx, k)
 		if !decided {
 			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey(e.h) + " were stale", ""
 		}
@@ -57,7 +57,7 @@ func (e *ending) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remed
 		first := e.operation(tail.reads[0])
 		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(e.h), words.Moment(first.Call, first.Invoked))
 		if e.final == histories.Open {
-			remedy = recordFinalReads
+			remedy = finalReadsAdvice
 		}
 		return reason, remedy
 	}
@@ -73,19 +73,19 @@ type staleTail struct {
 	isLonger bool
 }
 
-func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
+func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
 	tail = staleTail{missed: noOp, fresh: noOp}
 	missedBy := map[keyState]int32{}
 	tries := 0
 	for n, read := range slices.Backward(k.reads) {
 		missed, known := missedBy[read.state]
 		if !known || !e.h.Operations[missed].Precedes(e.operation(read)) {
-			if tries == mostStatesTried {
+			if tries == maxStatesTried {
 				tail.isLonger = true
 				break
 			}
 			tries++
-			missed, decided = e.missedBy(ctx, k, read)
+			missed, decided = e.findMissedChange(ctx, k, read)
 			if !decided {
 				return tail, false
 			}
@@ -96,15 +96,15 @@ func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) (tail staleTai
 			break
 		}
 		tail.reads = k.reads[n:]
-		if tail.missed == noOp || (!e.namesMissedWrite() && read.state == k.reads[len(k.reads)-1].state) {
+		if tail.missed == noOp || (!e.readsIdentifyMissedWrite() && read.state == k.reads[len(k.reads)-1].state) {
 			tail.missed = missed
 		}
 	}
 	return tail, true
 }
 
-func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
-	if tail.isLonger && !e.namesMissedWrite() {
+func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
+	if tail.isLonger && !e.readsIdentifyMissedWrite() {
 		return false
 	}
 	lastRead := tail.reads[len(tail.reads)-1]
@@ -131,9 +131,9 @@ func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories
 		return true
 	}
 	lag := order.Lag(e.h, recorded.IndexOf(e.h, missed), lastRead.op)
-	if lag >= 0 && !e.namesMissedWrite() { // a sum that has lost an addition always seems to lack only the latest one
+	if lag >= 0 && !e.readsIdentifyMissedWrite() { // a sum that has lost an addition always seems to lack only the latest one
 		lag = max(lag, last.Call-e.operation(tail.reads[0]).Call)
 	}
 	length := last.Call - e.h.Operations[0].Call
-	return lag >= 0 && lag < min(lastMoment, length/lastMomentPart)
+	return lag >= 0 && lag < min(maxOrdinaryLag, length/ordinaryLagDivisor)
 }

@@ -114,7 +114,7 @@ const maxEpisodes = 200
 // cluster returns what package incident needs to describe wrong reads.
 func (c *check) cluster() *incident.Cluster {
 	return &incident.Cluster{
-		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
+		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.valuesAreLeaders,
 		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
 	}
 }
@@ -127,7 +127,7 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
 		for _, p := range periods {
 			if p.Kind != incident.DeposedLeader {
-				v.noteCleared(p.Assumes)
+				v.addClearingAssumptions(p.Assumes)
 			}
 		}
 		proven := map[string]bool{} // by path
@@ -137,7 +137,7 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 			e := episodeOf(p, story)
 			e.KeyName = cluster.KeyNames[e.Key]
 			if len(p.Contradictory) > 0 {
-				e.Divergence = untoldDivergence(c.h, &c.h.Operations[p.Contradictory[0]])
+				e.Divergence = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
 				e.Divergence.Before = story.Before
 				e.Divergence.After = story.After
 			}
@@ -179,8 +179,8 @@ func (e *Episode) setCause(candidates []*recorded.Fault) {
 	}
 }
 
-// withoutStory returns an episode without its story and proof.
-func (e *Episode) withoutStory() *incident.Episode {
+// toIncidentEpisode returns an episode without its story and proof.
+func (e *Episode) toIncidentEpisode() *incident.Episode {
 	return &incident.Episode{
 		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
 		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
@@ -188,9 +188,9 @@ func (e *Episode) withoutStory() *incident.Episode {
 	}
 }
 
-// staleClause tells the worst episode of a verdict that has stale reads, and how many others there
+// describeWorstStaleEpisode tells the worst episode of a verdict that has stale reads, and how many others there
 // are. It is empty if there is none.
-func staleClause(v *Verdict) string {
+func describeWorstStaleEpisode(v *Verdict) string {
 	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
 	if i < 0 {
 		return ""
@@ -202,7 +202,7 @@ func staleClause(v *Verdict) string {
 	} else if e.Open != nil {
 		text += ", which may have been a deposed leader,"
 	}
-	text += " served " + plural(e.StaleReads, "stale read") + " " + e.withoutStory().When() + e.withoutStory().Age()
+	text += " served " + plural(e.StaleReads, "stale read") + " " + e.toIncidentEpisode().When() + e.toIncidentEpisode().Age()
 	if more := v.StaleReads - e.StaleReads; more > 0 {
 		text += fmt.Sprintf(", and other episodes have %d more", more)
 	}
@@ -239,7 +239,7 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, p.Episodes...)
 			v.MoreEpisodes += p.MoreEpisodes
 		}
-		v.noteCleared(p.leaderBasis().Cleared)
+		v.addClearingAssumptions(p.leaderBasis().Cleared)
 		p.LeaderBasis = nil
 		p.Episodes = nil
 		p.MoreEpisodes = 0
@@ -252,5 +252,5 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}
-	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.withoutStory(), b.withoutStory()) })
+	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.toIncidentEpisode(), b.toIncidentEpisode()) })
 }

@@ -21,7 +21,7 @@ func (j *judgement) judgeEventual() string {
 	doubt := ""
 	broken := ""
 	readAt := j.lastReadsOfNodes()
-	needsEveryNode := sync.OnceValue(j.needsEveryNode)
+	needsEveryNode := sync.OnceValue(j.needsFinalReadOfEveryNode)
 	for key, ops := range j.view.Keys {
 		reads, changes, missing := j.finalReadsAndChanges(ops, readAt)
 		if missing != "" && len(reads) > 0 && !needsEveryNode() {
@@ -43,7 +43,7 @@ func (j *judgement) judgeEventual() string {
 		}
 		switch {
 		case answer == Violated && hasFinalReads:
-			j.flaw(KindUnconverged, why, proof...)
+			j.addFlaw(KindUnconverged, why, proof...)
 			broken = cmp.Or(broken, why+order.OnKey(j.h, int32(key)))
 		case doubt == "" && (answer != Holds || missing != ""):
 			doubt = cmp.Or(why, missing) + order.OnKey(j.h, int32(key))
@@ -55,7 +55,7 @@ func (j *judgement) judgeEventual() string {
 		j.answers[OrderedLag] = Violated
 		j.answers[Linearizable] = Violated
 		return broken
-	case doubt == "" && j.nothingArrived():
+	case doubt == "" && j.hasNoVisibleChange():
 		doubt = "no change was acknowledged and none was read, so there was nothing to agree on"
 	case doubt == "":
 		j.answers[Eventual] = Holds
@@ -67,8 +67,8 @@ func (j *judgement) judgeEventual() string {
 	return doubt
 }
 
-// nothingArrived reports whether no change is known to have taken effect.
-func (j *judgement) nothingArrived() bool {
+// hasNoVisibleChange reports whether no change is known to have taken effect.
+func (j *judgement) hasNoVisibleChange() bool {
 	for _, op := range j.view.Operations {
 		if op.Outcome != histories.Happened || (model.SkipsRead(&j.spec, op, model.ActRead) && op.F == histories.Read) {
 			continue
@@ -77,7 +77,7 @@ func (j *judgement) nothingArrived() bool {
 			return false
 		}
 		start := j.h.Data.Unpack(j.spec.Start(op.Key))
-		if examine := j.model.end(j.h, start, nil, nil); examine != nil {
+		if examine := j.model.newFinalReadCheck(j.h, start, nil, nil); examine != nil {
 			if _, wrong := examine(j.h.Data.Unpack(op.Result)); wrong != "" {
 				return false
 			}
@@ -106,7 +106,7 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 // finalReadsAndChanges returns the final reads of a key, and the changes that may have happened. If
 // some final read is missing, it also says which.
 func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
-	h, from, quiet := j.h, recorded.FinalReads(j.h), int32(-1)
+	h, from, lastAcknowledged := j.h, recorded.FinalReads(j.h), int32(-1)
 	last := map[order.Observer]int32{} // read, or noOp if one is due
 	for _, i := range ops {
 		op := &h.Operations[i]
@@ -125,7 +125,7 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 			}
 		case op.Outcome == histories.Happened:
 			changes = append(changes, i)
-			quiet = max(quiet, op.Completed)
+			lastAcknowledged = max(lastAcknowledged, op.Completed)
 		case op.Outcome == histories.Unknown:
 			changes = append(changes, i)
 		}
@@ -137,14 +137,14 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 		switch {
 		case i == noOp:
 			missing = "a final read got no answer"
-		case h.Operations[i].Invoked < quiet || (from != histories.Open && h.Operations[i].Invoked <= from):
+		case h.Operations[i].Invoked < lastAcknowledged || (from != histories.Open && h.Operations[i].Invoked <= from):
 			missing = "not every node or client was read at the end"
 		case from == histories.Open:
 			reads = append(reads, i)
 		}
 	}
 	if from == histories.Open {
-		from = quiet
+		from = lastAcknowledged
 	}
 	for _, i := range ops { // a node that took part may hold a state of its own
 		if op := &h.Operations[i]; op.Node > 0 && missing == "" {
@@ -185,7 +185,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 			open = append(open, h.Data.Unpack(value))
 		}
 	}
-	examine := j.model.end(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
+	examine := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
 	if examine == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
@@ -219,19 +219,19 @@ func (j *judgement) missedChange(read int32, changes []int32, position int32) []
 	j.h.Data.Unpack(op.Result).EachElement(func(v histories.Value) { has[v] = true })
 	for _, i := range changes {
 		change := &j.h.Operations[i]
-		if change.Completed < position && (isUnchanged || (j.model.collects && !has[j.h.Data.Unpack(change.Argument)])) {
+		if change.Completed < position && (isUnchanged || (j.model.collectsElements && !has[j.h.Data.Unpack(change.Argument)])) {
 			return []int32{i}
 		}
 	}
 	return nil
 }
 
-// endState returns the state that a final read shows, or what is wrong with it. It is made
+// finalReadCheck returns the state that a final read shows, or what is wrong with it. It is made
 // from the initial value, the changes that were acknowledged in time, and the open ones.
-type endState func(read histories.Value) (state histories.Value, wrong string)
+type finalReadCheck func(read histories.Value) (state histories.Value, wrong string)
 
 // Any write may win, as under "last write wins" with clocks that differ.
-func endOfRegister(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) endState {
+func checkFinalRegister(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
 	return func(read histories.Value) (histories.Value, string) {
 		if slices.Contains(acknowledged, read) || slices.Contains(open, read) || (read == initial && len(acknowledged) == 0) {
 			return read, ""
@@ -240,7 +240,7 @@ func endOfRegister(_ *histories.History, initial histories.Value, acknowledged, 
 	}
 }
 
-func endOfSet(h *histories.History, initial histories.Value, acknowledged, open []histories.Value) endState {
+func checkFinalSet(h *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
 	initial.EachElement(func(v histories.Value) { acknowledged = append(acknowledged, v) })
 	added := map[histories.Value]bool{}
 	for _, v := range slices.Concat(acknowledged, open) {
@@ -261,9 +261,9 @@ func endOfSet(h *histories.History, initial histories.Value, acknowledged, open 
 	}
 }
 
-// endOfCounter returns nil if the open additions have too many sums.
-func endOfCounter(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) endState {
-	const mostSums, mostSteps = 1 << 20, 1 << 26
+// checkFinalCounter returns nil if the open additions have too many sums.
+func checkFinalCounter(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
+	const maxSums, maxSteps = 1 << 20, 1 << 26
 	number := func(v histories.Value) int64 { n, _ := v.AsInt(); return n }
 	sum := number(initial)
 	for _, v := range acknowledged {
@@ -273,7 +273,7 @@ func endOfCounter(_ *histories.History, initial histories.Value, acknowledged, o
 	possible := map[int64]bool{sum: true}
 	steps := 0
 	for _, v := range open {
-		if steps += len(sums); steps > mostSteps || len(sums) > mostSums {
+		if steps += len(sums); steps > maxSteps || len(sums) > maxSums {
 			return nil
 		}
 		for _, s := range sums {

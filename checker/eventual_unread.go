@@ -8,23 +8,23 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// needsEveryNode reports whether convergence stays open if some node has no final read.
+// needsFinalReadOfEveryNode reports whether convergence stays open if some node has no final read.
 //
 // It does not if the history keeps ordered lag, which is stronger, and the nodes without such a read serve none: only leaders
 // do, or they were asked at the end and refused. A node that nobody asked may hold a state of its own, and one that was
 // behind when it last answered may be stuck.
-func (j *judgement) needsEveryNode() bool {
+func (j *judgement) needsFinalReadOfEveryNode() bool {
 	if j.answers[OrderedLag] != Holds || len(j.h.Nodes) < 2 {
 		return true
 	}
 	final := recorded.FinalReads(j.h)
-	ofLeaders := pathsOfLeaders(j.h, false)
+	isLeaderOnly := leaderOnlyPaths(j.h, false)
 	servesFollowers := false
-	wasAsked := map[int16]bool{}
+	gotFinalRequest := map[int16]bool{}
 	lastReads := map[replica]*histories.Operation{}
 	for _, op := range j.view.Operations {
-		wasAsked[op.Node] = wasAsked[op.Node] || op.Node == 0 || (op.F == histories.Read && op.Invoked > final)
-		if j.isRead(op) && !ofLeaders[op.Path] {
+		gotFinalRequest[op.Node] = gotFinalRequest[op.Node] || op.Node == 0 || (op.F == histories.Read && op.Invoked > final)
+		if j.isRead(op) && !isLeaderOnly[op.Path] {
 			servesFollowers = true
 			lastReads[replica{op.Key, op.Node}] = op
 		}
@@ -34,5 +34,5 @@ func (j *judgement) needsEveryNode() bool {
 			return true
 		}
 	}
-	return servesFollowers && slices.Contains(slices.Collect(maps.Values(wasAsked)), false)
+	return servesFollowers && slices.Contains(slices.Collect(maps.Values(gotFinalRequest)), false)
 }

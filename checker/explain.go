@@ -235,8 +235,8 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	} else if x.order != nil {
 		proof = x.order.ProofOfOrder(s.Op, s.Missed)
 	}
-	b.WriteString(x.during(s.Op, s.Missed))
-	proof, others := lastFew(proof, s.Op)
+	b.WriteString(x.causeClause(s.Op, s.Missed))
+	proof, others := shortenProof(proof, s.Op)
 	b.WriteString(others)
 	ops := slices.Concat([]int32{s.Op, s.Missed}, proof, x.sightingOf(read, missed))
 	for _, i := range []int32{s.Op, s.Missed} {
@@ -297,7 +297,7 @@ func (x *explainer) writerOf(i int32) int32 {
 func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 	last := f.Ops[len(f.Ops)-1]
 	if f.Leap != nil || f.Searched && len(f.Ops) > model.MaxProofOpsShown {
-		return x.briefFlaw(f, kind)
+		return x.describeLongFlaw(f, kind)
 	}
 	a := Anomaly{Kind: kind, Witness: x.witness(x.order.Proof(f)...)}
 	a.Node = x.h.Nodes[x.h.Operations[last].Node]
@@ -320,11 +320,11 @@ func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 	default:
 		a.Text = x.list(f.Why, f.Ops)
 	}
-	cause := x.causeOfFlaw(kind, last, f.Ops)
+	cause := x.causeClauseOfFlaw(kind, last, f.Ops)
 	a.Text += cause
 	if f.Steps != nil {
 		a.Claim = claim + cause
-		a.Cycle = x.links(f, a.Witness)
+		a.Cycle = x.describeCycle(f, a.Witness)
 	}
 	return a
 }
@@ -422,7 +422,7 @@ func (x *explainer) list(head string, ops []int32) string {
 // linear describes a failure of the linearizability check.
 func (x *explainer) linear(f *linear.Failure) Anomaly {
 	if f.Brief != nil {
-		return x.briefFailure(f)
+		return x.describeAbridgedFailure(f)
 	}
 	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(f.Witness)...)}
 	for n := range a.Witness {
@@ -447,7 +447,7 @@ func (x *explainer) linear(f *linear.Failure) Anomaly {
 	if len(f.Witness) > 0 {
 		last := f.Witness[len(f.Witness)-1]
 		a.Node = x.h.Nodes[x.h.Operations[last].Node]
-		a.Text += x.during(last, f.Witness...)
+		a.Text += x.causeClause(last, f.Witness...)
 	}
 	return a
 }
@@ -464,7 +464,7 @@ func (x *explainer) session(f *order.SessionFlaw) Anomaly {
 	op := &x.h.Operations[f.Second]
 	return Anomaly{
 		Kind: Kind(f.Level), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
-		Text:    x.list(sessionWords[Level(f.Level)], []int32{f.First, f.Second}) + x.during(f.Second, f.First),
+		Text:    x.list(sessionWords[Level(f.Level)], []int32{f.First, f.Second}) + x.causeClause(f.Second, f.First),
 		Witness: x.witness(append(x.order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
 	}
 }
@@ -480,7 +480,7 @@ func (x *explainer) lost(e element) Anomaly {
 		ops = append(ops, e.add)
 	}
 	missed := &x.h.Operations[e.lastAbsent]
-	loss := x.lossOf(e)
+	loss := x.onsetOfLoss(e)
 	where := ""
 	if len(readPaths(x.h)) > 1 {
 		where = " on that path"

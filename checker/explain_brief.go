@@ -15,8 +15,8 @@ import (
 // Some proofs have more operations than anybody can follow. This file shows a few of them, and says
 // what the others establish.
 
-// abridge finds briefs for the failures that a verdict shows.
-func (j *judgement) abridge(ctx context.Context) {
+// abridgeProofs finds briefs for the failures that a verdict shows.
+func (j *judgement) abridgeProofs(ctx context.Context) {
 	spec := j.searched()
 	for n := range min(len(j.linear.Failures), maxAnomalies) {
 		f := &j.linear.Failures[n]
@@ -24,9 +24,9 @@ func (j *judgement) abridge(ctx context.Context) {
 	}
 }
 
-// lastFew returns the operations of a proof that are shown, with one that always is. If it leaves
+// shortenProof returns the operations of a proof that are shown, with one that always is. If it leaves
 // some out, a clause says so.
-func lastFew(proof []int32, always int32) (shown []int32, clause string) {
+func shortenProof(proof []int32, always int32) (shown []int32, clause string) {
 	all := slices.Compact(slices.Sorted(slices.Values(proof)))
 	if len(all) <= model.MaxProofOpsShown {
 		return proof, ""
@@ -38,10 +38,10 @@ func lastFew(proof []int32, always int32) (shown []int32, clause string) {
 	return shown, fmt.Sprintf("; the proof needs %d earlier operations too", len(all)-len(shown))
 }
 
-// briefFlaw describes a long proof that a register has no order.
-func (x *explainer) briefFlaw(f *order.Flaw, kind Kind) Anomaly {
+// describeLongFlaw describes a long proof that a register has no order.
+func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 	last := f.Ops[len(f.Ops)-1]
-	shown, _ := lastFew(f.Ops, last)
+	shown, _ := shortenProof(f.Ops, last)
 	text := fmt.Sprintf("no order of these %d operations and %d earlier ones agrees with what each observer saw", len(shown), len(f.Ops)-len(shown))
 	if l := f.Leap; l != nil {
 		text = fmt.Sprintf("%s went back: in every order, %s in a row had brought it to the %s, or to one that began later; "+
@@ -52,17 +52,17 @@ func (x *explainer) briefFlaw(f *order.Flaw, kind Kind) Anomaly {
 	if f.Key != order.NoKey {
 		key = x.key(f.Key)
 	}
-	return Anomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.during(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
+	return Anomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.causeClause(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
 }
 
-// mostStates is how many states a text lists.
-const mostStates = 4
+// maxStatesInText is how many states a text lists.
+const maxStatesInText = 4
 
 // maxStateWidth is how many characters of a state a text shows.
 const maxStateWidth = 61
 
-// briefFailure describes a failure of the linearizability check by its brief.
-func (x *explainer) briefFailure(f *linear.Failure) Anomaly {
+// describeAbridgedFailure describes a failure of the linearizability check by its brief.
+func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 	b := f.Brief
 	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(b.Shown)...)}
 	these := "these " + plural(len(b.Shown), "operation")
@@ -84,21 +84,21 @@ func (x *explainer) briefFailure(f *linear.Failure) Anomaly {
 			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
 	case b.States != nil:
 		a.Text = fmt.Sprintf("once the %s that had ended by event %d have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
-			plural(b.Before, "operation"), b.After, anyOf(b.States), these)
+			plural(b.Before, "operation"), b.After, describeStates(b.States), these)
 	default:
 		a.Text = fmt.Sprintf("no order of %s agrees with real time and with what each returned", these)
 		if f.Kind != model.ViolationOrder {
 			a.Text = f.Kind + ": " + a.Text
 		}
 	}
-	a.Node, a.Text = x.h.Nodes[x.h.Operations[last].Node], a.Text+x.during(last, b.Shown...)
+	a.Node, a.Text = x.h.Nodes[x.h.Operations[last].Node], a.Text+x.causeClause(last, b.Shown...)
 	return a
 }
 
-// anyOf lists a few states, which are sorted. Of more it gives the number, and the words with which
+// describeStates lists a few states, which are sorted. Of more it gives the number, and the words with which
 // they all begin: in a queue, these are the elements that leave next.
-func anyOf(states []string) string {
-	if len(states) <= mostStates {
+func describeStates(states []string) string {
+	if len(states) <= maxStatesInText {
 		labels := shorten.Among(states, maxStateWidth)
 		var shown []string
 		for _, s := range states {

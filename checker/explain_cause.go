@@ -2,9 +2,9 @@ package checker
 
 import "github.com/stalemate-io/stalemate/checker/internal/incident"
 
-// during names the faults that may have caused an anomaly, as a separate clause. It showed in the
+// causeClause names the faults that may have caused an anomaly, as a separate clause. It showed in the
 // operation last, and proof has the others that it needs.
-func (x *explainer) during(last int32, proof ...int32) string {
+func (x *explainer) causeClause(last int32, proof ...int32) string {
 	if len(x.faults) == 0 {
 		return ""
 	}
@@ -18,19 +18,19 @@ func (x *explainer) during(last int32, proof ...int32) string {
 	return incident.CauseClause(o.Candidates(x.faults), op)
 }
 
-// causeOfFlaw is like during for a flaw in the order of writes. If one of two conflicting values comes from a node that
+// causeClauseOfFlaw is like during for a flaw in the order of writes. If one of two conflicting values comes from a node that
 // was cut off, that partition is the cause, whatever happened to the node that returned the other value.
-func (x *explainer) causeOfFlaw(kind Kind, last int32, proof []int32) string {
+func (x *explainer) causeClauseOfFlaw(kind Kind, last int32, proof []int32) string {
 	if kind == KindConflict || kind == KindDualLeader {
 		if cuts := incident.CutsDuring(x.h, x.faults, proof); len(cuts) > 0 {
 			return incident.CauseClause(cuts, &x.h.Operations[last])
 		}
 	}
-	return x.during(last, proof...)
+	return x.causeClause(last, proof...)
 }
 
 func (x *explainer) onsetOf(proof []int32) incident.Onset { return incident.OnsetOfProof(x.h, proof) }
 
-func (x *explainer) lossOf(e element) incident.Onset {
+func (x *explainer) onsetOfLoss(e element) incident.Onset {
 	return incident.OnsetOfLoss(x.h, x.faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
 }

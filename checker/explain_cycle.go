@@ -8,31 +8,31 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// links puts the steps of a flaw of registers into words. The witness must have their operations.
-func (x *explainer) links(f *order.Flaw, witness []Witness) (links []Link) {
+// describeCycle puts the steps of a flaw of registers into words. The witness must have their operations.
+func (x *explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Link) {
 	for _, step := range f.Steps {
 		first := &x.h.Operations[step.First]
 		second := &x.h.Operations[step.Second]
-		link := x.link(first, second, step.Reason)
-		link.From = placeIn(witness, first)
-		link.To = placeIn(witness, second)
+		link := x.describeLink(first, second, step.Reason)
+		link.From = indexInWitness(witness, first)
+		link.To = indexInWitness(witness, second)
 		if f.Key != order.NoKey {
-			link.Text = fmt.Sprintf("%s before %s: %s", x.state(first), x.state(second), link.Text)
+			link.Text = fmt.Sprintf("%s before %s: %s", x.valueText(first), x.valueText(second), link.Text)
 		}
 		links = append(links, link)
 	}
 	return links
 }
 
-// placeIn returns the position of an operation in a witness.
-func placeIn(witness []Witness, op *histories.Operation) int {
+// indexInWitness returns the position of an operation in a witness.
+func indexInWitness(witness []Witness, op *histories.Operation) int {
 	return slices.IndexFunc(witness, func(w Witness) bool { return w.Index == int(op.Invoked) })
 }
 
-// link says why one operation on a register comes before another.
-func (x *explainer) link(first, second *histories.Operation, reason order.Reason) Link {
+// describeLink says why one operation on a register comes before another.
+func (x *explainer) describeLink(first, second *histories.Operation, reason order.Reason) Link {
 	key := x.h.Keys[first.Key]
-	a, b := x.mention(first), x.mention(second)
+	a, b := x.describeOp(first), x.describeOp(second)
 	switch reason {
 	case order.ByTime:
 		return Link{Label: "was over before", Text: a + " was over before " + b + " began"}
@@ -42,7 +42,7 @@ func (x *explainer) link(first, second *histories.Operation, reason order.Reason
 			label = "then, by the same client"
 		}
 		observer := order.ObserverOf(x.h, first).Name(x.h)
-		return Link{Label: label, Text: observer + " read " + x.stateAndEvent(first) + ", and then " + x.stateAndEvent(second)}
+		return Link{Label: label, Text: observer + " read " + x.valueAndEvent(first) + ", and then " + x.valueAndEvent(second)}
 	case order.ByVersion:
 		return Link{Key: key, Label: "has a lower version than", Text: a + " has a lower version than " + b}
 	case order.ByExpected:
@@ -59,23 +59,23 @@ func (x *explainer) link(first, second *histories.Operation, reason order.Reason
 	return Link{Key: key, Label: label, Text: a + " has an older value than " + b}
 }
 
-// mention names an operation on a register in a few words: "the read of x=1 (event 4)".
-func (x *explainer) mention(op *histories.Operation) string {
+// describeOp names an operation on a register in a few words: "the read of x=1 (event 4)".
+func (x *explainer) describeOp(op *histories.Operation) string {
 	if op.F == histories.Read {
-		return "the read of " + x.stateAndEvent(op)
+		return "the read of " + x.valueAndEvent(op)
 	}
 	if op.F == histories.CAS {
-		return "the compare-and-set to " + x.stateAndEvent(op)
+		return "the compare-and-set to " + x.valueAndEvent(op)
 	}
-	return "the write of " + x.stateAndEvent(op)
+	return "the write of " + x.valueAndEvent(op)
 }
 
-func (x *explainer) stateAndEvent(op *histories.Operation) string {
+func (x *explainer) valueAndEvent(op *histories.Operation) string {
 	value := x.h.Data.Unpack(order.WroteOrSaw(op))
 	return fmt.Sprintf("%s (event %d)", assignmentText(x.h, x.h.Keys[op.Key], value), op.Invoked)
 }
 
-// state returns the value that an operation on a register wrote or saw.
-func (x *explainer) state(op *histories.Operation) string {
+// valueText returns the value that an operation on a register wrote or saw.
+func (x *explainer) valueText(op *histories.Operation) string {
 	return x.h.Label(x.h.Data.Unpack(order.WroteOrSaw(op)))
 }

@@ -149,11 +149,11 @@ func (v *Verdict) WhyUntested() string {
 		return ""
 	}
 	changes := len(v.Failovers)
-	asked := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
+	wasOldLeaderRead := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
 	onlyCluster := false
 	if t := v.Tested; t != nil {
 		changes = len(t.LeaderChanges)
-		asked = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
+		wasOldLeaderRead = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
 		onlyCluster = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
 	}
 	switch {
@@ -161,7 +161,7 @@ func (v *Verdict) WhyUntested() string {
 		return ""
 	case v.Warns(CodeLeaderSilenced):
 		return "the run's own write kept the old leader from answering any read"
-	case asked:
+	case wasOldLeaderRead:
 		return ""
 	case v.MissingLeader != "":
 		return v.MissingLeader

@@ -13,18 +13,18 @@ type findings struct {
 	evidence *Verdict
 	// describe puts the evidence into one sentence, once its class and answer are set.
 	describe func(*Verdict) string
-	// limited is set if a search ran out of steps, time or memory.
-	limited bool
+	// hitSearchLimit is set if a search ran out of steps, time or memory.
+	hitSearchLimit bool
 	// hasNoClients is set if no client has two operations, so that no check of their order could fail.
 	hasNoClients bool
 	// bound is whether reads stayed within Options.MaxStaleness. It is "" if there is no such limit.
 	bound Answer
-	// apart is set if Options.Allowed has anomalies that the levels of the evidence still count.
-	apart *findingsApart
+	// ignoringAllowed is set if Options.Allowed has anomalies that the levels of the evidence still count.
+	ignoringAllowed *findingsIgnoringAllowed
 }
 
-// findingsApart say whether a promise holds apart from the allowed anomalies.
-type findingsApart struct {
+// findingsIgnoringAllowed say whether a promise holds apart from the allowed anomalies.
+type findingsIgnoringAllowed struct {
 	promise Answer
 	// bound is as in findings. It is also "" if reads may be too stale.
 	bound Answer

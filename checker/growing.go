@@ -39,11 +39,11 @@ type growth interface {
 	grows(j *judgement, key int32, ops []int32) bool
 	// sizes returns a function that gives the size of a read among ops.
 	sizes(j *judgement, ops []int32) func(read int32) int64
-	// earliest returns a function that gives the position from which the result of a read among ops
+	// earliestStarts returns a function that gives the position from which the result of a read among ops
 	// was possible. It may be earlier than that, but not later.
-	earliest(j *judgement, key int32, ops []int32) func(read *histories.Operation) int32
-	// near returns a few calls that may already show why a search got stuck at a read, or nil.
-	near(calls []model.Call, initial uint64, read model.Call) []model.Call
+	earliestStarts(j *judgement, key int32, ops []int32) func(read *histories.Operation) int32
+	// callsNear returns a few calls that may already show why a search got stuck at a read, or nil.
+	callsNear(calls []model.Call, initial uint64, read model.Call) []model.Call
 	// showRegresses records pairs of reads of one observer, of which the later returned less.
 	showRegresses(j *judgement, key int32, pairs [][]int32)
 	// showDivergence records a proof that the reads of a key were more than old.
@@ -52,8 +52,8 @@ type growth interface {
 	judgeSessions(j *judgement)
 	// shrinks reports whether an addition makes the object smaller.
 	shrinks(added histories.Value) bool
-	// missing returns the least number of additions that no final read includes.
-	missing(start histories.Value, adds, finals []histories.Value) int
+	// countMissing returns the least number of additions that no final read includes.
+	countMissing(start histories.Value, adds, finals []histories.Value) int
 }
 
 // lagOfGrowing returns, by key, whether the reads were merely old. The answer is empty for keys that
@@ -148,7 +148,7 @@ type earlyEvent struct {
 
 // addKey adds the operations of a key.
 func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
-	earliest := j.model.growth.earliest(j, key, ops)
+	earliest := j.model.growth.earliestStarts(j, key, ops)
 	for _, i := range ops {
 		op := &j.h.Operations[i]
 		start := earlyEvent{position: op.Invoked, op: i}
@@ -195,8 +195,8 @@ func (e *earlyHistory) inOriginalHistory(f linear.Failure) linear.Failure {
 	return f
 }
 
-// byClient groups the operations that happened and returned something by their clients.
-func (j *judgement) byClient(ops []int32) (clients [][]int32) {
+// groupByClient groups the operations that happened and returned something by their clients.
+func (j *judgement) groupByClient(ops []int32) (clients [][]int32) {
 	all := map[int32][]int32{}
 	acts := j.spec.Actions(j.h)
 	for _, i := range ops {

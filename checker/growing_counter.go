@@ -34,7 +34,7 @@ func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
 
 // If reads began before everything, the rule would have too many choices. So a read begins once
 // enough additions have begun.
-func (counterGrowth) earliest(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
+func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
 	totals := []int64{0}
 	begun := []int32{-1}
 	for _, i := range ops {
@@ -49,14 +49,14 @@ func (counterGrowth) earliest(j *judgement, key int32, ops []int32) func(*histor
 	}
 }
 
-// near returns the calls of a growing counter with only the reads whose results are close to
+// callsNear returns the calls of a growing counter with only the reads whose results are close to
 // that of one. The additions that all of them must have seen become one, and later ones are left out.
-func (counterGrowth) near(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
-	const beside = 16
+func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
+	const maxReadsPerSide = 16
 	reads := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return !c.IsRead() })
 	slices.SortStableFunc(reads, func(a, b model.Call) int { return cmp.Compare(int64(a.Res), int64(b.Res)) })
 	at := slices.Index(reads, read)
-	reads = reads[max(at-beside, 0):min(at+beside, len(reads))]
+	reads = reads[max(at-maxReadsPerSide, 0):min(at+maxReadsPerSide, len(reads))]
 	from := int32(-1)
 	until := int32(0)
 	sum := int64(initial)
@@ -87,26 +87,26 @@ func (counterGrowth) near(calls []model.Call, initial uint64, read model.Call) (
 
 func (counterGrowth) showRegresses(j *judgement, _ int32, pairs [][]int32) {
 	for _, pair := range pairs {
-		j.flaw(KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
+		j.addFlaw(KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
 	}
 }
 
 func (counterGrowth) showDivergence(j *judgement, f linear.Failure) {
-	j.showNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
+	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
 }
 
 // A sum does not show whose additions it has, so only violations are certain.
 func (counterGrowth) judgeSessions(j *judgement) {
 	for key, ops := range j.view.Keys {
-		j.sessionsOfCounter(int32(key), ops)
+		j.checkCounterSessions(int32(key), ops)
 	}
 }
 
-func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
+func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	if !j.grows(key, ops) {
 		return
 	}
-	for _, session := range j.byClient(ops) {
+	for _, session := range j.groupByClient(ops) {
 		read := noOp
 		var adds []int32
 		own := j.integerOrZero(j.spec.Start(key))
@@ -118,7 +118,7 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 				continue
 			}
 			if read != noOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[read].Result) {
-				j.flaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", read, i)
+				j.addFlaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", read, i)
 			}
 			if len(adds) > 0 && j.integerOrZero(op.Result) < own {
 				why := fmt.Sprintf("a client read less than the %d that its own additions make", own)
@@ -127,14 +127,14 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 					shown = adds[len(adds)-1:]
 					why += fmt.Sprintf(" (the last of %d is shown)", len(adds))
 				}
-				j.flaw(Kind(ReadYourWrites), why, append(slices.Clip(shown), i)...)
+				j.addFlaw(Kind(ReadYourWrites), why, append(slices.Clip(shown), i)...)
 			}
 			read = i
 		}
 	}
 }
 
-func (counterGrowth) missing(start histories.Value, adds, finals []histories.Value) int {
+func (counterGrowth) countMissing(start histories.Value, adds, finals []histories.Value) int {
 	sum, _ := start.AsInt()
 	highest := sum
 	largest := int64(1)

@@ -11,12 +11,12 @@ import (
 // setGrowth is the growth of a set, whose size is the number of its different elements.
 type setGrowth struct{}
 
-func (setGrowth) grows(*judgement, int32, []int32) bool              { return true }
-func (setGrowth) shrinks(histories.Value) bool                       { return false }
-func (setGrowth) near([]model.Call, uint64, model.Call) []model.Call { return nil }
+func (setGrowth) grows(*judgement, int32, []int32) bool                   { return true }
+func (setGrowth) shrinks(histories.Value) bool                            { return false }
+func (setGrowth) callsNear([]model.Call, uint64, model.Call) []model.Call { return nil }
 
 func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
-	s := j.newSightings(ops)
+	s := j.newLastReadOfElements(ops)
 	return func(read int32) int64 {
 		size, _ := s.recordRead(read, noOp)
 		return int64(size)
@@ -24,7 +24,7 @@ func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
 }
 
 // A read of a set begins before everything.
-func (setGrowth) earliest(*judgement, int32, []int32) func(*histories.Operation) int32 {
+func (setGrowth) earliestStarts(*judgement, int32, []int32) func(*histories.Operation) int32 {
 	return func(*histories.Operation) int32 { return -1 }
 }
 
@@ -45,18 +45,18 @@ func (setGrowth) judgeSessions(j *judgement) {
 	j.answers[MonotonicReads] = Holds
 	j.answers[ReadYourWrites] = Holds
 	for _, ops := range j.view.Keys {
-		j.sessionsOfSet(ops)
+		j.checkSetSessions(ops)
 	}
 }
 
 // lastReadOfElements records which read of a set last returned each element.
 type lastReadOfElements struct {
-	h     *histories.History
-	index *model.ElementIndex
-	by    []int32
+	h        *histories.History
+	index    *model.ElementIndex
+	lastRead []int32
 }
 
-func (j *judgement) newSightings(ops []int32) *lastReadOfElements {
+func (j *judgement) newLastReadOfElements(ops []int32) *lastReadOfElements {
 	var added []histories.Datum
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.F == histories.Add {
@@ -71,23 +71,23 @@ func (j *judgement) newSightings(ops []int32) *lastReadOfElements {
 func (s *lastReadOfElements) recordRead(read, before int32) (size, shared int) {
 	s.h.Data.Unpack(s.h.Operations[read].Result).EachElement(func(v histories.Value) {
 		n := s.index.Number(v)
-		for int(n) >= len(s.by) {
-			s.by = append(s.by, noOp)
+		for int(n) >= len(s.lastRead) {
+			s.lastRead = append(s.lastRead, noOp)
 		}
-		if s.by[n] == before {
+		if s.lastRead[n] == before {
 			shared++
 		}
-		if s.by[n] != read {
-			s.by[n] = read
+		if s.lastRead[n] != read {
+			s.lastRead[n] = read
 			size++
 		}
 	})
 	return size, shared
 }
 
-func (j *judgement) sessionsOfSet(ops []int32) {
-	seen := j.newSightings(ops)
-	for _, session := range j.byClient(ops) {
+func (j *judgement) checkSetSessions(ops []int32) {
+	seen := j.newLastReadOfElements(ops)
+	for _, session := range j.groupByClient(ops) {
 		var adds []int32
 		before := noOp
 		had := 0
@@ -98,10 +98,10 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 			}
 			size, shared := seen.recordRead(i, before)
 			if shared < had {
-				j.flaw(Kind(MonotonicReads), "a client missed an element that it had read before", before, i)
+				j.addFlaw(Kind(MonotonicReads), "a client missed an element that it had read before", before, i)
 			}
-			if n := slices.IndexFunc(adds, func(a int32) bool { return seen.by[seen.index.Added.Find(j.h.Operations[a].Argument)] != i }); n >= 0 {
-				j.flaw(Kind(ReadYourWrites), "a client missed an element that it had added", adds[n], i)
+			if n := slices.IndexFunc(adds, func(a int32) bool { return seen.lastRead[seen.index.Added.Find(j.h.Operations[a].Argument)] != i }); n >= 0 {
+				j.addFlaw(Kind(ReadYourWrites), "a client missed an element that it had added", adds[n], i)
 			}
 			before = i
 			had = size
@@ -109,7 +109,7 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 	}
 }
 
-func (setGrowth) missing(_ histories.Value, adds, finals []histories.Value) (missing int) {
+func (setGrowth) countMissing(_ histories.Value, adds, finals []histories.Value) (missing int) {
 	there := map[histories.Value]bool{}
 	for _, set := range finals {
 		set.EachElement(func(e histories.Value) { there[e] = true })

@@ -99,7 +99,7 @@ func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
 			if !c.IsRead() {
 				continue
 			}
-			near := counterGrowth{}.near(p.Calls, 0, c)
+			near := counterGrowth{}.callsNear(p.Calls, 0, c)
 			if got := order.NewSearch(p.Machine, near, func(*model.Call) order.Observer { return 0 }).Run(order.Steps); got == linear.Violated || len(near) > 150 || !slices.Contains(near, c) {
 				t.Fatalf("seed %d, operation %d: %s with %d calls", seed, c.Op, got, len(near))
 			}

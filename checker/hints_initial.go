@@ -56,12 +56,12 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
-	if (v.Verdict != ClassDivergent && v.Verdict != ClassOrderedLag) || !isPhantom(v) {
+	if (v.Verdict != ClassDivergent && v.Verdict != ClassOrderedLag) || !hasPhantomValue(v) {
 		return ""
 	}
 	better := func(o Options) (Class, bool) {
 		again, err := f.recheck(ctx, o)
-		if err != nil || ctx.Err() != nil || rankOf[again.Verdict] >= rankOf[v.Verdict] {
+		if err != nil || ctx.Err() != nil || classRank[again.Verdict] >= classRank[v.Verdict] {
 			return "", false
 		}
 		return again.Verdict, true
@@ -77,7 +77,7 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	if len(found) == 0 {
 		return ""
 	}
-	if values := distinct(found); len(values) == 1 {
+	if values := upToTwoDistinctValues(found); len(values) == 1 {
 		o := o
 		o.Default = values[0]
 		if class, ok := better(o); ok {
@@ -98,9 +98,9 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	return ""
 }
 
-// firstOfSteps returns a map of the keys that transactions read before any wrote them, and what
+// firstStateOfSteps returns a map of the keys that transactions read before any wrote them, and what
 // they read.
-func firstOfSteps(h *histories.History) histories.Value {
+func firstStateOfSteps(h *histories.History) histories.Value {
 	var pairs []histories.Pair
 	met := make([]bool, len(h.Data.StepKeys()))
 	for i := range h.Operations {
@@ -127,7 +127,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if o.Initial != nil {
 		return "" // the caller knows how the keys began, as a run does, even if all began empty
 	}
-	if isPhantom(v) {
+	if hasPhantomValue(v) {
 		return "" // more is wrong than the reads of nil
 	}
 	if slices.Contains(h.Functions, functions.Append.Name()) {
@@ -143,7 +143,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 		return ""
 	}
 	o.Default = histories.Int(0)
-	if v.Engine == EngineFast && len(h.Operations) >= longHistory && isWritten(h, o.Default) {
+	if v.Engine == EngineFast && len(h.Operations) >= longHistoryOps && isWritten(h, o.Default) {
 		return "" // values would repeat, and the search would take many times as long as the check did
 	}
 	if len(o.Paths)+len(o.Allowed) == 0 && hasStaleReadOfWrittenValue(h, f.index()) {
@@ -172,8 +172,8 @@ func hasStaleReadOfWrittenValue(h *histories.History, index *written.Index) bool
 	return false
 }
 
-// longHistory is the number of operations from which a hint is not worth every second check.
-const longHistory = 100_000
+// longHistoryOps is the number of operations from which a hint is not worth every second check.
+const longHistoryOps = 100_000
 
 // isWritten reports whether a value was or may have been written to some register.
 func isWritten(h *histories.History, value histories.Value) bool {
@@ -198,7 +198,7 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	for i := 0; i < len(h.Operations) && !seen; i++ {
 		op := &h.Operations[i]
 		saw := (op.F == histories.Read && op.Result == zero) || (op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed)
-		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < longHistory)
+		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < longHistoryOps)
 		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {
 			known[op.Key] = min(known[op.Key], op.Completed)
 		}
@@ -206,11 +206,11 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	// A read of nil shows that there was no 0 at first, and would only be ignored.
 	if !seen || (slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
-	}) && !isPhantom(v)) {
+	}) && !hasPhantomValue(v)) {
 		return ""
 	}
 	again, err := f.recheck(ctx, o)
-	if err != nil || ctx.Err() != nil || ((again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict]) && answerRank[again.Kept] >= answerRank[v.Kept]) {
+	if err != nil || ctx.Err() != nil || ((again.Verdict == ClassUndecided || classRank[again.Verdict] >= classRank[v.Verdict]) && answerRank[again.Kept] >= answerRank[v.Kept]) {
 		return ""
 	}
 	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
@@ -236,7 +236,7 @@ func (f *initialValueHints) tryFirstObservedValue(ctx context.Context) string {
 		return ""
 	}
 	again, err := f.recheck(ctx, o)
-	if err != nil || ctx.Err() != nil || again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict] {
+	if err != nil || ctx.Err() != nil || again.Verdict == ClassUndecided || classRank[again.Verdict] >= classRank[v.Verdict] {
 		return ""
 	}
 	return fmt.Sprintf("if every key held %s at first, the verdict is %s; try --initial %s", o.Default, again.Verdict, shell.Quoted(o.Default.EDN()))
@@ -262,13 +262,13 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 	return histories.Nil
 }
 
-// isPhantom reports whether a verdict rests on a value that no client wrote.
-func isPhantom(v *Verdict) bool {
+// hasPhantomValue reports whether a verdict rests on a value that no client wrote.
+func hasPhantomValue(v *Verdict) bool {
 	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
 		return true
 	}
 	for _, p := range v.Paths {
-		if isPhantom(p) {
+		if hasPhantomValue(p) {
 			return true
 		}
 	}
@@ -357,7 +357,7 @@ func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Valu
 	return first
 }
 
-func distinct(found map[histories.Value]histories.Value) []histories.Value {
+func upToTwoDistinctValues(found map[histories.Value]histories.Value) []histories.Value {
 	var values []histories.Value
 	for _, v := range found {
 		if !slices.Contains(values, v) {

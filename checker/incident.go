@@ -81,16 +81,16 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	if len(ranked) == 0 {
 		return nil
 	}
-	e := v.withReadsOfEpisode(ranked[0])
+	e := v.withReadCounts(ranked[0])
 	if old := v.Incident; old != nil && old.Path == e.Path && old.Node == e.Node && old.FirstEvent == e.FirstEvent {
 		return old
 	}
 	return &Incident{Episode: e}
 }
 
-// withReadsOfEpisode completes one of the OtherDivergences, which counts no reads, from the worst episode of its path. If
+// withReadCounts completes one of the OtherDivergences, which counts no reads, from the worst episode of its path. If
 // the story blames a node, that must be an episode of the same node. Any other argument is returned as it is.
-func (v *Verdict) withReadsOfEpisode(story Episode) Episode {
+func (v *Verdict) withReadCounts(story Episode) Episode {
 	n := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.Path == story.Path && (story.Node == "" || e.Node == story.Node) })
 	if !story.IsOnlyStory() || n < 0 {
 		return story

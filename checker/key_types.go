@@ -20,9 +20,9 @@ func stepKeys(h *histories.History) []histories.Value {
 	return keys
 }
 
-// twinKeys returns an error if two keys differ only in their type. The initial value of
+// errIfKeysDifferOnlyInType returns an error if two keys differ only in their type. The initial value of
 // transactions may name keys too.
-func twinKeys(h *histories.History, initial histories.Value) error {
+func errIfKeysDifferOnlyInType(h *histories.History, initial histories.Value) error {
 	inSteps := stepKeys(h)
 	if len(inSteps) > 0 {
 		pairs, _ := initial.Pairs()
@@ -38,7 +38,7 @@ func twinKeys(h *histories.History, initial histories.Value) error {
 		for k, key := range keys {
 			if other, seen := spelt[histories.LogKey(key)]; seen && other != key {
 				return fmt.Errorf("%s: expected each key in one type, found %.60s and %.60s; write them alike, or rename one if they are different keys",
-					firstUse(h, int32(k), n == 1), other.EDN(), key.EDN())
+					describeFirstUse(h, int32(k), n == 1), other.EDN(), key.EDN())
 			}
 			spelt[histories.LogKey(key)] = key
 		}
@@ -46,8 +46,8 @@ func twinKeys(h *histories.History, initial histories.Value) error {
 	return nil
 }
 
-// firstUse says where a key of operations, or one in steps, first stands.
-func firstUse(h *histories.History, key int32, inSteps bool) string {
+// describeFirstUse says where a key of operations, or one in steps, first stands.
+func describeFirstUse(h *histories.History, key int32, inSteps bool) string {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		uses := !inSteps && op.Key == key
@@ -61,9 +61,9 @@ func firstUse(h *histories.History, key int32, inSteps bool) string {
 	return "initial value"
 }
 
-// withKeysOf returns a log whose keys have the types that they have in a history. A log is JSON,
+// withKeyTypesOf returns a log whose keys have the types that they have in a history. A log is JSON,
 // which has no keywords.
-func withKeysOf(h *histories.History, log *histories.Log) *histories.Log {
+func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
 	spelt := map[histories.Value]histories.Value{}
 	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
 		spelt[histories.LogKey(key)] = key

@@ -55,7 +55,7 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 			op.Version = histories.UnknownVersion
 		}
 	}
-	isIgnored := keysWithForeignVersions(prepared, spec)
+	isIgnored := keysWithUnusableVersions(prepared, spec)
 	if !slices.Contains(isIgnored, true) {
 		return prepared, nil
 	}
@@ -70,12 +70,12 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 	return prepared, withIgnoredVersions
 }
 
-// keysWithForeignVersions reports for each key whether its versions may mean something else than the order of its writes.
+// keysWithUnusableVersions reports for each key whether its versions may mean something else than the order of its writes.
 // Some stores answer a read with their current revision, which no write of the key was told. Others, such as ZooKeeper,
 // count from 0 again after a delete:
 //
 //	write "a" (version 0); write "b" (version 1); delete; write "c" (version 0)
-func keysWithForeignVersions(h *histories.History, spec *model.Spec) []bool {
+func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 	type versionedValue struct {
 		keyedDatum
 		version int64
@@ -97,7 +97,7 @@ func keysWithForeignVersions(h *histories.History, spec *model.Spec) []bool {
 		isDeleted[op.Key] = isDeleted[op.Key] || isDelete(h, op)
 	}
 
-	isForeign := make([]bool, len(h.Keys))
+	isUnusable := make([]bool, len(h.Keys))
 	readVersions := map[keyedDatum]int64{} // of the values whose writes returned none
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -107,7 +107,7 @@ func keysWithForeignVersions(h *histories.History, spec *model.Spec) []bool {
 		case hasWriteWithoutVersion[value]:
 			readVersions[value] = op.Version
 		case op.Result != spec.Start(op.Key):
-			isForeign[op.Key] = true
+			isUnusable[op.Key] = true
 		}
 	}
 
@@ -130,8 +130,8 @@ func keysWithForeignVersions(h *histories.History, spec *model.Spec) []bool {
 			}
 		case version == last.Version && op.Argument == nilDatum && model.Written(last) == nilDatum: // a second delete changes nothing
 		case version == last.Version || last.Precedes(op):
-			isForeign[op.Key] = true
+			isUnusable[op.Key] = true
 		}
 	}
-	return isForeign
+	return isUnusable
 }

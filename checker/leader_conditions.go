@@ -51,7 +51,7 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 		answer.Why = "nothing shows which node led; to decide it, " + v.roleAdvice
 	}
 	if Answer(answer.Result) == Holds && about != AboutUntested && v.Warns(CodeUncheckedWork) {
-		return Undecided, uncheckedWork, 0
+		return Undecided, uncheckedWorkText, 0
 	}
 	return Answer(answer.Result), answer.Why, answer.Assumes
 }
@@ -95,8 +95,8 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 
 func (v *Verdict) leaderBasis() LeaderBasis { return *cmp.Or(v.LeaderBasis, &LeaderBasis{}) }
 
-// noteCleared adds what it takes to say that some wrong reads were no deposed leader's.
-func (v *Verdict) noteCleared(assumes Assumptions) {
+// addClearingAssumptions adds what it takes to say that some wrong reads were no deposed leader's.
+func (v *Verdict) addClearingAssumptions(assumes Assumptions) {
 	if basis := v.leaderBasis(); assumes&^basis.Cleared != 0 {
 		basis.Cleared |= assumes
 		v.LeaderBasis = &basis

@@ -123,12 +123,12 @@ func (m Model) Ask(l Level) error {
 	if l == StrongSessionReadAtomic && about != OfTransactions {
 		return m.refuseLevelOf(OfTransactions, l)
 	}
-	if l.IsAboutSessions() && (about == OfTransactions || m.described().causal) {
+	if l.IsAboutSessions() && (about == OfTransactions || m.described().hasCausalLevels) {
 		return nil
 	} else if l.IsAboutSessions() {
 		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, m, names(about.levels()))
 	}
-	if l == Eventual && m.described().end != nil {
+	if l == Eventual && m.described().newFinalReadCheck != nil {
 		return nil
 	} else if l == Eventual {
 		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, m, names(about.levels()))

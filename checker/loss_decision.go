@@ -53,8 +53,8 @@ func (v *Verdict) JudgeLoss() LossDecision {
 }
 
 const (
-	recordFinalReads = "to tell, record the event final-reads, and read again after it"
-	keepEveryWrite   = "to prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
+	finalReadsAdvice = "to tell, record the event final-reads, and read again after it"
+	setOrLogAdvice   = "to prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
 )
 
 // lossEvidence is what a history shows about lost writes, besides the counts, warnings and levels of its verdict.
@@ -69,7 +69,7 @@ type lossEvidence struct {
 }
 
 // reviewLoss sets LossDecision, and with it LossOpen and the warning CodeMaybeLost.
-func (v *Verdict) reviewLoss(ctx context.Context, end *ending, apparent incident.ApparentLoss) {
+func (v *Verdict) reviewLoss(ctx context.Context, end *endCheck, apparent incident.ApparentLoss) {
 	if end.writes != nil {
 		v.LossOpen = leavesLossOpen(end.h, end.writes, v.CompletedByLog())
 	}
@@ -87,7 +87,7 @@ func (v *Verdict) reviewLoss(ctx context.Context, end *ending, apparent incident
 }
 
 // collectLossEvidence returns the strongest doubt about the writes of a history in which no loss is proven.
-func (v *Verdict) collectLossEvidence(ctx context.Context, end *ending, apparent incident.ApparentLoss) lossEvidence {
+func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, apparent incident.ApparentLoss) lossEvidence {
 	if v.JudgeLoss().Status == LossProven {
 		return lossEvidence{}
 	}
@@ -99,7 +99,7 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *ending, apparent
 	}
 	// Stale reads at the end deserve a warning only in a pass. In any other verdict they still must not be taken for
 	// evidence that nothing was lost.
-	mayWarn := v.Kept == Holds && v.Lost == nil && !end.model.leaders && !v.Warns(CodeMaybeLost)
+	mayWarn := v.Kept == Holds && v.Lost == nil && !end.model.valuesAreLeaders && !v.Warns(CodeMaybeLost)
 	if mayWarn || v.decideLoss(evidence).Status == LossNone {
 		if reason, remedy := end.findUnseenWrite(ctx, v); reason != "" {
 			return lossEvidence{doubt: reason, isSuspected: mayWarn, remedy: remedy}
@@ -123,21 +123,21 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	case lost > 1:
 		return LossDecision{Status: LossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
 	case isRuledOut && v.WithLog == nil:
-		return v.noLoss("the system's store has the writes, whatever its caches show")
+		return v.decideNoLoss("the system's store has the writes, whatever its caches show")
 	case isRuledOut:
-		return v.noLoss("the system's own log has every acknowledged write")
+		return v.decideNoLoss("the system's own log has every acknowledged write")
 	case evidence.isSuspected, v.Warns(CodeMaybeLost), v.hasPath(func(p *Verdict) bool { return p.Warns(CodeMaybeLost) }):
 		return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: evidence.remedy}
 	case evidence.doubt != "":
 		return LossDecision{Status: LossUnknown, Reason: evidence.doubt, Remedy: evidence.remedy}
 	case logged.Levels[AtLeastOnce] == Holds:
-		return v.noLoss("every acknowledged message was delivered")
+		return v.decideNoLoss("every acknowledged message was delivered")
 	case logged.Levels[AtLeastOnce] != "":
 		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
 	case logged.Levels[OrderedLag] == Holds, logged.Verdict == ClassOrderedLag, logged.hasLinearizableReads() && !v.LossOpen:
-		return v.noLoss("no read shows a loss")
+		return v.decideNoLoss("no read shows a loss")
 	case evidence.finalReadsHaveAll:
-		return v.noLoss("the final reads include every acknowledged write")
+		return v.decideNoLoss("the final reads include every acknowledged write")
 	}
 	reason := "the history does not show whether any write is lost"
 	if logged.Levels[OrderedLag] == Violated {
@@ -153,8 +153,8 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 // lossInDoubt replaces LossNone if the history shows less than it seems to.
 var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
 
-// noLoss returns the decision that nothing was lost, unless the verdict has a doubt.
-func (v *Verdict) noLoss(reason string) LossDecision {
+// decideNoLoss returns the decision that nothing was lost, unless the verdict has a doubt.
+func (v *Verdict) decideNoLoss(reason string) LossDecision {
 	if v.CompletedByLog().Levels[None] == Undecided {
 		return lossInDoubt
 	}
@@ -179,23 +179,23 @@ func (v *Verdict) hasLinearizableReads() bool {
 }
 
 // lossRemedy says what would decide a loss in a history like this one. It is empty if nothing is known to.
-func (e *ending) lossRemedy() string {
+func (e *endCheck) lossRemedy() string {
 	switch {
 	case e.writes == nil:
 		return ""
-	case e.model.leaders:
+	case e.model.valuesAreLeaders:
 		return "to tell, record which changes the store has, with the event store-has"
 	case e.model.hasRegistersAsKeys():
-		return keepEveryWrite
+		return setOrLogAdvice
 	case e.final == histories.Open:
-		return recordFinalReads
+		return finalReadsAdvice
 	}
 	return ""
 }
 
 // finalReadsHaveEveryAddition reports whether all sets or counters were read after the system had settled, and none of
 // those reads lacks an acknowledged addition. Nothing was lost then, whatever the order of the earlier reads.
-func (e *ending) finalReadsHaveEveryAddition() bool {
+func (e *endCheck) finalReadsHaveEveryAddition() bool {
 	if e.writes == nil || e.model.growth == nil || e.final == histories.Open {
 		return false
 	}

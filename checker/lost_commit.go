@@ -22,7 +22,7 @@ import (
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
 	last := lastReads(c.h)
 	missed := map[[2]int32]oldFinalRead{}
-	for _, s := range c.neverSettled() {
+	for _, s := range c.findOldFinalReads() {
 		if s.Behind > 0 {
 			missed[[2]int32{s.Key, s.Op}] = s
 		}
@@ -83,11 +83,11 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 }
 
 // elementsRead returns the elements of lists that some transactions read.
-func elementsRead(h *histories.History, counts func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
+func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
 	longest := map[uint32]histories.Step{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		for n, to, _ := h.Data.Steps(op.Result); n < to && counts(op); n++ {
+		for n, to, _ := h.Data.Steps(op.Result); n < to && isIncluded(op); n++ {
 			if s := h.Data.Step(n); s.Kind == histories.StepList && s.Length > longest[s.List].Length {
 				longest[s.List] = s
 			}

@@ -99,7 +99,7 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
 			delete(r.lost, i)
-		case c.model.leaders && isLeader && !c.promise(path).Implies(Linearizable) && !c.isOfReplacedController(write, terms):
+		case c.model.valuesAreLeaders && isLeader && !c.promise(path).Implies(Linearizable) && !c.wentToReplacedController(write, terms):
 			delete(r.lost, i)
 			unproven = cmp.Or(unproven, write)
 		}
@@ -109,8 +109,8 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 	}
 }
 
-// isOfReplacedController reports whether a write went to a node that had led the cluster, after another had taken over.
-func (c *check) isOfReplacedController(write *histories.Operation, terms []histories.Term) bool {
+// wentToReplacedController reports whether a write went to a node that had led the cluster, after another had taken over.
+func (c *check) wentToReplacedController(write *histories.Operation, terms []histories.Term) bool {
 	node := c.h.Nodes[write.Node]
 	hasLed := false
 	leads := false

@@ -75,7 +75,7 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The whole is the worse of both, in everything that it answers.
-		if rankOf[v.Verdict] != max(rankOf[seen.Verdict], rankOf[want.Verdict]) || answerRank[v.Kept] != max(answerRank[seen.Kept], answerRank[want.Kept]) {
+		if classRank[v.Verdict] != max(classRank[seen.Verdict], classRank[want.Verdict]) || answerRank[v.Kept] != max(answerRank[seen.Kept], answerRank[want.Kept]) {
 			t.Fatalf("%s, %s; %s, %s by what the clients saw, and %s, %s if the lost writes had failed", v.Verdict, v.Kept, seen.Verdict, seen.Kept, want.Verdict, want.Kept)
 		}
 		for l, a := range v.Levels {

@@ -13,19 +13,19 @@ import (
 // without some of them.
 
 const (
-	// fewPaths is how many paths are always judged one by one.
-	fewPaths = 64
-	// mostPathWork limits the product of paths and operations, if there are more.
-	mostPathWork = 1 << 18
+	// maxPathsAlwaysSeparate is how many paths are always judged one by one.
+	maxPathsAlwaysSeparate = 64
+	// maxPathWork limits the product of paths and operations, if there are more.
+	maxPathWork = 1 << 18
 )
 
 // tooManyPaths reports whether it would take too long to go through a history once for each path.
 func tooManyPaths(h *histories.History, paths []int16) bool {
-	return len(paths) > fewPaths && int64(len(paths))*int64(len(h.Operations)) > mostPathWork
+	return len(paths) > maxPathsAlwaysSeparate && int64(len(paths))*int64(len(h.Operations)) > maxPathWork
 }
 
-// onlyTogether reports whether some paths are judged as one history, and not one by one.
-func (c *check) onlyTogether(paths []int16) bool {
+// checksPathsOnlyTogether reports whether some paths are judged as one history, and not one by one.
+func (c *check) checksPathsOnlyTogether(paths []int16) bool {
 	if !tooManyPaths(c.h, paths) {
 		return false
 	}
@@ -34,8 +34,8 @@ func (c *check) onlyTogether(paths []int16) bool {
 	return (!named || other == promise) && !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })
 }
 
-// warnOfPaths says that some paths have no verdicts of their own. The verdict may be nil.
-func (v *Verdict) warnOfPaths(paths []int16) {
+// warnOfManyPaths says that some paths have no verdicts of their own. The verdict may be nil.
+func (v *Verdict) warnOfManyPaths(paths []int16) {
 	if v != nil {
 		v.Warn(CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))
 	}

@@ -213,7 +213,7 @@ func (q *queue) settle(x *explainer, a *account) {
 func (x *explainer) queueCause(kind Kind, ops []int32) string {
 	last := slices.Max(ops)
 	if kind != Kind(logs.Unseen) {
-		return x.during(last, ops...)
+		return x.causeClause(last, ops...)
 	}
 	o := x.onsetOf([]int32{last, int32(len(x.h.Operations) - 1)})
 	return incident.CauseClause(o.Candidates(x.faults), &x.h.Operations[last])

@@ -52,7 +52,7 @@ func (m Model) IsRegister() bool { return m.described().object.Register }
 // described returns the descriptor. The zero Model may turn out to be any object.
 func (m Model) described() *descriptor {
 	if m.d == nil {
-		return &descriptor{object: &model.Model{}, subject: OfObjects, causal: true, end: endOfRegister}
+		return &descriptor{object: &model.Model{}, subject: OfObjects, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
 	}
 	return m.d
 }
@@ -96,5 +96,5 @@ func NewModel[S comparable](d Definition[S]) Model {
 	if d.Refuse != nil {
 		own.Refuse = func(op model.Op) error { return d.Refuse(Op(op)) }
 	}
-	return Model{objects(&model.Model{Name: d.Name, Own: own, HiddenReads: true}, descriptor{users: true})}
+	return Model{objectModel(&model.Model{Name: d.Name, Own: own, HiddenReads: true}, descriptor{isUserDefined: true})}
 }

@@ -16,52 +16,52 @@ import (
 
 // The built-in models.
 var (
-	Register          = Model{objects(model.Register, register)}
-	CASRegister       = Model{objects(model.CASRegister, register)}
-	VersionedRegister = Model{objects(model.VersionedRegister, register)}
-	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, causal: true, end: endOfRegister})}
-	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
-	Counter           = Model{objects(model.Counter, descriptor{values: written.Counters, growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{values: written.Counters, end: endOfCounter})})}
-	Set               = Model{objects(model.Set, descriptor{values: written.Sets, growth: setGrowth{}, collects: true, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
-	Queue             = Model{objects(model.Queue, descriptor{unordered: objects(model.UnorderedQueue, descriptor{})})}
-	UnorderedQueue    = Model{objects(model.UnorderedQueue, descriptor{})}
-	PriorityQueue     = Model{objects(model.PriorityQueue, descriptor{})}
-	Stack             = Model{objects(model.Stack, descriptor{})}
+	Register          = Model{objectModel(model.Register, registerDefaults)}
+	CASRegister       = Model{objectModel(model.CASRegister, registerDefaults)}
+	VersionedRegister = Model{objectModel(model.VersionedRegister, registerDefaults)}
+	Leadership        = Model{objectModel(model.Register, descriptor{name: "leadership", valuesAreLeaders: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister})}
+	Mutex             = Model{objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})}
+	Counter           = Model{objectModel(model.Counter, descriptor{values: written.Counters, growth: counterGrowth{}, newFinalReadCheck: checkFinalCounter, withSums: objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter})})}
+	Set               = Model{objectModel(model.Set, descriptor{values: written.Sets, growth: setGrowth{}, collectsElements: true, newFinalReadCheck: checkFinalSet, invariant: (*judgement).followSetElements, removeAllowed: (*check).forgetLostElements})}
+	Queue             = Model{objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})}
+	UnorderedQueue    = Model{objectModel(model.UnorderedQueue, descriptor{})}
+	PriorityQueue     = Model{objectModel(model.PriorityQueue, descriptor{})}
+	Stack             = Model{objectModel(model.Stack, descriptor{})}
 	// KeyValue is the value of a key that can be read, written, deleted and appended to:
 	// strings to strings, and elements to lists. A cas works as on a register. A history
 	// without appends gets all checks of a register, and a delete counts as a write of nil.
-	KeyValue = Model{objects(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objects(model.KeyValueRegister, register)})}
+	KeyValue = Model{objectModel(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{objects(model.Registers, descriptor{values: written.Registers, firstState: firstOfSteps, causal: true})}
+	Registers = Model{objectModel(model.Registers, descriptor{values: written.Registers, firstState: firstStateOfSteps, hasCausalLevels: true})}
 	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
 	// returns a token, an integer greater than all before, so that a store can reject
 	// earlier holders of the lock. To check whether two clients ever held it at once, use
 	// Mutex.
-	FencedLock = Model{objects(model.FencedLock, descriptor{})}
+	FencedLock = Model{objectModel(model.FencedLock, descriptor{})}
 	// AckQueue is a queue that removes a message once it is acknowledged. Until then it
 	// may deliver the message again. The order of messages does not matter.
-	AckQueue = Model{objects(model.AckQueue, descriptor{})}
+	AckQueue = Model{objectModel(model.AckQueue, descriptor{})}
 	// Bank is a set of accounts between which money is moved: a transfer {:from a :to b
 	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
 	// never changes. An account cannot go below 0. If no initial balances are given, the
 	// first read and the transfers before it show them.
-	Bank = Model{objects(model.Bank, descriptor{invariant: (*judgement).findImpossibleBalances})}
+	Bank = Model{objectModel(model.Bank, descriptor{invariant: (*judgement).findImpossibleBalances})}
 	// ListAppend is lists to which transactions append.
-	ListAppend = Model{collecting(checkedAsWhole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn))}
+	ListAppend = Model{withElements(wholeHistoryModel("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn))}
 	// RWRegister is registers that transactions write; no value is written to a key twice.
-	RWRegister = Model{withVersions(checkedAsWhole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
+	RWRegister = Model{withVersions(wholeHistoryModel("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
 	// Log is logs that clients send messages to and poll them from.
-	Log = Model{withOffsets(checkedAsWhole("log", OfMessages, (*check).judgeLogs, nil,
+	Log = Model{withOffsets(wholeHistoryModel("log", OfMessages, (*check).judgeLogs, nil,
 		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions))}
 	// MessageQueue is queues that deliver each message to one consumer, in any order.
-	MessageQueue = Model{checkedAsWhole("message-queue", OfMessages, (*check).judgeQueues, nil,
+	MessageQueue = Model{wholeHistoryModel("message-queue", OfMessages, (*check).judgeQueues, nil,
 		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)}
 	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
 	// value lists the ids that are already taken.
-	UniqueIDs = Model{objects(model.UniqueIDs, descriptor{})}
+	UniqueIDs = Model{objectModel(model.UniqueIDs, descriptor{})}
 	// Coordination is folders of nodes, with sessions, watches and an election.
-	Coordination = Model{checkedAsWhole("coordination", OfCoordination, (*check).checkCoordination, nil,
+	Coordination = Model{wholeHistoryModel("coordination", OfCoordination, (*check).checkCoordination, nil,
 		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)}
 )
 
@@ -74,7 +74,7 @@ var models = []Model{
 // Models lists the built-in models.
 func Models() []Model { return slices.Clone(models) }
 
-var register = descriptor{mayBeZero: true, causal: true, end: endOfRegister}
+var registerDefaults = descriptor{mayBeZero: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
 
 // descriptor says how the histories of a model are checked.
 type descriptor struct {
@@ -84,31 +84,31 @@ type descriptor struct {
 	// OfObjects, it has only the name.
 	object *model.Model
 	judge  func(*check, context.Context) (*Verdict, error)
-	// collects is set if each change adds an element, and a read returns them all.
-	collects bool
+	// collectsElements is set if each change adds an element, and a read returns them all.
+	collectsElements bool
 	// values says what reads return, unless they are those of registers or transactions.
 	values written.Kind
 
 	// The next fields are for objects, and all are optional.
 
-	// users is set for a model from NewModel, which cannot say what its versions mean.
-	users bool
-	// leaders is set if the values of a register are leaders.
-	leaders bool
+	// isUserDefined is set for a model from NewModel, which cannot say what its versions mean.
+	isUserDefined bool
+	// valuesAreLeaders is set if the values of a register are leaders.
+	valuesAreLeaders bool
 	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
 	hasStaleValues bool
 	// growth is set if an object may only grow, which decides its weaker levels without a search.
 	growth growth
-	// causal lets the model be checked against Sequential and the causal levels.
-	causal bool
-	// end lets the model be checked against Eventual.
-	end func(h *histories.History, initial histories.Value, sure, open []histories.Value) endState
+	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
+	hasCausalLevels bool
+	// newFinalReadCheck lets the model be checked against Eventual.
+	newFinalReadCheck func(h *histories.History, initial histories.Value, sure, open []histories.Value) finalReadCheck
 	// invariant checks what is true of every state, however old.
 	invariant func(*judgement, context.Context)
-	// leaveOut removes the allowed anomalies of a path from the history, if it is not a register.
-	leaveOut func(c *check, path int16)
-	// ambiguous returns an error if the model was only detected, and another would not pass.
-	ambiguous func(*histories.History) error
+	// removeAllowed removes the allowed anomalies of a path from the history, if it is not a register.
+	removeAllowed func(c *check, path int16)
+	// errIfAmbiguous returns an error if the model was only detected, and another would not pass.
+	errIfAmbiguous func(*histories.History) error
 	// withSums takes the place of the model if some additions return the sum.
 	withSums *descriptor
 	// withoutAppends takes the place of the model if the history only reads, writes and deletes.
@@ -123,14 +123,14 @@ type descriptor struct {
 
 	functions  []string
 	judgeWhole func(*check, context.Context, Level) (*Verdict, error)
-	// searched is the model to try if this one was only detected, and refuses the history.
-	searched *descriptor
+	// fallback is the model to try if this one was only detected, and refuses the history.
+	fallback *descriptor
 	// ordersByVersion is set if the version of a transaction is that of all its writes.
 	ordersByVersion bool
 }
 
-func collecting(d *descriptor) *descriptor {
-	d.collects = true
+func withElements(d *descriptor) *descriptor {
+	d.collectsElements = true
 	return d
 }
 
@@ -145,8 +145,8 @@ func withVersions(d *descriptor) *descriptor {
 	return d
 }
 
-// objects completes the descriptor of a model in which every key is a separate object.
-func objects(object *model.Model, d descriptor) *descriptor {
+// objectModel completes the descriptor of a model in which every key is a separate object.
+func objectModel(object *model.Model, d descriptor) *descriptor {
 	d.name = cmp.Or(d.name, object.Name)
 	d.subject = OfObjects
 	d.object = object
@@ -154,13 +154,15 @@ func objects(object *model.Model, d descriptor) *descriptor {
 	return &d
 }
 
-// checkedAsWhole returns the descriptor of a model whose histories are judged as a whole.
-func checkedAsWhole(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), searched *descriptor, has ...functions.Function) *descriptor {
+// wholeHistoryModel returns the descriptor of a model whose histories are judged as a whole.
+func wholeHistoryModel(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), fallback *descriptor, has ...functions.Function) *descriptor {
 	return &descriptor{
-		name: name, subject: of, object: &model.Model{Name: name}, judge: (*check).wholeHistory,
-		functions: functions.Names(has...), judgeWhole: judge, searched: searched,
+		name: name, subject: of, object: &model.Model{Name: name}, judge: (*check).judgeAsWhole,
+		functions: functions.Names(has...), judgeWhole: judge, fallback: fallback,
 	}
 }
 
 // hasRegistersInSteps reports whether transactions read and write registers, which may have initial values.
-func (d *descriptor) hasRegistersInSteps() bool { return d.subject == OfTransactions && !d.collects }
+func (d *descriptor) hasRegistersInSteps() bool {
+	return d.subject == OfTransactions && !d.collectsElements
+}

@@ -131,7 +131,7 @@ func (v *Verdict) addCodes(outer []Note) {
 	}
 	v.Notes = former.Notes(v.Warnings, v.Notes)
 	doubts := slices.DeleteFunc(slices.Concat(outer, v.Notes), func(n Note) bool { return !former.IsDoubt(n.Code) })
-	v.concludeFormerDoubts(doubts)
+	v.concludeLegacyDoubts(doubts)
 	for _, path := range v.Paths {
 		path.addCodes(doubts)
 	}

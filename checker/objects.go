@@ -42,7 +42,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		}
 	}
 	if j.model.hasStaleValues {
-		j.measureByValue(ctx)
+		j.measureStalenessByValue(ctx)
 	}
 	if j.model.invariant != nil {
 		j.model.invariant(j, ctx)
@@ -56,7 +56,7 @@ func (j *judgement) recordInventedReads() (some bool) {
 	for _, f := range j.linear.Failures {
 		some = some || f.Invented
 		if f.Invented && f.Final && len(f.Witness) == 1 {
-			j.flaw(KindPhantom, noSuchState, f.Witness[0])
+			j.addFlaw(KindPhantom, noSuchState, f.Witness[0])
 		}
 	}
 	return some
@@ -74,8 +74,8 @@ type objectFlaw struct {
 	ops  []int32
 }
 
-// flaw records an anomaly and the levels that it breaks.
-func (j *judgement) flaw(kind Kind, why string, ops ...int32) {
+// addFlaw records an anomaly and the levels that it breaks.
+func (j *judgement) addFlaw(kind Kind, why string, ops ...int32) {
 	j.flaws = append(j.flaws, objectFlaw{kind, why, ops})
 	for _, l := range objectLevels {
 		if j.answers[l] != Violated && !j.allows(kind) && kind.Breaks(l) {
@@ -91,9 +91,9 @@ func (j *judgement) explainObjects(v *Verdict) {
 		if v.AnomalyCounts[f.kind]++; v.AnomalyCounts[f.kind] <= maxAnomalies {
 			i := f.ops[len(f.ops)-1]
 			op := &j.h.Operations[i]
-			shown, others := lastFew(f.ops, i)
+			shown, others := shortenProof(f.ops, i)
 			v.Anomalies = append(v.Anomalies, Anomaly{
-				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.during(i, shown...) + others, Witness: x.witness(shown...),
+				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.causeClause(i, shown...) + others, Witness: x.witness(shown...),
 			})
 		}
 	}
@@ -104,7 +104,7 @@ func (j *judgement) followSetElements(context.Context) {
 	s := accountSet(j.view, &j.spec)
 	j.set = &s
 	for _, read := range s.repeating {
-		j.flaw(Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
+		j.addFlaw(Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
 	}
 	if len(s.lost) == 0 || (j.allows(KindStuck) && j.allows(KindLost)) {
 		return
@@ -136,13 +136,13 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 			}
 			switch all, _ := model.Balances(j.h.Data.Unpack(op.Result)); {
 			case model.Overdrawn(all):
-				j.flaw(KindPhantom, "a balance is negative", i)
+				j.addFlaw(KindPhantom, "a balance is negative", i)
 			case !known:
 				first = all
 				known = true
 				proof = []int32{i}
 			case model.Total(all) != model.Total(first):
-				j.flaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
+				j.addFlaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
 			}
 		}
 	}

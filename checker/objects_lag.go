@@ -51,7 +51,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 		why += " (the changes are too many to show)"
 	}
 	// The read is repeated at the end, since an anomaly is about its last operation.
-	j.flaw(kind, why+", up to", append(found.Proof, found.LastRead(j.h))...)
+	j.addFlaw(kind, why+", up to", append(found.Proof, found.LastRead(j.h))...)
 	return Violated
 }
 
@@ -79,7 +79,7 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	}
 	calls := p.Calls
 	if j.grows(key, j.view.Keys[key]) && stuck.IsRead() {
-		if near := j.model.growth.near(calls, p.Machine.Start(), stuck); near != nil && search(near).Run(order.Steps) == linear.Violated {
+		if near := j.model.growth.callsNear(calls, p.Machine.Start(), stuck); near != nil && search(near).Run(order.Steps) == linear.Violated {
 			calls = near
 			answer = Violated
 		}
@@ -87,18 +87,18 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if answer != Violated {
 		return answer
 	}
-	reads := fewReads(ctx, calls, search)
+	reads := minimizeReads(ctx, calls, search)
 	changes := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() })
 	// Changes with results may contradict each other, as two increments that both return 2 do. No read is
 	// to blame then, and the witness against linearizability shows the cause.
 	if len(reads) != 1 || j.model.growth != nil || search(changes).Run(order.ProofSteps) != linear.Violated {
-		j.showNoOrder(key, reads)
+		j.reportNoOrder(key, reads)
 	}
 	return answer
 }
 
-// fewReads returns a few of the reads among calls that have no order, which still have none.
-func fewReads(ctx context.Context, calls []model.Call, search func([]model.Call) *order.Search) (reads []int32) {
+// minimizeReads returns a few of the reads among calls that have no order, which still have none.
+func minimizeReads(ctx context.Context, calls []model.Call, search func([]model.Call) *order.Search) (reads []int32) {
 	for i := range calls {
 		if calls[i].IsRead() {
 			reads = append(reads, calls[i].Op)
@@ -110,30 +110,30 @@ func fewReads(ctx context.Context, calls []model.Call, search func([]model.Call)
 			to := min(from+size, len(reads))
 			rest := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() && reads[from] <= c.Op && c.Op <= reads[to-1] })
 			s := search(rest)
-			most := min(steps, order.Steps/10)
-			if s.Run(most) == linear.Violated {
+			budget := min(steps, order.Steps/10)
+			if s.Run(budget) == linear.Violated {
 				calls = rest
 				reads = slices.Delete(reads, from, to)
 				from -= size
 			}
-			steps -= most - s.Steps + len(rest)
+			steps -= budget - s.Steps + len(rest)
 		}
 	}
 	return reads
 }
 
-// showNoOrder records reads of a key that no order of the changes explains, however old they
+// reportNoOrder records reads of a key that no order of the changes explains, however old they
 // are. The witness against linearizability may show mere lag.
-func (j *judgement) showNoOrder(key int32, reads []int32) {
-	const mostShown = 20
+func (j *judgement) reportNoOrder(key int32, reads []int32) {
+	const maxShown = 20
 	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
 		return len(f.Witness) <= model.MaxProofOpsShown && !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
 	})
 	if shown || len(reads) == 0 {
 		return
 	}
-	if len(reads) > mostShown {
-		j.flaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
+	if len(reads) > maxShown {
+		j.addFlaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
 		return
 	}
 	var changes []int32
@@ -150,8 +150,8 @@ func (j *judgement) showNoOrder(key int32, reads []int32) {
 		kind = KindPhantom
 		why = noSuchState
 	}
-	if len(changes) > mostShown {
+	if len(changes) > maxShown {
 		changes = nil
 	}
-	j.flaw(kind, why, append(changes, reads...)...)
+	j.addFlaw(kind, why, append(changes, reads...)...)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// measureByValue finds the stale reads in a key-value history with appends, on the keys that have none. A read does not
+// measureStalenessByValue finds the stale reads in a key-value history with appends, on the keys that have none. A read does not
 // always show which write it saw. The ages are therefore lower bounds, and it takes a search to show that a limit on
 // them was kept.
-func (j *judgement) measureByValue(ctx context.Context) {
+func (j *judgement) measureStalenessByValue(ctx context.Context) {
 	if j.linear.Answer != linear.Violated {
 		j.stale = order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
 		return

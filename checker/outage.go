@@ -87,14 +87,14 @@ func (m Majority) afterDoubt() Majority {
 	return MajorityUnknown
 }
 
-// namedFaults is how many faults the text of an outage names.
-const namedFaults = 3
+// maxFaultsInText is how many faults the text of an outage names.
+const maxFaultsInText = 3
 
 // measureOutages sets the outages of a verdict on a history, if all its operations have times. It adds a
 // doubt if the cluster was starved.
 func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
 	d := m.described()
-	cluster := outage.Cluster{History: h, Roles: m.rolesIn(h), ValuesAreLeaders: d.leaders, HasBrokers: d.leaders || d.subject == OfMessages}
+	cluster := outage.Cluster{History: h, Roles: m.rolesIn(h), ValuesAreLeaders: d.valuesAreLeaders, HasBrokers: d.valuesAreLeaders || d.subject == OfMessages}
 	found, timed := cluster.Measure(cutOff.lost)
 	if !timed {
 		return
@@ -106,8 +106,8 @@ func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWri
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
 	v.LongestOutage = &LongestOutage{MS: ms(found.Longest), MostMS: ms(found.LongestPossible)}
 	if len(cutOff.maybeLost) > len(cutOff.lost) {
-		if most := ms(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); most > v.LongestOutage.MostMS {
-			v.LongestOutage.MostMS = most
+		if possible := ms(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); possible > v.LongestOutage.MostMS {
+			v.LongestOutage.MostMS = possible
 			v.LongestOutage.IfWritesLost = true
 		}
 	}
@@ -121,7 +121,7 @@ func outageOf(p *outage.Period) Outage {
 	for _, f := range p.Faults {
 		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: Majority(f.Majority)})
 	}
-	o.Text = o.sentences()
+	o.Text = o.describe()
 	return o
 }
 
@@ -160,15 +160,15 @@ func outageLength(ms float64) string {
 	return fmt.Sprintf("%.1f s", ms/1000)
 }
 
-func (o *Outage) sentences() string {
+func (o *Outage) describe() string {
 	var faults []string
 	for i := range o.Faults {
 		if label := o.Faults[i].Label(); !slices.Contains(faults, label) {
 			faults = append(faults, label)
 		}
 	}
-	if len(faults) > namedFaults {
-		faults = append(faults[:namedFaults-1], "other faults")
+	if len(faults) > maxFaultsInText {
+		faults = append(faults[:maxFaultsInText-1], "other faults")
 	}
 	under := "with no fault recorded"
 	if len(faults) > 0 {
@@ -202,7 +202,7 @@ func (v *Verdict) DoubtMajorities() {
 		for k := range o.Faults {
 			o.Faults[k].Majority = o.Faults[k].Majority.afterDoubt()
 		}
-		o.Text = o.sentences()
+		o.Text = o.describe()
 	}
 }
 

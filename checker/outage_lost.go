@@ -30,14 +30,14 @@ type cutOffWrites struct {
 // findCutOffWrites takes the proven losses from a verdict, and adds the writes that appear to be lost. The log may be nil.
 func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
-	var named map[int32]bool
+	var knownLost map[int32]bool
 	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	if showsLoss && slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }) {
-		named, complete = namedLosses(h, log, o, state, v)
+		knownLost, complete = findKnownLosses(h, log, o, state, v)
 		for write := range apparent {
-			named[write.Invoked] = true
+			knownLost[write.Invoked] = true
 		}
 	}
 	roles := Model{o.modelOf(h, v)}.rolesIn(h)
@@ -54,10 +54,10 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 		inDoubt := !complete && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
 		losing := map[int16]bool{} // a node that lost a write cannot have passed on its later ones
 		for _, op := range writes {
-			if named[op.Invoked] && f.Hits(h.Nodes[op.Node]) && !complete {
+			if knownLost[op.Invoked] && f.Hits(h.Nodes[op.Node]) && !complete {
 				losing[op.Node] = true
 			}
-			if named[op.Invoked] || losing[op.Node] {
+			if knownLost[op.Invoked] || losing[op.Node] {
 				found.lost[op.Invoked] = true
 			}
 			if found.lost[op.Invoked] || inDoubt {
@@ -105,8 +105,8 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 	return false
 }
 
-// namedLosses returns where some lost writes were invoked, and whether these are all.
-func namedLosses(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict) (invoked map[int32]bool, complete bool) {
+// findKnownLosses returns where some lost writes were invoked, and whether these are all.
+func findKnownLosses(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict) (invoked map[int32]bool, complete bool) {
 	h = h.Fork()
 	invoked = map[int32]bool{}
 	var lost []int32
@@ -119,7 +119,7 @@ func namedLosses(h *histories.History, log *histories.Log, o Options, state chec
 	case spec.Model == model.Set:
 		lost = addsInNoFinalRead(h)
 		complete = true
-	case d.hasRegistersAsKeys() && !d.leaders:
+	case d.hasRegistersAsKeys() && !d.valuesAreLeaders:
 		lost = slices.Collect(maps.Keys(findRolledBack(h, state.indexOf(h, Model{d}, &o)).lost))
 	}
 	for _, i := range lost {

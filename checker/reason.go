@@ -11,16 +11,16 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
 		return v.Paths[decisive].Reason // it is true of all paths
 	}
-	of := func(name string) string { return "path " + name + ": " + v.Paths[name].Reason }
-	reason := of(decisive)
+	reasonOf := func(name string) string { return "path " + name + ": " + v.Paths[name].Reason }
+	reason := reasonOf(decisive)
 	// What is proven comes before what is not decided.
 	violated := func(name string) bool { return v.Paths[name].Levels[Linearizable] == Violated }
 	if i := slices.IndexFunc(names, violated); i >= 0 && v.Verdict == ClassUndecided && !violated(decisive) {
-		reason = of(names[i]) + "; " + reason
+		reason = reasonOf(names[i]) + "; " + reason
 	}
 	undecided := func(name string) bool { return v.Paths[name].Kept == Undecided }
 	if v.Kept == Undecided && !undecided(decisive) { // the worst path keeps its promise, and so does not say why
-		reason += "; " + of(names[slices.IndexFunc(names, undecided)])
+		reason += "; " + reasonOf(names[slices.IndexFunc(names, undecided)])
 	}
 	return reason
 }
@@ -28,5 +28,5 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 // noOrderInRealTime begins the reason for a violation that has no class, unless stale reads show it.
 const noOrderInRealTime = "no order of the operations agrees with real time"
 
-// openClass ends the reason for a violation of linearizability that has no class, if the promise is not broken.
-const openClass = "; whether that is lag or divergence is not decided"
+// undecidedClassSuffix ends the reason for a violation of linearizability that has no class, if the promise is not broken.
+const undecidedClassSuffix = "; whether that is lag or divergence is not decided"

@@ -22,15 +22,15 @@ func (v *Verdict) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 	if lag == nil {
 		return
 	}
-	most := map[recorded.NodeAndPath]int64{}
+	maxBehind := map[recorded.NodeAndPath]int64{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if records, ok := lag.RecordsBehind(op); ok {
 			at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
-			most[at] = max(most[at], records)
+			maxBehind[at] = max(maxBehind[at], records)
 		}
 	}
-	for at, records := range most {
+	for at, records := range maxBehind {
 		v.RecordsBehind = append(v.RecordsBehind, RecordsBehind{h.Nodes[at.Node], h.Paths[at.Path], records})
 	}
 	slices.SortFunc(v.RecordsBehind, func(a, b RecordsBehind) int {

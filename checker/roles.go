@@ -9,7 +9,7 @@ import (
 // has those of all built-in models.
 func (m Model) rolesIn(h *histories.History) *recorded.Roles {
 	var reads, updates []string
-	if d := m.described(); d.users {
+	if d := m.described(); d.isUserDefined {
 		reads, updates = d.object.Own.Functions()
 	}
 	return recorded.RolesIn(h, reads, updates)

@@ -13,9 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// nameRolledBack counts the acknowledged writes that were rolled back, if no log
+// countRolledBackWrites counts the acknowledged writes that were rolled back, if no log
 // tells. That changes no level: such a history is divergent anyway.
-func (c *check) nameRolledBack(v *Verdict) {
+func (c *check) countRolledBackWrites(v *Verdict) {
 	switch {
 	case c.state.hasLog:
 	case c.model.growth != nil:
@@ -30,17 +30,17 @@ func mayShowRollback(v *Verdict) bool {
 	return v.Verdict != ClassOrderedLag && (v.Kept == Violated || v.Verdict == ClassDivergent || v.Levels[Linearizable] == Violated)
 }
 
-// countLostAdds is nameRolledBack for objects that only grow.
+// countLostAdds is countRolledBackWrites for objects that only grow.
 func (c *check) countLostAdds(v *Verdict) {
 	if !mayShowRollback(v) {
 		return
 	}
-	lost := lostAdds(c.h, &c.spec, c.model.growth)
+	lost := countMissingAdds(c.h, &c.spec, c.model.growth)
 	if lost.Writes == 0 {
 		return
 	}
 	if c.countsEachLoss() {
-		for _, text := range lostAddsByNode(c.h) {
+		for _, text := range describeLostAddsByNode(c.h) {
 			v.Warn(CodeRolledBack, text)
 		}
 	}
@@ -262,7 +262,7 @@ func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Wri
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
 func (r *rollbackFinder) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	cached := r.pathsBehindTheirNodes()
+	cached := r.findCachedPaths()
 	now := 0
 	proofs := newestReads{}         // reads of the leader's own latest write
 	shown := map[nodeAndKey]int32{} // when the newest write began that was returned, on any path

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// lostAdds counts the acknowledged adds to sets or counters that no final read of a settled
+// countMissingAdds counts the acknowledged adds to sets or counters that no final read of a settled
 // system includes. For counters it is the smallest number that explains what is missing.
-func lostAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
+func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || !settled(h) {
 		return lost
@@ -39,15 +39,15 @@ func lostAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
 	for key, o := range objects {
 		lost.Acknowledged += len(o.adds)
 		if !o.shrinks && len(o.finals) > 0 {
-			lost.Writes += g.missing(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
+			lost.Writes += g.countMissing(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
 		}
 	}
 	return lost
 }
 
-// lostAddsByNode says which nodes acknowledged the elements that sets have lost, with the faults that
+// describeLostAddsByNode says which nodes acknowledged the elements that sets have lost, with the faults that
 // may have caused the first loss of each. It is empty if the history names no nodes.
-func lostAddsByNode(h *histories.History) (texts []string) {
+func describeLostAddsByNode(h *histories.History) (texts []string) {
 	var firsts []*histories.Operation
 	counts := map[int16]int{}
 	final := recorded.FinalReads(h)
@@ -67,7 +67,7 @@ func lostAddsByNode(h *histories.History) (texts []string) {
 		missed := firstMiss(h, add, final)
 		at := incident.OnsetBetween(add.Invoked, missed, node)
 		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
-			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCause(at.Candidates(faults), add)))
+			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCauseClause(at.Candidates(faults), add)))
 	}
 	return texts
 }
@@ -90,8 +90,8 @@ func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 
 	return end
 }
 
-// lossCause is incident.CauseClause for a write, which a later fault may undo.
-func lossCause(candidates []*recorded.Fault, write *histories.Operation) string {
+// lossCauseClause is incident.CauseClause for a write, which a later fault may undo.
+func lossCauseClause(candidates []*recorded.Fault, write *histories.Operation) string {
 	if len(candidates) == 1 && candidates[0].Start > write.Completed {
 		return "; before " + candidates[0].Phrase()
 	}

@@ -6,12 +6,12 @@ type nodeAndKey struct {
 	key  int32
 }
 
-// pathsBehindTheirNodes says for each path whether a node has returned an older value on it than on another path,
+// findCachedPaths says for each path whether a node has returned an older value on it than on another path,
 // with no disruption in between. Such a path is a cache, so what it lacks need not be lost:
 //
 //	read x 2 at b, from its database
 //	read x 1 at b, from its cache
-func (r *rollbackFinder) pathsBehindTheirNodes() []bool {
+func (r *rollbackFinder) findCachedPaths() []bool {
 	behind := make([]bool, len(r.h.Paths))
 	if len(readPaths(r.h)) < 2 {
 		return behind

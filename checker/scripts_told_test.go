@@ -174,7 +174,7 @@ func TestHowMuchOfAProofIsShown(t *testing.T) {
 		j := &judgement{check: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final-reads", Options{}), answers: map[Level]Answer{}}
 		v := order.NewView(j.h, order.EveryPath)
 		j.view = &v
-		j.showNoOrder(0, v.Keys[0][c.adds:])
+		j.reportNoOrder(0, v.Keys[0][c.adds:])
 		if len(j.flaws[0].ops) != c.shown {
 			t.Errorf("%+v: %d operations are shown", c, len(j.flaws[0].ops))
 		}
@@ -189,7 +189,7 @@ func TestAdditionsBeforeTheNearReadsBecomeOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	var added []uint64
-	for _, call := range (counterGrowth{}).near(p.Calls, p.Machine.Start(), p.Calls[5]) {
+	for _, call := range (counterGrowth{}).callsNear(p.Calls, p.Machine.Start(), p.Calls[5]) {
 		if !call.IsRead() {
 			added = append(added, call.Arg)
 		}

@@ -8,9 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// brokenPathReads is how many reads must fail for a path to count as broken. Fewer may all fall into one
+// minFailedReadsOfBrokenPath is how many reads must fail for a path to count as broken. Fewer may all fall into one
 // election of a very short run, which is much like not having tried the path.
-const brokenPathReads = 10
+const minFailedReadsOfBrokenPath = 10
 
 // reviewSilentPaths reports the read paths that were asked and never answered. The checks see only
 // reads that succeeded, so such a path has no verdict, and the others must not pass for it:
@@ -27,14 +27,14 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
-		broken := failed >= brokenPathReads
+		broken := failed >= minFailedReadsOfBrokenPath
 		if broken {
 			v.SilentPaths = append(v.SilentPaths, name)
 		} else {
 			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
 		}
-		asked := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
-		if broken && asked {
+		hasRequirement := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
+		if broken && hasRequirement {
 			v.Doubt(CodePromiseUntested, text)
 		} else {
 			v.Warn(CodePathUntested, text)

@@ -15,7 +15,7 @@ func (j *judgement) describeSkew(skew *order.Skew) string {
 	ahead := &h.Operations[skew.Ahead]
 	behind := &h.Operations[skew.Behind]
 	unit := "key"
-	if j.model.leaders {
+	if j.model.valuesAreLeaders {
 		unit = "partition"
 	}
 	keyName := func(read *histories.Operation) string {

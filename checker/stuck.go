@@ -69,7 +69,7 @@ func (j *judgement) refuteFinalReads(ctx context.Context) {
 		j.answers[OrderedLag] = Violated
 		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return reads(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
 			// The read is repeated at the end, since an anomaly is about its last operation.
-			j.flaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
+			j.addFlaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
 		}
 	}
 }

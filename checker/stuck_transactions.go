@@ -36,13 +36,13 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
-		from, to, told := c.h.Data.Steps(op.Result)
-		if !told {
+		from, to, hasResponse := c.h.Data.Steps(op.Result)
+		if !hasResponse {
 			from, to, _ = c.h.Data.Steps(op.Argument)
 		}
 		for n := from; n < to && op.Outcome != histories.Failed; n++ {
 			s := c.h.Data.Step(n)
-			if (told || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes(), n}) {
+			if (hasResponse || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes(), n}) {
 				return
 			}
 		}
@@ -75,7 +75,7 @@ type oldFinalRead struct {
 	writer int32 // of the value that it missed, or noOp
 }
 
-// neverSettled finds the final reads that are old in every order of the writes, for use if that order
+// findOldFinalReads finds the final reads that are old in every order of the writes, for use if that order
 // is not known. No value is written twice, so a read names the write that it saw. There are three
 // cases. In each, both writes complete before the system settles.
 //
@@ -98,13 +98,13 @@ type oldFinalRead struct {
 //	write x 2    |------|
 //	read x 1               |--|  final
 //	read x 2               |--|  final
-func (c *check) neverSettled() (stuck []oldFinalRead) {
-	type fate struct {
+func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
+	type valueInfo struct {
 		writer, known int32 // noOp for an initial value, and for one that nobody knew in time
 		replacer      int32 // a transaction that read it, wrote the key and was acknowledged in time, or noOp
 	}
 	h := c.h
-	fates := map[keyedDatum]*fate{}
+	infos := map[keyedDatum]*valueInfo{}
 	newest := map[int32]keyedDatum{}
 	finalRead := map[int32]valueSeen{}
 	final := recorded.FinalReads(h)
@@ -113,15 +113,15 @@ func (c *check) neverSettled() (stuck []oldFinalRead) {
 		return nil
 	}
 	for s := range c.registerValuesSeen {
-		f := fates[s.at]
+		f := infos[s.at]
 		if f == nil {
-			f = &fate{writer: noOp, known: noOp, replacer: noOp}
-			fates[s.at] = f
+			f = &valueInfo{writer: noOp, known: noOp, replacer: noOp}
+			infos[s.at] = f
 		}
 		if s.writes {
 			f.writer = s.op
 			if before, ok := previous[s.at.key]; ok && before.op == s.op && !c.writesLater(s, before.at) && h.Operations[s.op].Completed < final {
-				fates[before.at].replacer = s.op
+				infos[before.at].replacer = s.op
 			}
 		}
 		previous[s.at.key] = s
@@ -130,20 +130,20 @@ func (c *check) neverSettled() (stuck []oldFinalRead) {
 		}
 	}
 	for s := range c.registerValuesSeen {
-		if s.writes && fates[s.at].known != noOp {
+		if s.writes && infos[s.at].known != noOp {
 			newest[s.at.key] = s.at // by invocation
 		}
 	}
 	for s := range c.registerValuesSeen {
-		f := fates[s.at]
+		f := infos[s.at]
 		if s.writes || f.writer == s.op || h.Operations[s.op].Invoked < final {
 			continue
 		}
 		last, some := newest[s.at.key]
 		before, again := finalRead[s.at.key]
 		switch {
-		case some && last != s.at && (f.writer == noOp || (f.known != noOp && h.Operations[f.known].Completed < h.Operations[fates[last].writer].Invoked)):
-			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: fates[last].known, Behind: 1}, fates[last].writer})
+		case some && last != s.at && (f.writer == noOp || (f.known != noOp && h.Operations[f.known].Completed < h.Operations[infos[last].writer].Invoked)):
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: infos[last].known, Behind: 1}, infos[last].writer})
 		case f.replacer != noOp:
 			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: f.replacer, Behind: 1}, f.replacer})
 		case f.known == noOp:

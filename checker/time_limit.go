@@ -12,23 +12,23 @@ import (
 // search gives up, and only passes that take about as long as reading the history still finish.
 // Giving up never undoes a violation. Its proof is then shown as far as it was reduced.
 
-// limited returns the context for a whole check. An earlier deadline of ctx stays in force.
-func (o *Options) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+// withTimeLimit returns the context for a whole check. An earlier deadline of ctx stays in force.
+func (o *Options) withTimeLimit(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, cmp.Or(o.Timeout, linear.DefaultTimeout))
 }
 
-// halfLeft returns a context that ends when half of the time that ctx has left is over.
-func halfLeft(ctx context.Context, now time.Time) (context.Context, context.CancelFunc) {
+// withHalfOfTimeLeft returns a context that ends when half of the time that ctx has left is over.
+func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, context.CancelFunc) {
 	if end, ok := ctx.Deadline(); ok {
 		return context.WithDeadline(ctx, now.Add(end.Sub(now)/2))
 	}
 	return context.WithCancel(ctx)
 }
 
-// eachPath returns the verdict of each path, by name. A path may use half of the time that is left,
+// judgeEachPath returns the verdict of each path, by name. A path may use half of the time that is left,
 // so that a hard one does not hide a plain violation on the next. If no time is left, the other
 // paths are undecided.
-func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.Context, int16, Level) (*Verdict, error)) (map[string]*Verdict, error) {
+func (c *check) judgeEachPath(ctx context.Context, paths []int16, judge func(context.Context, int16, Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
@@ -38,7 +38,7 @@ func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.
 			all[name] = unexaminedVerdict(last, promise, why)
 			continue
 		}
-		share, cancel := halfLeft(ctx, time.Now())
+		share, cancel := withHalfOfTimeLeft(ctx, time.Now())
 		v, err := judge(share, p, promise)
 		cancel()
 		if err != nil {
@@ -59,5 +59,5 @@ func unexaminedVerdict(like *Verdict, promise Level, why string) *Verdict {
 	v.Levels[promise] = Undecided
 	v.Levels[None] = Holds
 	// It has no answer even if it promised nothing: its limit on staleness was not examined either.
-	return conclude(findings{evidence: v, bound: Undecided, limited: true, describe: func(*Verdict) string { return why }})
+	return conclude(findings{evidence: v, bound: Undecided, hitSearchLimit: true, describe: func(*Verdict) string { return why }})
 }

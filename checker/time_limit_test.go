@@ -17,7 +17,7 @@ func TestAPathLeavesHalfOfTheTime(t *testing.T) {
 	now := time.Date(3000, 1, 1, 0, 0, 0, 0, time.UTC)
 	whole, cancel := context.WithDeadline(t.Context(), now.Add(time.Hour))
 	defer cancel()
-	share, cancel := halfLeft(whole, now)
+	share, cancel := withHalfOfTimeLeft(whole, now)
 	defer cancel()
 	if end, _ := share.Deadline(); end.Sub(now) != 30*time.Minute {
 		t.Errorf("%v of an hour", end.Sub(now))
@@ -54,7 +54,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	c := &check{h: h, model: d, spec: s, options: &Options{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := c.eachPath(ctx, readPaths(h), func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
+	all, err := c.judgeEachPath(ctx, readPaths(h), func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
@@ -63,7 +63,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.eachPath(t.Context(), readPaths(h), func(context.Context, int16, Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
+	if _, err := c.judgeEachPath(t.Context(), readPaths(h), func(context.Context, int16, Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
 		t.Error("the error of a path is dropped")
 	}
 	if last := all["p2"]; all["p0"].Kept != Holds || c.worst(all).Kept != Violated ||
@@ -88,7 +88,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 	}
 	h := overPaths(t, 1500, -1)
 	for _, name := range []string{"p9", Together} {
-		if c := (&check{h: h, model: &descriptor{}, options: &Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}}); c.onlyTogether(readPaths(h)) {
+		if c := (&check{h: h, model: &descriptor{}, options: &Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}}); c.checksPathsOnlyTogether(readPaths(h)) {
 			t.Errorf("the promise of %s is dropped", name)
 		}
 	}
@@ -114,7 +114,7 @@ func TestLongProofsAreToldInAFewLines(t *testing.T) {
 		"one of 5 states that begin with [1 2 …": {"[1 2 1]", "[1 2 2]", "[1 2 3]", "[1 2 4]", "[1 2 5]"},
 		"one of 5 states, such as 1":             {"1", "2", "3", "4", "5"},
 	} {
-		if got := anyOf(states); got != want {
+		if got := describeStates(states); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
@@ -129,7 +129,7 @@ func TestAFaultWithoutANameIsAFault(t *testing.T) {
 }
 
 func TestOnlyAFewPathsOfANodeAreCompared(t *testing.T) {
-	for paths, want := range map[int]bool{fewPaths: true, fewPaths + 1: false} {
+	for paths, want := range map[int]bool{maxPathsAlwaysSeparate: true, maxPathsAlwaysSeparate + 1: false} {
 		h := overPaths(t, paths, 9)
 		h.Nodes = []string{"", "a"}
 		for i := range h.Operations {

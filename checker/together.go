@@ -33,7 +33,7 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 			continue
 		}
 		judged = group
-		v, err := unbounded.only(group, len(group) == len(paths)).path(ctx, order.EveryPath, c.common(promises))
+		v, err := unbounded.only(group, len(group) == len(paths)).path(ctx, order.EveryPath, c.commonPromise(promises))
 		if err != nil {
 			return nil, err
 		}

@@ -29,7 +29,7 @@ type transactional struct {
 }
 
 func (c *check) judgeLists(ctx context.Context, promise Level) (*Verdict, error) {
-	v, err := c.judgeTransactions(ctx, promise, transactional{check: c.apartFrom(promise).Check, addLost: c.addLostAppends})
+	v, err := c.judgeTransactions(ctx, promise, transactional{check: c.allowedForTransactions(promise).Check, addLost: c.addLostAppends})
 	if err == nil && c.h.Data.HasStepVersions() {
 		v.Warn(CodeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
 	}
@@ -37,7 +37,7 @@ func (c *check) judgeLists(ctx context.Context, promise Level) (*Verdict, error)
 }
 
 func (c *check) judgeRegisters(ctx context.Context, promise Level) (*Verdict, error) {
-	return c.judgeTransactions(ctx, promise, transactional{c.apartFrom(promise).CheckRegisters, c.neverSettled, c.addLostCommits})
+	return c.judgeTransactions(ctx, promise, transactional{c.allowedForTransactions(promise).CheckRegisters, c.findOldFinalReads, c.addLostCommits})
 }
 
 // judgeTransactions is judgeWhole for transactions.
@@ -100,12 +100,12 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	reason, isCausalLimited := c.addCausalOfTransactions(ctx, v)
+	reason, isCausalLimited := c.addCausalLevelsOfTransactions(ctx, v)
 	if v.Reads == 0 && !v.breaksAnyLevel() {
 		return nil, errNothingRead
 	}
 	describe := func(v *Verdict) string { return cmp.Or(reason, isolationSentence(v, found.Reason)) }
-	return conclude(findings{evidence: v, describe: describe, limited: limited.Load() || isCausalLimited, hasNoClients: !c.clients.IsShown}), nil
+	return conclude(findings{evidence: v, describe: describe, hitSearchLimit: limited.Load() || isCausalLimited, hasNoClients: !c.clients.IsShown}), nil
 }
 
 // whyFailed explains, in clauses, the transactions of a proof that count as failed although no client heard so.

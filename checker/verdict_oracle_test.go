@@ -248,7 +248,7 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 		if before.Verdict == ClassUndecided || after.Verdict == ClassUndecided {
 			return
 		}
-		if rankOf[after.Verdict] < rankOf[before.Verdict] {
+		if classRank[after.Verdict] < classRank[before.Verdict] {
 			t.Fatalf("from %s to %s:\n%s", before.Verdict, after.Verdict, modeltest.Show(h))
 		}
 	})

@@ -16,8 +16,8 @@ import (
 // Transactions, messages and coordination have no separate objects. This file divides their
 // histories by read path, and gives each part to the judge of the model.
 
-// wholeHistory judges a history whose keys cannot be checked separately.
-func (c *check) wholeHistory(ctx context.Context) (*Verdict, error) {
+// judgeAsWhole judges a history whose keys cannot be checked separately.
+func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
 	if (c.options.Default != histories.Nil || len(c.options.Initial) > 0) && !c.model.hasRegistersInSteps() {
 		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
 	}
@@ -32,13 +32,13 @@ func (c *check) wholeHistory(ctx context.Context) (*Verdict, error) {
 			return nil, &model.UnsupportedError{Model: c.spec.Model, Function: name}
 		}
 	}
-	if err := sharedSteps(c.h); err != nil {
+	if err := errIfStepKeysAreShared(c.h); err != nil {
 		return nil, err
 	}
 	if len(c.options.Paths) > 0 {
 		return c.onlyReadsOver(c.selected()).checkWholeHistory(ctx, c.promiseOfAll())
 	}
-	return c.wholePaths(ctx)
+	return c.judgePathsAsWhole(ctx)
 }
 
 // checkWholeHistory judges all operations of the history as one.
@@ -46,11 +46,11 @@ func (c *check) checkWholeHistory(ctx context.Context, promise Level) (*Verdict,
 	return c.model.judgeWhole(c, ctx, promise)
 }
 
-// wholePaths judges each path over which something was read, and all of them
+// judgePathsAsWhole judges each path over which something was read, and all of them
 // together. As for single objects, a path includes every transaction that changes
 // something, but only its own read-only ones. What a changing transaction read counts on
 // its own path, or on all if it names none.
-func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
+func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	byPath := map[int16]bool{}
 	for i := range c.h.Operations {
 		if op := &c.h.Operations[i]; len(c.h.Paths) > 1 && model.ReturnedRead(c.h, op) && (c.h.Paths[op.Path] != "" || recorded.OnlyReads(c.h, op)) {
@@ -68,12 +68,12 @@ func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	case 1:
 		return c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
 	}
-	if c.onlyTogether(paths) {
+	if c.checksPathsOnlyTogether(paths) {
 		v, err := c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
-		v.warnOfPaths(paths)
+		v.warnOfManyPaths(paths)
 		return v, err
 	}
-	all, err := c.eachPath(ctx, paths, func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
+	all, err := c.judgeEachPath(ctx, paths, func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
 		return c.onlyReadsOver([]int16{p}).checkWholeHistory(ctx, promise)
 	})
 	if err != nil {
@@ -83,7 +83,7 @@ func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	for _, p := range paths {
 		promises = append(promises, c.promise(c.h.Paths[p]))
 	}
-	whole, err := c.checkWholeHistory(ctx, cmp.Or(c.options.Promises[Together], c.common(promises)))
+	whole, err := c.checkWholeHistory(ctx, cmp.Or(c.options.Promises[Together], c.commonPromise(promises)))
 	if err != nil {
 		return nil, err
 	}
@@ -120,14 +120,14 @@ func (c *check) onlyReadsOver(paths []int16) *check {
 // all paths.
 func (c *check) promiseOfAll() Level {
 	if c.options.Promise == "" && len(c.options.Promises) > 0 {
-		return c.common(slices.Collect(maps.Values(c.options.Promises)))
+		return c.commonPromise(slices.Collect(maps.Values(c.options.Promises)))
 	}
 	return c.promise("")
 }
 
-// common returns the promise if all given ones are equal, or else the strongest level of
+// commonPromise returns the promise if all given ones are equal, or else the strongest level of
 // the model that follows from each.
-func (c *check) common(promises []Level) Level {
+func (c *check) commonPromise(promises []Level) Level {
 	if !slices.ContainsFunc(promises, func(p Level) bool { return p != promises[0] }) {
 		return promises[0]
 	}

@@ -46,7 +46,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	if log == nil {
 		return CheckContext(ctx, h, o)
 	}
-	ctx, cancel := o.limited(ctx)
+	ctx, cancel := o.withTimeLimit(ctx)
 	defer cancel()
 	h = h.Fork() // so that all steps share its labels
 	return checkWithLog(ctx, h, log, o, newCheckState(h))
@@ -61,7 +61,7 @@ func checkWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	if err != nil {
 		return nil, err
 	}
-	log = withKeysOf(h, log)
+	log = withKeyTypesOf(h, log)
 	r := resolve(h, log)
 	if lost, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
 		for _, i := range lost {
@@ -92,7 +92,7 @@ func checkWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	v.WithLog.contradict(h, r)
 	v.concludeLog()
-	v.review(ctx, h, log, o, state)
+	v.reviewWholeHistory(ctx, h, log, o, state)
 	v.setHolds()
 	return v, nil
 }

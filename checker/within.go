@@ -55,7 +55,7 @@ func withinNode(h *histories.History, reads []int32) []Within {
 	for _, i := range reads {
 		counts[h.Operations[i].Path]++
 	}
-	if len(counts) > fewPaths {
+	if len(counts) > maxPathsAlwaysSeparate {
 		return nil
 	}
 	for ofKey := range groups(h, reads, func(x, y *histories.Operation) bool { return x.Key == y.Key }) {

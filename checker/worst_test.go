@@ -90,8 +90,8 @@ func TestReasonsAreTakenApart(t *testing.T) {
 		v           Verdict
 		lost, found string
 	}{
-		{Verdict{Kept: Violated, Reason: "stale" + openClass}, "", "stale"},
-		{Verdict{Kept: Holds, Reason: "stale" + openClass}, "", "stale" + openClass},
+		{Verdict{Kept: Violated, Reason: "stale" + undecidedClassSuffix}, "", "stale"},
+		{Verdict{Kept: Holds, Reason: "stale" + undecidedClassSuffix}, "", "stale" + undecidedClassSuffix},
 		{Verdict{Kept: Violated, Lost: lost, Reason: lost.String() + "; stale"}, lost.String(), "stale"},
 	} {
 		if lost, found := c.v.ReasonParts(); lost != c.lost || found != c.found {

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// review adds what concerns a history as a whole, after all checks and the system's own log have
+// reviewWholeHistory adds what concerns a history as a whole, after all checks and the system's own log have
 // had their say. The verdict and the log may be nil.
-func (v *Verdict) review(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
+func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
 	if v == nil {
 		return
 	}
@@ -22,19 +22,19 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		return
 	}
 	d := o.modelOf(h, v)
-	end := newEnding(h, d, o, state, v)
+	end := newEndCheck(h, d, o, state, v)
 	apparent := findApparentLoss(h, d, &o, state, v)
 	v.reviewLoss(ctx, end, apparent)
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, state, v, apparent.Writes))
 	if failed := safely(func() { v.setFailovers(h, d, state.timelineOf(h, Model{d}, &o)) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
-	if d.leaders {
+	if d.valuesAreLeaders {
 		v.warnOfDeposedController(h)
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	if failed := safely(func() { v.tellDivergences(h, d, &o, state) }); failed != "" {
+	if failed := safely(func() { v.addDivergenceStories(h, d, &o, state) }); failed != "" {
 		v.Warn(CodeInternalError, "some divergences are not told: "+failed)
 	}
 	v.Incident = v.IncidentBy(nil)
@@ -44,7 +44,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
 	}
 	// Clients of this model ask every node at the end.
-	if final := recorded.FinalReads(h); final != histories.Open && d.leaders {
+	if final := recorded.FinalReads(h); final != histories.Open && d.valuesAreLeaders {
 		for _, why := range nodesWithoutFinalAnswer(h, final) {
 			v.Doubt(CodeNoFinalAnswer, why)
 		}
@@ -57,13 +57,13 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 // answers for a key with data or on a path of controllers, and that may be another node by then.
 func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	scopes := leaders.ScopesOf(h, true)
-	type asked struct{ path, node int16 }
-	before := map[asked]bool{}
-	after := map[asked]bool{}
+	type pathAndNode struct{ path, node int16 }
+	before := map[pathAndNode]bool{}
+	after := map[pathAndNode]bool{}
 	paths := map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		switch at := (asked{op.Path, op.Node}); {
+		switch at := (pathAndNode{op.Path, op.Node}); {
 		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.NamesLeaders(op):
 		case op.Invoked < final:
 			before[at] = true
@@ -75,9 +75,9 @@ func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	if len(paths) == 0 {
 		return []string{"no node answered the final reads"}
 	}
-	ofLeaders := pathsOfLeaders(h, true)
+	isLeaderOnly := leaderOnlyPaths(h, true)
 	for at := range before {
-		if paths[at.path] && !after[at] && !ofLeaders[at.path] {
+		if paths[at.path] && !after[at] && !isLeaderOnly[at.path] {
 			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.node], h.Paths[at.path]))
 		}
 	}
