@@ -101,9 +101,9 @@ failed.
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON instead of text")
 	flags.BoolVar(&f.explain, "explain-input", false, "print how the history is read, and do not check it")
 	flags.StringVar(&f.saveMapping, "save-mapping", "", "like --explain-input, and write a new file for --mapping")
-	inGroup(flags, groupInput, "format", "merge", "unrelated", "explain-input", "save-mapping")
-	usual(flags, "format", "merge", "explain-input")
-	inGroup(flags, groupOutput, "verbose", "json")
+	setFlagGroup(flags, groupInput, "format", "merge", "unrelated", "explain-input", "save-mapping")
+	listFirstInGroup(flags, "format", "merge", "explain-input")
+	setFlagGroup(flags, groupOutput, "verbose", "json")
 	annotate(flags.Lookup("json"), flagCommon, "true")
 	return c
 }
@@ -132,9 +132,9 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history or logs (default: 5m for the check of a history, else none)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
-	inGroup(flags, groupInput, "model", "initial", "log", "strict-input")
-	inGroup(flags, groupCheck, "require", "max-staleness", "max-outage", "engine", "timeout", "memory")
-	usual(flags, "model", "strict-input", "require", "max-staleness")
+	setFlagGroup(flags, groupInput, "model", "initial", "log", "strict-input")
+	setFlagGroup(flags, groupCheck, "require", "max-staleness", "max-outage", "engine", "timeout", "memory")
+	listFirstInGroup(flags, "model", "strict-input", "require", "max-staleness")
 	f.asked = flags
 	command.AddFlagSet(flags)
 }
@@ -142,14 +142,14 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	in := newInputs(c, f.timeout)
 	defer in.close()
-	if err := f.search(in, args); err != nil {
+	if err := f.searchFolders(in, args); err != nil {
 		return err
 	}
 	explains := f.explain || f.saveMapping != ""
-	if f.logs(in, args) && explains {
+	if f.areKafkaLogs(in, args) && explains {
 		return &exitError{exitUsage, errors.New("--explain-input applies to histories, and these are logs of Kafka")}
 	}
-	if f.logs(in, args) {
+	if f.areKafkaLogs(in, args) {
 		return f.checkLogs(in, args)
 	}
 	sources := f.sources(args)
@@ -172,23 +172,23 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	style.Brief = !f.verbose
 	code := exitHolds
 	all := make([]*reported, 0, len(sources))
-	together := f.fileGroups(c, sources, o, read)
+	together := f.newFileGroups(c, sources, o, read)
 	for i, s := range sources {
 		if err := c.Context().Err(); err != nil {
 			return &exitError{worse(code, exitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name)}
 		}
 		if i > 0 {
-			in.restartClock()
+			in.restartTimer()
 		}
-		r := f.one(in, s, o, read)
-		r.Result = together.amend(i, r.Result)
+		r := f.judgeSource(in, s, o, read)
+		r.Result = together.adjustResult(i, r.Result)
 		if several {
 			r.Release() // a report of several does not need the histories
 		} else {
 			r.again = f.again(args...) // a folder may have doubts that its one history lacks
 		}
 		code = worse(code, r.code())
-		if err := f.print(c, r, several, style); err != nil {
+		if err := f.printResult(c, r, several, style); err != nil {
 			return &exitError{worse(code, exitFailed), err}
 		}
 		if !several && !f.json && !f.verbose {
@@ -196,7 +196,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 		}
 		all = append(all, r)
 	}
-	if err := f.details(c, all, style); err != nil {
+	if err := f.printDetails(c, all, style); err != nil {
 		return &exitError{worse(code, exitFailed), err}
 	}
 	if err := writeReports(c, all); err != nil {

@@ -22,10 +22,10 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Opt
 	var failed error
 	for i, s := range sources {
 		if i > 0 {
-			in.restartClock()
+			in.restartTimer()
 		}
-		if err := f.explainOne(in, s, read, i > 0); err != nil {
-			failed = errors.Join(failed, errors.New(named(s.Name, err)))
+		if err := f.explainSource(in, s, read, i > 0); err != nil {
+			failed = errors.Join(failed, errors.New(prefixWithName(s.Name, err)))
 		}
 	}
 	if failed != nil {
@@ -34,14 +34,14 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Opt
 	return nil
 }
 
-func (f *checkFlags) explainOne(in *inputs, s source, read formats.Options, follows bool) error {
+func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, followsAnother bool) error {
 	switch {
 	case s.err != nil:
 		return s.err
 	case len(s.Files) == 0:
 		return errors.New("--explain-input applies to a history in a file; a run is in stalemate's own format")
 	}
-	files, done, err := in.sources(s.Files)
+	files, done, err := in.openSources(s.Files)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (f *checkFlags) explainOne(in *inputs, s source, read formats.Options, foll
 	switch {
 	case f.json:
 		err = printJSON(out, e)
-	case follows:
+	case followsAnother:
 		_, err = io.WriteString(out, "\n"+explanationText(files[0].Name, e))
 	default:
 		_, err = io.WriteString(out, explanationText(files[0].Name, e))
@@ -66,14 +66,14 @@ func (f *checkFlags) explainOne(in *inputs, s source, read formats.Options, foll
 	if err != nil {
 		return err
 	}
-	if err := writeNew(f.saveMapping, text); err != nil {
+	if err := createNewFile(f.saveMapping, text); err != nil {
 		return fmt.Errorf("--save-mapping: %w", err)
 	}
-	return complain(in.c.ErrOrStderr(), "saved the mapping, and checked nothing; to check, use --mapping "+shell.Word(f.saveMapping))
+	return printMessage(in.c.ErrOrStderr(), "saved the mapping, and checked nothing; to check, use --mapping "+shell.Word(f.saveMapping))
 }
 
-// writeNew writes a file that does not exist yet.
-func writeNew(name string, text []byte) error {
+// createNewFile writes a file that does not exist yet.
+func createNewFile(name string, text []byte) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return err

@@ -22,23 +22,23 @@ import (
 // source says where one history or run is, and what the search of its folder has to say.
 type source struct {
 	folders.History
-	// accounts say what was taken from folders and what was left, and doubts what keeps them
+	// folderSummaries say what was taken from folders and what was left, and doubts what keeps them
 	// from passing.
-	accounts []string
-	doubts   []checker.Note
-	// unexplained names the files beside it that strict input does not accept.
-	unexplained string
-	searched    bool  // it was found in a folder
-	err         error // why a folder has nothing to check
+	folderSummaries []string
+	doubts          []checker.Note
+	// unexplainedFiles names the files beside it that strict input does not accept.
+	unexplainedFiles string
+	foundInFolder    bool  // it was found in a folder
+	err              error // why a folder has nothing to check
 }
 
 // subject returns what is known of a source before it is read.
 func (s *source) subject() judge.Subject {
-	return judge.Subject{Name: s.Name, Test: s.Test, FolderNotes: s.accounts, Doubts: s.doubts}
+	return judge.Subject{Name: s.Name, Test: s.Test, FolderNotes: s.folderSummaries, Doubts: s.doubts}
 }
 
-// search searches the arguments that are folders, except for runs.
-func (f *checkFlags) search(in *inputs, args []string) (err error) {
+// searchFolders searches the arguments that are folders, except for runs.
+func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 	o := folders.Options{PreferLogs: f.format == kafkaLogs}
 	if !o.PreferLogs {
 		if o.Read, err = f.read.options(f.format); err != nil {
@@ -55,7 +55,7 @@ func (f *checkFlags) search(in *inputs, args []string) (err error) {
 			continue
 		}
 		if in.context().Err() != nil {
-			return interruption(in.context())
+			return interruptionError(in.context())
 		}
 		return &exitError{exitUsage, err}
 	}
@@ -70,9 +70,9 @@ func doubtsOf(found *folders.Found) []checker.Note {
 	return nil
 }
 
-// logs reports whether the arguments are Kafka's logs: because the format says so, or
+// areKafkaLogs reports whether the arguments are Kafka's logs: because the format says so, or
 // because one has logs and none has a history.
-func (f *checkFlags) logs(in *inputs, args []string) bool {
+func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 	if f.format != "auto" {
 		return f.format == kafkaLogs
 	}
@@ -85,7 +85,7 @@ func (f *checkFlags) logs(in *inputs, args []string) bool {
 
 // judgeFoundLogs judges the logs that the arguments stand for. The doubts say what was not read.
 func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []checker.Note, err error) {
-	var files, empty, accounts []string
+	var files, empty, summaries []string
 	for _, name := range args {
 		found := f.found[name]
 		if found == nil {
@@ -94,16 +94,16 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 		}
 		files = append(files, found.Logs...)
 		empty = append(empty, found.Empty()...)
-		accounts = append(accounts, found.Account(f.json || f.verbose))
+		summaries = append(summaries, found.Account(f.json || f.verbose))
 		doubts = append(doubts, doubtsOf(found)...)
 	}
 	report, err = judgeLogs(in, files, empty)
-	if exit, ok := errors.AsType[*exitError](err); ok && len(accounts) > 0 {
-		return nil, nil, &exitError{exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(accounts, "\n"))}
+	if exit, ok := errors.AsType[*exitError](err); ok && len(summaries) > 0 {
+		return nil, nil, &exitError{exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(summaries, "\n"))}
 	} else if err != nil {
 		return nil, nil, err
 	}
-	report.Input = append(accounts, report.Input...)
+	report.Input = append(summaries, report.Input...)
 	return report, doubts, nil
 }
 
@@ -120,33 +120,33 @@ func (f *checkFlags) sources(args []string) (all []source) {
 		}
 	}
 	if f.merge {
-		return []source{merged(all)}
+		return []source{mergeSources(all)}
 	}
 	return all
 }
 
 // sourcesIn returns what was found in a folder. The first has the account for all.
-func sourcesIn(found *folders.Found, whole bool) (all []source) {
+func sourcesIn(found *folders.Found, listAll bool) (all []source) {
 	for _, h := range found.Histories {
-		all = append(all, source{History: h, doubts: append(doubtsOf(found), judge.DoubtsOfOrphan(h.Name)...), unexplained: found.Unexplained(), searched: true})
+		all = append(all, source{History: h, doubts: append(doubtsOf(found), judge.DoubtsOfOrphan(h.Name)...), unexplainedFiles: found.Unexplained(), foundInFolder: true})
 	}
 	if len(all) > 0 {
-		all[0].accounts = []string{found.Account(whole)}
+		all[0].folderSummaries = []string{found.Account(listAll)}
 		return all
 	}
-	err := fmt.Errorf("expected a history, a run or logs of Kafka in this folder; %s; to see why a file is not read, name it", found.Account(whole))
+	err := fmt.Errorf("expected a history, a run or logs of Kafka in this folder; %s; to see why a file is not read, name it", found.Account(listAll))
 	if len(found.Logs) > 0 {
 		err = fmt.Errorf("expected a history, found logs of Kafka; check them apart from histories, with `stalemate check %s`", shell.Word(found.Folder))
 	}
 	return []source{{History: folders.History{Name: found.Folder}, err: err}}
 }
 
-// only returns the one history that a command can take.
-func only(all []source, name string) (source, error) {
+// singleSource returns the one history that a command can take.
+func singleSource(all []source, name string) (source, error) {
 	if len(all) > 1 {
 		return source{}, &exitError{exitUsage, fmt.Errorf("%s: expected one history, found %d; name one of them, such as %s", name, len(all), all[0].Name)}
 	} else if all[0].err != nil {
-		return source{}, &exitError{exitUsage, errors.New(named(name, all[0].err))}
+		return source{}, &exitError{exitUsage, errors.New(prefixWithName(name, all[0].err))}
 	}
 	return all[0], nil
 }
@@ -160,7 +160,7 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	if err != nil {
 		return "", &exitError{exitUsage, err}
 	}
-	s, err := only(sourcesIn(found, false), name)
+	s, err := singleSource(sourcesIn(found, false), name)
 	switch {
 	case err != nil:
 		return "", err
@@ -169,13 +169,13 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	case len(s.Files) == 0:
 		return filepath.Join(s.Name, runs.HistoryFile), nil
 	}
-	return s.Files[0], complain(c.ErrOrStderr(), s.accounts[0])
+	return s.Files[0], printMessage(c.ErrOrStderr(), s.folderSummaries[0])
 }
 
 // suggestFolder mentions the level in the folder of a file that was named, and does not pass.
 func (s *source) suggestFolder(r *judge.Result) {
-	named := !s.searched && len(s.Files) == 1 && s.Name != "-"
-	if !named || r.Err != nil || r.Options.Check.Promise != "" || r.Answer() == checker.Holds {
+	wasNamed := !s.foundInFolder && len(s.Files) == 1 && s.Name != "-"
+	if !wasNamed || r.Err != nil || r.Options.Check.Promise != "" || r.Answer() == checker.Holds {
 		return
 	}
 	dir := filepath.Dir(s.Name)

@@ -139,7 +139,7 @@ func judgeFacts(ctx context.Context, facts []kafkalogs.Fact, files []kafkalogs.R
 	select {
 	case <-judged:
 	case <-ctx.Done():
-		return nil, interruption(ctx)
+		return nil, interruptionError(ctx)
 	}
 	if err != nil {
 		return nil, &exitError{exitFailed, err}

@@ -18,8 +18,8 @@ import (
 
 var errMergedRun = errors.New("--merge applies to histories in files, not to a run")
 
-// merged returns all files of some sources as one history.
-func merged(all []source) source {
+// mergeSources returns all files of some sources as one history.
+func mergeSources(all []source) source {
 	if len(all) == 1 {
 		return all[0]
 	}
@@ -32,8 +32,8 @@ func merged(all []source) source {
 			return s
 		}
 		one.Files = append(one.Files, s.Files...)
-		one.accounts = append(one.accounts, s.accounts...)
-		one.unexplained = cmp.Or(one.unexplained, s.unexplained)
+		one.folderSummaries = append(one.folderSummaries, s.folderSummaries...)
+		one.unexplainedFiles = cmp.Or(one.unexplainedFiles, s.unexplainedFiles)
 		one.doubts = append(one.doubts, s.doubts...)
 	}
 	one.Name = fmt.Sprintf("%s with %d more", one.Files[0], len(one.Files)-1)
@@ -48,33 +48,33 @@ type fileGroups struct {
 	sources []source
 	options judge.Options
 	read    formats.Options
-	// of has the groups of each source, by its index. It is nil until it is needed.
-	of map[int][]*fileGroup
+	// groupsBySource has the groups of each source, by its index. It is nil until it is needed.
+	groupsBySource map[int][]*fileGroup
 }
 
 type fileGroup struct {
 	judge.Group
-	whole func() judge.Result
+	mergedResult func() judge.Result
 }
 
-func (f *checkFlags) fileGroups(c *cobra.Command, all []source, o judge.Options, read formats.Options) *fileGroups {
+func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Options, read formats.Options) *fileGroups {
 	return &fileGroups{flags: f, c: c, sources: all, options: o, read: read}
 }
 
-// amend returns the result for the source with an index, in the light of its group.
-func (g *fileGroups) amend(index int, r judge.Result) judge.Result {
-	found := g.sources[index].searched
+// adjustResult returns the result for the source with an index, in the light of its group.
+func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
+	found := g.sources[index].foundInFolder
 	if len(g.sources) < 2 || g.flags.unrelated || g.read.Order == formats.ByFile || !r.MayBePart(found) {
 		return r
 	}
-	if g.of == nil {
-		g.find()
+	if g.groupsBySource == nil {
+		g.findGroups()
 	}
-	for _, group := range g.of[index] {
+	for _, group := range g.groupsBySource[index] {
 		if r.Err == nil && r.Verdict.Warns(checker.CodeTryMerge) {
 			break
 		}
-		whole := group.whole()
+		whole := group.mergedResult()
 		in := newInputs(g.c, g.flags.timeout) // for its clock
 		r = r.AsPartOf(in.context(), whole, group.Group, found)
 		in.close()
@@ -82,13 +82,13 @@ func (g *fileGroups) amend(index int, r judge.Result) judge.Result {
 	return r
 }
 
-// find divides the sources into groups.
-func (g *fileGroups) find() {
+// findGroups divides the sources into groups.
+func (g *fileGroups) findGroups() {
 	files := make([]judge.Part, len(g.sources))
 	for i, s := range g.sources {
 		files[i] = g.partOf(s)
 	}
-	g.of = map[int][]*fileGroup{}
+	g.groupsBySource = map[int][]*fileGroup{}
 	for _, group := range judge.Groups(files) {
 		if len(group.Files) < 2 {
 			continue
@@ -99,7 +99,7 @@ func (g *fileGroups) find() {
 		}
 		whole := sync.OnceValue(func() judge.Result { return g.judgeMerged(parts) })
 		for _, i := range group.Files {
-			g.of[i] = append(g.of[i], &fileGroup{group, whole})
+			g.groupsBySource[i] = append(g.groupsBySource[i], &fileGroup{group, whole})
 		}
 	}
 }
@@ -112,7 +112,7 @@ func (g *fileGroups) partOf(s source) judge.Part {
 	}
 	in := newInputs(g.c, g.flags.timeout)
 	defer in.close()
-	got, err := in.history(s.Files, g.read)
+	got, err := in.readHistory(s.Files, g.read)
 	if errors.Is(err, judge.ErrInterrupted) { // it may belong to any group
 		return judge.Part{Clients: judge.Clients{s.Name: true}}
 	}
@@ -132,7 +132,7 @@ func (g *fileGroups) judgeMerged(parts []source) judge.Result {
 	defer in.close()
 	byTime := g.read
 	byTime.Order = formats.ByTime
-	r := g.flags.one(in, merged(parts), g.options, byTime).Result
+	r := g.flags.judgeSource(in, mergeSources(parts), g.options, byTime).Result
 	r.Release()
 	return r
 }

@@ -15,28 +15,28 @@ import (
 
 // This file reads one history or run, and hands it to package judge.
 
-// one judges a history or a run.
-func (f *checkFlags) one(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+// judgeSource judges a history or a run.
+func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, read formats.Options) *reported {
 	if s.err != nil {
 		return &reported{Result: judge.Failed(s.Name, s.err)}
 	}
-	if read.Strict && s.unexplained != "" {
-		return &reported{Result: judge.Failed(s.Name, errors.New(s.unexplained))}
+	if read.Strict && s.unexplainedFiles != "" {
+		return &reported{Result: judge.Failed(s.Name, errors.New(s.unexplainedFiles))}
 	}
 	var r *reported
 	if len(s.Files) == 0 {
-		r = f.oneRun(in, s, o, read)
+		r = f.judgeRun(in, s, o, read)
 	} else {
-		r = f.oneHistory(in, s, o, read)
+		r = f.judgeHistory(in, s, o, read)
 	}
-	if r.Err != nil && len(s.accounts) > 0 {
-		r.Err = fmt.Errorf("%w\n%s", r.Err, strings.Join(s.accounts, "\n"))
+	if r.Err != nil && len(s.folderSummaries) > 0 {
+		r.Err = fmt.Errorf("%w\n%s", r.Err, strings.Join(s.folderSummaries, "\n"))
 	}
 	return r
 }
 
-// oneHistory judges a history that does not belong to a run.
-func (f *checkFlags) oneHistory(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+// judgeHistory judges a history that does not belong to a run.
+func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, read formats.Options) *reported {
 	subject := s.subject()
 	if s.Name == "-" {
 		subject.Name = reports.StandardInput
@@ -46,7 +46,7 @@ func (f *checkFlags) oneHistory(in *inputs, s source, o judge.Options, read form
 	}
 	if f.log != "" {
 		var err error
-		if subject.Log, err = in.log(f.log); err != nil {
+		if subject.Log, err = in.readWriteLog(f.log); err != nil {
 			return f.reportedFiles(judge.Failed(f.log, err), s, false)
 		}
 	}
@@ -66,17 +66,17 @@ func (s *source) readOptions(read formats.Options) formats.Options {
 
 // judgeFiles reads the history of a subject from files, and judges it. For direct, see formats.Result.
 func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, read formats.Options) (_ judge.Result, direct bool) {
-	got, err := in.history(files, read)
+	got, err := in.readHistory(files, read)
 	if err != nil {
 		return judge.Failed(s.Name, err), false
 	}
 	defer limitMemory(o.Check)()
-	defer collectLessUnlessLarge(got.History)()
+	defer useDefaultGCUnlessLarge(got.History)()
 	return judge.Files(in.context(), s, got, o), got.Direct
 }
 
-// log reads a system's own log.
-func (all *inputs) log(name string) (*histories.Log, error) {
+// readWriteLog reads a system's own log.
+func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 	text, err := all.take(name)
 	if err != nil {
 		return nil, err
@@ -85,21 +85,21 @@ func (all *inputs) log(name string) (*histories.Log, error) {
 	return histories.ReadLog(text.Plaintext, text.name)
 }
 
-// oneRun judges a run.
-func (f *checkFlags) oneRun(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+// judgeRun judges a run.
+func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, read formats.Options) *reported {
 	subject := s.subject()
 	var err error
 	if subject.Run, err = f.openRun(in, s.Name, o, read); err == nil {
-		subject.History, err = in.historyOf(subject.Run)
+		subject.History, err = in.readRunHistory(subject.Run)
 	}
 	if err != nil {
 		return &reported{Result: judge.Failed(s.Name, err), again: f.again(s.Name)}
 	}
 	defer limitMemory(o.Check)()
-	defer collectLessUnlessLarge(subject.History)()
+	defer useDefaultGCUnlessLarge(subject.History)()
 	r := &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
 	if r.Revised {
-		r.RunErr = renewReports(in.c, subject.Run)
+		r.RunErr = rewriteReports(in.c, subject.Run)
 	}
 	return r
 }
@@ -130,9 +130,9 @@ func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, read form
 	return run, nil
 }
 
-// historyOf reads the history of a run. It returns nil if the run ended without one, since judging
+// readRunHistory reads the history of a run. It returns nil if the run ended without one, since judging
 // then either completes the history or explains why there is none.
-func (all *inputs) historyOf(run *runs.Run) (*histories.History, error) {
+func (all *inputs) readRunHistory(run *runs.Run) (*histories.History, error) {
 	text, err := all.take(run.Path(runs.HistoryFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

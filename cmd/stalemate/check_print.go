@@ -16,16 +16,16 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 )
 
-// print writes the result for one history. If there are several, each takes one line;
+// printResult writes the result for one history. If there are several, each takes one line;
 // the details of those that did not hold follow the last.
-func (f *checkFlags) print(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
+func (f *checkFlags) printResult(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
 	if err := f.printVerdict(c, r, several, style); err != nil {
 		return err
 	}
 	if failed := cmp.Or(r.Err, r.RunErr); failed != nil {
-		return complain(c.ErrOrStderr(), named(r.Subject.Name, failed))
+		return printMessage(c.ErrOrStderr(), prefixWithName(r.Subject.Name, failed))
 	}
-	return r.tellNotice(c)
+	return r.printNotice(c)
 }
 
 func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
@@ -42,11 +42,11 @@ func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, s
 	case several:
 		return r.named().Line(out, style)
 	}
-	return r.text(out, style)
+	return r.printFullText(out, style)
 }
 
-// text writes everything about one history.
-func (r *reported) text(out io.Writer, style reports.TextOptions) error {
+// printFullText writes everything about one history.
+func (r *reported) printFullText(out io.Writer, style reports.TextOptions) error {
 	if err := r.named().Text(out, style); err != nil {
 		return err
 	}
@@ -56,8 +56,8 @@ func (r *reported) text(out io.Writer, style reports.TextOptions) error {
 	return reports.Policy(out, r.Ruling, style)
 }
 
-// details writes more about those of several histories that did not hold.
-func (f *checkFlags) details(c *cobra.Command, all []*reported, style reports.TextOptions) error {
+// printDetails writes more about those of several histories that did not hold.
+func (f *checkFlags) printDetails(c *cobra.Command, all []*reported, style reports.TextOptions) error {
 	if f.json || len(all) < 2 {
 		return nil
 	}
@@ -68,16 +68,16 @@ func (f *checkFlags) details(c *cobra.Command, all []*reported, style reports.Te
 		if _, err := fmt.Fprintln(c.OutOrStdout()); err != nil {
 			return err
 		}
-		if err := r.text(c.OutOrStdout(), style); err != nil {
+		if err := r.printFullText(c.OutOrStdout(), style); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// named prefixes an error with the name of a history, unless it already begins with
+// prefixWithName prefixes an error with the name of a history, unless it already begins with
 // it.
-func named(name string, err error) string {
+func prefixWithName(name string, err error) string {
 	var path *fs.PathError
 	text := err.Error()
 	if (errors.As(err, &path) && path.Path == name) || strings.HasPrefix(text, name+":") {
@@ -88,7 +88,7 @@ func named(name string, err error) string {
 
 // textStyle returns how text is formatted for an output.
 func textStyle(out io.Writer) reports.TextOptions {
-	fd, ok := screenOf(out)
+	fd, ok := terminalDescriptor(out)
 	if !ok {
 		return reports.TextOptions{}
 	}
@@ -99,8 +99,8 @@ func textStyle(out io.Writer) reports.TextOptions {
 	return o
 }
 
-// complain writes an error. On a terminal it breaks long lines between words.
-func complain(w io.Writer, text string) error {
+// printMessage writes an error. On a terminal it breaks long lines between words.
+func printMessage(w io.Writer, text string) error {
 	lines := strings.Split("stalemate: "+text, "\n")
 	if o := textStyle(w); o.Width > 0 {
 		for i, line := range lines {

@@ -9,14 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// reaching are the names of the settings that say how to reach an existing cluster.
-var reaching = []string{"addr", "user", "password-file", "tls", "tls-ca", "tls-cert", "tls-key", "creds", "command-config", "property"}
+// connectionSettings are the names of the settings that say how to reach an existing cluster.
+var connectionSettings = []string{"addr", "user", "password-file", "tls", "tls-ca", "tls-cert", "tls-key", "creds", "command-config", "property"}
 
-// newCleansOfData returns a command for each system in whose existing clusters data can remain.
-func newCleansOfData(of []systems.System) (all []*cobra.Command) {
-	for _, s := range of {
+// newCleanDataCommands returns a command for each system in whose existing clusters data can remain.
+func newCleanDataCommands(candidates []systems.System) (all []*cobra.Command) {
+	for _, s := range candidates {
 		x := experiment.New(s)
-		settings := slices.DeleteFunc(x.CanarySettings(), func(s systems.Setting) bool { return !slices.Contains(reaching, s.Name) })
+		settings := slices.DeleteFunc(x.CanarySettings(), func(s systems.Setting) bool { return !slices.Contains(connectionSettings, s.Name) })
 		if len(settings) == 0 {
 			continue
 		}

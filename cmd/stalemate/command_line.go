@@ -21,16 +21,16 @@ func execute(ctx context.Context, root *cobra.Command, words []string) error {
 	line := parseLine(root, words)
 	for found := line.corrections(); len(found) > 0; found = line.corrections() {
 		if found[0].advice != "" {
-			return errors.New(found[0].problem + ". " + line.offer(found))
+			return errors.New(found[0].problem + ". " + line.formatAdvice(found))
 		}
 		line = parseLine(root, found[0].words)
 	}
 	if !slices.Equal(line.words, words) {
 		fmt.Fprintln(root.ErrOrStderr(), "stalemate: taken as:", line)
 	}
-	if found := line.misleadingValue(); len(found) > 0 {
+	if found := line.adviceOnMisleadingValue(); len(found) > 0 {
 		// After the output, which would scroll it out of sight.
-		defer func() { _ = complain(root.ErrOrStderr(), line.offer(found)) }()
+		defer func() { _ = printMessage(root.ErrOrStderr(), line.formatAdvice(found)) }()
 	}
 	root.SetArgs(append([]string{}, line.words...)) // for nil, cobra would read os.Args
 	return root.ExecuteContext(ctx)
@@ -48,10 +48,10 @@ type commandLine struct {
 
 // typedFlag is a flag on a command line, or any other word that may be followed by a value.
 type typedFlag struct {
-	at          int
+	index       int
 	name, value string      // the name has its dashes
 	isJoined    bool        // as in --name=value
-	known       *pflag.Flag // nil if the command does not have it
+	definition  *pflag.Flag // nil if the command does not have it
 }
 
 // correction is a command line in which one guess has been replaced.
@@ -73,10 +73,10 @@ func parseLine(root *cobra.Command, words []string) commandLine {
 		case isFlag(words[i]) && !flagsEnded:
 			f := l.flagAt(i)
 			l.flags = append(l.flags, f)
-			if f.known == nil {
+			if f.definition == nil {
 				return l
 			}
-			if f.known.NoOptDefVal == "" && !f.isJoined {
+			if f.definition.NoOptDefVal == "" && !f.isJoined {
 				i++
 			}
 		case names > 0:
@@ -91,7 +91,7 @@ func parseLine(root *cobra.Command, words []string) commandLine {
 func isFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
 
 func (l commandLine) flagAt(i int) typedFlag {
-	f := typedFlag{at: i}
+	f := typedFlag{index: i}
 	f.name, f.value, f.isJoined = strings.Cut(l.words[i], "=")
 	if !f.isJoined && i+1 < len(l.words) && !isFlag(l.words[i+1]) {
 		f.value = l.words[i+1]
@@ -100,15 +100,15 @@ func (l commandLine) flagAt(i int) typedFlag {
 		return f
 	}
 	if long, ok := strings.CutPrefix(f.name, "--"); ok {
-		f.known = l.command.Flags().Lookup(long)
+		f.definition = l.command.Flags().Lookup(long)
 		return f
 	}
 	short := l.command.Flags().ShorthandLookup(f.name[1:2])
 	switch {
 	case len(f.name) == 2:
-		f.known = short
+		f.definition = short
 	case short != nil && short.NoOptDefVal == "": // as in -oreport.html
-		return typedFlag{at: i, name: f.name[:2], value: l.words[i][2:], isJoined: true, known: short}
+		return typedFlag{index: i, name: f.name[:2], value: l.words[i][2:], isJoined: true, definition: short}
 	}
 	return f
 }
@@ -125,8 +125,8 @@ func (l commandLine) String() string {
 	return strings.Join(words, " ")
 }
 
-// offer returns the advice of each correction, followed by its command line without any guesses.
-func (l commandLine) offer(found []correction) string {
+// formatAdvice returns the advice of each correction, followed by its command line without any guesses.
+func (l commandLine) formatAdvice(found []correction) string {
 	var lines []string
 	for _, c := range found {
 		if c.advice == "" {
@@ -147,7 +147,7 @@ func (l commandLine) corrections() []correction {
 		return l.correctSubcommand()
 	}
 	for _, f := range l.flags {
-		if f.known == nil {
+		if f.definition == nil {
 			return l.correctFlag(f)
 		}
 		if found := l.correctValue(f); len(found) > 0 {
@@ -169,7 +169,7 @@ func (l commandLine) correctSubcommand() []correction {
 		return nil
 	}
 	word := l.flagAt(next)
-	if found := l.match(commandGuesses, word, l.command.Name(), fmt.Sprintf("no command %q", word.name)); len(found) > 0 {
+	if found := l.matchGuesses(commandGuesses, word, l.command.Name(), fmt.Sprintf("no command %q", word.name)); len(found) > 0 {
 		return found
 	}
 	if !l.command.HasParent() {
@@ -183,28 +183,28 @@ func (l commandLine) correctSubcommand() []correction {
 
 // correctFlag corrects a flag that the command does not have.
 func (l commandLine) correctFlag(f typedFlag) []correction {
-	name := foldName(strings.TrimLeft(f.name, "-"))
+	name := normalizeName(strings.TrimLeft(f.name, "-"))
 	if len(name) > 1 && l.command.Flags().Lookup(name) != nil { // as in -time and --fail_on
-		return []correction{{words: l.replaced(f.at, 1, "--"+name+l.words[f.at][len(f.name):])}}
+		return []correction{{words: l.replaceWords(f.index, 1, "--"+name+l.words[f.index][len(f.name):])}}
 	}
 	problem := "no flag " + f.name
 	if len(name) > 1 {
 		f.name = "--" + name
 	}
-	return l.match(flagGuesses, f, topCommand(l.command), problem)
+	return l.matchGuesses(flagGuesses, f, topCommandName(l.command), problem)
 }
 
 // correctValue corrects a value that a flag would refuse.
 func (l commandLine) correctValue(f typedFlag) []correction {
-	if found := l.match(valueGuesses, f, topCommand(l.command), "cannot use "+f.name+" "+f.value); len(found) > 0 {
+	if found := l.matchGuesses(valueGuesses, f, topCommandName(l.command), "cannot use "+f.name+" "+f.value); len(found) > 0 {
 		return found
 	}
-	others, takesNames := synonyms[f.known.Name]
-	mayBeOwnFault := f.known.Name == "faults" && l.command.Annotations[experimentFile] != ""
+	others, takesNames := synonyms[f.definition.Name]
+	mayBeOwnFault := f.definition.Name == "faults" && l.command.Annotations[experimentFile] != ""
 	if !takesNames || mayBeOwnFault || !listOfNames.MatchString(f.value) {
 		return nil
 	}
-	names := strings.Split(foldName(f.value), ",")
+	names := strings.Split(normalizeName(f.value), ",")
 	for i, name := range names {
 		if usual, ok := others[name]; ok {
 			names[i] = usual
@@ -214,67 +214,67 @@ func (l commandLine) correctValue(f typedFlag) []correction {
 	if value == f.value {
 		return nil
 	}
-	return []correction{{words: l.replaced(f.at, f.length(), f.name, value)}}
+	return []correction{{words: l.replaceWords(f.index, f.wordCount(), f.name, value)}}
 }
 
 var listOfNames = regexp.MustCompile(`^[A-Za-z_,-]+$`)
 
-func foldName(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
+func normalizeName(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
 
-// misleadingValue returns the advice for the first flag that is among the misleadingValues.
-func (l commandLine) misleadingValue() []correction {
+// adviceOnMisleadingValue returns the advice for the first flag that is among the misleadingValues.
+func (l commandLine) adviceOnMisleadingValue() []correction {
 	isOnLine := func(g guess) bool {
-		return slices.ContainsFunc(l.flags, func(f typedFlag) bool { return hasWord(g.means, f.name) })
+		return slices.ContainsFunc(l.flags, func(f typedFlag) bool { return hasWord(g.replacement, f.name) })
 	}
 	table := slices.DeleteFunc(slices.Clone(misleadingValues), isOnLine)
 	for _, f := range l.flags {
-		if found := l.match(table, f, topCommand(l.command), ""); len(found) > 0 {
+		if found := l.matchGuesses(table, f, topCommandName(l.command), ""); len(found) > 0 {
 			return found
 		}
 	}
 	return nil
 }
 
-// match returns a correction for each entry of a table that applies to a word in a command.
-func (l commandLine) match(table []guess, f typedFlag, command, problem string) (found []correction) {
+// matchGuesses returns a correction for each entry of a table that applies to a word in a command.
+func (l commandLine) matchGuesses(table []guess, f typedFlag, command, problem string) (found []correction) {
 	for _, g := range table {
-		if !hasWord(g.typed, f.name) || (g.in != "" && !hasWord(g.in, command)) {
+		if !hasWord(g.typed, f.name) || (g.commands != "" && !hasWord(g.commands, command)) {
 			continue
 		}
-		if (g.when != nil && !g.when(f.value)) || (strings.Contains(g.means, "{value}") && f.value == "") {
+		if (g.accepts != nil && !g.accepts(f.value)) || (strings.Contains(g.replacement, "{value}") && f.value == "") {
 			continue
 		}
 		if f.isJoined && !g.takesValue() { // as in --docker=false
 			continue
 		}
 		replacement := g.expand(f.name, f.value)
-		if flag, ok := strings.CutPrefix(g.means, "--"); ok && l.command.Flags().Lookup(strings.Fields(flag)[0]) == nil {
+		if flag, ok := strings.CutPrefix(g.replacement, "--"); ok && l.command.Flags().Lookup(strings.Fields(flag)[0]) == nil {
 			continue
 		}
 		length := 1
 		if g.takesValue() {
-			length = f.length()
+			length = f.wordCount()
 		}
-		found = append(found, correction{words: l.replaced(f.at, length, replacement...), problem: problem, advice: g.advice})
+		found = append(found, correction{words: l.replaceWords(f.index, length, replacement...), problem: problem, advice: g.advice})
 	}
 	return found
 }
 
-// length returns the number of words that the flag and its value take.
-func (f typedFlag) length() int {
+// wordCount returns the number of words that the flag and its value take.
+func (f typedFlag) wordCount() int {
 	if f.isJoined || f.value == "" {
 		return 1
 	}
 	return 2
 }
 
-// replaced returns the words of the line, with others in place of some.
-func (l commandLine) replaced(at, length int, others ...string) []string {
+// replaceWords returns the words of the line, with others in place of some.
+func (l commandLine) replaceWords(at, length int, others ...string) []string {
 	return slices.Concat(l.words[:at], others, l.words[at+length:])
 }
 
-// topCommand returns the name of a command without its subcommands: run for "run etcd".
-func topCommand(c *cobra.Command) string {
+// topCommandName returns the name of a command without its subcommands: run for "run etcd".
+func topCommandName(c *cobra.Command) string {
 	for c.HasParent() && c.Parent().HasParent() {
 		c = c.Parent()
 	}

@@ -81,7 +81,7 @@ not fit the terminal are left out. --json has them all.
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			defer collectLess()()
-			if err := checkGuards(s.guardsOn); err != nil {
+			if err := validateGuards(s.guardsOn); err != nil {
 				return err
 			}
 			if on != "sim" {
@@ -117,16 +117,16 @@ not fit the terminal are left out. --json has them all.
 	f.StringSliceVar(&s.guardsOn, "guards-on", nil, `protections of push or kraft to switch on, whatever the trouble; see "stalemate lab guards"`)
 	f.StringSliceVar(&s.Systems, "systems", s.Systems, "systems to compare, separated by commas (default: all that can run)")
 	f.DurationVar(&s.Load, "time", 20*time.Second, "how long clients run, with --on sim")
-	formerly(f, "time", "load", f.Lookup("time").Value)
+	addFormerName(f, "time", "load", f.Lookup("time").Value)
 	f.DurationVar(&s.Settle, "settle", 12*time.Second, "how long nodes may take to agree again before the final reads, with --on sim")
 	f.IntVar(&s.Workers, "workers", 0, "simulated runs at a time (default: one for each core)")
 	f.BoolVar(&asJSON, "json", false, "print the table as JSON")
 	f.Lookup("seeds").DefValue, f.Lookup("systems").DefValue = "0", "[]" // the texts have the defaults
-	inGroup(f, systems.GroupCluster, "on", "systems", "guards-on", "workers")
-	inGroup(f, systems.GroupLoad, "time", "settle", "seeds", "first-seed")
-	usual(f, "time")
-	inGroup(f, systems.GroupFaults, "trouble")
-	inGroup(f, groupOutput, "json")
+	setFlagGroup(f, systems.GroupCluster, "on", "systems", "guards-on", "workers")
+	setFlagGroup(f, systems.GroupLoad, "time", "settle", "seeds", "first-seed")
+	listFirstInGroup(f, "time")
+	setFlagGroup(f, systems.GroupFaults, "trouble")
+	setFlagGroup(f, groupOutput, "json")
 	real.bind(f)
 	return comparing(c)
 }

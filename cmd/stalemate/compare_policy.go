@@ -28,7 +28,7 @@ type compared struct {
 type contender struct{ trouble, system, guardOff string }
 
 func (t troubleRun) contender() contender {
-	return contender{t.Trouble, t.system(), strings.Join(t.off, ",")}
+	return contender{t.Trouble, t.system(), strings.Join(t.guardsOff, ",")}
 }
 
 // request is a requirement for one read path of a contender.
@@ -50,7 +50,7 @@ func (c *compared) requiresSomething() bool {
 // addMoment requires that a real run has brought about its trouble.
 func (c *compared) addMoment(t troubleRun, v *checker.Verdict) {
 	f := policy.Finding{Asked: "the moment comes", About: checker.AboutRun, From: "--trouble", Answer: checker.Holds}
-	if m := cmp.Or(momentOf(v), &checker.TestedTrouble{Text: "the run ended too soon"}); !m.MomentCame {
+	if m := cmp.Or(testedTroubleOf(v), &checker.TestedTrouble{Text: "the run ended too soon"}); !m.MomentCame {
 		f.Answer = checker.Undecided
 		f.Why = m.Text
 	}

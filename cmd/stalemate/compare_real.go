@@ -61,8 +61,8 @@ type realComparison struct {
 func (l *realComparison) bind(f *pflag.FlagSet) {
 	f.StringVar(&l.faults, "faults", comparedFaults, `faults to inject into real nodes; see "stalemate help faults"; --on docker leaves slow-link out of the default`)
 	f.StringVar(&l.store, "store", "store", "`folder` in which real runs are kept")
-	inGroup(f, systems.GroupFaults, "faults")
-	inGroup(f, groupOutput, "store")
+	setFlagGroup(f, systems.GroupFaults, "faults")
+	setFlagGroup(f, groupOutput, "store")
 	onlyWith(f, "--on local or --on docker", "trouble", "faults")
 	onlyWith(f, "--on local or --on docker", "", "store")
 	onlyWith(f, "--on sim", "", "time", "settle", "workers")
@@ -106,7 +106,7 @@ func (l *realComparison) planFaults(ctx context.Context) (all []plannedRun, err 
 	chosen, err := l.chosen(ctx)
 	for _, s := range chosen {
 		s.Bear(comparedPatience)
-		switchOn(s, l.guardsOn)
+		enableGuards(s, l.guardsOn)
 		x := experiment.New(s)
 		x.Workload = cmp.Or(s.Describe().Workloads[0].Extends, x.Workload) // more clients could mean more faults
 		x.Name, x.Store, x.Place = "compare-"+s.Describe().Name, l.store, systems.Place(l.on)
@@ -205,7 +205,7 @@ func (l *realComparison) survey(c *cobra.Command, all []plannedRun) *reports.Com
 			continue
 		}
 		l.report.say("%s failed: %v", x.system(), err)
-		failed := reports.CompareMissing{System: x.system(), WithoutGuard: len(x.off) > 0, Seed: new(uint64(x.Seed)), Error: err.Error()}
+		failed := reports.CompareMissing{System: x.system(), WithoutGuard: len(x.guardsOff) > 0, Seed: new(uint64(x.Seed)), Error: err.Error()}
 		if len(l.troubles) > 0 {
 			failed.Trouble = x.Trouble
 		}
@@ -239,9 +239,9 @@ func (l *realComparison) judge(c *cobra.Command, t troubleRun, r experiment.Resu
 	}
 	if len(l.troubles) > 0 {
 		l.asked.addMoment(t, r.Verdict)
-		l.table.add(t, r)
+		l.table.addRun(t, r)
 		leavePage(c, reportedRun(ruled), true)
-		return divergenceBesideTable(t, r)
+		return notesOnOtherDivergentPaths(t, r)
 	}
 	for _, gap := range l.gaps(r.Verdict.Tested) {
 		notes = append(notes, fmt.Sprintf("%s, seed %d: %s", t.system(), t.Seed, gap))
@@ -283,7 +283,7 @@ func (l *realComparison) add(rows []reports.CompareRow, t troubleRun, r experime
 		i := slices.IndexFunc(rows, func(r reports.CompareRow) bool { return r.Path == path.Name })
 		if i < 0 {
 			i = len(rows)
-			rows = append(rows, reports.CompareRow{Trouble: l.contender(t).trouble, System: d.Name, Off: t.off, Path: path.Name, Promise: p.Promise})
+			rows = append(rows, reports.CompareRow{Trouble: l.contender(t).trouble, System: d.Name, Off: t.guardsOff, Path: path.Name, Promise: p.Promise})
 		}
 		rows[i].Add(uint64(t.Seed), p)
 		rows[i].AddOffsets(r.OffsetsBehind)

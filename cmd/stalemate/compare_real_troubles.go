@@ -56,7 +56,7 @@ func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, er
 				if refused := t.Check(); refused != nil {
 					cell.Refused = refused.Error()
 					refusals = append(refusals, fmt.Errorf("%s: %w", t.system(), refused))
-					l.skipped = append(l.skipped, reports.CompareMissing{System: t.system(), Trouble: trouble, WithoutGuard: len(t.off) > 0, Error: cell.Refused})
+					l.skipped = append(l.skipped, reports.CompareMissing{System: t.system(), Trouble: trouble, WithoutGuard: len(t.guardsOff) > 0, Error: cell.Refused})
 					continue
 				}
 				all = append(all, plannedRun{t, n > 0})

@@ -24,9 +24,9 @@ var pageFormats = reportWriters[*reports.Comparison]{"html": html.WriteCompariso
 func comparing(c *cobra.Command) *cobra.Command {
 	c.Flags().Var(&policyValue{}, "policy", policyUsage)
 	c.Flags().Var(&reportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: html, json, junit, markdown")
-	inGroup(c.Flags(), groupCheck, "policy")
-	offerConditions(c, c.Flags())
-	inGroup(c.Flags(), groupOutput, "report")
+	setFlagGroup(c.Flags(), groupCheck, "policy")
+	addConditionFlags(c, c.Flags())
+	setFlagGroup(c.Flags(), groupOutput, "report")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		if t, refused := comparisonFormats.refuse(c); refused {
 			return fmt.Errorf("--report %s=%s: compare does not support this format; expected html, json, junit or markdown", t.format, t.file)

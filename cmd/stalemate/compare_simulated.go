@@ -37,9 +37,9 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 		if !slices.Contains(processes.Systems(), system) {
 			return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
 		}
-		s.On[system] = guardsOf(system, s.guardsOn)
+		s.On[system] = supportedGuards(system, s.guardsOn)
 	}
-	asked, err := newCompared(c)
+	policyCheck, err := newCompared(c)
 	if err != nil {
 		return err
 	}
@@ -53,8 +53,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	}
 	s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
 		t := s.runsOf(family, system, seed)[0]
-		moment := s.count(t, o)
-		asked.addSimulated(c.Context(), t, o, moment)
+		moment := s.recordOutcome(t, o)
+		policyCheck.addSimulated(c.Context(), t, o, moment)
 	}
 	start := time.Now()
 	r, err := s.Run(c.Context())
@@ -62,20 +62,20 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 		return &exitError{exitFailed, err}
 	}
 	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", r.Simulated/time.Since(start).Seconds())
-	if err := s.addGuarded(c.Context()); err != nil {
+	if err := s.simulateWithAllGuards(c.Context()); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	r.Ruling = asked.ruling(r.Rows)
+	r.Ruling = policyCheck.ruling(r.Rows)
 	r.Troubles = s.table.cells()
-	if err := s.print(c.OutOrStdout(), r, asJSON); err != nil {
+	if err := s.printResult(c.OutOrStdout(), r, asJSON); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	toTell := slices.Clone(r.Troubles)
+	cellsToExplain := slices.Clone(r.Troubles)
 	if !slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil }) {
 		// The terminal and JUnit tell only the divergences.
-		toTell = slices.DeleteFunc(toTell, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })
+		cellsToExplain = slices.DeleteFunc(cellsToExplain, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })
 	}
-	if err := s.addStories(c.Context(), toTell); err != nil {
+	if err := s.addExampleEpisodes(c.Context(), cellsToExplain); err != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
 	}
 	return finishComparison(c, r, asJSON)
@@ -91,18 +91,18 @@ func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []trou
 	return all
 }
 
-// count confirms the moment of a trial, and adds it to the table. It returns nil for a trouble without a moment.
-func (s *simulatedComparison) count(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
+// recordOutcome confirms the moment of a trial, and adds it to the table. It returns nil for a trouble without a moment.
+func (s *simulatedComparison) recordOutcome(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
 	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
 	v := *o.Verdict
 	v.Tested = &checker.Tested{Trouble: (*checker.TestedTrouble)(family.Confirm(o))}
-	s.table.add(t, experiment.Result{Verdict: &v})
+	s.table.addRun(t, experiment.Result{Verdict: &v})
 	return v.Tested.Trouble
 }
 
-// addGuarded simulates with all guards what has run without one. These runs are only in the table of troubles: pipelines rely on
+// simulateWithAllGuards simulates with all guards what has run without one. These runs are only in the table of troubles: pipelines rely on
 // the rows and the ruling that the same flags have always given.
-func (s *simulatedComparison) addGuarded(ctx context.Context) error {
+func (s *simulatedComparison) simulateWithAllGuards(ctx context.Context) error {
 	for _, system := range s.Systems {
 		guarded := s.Survey
 		guarded.Systems = []string{system}
@@ -113,7 +113,7 @@ func (s *simulatedComparison) addGuarded(ctx context.Context) error {
 			}
 		}
 		guarded.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
-			s.count(s.runsOf(family, system, seed)[1], o)
+			s.recordOutcome(s.runsOf(family, system, seed)[1], o)
 		}
 		if _, err := guarded.Run(ctx); err != nil {
 			return err
@@ -122,8 +122,8 @@ func (s *simulatedComparison) addGuarded(ctx context.Context) error {
 	return nil
 }
 
-// addStories repeats each example as its command would, since a survey keeps no traces from which to tell causes.
-func (s *simulatedComparison) addStories(ctx context.Context, cells []reports.CompareCell) error {
+// addExampleEpisodes repeats each example as its command would, since a survey keeps no traces from which to tell causes.
+func (s *simulatedComparison) addExampleEpisodes(ctx context.Context, cells []reports.CompareCell) error {
 	store, err := os.MkdirTemp("", "stalemate-compare-")
 	if err != nil {
 		return err
@@ -131,13 +131,13 @@ func (s *simulatedComparison) addStories(ctx context.Context, cells []reports.Co
 	defer os.RemoveAll(store)
 	for _, c := range cells {
 		all := s.runsOf(c.Trouble, c.System, uint64(c.Example.Seed))
-		t := all[slices.IndexFunc(all, func(t troubleRun) bool { return slices.Equal(t.off, c.Off) })]
+		t := all[slices.IndexFunc(all, func(t troubleRun) bool { return slices.Equal(t.guardsOff, c.Off) })]
 		t.Store = store
 		r, err := experiment.Run(ctx, t.Experiment, experiment.Watch{})
 		if err := cmp.Or(ctx.Err(), err); err != nil {
 			return err
 		}
-		c.Example.Episode = brokersEpisode(r.Verdict)
+		c.Example.Episode = bestBrokerEpisode(r.Verdict)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func (s *simulatedComparison) describeTrouble(row reports.CompareRow) string {
 	return heading
 }
 
-func (s *simulatedComparison) print(w io.Writer, r *reports.Comparison, asJSON bool) error {
+func (s *simulatedComparison) printResult(w io.Writer, r *reports.Comparison, asJSON bool) error {
 	if asJSON {
 		return printJSON(w, r)
 	}

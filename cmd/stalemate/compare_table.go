@@ -30,30 +30,30 @@ type troubleTally struct {
 }
 
 // cellOf returns the cell of a run, which it adds if necessary.
-func (b *troubleTable) cellOf(t troubleRun) *troubleTally {
+func (table *troubleTable) cellOf(t troubleRun) *troubleTally {
 	system := t.system()
-	for _, c := range b.tallies {
-		if c.Trouble == t.Trouble && c.System == system && c.Place == t.Place && slices.Equal(c.Off, t.off) {
+	for _, c := range table.tallies {
+		if c.Trouble == t.Trouble && c.System == system && c.Place == t.Place && slices.Equal(c.Off, t.guardsOff) {
 			return c
 		}
 	}
-	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.off, Verdicts: map[checker.Class]int{}, Untested: map[checker.Class]int{}}}
-	b.tallies = append(b.tallies, c)
+	c := &troubleTally{CompareCell: reports.CompareCell{Trouble: t.Trouble, System: system, Place: t.Place, Off: t.guardsOff, Verdicts: map[checker.Class]int{}, Untested: map[checker.Class]int{}}}
+	table.tallies = append(table.tallies, c)
 	return c
 }
 
-// add counts a run. Only one that has a folder keeps its story, since there may be thousands of the others.
-func (b *troubleTable) add(t troubleRun, r experiment.Result) {
-	run := reports.CompareRun{Seed: t.Seed, Verdict: brokersClass(t.Place, r.Verdict), Moment: momentOf(r.Verdict), Command: t.command(b.program)}
+// addRun counts a run. Only one that has a folder keeps its story, since there may be thousands of the others.
+func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
+	run := reports.CompareRun{Seed: t.Seed, Verdict: brokerVerdict(t.Place, r.Verdict), Moment: testedTroubleOf(r.Verdict), Command: t.command(table.program)}
 	if r.Run != nil {
 		run.Dir = r.Run.Dir
-		run.Episode = brokersEpisode(r.Verdict)
+		run.Episode = bestBrokerEpisode(r.Verdict)
 	}
-	c := b.cellOf(t)
+	c := table.cellOf(t)
 	c.runs = append(c.runs, run)
 	c.Runs++
 	c.Verdicts[run.Verdict]++
-	if momentCame(run.Moment) {
+	if raceOccurred(run.Moment) {
 		c.Moments++
 	} else if _, needsTrigger := troubles.Named(t.Trouble); needsTrigger && run.Verdict != checker.ClassDivergent {
 		c.Untested[run.Verdict]++
@@ -64,12 +64,12 @@ func (b *troubleTable) add(t troubleRun, r experiment.Result) {
 }
 
 // cells returns the cells with their examples. The cells of a trouble show the same seed, unless that would hide a divergence.
-func (b *troubleTable) cells() (all []reports.CompareCell) {
-	for _, c := range b.tallies {
-		merits := b.seedMerits(c.Trouble)
+func (table *troubleTable) cells() (all []reports.CompareCell) {
+	for _, c := range table.tallies {
+		scores := table.seedScores(c.Trouble)
 		if len(c.runs) > 0 {
 			c.Example = new(slices.MaxFunc(c.runs, func(x, y reports.CompareRun) int {
-				return cmp.Or(divergenceMerit(x)-divergenceMerit(y), merits[x.Seed]-merits[y.Seed], cmp.Compare(y.Seed, x.Seed))
+				return cmp.Or(divergenceScore(x)-divergenceScore(y), scores[x.Seed]-scores[y.Seed], cmp.Compare(y.Seed, x.Seed))
 			}))
 		}
 		all = append(all, c.CompareCell)
@@ -77,57 +77,57 @@ func (b *troubleTable) cells() (all []reports.CompareCell) {
 	return all
 }
 
-// seedMerits says how well each seed shows a trouble.
-func (b *troubleTable) seedMerits(trouble string) map[int64]int {
-	merits := map[int64]int{}
-	for _, c := range b.tallies {
+// seedScores says how well each seed shows a trouble.
+func (table *troubleTable) seedScores(trouble string) map[int64]int {
+	scores := map[int64]int{}
+	for _, c := range table.tallies {
 		if c.Trouble != trouble {
 			continue
 		}
 		for _, run := range c.runs {
-			merits[run.Seed] += divergenceMerit(run)
-			if momentCame(run.Moment) {
-				merits[run.Seed]++
+			scores[run.Seed] += divergenceScore(run)
+			if raceOccurred(run.Moment) {
+				scores[run.Seed]++
 			}
 		}
 	}
-	return merits
+	return scores
 }
 
-// divergenceMerit outweighs the moments of all systems.
-func divergenceMerit(run reports.CompareRun) int {
+// divergenceScore outweighs the moments of all systems.
+func divergenceScore(run reports.CompareRun) int {
 	if run.Verdict == checker.ClassDivergent {
 		return 100
 	}
 	return 0
 }
 
-func momentOf(v *checker.Verdict) *checker.TestedTrouble {
+func testedTroubleOf(v *checker.Verdict) *checker.TestedTrouble {
 	if v.Tested == nil {
 		return nil
 	}
 	return v.Tested.Trouble
 }
 
-func momentCame(m *checker.TestedTrouble) bool { return m != nil && m.MomentCame }
+func raceOccurred(m *checker.TestedTrouble) bool { return m != nil && m.MomentCame }
 
-// brokersClass returns the verdict on what brokers answered. A real run that missed its moment can only show a divergence.
-func brokersClass(place systems.Place, v *checker.Verdict) checker.Class {
+// brokerVerdict returns the verdict on what brokers answered. A real run that missed its moment can only show a divergence.
+func brokerVerdict(place systems.Place, v *checker.Verdict) checker.Class {
 	p := comparedVerdict(v, brokerPath, false)
-	isTested := place == systems.Simulator || momentCame(momentOf(v))
+	isTested := place == systems.Simulator || raceOccurred(testedTroubleOf(v))
 	if p == nil || (!isTested && p.Verdict != checker.ClassDivergent) {
 		return checker.ClassUndecided
 	}
 	return p.Verdict
 }
 
-// brokersEpisode returns the episode that shows best what brokers did, or nil.
-func brokersEpisode(v *checker.Verdict) *checker.Episode {
+// bestBrokerEpisode returns the episode that shows best what brokers did, or nil.
+func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
 	all := slices.DeleteFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool { return e.Path != brokerPath })
 	if len(all) == 0 {
 		return nil
 	}
-	merit := func(e checker.Episode) (n int) {
+	score := func(e checker.Episode) (n int) {
 		if e.Diverges() {
 			n += 2
 		}
@@ -136,12 +136,12 @@ func brokersEpisode(v *checker.Verdict) *checker.Episode {
 		}
 		return n
 	}
-	return new(slices.MaxFunc(all, func(a, b checker.Episode) int { return merit(a) - merit(b) }))
+	return new(slices.MaxFunc(all, func(a, b checker.Episode) int { return score(a) - score(b) }))
 }
 
-// divergenceBesideTable returns a note if a run diverged only where the table does not look, as in the roles of Kafka's brokers.
-func divergenceBesideTable(t troubleRun, r experiment.Result) (notes []string) {
-	if brokersClass(t.Place, r.Verdict) == checker.ClassDivergent {
+// notesOnOtherDivergentPaths returns a note if a run diverged only where the table does not look, as in the roles of Kafka's brokers.
+func notesOnOtherDivergentPaths(t troubleRun, r experiment.Result) (notes []string) {
+	if brokerVerdict(t.Place, r.Verdict) == checker.ClassDivergent {
 		return nil
 	}
 	for _, path := range slices.Sorted(maps.Keys(r.Verdict.Paths)) {

@@ -15,19 +15,19 @@ import (
 // troubleRun is one run of a trouble. It differs from the system's defaults only in what its command says.
 type troubleRun struct {
 	experiment.Experiment
-	// on are the guards that it switches on, and off those that its trouble leaves off.
-	on, off []string
+	// guardsOn are the guards that it switches on, and off those that its trouble leaves off.
+	guardsOn, guardsOff []string
 }
 
 func newTroubleRun(trouble, system string, place systems.Place, seed int64, guardsOn []string) troubleRun {
-	t := troubleRun{Experiment: experiment.New(experiment.Named(system)), on: guardsOf(system, guardsOn)}
+	t := troubleRun{Experiment: experiment.New(experiment.Named(system)), guardsOn: supportedGuards(system, guardsOn)}
 	t.Trouble = trouble
 	t.Place = place
 	t.Seed = seed
-	switchOn(t.System, guardsOn)
+	enableGuards(t.System, guardsOn)
 	for _, f := range toys.Families() {
 		if f.Name == trouble {
-			t.off = f.With(guardsOn).OffIn(system)
+			t.guardsOff = f.With(guardsOn).OffIn(system)
 		}
 	}
 	if place != systems.Simulator {
@@ -39,17 +39,17 @@ func newTroubleRun(trouble, system string, place systems.Place, seed int64, guar
 // troubleRuns returns the run of a trouble on a system. If that lacks a guard, the same run with all guards follows.
 func troubleRuns(trouble, system string, place systems.Place, seed int64, guardsOn []string) []troubleRun {
 	t := newTroubleRun(trouble, system, place, seed, guardsOn)
-	if len(t.off) == 0 {
+	if len(t.guardsOff) == 0 {
 		return []troubleRun{t}
 	}
-	return []troubleRun{t, newTroubleRun(trouble, system, place, seed, slices.Concat(guardsOn, t.off))}
+	return []troubleRun{t, newTroubleRun(trouble, system, place, seed, slices.Concat(guardsOn, t.guardsOff))}
 }
 
 func (t troubleRun) system() string { return t.System.Describe().Name }
 
 // title names the run in the store and in messages.
 func (t troubleRun) title() string {
-	if len(t.off) > 0 {
+	if len(t.guardsOff) > 0 {
 		return t.Trouble + "-" + t.system() + "-without-guard"
 	}
 	return t.Trouble + "-" + t.system()
@@ -67,14 +67,14 @@ func (t troubleRun) command(program string) string {
 	if t.Settle != usual.Settle {
 		line += " --settle " + t.Settle.String()
 	}
-	if len(t.on) > 0 {
-		line += " --guards-on " + strings.Join(t.on, ",")
+	if len(t.guardsOn) > 0 {
+		line += " --guards-on " + strings.Join(t.guardsOn, ",")
 	}
 	return line
 }
 
-// guardsOf returns those of some guards that a system has.
-func guardsOf(system string, guards []string) (own []string) {
+// supportedGuards returns those of some guards that a system has.
+func supportedGuards(system string, guards []string) (own []string) {
 	for _, guard := range guards {
 		if toy, ok := experiment.Named(system).(*toys.System); ok {
 			toy.Cluster.On = []string{guard}
@@ -86,18 +86,18 @@ func guardsOf(system string, guards []string) (own []string) {
 	return own
 }
 
-// switchOn switches on those of some guards that a system has.
-func switchOn(s systems.System, guards []string) {
+// enableGuards switches on those of some guards that a system has.
+func enableGuards(s systems.System, guards []string) {
 	if toy, ok := s.(*toys.System); ok {
-		toy.Cluster.On = guardsOf(toy.Cluster.System, guards)
+		toy.Cluster.On = supportedGuards(toy.Cluster.System, guards)
 	}
 }
 
-// checkGuards refuses a guard that neither model has.
-func checkGuards(guards []string) error {
+// validateGuards refuses a guard that neither model has.
+func validateGuards(guards []string) error {
 	var known []string
 	for _, system := range processes.Systems() {
-		known = append(known, guardsOf(system, guards)...)
+		known = append(known, supportedGuards(system, guards)...)
 	}
 	for _, guard := range guards {
 		if !slices.Contains(known, guard) {

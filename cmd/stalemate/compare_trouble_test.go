@@ -85,7 +85,7 @@ func TestAComparisonShowsTheSeedWithADivergenceAndBothMoments(t *testing.T) {
 	t.Parallel()
 	var table troubleTable
 	add := func(system string, seed int, v *checker.Verdict) {
-		table.add(newTroubleRun(troubles.LostPush, system, systems.Simulator, int64(seed), nil), experiment.Result{Verdict: v})
+		table.addRun(newTroubleRun(troubles.LostPush, system, systems.Simulator, int64(seed), nil), experiment.Result{Verdict: v})
 	}
 	for seed, class := range []checker.Class{checker.ClassOrderedLag, checker.ClassDivergent, checker.ClassDivergent, checker.ClassDivergent} {
 		add("push", seed, brokersSaw(class, true))
@@ -132,7 +132,7 @@ func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
 	add := func(system string, class checker.Class, wasTriggered bool) {
 		v := brokersSaw(class, wasTriggered)
 		v.Paths[brokerPath].StalenessMS.Max = 7000
-		table.add(newTroubleRun(troubles.ReorderedPush, system, systems.Simulator, 1, nil), experiment.Result{Verdict: v})
+		table.addRun(newTroubleRun(troubles.ReorderedPush, system, systems.Simulator, 1, nil), experiment.Result{Verdict: v})
 	}
 	add("push", checker.ClassDivergent, true)
 	add("push", checker.ClassDivergent, false) // a divergence counts, whatever caused it

@@ -20,8 +20,8 @@ import (
 // containerFlags name containers that the user has.
 var containerFlags = []string{"compose", "containers", "pods"}
 
-// placeContainers makes these flags mean --on connect, whose logins such containers have.
-func placeContainers(set *pflag.FlagSet) error {
+// implyOnConnect makes these flags mean --on connect, whose logins such containers have.
+func implyOnConnect(set *pflag.FlagSet) error {
 	i := slices.IndexFunc(containerFlags, set.Changed)
 	on := set.Lookup("on")
 	switch {
@@ -53,8 +53,8 @@ func containersHint(flag string) string {
 	return fmt.Sprintf("to test containers that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(adoptableSystems()))
 }
 
-// offerYes adds --yes to a command whose system may have nodes that stalemate did not start.
-func offerYes(set *pflag.FlagSet, s systems.System) {
+// addYesFlag adds --yes to a command whose system may have nodes that stalemate did not start.
+func addYesFlag(set *pflag.FlagSet, s systems.System) {
 	switch _, ofFile := s.(*own.System); {
 	case canAdopt(s):
 		set.Bool("yes", false, "kill containers that stalemate did not start, and inject faults into pods, without asking")
@@ -63,40 +63,40 @@ func offerYes(set *pflag.FlagSet, s systems.System) {
 	default:
 		return
 	}
-	inGroup(set, systems.GroupFaults, "yes")
+	setFlagGroup(set, systems.GroupFaults, "yes")
 }
 
-func agreed(c *cobra.Command) bool {
+func hasYesFlag(c *cobra.Command) bool {
 	yes, _ := c.Flags().GetBool("yes")
 	return yes
 }
 
-// allowKills asks before an experiment kills containers that stalemate did not start, or whose data is
+// confirmKills asks before an experiment kills containers that stalemate did not start, or whose data is
 // on a tmpfs.
-func allowKills(c *cobra.Command, x experiment.Experiment) error {
-	if agreed(c) {
+func confirmKills(c *cobra.Command, x experiment.Experiment) error {
+	if hasYesFlag(c) {
 		return nil
 	}
-	harm, err := harmOfKills(c, x)
+	harm, err := describeHarmOfKills(c, x)
 	if err != nil {
 		return &exitError{failureCode(err), err}
 	}
 	if harm == "" {
 		return nil
 	}
-	if err := confirm(c, cmp.Or(x.Name, x.System.Describe().Name), harm, "pauses and partitions need no permission"); err != nil {
+	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), harm, "pauses and partitions need no permission"); err != nil {
 		return &exitError{exitUsage, err}
 	}
 	return nil
 }
 
-// harmOfKills says what the kills of an experiment do that needs permission, or returns "".
-func harmOfKills(c *cobra.Command, x experiment.Experiment) (string, error) {
+// describeHarmOfKills says what the kills of an experiment do that needs permission, or returns "".
+func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, error) {
 	running, err := x.KillsRunningContainers(c.Context())
 	if err != nil {
 		return "", err
 	}
-	if s, ok := x.System.(*own.System); ok && terminalOf(c) == nil {
+	if s, ok := x.System.(*own.System); ok && terminalInput(c) == nil {
 		if choice, _ := s.Choice(); choice.Compose != "" {
 			running = false // released versions did not ask, and scripts rely on that
 		}
@@ -119,22 +119,22 @@ func harmOfKills(c *cobra.Command, x experiment.Experiment) (string, error) {
 	return strings.Join(harm, ", and "), nil
 }
 
-// terminalOf returns the input of a command if that is a terminal, or nil.
-func terminalOf(c *cobra.Command) *os.File {
+// terminalInput returns the input of a command if that is a terminal, or nil.
+func terminalInput(c *cobra.Command) *os.File {
 	if in, ok := c.InOrStdin().(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		return in
 	}
 	return nil
 }
 
-// confirm asks the user at a terminal to type the experiment's name before it does something to nodes
+// askForConfirmation asks the user at a terminal to type the experiment's name before it does something to nodes
 // that belong to somebody else.
-func confirm(c *cobra.Command, name, does, hint string) error {
-	in := terminalOf(c)
+func askForConfirmation(c *cobra.Command, name, action, hint string) error {
+	in := terminalInput(c)
 	if in == nil {
-		return fmt.Errorf("this %s; %s. --yes allows it", does, hint)
+		return fmt.Errorf("this %s; %s. --yes allows it", action, hint)
 	}
-	fmt.Fprintf(c.ErrOrStderr(), "This %s; %s. Type %s to continue: ", does, hint, name)
+	fmt.Fprintf(c.ErrOrStderr(), "This %s; %s. Type %s to continue: ", action, hint, name)
 	var typed string
 	if _, err := fmt.Fscanln(in, &typed); err != nil || typed != name {
 		return fmt.Errorf("expected %q, found %q: nothing was done", name, typed)

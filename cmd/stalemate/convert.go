@@ -51,8 +51,8 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 	c.Flags().StringVar(&to, "to", "jsonl", "format to write: jsonl, edn or json")
 	c.Flags().StringVar(&from, "format", "auto", "format to read: "+historyFormats)
 	c.Flags().StringVarP(&out, "output", "o", "", "file to write (default: standard output)")
-	inGroup(c.Flags(), groupInput, "format")
-	inGroup(c.Flags(), groupOutput, "to", "output")
+	setFlagGroup(c.Flags(), groupInput, "format")
+	setFlagGroup(c.Flags(), groupOutput, "to", "output")
 	read.bind(c.Flags())
 	c.Flags().Lookup("keyed").Usage = "read each value as a pair [key value]"
 	return c
@@ -90,7 +90,7 @@ func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
-	source := in.source(func(name string) (*input, error) { return open(c, name) })
+	source := in.asSource(func(name string) (*input, error) { return open(c, name) })
 	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
 		if err := w.Write(e); err != nil {
 			return &exitError{exitFailed, err}
@@ -104,10 +104,10 @@ func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to
 		return &exitError{exitFailed, err}
 	}
 	for _, note := range notes {
-		_ = complain(c.ErrOrStderr(), in.name+": "+note)
+		_ = printMessage(c.ErrOrStderr(), in.name+": "+note)
 	}
 	for _, warning := range warnings {
-		_ = complain(c.ErrOrStderr(), in.name+": warning: "+warning)
+		_ = printMessage(c.ErrOrStderr(), in.name+": warning: "+warning)
 	}
 	return nil
 }

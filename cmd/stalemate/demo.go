@@ -130,20 +130,20 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		names = []string{leadersScene}
 	}
-	if err := d.checkReports(names); err != nil {
+	if err := d.validateReportFlags(names); err != nil {
 		return &exitError{exitUsage, err}
 	}
 	for i, name := range names {
 		var err error
 		switch name {
 		case leadersScene:
-			err = d.playLeaders(ctx)
+			err = d.runLeadersScene(ctx)
 		case divergenceScene:
-			err = d.playDivergence(ctx)
+			err = d.runDivergenceScene(ctx)
 		case kraftScene:
-			err = d.playKraft(ctx)
+			err = d.runKraftScene(ctx)
 		case kafkaScene:
-			err = d.playKafka(ctx)
+			err = d.runKafkaScene(ctx)
 		default:
 			err = d.play(ctx, i+1, scenes()[slices.Index(sceneNames(), name)])
 		}
@@ -151,13 +151,13 @@ func (d *demo) run(ctx context.Context, names []string) error {
 			return &exitError{exitFailed, fmt.Errorf("scene %s: %w", name, err)}
 		}
 	}
-	d.tellRealTroubles()
+	d.printRealTroubleEpisodes()
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)
 	}
 	d.print("\nTo see these runs in a browser: %s\n", look)
-	if err := d.showTroubles(); err != nil {
+	if err := d.printTroubleTable(); err != nil {
 		return err
 	}
 	if len(d.missing) > 0 {

@@ -24,26 +24,26 @@ const leadersScene = "stale-leaders"
 // kraftScene is the part of that scene in which the leader of the toy kraft is cut off.
 const kraftScene = "kraft"
 
-// act is one run of that scene.
-type act struct {
+// leaderRun is one run of that scene.
+type leaderRun struct {
 	experiment.Experiment
 	title string
 	// paths are those in the table. A deposed leader must serve stale reads on the path
 	// deposed, and the path fresh, if there is one, must be linearizable.
-	paths          []string
-	deposed, fresh string
+	paths                []string
+	stalePath, freshPath string
 
 	verdict *checker.Verdict
 }
 
-// actRounds is how often an act is tried: a leader may step down before its successor writes.
-const actRounds = 6
+// maxDemoAttempts is how often an act is tried: a leader may step down before its successor writes.
+const maxDemoAttempts = 6
 
-// actMoments is at how many different moments these rounds begin their fault.
-const actMoments = 3
+// faultStartTimes is at how many different moments these rounds begin their fault.
+const faultStartTimes = 3
 
-// acts returns the runs of the scene: three real systems under one fault.
-func acts(place systems.Place) []*act {
+// leaderRuns returns the runs of the scene: three real systems under one fault.
+func leaderRuns(place systems.Place) []*leaderRun {
 	cutOff := func(s systems.System, after, lasts, load time.Duration) experiment.Experiment {
 		x := experiment.New(s)
 		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, load
@@ -67,16 +67,16 @@ func acts(place systems.Place) []*act {
 	ensemble.TickTime, ensemble.SyncLimit = tick, 1
 	zk, reads := cutOff(ensemble, tick, 2*tick, 4*tick), []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
 	zk.Keys, zk.Rate, zk.Read = 1, 100, strings.Join(reads, ",")
-	return []*act{
-		{Experiment: zk, title: "ZooKeeper", paths: reads, deposed: zookeeper.PathSync, fresh: zookeeper.PathCheck},
-		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, deposed: "leader"},
-		{Experiment: toy(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, deposed: "leader", fresh: "quorum"},
+	return []*leaderRun{
+		{Experiment: zk, title: "ZooKeeper", paths: reads, stalePath: zookeeper.PathSync, freshPath: zookeeper.PathCheck},
+		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, stalePath: "leader"},
+		{Experiment: toy(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, stalePath: "leader", freshPath: "quorum"},
 	}
 }
 
-// playLeaders shows when deposed leaders serve stale reads, and then how brokers diverge.
-func (d *demo) playLeaders(ctx context.Context) error {
-	style, all := textStyle(d.c.OutOrStdout()), acts(d.place)
+// runLeadersScene shows when deposed leaders serve stale reads, and then how brokers diverge.
+func (d *demo) runLeadersScene(ctx context.Context) error {
+	style, all := textStyle(d.c.OutOrStdout()), leaderRuns(d.place)
 	d.print("%s", reports.Wrap("Three systems meet the same fault: their leader is cut off from the other nodes, but not from clients. "+
 		"ZooKeeper is the real one. push is a controller that keeps metadata in ZooKeeper and pushes it to brokers, as Kafka's did. "+
 		"kraft keeps it in one replicated log, as Kafka does now.", style))
@@ -85,14 +85,14 @@ func (d *demo) playLeaders(ctx context.Context) error {
 	group.Go(func() error {
 		for n, a := range all {
 			if n == len(all)-1 { // the last act has no JVM, and leaves the processors idle
-				d.startModels(ctx, group)
+				d.startModelRuns(ctx, group)
 			}
-			if err := d.perform(ctx, a); err != nil {
+			if err := d.runUntilStaleRead(ctx, a); err != nil {
 				return fmt.Errorf("%s: %w", a.title, err)
 			}
-			d.print("\n%s\n", reports.Wrap(a.story(), style))
+			d.print("\n%s\n", reports.Wrap(a.describeStaleReads(), style))
 		}
-		d.print("\n%s\n%s\n", actTable(all), reports.Wrap(moral(all), style))
+		d.print("\n%s\n%s\n", formatLeaderRuns(all), reports.Wrap(summarizeFreshPaths(all), style))
 		d.tell("Next, some updates reach a broker after later ones. push has a real ZooKeeper and all of Kafka's protections, called guards. " +
 			"kraft meets the same trouble, and five other troubles are simulated. This takes up to half a minute.")
 		return nil
@@ -100,66 +100,66 @@ func (d *demo) playLeaders(ctx context.Context) error {
 	return group.Wait()
 }
 
-// playKraft plays only the act of kraft, which needs no server.
-func (d *demo) playKraft(ctx context.Context) error {
-	all := acts(d.place)
-	a := all[slices.IndexFunc(all, func(a *act) bool { return a.title == kraftScene })]
-	if err := d.perform(ctx, a); err != nil {
+// runKraftScene plays only the act of kraft, which needs no server.
+func (d *demo) runKraftScene(ctx context.Context) error {
+	all := leaderRuns(d.place)
+	a := all[slices.IndexFunc(all, func(a *leaderRun) bool { return a.title == kraftScene })]
+	if err := d.runUntilStaleRead(ctx, a); err != nil {
 		return err
 	}
-	d.print("\n%s\n%s", reports.Wrap(a.story(), textStyle(d.c.OutOrStdout())), actTable([]*act{a}))
+	d.print("\n%s\n%s", reports.Wrap(a.describeStaleReads(), textStyle(d.c.OutOrStdout())), formatLeaderRuns([]*leaderRun{a}))
 	return nil
 }
 
-// perform runs an act until it has shown what it should. A stale read on the fresh path is
+// runUntilStaleRead runs an act until it has shown what it should. A stale read on the fresh path is
 // never tried away.
-func (d *demo) perform(ctx context.Context, a *act) error {
-	return d.untilShown(a.title, actRounds, func(round int) (string, error) {
+func (d *demo) runUntilStaleRead(ctx context.Context, a *leaderRun) error {
+	return d.untilShown(a.title, maxDemoAttempts, func(round int) (string, error) {
 		// In a period without slack, the fault begins after exactly Healthy. Each round tries an
 		// earlier moment.
 		x := a.Experiment
-		x.Healthy -= x.Healthy * time.Duration(round%actMoments) / actMoments
+		x.Healthy -= x.Healthy * time.Duration(round%faultStartTimes) / faultStartTimes
 		x.FaultEvery = x.FaultFor + 2*x.Healthy
 		r, err := d.record(ctx, x, round)
 		if err != nil {
 			return "", err
 		}
-		return d.review(a, r), nil
+		return d.evaluateAttempt(a, r), nil
 	})
 }
 
-// review makes a try the act's result, and returns what it lacks.
-func (d *demo) review(a *act, r experiment.Result) (lacks string) {
+// evaluateAttempt makes a try the act's result, and returns what it lacks.
+func (d *demo) evaluateAttempt(a *leaderRun, r experiment.Result) (lacks string) {
 	a.verdict = r.Verdict
-	d.requireFresh(a.title, r, a.fresh)
-	return a.lacks()
+	d.requireFresh(a.title, r, a.freshPath)
+	return a.missingEvidence()
 }
 
-// lacks returns what the act's run should have shown and did not, or "".
-func (a *act) lacks() string {
-	switch fresh := a.verdict.Paths[a.fresh]; {
+// missingEvidence returns what the act's run should have shown and did not, or "".
+func (a *leaderRun) missingEvidence() string {
+	switch fresh := a.verdict.Paths[a.freshPath]; {
 	case a.deposedEpisode() == nil:
-		return "no deposed leader served a stale read on path " + a.deposed
-	case a.fresh != "" && (fresh == nil || fresh.Verdict == checker.ClassUndecided):
-		return "path " + a.fresh + " was not shown to be linearizable"
+		return "no deposed leader served a stale read on path " + a.stalePath
+	case a.freshPath != "" && (fresh == nil || fresh.Verdict == checker.ClassUndecided):
+		return "path " + a.freshPath + " was not shown to be linearizable"
 	}
 	return ""
 }
 
 // worstEpisode returns the first of the act's episodes that fits, or nil.
-func (a *act) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
+func (a *leaderRun) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
 	if i := slices.IndexFunc(a.verdict.Episodes, fits); i >= 0 {
 		return &a.verdict.Episodes[i]
 	}
 	return nil
 }
 
-func (a *act) deposedEpisode() *checker.Episode {
-	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && e.Path == a.deposed })
+func (a *leaderRun) deposedEpisode() *checker.Episode {
+	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && e.Path == a.stalePath })
 }
 
-// story tells what the deposed leader did.
-func (a *act) story() string {
+// describeStaleReads tells what the deposed leader did.
+func (a *leaderRun) describeStaleReads() string {
 	e := a.deposedEpisode()
 	if e == nil {
 		return a.title + ": no deposed leader served a stale read."
@@ -171,8 +171,8 @@ func (a *act) story() string {
 	return text
 }
 
-// actTable returns the worst episode of each read path.
-func actTable(all []*act) string {
+// formatLeaderRuns returns the worst episode of each read path.
+func formatLeaderRuns(all []*leaderRun) string {
 	t := reports.NewTable("system", "path", "verdict", "stale on", "from s", "to s", "reads", "oldest ms")
 	for _, a := range all {
 		title := a.title
@@ -195,12 +195,12 @@ func actTable(all []*act) string {
 	return t.String() + "Each row has the worst episode of its path.\n"
 }
 
-// moral says which paths avoided stale reads.
-func moral(all []*act) (text string) {
+// summarizeFreshPaths says which paths avoided stale reads.
+func summarizeFreshPaths(all []*leaderRun) (text string) {
 	var fresh []string
 	for _, a := range all {
-		if p := a.verdict.Paths[a.fresh]; p != nil && p.Verdict == checker.ClassLinearizable {
-			fresh = append(fresh, a.title+"'s "+a.fresh)
+		if p := a.verdict.Paths[a.freshPath]; p != nil && p.Verdict == checker.ClassLinearizable {
+			fresh = append(fresh, a.title+"'s "+a.freshPath)
 		}
 	}
 	if len(fresh) > 0 {

@@ -51,8 +51,8 @@ func simulatedRuns(trouble string, seed int64) (all []troubleRun) {
 	return all
 }
 
-// playDivergence simulates each trouble.
-func (d *demo) playDivergence(ctx context.Context) error {
+// runDivergenceScene simulates each trouble.
+func (d *demo) runDivergenceScene(ctx context.Context) error {
 	d.tell("How does Kafka's metadata diverge with ZooKeeper, and why not with KRaft? Two small models are simulated. " +
 		"In push, a controller writes each change to ZooKeeper, and then pushes it to each broker. In kraft, brokers fetch one replicated log. " +
 		"A guard is a protection that Kafka has. If one prevents a trouble, push runs both without it and with it.")
@@ -66,7 +66,7 @@ func (d *demo) playDivergence(ctx context.Context) error {
 		d.tell(trouble.Name + ": " + trouble.WithZooKeeper + " " + trouble.WithKRaft)
 		for _, t := range simulatedRuns(trouble.Name, seed) {
 			d.print("  %s\n", t.command(d.table.program))
-			v, err := d.playTrouble(ctx, t, newProgress(io.Discard))
+			v, err := d.runTrouble(ctx, t, newProgress(io.Discard))
 			if err != nil {
 				return err
 			}
@@ -76,8 +76,8 @@ func (d *demo) playDivergence(ctx context.Context) error {
 	return nil
 }
 
-// startModels plays reordered-push on real nodes of both models, and simulates the other troubles, without printing their progress.
-func (d *demo) startModels(ctx context.Context, group *errgroup.Group) {
+// startModelRuns plays reordered-push on real nodes of both models, and simulates the other troubles, without printing their progress.
+func (d *demo) startModelRuns(ctx context.Context, group *errgroup.Group) {
 	d.note(chosenSeedsNote)
 	for _, system := range processes.Systems() {
 		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
@@ -85,14 +85,14 @@ func (d *demo) startModels(ctx context.Context, group *errgroup.Group) {
 		d.table.cellOf(t) // so that push is told first, whichever ends first
 		d.mu.Unlock()
 		group.Go(func() error {
-			_, err := d.playTrouble(ctx, t, newProgress(io.Discard))
+			_, err := d.runTrouble(ctx, t, newProgress(io.Discard))
 			return err
 		})
 	}
 	group.Go(func() error {
 		for _, name := range slices.DeleteFunc(troubles.Names(), func(name string) bool { return name == troubles.ReorderedPush }) {
 			for _, t := range simulatedRuns(name, divergenceSeeds[name]) {
-				if _, err := d.playTrouble(ctx, t, newProgress(io.Discard)); err != nil {
+				if _, err := d.runTrouble(ctx, t, newProgress(io.Discard)); err != nil {
 					return err
 				}
 			}
@@ -101,8 +101,8 @@ func (d *demo) startModels(ctx context.Context, group *errgroup.Group) {
 	})
 }
 
-// playKafka plays reordered-push on both modes of real Kafka.
-func (d *demo) playKafka(ctx context.Context) error {
+// runKafkaScene plays reordered-push on both modes of real Kafka.
+func (d *demo) runKafkaScene(ctx context.Context) error {
 	var all []troubleRun
 	for _, system := range []string{"kafka-zk", "kafka-kraft"} {
 		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
@@ -115,20 +115,20 @@ func (d *demo) playKafka(ctx context.Context) error {
 	d.tell("Real Kafka meets the same trouble in both modes: some updates from the controller reach a broker after later ones. " +
 		"Clients move the leaders of partitions, and ask each broker who leads. This takes over a minute.")
 	for _, t := range all {
-		if _, err := d.playTrouble(ctx, t, d.report); err != nil {
+		if _, err := d.runTrouble(ctx, t, d.report); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// playTrouble repeats a real run until it shows what it should, adds the last try to the table, and returns its verdict. A
+// runTrouble repeats a real run until it shows what it should, adds the last try to the table, and returns its verdict. A
 // divergence that should not be there is never tried away.
-func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) (*checker.Verdict, error) {
+func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (*checker.Verdict, error) {
 	if t.Name == "" {
 		t.Name = "demo-" + t.title()
 	}
-	rounds := actRounds
+	rounds := maxDemoAttempts
 	if t.Place == systems.Simulator {
 		rounds = 1
 	}
@@ -144,7 +144,7 @@ func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) 
 			return "", nil
 		}
 		d.requireFresh(t.title(), r, string(protocol.ReadQuorum))
-		return t.lacks(r.Verdict), nil
+		return t.missingEvidence(r.Verdict), nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.title(), err)
@@ -154,27 +154,27 @@ func (d *demo) playTrouble(ctx context.Context, t troubleRun, report *progress) 
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.table.add(t, r)
+	d.table.addRun(t, r)
 	return r.Verdict, nil
 }
 
 // shouldDiverge reports whether no guard stands between the trouble and the brokers.
 func (t troubleRun) shouldDiverge() bool {
 	isPushed := t.System.Shape(t.Place).Updates.By != systems.ByFetch
-	return len(t.off) > 0 || (isPushed && t.Trouble == troubles.ReorderedPush)
+	return len(t.guardsOff) > 0 || (isPushed && t.Trouble == troubles.ReorderedPush)
 }
 
-// lacks returns what the run should have shown and did not, or "".
-func (t troubleRun) lacks(v *checker.Verdict) string {
-	class := brokersClass(t.Place, v)
+// missingEvidence returns what the run should have shown and did not, or "".
+func (t troubleRun) missingEvidence(v *checker.Verdict) string {
+	class := brokerVerdict(t.Place, v)
 	if class == checker.ClassUndecided || (class == checker.ClassDivergent) != t.shouldDiverge() {
 		return fmt.Sprintf("the verdict on the brokers of %s is %s, with seed %d", t.system(), reports.ClassWord(class), t.Seed)
 	}
 	return ""
 }
 
-// checkReports refuses reports that the scenes cannot give.
-func (d *demo) checkReports(scenes []string) error {
+// validateReportFlags refuses reports that the scenes cannot give.
+func (d *demo) validateReportFlags(scenes []string) error {
 	if t, refused := pageFormats.refuse(d.c); refused {
 		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.format, t.file)
 	}
@@ -187,8 +187,8 @@ func (d *demo) checkReports(scenes []string) error {
 	return nil
 }
 
-// tellRealTroubles prints what the brokers did in each run of a trouble on real nodes.
-func (d *demo) tellRealTroubles() {
+// printRealTroubleEpisodes prints what the brokers did in each run of a trouble on real nodes.
+func (d *demo) printRealTroubleEpisodes() {
 	for _, c := range d.table.cells() {
 		if e := c.Example.Episode; e != nil && c.Place != systems.Simulator {
 			d.print("\n")
@@ -197,8 +197,8 @@ func (d *demo) tellRealTroubles() {
 	}
 }
 
-// showTroubles prints the table of the troubles that were played, and writes the reports.
-func (d *demo) showTroubles() error {
+// printTroubleTable prints the table of the troubles that were played, and writes the reports.
+func (d *demo) printTroubleTable() error {
 	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
 	for _, text := range d.missing {
 		r.Notes = append(r.Notes, "The demo did not show what it should: "+text)

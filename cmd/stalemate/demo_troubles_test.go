@@ -50,7 +50,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 				t.Errorf("%s: the report does not name its run", run.title())
 			}
 			v := readVerdict(t, again)
-			if v.Warns(checker.CodeGuardsOff) != (len(run.off) > 0) {
+			if v.Warns(checker.CodeGuardsOff) != (len(run.guardsOff) > 0) {
 				t.Errorf("%s: warnings %q", args, v.Warnings)
 			}
 			caused := func(a checker.Anomaly) bool { return a.Kind.Divergent() && toys.CauseOf(&a) == causes[name] }
@@ -67,7 +67,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 func TestAnUndecidedRunShowsNothingAboutDivergence(t *testing.T) {
 	t.Parallel()
 	for _, run := range simulatedRuns(troubles.WriteThenCrash, 1) {
-		if run.lacks(brokersSaw(checker.ClassUndecided, true)) == "" {
+		if run.missingEvidence(brokersSaw(checker.ClassUndecided, true)) == "" {
 			t.Errorf("%s accepts it", run.title())
 		}
 	}
@@ -93,12 +93,12 @@ func TestOnlyAViolationInAReplacedTryFailsTheDemo(t *testing.T) {
 		"stale, then right":     {[]*checker.Verdict{try(checker.ClassOrderedLag, checker.Violated, false), right}, true},
 	} {
 		d := &demo{report: newProgress(io.Discard)}
-		a := &act{deposed: "sync", fresh: "check"}
+		a := &leaderRun{stalePath: "sync", freshPath: "check"}
 		err := d.untilShown(rule, len(test.tries), func(round int) (string, error) {
 			if test.tries[round] == nil {
 				return "", errRunFailed
 			}
-			return d.review(a, experiment.Result{Run: &runs.Run{}, Verdict: test.tries[round]}), nil
+			return d.evaluateAttempt(a, experiment.Result{Run: &runs.Run{}, Verdict: test.tries[round]}), nil
 		})
 		if err != nil || (len(d.missing) > 0) != test.fails {
 			t.Errorf("%s: %v, %q", rule, err, d.missing)

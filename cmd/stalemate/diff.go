@@ -84,11 +84,11 @@ ones.
 // compareNamed compares the last of some runs or verdicts with the others.
 func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff, error) {
 	last := len(names) - 1
-	baseline, err := baselineNamed(c, names[:last], names[last])
+	baseline, err := readBaseline(c, names[:last], names[last])
 	if err != nil {
 		return nil, err
 	}
-	v, err := verdictNamed(c, names[last])
+	v, err := loadVerdict(c, names[last])
 	if err != nil {
 		return nil, err
 	}

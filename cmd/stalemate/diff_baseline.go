@@ -15,12 +15,12 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// baselineNamed reads the verdicts that a new one is compared with. A run counts once, however many
+// readBaseline reads the verdicts that a new one is compared with. A run counts once, however many
 // names it has. The new run is left out, because nothing is worse than itself.
-func baselineNamed(c *cobra.Command, names []string, newName string) ([]*checker.Verdict, error) {
+func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.Verdict, error) {
 	var members []string
 	for _, name := range names {
-		some, err := membersOf(name)
+		some, err := baselineMembers(name)
 		if err != nil {
 			return nil, &exitError{exitUsage, err}
 		}
@@ -28,15 +28,15 @@ func baselineNamed(c *cobra.Command, names []string, newName string) ([]*checker
 	}
 	var seen []string
 	if len(names) > 1 || !slices.Equal(members, names) { // "diff RUN RUN" asks for just that
-		seen = []string{identity(newName)}
+		seen = []string{canonicalPath(newName)}
 	}
 	var baseline []*checker.Verdict
 	for _, name := range members {
-		if slices.Contains(seen, identity(name)) {
+		if slices.Contains(seen, canonicalPath(name)) {
 			continue
 		}
-		seen = append(seen, identity(name))
-		v, err := verdictNamed(c, name)
+		seen = append(seen, canonicalPath(name))
+		v, err := loadVerdict(c, name)
 		if err != nil {
 			return nil, err
 		}
@@ -48,9 +48,9 @@ func baselineNamed(c *cobra.Command, names []string, newName string) ([]*checker
 	return baseline, nil
 }
 
-// membersOf returns the runs and verdicts that a name stands for: itself, or those directly in it if
+// baselineMembers returns the runs and verdicts that a name stands for: itself, or those directly in it if
 // it is a folder but not a run. A whole store is refused, because its runs are of different experiments.
-func membersOf(name string) ([]string, error) {
+func baselineMembers(name string) ([]string, error) {
 	if !folders.IsFolder(name) || folders.IsRun(name) {
 		return []string{name}, nil
 	}
@@ -62,12 +62,12 @@ func membersOf(name string) ([]string, error) {
 	for _, e := range entries {
 		path := filepath.Join(name, e.Name())
 		verdict := filepath.Join(path, runs.VerdictFile)
-		_, noVerdict := os.Stat(verdict)
+		_, statErr := os.Stat(verdict)
 		switch {
 		case strings.HasPrefix(e.Name(), "."):
 		case folders.IsRun(path):
 			members = append(members, path)
-		case noVerdict == nil:
+		case statErr == nil:
 			members = append(members, verdict)
 		case folders.IsRun(filepath.Join(path, "latest")):
 			return nil, fmt.Errorf("%s: expected the runs of one experiment, found a store; did you mean %s?", name, path)
@@ -81,8 +81,8 @@ func membersOf(name string) ([]string, error) {
 	return members, nil
 }
 
-// identity returns the same path for a run, its verdict and links to either.
-func identity(name string) string {
+// canonicalPath returns the same path for a run, its verdict and links to either.
+func canonicalPath(name string) string {
 	if path, err := filepath.Abs(name); err == nil {
 		name = path
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// verdictNamed returns the verdict of a run's folder, of a verdict.json, or of a history, which it checks.
-func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
+// loadVerdict returns the verdict of a run's folder, of a verdict.json, or of a history, which it checks.
+func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if folders.IsFolder(name) {
 		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
 		return r.Verdict, err

@@ -16,8 +16,8 @@ import (
 // diffReports are the formats of diff --report.
 var diffReports = reportWriters[*diff.Diff]{
 	"json":     func(w io.Writer, d *diff.Diff) error { return printJSON(w, d) },
-	"junit":    diffJUnit,
-	"markdown": diffMarkdown,
+	"junit":    writeDiffJUnit,
+	"markdown": writeDiffMarkdown,
 }
 
 // trendWords describes each trend.
@@ -70,18 +70,18 @@ func diffAdvice(d *diff.Diff) string {
 	return ""
 }
 
-// worstChanges returns the changes, first those that are worse and then those that could not be compared.
-func worstChanges(d *diff.Diff) []diff.Change {
+// changesWorstFirst returns the changes, first those that are worse and then those that could not be compared.
+func changesWorstFirst(d *diff.Diff) []diff.Change {
 	rank := map[diff.Trend]int{diff.Worse: -2, diff.Open: -1, diff.Same: 1}
 	return slices.SortedStableFunc(slices.Values(d.Changes), func(a, b diff.Change) int { return rank[a.Trend] - rank[b.Trend] })
 }
 
-// summarizedChanges keeps a job summary far below its limit.
-const summarizedChanges = 100
+// maxChangesInMarkdown keeps a job summary far below its limit.
+const maxChangesInMarkdown = 100
 
-func diffMarkdown(w io.Writer, d *diff.Diff) error {
-	changes := slices.DeleteFunc(worstChanges(d), func(c diff.Change) bool { return c.Trend == diff.Same })
-	shown := min(len(changes), summarizedChanges)
+func writeDiffMarkdown(w io.Writer, d *diff.Diff) error {
+	changes := slices.DeleteFunc(changesWorstFirst(d), func(c diff.Change) bool { return c.Trend == diff.Same })
+	shown := min(len(changes), maxChangesInMarkdown)
 	text := fmt.Sprintf("## %s: compared with earlier runs\n\nResult: %s.\n\n%s", reports.Result(d.Answer()), diffHeadline(d), diffTable(changes[:shown], true).Markdown())
 	if shown < len(changes) {
 		text += fmt.Sprintf("%d more changes are left out.\n", len(changes)-shown)
@@ -90,12 +90,12 @@ func diffMarkdown(w io.Writer, d *diff.Diff) error {
 	return err
 }
 
-// diffJUnit writes a case for each thing that was compared. What does not count is in the properties.
-func diffJUnit(w io.Writer, d *diff.Diff) error {
+// writeDiffJUnit writes a case for each thing that was compared. What does not count is in the properties.
+func writeDiffJUnit(w io.Writer, d *diff.Diff) error {
 	const name = "stalemate diff"
 	suite := junit.Suite{Name: name, Out: diffHeadline(d) + "\n" + diffTable(d.Changes, false).String()}
 	facts := []junit.Property{{Name: "trend", Value: string(d.Trend)}, {Name: "baseline_runs", Value: fmt.Sprint(d.Runs)}}
-	for _, change := range worstChanges(d) {
+	for _, change := range changesWorstFirst(d) {
 		c := junit.Case{Class: name, Name: inert.Text(cmp.Or(change.Path, "all") + ": " + change.Title())}
 		result := &junit.Result{Type: string(change.Trend), Message: inert.Text(fmt.Sprintf("before: %s; now: %s", change.Old, change.New))}
 		switch change.Trend {

@@ -102,7 +102,7 @@ code is then 0 if all faults are possible.`,
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	c.Flags().StringSliceVar(&get, "get", nil, "software to get if it is missing, separated by commas: "+strings.Join(namesOf(software), ", "))
-	offerPodChecks(c, &pods)
+	addPodCheckFlags(c, &pods)
 	c.MarkFlagsMutuallyExclusive("json", "get")
 	return c
 }
@@ -118,7 +118,7 @@ func softwareOf(all []systems.System) (software []systems.Software) {
 			}
 		}
 	}
-	return append(software, faketime())
+	return append(software, faketimeSoftware())
 }
 
 // namesOf returns the names that --get accepts.
@@ -142,7 +142,7 @@ func diagnose(ctx context.Context, all []systems.System) diagnosis {
 		}, err))
 	}
 	engine := findDocker(ctx, all)
-	d.Findings = append(d.Findings, engine, findGo(ctx), findKcat(ctx), findDiskFaults(ctx, engine), findNamespaces())
+	d.Findings = append(d.Findings, engine, findGo(ctx), findKcat(ctx), diagnoseDiskFaults(ctx, engine), diagnoseNamespaces())
 	return d
 }
 

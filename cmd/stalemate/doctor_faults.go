@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// findDiskFaults tries the filter that disk faults need. engine is what findDocker found.
-func findDiskFaults(ctx context.Context, engine finding) finding {
+// diagnoseDiskFaults tries the filter that disk faults need. engine is what findDocker found.
+func diagnoseDiskFaults(ctx context.Context, engine finding) finding {
 	f := finding{Name: "disk faults"}
 	if err := places.FindDisks(ctx, systems.Processes); err != nil {
 		return whyMissing(f, err)
@@ -26,16 +26,16 @@ func findDiskFaults(ctx context.Context, engine finding) finding {
 	return whyMissing(f, err)
 }
 
-// findNamespaces tries what experiment files need for ${ip}.
-func findNamespaces() finding {
+// diagnoseNamespaces tries what experiment files need for ${ip}.
+func diagnoseNamespaces() finding {
 	if err := places.FindNetwork(); err != nil {
 		return whyMissing(finding{Name: "namespaces", Get: "needed only for ${ip}; see docs/reference/experiment-files.md#nodes-with-their-own-addresses"}, err)
 	}
 	return finding{Name: "namespaces", Found: true, Where: "for ${ip} in experiment files"}
 }
 
-// faketime returns the library that clock faults need.
-func faketime() systems.Software {
+// faketimeSoftware returns the library that clock faults need.
+func faketimeSoftware() systems.Software {
 	s := release.Packaged(places.Faketime, func(context.Context) (systems.Installed, error) {
 		library, err := places.FindFaketime()
 		return systems.Installed{Where: library}, err

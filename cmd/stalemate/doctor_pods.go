@@ -17,8 +17,8 @@ type podDiagnosis struct {
 	Findings []finding `json:"findings"`
 }
 
-// offerPodChecks adds the flags of doctor that choose pods.
-func offerPodChecks(c *cobra.Command, to *kubernetes.Choice) {
+// addPodCheckFlags adds the flags of doctor that choose pods.
+func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	f := c.Flags()
 	f.StringArrayVar(&to.Pods, "pods", nil, "check `pods` of Kubernetes: statefulset/NAME, a selector such as app=zk, or names; may be repeated")
 	f.StringVar(&to.Namespace, "namespace", "", "`name` of the pods' namespace (default: that of the context)")
@@ -33,7 +33,7 @@ func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err 
 	if err := choice.Check(); err != nil {
 		return fmt.Errorf("--pods: %w", err)
 	}
-	d := podDiagnosis{Findings: podFindings(c.Context(), choice, agreed(c))}
+	d := podDiagnosis{Findings: podFindings(c.Context(), choice, hasYesFlag(c))}
 	d.Usable = !slices.ContainsFunc(d.Findings, func(f finding) bool { return !f.Found })
 	if asJSON {
 		err = printJSON(c.OutOrStdout(), d)
@@ -47,7 +47,7 @@ func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err 
 }
 
 // podFindings checks what a run with all faults needs.
-func podFindings(ctx context.Context, choice kubernetes.Choice, try bool) (all []finding) {
+func podFindings(ctx context.Context, choice kubernetes.Choice, startHelper bool) (all []finding) {
 	add := func(name, result string, err error) {
 		if err != nil {
 			result = ""
@@ -70,9 +70,9 @@ func podFindings(ctx context.Context, choice kubernetes.Choice, try bool) (all [
 	refused := pods.CheckAdmission(ctx, needs)
 	add("security level", "allows the helpers", refused)
 	needs.Breaks = refused == nil
-	images, err := pods.CheckImages(ctx, needs, try)
+	images, err := pods.CheckImages(ctx, needs, startHelper)
 	add("helper image", strings.Join(images, ", "), err)
-	if err == nil && !try {
+	if err == nil && !startHelper {
 		all[len(all)-1].Note = "--yes starts a helper, which also shows whether the container runtime lets it cut links"
 	}
 	return all

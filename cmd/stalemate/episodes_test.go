@@ -49,7 +49,7 @@ func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
 
 func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
 	t.Parallel()
-	all := acts(systems.Processes)
+	all := leaderRuns(systems.Processes)
 	from, to := 9900.0, 11900.0
 	for _, a := range all {
 		if err := a.Check(); err != nil {
@@ -57,12 +57,12 @@ func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
 		}
 		a.verdict = &checker.Verdict{}
 	}
-	if got := moral(all) + all[0].story(); strings.Contains(got, "never stale") || !strings.HasSuffix(got, "ZooKeeper: no deposed leader served a stale read.") {
+	if got := summarizeFreshPaths(all) + all[0].describeStaleReads(); strings.Contains(got, "never stale") || !strings.HasSuffix(got, "ZooKeeper: no deposed leader served a stale read.") {
 		t.Errorf("without results: %s", got)
 	}
 	all[0].verdict = seen(map[string]int{"sync": 3})
 	all[0].verdict.Episodes = []checker.Episode{{Node: "zk3", Path: "sync", DeposedLeader: true, StaleReads: 3, FromMS: &from, ToMS: &to}}
-	got := strings.Join(strings.Fields(actTable(all)+moral(all)), " ")
+	got := strings.Join(strings.Fields(formatLeaderRuns(all)+summarizeFreshPaths(all)), " ")
 	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check."} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in %s", want, got)

@@ -23,12 +23,12 @@ const (
 	maxOverlapFlag = "max-overlap"
 )
 
-// offerConditions adds --fail-on, --max-overlap and --by-work to some flags of a command.
-func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
+// addConditionFlags adds --fail-on, --max-overlap and --by-work to some flags of a command.
+func addConditionFlags(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(&conditionsValue{}, failOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
 	f.Var(new(limitValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s; a run keeps each fault until that is decided")
 	f.Bool(byWorkFlag, false, "judge an election by work alone: an old leader may keep its role if it does no work; a run keeps each fault until that leader's next job was due, for up to 3m")
-	inGroup(f, groupCheck, failOnFlag, maxOverlapFlag, byWorkFlag)
+	setFlagGroup(f, groupCheck, failOnFlag, maxOverlapFlag, byWorkFlag)
 	var names []string
 	for _, about := range policy.Conditions() {
 		names = append(names, string(about))
@@ -38,10 +38,10 @@ func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
 
 const maxOutageUsage = "longest time in which no write, or no read, may succeed, or no instance may lead, such as 10s"
 
-// offerOutageLimit adds --max-outage to a command that does runs.
-func offerOutageLimit(f *pflag.FlagSet) {
+// addMaxOutageFlag adds --max-outage to a command that does runs.
+func addMaxOutageFlag(f *pflag.FlagSet) {
 	f.Var(new(limitValue), maxOutageFlag, maxOutageUsage)
-	inGroup(f, groupCheck, maxOutageFlag)
+	setFlagGroup(f, groupCheck, maxOutageFlag)
 }
 
 // conditionsOf returns the values of the first two, or zeros if the command does not have them.
@@ -52,8 +52,8 @@ func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Dur
 	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*limitValue))
 }
 
-// conditionWords returns these flags and --policy as they follow a command, as far as they are set.
-func conditionWords(o judge.Options) (text string) {
+// formatConditionFlags returns these flags and --policy as they follow a command, as far as they are set.
+func formatConditionFlags(o judge.Options) (text string) {
 	if name := o.NamedPolicy(); name != "" {
 		text += " --policy " + shell.Word(name)
 	}

@@ -31,12 +31,12 @@ func bindSettings(set *pflag.FlagSet, places []systems.Place, settings []systems
 		if s.Unsaid {
 			f.DefValue = "" // in help, which omits empty defaults
 		}
-		inGroup(set, s.Group, s.Name)
+		setFlagGroup(set, s.Group, s.Name)
 		if s.Usual {
-			usual(set, s.Name)
+			listFirstInGroup(set, s.Name)
 		}
 		if stored.Name != s.Name {
-			formerly(set, s.Name, stored.Name, stored)
+			addFormerName(set, s.Name, stored.Name, stored)
 		}
 		if beside := onIn(places, s.Places, s.Unless...); beside != "" {
 			onlyWith(set, beside, s.Instead, s.Name)
@@ -144,7 +144,7 @@ const exclusive = "cobra_annotation_mutually_exclusive"
 // effective returns an error for the first flag that is missing, that was given and has no
 // effect, or that excludes or contradicts another.
 func effective(set *pflag.FlagSet) (err error) {
-	if err := placeContainers(set); err != nil {
+	if err := implyOnConnect(set); err != nil {
 		return err
 	}
 	set.VisitAll(func(f *pflag.Flag) {
@@ -155,12 +155,12 @@ func effective(set *pflag.FlagSet) (err error) {
 	})
 	set.Visit(func(f *pflag.Flag) {
 		if err == nil {
-			err = namesDisagree(f)
+			err = errIfNamesDisagree(f)
 		}
-		for _, names := range meant(f).Annotations[exclusive] {
+		for _, names := range currentFlag(f).Annotations[exclusive] {
 			for other := range strings.FieldsSeq(names) {
-				if other != meant(f).Name && set.Changed(other) && err == nil {
-					err = fmt.Errorf("--%s and --%s cannot be used together", f.Name, asTyped(set, other))
+				if other != currentFlag(f).Name && set.Changed(other) && err == nil {
+					err = fmt.Errorf("--%s and --%s cannot be used together", f.Name, typedFlagName(set, other))
 				}
 			}
 		}
@@ -173,7 +173,7 @@ func effective(set *pflag.FlagSet) (err error) {
 
 // ineffective returns why a flag has no effect, or "" if it has one.
 func ineffective(set *pflag.FlagSet, f *pflag.Flag) string {
-	f = meant(f)
+	f = currentFlag(f)
 	beside := missing(set, f)
 	if beside == "" {
 		return ""

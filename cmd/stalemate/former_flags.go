@@ -10,14 +10,14 @@ import (
 type formerName struct {
 	pflag.Value // sets the variable of current
 	current     *pflag.Flag
-	// wanted are the values of current that the command line has asked for: one by this name,
+	// requestedValues are the values of current that the command line has asked for: one by this name,
 	// after one by the current name if that came first.
-	wanted []string
+	requestedValues []string
 }
 
-// formerly makes old a second name of a flag, which help does not list. value sets the same
+// addFormerName makes old a second name of a flag, which help does not list. value sets the same
 // variable as that flag. It is the flag's own value, unless that accumulates or counts differently.
-func formerly(set *pflag.FlagSet, name, old string, value pflag.Value) {
+func addFormerName(set *pflag.FlagSet, name, old string, value pflag.Value) {
 	current := set.Lookup(name)
 	f := set.VarPF(&formerName{Value: value, current: current}, old, "", current.Usage)
 	f.Hidden = true
@@ -26,31 +26,31 @@ func formerly(set *pflag.FlagSet, name, old string, value pflag.Value) {
 
 // Set sets the variable. The current flag then counts as given.
 func (n *formerName) Set(text string) error {
-	if len(n.wanted) > 0 {
-		n.wanted = n.wanted[:len(n.wanted)-1] // of a repeated flag, the last value counts
+	if len(n.requestedValues) > 0 {
+		n.requestedValues = n.requestedValues[:len(n.requestedValues)-1] // of a repeated flag, the last value counts
 	} else if n.current.Changed {
-		n.wanted = []string{n.current.Value.String()}
+		n.requestedValues = []string{n.current.Value.String()}
 	}
 	if err := n.Value.Set(text); err != nil {
 		return err
 	}
 	n.current.Changed = true
-	n.wanted = append(n.wanted, n.current.Value.String())
+	n.requestedValues = append(n.requestedValues, n.current.Value.String())
 	return nil
 }
 
-// meant returns the flag that f is the former name of, or else f.
-func meant(f *pflag.Flag) *pflag.Flag {
+// currentFlag returns the flag that f is the former name of, or else f.
+func currentFlag(f *pflag.Flag) *pflag.Flag {
 	if n, ok := f.Value.(*formerName); ok {
 		return n.current
 	}
 	return f
 }
 
-// namesDisagree returns an error if f is a former name, and the current one was given another value.
-func namesDisagree(f *pflag.Flag) error {
+// errIfNamesDisagree returns an error if f is a former name, and the current one was given another value.
+func errIfNamesDisagree(f *pflag.Flag) error {
 	if n, ok := f.Value.(*formerName); ok {
-		for _, value := range n.wanted {
+		for _, value := range n.requestedValues {
 			if value != n.current.Value.String() {
 				return fmt.Errorf("--%s and its former name --%s contradict each other; give only --%[1]s", n.current.Name, f.Name)
 			}
@@ -59,11 +59,11 @@ func namesDisagree(f *pflag.Flag) error {
 	return nil
 }
 
-// asTyped returns the name by which a flag was given.
-func asTyped(set *pflag.FlagSet, name string) string {
+// typedFlagName returns the name by which a flag was given.
+func typedFlagName(set *pflag.FlagSet, name string) string {
 	typed := name
 	set.Visit(func(f *pflag.Flag) {
-		if meant(f).Name == name {
+		if currentFlag(f).Name == name {
 			typed = f.Name
 		}
 	})

@@ -27,9 +27,9 @@ func (l commandLine) correctMissingCommand() []correction {
 	case isFlag(first):
 		return nil
 	case isExperiment(first) || experiment.Named(first) != nil:
-		return []correction{{l.replaced(0, 0, "run"), problem, "To test this system:"}}
-	case isRecording(first) && strings.ContainsAny(first, "./"): // a bare word is rather a misspelt command
-		return []correction{{l.replaced(0, 0, "check"), problem, "To check it:"}}
+		return []correction{{l.replaceWords(0, 0, "run"), problem, "To test this system:"}}
+	case mayBeHistoryOrRun(first) && strings.ContainsAny(first, "./"): // a bare word is rather a misspelt command
+		return []correction{{l.replaceWords(0, 0, "check"), problem, "To check it:"}}
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func (l commandLine) correctMissingSystem(at int) []correction {
 	words := l.words
 	switch first := words[at]; {
 	case isComposeFile(first):
-		words = l.replaced(at, 0, "--compose")
+		words = l.replaceWords(at, 0, "--compose")
 	case !isFlag(first) || l.asksForHelp():
 		return nil
 	}
@@ -73,7 +73,7 @@ func (l commandLine) correctArguments() []correction {
 	if l.asksForHelp() {
 		return nil
 	}
-	command := topCommand(l.command)
+	command := topCommandName(l.command)
 	if len(l.arguments) == 0 && pathExists(latestRun) {
 		withLatest := append(slices.Clone(l.words), latestRun)
 		switch command {
@@ -87,10 +87,10 @@ func (l commandLine) correctArguments() []correction {
 		name := l.words[i]
 		inStore := filepath.Join(filepath.Dir(latestRun), name)
 		if hasWord("check report logs diff serve", command) && filepath.Base(name) == "latest" && !pathExists(name) && pathExists(inStore) {
-			return []correction{{words: l.replaced(i, 1, inStore)}}
+			return []correction{{words: l.replaceWords(i, 1, inStore)}}
 		}
 		if l.command.Flags().Lookup("compose") != nil && isComposeFile(name) {
-			return []correction{{l.replaced(i, 0, "--compose"), fmt.Sprintf("expected no arguments, found %q", name), "To test the cluster of this Compose file:"}}
+			return []correction{{l.replaceWords(i, 0, "--compose"), fmt.Sprintf("expected no arguments, found %q", name), "To test the cluster of this Compose file:"}}
 		}
 	}
 	return nil
@@ -105,8 +105,8 @@ func pathExists(name string) bool {
 	return err == nil
 }
 
-// isRecording reports whether a name may be a history or a run, as opposed to a system or an experiment file.
-func isRecording(name string) bool {
+// mayBeHistoryOrRun reports whether a name may be a history or a run, as opposed to a system or an experiment file.
+func mayBeHistoryOrRun(name string) bool {
 	return pathExists(name) && !isExperiment(name) && experiment.Named(name) == nil
 }
 

@@ -14,14 +14,14 @@ import (
 
 // guess is an entry of the tables below. The first entry that matches is used.
 type guess struct {
-	// in lists the commands to which it applies. If it is empty, that is every command with the flag in means.
-	in string
+	// commands lists the commands to which it applies. If it is empty, that is every command with the flag in means.
+	commands string
 	// typed lists the flags or words that the user may have typed.
 	typed string
-	// when, if not nil, must accept the value: the word that follows. The value is then replaced too.
-	when func(value string) bool
-	// means is the replacement. See expand for its placeholders.
-	means string
+	// accepts, if not nil, must accept the value: the word that follows. The value is then replaced too.
+	accepts func(value string) bool
+	// replacement is the replacement. See expand for its placeholders.
+	replacement string
 	// advice is set if the meaning is not certain enough to act on. The user then gets this text, followed by the
 	// corrected command line. If several entries with advice match, all are offered.
 	advice string
@@ -29,83 +29,83 @@ type guess struct {
 
 // commandGuesses apply to the word that follows a command, where a subcommand or a help topic belongs.
 var commandGuesses = []guess{
-	{in: "stalemate", typed: "verify validate analyze analyse", means: "check"},
-	{in: "stalemate", typed: "test", when: isRecording, means: "check {value}"},
-	{in: "stalemate", typed: "test", means: "run"},
-	{in: "stalemate", typed: "list ls show", when: oneOf("faults troubles levels models anomalies fields systems"), means: "help {value}"},
-	{in: "stalemate", typed: "list ls show", when: oneOf("runs"), means: "serve", advice: adviceOnListing},
-	{in: "stalemate", typed: "list ls runs results history", when: isMissing, means: "serve", advice: adviceOnListing},
-	{in: "stalemate", typed: "show status", when: isMissing, means: "check " + latestRun},
-	{in: "stalemate", typed: "show inspect explain", means: "check"},
-	{in: "stalemate", typed: "view open browse web ui", means: "serve"},
-	{in: "stalemate", typed: "export", means: "report"},
-	{in: "stalemate", typed: "fuzz", means: "hunt"},
-	{in: "stalemate", typed: "monitor", means: "watch"},
-	{in: "stalemate", typed: "systems", means: "help run"},
-	{in: "stalemate", typed: "install get download", means: "doctor --get {value}", advice: "To download a server:"},
-	{in: "help", typed: "fault nemesis", means: "faults"},
-	{in: "help", typed: "trouble", means: "troubles"},
-	{in: "help", typed: "exit-code exitcodes exit exit-status codes", means: "exit-codes"},
-	{in: "help", typed: "systems compose docker paths", means: "run"},
-	{in: "help", typed: "history histories formats input", means: "check"},
-	{in: "help", typed: "reports", means: "report"},
-	{in: "help", typed: "consistency require promises", means: "levels"},
-	{in: "help", typed: "ci fail-on stalemate.yaml", means: "policy"},
-	{in: "help", typed: "config experiment", means: "settings"},
-	{in: "run hunt watch", typed: "zk", means: "zookeeper"},
-	{in: "run hunt watch", typed: "pg postgresql", means: "postgres"},
-	{in: "run hunt", typed: "kafka-zookeeper", means: "kafka-zk"},
-	{in: "run hunt watch", typed: "--system --db --config --file -f", when: isGiven, means: "{value}"},
+	{commands: "stalemate", typed: "verify validate analyze analyse", replacement: "check"},
+	{commands: "stalemate", typed: "test", accepts: mayBeHistoryOrRun, replacement: "check {value}"},
+	{commands: "stalemate", typed: "test", replacement: "run"},
+	{commands: "stalemate", typed: "list ls show", accepts: oneOf("faults troubles levels models anomalies fields systems"), replacement: "help {value}"},
+	{commands: "stalemate", typed: "list ls show", accepts: oneOf("runs"), replacement: "serve", advice: adviceOnListing},
+	{commands: "stalemate", typed: "list ls runs results history", accepts: isMissing, replacement: "serve", advice: adviceOnListing},
+	{commands: "stalemate", typed: "show status", accepts: isMissing, replacement: "check " + latestRun},
+	{commands: "stalemate", typed: "show inspect explain", replacement: "check"},
+	{commands: "stalemate", typed: "view open browse web ui", replacement: "serve"},
+	{commands: "stalemate", typed: "export", replacement: "report"},
+	{commands: "stalemate", typed: "fuzz", replacement: "hunt"},
+	{commands: "stalemate", typed: "monitor", replacement: "watch"},
+	{commands: "stalemate", typed: "systems", replacement: "help run"},
+	{commands: "stalemate", typed: "install get download", replacement: "doctor --get {value}", advice: "To download a server:"},
+	{commands: "help", typed: "fault nemesis", replacement: "faults"},
+	{commands: "help", typed: "trouble", replacement: "troubles"},
+	{commands: "help", typed: "exit-code exitcodes exit exit-status codes", replacement: "exit-codes"},
+	{commands: "help", typed: "systems compose docker paths", replacement: "run"},
+	{commands: "help", typed: "history histories formats input", replacement: "check"},
+	{commands: "help", typed: "reports", replacement: "report"},
+	{commands: "help", typed: "consistency require promises", replacement: "levels"},
+	{commands: "help", typed: "ci fail-on stalemate.yaml", replacement: "policy"},
+	{commands: "help", typed: "config experiment", replacement: "settings"},
+	{commands: "run hunt watch", typed: "zk", replacement: "zookeeper"},
+	{commands: "run hunt watch", typed: "pg postgresql", replacement: "postgres"},
+	{commands: "run hunt", typed: "kafka-zookeeper", replacement: "kafka-zk"},
+	{commands: "run hunt watch", typed: "--system --db --config --file -f", accepts: isGiven, replacement: "{value}"},
 }
 
 const adviceOnListing = `"stalemate check store/*/latest" prints a line for the latest run of each experiment. To list all runs in a browser:`
 
 // flagGuesses apply to flags that the command does not have.
 var flagGuesses = slices.Concat(reportFlagGuesses(), []guess{
-	{typed: "--duration --time-limit --runtime --run-time --seconds --for -t -d", means: "--time {value}"},
-	{typed: "--nodes --servers --members --brokers --node-count --cluster-size -n", when: isNumber, means: "--size {value}"},
-	{typed: "--nodes --servers --hosts --endpoints --address --bootstrap-server --bootstrap-servers", means: "--addr {value}"},
-	{typed: "--concurrency --threads", means: "--clients {value}"},
-	{typed: "--nemesis --fault --inject --chaos", means: "--faults {value}"},
-	{typed: "--reads --read-path --path --paths", means: "--read {value}"},
-	{typed: "--troubles", means: "--trouble {value}"},
-	{typed: "--compose-file --docker-compose", means: "--compose {value}"},
-	{typed: "--file --config -f", when: isComposeFile, means: "--compose {value}", advice: "To test the cluster of this Compose file:"},
-	{typed: "--docker", means: "--on docker"},
-	{typed: "--max-lag --max-stale --staleness", means: "--max-staleness {value}"},
-	{in: "check report", typed: "--allow-lag --lag", means: "--require ordered-lag --max-staleness {value}", advice: "To allow replicas to lag by this much:"},
-	{typed: "--level --consistency --consistency-level --consistency-model --expect --promise", means: "--require {value}"},
-	{typed: "--fail --fail-if", means: "--fail-on {value}"},
-	{typed: "--details --debug", means: "--verbose"},
-	{typed: "--input-format", means: "--history-format {value}"},
-	{in: "check convert", typed: "--input-format --history-format", means: "--format {value}"},
-	{in: "check report convert", typed: "--file --input --history --run -f -i", means: "{value}"},
-	{in: "check report logs", typed: "--store", means: "{value}/latest"},
-	{typed: "--fields --map --columns", means: "--field {value}"},
-	{in: "check", typed: "--key", when: isGiven, means: "--report html=report.html", advice: "All keys are always checked. To look at one, write the report and choose the key above its timeline:"},
-	{in: "report", typed: "--key", when: isGiven, advice: "A report has all keys. To look at one, choose it above the timeline:"},
-	{typed: "--key --key-field", means: "--field key={value}", advice: "To name the field that holds the key:"},
-	{typed: "--node --node-field", means: "--field node={value}", advice: "To name the field that holds the server:"},
-	{typed: "--config", means: "--policy {value}", advice: "For a file with requirements:"},
-	{typed: "--config", means: "--mapping {value}", advice: "For a file that says how to read the history:"},
-	{typed: "--port -p", means: "--listen 127.0.0.1:{value}"},
-	{typed: "--addr --address --bind", means: "--listen {value}"},
-	{typed: "--dir --store-dir --output-dir --out-dir", means: "--store {value}"},
-	{typed: "--out --output -o", when: isFolderName, means: "--store {value}", advice: "To keep the run in this folder:"},
+	{typed: "--duration --time-limit --runtime --run-time --seconds --for -t -d", replacement: "--time {value}"},
+	{typed: "--nodes --servers --members --brokers --node-count --cluster-size -n", accepts: isNumber, replacement: "--size {value}"},
+	{typed: "--nodes --servers --hosts --endpoints --address --bootstrap-server --bootstrap-servers", replacement: "--addr {value}"},
+	{typed: "--concurrency --threads", replacement: "--clients {value}"},
+	{typed: "--nemesis --fault --inject --chaos", replacement: "--faults {value}"},
+	{typed: "--reads --read-path --path --paths", replacement: "--read {value}"},
+	{typed: "--troubles", replacement: "--trouble {value}"},
+	{typed: "--compose-file --docker-compose", replacement: "--compose {value}"},
+	{typed: "--file --config -f", accepts: isComposeFile, replacement: "--compose {value}", advice: "To test the cluster of this Compose file:"},
+	{typed: "--docker", replacement: "--on docker"},
+	{typed: "--max-lag --max-stale --staleness", replacement: "--max-staleness {value}"},
+	{commands: "check report", typed: "--allow-lag --lag", replacement: "--require ordered-lag --max-staleness {value}", advice: "To allow replicas to lag by this much:"},
+	{typed: "--level --consistency --consistency-level --consistency-model --expect --promise", replacement: "--require {value}"},
+	{typed: "--fail --fail-if", replacement: "--fail-on {value}"},
+	{typed: "--details --debug", replacement: "--verbose"},
+	{typed: "--input-format", replacement: "--history-format {value}"},
+	{commands: "check convert", typed: "--input-format --history-format", replacement: "--format {value}"},
+	{commands: "check report convert", typed: "--file --input --history --run -f -i", replacement: "{value}"},
+	{commands: "check report logs", typed: "--store", replacement: "{value}/latest"},
+	{typed: "--fields --map --columns", replacement: "--field {value}"},
+	{commands: "check", typed: "--key", accepts: isGiven, replacement: "--report html=report.html", advice: "All keys are always checked. To look at one, write the report and choose the key above its timeline:"},
+	{commands: "report", typed: "--key", accepts: isGiven, advice: "A report has all keys. To look at one, choose it above the timeline:"},
+	{typed: "--key --key-field", replacement: "--field key={value}", advice: "To name the field that holds the key:"},
+	{typed: "--node --node-field", replacement: "--field node={value}", advice: "To name the field that holds the server:"},
+	{typed: "--config", replacement: "--policy {value}", advice: "For a file with requirements:"},
+	{typed: "--config", replacement: "--mapping {value}", advice: "For a file that says how to read the history:"},
+	{typed: "--port -p", replacement: "--listen 127.0.0.1:{value}"},
+	{typed: "--addr --address --bind", replacement: "--listen {value}"},
+	{typed: "--dir --store-dir --output-dir --out-dir", replacement: "--store {value}"},
+	{typed: "--out --output -o", accepts: isFolderName, replacement: "--store {value}", advice: "To keep the run in this folder:"},
 })
 
 // reportFlagGuesses returns the guesses about reports. The command report has --format and --output,
 // and the other commands have --report FORMAT=FILE.
 func reportFlagGuesses() []guess {
 	all := []guess{
-		{in: "report", typed: "--report", when: isPair, means: "--format {before} --output {after}"},
-		{in: "report convert", typed: "--out --report", means: "--output {value}"},
-		{in: "report", typed: "--json", means: "--format json"}, // never with a file, since that may be the history
-		{in: "hunt", typed: "--output -o", means: "--out {value}"},
-		{typed: "--output --out -o --format --output-format", when: oneOf("json"), means: "--json"},
-		{typed: "--output --out -o --format --output-format", when: isReportFormat, means: "--report {value}", advice: adviceOnReports},
-		{typed: "--output --out -o", when: isReportFile, means: "--report {format}={value}"},
-		{in: "check diff", typed: "--output --out -o", when: isGiven, means: "--report markdown={value}", advice: "This file's name does not tell the format. For Markdown:"},
+		{commands: "report", typed: "--report", accepts: isPair, replacement: "--format {before} --output {after}"},
+		{commands: "report convert", typed: "--out --report", replacement: "--output {value}"},
+		{commands: "report", typed: "--json", replacement: "--format json"}, // never with a file, since that may be the history
+		{commands: "hunt", typed: "--output -o", replacement: "--out {value}"},
+		{typed: "--output --out -o --format --output-format", accepts: oneOf("json"), replacement: "--json"},
+		{typed: "--output --out -o --format --output-format", accepts: isReportFormat, replacement: "--report {value}", advice: adviceOnReports},
+		{typed: "--output --out -o", accepts: isReportFile, replacement: "--report {format}={value}"},
+		{commands: "check diff", typed: "--output --out -o", accepts: isGiven, replacement: "--report markdown={value}", advice: "This file's name does not tell the format. For Markdown:"},
 	}
 	for _, format := range slices.Sorted(maps.Keys(reportFormats)) {
 		typed := "--" + format
@@ -114,10 +114,10 @@ func reportFlagGuesses() []guess {
 		}
 		fitsFormat := func(file string) bool { return formatOfFile(file) == format }
 		all = append(all,
-			guess{in: "report", typed: typed, when: fitsFormat, means: "--output {value}"},
-			guess{in: "report", typed: typed, means: "--format " + format},
-			guess{typed: typed, when: fitsFormat, means: "--report " + format + "={value}"},
-			guess{typed: typed, means: "--report " + format},
+			guess{commands: "report", typed: typed, accepts: fitsFormat, replacement: "--output {value}"},
+			guess{commands: "report", typed: typed, replacement: "--format " + format},
+			guess{typed: typed, accepts: fitsFormat, replacement: "--report " + format + "={value}"},
+			guess{typed: typed, replacement: "--report " + format},
 		)
 	}
 	return all
@@ -127,28 +127,28 @@ const adviceOnReports = "Reports are written to files:"
 
 // valueGuesses apply to values that a flag of the command would refuse.
 var valueGuesses = []guess{
-	{typed: "--time --timeout", when: lacksUnit, means: "{flag} {value}s"},
-	{typed: "--max-staleness --max-overlap --max-outage --clock-error --floor", when: lacksUnit, means: "{flag} {value}ms", advice: "It needs a unit. For milliseconds:"},
-	{typed: "--max-staleness --max-overlap --max-outage --clock-error --floor", when: lacksUnit, means: "{flag} {value}s", advice: "For seconds:"},
-	{in: "run", typed: "--nodes", when: isNumber, means: "--size {value}"},
-	{typed: "--listen", when: isNumber, means: "--listen 127.0.0.1:{value}"},
-	{in: "check", typed: "--format", when: oneOf("html markdown md junit sarif svg"), means: "--report {value}", advice: "--format is the format of the history. " + adviceOnReports},
-	{typed: "--report", when: isReportFormat, means: "--report {value}={file}"},
-	{typed: "--report", when: oneOf("md"), means: "--report markdown"},
+	{typed: "--time --timeout", accepts: lacksUnit, replacement: "{flag} {value}s"},
+	{typed: "--max-staleness --max-overlap --max-outage --clock-error --floor", accepts: lacksUnit, replacement: "{flag} {value}ms", advice: "It needs a unit. For milliseconds:"},
+	{typed: "--max-staleness --max-overlap --max-outage --clock-error --floor", accepts: lacksUnit, replacement: "{flag} {value}s", advice: "For seconds:"},
+	{commands: "run", typed: "--nodes", accepts: isNumber, replacement: "--size {value}"},
+	{typed: "--listen", accepts: isNumber, replacement: "--listen 127.0.0.1:{value}"},
+	{commands: "check", typed: "--format", accepts: oneOf("html markdown md junit sarif svg"), replacement: "--report {value}", advice: "--format is the format of the history. " + adviceOnReports},
+	{typed: "--report", accepts: isReportFormat, replacement: "--report {value}={file}"},
+	{typed: "--report", accepts: oneOf("md"), replacement: "--report markdown"},
 	// In "check --report a.json b.json", a.json may be a history, which must not be overwritten.
-	{typed: "--report", when: isJSONFile, means: "--report json={value}", advice: "To write the result to this file:"},
-	{typed: "--report", when: isReportFile, means: "--report {format}={value}"},
-	{typed: "--fail-on", when: oneOf("split-brain"), means: "--fail-on stale-leader", advice: "To fail if a replaced leader still serves old values:"},
-	{typed: "--fail-on", when: oneOf("split-brain"), means: "--fail-on divergence", advice: "To fail if nodes contradict each other:"},
-	{typed: "--fail-on", when: oneOf("stale stale-read stale-reads"), means: "--fail-on stale-leader", advice: "To fail on stale reads from a replaced leader:"},
-	{typed: "--fail-on", when: oneOf("stale stale-read stale-reads"), means: "--require linearizable", advice: "To fail on any stale read:"},
+	{typed: "--report", accepts: isJSONFile, replacement: "--report json={value}", advice: "To write the result to this file:"},
+	{typed: "--report", accepts: isReportFile, replacement: "--report {format}={value}"},
+	{typed: "--fail-on", accepts: oneOf("split-brain"), replacement: "--fail-on stale-leader", advice: "To fail if a replaced leader still serves old values:"},
+	{typed: "--fail-on", accepts: oneOf("split-brain"), replacement: "--fail-on divergence", advice: "To fail if nodes contradict each other:"},
+	{typed: "--fail-on", accepts: oneOf("stale stale-read stale-reads"), replacement: "--fail-on stale-leader", advice: "To fail on stale reads from a replaced leader:"},
+	{typed: "--fail-on", accepts: oneOf("stale stale-read stale-reads"), replacement: "--require linearizable", advice: "To fail on any stale read:"},
 }
 
 // misleadingValues are valid, but are often typed with another intent. The command runs as typed, and
 // the advice follows its output, unless the command line already has the flag in means.
 var misleadingValues = []guess{
-	{in: "check", typed: "--format", when: oneOf("json"), means: "--json", advice: "--format is the format of the history. To print the result as JSON:"},
-	{in: "run", typed: "--timeout", when: isGiven, means: "--time {value}", advice: "--timeout limits only the check. To set how long clients run:"},
+	{commands: "check", typed: "--format", accepts: oneOf("json"), replacement: "--json", advice: "--format is the format of the history. To print the result as JSON:"},
+	{commands: "run", typed: "--timeout", accepts: isGiven, replacement: "--time {value}", advice: "--timeout limits only the check. To set how long clients run:"},
 }
 
 // synonyms has other names for the names that a flag takes. In these flags, case does not matter either, and _ stands for -.
@@ -176,17 +176,19 @@ func (g guess) expand(flag, value string) (words []string) {
 	before, after, _ := strings.Cut(value, "=")
 	placeholders := strings.NewReplacer("{flag}", flag, "{value}", value, "{before}", before, "{after}", after,
 		"{format}", formatOfFile(value), "{file}", reportFormats[value].file)
-	for word := range strings.FieldsSeq(g.means) {
+	for word := range strings.FieldsSeq(g.replacement) {
 		words = append(words, placeholders.Replace(word))
 	}
 	return words
 }
 
-func (g guess) takesValue() bool { return g.when != nil || strings.Contains(g.means, "{value}") }
+func (g guess) takesValue() bool {
+	return g.accepts != nil || strings.Contains(g.replacement, "{value}")
+}
 
 // mayMeanCommand reports whether a word is a guess that stands for a command or a help topic.
 func mayMeanCommand(word, command string) bool {
-	return slices.ContainsFunc(commandGuesses, func(g guess) bool { return hasWord(g.typed, word) && hasWord(g.means, command) })
+	return slices.ContainsFunc(commandGuesses, func(g guess) bool { return hasWord(g.typed, word) && hasWord(g.replacement, command) })
 }
 
 // hasWord reports whether a list that is separated by spaces has a word.

@@ -144,7 +144,7 @@ func TestGuessesShadowNothing(t *testing.T) {
 	walk(newRoot(), func(c *cobra.Command) {
 		for _, sub := range c.Commands() {
 			for _, g := range commandGuesses {
-				applies := hasWord(g.in, c.Name()) || (g.in == "help" && !c.HasParent())
+				applies := hasWord(g.commands, c.Name()) || (g.commands == "help" && !c.HasParent())
 				if applies && hasWord(g.typed, sub.Name()) {
 					t.Errorf("%s is a command and a guess", sub.CommandPath())
 				}

@@ -29,8 +29,8 @@ var groups = []struct{ title, names string }{
 // arrange formats help pages: groups of commands, and text and flags that are not
 // wider than a terminal.
 func arrange(root *cobra.Command) {
-	offerHelpAll(root)
-	addListsOfNames(root)
+	addHelpFlags(root)
+	addHelpTopics(root)
 	for _, g := range groups {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
 		for name := range strings.FieldsSeq(g.names) {

@@ -28,7 +28,7 @@ No system supports all of these, and some systems have further faults.
 how to write a schedule, and docs/reference/faults.md what each fault needs.`
 	for _, s := range all {
 		name := s.Describe().Name
-		c.AddCommand(&cobra.Command{Use: name, Short: "The faults of " + name, Long: faultsOf(s)})
+		c.AddCommand(&cobra.Command{Use: name, Short: "The faults of " + name, Long: systemFaultsPage(s)})
 	}
 	return c
 }
@@ -38,8 +38,8 @@ func faultSettings(s systems.System) nemesis.Settings {
 	return nemesis.Settings{Own: nemesis.OwnFaultsOf(s)}
 }
 
-// faultsOf returns the page about the faults that a system supports with its default settings.
-func faultsOf(s systems.System) string {
+// systemFaultsPage returns the page about the faults that a system supports with its default settings.
+func systemFaultsPage(s systems.System) string {
 	d := s.Describe()
 	settings := faultSettings(s)
 	shapes := experiment.Shapes(s)
@@ -50,18 +50,18 @@ func faultsOf(s systems.System) string {
 	}
 	faults := possible(systems.Processes)
 	var notes []string
-	contained := possible(systems.Containers)
-	if only := lacking(faults, contained); only != nil {
+	inContainers := possible(systems.Containers)
+	if only := faultsMissingFrom(faults, inContainers); only != nil {
 		where := "Only with --on local: "
 		if slices.Contains(d.Places, systems.Simulator) {
 			where = "Not with --on docker: "
 		}
 		notes = append(notes, where+strings.Join(only, ", ")+".")
 	}
-	if only := lacking(contained, faults); only != nil {
+	if only := faultsMissingFrom(inContainers, faults); only != nil {
 		notes = append(notes, "Only with --on docker: "+strings.Join(only, ", ")+".")
 	}
-	for _, f := range contained {
+	for _, f := range inContainers {
 		if !slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() }) {
 			faults = append(faults, f)
 		}
@@ -71,13 +71,13 @@ func faultsOf(s systems.System) string {
 		if len(faults) == 0 {
 			return listFaults(adopted, nil) + "\n\nThese faults need --compose, --containers or --pods."
 		}
-		notes = append(notes, "Not with --compose, --containers or --pods: "+strings.Join(lacking(faults, adopted), ", ")+".")
+		notes = append(notes, "Not with --compose, --containers or --pods: "+strings.Join(faultsMissingFrom(faults, adopted), ", ")+".")
 		faults = append(faults, slices.DeleteFunc(adopted, func(f nemesis.Fault) bool { return f.Action() != nemesis.DeletePod })...)
 	}
 	if slices.Contains(d.Places, systems.Simulator) {
 		simulated := slices.DeleteFunc(possible(systems.Simulator), func(f nemesis.Fault) bool { return !experiment.CanSimulate(f) })
-		notes = append(notes, "Not with --on sim: "+strings.Join(lacking(faults, simulated), ", ")+".")
-		if only := lacking(simulated, faults); only != nil {
+		notes = append(notes, "Not with --on sim: "+strings.Join(faultsMissingFrom(faults, simulated), ", ")+".")
+		if only := faultsMissingFrom(simulated, faults); only != nil {
 			notes = append(notes, "Only with --on sim: "+strings.Join(only, ", ")+".")
 		}
 		faults = append(faults, slices.DeleteFunc(simulated, func(f nemesis.Fault) bool {
@@ -91,8 +91,8 @@ func faultsOf(s systems.System) string {
 	return listFaults(faults, d.Faults) + "\n\n" + strings.Join(notes, "\n\n")
 }
 
-// lacking names the entries of some faults that others do not have.
-func lacking(some, others []nemesis.Fault) (names []string) {
+// faultsMissingFrom names the entries of some faults that others do not have.
+func faultsMissingFrom(some, others []nemesis.Fault) (names []string) {
 	have := nemesis.Index(others)
 	for _, e := range nemesis.Index(some) {
 		if !slices.ContainsFunc(have, func(o nemesis.Entry) bool { return o.Name == e.Name }) {

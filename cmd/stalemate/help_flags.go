@@ -27,12 +27,12 @@ var groupOrder = []systems.Group{
 	groupInput, groupCheck, groupOutput, groupOther,
 }
 
-// fewFlags is how many flags a page lists without groups.
-const fewFlags = 10
+// maxUngroupedFlags is how many flags a page lists without groups.
+const maxUngroupedFlags = 10
 
-// manyFlags is how many flags a page explains at most, unless --help-all asks for all. A longer one
+// maxExplainedFlags is how many flags a page explains at most, unless --help-all asks for all. A longer one
 // explains the commonFlags that it has, and only names the others.
-const manyFlags = 20
+const maxExplainedFlags = 20
 
 var commonFlags = []string{
 	"on", "compose", "pods", "addr", "command-config", "size", "try",
@@ -43,8 +43,8 @@ var commonFlags = []string{
 
 const helpAll = "help-all"
 
-// offerHelpAll adds --help-all, which implies --help, to all commands.
-func offerHelpAll(root *cobra.Command) {
+// addHelpFlags adds --help-all, which implies --help, to all commands.
+func addHelpFlags(root *cobra.Command) {
 	set := root.PersistentFlags()
 	set.BoolP("help", "h", false, "explain the command")
 	set.BoolFunc(helpAll, "explain the command with all its flags", func(string) error { return set.Set("help", "true") })
@@ -53,7 +53,7 @@ func offerHelpAll(root *cobra.Command) {
 // flagColumn is where the descriptions of flags begin.
 const flagColumn = 28
 
-// The annotations of flags that inGroup and usual set.
+// The annotations of flags that setFlagGroup and listFirstInGroup set.
 const (
 	flagGroup = "group"
 	flagUsual = "usual"
@@ -65,16 +65,16 @@ const flagRare = "rare"
 // flagCommon is the annotation of a flag that is common in one command, although it is not among the commonFlags.
 const flagCommon = "common"
 
-// inGroup puts flags under a heading of the help page. They are listed there in the order in
+// setFlagGroup puts flags under a heading of the help page. They are listed there in the order in
 // which they were defined.
-func inGroup(set *pflag.FlagSet, group systems.Group, names ...string) {
+func setFlagGroup(set *pflag.FlagSet, group systems.Group, names ...string) {
 	for _, name := range names {
 		annotate(set.Lookup(name), flagGroup, string(group))
 	}
 }
 
-// usual lists flags before the others of their group.
-func usual(set *pflag.FlagSet, names ...string) {
+// listFirstInGroup lists flags before the others of their group.
+func listFirstInGroup(set *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		annotate(set.Lookup(name), flagUsual, "true")
 	}
@@ -108,9 +108,9 @@ func listedFlags(c *cobra.Command) []*pflag.Flag {
 func flagSections(c *cobra.Command) string {
 	flags := listedFlags(c)
 	switch {
-	case len(flags) <= fewFlags:
+	case len(flags) <= maxUngroupedFlags:
 		return section("Flags", flagLines(flags))
-	case len(flags) <= manyFlags || c.Flags().Changed(helpAll):
+	case len(flags) <= maxExplainedFlags || c.Flags().Changed(helpAll):
 		return groupedFlags(c, flags)
 	}
 	var common, commonHere []*pflag.Flag
@@ -145,7 +145,7 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 	}
 	rank := func(g systems.Group) int {
 		switch i := slices.Index(groupOrder, g); {
-		case g == systems.GroupConnection && sharedCondition(members[g]) == "":
+		case g == systems.GroupConnection && sharedPrerequisite(members[g]) == "":
 			return -1 // the command does nothing without a connection
 		case i < 0:
 			return 2*slices.Index(groupOrder, systems.GroupLoad) + 1
@@ -156,7 +156,7 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 	slices.SortStableFunc(groups, func(a, b systems.Group) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, g := range groups {
 		title := string(g)
-		if with := sharedCondition(members[g]); with != "" {
+		if with := sharedPrerequisite(members[g]); with != "" {
 			if g == systems.GroupConnection && c.Flags().Lookup("compose") != nil {
 				with += "; logins also in containers and pods"
 			}
@@ -167,9 +167,9 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 	return text
 }
 
-// sharedCondition returns what all the flags need to have an effect, as in onlyWith; "" if they
+// sharedPrerequisite returns what all the flags need to have an effect, as in onlyWith; "" if they
 // have nothing in common.
-func sharedCondition(flags []*pflag.Flag) string {
+func sharedPrerequisite(flags []*pflag.Flag) string {
 	for _, with := range flags[0].Annotations[besideOthers] {
 		if !slices.ContainsFunc(flags, func(f *pflag.Flag) bool { return !slices.Contains(f.Annotations[besideOthers], with) }) {
 			return with

@@ -16,8 +16,8 @@ import (
 	"github.com/stalemate-io/stalemate/toys/push"
 )
 
-// addListsOfNames adds the help pages to which errors refer if a list is too long for them.
-func addListsOfNames(root *cobra.Command) {
+// addHelpTopics adds the help pages to which errors refer if a list is too long for them.
+func addHelpTopics(root *cobra.Command) {
 	for _, page := range []struct {
 		name, about string
 		text        func() string
@@ -58,7 +58,7 @@ docs/reference/verdict.md defines them. The model of a history decides which lev
 		if subject == checker.OfMessages {
 			meanings[checker.OrderedLag] = orderedLagOfMessages
 		}
-		text += section("Levels of "+string(subject), withMeanings(levels, meanings))
+		text += section("Levels of "+string(subject), linesWithMeanings(levels, meanings))
 	}
 	return text
 }
@@ -112,13 +112,13 @@ func listGuards() string {
 	return `--guards-off and --guards-on switch protections of the simulated control planes.
 "stalemate lab guards" shows what they prevent.
 
-` + addedToKafka + section("Guards of push", withMeanings(push.GuardNames(), guardMeanings)) +
-		section("Guards of kraft", withMeanings(kraft.GuardNames(), guardMeanings)) +
-		section("Optional guards of kraft", withMeanings(kraft.ExtraGuardNames(), guardMeanings))
+` + addedToKafka + section("Guards of push", linesWithMeanings(push.GuardNames(), guardMeanings)) +
+		section("Guards of kraft", linesWithMeanings(kraft.GuardNames(), guardMeanings)) +
+		section("Optional guards of kraft", linesWithMeanings(kraft.ExtraGuardNames(), guardMeanings))
 }
 
-// withMeanings returns an entry for each name.
-func withMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
+// linesWithMeanings returns an entry for each name.
+func linesWithMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
 	for _, name := range names {
 		lines = append(lines, listed(string(name), meanings[name], nameColumn))
 	}

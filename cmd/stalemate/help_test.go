@@ -42,13 +42,13 @@ func TestEveryFlagOnALongPageHasAGroup(t *testing.T) {
 	long := 0
 	walkAll(func(c *cobra.Command) {
 		flags := listedFlags(c)
-		if len(flags) <= fewFlags {
+		if len(flags) <= maxUngroupedFlags {
 			return
 		}
 		long++
 		for _, f := range flags {
 			if groupOf(f) == groupOther {
-				t.Errorf("%s --%s has no group: set Group in its setting, or call inGroup where it is defined", c.CommandPath(), f.Name)
+				t.Errorf("%s --%s has no group: set Group in its setting, or call setFlagGroup where it is defined", c.CommandPath(), f.Name)
 			}
 		}
 	})
@@ -97,7 +97,7 @@ func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
 			}
 		}
 		explained, _, _ := strings.Cut(page, "Other flags, which")
-		if n := strings.Count(explained, "\n  -"); len(flags) > manyFlags && (n < 5 || n > 14) {
+		if n := strings.Count(explained, "\n  -"); len(flags) > maxExplainedFlags && (n < 5 || n > 14) {
 			t.Errorf("%s --help explains %d of %d flags", c.CommandPath(), n, len(flags))
 		}
 	})

@@ -23,8 +23,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// huntAbout returns the description of a hunt for bugs in a system.
-func huntAbout(system string) string {
+// huntDescription returns the description of a hunt for bugs in a system.
+func huntDescription(system string) string {
 	return `hunt searches ` + system + ` for bugs. It makes short runs, called trials. Each trial has a new cluster, random faults and random settings. A setting that you give is not varied.
 
 When a trial fails, hunt removes the faults that the failure does not need. This
@@ -46,7 +46,7 @@ func newHunt(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:                "hunt SYSTEM | hunt FILE.yaml",
 		Short:              "Search a system for bugs with random faults",
-		Long:               huntAbout("a system"),
+		Long:               huntDescription("a system"),
 		Example:            "  stalemate hunt etcd --time 1h\n  stalemate hunt zookeeper --server-version 3.9.3 --shard 0/4",
 		DisableFlagParsing: true,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -54,7 +54,7 @@ func newHunt(all []systems.System) *cobra.Command {
 		},
 	}
 	for _, s := range all {
-		if d := s.Describe(); canAdopt(s) || slices.ContainsFunc(d.Places, huntable) {
+		if d := s.Describe(); canAdopt(s) || slices.ContainsFunc(d.Places, canHuntIn) {
 			c.AddCommand(newHuntOf(experiment.New(s), d.Name))
 		}
 	}
@@ -62,7 +62,7 @@ func newHunt(all []systems.System) *cobra.Command {
 	return judging(c)
 }
 
-func huntable(p systems.Place) bool { return p == systems.Processes || p == systems.Containers }
+func canHuntIn(p systems.Place) bool { return p == systems.Processes || p == systems.Containers }
 
 // newHuntOf returns the command that hunts a target: the name or the file of x.
 func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
@@ -70,7 +70,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	var trials servers.Lab
 	h := hunt.Hunt{Subject: hunt.Subject{Target: target}, Lab: &trials}
 	c := &cobra.Command{
-		Use: d.Name, Short: "Search " + d.Name + " for bugs", Long: huntAbout(d.Name), Args: arguments(0, 0),
+		Use: d.Name, Short: "Search " + d.Name + " for bugs", Long: huntDescription(d.Name), Args: arguments(0, 0),
 		Example: strings.ReplaceAll(`  # Search for an hour, with every fault that the servers should survive.
   stalemate hunt TARGET --time 1h
 
@@ -85,21 +85,21 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	}
 	adopts := canAdopt(x.System) || x.Adopts()
 	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
-		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, huntable)) ||
+		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, canHuntIn)) ||
 			slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
 	})
 	f := c.Flags()
 	bindSettings(f, d.Places, settings)
-	offerVersions(c, experiment.Named(target)) // none for a file, which names its own servers
-	offerYes(f, x.System)
-	offerDryRun(f)
+	addServerVersionFlag(c, experiment.Named(target)) // none for a file, which names its own servers
+	addYesFlag(f, x.System)
+	addDryRunFlag(f)
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
 	_ = c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions([]string{"local", "docker"}, cobra.ShellCompDirectiveNoFileComp))
 	f.DurationVar(&h.For, "time", 10*time.Minute, "how long to search; shrinking and repeating take extra time")
-	offerOutageLimit(f)
-	formerly(f, "time", "for", f.Lookup("time").Value)
+	addMaxOutageFlag(f)
+	addFormerName(f, "time", "for", f.Lookup("time").Value)
 	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each failure")
-	limitChecks(c, &h.CheckTimeout)
+	addCheckTimeoutFlag(c, &h.CheckTimeout)
 	f.IntVar(&h.Repeat, "repeat", 10, "how often to repeat each shrunk failure")
 	f.StringVar(&h.Faults, "faults", "", `faults to choose from, separated by commas; -pause leaves one out, and +clock adds one; see "stalemate help faults" (default: all that the servers should survive)`)
 	f.IntVar(&h.Parallel, "parallel", 0, "how many trials run side by side (default: as many as the machine has room for)")
@@ -108,21 +108,21 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	f.StringVar(&h.Dir, "out", "", "`folder` of the hunt (default: hunts/SYSTEM, with the version and the shard)")
 	shard := f.String("shard", "0/1", "share of the trials to run on this machine, as i/n; 0/4 is the first of four")
 	asJSON := f.Bool("json", false, "print the result as JSON")
-	inGroup(f, groupSearch, "time", "faults", "shrink-for", "repeat", "seed", "shard", "parallel", "stop-on-violation")
-	usual(f, "time", "faults")
-	inGroup(f, groupOutput, "out", "json")
+	setFlagGroup(f, groupSearch, "time", "faults", "shrink-for", "repeat", "seed", "shard", "parallel", "stop-on-violation")
+	listFirstInGroup(f, "time", "faults")
+	setFlagGroup(f, groupOutput, "out", "json")
 	trials.New = func() (experiment.Experiment, error) {
 		if isExperiment(target) {
 			return experiment.ReadFile(target)
 		}
 		fresh := experiment.New(experiment.Named(target))
 		fresh.Place = x.Place
-		err := useVersion(c, &fresh)
+		err := applyServerVersion(c, &fresh)
 		return fresh, err
 	}
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		switch {
-		case !huntable(x.Place) && !x.Adopts():
+		case !canHuntIn(x.Place) && !x.Adopts():
 			return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose, --containers or --pods, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
 		case h.Parallel > 1 && x.Adopts():
 			return fmt.Errorf("--parallel %d: all trials use your one cluster, so they cannot run side by side", h.Parallel)
@@ -137,7 +137,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		if h.Required, err = judgeOptions(c, checker.Options{}); err != nil {
 			return err
 		}
-		if err := useVersion(c, &x); err != nil {
+		if err := applyServerVersion(c, &x); err != nil {
 			return err
 		}
 		for _, s := range settings {
@@ -146,22 +146,22 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 		}
 		h.Faults = nemesis.Canonical(h.Faults, faultSettings(x.System))
-		drawn := x
-		drawn.Faults = hunt.FaultsAskedFor(h.Faults)
-		drawn.Schedule = ""
-		if err := allowKills(c, drawn); err != nil {
+		withHuntFaults := x
+		withHuntFaults.Faults = hunt.FaultsAskedFor(h.Faults)
+		withHuntFaults.Schedule = ""
+		if err := confirmKills(c, withHuntFaults); err != nil {
 			return err
 		}
 		if x.Pods != "" {
-			end, err := huntInPods(c, &h, &trials, x)
+			end, err := prepareHuntInPods(c, &h, &trials, x)
 			if end == nil {
 				return err
 			}
 			defer end()
 		}
 		name := cmp.Or(x.Name, d.Name)
-		if version, _ := f.GetString(serverVersion); version != "" {
-			h.Flags = append(h.Flags, hunt.Flag{Name: serverVersion, Value: version})
+		if version, _ := f.GetString(serverVersionFlag); version != "" {
+			h.Flags = append(h.Flags, hunt.Flag{Name: serverVersionFlag, Value: version})
 			name += "-" + version
 		}
 		if h.Shards > 1 {
@@ -174,7 +174,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		h.Say = report.say
 		trials.Hold = guard.holdsFor
 		s, err := h.Run(c.Context())
-		return announceHunt(c, s, err, s != nil && s.Finished, *asJSON)
+		return reportHuntResult(c, s, err, s != nil && s.Finished, *asJSON)
 	}
 	return c
 }
@@ -190,10 +190,10 @@ func flagsOfTrials(s systems.Setting) (flags []hunt.Flag) {
 	return flags
 }
 
-// limitChecks adds --timeout. With the default of run, one hard history could take a whole hunt.
-func limitChecks(c *cobra.Command, to *time.Duration) {
+// addCheckTimeoutFlag adds --timeout. With the default of run, one hard history could take a whole hunt.
+func addCheckTimeoutFlag(c *cobra.Command, to *time.Duration) {
 	c.Flags().DurationVar(to, "timeout", 5*time.Second, "time limit for the whole check of a trial")
-	inGroup(c.Flags(), groupCheck, "timeout")
+	setFlagGroup(c.Flags(), groupCheck, "timeout")
 }
 
 func newHuntMerge() *cobra.Command {
@@ -208,20 +208,20 @@ missing or not finished.
 	}
 	out := c.Flags().String("out", filepath.Join("hunts", "merged"), "new `folder` for the result")
 	asJSON := c.Flags().Bool("json", false, "print the result as JSON")
-	limitChecks(c, new(time.Duration))
+	addCheckTimeoutFlag(c, new(time.Duration))
 	c.RunE = func(c *cobra.Command, dirs []string) error {
 		if _, err := policyOf(c); err != nil {
 			return err
 		}
 		s, err := hunt.Merge(*out, dirs)
-		return announceHunt(c, s, err, s != nil && s.Finished && len(s.Shards) == s.Of, *asJSON)
+		return reportHuntResult(c, s, err, s != nil && s.Finished && len(s.Shards) == s.Of, *asJSON)
 	}
 	return c
 }
 
-// announceHunt prints the result of a hunt and writes the requested reports. The error has the
+// reportHuntResult prints the result of a hunt and writes the requested reports. The error has the
 // exit code. A hunt that is not whole does not pass.
-func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON bool) error {
+func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete, asJSON bool) error {
 	if s == nil {
 		err := &exitError{failureCode(failed), failed}
 		return errors.Join(err, reportFailure(c, err))
@@ -230,14 +230,14 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 	code := exitHolds
 	var all []*reported // the worst first
 	for _, dir := range s.Decisive() {
-		told, err := judgeKept(c, dir, s.Covered.StaleLeaderTrials > 0)
+		judged, err := judgeKeptRun(c, dir, s.Covered.StaleLeaderTrials > 0)
 		if err != nil {
 			failed = errors.Join(failed, err)
-		} else if next := worse(code, told.Answer().ExitCode()); next != code {
+		} else if next := worse(code, judged.Answer().ExitCode()); next != code {
 			code = next
-			all = slices.Insert(all, 0, told)
+			all = slices.Insert(all, 0, judged)
 		} else {
-			all = append(all, told)
+			all = append(all, judged)
 		}
 	}
 	if len(all) > 0 {
@@ -254,10 +254,10 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 	}
 	if failed != nil {
 		code = worse(code, exitFailed)
-	} else if !whole {
+	} else if !isComplete {
 		code = worse(code, exitUndecided)
 	}
-	if failed != nil || !whole {
+	if failed != nil || !isComplete {
 		all = append(all, &reported{Result: judge.Failed(c.CommandPath(), cmp.Or(failed, errors.New("a part of the hunt is missing")))})
 	}
 	var err error
@@ -270,15 +270,15 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		if result == "" && s.Crashed() {
 			word = reports.Crashed
 		}
-		_, err = fmt.Fprintf(out, "%s: %s", word, s.Summary(textStyle(out))+unmetByHunt(all[0], textStyle(out)))
+		_, err = fmt.Fprintf(out, "%s: %s", word, s.Summary(textStyle(out))+describeUnmetRequirement(all[0], textStyle(out)))
 	}
 	for _, t := range reportsOf(c) {
 		format := reportFormats[t.format]
-		some := all
+		included := all
 		if !format.several {
-			some = all[:1]
+			included = all[:1]
 		}
-		err = errors.Join(err, t.save(format.of(some)))
+		err = errors.Join(err, t.save(format.of(included)))
 	}
 	if err != nil {
 		code = worse(code, exitFailed)
@@ -289,9 +289,9 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 	return &exitError{code, errors.Join(failed, err)}
 }
 
-// unmetByHunt names the condition or limit that decides the result of a hunt, if one does. It need not be a
+// describeUnmetRequirement names the condition or limit that decides the result of a hunt, if one does. It need not be a
 // finding, for example if no trial tested stale-leader reads.
-func unmetByHunt(worst *reported, style reports.TextOptions) string {
+func describeUnmetRequirement(worst *reported, style reports.TextOptions) string {
 	if worst.Err != nil {
 		return ""
 	}
@@ -310,8 +310,8 @@ func warnOfGaps(r *reported, s *hunt.State) {
 	}
 }
 
-// judgeKept checks a run that a hunt has kept. tested says whether any trial tested stale-leader reads.
-func judgeKept(c *cobra.Command, dir string, tested bool) (*reported, error) {
+// judgeKeptRun checks a run that a hunt has kept. tested says whether any trial tested stale-leader reads.
+func judgeKeptRun(c *cobra.Command, dir string, testedStaleLeaders bool) (*reported, error) {
 	run, err := runs.Open(dir)
 	if err != nil {
 		return nil, err
@@ -324,7 +324,7 @@ func judgeKept(c *cobra.Command, dir string, tested bool) (*reported, error) {
 	}
 	o.OneOfMany = true
 	r := judge.Judge(c.Context(), judge.OfRun(run), o)
-	if !tested && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil { // the run answers for the whole hunt
+	if !testedStaleLeaders && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil { // the run answers for the whole hunt
 		r.Options.OneOfMany = false
 		r = judge.Rule(c.Context(), r.Subject, r.Verdict, r.Options)
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// tolerated lists, by command, the flags that a release accepted where they have no effect.
+// toleratedFlags lists, by command, the flags that a release accepted where they have no effect.
 // Scripts may still pass them, so they get a warning. All others are refused there, also
 // the present names of these flags.
-var tolerated = map[string]string{
+var toleratedFlags = map[string]string{
 	"run push":        "faults fault-for fault-every trouble brokers controllers guards-off guards-on",
 	"run kraft":       "faults fault-for fault-every trouble brokers controllers guards-off guards-on",
 	"run zookeeper":   "faults fault-for fault-every delay servers tick-time sync-limit",
@@ -26,17 +26,17 @@ var tolerated = map[string]string{
 	"compare":         "faults store load settle workers",
 }
 
-// tolerate warns of the tolerated flags that have no effect, and keeps effective from
+// tolerateIneffectiveFlags warns of the tolerated flags that have no effect, and keeps effective from
 // refusing them. A word that names no fault is an error even there.
-func tolerate(c *cobra.Command) error {
-	if err := confineToSimulator(c); err != nil {
+func tolerateIneffectiveFlags(c *cobra.Command) error {
+	if err := restrictSimulatorOnlyTrouble(c); err != nil {
 		return err
 	}
 	set := c.Flags()
 	if limit, err := set.GetDuration(maxOutageFlag); err == nil && limit == 0 && set.Changed(maxOutageFlag) {
 		warnIgnored(c, maxOutageFlag, "0s means no limit")
 	}
-	names := strings.Fields(tolerated[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
+	names := strings.Fields(toleratedFlags[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
 	var ignored []*pflag.Flag
 	set.Visit(func(f *pflag.Flag) {
 		// No release accepted faults for a cluster that somebody else runs.
@@ -49,15 +49,15 @@ func tolerate(c *cobra.Command) error {
 		}
 	})
 	for _, f := range ignored { // only now, or a warning could suggest one of them
-		delete(meant(f).Annotations, besideOthers)
+		delete(currentFlag(f).Annotations, besideOthers)
 		if f.Name != "faults" {
 			continue
 		}
-		var ofAny nemesis.Settings
+		var allSystems nemesis.Settings
 		for _, s := range experiment.Systems() {
-			ofAny.Own = append(ofAny.Own, nemesis.OwnFaultsOf(s)...)
+			allSystems.Own = append(allSystems.Own, nemesis.OwnFaultsOf(s)...)
 		}
-		if _, err := nemesis.Parse(f.Value.String(), ofAny); err != nil {
+		if _, err := nemesis.Parse(f.Value.String(), allSystems); err != nil {
 			return fmt.Errorf("--faults: %w", err)
 		}
 	}
@@ -66,11 +66,11 @@ func tolerate(c *cobra.Command) error {
 
 // warnIgnored says that a flag has no effect.
 func warnIgnored(c *cobra.Command, flag, why string) {
-	_ = complain(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
+	_ = printMessage(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
 }
 
-// warnOfTimesBesideTrouble names the flags for random faults, if a trouble's schedule takes the place of those.
-func warnOfTimesBesideTrouble(c *cobra.Command, x experiment.Experiment) {
+// warnOfFaultTimingWithTrouble names the flags for random faults, if a trouble's schedule takes the place of those.
+func warnOfFaultTimingWithTrouble(c *cobra.Command, x experiment.Experiment) {
 	if _, ok := troubles.Named(x.Trouble); !ok || x.Place == systems.Simulator || c.Flags().Changed("faults") {
 		return
 	}

@@ -50,10 +50,10 @@ func openWithin(c *cobra.Command, name string, current func() context.Context) (
 		case info.IsDir():
 			return nil, errors.Join(fmt.Errorf("%s: expected a file, found a folder", name), in.Close())
 		case !info.Mode().IsRegular():
-			pipe := newPatient(file, current)
+			pipe := newInterruptiblePipe(file, current)
 			r, in.files = pipe, append(in.files, pipe)
 		default:
-			r = &interruptible{File: file, current: current}
+			r = &interruptibleFile{File: file, current: current}
 			// On some systems, opening /dev/stdin again continues where the last reader stopped.
 			in.isFile = name != "-" && !strings.HasPrefix(name, "/dev/")
 		}
@@ -85,12 +85,12 @@ type inputs struct {
 	// failed has the inputs that ran out of time while they were looked at. What a pipe had delivered
 	// by then is gone, so it must not be opened again.
 	failed map[string]error
-	*clock
+	*inputTimer
 }
 
 // newInputs starts the clock for the first history. A limit of 0 means none.
 func newInputs(c *cobra.Command, limit time.Duration) *inputs {
-	return &inputs{c: c, seen: map[string]*input{}, failed: map[string]error{}, clock: startClock(c.Context(), limit)}
+	return &inputs{c: c, seen: map[string]*input{}, failed: map[string]error{}, inputTimer: startInputTimer(c.Context(), limit)}
 }
 
 // look opens an input without consuming it.

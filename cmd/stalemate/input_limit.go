@@ -21,31 +21,31 @@ var errInterrupted = &exitError{exitUndecided, judge.ErrInterrupted}
 // errTimeLimit reports that the time of --timeout was over before the text arrived.
 var errTimeLimit = &exitError{exitUndecided, fmt.Errorf("%w, because the time of --timeout was over; nothing was checked", judge.ErrInterrupted)}
 
-// interruption returns the error for reading within a context that is done.
-func interruption(ctx context.Context) error {
+// interruptionError returns the error for reading within a context that is done.
+func interruptionError(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return errTimeLimit
 	}
 	return errInterrupted
 }
 
-// clock gives each history the time of --timeout anew. All inputs may be opened at the start, to see
+// inputTimer gives each history the time of --timeout anew. All inputs may be opened at the start, to see
 // what they are, so they ask the clock for the current context whenever they read.
-type clock struct {
+type inputTimer struct {
 	parent  context.Context
 	limit   time.Duration
 	current atomic.Pointer[context.Context]
 	cancel  context.CancelFunc
 }
 
-func startClock(parent context.Context, limit time.Duration) *clock {
-	c := &clock{parent: parent, limit: limit, cancel: func() {}}
-	c.restartClock()
+func startInputTimer(parent context.Context, limit time.Duration) *inputTimer {
+	c := &inputTimer{parent: parent, limit: limit, cancel: func() {}}
+	c.restartTimer()
 	return c
 }
 
-// restartClock begins the time for the next history.
-func (c *clock) restartClock() {
+// restartTimer begins the time for the next history.
+func (c *inputTimer) restartTimer() {
 	c.cancel()
 	ctx := c.parent
 	if c.limit > 0 {
@@ -55,9 +55,9 @@ func (c *clock) restartClock() {
 }
 
 // context returns the context for the current history.
-func (c *clock) context() context.Context { return *c.current.Load() }
+func (c *inputTimer) context() context.Context { return *c.current.Load() }
 
-func (c *clock) close() { c.cancel() }
+func (c *inputTimer) close() { c.cancel() }
 
 // openFile opens a file. Opening a named pipe waits until a program writes to it, but
 // not longer than ctx.
@@ -76,55 +76,55 @@ func openFile(ctx context.Context, name string) (*os.File, error) {
 	case <-opened:
 		return file, err
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%s: %w", name, interruption(ctx))
+		return nil, fmt.Errorf("%s: %w", name, interruptionError(ctx))
 	}
 }
 
-// alwaysRead is how much of a file is read however short the time limit is. That takes no time to
+// minBytesBeforeTimeout is how much of a file is read however short the time limit is. That takes no time to
 // speak of, and so a small file gets a verdict on every machine.
-const alwaysRead = 128 << 10
+const minBytesBeforeTimeout = 128 << 10
 
-// interruptible is a regular file whose reading ends when the current context is done.
-type interruptible struct {
+// interruptibleFile is a regular file whose reading ends when the current context is done.
+type interruptibleFile struct {
 	fs.File
-	current func() context.Context
-	read    int64
+	current   func() context.Context
+	bytesRead int64
 }
 
-func (f *interruptible) Read(b []byte) (int, error) {
+func (f *interruptibleFile) Read(b []byte) (int, error) {
 	if ctx := f.current(); ctx.Err() != nil {
-		if err := interruption(ctx); !errors.Is(err, errTimeLimit) || f.read > alwaysRead {
+		if err := interruptionError(ctx); !errors.Is(err, errTimeLimit) || f.bytesRead > minBytesBeforeTimeout {
 			return 0, err
 		}
 	}
 	n, err := f.File.Read(b)
-	f.read += int64(n)
+	f.bytesRead += int64(n)
 	return n, err
 }
 
-// patient reads input that may take long to arrive, and waits no longer than the current context.
+// interruptiblePipe reads input that may take long to arrive, and waits no longer than the current context.
 // A blocked read cannot be interrupted, so another goroutine does it.
-type patient struct {
+type interruptiblePipe struct {
 	*io.PipeReader
 	writer  *io.PipeWriter
 	current func() context.Context
 }
 
-func newPatient(r io.Reader, current func() context.Context) patient {
+func newInterruptiblePipe(r io.Reader, current func() context.Context) interruptiblePipe {
 	out, in := io.Pipe()
 	go func() {
 		_, err := io.Copy(in, r)
 		in.CloseWithError(err)
 	}()
-	return patient{out, in, current}
+	return interruptiblePipe{out, in, current}
 }
 
-func (p patient) Read(b []byte) (int, error) {
+func (p interruptiblePipe) Read(b []byte) (int, error) {
 	ctx := p.current()
 	if ctx.Err() != nil {
-		p.writer.CloseWithError(interruption(ctx))
+		p.writer.CloseWithError(interruptionError(ctx))
 	}
-	stop := context.AfterFunc(ctx, func() { p.writer.CloseWithError(interruption(ctx)) })
+	stop := context.AfterFunc(ctx, func() { p.writer.CloseWithError(interruptionError(ctx)) })
 	defer stop()
 	return p.PipeReader.Read(b)
 }

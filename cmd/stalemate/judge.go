@@ -30,7 +30,7 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 		v, _ = experiment.Judge(c.Context(), run, options) // without a verdict, failed says enough
 	}
 	if v == nil {
-		return &exitError{failureCode(failed), withCommandsThatWork(c, x, failed)}
+		return &exitError{failureCode(failed), addAlternativesToRefusal(c, x, failed)}
 	}
 	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
 	r.IsOwn = true
@@ -43,7 +43,7 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 	}
 	r.next = commandToTryNext(c, x, &run.Info, v)
 	f := checkFlags{json: asJSON}
-	if err := f.print(c, r, false, runStyle(c)); err != nil {
+	if err := f.printResult(c, r, false, runStyle(c)); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}
 	}
 	leavePage(c, r, asJSON)

@@ -13,8 +13,8 @@ import (
 
 const verboseUsage = "print every table and the proof of every anomaly"
 
-// offerVerbose adds --verbose to a command that runs an experiment.
-func offerVerbose(c *cobra.Command) {
+// addVerboseFlag adds --verbose to a command that runs an experiment.
+func addVerboseFlag(c *cobra.Command) {
 	c.Flags().BoolP("verbose", "v", false, verboseUsage)
 }
 

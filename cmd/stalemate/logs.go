@@ -51,7 +51,7 @@ the messages from and to a node.`,
   stalemate logs store/latest --messages --grep 'held|dropped'`,
 		Args: arguments(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := f.print(c, args[0]); err != nil {
+			if err := f.printLogs(c, args[0]); err != nil {
 				return &exitError{exitUsage, err}
 			}
 			return nil
@@ -66,10 +66,10 @@ the messages from and to a node.`,
 	return c
 }
 
-// timeInRun parses a time as reports write it, with or without its unit.
-func timeInRun(flag, text string, otherwise time.Duration) (time.Duration, error) {
+// parseRunTime parses a time as reports write it, with or without its unit.
+func parseRunTime(flag, text string, fallback time.Duration) (time.Duration, error) {
 	if text == "" {
-		return otherwise, nil
+		return fallback, nil
 	}
 	compact := strings.ReplaceAll(text, " ", "")
 	if _, err := strconv.ParseFloat(compact, 64); err == nil {
@@ -82,9 +82,9 @@ func timeInRun(flag, text string, otherwise time.Duration) (time.Duration, error
 	return at, nil
 }
 
-func (f *logsFlags) print(c *cobra.Command, dir string) error {
-	from, badFrom := timeInRun("from", f.from, math.MinInt64)
-	to, badTo := timeInRun("to", f.to, math.MaxInt64)
+func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
+	from, badFrom := parseRunTime("from", f.from, math.MinInt64)
+	to, badTo := parseRunTime("to", f.to, math.MaxInt64)
 	if err := errors.Join(badFrom, badTo); err != nil {
 		return err
 	}
@@ -100,14 +100,14 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 		return err
 	}
 	var messages []messageEvent
-	var damage error
+	var messagesErr error
 	if f.messages {
-		messages, damage = readMessageEvents(run, dir)
+		messages, messagesErr = readMessageEvents(run, dir)
 	}
-	if errors.Is(damage, fs.ErrNotExist) {
+	if errors.Is(messagesErr, fs.ErrNotExist) {
 		return fmt.Errorf("%s has no messages: only plays of package inprocess with the seeded runtime record them, and the trials of a hunt do not", dir)
 	}
-	if f.messages && damage == nil && len(messages) == 0 {
+	if f.messages && messagesErr == nil && len(messages) == 0 {
 		fmt.Fprintln(c.ErrOrStderr(), "the nodes sent each other no messages")
 	}
 	out := bufio.NewWriter(c.OutOrStdout())
@@ -147,12 +147,12 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 	})
 	if errors.Is(err, fs.ErrNotExist) {
 		if !f.messages {
-			return withoutMergedLog(run, dir)
+			return explainMissingLog(run, dir)
 		}
 		err = nil
 	}
 	showMessagesBefore(math.MaxInt64)
-	if err := errors.Join(err, damage, out.Flush()); err != nil {
+	if err := errors.Join(err, messagesErr, out.Flush()); err != nil {
 		return err
 	}
 	for _, node := range f.nodes {
@@ -171,8 +171,8 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 	return nil
 }
 
-// withoutMergedLog says why a run has no merged log, and what there is instead.
-func withoutMergedLog(run *runs.Run, dir string) error {
+// explainMissingLog says why a run has no merged log, and what there is instead.
+func explainMissingLog(run *runs.Run, dir string) error {
 	switch began := run.Info.HistoryBegan; {
 	case run.Info.Deployment == string(systems.Simulator):
 		return fmt.Errorf("%s: simulated nodes write no logs; use --on local", dir)

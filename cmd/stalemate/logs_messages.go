@@ -19,8 +19,8 @@ type messageEvent struct {
 	isDelivery bool
 }
 
-// lateDelivery is the time after which the line of its sending is too far away to explain what a message causes.
-const lateDelivery = 100 * time.Millisecond
+// maxPromptDelivery is the time after which the line of its sending is too far away to explain what a message causes.
+const maxPromptDelivery = 100 * time.Millisecond
 
 // readMessageEvents returns those of a run in the order of time. Its errors are those of messagelog.Read.
 func readMessageEvents(run *runs.Run, dir string) (events []messageEvent, err error) {
@@ -28,7 +28,7 @@ func readMessageEvents(run *runs.Run, dir string) (events []messageEvent, err er
 	for i := range all {
 		m := &all[i]
 		events = append(events, messageEvent{m, m.Sent, false})
-		if m.Fate == messagelog.Delivered && (m.HeldBy != "" || m.Ended-m.Sent > lateDelivery) {
+		if m.Fate == messagelog.Delivered && (m.HeldBy != "" || m.Ended-m.Sent > maxPromptDelivery) {
 			events = append(events, messageEvent{m, m.Ended, true})
 		}
 	}

@@ -68,7 +68,7 @@ func exitCode(stderr io.Writer, err error) int {
 			return code
 		}
 	}
-	_ = complain(stderr, err.Error())
+	_ = printMessage(stderr, err.Error())
 	return code
 }
 

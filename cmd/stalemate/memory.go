@@ -29,9 +29,9 @@ const defaultMemoryMB = 2048
 // minLargeHistory is the number of operations from which saving memory matters more than saving time.
 const minLargeHistory = 1_000_000
 
-// collectLessUnlessLarge restores Go's default rate of garbage collection for the check of a history. Explaining many
+// useDefaultGCUnlessLarge restores Go's default rate of garbage collection for the check of a history. Explaining many
 // violations needs tables with many pointers, and scanning them more often takes a tenth of the time.
-func collectLessUnlessLarge(h *histories.History) (restore func()) {
+func useDefaultGCUnlessLarge(h *histories.History) (restore func()) {
 	if h == nil || len(h.Operations) >= minLargeHistory {
 		return func() {}
 	}

@@ -16,8 +16,8 @@ import (
 
 // nameKind is one of the kinds of names that say what goes wrong in a run. Users mix them up.
 type nameKind struct {
-	noun string
-	has  func(name string) bool
+	noun     string
+	includes func(name string) bool
 	// flag takes such names. If there is none, they follow command.
 	flag, command string
 }
@@ -35,19 +35,19 @@ func nameKinds() []nameKind {
 		return func(name string) bool { return slices.Contains(names, name) }
 	}
 	return []nameKind{
-		{noun: "trouble", has: isTrouble, flag: "trouble"},
-		{noun: "fault", has: isFault, flag: "faults"},
-		{noun: "guard", has: among(slices.Concat(push.GuardNames(), kraft.GuardNames())), flag: "guards-off"},
-		{noun: "scenario", has: among(scenarios.Names()), command: "lab scenario"},
-		{noun: "scene", has: among(sceneNames()), command: "demo"},
+		{noun: "trouble", includes: isTrouble, flag: "trouble"},
+		{noun: "fault", includes: isFault, flag: "faults"},
+		{noun: "guard", includes: among(slices.Concat(push.GuardNames(), kraft.GuardNames())), flag: "guards-off"},
+		{noun: "scenario", includes: among(scenarios.Names()), command: "lab scenario"},
+		{noun: "scene", includes: among(sceneNames()), command: "demo"},
 	}
 }
 
 // scheduleKind is never suggested, since any file might be one.
-var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", has: pathExists}
+var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", includes: pathExists}
 
-// given returns the names that a command was given in the place for this kind.
-func (k nameKind) given(c *cobra.Command, args []string) []string {
+// namesGiven returns the names that a command was given in the place for this kind.
+func (k nameKind) namesGiven(c *cobra.Command, args []string) []string {
 	if k.flag != "" && c.Flags().Changed(k.flag) {
 		return strings.Split(typedValue(c.Flags().Lookup(k.flag)), ",")
 	}
@@ -64,11 +64,11 @@ func refuseMisplacedNames(c *cobra.Command, args []string) error {
 	}
 	kinds := nameKinds()
 	for _, expected := range slices.Concat(kinds, []nameKind{scheduleKind}) {
-		for _, name := range expected.given(c, args) {
-			if expected.has(name) {
+		for _, name := range expected.namesGiven(c, args) {
+			if expected.includes(name) {
 				continue
 			}
-			if i := slices.IndexFunc(kinds, func(k nameKind) bool { return k.has(name) }); i >= 0 {
+			if i := slices.IndexFunc(kinds, func(k nameKind) bool { return k.includes(name) }); i >= 0 {
 				return fmt.Errorf("%s is a %s, not a %s; use: %s", name, kinds[i].noun, expected.noun, kinds[i].commandFor(name, c, expected.flag))
 			}
 		}
@@ -77,12 +77,12 @@ func refuseMisplacedNames(c *cobra.Command, args []string) error {
 }
 
 // commandFor returns the command that takes a name. It is c without its wrong flag, if c has the right one.
-func (k nameKind) commandFor(name string, c *cobra.Command, wrong string) string {
+func (k nameKind) commandFor(name string, c *cobra.Command, wrongFlag string) string {
 	switch {
 	case k.flag == "":
 		return "stalemate " + k.command + " " + name
 	case c.Flags().Lookup(k.flag) == nil:
 		return "stalemate run push --" + k.flag + " " + name
 	}
-	return changedCommand(c, []string{wrong, k.flag}, []string{"--" + k.flag, name})
+	return changedCommand(c, []string{wrongFlag, k.flag}, []string{"--" + k.flag, name})
 }

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// muchNodeData is the size in bytes from which a run mentions what its nodes left.
-const muchNodeData = 100e6
+// minNodeDataToMention is the size in bytes from which a run mentions what its nodes left.
+const minNodeDataToMention = 100e6
 
 // mentionNodeData says how much the nodes of a run left in their folder, if that is much.
 func mentionNodeData(w io.Writer, dir string) {
@@ -22,7 +22,7 @@ func mentionNodeData(w io.Writer, dir string) {
 		}
 		return nil
 	})
-	if total >= muchNodeData {
+	if total >= minNodeDataToMention {
 		fmt.Fprintf(w, "the nodes left %d MB in %s\n", total/1e6, dir)
 	}
 }

@@ -194,7 +194,7 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 		"diff": func() checker.Answer {
 			c := newDiff()
 			c.SetContext(t.Context())
-			v, err := verdictNamed(c, run)
+			v, err := loadVerdict(c, run)
 			if err != nil {
 				t.Fatal(err)
 			}

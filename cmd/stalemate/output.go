@@ -25,8 +25,8 @@ func escapeOutput(root *cobra.Command, stdout, stderr io.Writer) {
 	root.SetErr(inert.NewWriter(asStandardStream(stderr)))
 }
 
-// screenOf returns the file descriptor of an output, if it is a terminal.
-func screenOf(w io.Writer) (fd int, ok bool) {
+// terminalDescriptor returns the file descriptor of an output, if it is a terminal.
+func terminalDescriptor(w io.Writer) (fd int, ok bool) {
 	f, ok := inert.Unwrap(w).(interface{ Fd() uintptr })
 	if !ok {
 		return 0, false
@@ -43,14 +43,14 @@ func printJSON(w io.Writer, v any) error {
 	return err
 }
 
-// outlivePipes keeps a command from ending when the reader of its output goes away, as head does. What it prints
+// surviveClosedPipes keeps a command from ending when the reader of its output goes away, as head does. What it prints
 // after that is dropped. It is for commands that have faults to heal or files to write.
-func outlivePipes() {
+func surviveClosedPipes() {
 	// Processes would inherit an ignored signal, but not a handler.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 }
 
-// standardStream is an output whose reader may go away. Without outlivePipes, the first write after that ends the
+// standardStream is an output whose reader may go away. Without surviveClosedPipes, the first write after that ends the
 // program.
 type standardStream struct{ file *os.File }
 
@@ -71,8 +71,8 @@ func (s standardStream) Write(text []byte) (int, error) {
 	return n, err
 }
 
-// leavesFiles reports whether a command writes runs or reports, and then ends by itself.
-func leavesFiles(c *cobra.Command) bool {
+// writesFiles reports whether a command writes runs or reports, and then ends by itself.
+func writesFiles(c *cobra.Command) bool {
 	for c.HasParent() && c.Parent().HasParent() {
 		c = c.Parent()
 	}

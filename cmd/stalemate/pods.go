@@ -18,13 +18,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// offerDryRun adds --dry-run to a command that has --pods.
-func offerDryRun(set *pflag.FlagSet) {
+// addDryRunFlag adds --dry-run to a command that has --pods.
+func addDryRunFlag(set *pflag.FlagSet) {
 	if set.Lookup("pods") == nil {
 		return
 	}
 	set.Bool("dry-run", false, "with --pods, check the permissions and print the plan, but change nothing")
-	inGroup(set, systems.GroupFaults, "dry-run")
+	setFlagGroup(set, systems.GroupFaults, "dry-run")
 	onlyWith(set, "--pods", "", "dry-run")
 }
 
@@ -33,12 +33,12 @@ func isDryRun(c *cobra.Command) bool {
 	return dry
 }
 
-// allowRunInPods finds the pods of a run, if it has any, and reports whether it may begin.
-func allowRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err error) {
+// prepareRunInPods finds the pods of a run, if it has any, and reports whether it may begin.
+func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err error) {
 	if x.Pods == "" {
 		return true, nil
 	}
-	pods, _, err := allowPods(c, x)
+	pods, _, err := findAndConfirmPods(c, x)
 	if err != nil || !isDryRun(c) {
 		return err == nil, err
 	}
@@ -48,9 +48,9 @@ func allowRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err 
 	return false, nil
 }
 
-// huntInPods makes all trials of a hunt use the same pods and helpers, until end is called. end is nil if the
+// prepareHuntInPods makes all trials of a hunt use the same pods and helpers, until end is called. end is nil if the
 // hunt may not begin.
-func huntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
+func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
 	x.Faults = "none"
 	x.Schedule = ""
 	shapes := experiment.Shapes(x.System) // the last is that of pods, before these were seen
@@ -58,7 +58,7 @@ func huntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experimen
 	if err != nil {
 		return nil, err
 	}
-	pods, needs, err := allowPods(c, &x, faults...)
+	pods, needs, err := findAndConfirmPods(c, &x, faults...)
 	if err != nil {
 		return nil, err
 	}
@@ -85,17 +85,17 @@ func huntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experimen
 	endHelpers := pods.KeepHelpers(needs)
 	return func() {
 		if err := endHelpers(); err != nil {
-			_ = complain(c.ErrOrStderr(), "warning: "+err.Error())
+			_ = printMessage(c.ErrOrStderr(), "warning: "+err.Error())
 		}
 	}, nil
 }
 
-// allowPods finds the pods of an experiment, checks that the cluster allows its faults and further ones, and
+// findAndConfirmPods finds the pods of an experiment, checks that the cluster allows its faults and further ones, and
 // shows the pods. Unless it is a dry run, the user has to agree to any fault.
-func allowPods(c *cobra.Command, x *experiment.Experiment, further ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
+func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
 	var hasFaults bool
 	if pods, err = x.FindPods(c.Context()); err == nil {
-		needs, hasFaults, err = x.PodNeeds(further...)
+		needs, hasFaults, err = x.PodNeeds(extraFaults...)
 	}
 	if err == nil {
 		err = pods.Check(c.Context(), needs)
@@ -104,23 +104,23 @@ func allowPods(c *cobra.Command, x *experiment.Experiment, further ...nemesis.Fa
 		return nil, needs, &exitError{failureCode(err), err}
 	}
 	if isDryRun(c) {
-		showPods(c.OutOrStdout(), pods, needs)
+		printPods(c.OutOrStdout(), pods, needs)
 		return pods, needs, nil
 	}
-	showPods(c.ErrOrStderr(), pods, needs)
-	if !hasFaults || agreed(c) {
+	printPods(c.ErrOrStderr(), pods, needs)
+	if !hasFaults || hasYesFlag(c) {
 		return pods, needs, nil
 	}
-	if err := confirm(c, cmp.Or(x.Name, x.System.Describe().Name), "injects faults into these pods", "--dry-run lists the faults"); err != nil {
+	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), "injects faults into these pods", "--dry-run lists the faults"); err != nil {
 		return nil, needs, &exitError{exitUsage, err}
 	}
 	return pods, needs, nil
 }
 
-func showPods(w io.Writer, pods *kubernetes.Pods, needs kubernetes.Needs) {
+func printPods(w io.Writer, pods *kubernetes.Pods, needs kubernetes.Needs) {
 	fmt.Fprintf(w, "%s, pods %s\n", pods.Where(), strings.Join(pods.Names(), ", "))
 	fmt.Fprintln(w, "Each pod gets helpers, as ephemeral containers. They end with the run, but Kubernetes\nkeeps their record until the pod is replaced.")
 	for _, risk := range pods.Risks(needs) {
-		_ = complain(w, "warning: "+risk)
+		_ = printMessage(w, "warning: "+risk)
 	}
 }

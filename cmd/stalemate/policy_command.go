@@ -70,7 +70,7 @@ fail. Edit it as needed.`,
 			if err != nil {
 				return err
 			}
-			err = writeNew(policy.File, []byte(text))
+			err = createNewFile(policy.File, []byte(text))
 			if errors.Is(err, fs.ErrExist) {
 				return &exitError{exitUsage, fmt.Errorf("%s already exists; move it away to create another", policy.File)}
 			}

@@ -41,7 +41,7 @@ const plainEvery = 5
 // terminal.
 func newProgress(w io.Writer) *progress {
 	p := &progress{w: w}
-	if fd, ok := screenOf(w); ok {
+	if fd, ok := terminalDescriptor(w); ok {
 		p.terminal = true
 		p.width = func() int {
 			width, _, err := term.GetSize(fd)

@@ -49,7 +49,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
 	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit and --leader-per would say")
-	inGroup(f.set, groupInput, "keyed", "time-unit", "duration-unit", "leader-per", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
+	setFlagGroup(f.set, groupInput, "keyed", "time-unit", "duration-unit", "leader-per", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }
 
@@ -106,9 +106,9 @@ func (p *pairsValue) byName() map[string]string {
 	return all
 }
 
-// history reads one history from one or more inputs.
-func (all *inputs) history(names []string, o formats.Options) (formats.Result, error) {
-	sources, done, err := all.sources(names)
+// readHistory reads one history from one or more inputs.
+func (all *inputs) readHistory(names []string, o formats.Options) (formats.Result, error) {
+	sources, done, err := all.openSources(names)
 	if err != nil {
 		return formats.Result{}, err
 	}
@@ -116,8 +116,8 @@ func (all *inputs) history(names []string, o formats.Options) (formats.Result, e
 	return formats.Read(o, sources...)
 }
 
-// sources takes the inputs of one history. done closes them.
-func (all *inputs) sources(names []string) (sources []formats.Source, done func(), err error) {
+// openSources takes the inputs of one history. done closes them.
+func (all *inputs) openSources(names []string) (sources []formats.Source, done func(), err error) {
 	var taken []*input
 	done = func() {
 		for _, text := range taken {
@@ -135,13 +135,13 @@ func (all *inputs) sources(names []string) (sources []formats.Source, done func(
 			return nil, nil, err
 		}
 		taken = append(taken, text)
-		sources = append(sources, text.source(all.take))
+		sources = append(sources, text.asSource(all.take))
 	}
 	return sources, done, nil
 }
 
-// source returns an input as a file of a history. open opens it again, if it is a regular file.
-func (in *input) source(open func(name string) (*input, error)) formats.Source {
+// asSource returns an input as a file of a history. open opens it again, if it is a regular file.
+func (in *input) asSource(open func(name string) (*input, error)) formats.Source {
 	s := formats.Source{Name: in.name, Text: in.Plaintext}
 	if in.isFile {
 		s.Reopen = func() (*histories.Plaintext, io.Closer, error) {

@@ -108,7 +108,7 @@ func (r *reported) againCommand() string {
 	if r.again == "" || r.IsOwn {
 		return r.again
 	}
-	return r.again + conditionWords(r.Options)
+	return r.again + formatConditionFlags(r.Options)
 }
 
 // named returns the result under the name that the user gave it.
@@ -231,10 +231,10 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*reported, error) {
 	in := newInputs(c, f.timeout)
 	defer in.close()
-	if err := f.search(in, []string{name}); err != nil {
+	if err := f.searchFolders(in, []string{name}); err != nil {
 		return nil, err
 	}
-	s, err := only(f.sources([]string{name}), name)
+	s, err := singleSource(f.sources([]string{name}), name)
 	if err != nil {
 		return nil, err
 	}
@@ -242,8 +242,8 @@ func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*reported,
 		return f.reportedHistory(in, s)
 	}
 	r, err := f.reportedFolder(c, s)
-	if err == nil && s.searched {
-		err = complain(c.ErrOrStderr(), s.accounts[0]) // its reports show the stored verdict
+	if err == nil && s.foundInFolder {
+		err = printMessage(c.ErrOrStderr(), s.folderSummaries[0]) // its reports show the stored verdict
 	}
 	return r, err
 }
@@ -271,21 +271,21 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*reported, erro
 		return nil, err
 	}
 	told := reportedRun(r)
-	return told, told.tellNotice(c)
+	return told, told.printNotice(c)
 }
 
 // reportedHistory checks a history that does not belong to a run.
 func (f *checkFlags) reportedHistory(in *inputs, s source) (*reported, error) {
-	if f.format == "auto" && !s.searched && in.isLog(s.Name) {
+	if f.format == "auto" && !s.foundInFolder && in.isLog(s.Name) {
 		return nil, &exitError{exitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name)}
 	}
 	o, read, err := f.options(in.c, false)
 	if err != nil {
 		return nil, err
 	}
-	r := f.one(in, s, o, read)
+	r := f.judgeSource(in, s, o, read)
 	if r.Err != nil {
-		return nil, &exitError{r.code(), errors.New(named(r.Subject.Name, r.Err))}
+		return nil, &exitError{r.code(), errors.New(prefixWithName(r.Subject.Name, r.Err))}
 	}
 	return r, nil
 }

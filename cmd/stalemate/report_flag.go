@@ -58,9 +58,9 @@ func judging(c *cobra.Command) *cobra.Command {
 	f := c.PersistentFlags()
 	f.Var(&policyValue{}, "policy", policyUsage)
 	f.Var(&reportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: "+formatNames())
-	inGroup(f, groupCheck, "policy")
-	offerConditions(c, f)
-	inGroup(f, groupOutput, "report")
+	setFlagGroup(f, groupCheck, "policy")
+	addConditionFlags(c, f)
+	setFlagGroup(f, groupOutput, "report")
 	return c
 }
 

@@ -19,7 +19,7 @@ import (
 func (r *reported) writeToUsualPlace(file string, text []byte) (string, error) {
 	run := r.Subject.Run
 	switch {
-	case r.IsOwn && file == runs.VerdictFile && r.isStored():
+	case r.IsOwn && file == runs.VerdictFile && r.hasSameStoredAnswer():
 		return run.Path(file), nil
 	case r.IsOwn, r.Agrees && file != runs.VerdictFile:
 		return run.Path(file), run.WriteFile(file, text)
@@ -29,27 +29,27 @@ func (r *reported) writeToUsualPlace(file string, text []byte) (string, error) {
 	return file, os.WriteFile(file, text, 0o666)
 }
 
-// isStored reports whether the folder of the run has a verdict with the same answer.
-func (r *reported) isStored() bool {
+// hasSameStoredAnswer reports whether the folder of the run has a verdict with the same answer.
+func (r *reported) hasSameStoredAnswer() bool {
 	text, _ := os.ReadFile(r.Subject.Run.Path(runs.VerdictFile))
 	v, err := checker.ParseVerdict(text, runs.VerdictFile)
 	return err == nil && v.Final != nil && v.Final.Answer == r.Answer()
 }
 
-// tellNotice prints how a result relates to the answer in the folder of its run, if the user should know.
-func (r *reported) tellNotice(c *cobra.Command) error {
+// printNotice prints how a result relates to the answer in the folder of its run, if the user should know.
+func (r *reported) printNotice(c *cobra.Command) error {
 	if r.Notice == "" {
 		return nil
 	}
-	return complain(c.ErrOrStderr(), r.Subject.Name+": "+r.Notice)
+	return printMessage(c.ErrOrStderr(), r.Subject.Name+": "+r.Notice)
 }
 
-// renewReports writes the reports in a run's folder again, after a check has revised its answer.
-func renewReports(c *cobra.Command, run *runs.Run) error {
+// rewriteReports writes the reports in a run's folder again, after a check has revised its answer.
+func rewriteReports(c *cobra.Command, run *runs.Run) error {
 	r := reportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
 	var failed error
 	for _, f := range reportFormats {
-		if _, absent := os.Stat(run.Path(f.file)); absent != nil {
+		if _, statErr := os.Stat(run.Path(f.file)); statErr != nil {
 			continue
 		}
 		text, err := f.of([]*reported{r})

@@ -57,13 +57,13 @@ that the system is expected to keep, or that you ask for with --require.
 			if err := dropRealDefaults(c.Flags()); err != nil {
 				return err
 			}
-			if leavesFiles(c) {
-				outlivePipes()
+			if writesFiles(c) {
+				surviveClosedPipes()
 			}
 			if err := refuseMisplacedNames(c, args); err != nil {
 				return err
 			}
-			if err := tolerate(c); err != nil {
+			if err := tolerateIneffectiveFlags(c); err != nil {
 				return err
 			}
 			return effective(c.Flags())
@@ -72,10 +72,10 @@ that the system is expected to keep, or that you ask for with --require.
 	runs := judging(newRun(systemsOf("run")))
 	retry(runs.Commands()...)
 	report := newReport()
-	inGroup(report.Flags(), groupInput, "history-format")
-	inGroup(report.Flags(), groupCheck, "policy")
-	offerConditions(report, report.Flags())
-	inGroup(report.Flags(), groupOutput, "format", "output")
+	setFlagGroup(report.Flags(), groupInput, "history-format")
+	setFlagGroup(report.Flags(), groupCheck, "policy")
+	addConditionFlags(report, report.Flags())
+	setFlagGroup(report.Flags(), groupOutput, "format", "output")
 	root.AddCommand(
 		newInit(),
 		runs,
@@ -91,7 +91,7 @@ that the system is expected to keep, or that you ask for with --require.
 		newLab(),
 		newConvert(),
 		newRoutes(),
-		newClean(newCleansOfData(systemsOf("clean"))...),
+		newClean(newCleanDataCommands(systemsOf("clean"))...),
 		newDoctor(systemsOf("doctor")),
 		newPolicy(),
 		newVersion(),

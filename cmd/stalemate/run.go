@@ -138,8 +138,8 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	if of.IsElection() {
 		f.Lookup("time").Usage = "repeat the faults for this long; without this flag, the run ends when each has been injected once"
 	}
-	inGroup(f, systems.GroupCluster, "try")
-	inGroup(f, systems.GroupFaults, "dry-run")
+	setFlagGroup(f, systems.GroupCluster, "try")
+	setFlagGroup(f, systems.GroupFaults, "dry-run")
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if f.Changed("faults") {
@@ -170,10 +170,10 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 			}
 			return nil
 		}
-		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none"}, x.Faults)) && !agreed(c) {
+		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none"}, x.Faults)) && !hasYesFlag(c) {
 			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
 			if err == nil {
-				err = confirm(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")
+				err = askForConfirmation(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")
 			}
 			if err != nil {
 				return &exitError{exitUsage, err}
@@ -199,11 +199,11 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 		Use: d.Name, Short: d.About, Long: cmp.Or(d.Long, d.About+".") + readPaths(d.Workloads[0].Paths, x.Keys), Example: d.Example,
 		Args: arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := useVersion(c, x); err != nil {
+			if err := applyServerVersion(c, x); err != nil {
 				return err
 			}
 			simulateGivenFaults(c.Flags(), x)
-			warnOfTimesBesideTrouble(c, *x)
+			warnOfFaultTimingWithTrouble(c, *x)
 			if slices.ContainsFunc(containerFlags, c.Flags().Changed) {
 				x.UseContainerDefaults(c.Flags().Changed)
 			}
@@ -215,10 +215,10 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 				return err
 			}
 			x.Required = o.Required()
-			if err := allowKills(c, *x); err != nil {
+			if err := confirmKills(c, *x); err != nil {
 				return err
 			}
-			if goOn, err := allowRunInPods(c, x); !goOn {
+			if goOn, err := prepareRunInPods(c, x); !goOn {
 				return err
 			}
 			r, err := conduct(c.Context(), newProgress(c.ErrOrStderr()), *x)
@@ -227,13 +227,13 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	}
 	f := c.Flags()
 	bindSettings(f, d.Places, x.Settings())
-	offerSimulatedFaults(f, d.Places)
-	offerVersions(c, x.System)
-	offerYes(f, x.System)
-	offerDryRun(f)
-	offerOutageLimit(f)
-	offerVerbose(c)
-	inGroup(f, groupOutput, "verbose")
+	markFaultsDefaultAsReal(f, d.Places)
+	addServerVersionFlag(c, x.System)
+	addYesFlag(f, x.System)
+	addDryRunFlag(f)
+	addMaxOutageFlag(f)
+	addVerboseFlag(c)
+	setFlagGroup(f, groupOutput, "verbose")
 	if f.Lookup("schedule") != nil {
 		for _, random := range []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"} {
 			c.MarkFlagsMutuallyExclusive("schedule", random)
@@ -249,8 +249,8 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	if f.Lookup("trouble") != nil { // the help of such a command shows --fail-on instead
 		annotate(f.Lookup("require"), flagRare, "true")
 	}
-	inGroup(f, groupCheck, "max-staleness", "timeout", "engine")
-	inGroup(f, groupOutput, "store", "name", "json")
+	setFlagGroup(f, groupCheck, "max-staleness", "timeout", "engine")
+	setFlagGroup(f, groupOutput, "store", "name", "json")
 	return c
 }
 

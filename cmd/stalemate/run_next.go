@@ -21,8 +21,8 @@ import (
 // experimentFile is the annotation of a command that runs a file, and has the name of that file.
 const experimentFile = "experiment-file"
 
-// flagsOfFaults choose faults and their times, besides --faults and --time. Left out, these follow the cluster.
-var flagsOfFaults = []string{"schedule", "trouble", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}
+// faultPlanFlags choose faults and their times, besides --faults and --time. Left out, these follow the cluster.
+var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}
 
 // staleLeaderCommand returns the command that tests stale-leader reads on the cluster of a run that did
 // not. It is empty if the run did, if it was stopped at a violation, or if no fault can depose a leader there.
@@ -31,13 +31,13 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 		return ""
 	}
 	if v.Warns(checker.CodeSingleBroker) { // no fault and no longer run would help
-		return "stalemate run " + similarOwnClusters(x, systems.Shape{Nodes: 1})[0]
+		return "stalemate run " + similarBuiltInSystems(x, systems.Shape{Nodes: 1})[0]
 	}
 	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" {
 		return ""
 	}
 	d := x.System.Describe()
-	leftOut := append([]string{"name", "report", "faults", "time"}, flagsOfFaults...)
+	leftOut := append([]string{"name", "report", "faults", "time"}, faultPlanFlags...)
 	fault := d.Failover.Fault
 	if _, own := d.Faults[fault]; own && x.Adopts() { // it needs nodes that a run has started
 		fault = "isolate-leader"
@@ -51,7 +51,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	}
 	added := []string{"--faults", fault}
 	// Only a longer run is left to try if the faults were the usual ones.
-	wasUsual := x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(flagsOfFaults, c.Flags().Changed)
+	wasUsual := x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(faultPlanFlags, c.Flags().Changed)
 	load := x.Load
 	x.Faults = fault
 	x.Schedule = ""
@@ -98,7 +98,7 @@ func changedCommand(c *cobra.Command, leftOut, added []string) string {
 	}
 	words := []string{parent, shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
 	c.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(leftOut, meant(f).Name) {
+		if !slices.Contains(leftOut, currentFlag(f).Name) {
 			words = append(words, flagWords(f)...)
 		}
 	})

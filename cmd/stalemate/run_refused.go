@@ -13,9 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// withCommandsThatWork adds to the refusal of a trouble what can be done on that cluster instead, and where
+// addAlternativesToRefusal adds to the refusal of a trouble what can be done on that cluster instead, and where
 // the trouble can be played. It returns other errors as they are.
-func withCommandsThatWork(c *cobra.Command, x experiment.Experiment, err error) error {
+func addAlternativesToRefusal(c *cobra.Command, x experiment.Experiment, err error) error {
 	refusal, ok := errors.AsType[*troubles.ImpossibleError](err)
 	if !ok || c.Flags().Lookup("trouble") == nil {
 		return err
@@ -29,15 +29,15 @@ func withCommandsThatWork(c *cobra.Command, x experiment.Experiment, err error) 
 		advice.WriteString("\n    " + changedCommand(c, []string{"trouble"}, nil))
 	}
 	fmt.Fprintf(&advice, "\nTo play %s, let stalemate start a cluster:", x.Trouble)
-	for _, system := range similarOwnClusters(x, refusal.Shape) {
+	for _, system := range similarBuiltInSystems(x, refusal.Shape) {
 		fmt.Fprintf(&advice, "\n    stalemate run %s --trouble %s", system, x.Trouble)
 	}
 	return fmt.Errorf("%w%s", err, advice.String())
 }
 
-// similarOwnClusters names the built-in systems that start the same kind of cluster as the experiment tests.
+// similarBuiltInSystems names the built-in systems that start the same kind of cluster as the experiment tests.
 // With their default settings, these systems can have every trouble and a stale leader.
-func similarOwnClusters(x experiment.Experiment, shape systems.Shape) []string {
+func similarBuiltInSystems(x experiment.Experiment, shape systems.Shape) []string {
 	name := x.System.Describe().Name
 	switch {
 	case !x.Adopts() && experiment.Named(name) != nil:

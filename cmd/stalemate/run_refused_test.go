@@ -33,7 +33,7 @@ func TestARefusedTroubleNamesCommandsThatWork(t *testing.T) {
 	} {
 		test.refusal.Reason = errors.New("impossible")
 		var got []string
-		for _, match := range nextCommand.FindAllStringSubmatch(withCommandsThatWork(c, x, &test.refusal).Error(), -1) {
+		for _, match := range nextCommand.FindAllStringSubmatch(addAlternativesToRefusal(c, x, &test.refusal).Error(), -1) {
 			got = append(got, match[1])
 		}
 		if strings.Join(got, "\n") != strings.Join(test.want, "\n") {

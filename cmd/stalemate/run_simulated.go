@@ -16,8 +16,8 @@ import (
 // realDefault is the annotation of a flag whose default is not meant for the simulator.
 const realDefault = "real-default"
 
-// offerSimulatedFaults marks the default of --faults as one for real nodes, if a run can be simulated.
-func offerSimulatedFaults(set *pflag.FlagSet, places []systems.Place) {
+// markFaultsDefaultAsReal marks the default of --faults as one for real nodes, if a run can be simulated.
+func markFaultsDefaultAsReal(set *pflag.FlagSet, places []systems.Place) {
 	if slices.Contains(places, systems.Simulator) {
 		annotate(set.Lookup("faults"), realDefault, "true")
 	}
@@ -46,8 +46,8 @@ func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
 	}
 }
 
-// confineToSimulator says where --trouble has an effect, if a run names one that only the simulator has.
-func confineToSimulator(c *cobra.Command) error {
+// restrictSimulatorOnlyTrouble says where --trouble has an effect, if a run names one that only the simulator has.
+func restrictSimulatorOnlyTrouble(c *cobra.Command) error {
 	f := c.Flags().Lookup("trouble")
 	if f == nil || !f.Changed || c.Parent().Name() != "run" || !slices.Contains([]string{"storm", "none"}, f.Value.String()) {
 		return nil

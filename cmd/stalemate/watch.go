@@ -89,7 +89,7 @@ ClusterAction on the cluster. It supports Kafka 2.1 to 4.x.
 	fs.StringSliceVar(&f.options.Bootstrap, "addr", nil, "host:port of one or more brokers, separated by commas")
 	former := pflag.NewFlagSet("", pflag.ContinueOnError) // for a list that does not add to that of --addr
 	former.StringSliceVar(&f.options.Bootstrap, "bootstrap", nil, "")
-	formerly(fs, "addr", "bootstrap", former.Lookup("bootstrap").Value)
+	addFormerName(fs, "addr", "bootstrap", former.Lookup("bootstrap").Value)
 	fs.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "bootstrap-server" { // as in Kafka's own tools
 			name = "bootstrap"
@@ -101,8 +101,8 @@ ClusterAction on the cluster. It supports Kafka 2.1 to 4.x.
 	fs.DurationVar(&f.options.Interval, "interval", time.Second, "time between two requests to a broker")
 	fs.DurationVar(&f.options.PageAfter, "page-after", 45*time.Second, "how long a broker or another copy may be behind before an alarm is raised")
 	fs.StringVar(&f.topics, "topics", "", "watch only the topics that match this `regexp`")
-	inGroup(fs, systems.GroupConnection, "addr", "command-config", "property")
-	inGroup(fs, groupWatch, "interval", "page-after", "topics")
+	setFlagGroup(fs, systems.GroupConnection, "addr", "command-config", "property")
+	setFlagGroup(fs, groupWatch, "interval", "page-after", "topics")
 	f.bind(c)
 	f.bindReports(c)
 	f.copies.bind(c)
@@ -176,7 +176,7 @@ func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 		now.tell(noticeOf(w.brokers.Cluster, a), folders)
 	}
 	if w.copies != nil {
-		w.copies.addTo(&now, s.At)
+		w.copies.addToStep(&now, s.At)
 	}
 	return now
 }
@@ -203,9 +203,9 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 	if w.flags.topics != "" {
 		v.notChecked = append(v.notChecked, "topics that do not match "+w.flags.topics)
 	}
-	v.wrong, v.open = w.story.Verdict()
+	v.violations, v.undecided = w.story.Verdict()
 	if w.flags.once {
-		v.wrong, v.open = w.last.Verdict()
+		v.violations, v.undecided = w.last.Verdict()
 	}
 	v.details.Cluster = w.brokers.Cluster
 	if w.copies != nil {
@@ -247,7 +247,7 @@ func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error
 	if f.options.Access, err = kafka.ReadAccess(f.commandConfig, f.properties); err != nil {
 		return nil, err
 	}
-	if err := f.checkReports(c); err != nil {
+	if err := f.validateReportFlags(c); err != nil {
 		return nil, err
 	}
 	return f.copies.options(c, f.options)

@@ -66,7 +66,7 @@ writes are lost. A stale read on a path that allows it is shown, but is no alarm
 	}
 	bindSettings(c.Flags(), nil, x.CanarySettings())
 	c.Flags().DurationVar(&maxStaleness, "max-staleness", 0, "raise an alarm if a read is more stale than this, whatever its path promises")
-	inGroup(c.Flags(), groupWatch, "max-staleness")
+	setFlagGroup(c.Flags(), groupWatch, "max-staleness")
 	f.bind(c)
 	if compare != nil {
 		compare.bind(c)
@@ -81,7 +81,7 @@ func newWatchOfFile(x experiment.Experiment) *cobra.Command {
 	c := newWatchOf(&x)
 	c.Use = "FILE.yaml"
 	c.Flags().StringSliceVar(&addresses, "addr", nil, "host:port of each node, in the order of the file (default: the addresses in the file)")
-	inGroup(c.Flags(), systems.GroupConnection, "addr")
+	setFlagGroup(c.Flags(), systems.GroupConnection, "addr")
 	watch := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := of.Connect(addresses); err != nil {
@@ -125,7 +125,7 @@ type storeWatcher struct {
 func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStaleness time.Duration, compare *dataComparison) error {
 	w := &storeWatcher{system: x.System.Describe().Name, comparesData: compare != nil}
 	if compare != nil {
-		if err := compare.check(c); err != nil {
+		if err := compare.validate(c); err != nil {
 			return &exitError{exitUsage, err}
 		}
 		f.patient = compare.subtree != ""
@@ -152,8 +152,8 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 func (w *storeWatcher) verdict() (all watchVerdict) {
 	for _, p := range w.probes {
 		wrong, open := p.Verdict()
-		all.wrong = append(wrong, all.wrong...) // ZooKeeper's roles come first, since they explain what clients saw
-		all.open = append(open, all.open...)
+		all.violations = append(wrong, all.violations...) // ZooKeeper's roles come first, since they explain what clients saw
+		all.undecided = append(open, all.undecided...)
 		all.notChecked = append(all.notChecked, p.NotChecked()...)
 		if text := p.Headline(); text != "" {
 			all.holds = append(all.holds, text)

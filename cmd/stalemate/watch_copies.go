@@ -43,8 +43,8 @@ func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
 	}
 }
 
-// addTo adds what the comparison has found since the previous step.
-func (w *copyWatch) addTo(now *step, lasted time.Duration) {
+// addToStep adds what the comparison has found since the previous step.
+func (w *copyWatch) addToStep(now *step, lasted time.Duration) {
 	changes := w.comparison.TakeChanges()
 	now.lines = append(now.lines, changes.Lines...)
 	for _, notice := range changes.Notices {
@@ -83,10 +83,10 @@ func (w *copyWatch) close() {
 func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
 	compared := w.comparison.Verdict(sinceStart)
 	v.holds = compared.Holds // this includes who leads
-	v.wrong = append(compared.Wrong, v.wrong...)
-	v.open = append(compared.Open, v.open...)
+	v.violations = append(compared.Wrong, v.violations...)
+	v.undecided = append(compared.Open, v.undecided...)
 	v.notChecked = append(compared.NotChecked, v.notChecked...)
-	if len(v.wrong) > 0 { // a failure would hide that a copy was not read
+	if len(v.violations) > 0 { // a failure would hide that a copy was not read
 		v.notChecked = append(compared.Gaps, v.notChecked...)
 	}
 	v.details.Phase = string(compared.Phase)

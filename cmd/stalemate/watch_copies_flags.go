@@ -37,9 +37,9 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…; implies --all-metadata")
 	fs.Float64Var(&f.znodeRate, "compare-rate", kafkacompare.DefaultZnodeRate, "maximum number of requests per second to ZooKeeper")
 	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
-	inGroup(fs, groupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
-	inGroup(fs, systems.GroupConnection, "controller-config")
-	usual(fs, "all-metadata", "zookeeper", "controllers")
+	setFlagGroup(fs, groupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
+	setFlagGroup(fs, systems.GroupConnection, "controller-config")
+	listFirstInGroup(fs, "all-metadata", "zookeeper", "controllers")
 	onlyWith(fs, "--zookeeper", "", "compare-rate")
 	onlyWith(fs, "--controllers", "", "controller-config")
 

@@ -27,11 +27,11 @@ func (f *watching) bindReports(c *cobra.Command) {
 	fs := c.Flags()
 	fs.BoolVar(&f.json, "json", false, "print the result as JSON, with --once or --time")
 	fs.Var(&reportTargets{}, "report", "report to write, such as junit=junit.xml, with --once or --time; repeatable; formats: html, json, junit, markdown")
-	inGroup(fs, groupOutput, "json", "report")
+	setFlagGroup(fs, groupOutput, "json", "report")
 }
 
-// checkReports returns what is wrong with those flags.
-func (f *watching) checkReports(c *cobra.Command) error {
+// validateReportFlags returns what is wrong with those flags.
+func (f *watching) validateReportFlags(c *cobra.Command) error {
 	if (f.json || len(reportsOf(c)) > 0) && !f.ends() {
 		return errors.New("--json and --report need --once or --time, because a watch that never ends has no result")
 	}
@@ -43,7 +43,7 @@ func (f *watching) checkReports(c *cobra.Command) error {
 
 // watchVerdict is the result of a watch that ends by itself.
 type watchVerdict struct {
-	holds, wrong, open, notChecked []string
+	holds, violations, undecided, notChecked []string
 	// details has what a report shows besides these sentences.
 	details reports.WatchResult
 }
@@ -53,12 +53,12 @@ func (v watchVerdict) result() *reports.WatchResult {
 	r := v.details
 	r.NotChecked = slices.Clone(v.notChecked)
 	switch {
-	case len(v.wrong) > 0:
+	case len(v.violations) > 0:
 		r.Answer = checker.Violated
-		r.Reasons = v.wrong
-	case len(v.open) > 0:
+		r.Reasons = v.violations
+	case len(v.undecided) > 0:
 		r.Answer = checker.Undecided
-		r.Reasons = v.open
+		r.Reasons = v.undecided
 	default:
 		r.Answer = checker.Holds
 		r.Reasons = []string{strings.Join(v.holds, "; ")}
@@ -67,10 +67,10 @@ func (v watchVerdict) result() *reports.WatchResult {
 	return &r
 }
 
-// conclude prints a verdict and writes its reports. It returns the exit code as an error.
-func (f *watching) conclude(c *cobra.Command, v watchVerdict) error {
+// reportVerdict prints a verdict and writes its reports. It returns the exit code as an error.
+func (f *watching) reportVerdict(c *cobra.Command, v watchVerdict) error {
 	if c.Context().Err() != nil {
-		v.open = append(v.open, "interrupted before the time was over")
+		v.undecided = append(v.undecided, "interrupted before the time was over")
 	}
 	r := v.result()
 	var err error

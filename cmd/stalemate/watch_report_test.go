@@ -23,7 +23,7 @@ func verdictWithQuota() watchVerdict {
 	}
 	differences := kafkameta.Compare(kafkameta.Observation{Copies: []*kafkameta.Copy{log.Copy(), zooKeeper}, Authority: log.Copy()}).Differences
 	return watchVerdict{
-		wrong: kafkameta.Summaries(differences), notChecked: []string{"the records"},
+		violations: kafkameta.Summaries(differences), notChecked: []string{"the records"},
 		details: reports.WatchResult{Cluster: "c1", Phase: "hybrid", Rollback: []string{"would bring back the quota"}, Differences: differences},
 	}
 }
@@ -81,7 +81,7 @@ func TestJUnitOfAWatchPassesOnlyIfTheWatchDoes(t *testing.T) {
 		failures, errors int
 	}{
 		{watchVerdict{holds: []string{"all agree"}}, 0, 0},
-		{watchVerdict{open: []string{"ZooKeeper was not compared"}}, 0, 1},
+		{watchVerdict{undecided: []string{"ZooKeeper was not compared"}}, 0, 1},
 		{verdictWithQuota(), 1, 0},
 	} {
 		var got junit.Report

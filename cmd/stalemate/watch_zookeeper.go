@@ -31,15 +31,15 @@ func (f *dataComparison) bind(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringVar(&f.subtree, "compare", "", "compare the znodes at and below this `path` on all servers, and write no key")
 	fs.Float64Var(&f.rate, "compare-rate", 2500, "maximum number of znodes per second that --compare reads on each server")
-	inGroup(fs, groupWatch, "compare", "compare-rate")
-	usual(fs, "compare")
-	for _, ofTheKey := range []string{"store", "max-staleness", "read", "rate"} {
-		c.MarkFlagsMutuallyExclusive("compare", ofTheKey)
+	setFlagGroup(fs, groupWatch, "compare", "compare-rate")
+	listFirstInGroup(fs, "compare")
+	for _, keyFlag := range []string{"store", "max-staleness", "read", "rate"} {
+		c.MarkFlagsMutuallyExclusive("compare", keyFlag)
 	}
 }
 
-// check returns what is wrong with the flags.
-func (f *dataComparison) check(c *cobra.Command) error {
+// validate returns what is wrong with the flags.
+func (f *dataComparison) validate(c *cobra.Command) error {
 	switch {
 	case !c.Flags().Changed("compare") && c.Flags().Changed("compare-rate"):
 		return errors.New("--compare-rate needs --compare")

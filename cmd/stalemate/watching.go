@@ -65,14 +65,14 @@ const onceAtMost = 15 * time.Second
 func (f *watching) bind(c *cobra.Command) {
 	fs := c.Flags()
 	fs.DurationVar(&f.length, "time", 0, "watch for this long, then exit with a verdict (default: until interrupted)")
-	formerly(fs, "time", "for", fs.Lookup("time").Value)
+	addFormerName(fs, "time", "for", fs.Lookup("time").Value)
 	fs.BoolVar(&f.once, "once", false, "check the cluster now, and exit with a verdict")
 	fs.StringVar(&f.listen, "listen", "", "`address` at which to serve metrics for Prometheus, such as :9404")
 	fs.StringVar(&f.notify, "notify", "", "shell `command` to run when an alarm begins or ends, or when the state is unknown; see docs/production.md")
 	fs.StringVar(&f.store, "store", "", "`folder` in which to keep the minutes around each alarm as a run (default: none)")
-	inGroup(fs, groupWatch, "time", "once")
-	usual(fs, "time", "once")
-	inGroup(fs, groupOutput, "listen", "notify", "store")
+	setFlagGroup(fs, groupWatch, "time", "once")
+	listFirstInGroup(fs, "time", "once")
+	setFlagGroup(fs, groupOutput, "listen", "notify", "store")
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if f.length < 0 {
 			return &exitError{exitUsage, errors.New("--time must not be negative")}
@@ -104,7 +104,7 @@ func (f *watching) watchWith(c *cobra.Command, w watcher) error {
 	if err != nil || !f.ends() {
 		return err
 	}
-	return f.conclude(c, w.verdict())
+	return f.reportVerdict(c, w.verdict())
 }
 
 // follow shows each step of a watcher until a flag or the user ends it. If it was interrupted

@@ -30,7 +30,7 @@ func Against(baseline []*checker.Verdict, new *checker.Verdict, o Options) *Diff
 	var subjects []subject
 	changes := map[subject][]Change{}
 	for _, old := range baseline {
-		for _, c := range between(old, new, o) {
+		for _, c := range compareVerdicts(old, new, o) {
 			s := subject{c.Path, c.What, c.ofKind}
 			if changes[s] == nil {
 				subjects = append(subjects, s)
@@ -40,16 +40,16 @@ func Against(baseline []*checker.Verdict, new *checker.Verdict, o Options) *Diff
 	}
 	d := &Diff{Runs: len(baseline), Changes: []Change{}}
 	for _, s := range subjects {
-		d.Changes = append(d.Changes, merged(changes[s], len(baseline)))
+		d.Changes = append(d.Changes, mergeChanges(changes[s], len(baseline)))
 	}
-	d.Changes = append(d.Changes, untested(baseline, new)...)
-	d.Trend = d.worst()
+	d.Changes = append(d.Changes, untestedChanges(baseline, new)...)
+	d.Trend = d.worstTrend()
 	return d
 }
 
-// merged sums up how one thing changed since each run of a baseline. A run has no change if it and
+// mergeChanges sums up how one thing changed since each run of a baseline. A run has no change if it and
 // the new one have nothing to say about the thing, such as an anomaly that neither has.
-func merged(changes []Change, runs int) Change {
+func mergeChanges(changes []Change, runs int) Change {
 	c := changes[0]
 	var trends []Trend
 	for _, one := range changes {
@@ -69,12 +69,12 @@ func merged(changes []Change, runs int) Change {
 	default: // between the best run and the worst
 		c.Trend = Same
 	}
-	c.Old = spread(changes, runs)
+	c.Old = describeOldValues(changes, runs)
 	return c
 }
 
-// spread describes the old values of the changes: the range of numbers, or how often each word occurs.
-func spread(changes []Change, runs int) string {
+// describeOldValues describes the old values of the changes: the range of numbers, or how often each word occurs.
+func describeOldValues(changes []Change, runs int) string {
 	changes = slices.SortedStableFunc(slices.Values(changes), func(a, b Change) int {
 		return cmp.Or(cmp.Compare(a.amount, b.amount), strings.Compare(a.Old, b.Old))
 	})

@@ -96,18 +96,18 @@ func (d *Diff) Answer() checker.Answer {
 	return checker.Holds
 }
 
-// pair collects the changes from one verdict to another.
-type pair struct {
+// verdictComparison collects the changes from one verdict to another.
+type verdictComparison struct {
 	Options
 	changes []Change
 }
 
-// between compares an old verdict with a new one.
-func between(old, new *checker.Verdict, o Options) []Change {
-	d := &pair{Options: o}
-	olds, news := paths(old), paths(new)
+// compareVerdicts compares an old verdict with a new one.
+func compareVerdicts(old, new *checker.Verdict, o Options) []Change {
+	d := &verdictComparison{Options: o}
+	olds, news := verdictsByPath(old), verdictsByPath(new)
 	if len(old.Paths) < 2 && len(new.Paths) < 2 && len(old.Paths) != len(new.Paths) {
-		olds, news = only(olds), only(news)
+		olds, news = withoutSinglePathName(olds), withoutSinglePathName(news)
 	}
 	names := slices.Sorted(maps.Keys(olds))
 	for name := range news {
@@ -117,59 +117,59 @@ func between(old, new *checker.Verdict, o Options) []Change {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		d.path(name, olds, news)
+		d.comparePath(name, olds, news)
 	}
-	d.log(old, new)
-	d.lost(old.Lost, new.Lost)
-	d.limits(old, new)
-	d.overlaps(old, new)
-	d.requiredLevels(old, new)
+	d.compareLogChecks(old, new)
+	d.compareLostWrites(old.Lost, new.Lost)
+	d.compareLimits(old, new)
+	d.compareOverlaps(old, new)
+	d.compareRequiredLevels(old, new)
 	return d.changes
 }
 
-// overlaps tells if only one of two elections had an overlap. Whether that is worse is up to the requirements.
-func (d *pair) overlaps(old, new *checker.Verdict) {
+// compareOverlaps tells if only one of two elections had an overlap. Whether that is worse is up to the requirements.
+func (d *verdictComparison) compareOverlaps(old, new *checker.Verdict) {
 	count := func(v *checker.Verdict) int { return len(v.Episodes) + v.MoreEpisodes }
 	if old.Election != nil && new.Election != nil && (count(old) == 0) != (count(new) == 0) {
 		d.add("", "overlaps of leaders", strconv.Itoa(count(old)), strconv.Itoa(count(new)), Unpromised)
 	}
 }
 
-// paths returns the verdicts of all read paths, or the whole under the empty
+// verdictsByPath returns the verdicts of all read paths, or the whole under the empty
 // name.
-func paths(v *checker.Verdict) map[string]*checker.Verdict {
+func verdictsByPath(v *checker.Verdict) map[string]*checker.Verdict {
 	if len(v.Paths) > 0 {
 		return v.Paths
 	}
 	return map[string]*checker.Verdict{"": v}
 }
 
-// only drops the name of a single path, which a verdict has only if writes were lost.
-func only(paths map[string]*checker.Verdict) map[string]*checker.Verdict {
+// withoutSinglePathName drops the name of a single path, which a verdict has only if writes were lost.
+func withoutSinglePathName(paths map[string]*checker.Verdict) map[string]*checker.Verdict {
 	for _, v := range paths {
 		return map[string]*checker.Verdict{"": v}
 	}
 	return paths
 }
 
-func (d *pair) add(path, what, old, new string, trend Trend) {
+func (d *verdictComparison) add(path, what, old, new string, trend Trend) {
 	d.changes = append(d.changes, Change{Path: path, What: what, Old: old, New: new, Trend: trend})
 }
 
-// counted returns the trend of a level or a kind, which may not count.
-func (d *pair) counted(trend Trend, counts bool) Trend {
+// trendIfCounted returns the trend of a level or a kind, which may not count.
+func (d *verdictComparison) trendIfCounted(trend Trend, counts bool) Trend {
 	if d.LevelsOnly && !counts && trend != Same {
 		return Unpromised
 	}
 	return trend
 }
 
-func (d *pair) path(name string, olds, news map[string]*checker.Verdict) {
+func (d *verdictComparison) comparePath(name string, olds, news map[string]*checker.Verdict) {
 	old, new := olds[name], news[name]
 	switch {
 	case name == checker.Together && (old == nil || new == nil) && len(olds) > 1 && len(news) > 1:
 		for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
-			d.answer(name, string(l), together(olds, l), together(news, l), sides{old, new}.countsLevel(l))
+			d.compareAnswers(name, string(l), answerAcrossPaths(olds, l), answerAcrossPaths(news, l), sides{old, new}.countsLevel(l))
 		}
 		return
 	case old == nil:
@@ -181,31 +181,31 @@ func (d *pair) path(name string, olds, news map[string]*checker.Verdict) {
 	case old.Reads > 0 && new.Reads == 0:
 		d.add(name, "read path", "read", "not read", Open)
 	}
-	d.levels(name, "", old, new)
+	d.compareLevels(name, "", old, new)
 	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages && new.Election == nil { // where staleness means nothing
-		d.staleness(name, old, new)
+		d.compareStaleness(name, old, new)
 	}
-	d.kinds(name, old.AnomalyCounts, new.AnomalyCounts, sides{old, new})
+	d.compareAnomalyKinds(name, old.AnomalyCounts, new.AnomalyCounts, sides{old, new})
 }
 
-func (d *pair) staleness(name string, old, new *checker.Verdict) {
-	d.quantile(name, "staleness p50", old, new, func(s checker.Spread) float64 { return s.P50 })
-	d.quantile(name, "staleness p99", old, new, func(s checker.Spread) float64 { return s.P99 })
-	d.quantile(name, "staleness max", old, new, func(s checker.Spread) float64 { return s.Max })
+func (d *verdictComparison) compareStaleness(name string, old, new *checker.Verdict) {
+	d.compareQuantile(name, "staleness p50", old, new, func(s checker.Spread) float64 { return s.P50 })
+	d.compareQuantile(name, "staleness p99", old, new, func(s checker.Spread) float64 { return s.P99 })
+	d.compareQuantile(name, "staleness max", old, new, func(s checker.Spread) float64 { return s.Max })
 }
 
-// levels compares which levels held; how is added to their names.
-func (d *pair) levels(path, how string, old, new *checker.Verdict) {
+// compareLevels compares which levels held; how is added to their names.
+func (d *verdictComparison) compareLevels(path, how string, old, new *checker.Verdict) {
 	for _, l := range checker.Levels() {
 		if l != checker.None && (old.Levels[l] != "" || new.Levels[l] != "") {
-			d.answer(path, string(l)+how, old.Levels[l], new.Levels[l], sides{old, new}.countsLevel(l))
+			d.compareAnswers(path, string(l)+how, old.Levels[l], new.Levels[l], sides{old, new}.countsLevel(l))
 		}
 	}
 }
 
-// together returns whether a level holds for the reads of all paths. Without a verdict on
+// answerAcrossPaths returns whether a level holds for the reads of all paths. Without a verdict on
 // them the paths do not contradict each other, so that it holds if it holds on each.
-func together(paths map[string]*checker.Verdict, l checker.Level) checker.Answer {
+func answerAcrossPaths(paths map[string]*checker.Verdict, l checker.Level) checker.Answer {
 	if v := paths[checker.Together]; v != nil {
 		return v.Levels[l]
 	}
@@ -218,10 +218,10 @@ func together(paths map[string]*checker.Verdict, l checker.Level) checker.Answer
 	return answer
 }
 
-// answer compares whether a level held. What an undecided answer hides is not
+// compareAnswers compares whether a level held. What an undecided answer hides is not
 // known, so that nothing can be said but where a proof is there: broken now,
 // and not known to be so before.
-func (d *pair) answer(path, what string, old, new checker.Answer, counts bool) {
+func (d *verdictComparison) compareAnswers(path, what string, old, new checker.Answer, counts bool) {
 	trend := Same
 	switch {
 	case old == new && old != checker.Undecided:
@@ -232,25 +232,25 @@ func (d *pair) answer(path, what string, old, new checker.Answer, counts bool) {
 	default:
 		trend = Open
 	}
-	d.add(path, what, word(old), word(new), d.counted(trend, counts))
+	d.add(path, what, answerWord(old), answerWord(new), d.trendIfCounted(trend, counts))
 }
 
-func word(a checker.Answer) string {
+func answerWord(a checker.Answer) string {
 	if a == "" {
 		return "not checked"
 	}
 	return string(a)
 }
 
-// quantile compares the staleness of reads. Quantiles are those of the stale
+// compareQuantile compares the staleness of reads. Quantiles are those of the stale
 // reads; where none was stale they are zero.
-func (d *pair) quantile(path, what string, old, new *checker.Verdict, of func(checker.Spread) float64) {
+func (d *verdictComparison) compareQuantile(path, what string, old, new *checker.Verdict, of func(checker.Spread) float64) {
 	a, b := of(old.StalenessMS), of(new.StalenessMS)
 	shown := func(v *checker.Verdict, x float64) string {
 		switch {
 		case !v.Measured:
 			return fmt.Sprintf("at least %g ms", x)
-		case untimed(v, x):
+		case isUntimed(v, x):
 			return "unknown"
 		case v.StaleReads == 0:
 			return "none stale"
@@ -259,28 +259,28 @@ func (d *pair) quantile(path, what string, old, new *checker.Verdict, of func(ch
 	}
 	trend := Same
 	switch {
-	case !old.Measured || !new.Measured || untimed(old, a) || untimed(new, b):
+	case !old.Measured || !new.Measured || isUntimed(old, a) || isUntimed(new, b):
 		trend = Open
-	case b > d.Tolerance.limit(a):
+	case b > d.Tolerance.maxTolerated(a):
 		trend = Worse
-	case a > d.Tolerance.limit(b):
+	case a > d.Tolerance.maxTolerated(b):
 		trend = Better
 	}
 	d.changes = append(d.changes, Change{Path: path, What: what, Old: shown(old, a), New: shown(new, b), Trend: trend, amount: a, unit: milliseconds})
 }
 
-// untimed reports whether staleness is 0 only because the stale reads have no times.
-func untimed(v *checker.Verdict, ms float64) bool { return ms == 0 && v.Untimed > 0 }
+// isUntimed reports whether staleness is 0 only because the stale reads have no times.
+func isUntimed(v *checker.Verdict, ms float64) bool { return ms == 0 && v.Untimed > 0 }
 
-// limit is how much counts as no more than x.
-func (t Tolerance) limit(x float64) float64 {
+// maxTolerated is how much counts as no more than x.
+func (t Tolerance) maxTolerated(x float64) float64 {
 	return x*(1+t.Share) + float64(t.Floor)/float64(time.Millisecond)
 }
 
-// kinds compares which kinds of anomalies there were. How often depends on how
+// compareAnomalyKinds compares which kinds of anomalies there were. How often depends on how
 // long a run was and counts for nothing, and that reads were stale is told by
 // their staleness.
-func (d *pair) kinds(path string, old, new map[checker.Kind]int, of sides) {
+func (d *verdictComparison) compareAnomalyKinds(path string, old, new map[checker.Kind]int, of sides) {
 	all := map[checker.Kind]bool{}
 	for _, counts := range []map[checker.Kind]int{old, new} {
 		for kind, n := range counts {
@@ -297,7 +297,7 @@ func (d *pair) kinds(path string, old, new map[checker.Kind]int, of sides) {
 		case new[kind] == 0:
 			trend = Better
 		}
-		c := countChange(string(kind), old[kind], new[kind], d.counted(trend, of.countsKind(kind)))
+		c := countChange(string(kind), old[kind], new[kind], d.trendIfCounted(trend, of.countsKind(kind)))
 		c.Path = path
 		c.ofKind = true
 		d.changes = append(d.changes, c)
@@ -309,8 +309,8 @@ func countChange(what string, old, new int, trend Trend) Change {
 	return Change{What: what, Old: fmt.Sprint(old), New: fmt.Sprint(new), Trend: trend, amount: float64(old), unit: occurrences}
 }
 
-// lost compares whether acknowledged writes were lost. As with anomalies, it does not matter how many.
-func (d *pair) lost(old, new *checker.Lost) {
+// compareLostWrites compares whether acknowledged writes were lost. As with anomalies, it does not matter how many.
+func (d *verdictComparison) compareLostWrites(old, new *checker.Lost) {
 	const what = "lost writes"
 	switch {
 	case (old == nil || old.Writes == 0) && (new == nil || new.Writes == 0):
@@ -327,15 +327,15 @@ func (d *pair) lost(old, new *checker.Lost) {
 	}
 }
 
-// log compares how the system's own log contradicts the clients, and which levels hold with
+// compareLogChecks compares how the system's own log contradicts the clients, and which levels hold with
 // the outcomes that it tells.
-func (d *pair) log(old, new *checker.Verdict) {
+func (d *verdictComparison) compareLogChecks(old, new *checker.Verdict) {
 	a, b := old.CompletedByLog(), new.CompletedByLog()
 	if a != old || b != new {
-		olds, news := paths(a), paths(b)
+		olds, news := verdictsByPath(a), verdictsByPath(b)
 		for _, name := range slices.Sorted(maps.Keys(olds)) {
 			if news[name] != nil {
-				d.levels(name, ", with the log", olds[name], news[name])
+				d.compareLevels(name, ", with the log", olds[name], news[name])
 			}
 		}
 	}
@@ -345,14 +345,14 @@ func (d *pair) log(old, new *checker.Verdict) {
 		known := map[bool]string{true: "not known", false: "known"}
 		d.add("", "the system's own log", known[old.WithLog == nil], known[new.WithLog == nil], Open)
 		if new.WithLog != nil {
-			d.kinds("", nil, new.WithLog.AnomalyCounts, sides{old, new})
+			d.compareAnomalyKinds("", nil, new.WithLog.AnomalyCounts, sides{old, new})
 		}
 	default:
-		d.kinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts, sides{old, new})
+		d.compareAnomalyKinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts, sides{old, new})
 	}
 }
 
-func (d *Diff) worst() Trend {
+func (d *Diff) worstTrend() Trend {
 	for _, trend := range []Trend{Worse, Open, Better} {
 		if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Trend == trend }) {
 			return trend

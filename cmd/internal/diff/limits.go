@@ -57,30 +57,30 @@ func storedAnswer(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	return ""
 }
 
-// requiredLevels compares each level that was required of both runs, and that the new one broke. It
+// compareRequiredLevels compares each level that was required of both runs, and that the new one broke. It
 // counts even if its path promises less.
-func (d *pair) requiredLevels(old, new *checker.Verdict) {
+func (d *verdictComparison) compareRequiredLevels(old, new *checker.Verdict) {
 	for _, r := range d.Limits {
-		told := slices.ContainsFunc(d.changes, func(c Change) bool { return c.Path == r.Path && c.What == r.Asked && c.Trend == Worse })
+		isReported := slices.ContainsFunc(d.changes, func(c Change) bool { return c.Path == r.Path && c.What == r.Asked && c.Trend == Worse })
 		before := storedAnswer(r, old)
 		after := storedAnswer(r, new)
-		if r.About == checker.AboutLevel && r.From != policy.Promise && before != "" && after == checker.Violated && !told {
-			d.answer(r.Path, r.Asked+", as required", before, after, true)
+		if r.About == checker.AboutLevel && r.From != policy.Promise && before != "" && after == checker.Violated && !isReported {
+			d.compareAnswers(r.Path, r.Asked+", as required", before, after, true)
 		}
 	}
 }
 
-// limits compares whether the limits were kept. One that is kept now cannot have got worse.
-func (d *pair) limits(old, new *checker.Verdict) {
+// compareLimits compares whether the limits were kept. One that is kept now cannot have got worse.
+func (d *verdictComparison) compareLimits(old, new *checker.Verdict) {
 	for _, r := range d.Limits {
 		before := limitAnswer(r, old)
 		after := limitAnswer(r, new)
 		switch {
 		case after == "":
 		case before == after, after == checker.Holds && before != checker.Violated:
-			d.add(r.Path, r.Asked, word(before), word(after), Same)
+			d.add(r.Path, r.Asked, answerWord(before), answerWord(after), Same)
 		default:
-			d.answer(r.Path, r.Asked, before, after, true)
+			d.compareAnswers(r.Path, r.Asked, before, after, true)
 		}
 	}
 }

@@ -14,14 +14,14 @@ import (
 // sides are the verdicts on one read path. Either may be nil.
 type sides struct{ old, new *checker.Verdict }
 
-// promise reports whether the promise of either side has a property. So weakening a promise hides nothing.
-func (s sides) promise(has func(checker.Level) bool) bool {
+// eitherPromiseHas reports whether the promise of either side has a property. So weakening a promise hides nothing.
+func (s sides) eitherPromiseHas(has func(checker.Level) bool) bool {
 	return slices.ContainsFunc([]*checker.Verdict{s.old, s.new}, func(v *checker.Verdict) bool { return v != nil && has(v.Promise) })
 }
 
 // countsLevel reports whether a change of a level counts with Options.LevelsOnly.
 func (s sides) countsLevel(l checker.Level) bool {
-	if s.promise(func(promise checker.Level) bool { return promise.Implies(l) }) {
+	if s.eitherPromiseHas(func(promise checker.Level) bool { return promise.Implies(l) }) {
 		return true
 	}
 	// Transactions break ordered lag without diverging. Their kinds of anomaly tell if they diverge.
@@ -30,7 +30,7 @@ func (s sides) countsLevel(l checker.Level) bool {
 
 // countsKind reports whether a kind of anomaly that came or went counts with Options.LevelsOnly.
 func (s sides) countsKind(k checker.Kind) bool {
-	if k.OfLog() || k == checker.KindTooStale || !slices.Contains(checker.Kinds(), k) || s.promise(k.Breaks) {
+	if k.OfLog() || k == checker.KindTooStale || !slices.Contains(checker.Kinds(), k) || s.eitherPromiseHas(k.Breaks) {
 		return true
 	}
 	return k.Divergent() && diverges(s.old) != diverges(s.new)

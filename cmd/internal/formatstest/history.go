@@ -33,12 +33,12 @@ func newCase(r *rand.Rand, isObscure bool) Case {
 	for {
 		s := randomStyle(r)
 		if isObscure {
-			s.obscure(r)
+			s.obscureNames(r)
 		}
 		ops := randomOperations(r, s)
 		if s.keepsAllOf(ops) && isWorthChecking(ops) {
-			text := s.save(r, ops)
-			return Case{Text: text, Holds: holds(s.object, ops), Style: fmt.Sprintf("%+v", *s), Mapping: s.mapping(text)}
+			text := s.formatFile(r, ops)
+			return Case{Text: text, Holds: isLinearizable(s.object, ops), Style: fmt.Sprintf("%+v", *s), Mapping: s.mappingFile(text)}
 		}
 	}
 }
@@ -215,8 +215,8 @@ func isWorthChecking(ops []operation) bool {
 	return (has(put, incr) && has(get)) || len(acquires) > 2
 }
 
-// holds tries every order of the operations.
-func holds(o object, ops []operation) bool {
+// isLinearizable tries every order of the operations.
+func isLinearizable(o object, ops []operation) bool {
 	h := toHistory(ops)
 	start := [2]int{none, none}
 	if o == counter || o == lock {

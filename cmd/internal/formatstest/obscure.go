@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A secret is a name or a word that is a random string, and what a mapping has to say about it.
-type secret struct {
+// A obscuredName is a name or a word that is a random string, and what a mapping has to say about it.
+type obscuredName struct {
 	text string
 	// Either role or meaning is set.
 	role, meaning string
@@ -24,9 +24,9 @@ func randomName(r *rand.Rand) string {
 	return string(name)
 }
 
-// obscure replaces about a third of the names and a sixth of the words, and adds further fields.
-func (s *style) obscure(r *rand.Rand) {
-	hide := func(text *string, oneIn int, what secret) {
+// obscureNames replaces about a third of the names and a sixth of the words, and adds further fields.
+func (s *style) obscureNames(r *rand.Rand) {
+	hide := func(text *string, oneIn int, what obscuredName) {
 		if *text != "" && *text != "value" && r.IntN(oneIn) == 0 {
 			what.text = randomName(r)
 			*text = what.text
@@ -34,7 +34,7 @@ func (s *style) obscure(r *rand.Rand) {
 		}
 	}
 	n := &s.names
-	hide(&n.key, 2, secret{role: "key"})
+	hide(&n.key, 2, obscuredName{role: "key"})
 	if s.shape != ownEvents {
 		for _, f := range []struct {
 			name *string
@@ -43,7 +43,7 @@ func (s *style) obscure(r *rand.Rand) {
 			{&n.client, "process"}, {&n.result, "output"}, {&n.expected, "expected"}, {&n.status, "outcome"}, {&n.swapped, "outcome"},
 			{&n.ok, "outcome"}, {&n.code, "outcome"}, {&n.timedOut, "unknown"}, {&n.err, "error"}, {&n.found, "found"},
 		} {
-			hide(f.name, 3, secret{role: f.role})
+			hide(f.name, 3, obscuredName{role: f.role})
 		}
 		w := &s.words
 		for _, f := range []struct {
@@ -53,7 +53,7 @@ func (s *style) obscure(r *rand.Rand) {
 			{&w.mismatch, "fail"}, {&w.rejected, "fail"}, {&w.timeout, "unknown"}, {&w.notFound, "absent"},
 			{&w.errRejected, "fail"}, {&w.errTimeout, "unknown"}, {&w.errNotFound, "absent"},
 		} {
-			hide(f.word, 6, secret{meaning: f.meaning})
+			hide(f.word, 6, obscuredName{meaning: f.meaning})
 		}
 	}
 	s.noise = nil
@@ -62,8 +62,8 @@ func (s *style) obscure(r *rand.Rand) {
 	}
 }
 
-// mapping returns a mapping file for the secrets and the further fields of a text.
-func (s *style) mapping(text string) string {
+// mappingFile returns a mapping file for the secrets and the further fields of a text.
+func (s *style) mappingFile(text string) string {
 	var m struct {
 		Field  map[string]string `json:"field"`
 		Word   map[string]string `json:"word"`
@@ -71,18 +71,18 @@ func (s *style) mapping(text string) string {
 	}
 	m.Field = map[string]string{}
 	m.Word = map[string]string{}
-	anywhere := func(name string) string { return fmt.Sprintf("%s|*.%[1]s|*.*.%[1]s", s.spell(name)) }
+	anywhere := func(name string) string { return fmt.Sprintf("%s|*.%[1]s|*.*.%[1]s", s.spellName(name)) }
 	for _, hidden := range s.secrets {
 		switch {
 		case hidden.meaning != "":
 			m.Word[hidden.text] = hidden.meaning
-		case strings.Contains(text, s.spell(hidden.text)):
+		case strings.Contains(text, s.spellName(hidden.text)):
 			m.Field[hidden.role] = strings.TrimPrefix(m.Field[hidden.role]+"|"+anywhere(hidden.text), "|")
 		}
 	}
 	m.Ignore = []string{"seed"}
 	for _, n := range s.noise {
-		m.Ignore = append(m.Ignore, s.spell(n.name))
+		m.Ignore = append(m.Ignore, s.spellName(n.name))
 	}
 	file, err := json.Marshal(m)
 	if err != nil {

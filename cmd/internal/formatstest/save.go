@@ -59,8 +59,8 @@ func (s *style) functionOf(op *operation) string {
 	return map[function]string{get: s.words.get, put: s.words.put, cas: s.words.cas, incr: s.words.incr, acquire: "acquire", release: "release"}[op.f]
 }
 
-// request returns the arguments of an operation.
-func (s *style) request(op *operation) (all fields) {
+// requestFields returns the arguments of an operation.
+func (s *style) requestFields(op *operation) (all fields) {
 	key := []string{"x", "y"}[op.key]
 	if s.names.key == "path" {
 		key = "/" + key
@@ -83,8 +83,8 @@ func (s *style) request(op *operation) (all fields) {
 	return all
 }
 
-// answer returns the result and the outcome of an operation.
-func (s *style) answer(op *operation) (all fields) {
+// responseFields returns the result and the outcome of an operation.
+func (s *style) responseFields(op *operation) (all fields) {
 	if op.ending == neverReturned {
 		return nil
 	}
@@ -167,8 +167,8 @@ func (s *style) addOutcome(all *fields, op *operation, notFound bool) {
 	}
 }
 
-// context returns the fields that say who sent an operation, and those that mean nothing.
-func (s *style) context(r *rand.Rand, op *operation) (all fields) {
+// contextFields returns the fields that say who sent an operation, and those that mean nothing.
+func (s *style) contextFields(r *rand.Rand, op *operation) (all fields) {
 	all.add(s.names.client, strconv.Itoa(op.client))
 	for _, n := range s.noise {
 		all.add(n.name, s.noiseOf(r, n.kind, op))
@@ -185,20 +185,20 @@ func (s *style) timeOf(name string, ms int64) field {
 // object returns fields as an object of JSON. Those that the style leaves out are not kept, except for some.
 func (s *style) objectOf(all fields, kept ...string) string {
 	var parts []string
-	for _, f := range s.written(all, kept...) {
-		parts = append(parts, strconv.Quote(s.spell(f.name))+":"+f.json)
+	for _, f := range s.writtenFields(all, kept...) {
+		parts = append(parts, strconv.Quote(s.spellName(f.name))+":"+f.json)
 	}
 	return "{" + strings.Join(parts, ",") + "}"
 }
 
-func (s *style) written(all fields, kept ...string) fields {
+func (s *style) writtenFields(all fields, kept ...string) fields {
 	return slices.DeleteFunc(slices.Clone(all), func(f field) bool {
 		isZero := slices.Contains([]string{"0", `""`, "null", s.flagOf(false)}, f.json)
 		return s.zeros == omitEmpty && isZero && f.name != s.names.client && !slices.Contains(kept, f.name)
 	})
 }
 
-func (s *style) spell(name string) string {
+func (s *style) spellName(name string) string {
 	if !s.pascal {
 		return name
 	}
@@ -215,22 +215,22 @@ type row struct {
 	fields
 }
 
-// save returns the text of a file.
-func (s *style) save(r *rand.Rand, ops []operation) string {
+// formatFile returns the text of a file.
+func (s *style) formatFile(r *rand.Rand, ops []operation) string {
 	var rows []row
 	for i := range ops {
 		switch {
 		case s.shape == ownEvents:
-			rows = append(rows, s.ownEvents(r, &ops[i])...)
+			rows = append(rows, s.ownEventRows(r, &ops[i])...)
 		case s.shape >= flatEvents:
-			rows = append(rows, s.events(r, &ops[i], i)...)
+			rows = append(rows, s.eventRows(r, &ops[i], i)...)
 		default:
-			rows = append(rows, s.operation(r, &ops[i]))
+			rows = append(rows, s.operationRow(r, &ops[i]))
 		}
 	}
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.at, b.at) })
 	if s.isTable() {
-		return s.table(rows)
+		return s.formatCSV(rows)
 	}
 	var lines []string
 	for _, row := range rows {
@@ -240,12 +240,12 @@ func (s *style) save(r *rand.Rand, ops []operation) string {
 	return pick(r, strings.Join(lines, "\n"), strings.Join(lines, "\n"), "["+text+"]", `{"seed":1,"history":[`+text+"]}") + "\n"
 }
 
-// operation returns the one record of an operation.
-func (s *style) operation(r *rand.Rand, op *operation) row {
-	all := s.context(r, op)
+// operationRow returns the one record of an operation.
+func (s *style) operationRow(r *rand.Rand, op *operation) row {
+	all := s.contextFields(r, op)
 	f := field{s.names.f, strconv.Quote(s.functionOf(op))}
-	request := s.request(op)
-	answer := s.answer(op)
+	request := s.requestFields(op)
+	answer := s.responseFields(op)
 	if s.shape == nested && op.ending != neverReturned {
 		s.addUnused(&answer, s.names.result, s.valueOf(none))
 	}
@@ -260,7 +260,7 @@ func (s *style) operation(r *rand.Rand, op *operation) row {
 		all.add(s.names.output, s.objectOf(answer))
 	case externallyTagged:
 		all.add(s.names.input, "{"+f.json+":"+s.objectOf(request)+"}")
-		all.add(s.names.output, s.variant(op, answer))
+		all.add(s.names.output, s.formatRustEnum(op, answer))
 	case internallyTagged:
 		all.add(s.names.input, s.objectOf(append(fields{{"type", f.json}}, request...)))
 		all.add(s.names.output, s.objectOf(answer))
@@ -277,8 +277,8 @@ func (s *style) operation(r *rand.Rand, op *operation) row {
 	return row{op.done, all}
 }
 
-// variant returns an answer as Rust writes an enum. Some programs have a struct there all the same.
-func (s *style) variant(op *operation, answer fields) string {
+// formatRustEnum returns an answer as Rust writes an enum. Some programs have a struct there all the same.
+func (s *style) formatRustEnum(op *operation, answer fields) string {
 	switch {
 	case s.scheme != statusWord && s.scheme != inResult:
 		return s.objectOf(answer)
@@ -296,22 +296,22 @@ func (s *style) variant(op *operation, answer fields) string {
 	return `"Ok"`
 }
 
-// events returns the two records of an operation, or one if it never returned.
-func (s *style) events(r *rand.Rand, op *operation, id int) []row {
+// eventRows returns the two records of an operation, or one if it never returned.
+func (s *style) eventRows(r *rand.Rand, op *operation, id int) []row {
 	f := field{s.names.f, strconv.Quote(s.functionOf(op))}
-	context := append(s.context(r, op), field{"id", strconv.Itoa(id)})
+	context := append(s.contextFields(r, op), field{"id", strconv.Itoa(id)})
 	call := slices.Clone(context)
 	done := slices.Clone(context)
 	if s.shape == porcupineEvents {
-		call = append(call, field{"kind", "false"}, field{"value", s.objectOf(append(fields{f}, s.request(op)...))})
-		done = append(done, field{"kind", "true"}, field{"value", s.objectOf(s.answer(op))})
+		call = append(call, field{"kind", "false"}, field{"value", s.objectOf(append(fields{f}, s.requestFields(op)...))})
+		done = append(done, field{"kind", "true"}, field{"value", s.objectOf(s.responseFields(op))})
 	} else {
-		call = slices.Concat(call, fields{{"kind", strconv.Quote(s.words.call)}, s.timeOf("time", op.call), f}, s.request(op))
+		call = slices.Concat(call, fields{{"kind", strconv.Quote(s.words.call)}, s.timeOf("time", op.call), f}, s.requestFields(op))
 		done = append(done, field{"kind", strconv.Quote(s.words.done)}, s.timeOf("time", op.done))
 		if s.byCall { // the return repeats the call
-			done = slices.Concat(done, fields{f}, s.request(op))
+			done = slices.Concat(done, fields{f}, s.requestFields(op))
 		}
-		for _, part := range s.answer(op) {
+		for _, part := range s.responseFields(op) {
 			done.add(part.name, part.json)
 		}
 	}
@@ -321,8 +321,8 @@ func (s *style) events(r *rand.Rand, op *operation, id int) []row {
 	return []row{{op.call, call}, {op.done, done}}
 }
 
-// ownEvents is like events for stalemate's own format.
-func (s *style) ownEvents(r *rand.Rand, op *operation) []row {
+// ownEventRows is like events for stalemate's own format.
+func (s *style) ownEventRows(r *rand.Rand, op *operation) []row {
 	f := map[function]string{get: "read", put: "write", cas: "cas", incr: "add-and-get", acquire: "acquire", release: "release"}[op.f]
 	written := s.valueOf(op.value)
 	argument := cmp.Or(map[function]string{put: written, cas: "[" + s.valueOf(op.expected) + "," + written + "]", incr: "1"}[op.f], "null")
@@ -330,7 +330,7 @@ func (s *style) ownEvents(r *rand.Rand, op *operation) []row {
 	if op.ending == succeeded && (op.f == get || op.f == incr) && op.value != none {
 		result = written
 	}
-	context := s.context(r, op)
+	context := s.contextFields(r, op)
 	context.add(s.names.key, strconv.Quote([]string{"x", "y"}[op.key]))
 	event := func(at int64, kind, value string) row {
 		return row{at, slices.Concat(context, fields{{"time", strconv.FormatInt(at*1e6, 10)}, {"type", strconv.Quote(kind)}, {"f", strconv.Quote(f)}, {"value", value}})}
@@ -342,8 +342,8 @@ func (s *style) ownEvents(r *rand.Rand, op *operation) []row {
 	return []row{call, event(op.done, map[ending]string{succeeded: "ok", mismatched: "fail", rejected: "fail", timedOut: "info"}[op.ending], result)}
 }
 
-// table returns rows as CSV.
-func (s *style) table(rows []row) string {
+// formatCSV returns rows as CSV.
+func (s *style) formatCSV(rows []row) string {
 	var header []string
 	for _, row := range rows {
 		for _, f := range row.fields {
@@ -354,11 +354,11 @@ func (s *style) table(rows []row) string {
 	}
 	lines := [][]string{make([]string, len(header))}
 	for i, name := range header {
-		lines[0][i] = s.spell(name)
+		lines[0][i] = s.spellName(name)
 	}
 	for _, row := range rows {
 		cells := make([]string, len(header))
-		for _, f := range s.written(row.fields, "id") {
+		for _, f := range s.writtenFields(row.fields, "id") {
 			if f.json != "null" {
 				cells[slices.Index(header, f.name)] = strings.Trim(f.json, `"`)
 			}

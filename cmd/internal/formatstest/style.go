@@ -26,7 +26,7 @@ type style struct {
 	words  words
 	noise  []noise
 	// secrets has the names and words that are random strings.
-	secrets []secret
+	secrets []obscuredName
 }
 
 type shape uint8
@@ -92,8 +92,8 @@ type words struct {
 
 func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
 
-// rarely returns one of the usual choices, or one time in 25 one of the unusual ones.
-func rarely(r *rand.Rand, usual []string, unusual ...string) string {
+// pickMostlyUsual returns one of the usual choices, or one time in 25 one of the unusual ones.
+func pickMostlyUsual(r *rand.Rand, usual []string, unusual ...string) string {
 	if r.IntN(25) == 0 {
 		return pick(r, unusual...)
 	}
@@ -118,12 +118,12 @@ func randomStyle(r *rand.Rand) *style {
 			s.noise = append(s.noise, n)
 		}
 	}
-	s.reconcile(r)
+	s.removeUnrealisticCombinations(r)
 	return s
 }
 
-// reconcile changes the parts of a style that no program would combine.
-func (s *style) reconcile(r *rand.Rand) {
+// removeUnrealisticCombinations changes the parts of a style that no program would combine.
+func (s *style) removeUnrealisticCombinations(r *rand.Rand) {
 	if s.object == counter || s.object == lock {
 		s.textValues = false
 		s.absence = asNull
@@ -164,16 +164,16 @@ func randomNames(r *rand.Rand) names {
 	halves := pick(r, [2]string{"input", "output"}, [2]string{"request", "response"})
 	return names{
 		client: pick(r, "client", "client_id", "process", "thread", "worker"), f: pick(r, "op", "operation", "action", "cmd"),
-		key: rarely(r, []string{"key", "key", "k", ""}, "path", "register", "name", "slot"), value: "value",
+		key: pickMostlyUsual(r, []string{"key", "key", "k", ""}, "path", "register", "name", "slot"), value: "value",
 		expected: pick(r, "expected", "expect", "old", "from"), replacement: pick(r, "new", "value", "new_value"),
-		result: rarely(r, []string{"result", "output"}, "got", "observed", "seen"),
+		result: pickMostlyUsual(r, []string{"result", "output"}, "got", "observed", "seen"),
 		call:   times[0], done: times[1], input: halves[0], output: halves[1],
-		status:   rarely(r, []string{"status", "outcome"}, "state", "how"),
-		swapped:  rarely(r, []string{"swapped", "ok", "applied", "cas_ok", "succeeded"}, "won", "took"),
-		timedOut: rarely(r, []string{"timed_out", "unknown", "timeout", "is_timeout"}, "lost_reply", "indeterminate"),
-		err:      rarely(r, []string{"error", "err"}, "exception", "err_msg", "problem"),
+		status:   pickMostlyUsual(r, []string{"status", "outcome"}, "state", "how"),
+		swapped:  pickMostlyUsual(r, []string{"swapped", "ok", "applied", "cas_ok", "succeeded"}, "won", "took"),
+		timedOut: pickMostlyUsual(r, []string{"timed_out", "unknown", "timeout", "is_timeout"}, "lost_reply", "indeterminate"),
+		err:      pickMostlyUsual(r, []string{"error", "err"}, "exception", "err_msg", "problem"),
 		ok:       pick(r, "ok", "success"), code: pick(r, "status", "code", "http_status"),
-		found: rarely(r, []string{"found", "exists"}, "present", "hit"),
+		found: pickMostlyUsual(r, []string{"found", "exists"}, "present", "hit"),
 	}
 }
 
@@ -183,13 +183,13 @@ func randomWords(r *rand.Rand) words {
 	return words{
 		get: functions[0], put: functions[1], cas: functions[2], incr: pick(r, "incr", "increment", "INC"),
 		ok:          pick(r, "ok", "OK", "success", "Ok"),
-		mismatch:    rarely(r, []string{"fail", "failed", "mismatch"}, "conflict", "no_match"),
-		rejected:    rarely(r, []string{"fail", "failed"}, "rejected", "aborted"),
-		timeout:     rarely(r, []string{"timeout", "unknown", "info", "TimedOut"}, "no_answer", "deadline_exceeded"),
+		mismatch:    pickMostlyUsual(r, []string{"fail", "failed", "mismatch"}, "conflict", "no_match"),
+		rejected:    pickMostlyUsual(r, []string{"fail", "failed"}, "rejected", "aborted"),
+		timeout:     pickMostlyUsual(r, []string{"timeout", "unknown", "info", "TimedOut"}, "no_answer", "deadline_exceeded"),
 		notFound:    pick(r, "not_found", "NotFound", "none"),
 		errTimeout:  pick(r, "timeout", "context deadline exceeded", "connection reset by peer", "i/o timeout", "EOF", "rpc error: code = Unavailable"),
 		errRejected: pick(r, "request rejected", "transaction aborted"),
-		errNotFound: rarely(r, []string{"not found", "ErrKeyNotFound", "key not found", "ErrNoKey"}, "redis: nil", "zk: node does not exist"),
+		errNotFound: pickMostlyUsual(r, []string{"not found", "ErrKeyNotFound", "key not found", "ErrNoKey"}, "redis: nil", "zk: node does not exist"),
 		call:        kinds[0], done: kinds[1],
 	}
 }
