@@ -14,7 +14,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// explainInput says how the histories are read, without checking them.
+// This file implements "check --explain-input" and "check --save-mapping". A history may come from
+// any program, so stalemate infers what its fields and words mean. That interpretation is called a
+// mapping. These flags show the mapping, or save it for --mapping, instead of checking the history.
+
+// explainInput prints how each history would be read. A source is one history that the arguments
+// name (see check_folders.go). If one history cannot be read, the rest are still explained.
 func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Options) error {
 	if f.saveMapping != "" && len(sources) > 1 {
 		return &exitError{exitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources))}
@@ -34,6 +39,8 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Opt
 	return nil
 }
 
+// explainSource prints how one history would be read, and saves its mapping if --save-mapping is
+// set. If followsAnother is set, an empty line separates the text from the previous history's.
 func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, followsAnother bool) error {
 	switch {
 	case s.err != nil:
@@ -46,6 +53,8 @@ func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, f
 		return err
 	}
 	defer done()
+	// Explain may return both an explanation and an error. The explanation is then printed anyway,
+	// but the mapping is not saved.
 	e, unread := formats.Explain(s.readOptions(read), files...)
 	if e == nil {
 		return unread
@@ -72,7 +81,8 @@ func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, f
 	return printMessage(in.c.ErrOrStderr(), "saved the mapping, and checked nothing; to check, use --mapping "+shell.Word(f.saveMapping))
 }
 
-// createNewFile writes a file that does not exist yet.
+// createNewFile writes text to a new file. It fails if the file exists, so that a mapping that the
+// user has edited is never overwritten.
 func createNewFile(name string, text []byte) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
@@ -82,7 +92,8 @@ func createNewFile(name string, text []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// explanationText returns an explanation for people.
+// explanationText formats the explanation of the file with the given name as tables for a terminal.
+// Names and values come from the user's file, so inert.Line escapes their control characters.
 func explanationText(name string, e *formats.Explanation) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)

@@ -19,25 +19,34 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// source says where one history or run is, and what the search of its folder has to say.
+// This file turns the arguments of check and report into a list of things to check. An argument is
+// a history file, a run (a folder that "stalemate run" wrote), or any other folder. Package folders
+// searches the other folders for histories, runs and Kafka's logs.
+
+// source is one history or run to check. The embedded History says where it is: a run has no Files,
+// and its Name is its folder.
 type source struct {
 	folders.History
-	// folderSummaries say what was taken from folders and what was left, and doubts what keeps them
-	// from passing.
+	// folderSummaries tell the user which files of the searched folders were used and which were
+	// skipped.
 	folderSummaries []string
-	doubts          []checker.Note
-	// unexplainedFiles names the files beside it that strict input does not accept.
+	// doubts turn a pass into "undecided". An example is a file in the same folder that may belong
+	// to the history, but could not be read.
+	doubts []checker.Note
+	// unexplainedFiles is a message about the files of unknown format in the same folder, or "".
+	// With --strict-input it becomes an error.
 	unexplainedFiles string
-	foundInFolder    bool  // it was found in a folder
-	err              error // why a folder has nothing to check
+	foundInFolder    bool  // the user named its folder, not the source itself
+	err              error // set if the folder has nothing to check
 }
 
-// subject returns what is known of a source before it is read.
+// subject returns the input for package judge. The caller still has to read the history.
 func (s *source) subject() judge.Subject {
 	return judge.Subject{Name: s.Name, Test: s.Test, FolderNotes: s.folderSummaries, Doubts: s.doubts}
 }
 
-// searchFolders searches the arguments that are folders, except for runs.
+// searchFolders searches the arguments that are folders, and stores the results in f.found. The
+// folder of a run is searched only if --format asks for Kafka's logs.
 func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 	o := folders.Options{PreferLogs: f.format == kafkaLogs}
 	if !o.PreferLogs {
@@ -62,7 +71,8 @@ func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 	return nil
 }
 
-// doubtsOf returns what keeps a folder from passing.
+// doubtsOf returns a note if the folder has a file that may be a history but was not read. Such a
+// folder must not pass, because the violation could be in that file.
 func doubtsOf(found *folders.Found) []checker.Note {
 	if text := found.Doubt(); text != "" {
 		return []checker.Note{{Code: checker.CodeFilesUnread, Text: text}}
@@ -70,8 +80,8 @@ func doubtsOf(found *folders.Found) []checker.Note {
 	return nil
 }
 
-// areKafkaLogs reports whether the arguments are Kafka's logs: because the format says so, or
-// because one has logs and none has a history.
+// areKafkaLogs reports whether the arguments are logs of Kafka's servers rather than histories.
+// Unless --format decides, at least one argument must have logs, and none may have a history.
 func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 	if f.format != "auto" {
 		return f.format == kafkaLogs
@@ -83,7 +93,8 @@ func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 	})
 }
 
-// judgeFoundLogs judges the logs that the arguments stand for. The doubts say what was not read.
+// judgeFoundLogs analyzes all Kafka logs that the arguments name or contain, as one cluster. The
+// doubts name the files that were not read, which prevent a pass.
 func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []checker.Note, err error) {
 	var files, empty, summaries []string
 	for _, name := range args {
@@ -107,7 +118,8 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 	return report, doubts, nil
 }
 
-// sources returns the histories and runs that the arguments stand for.
+// sources returns the histories and runs that the arguments name or contain. With --merge, the
+// result is one source with all files. Call searchFolders first.
 func (f *checkFlags) sources(args []string) (all []source) {
 	for _, name := range args {
 		switch found := f.found[name]; {
@@ -125,7 +137,9 @@ func (f *checkFlags) sources(args []string) (all []source) {
 	return all
 }
 
-// sourcesIn returns what was found in a folder. The first has the account for all.
+// sourcesIn returns a source for each history or run in a searched folder. If there is none, it
+// returns one source with an error. Only the first source carries the folder's summary, so that the
+// summary is printed once. Unless listAll is set, long lists of files in it are shortened.
 func sourcesIn(found *folders.Found, listAll bool) (all []source) {
 	for _, h := range found.Histories {
 		all = append(all, source{History: h, doubts: append(doubtsOf(found), judge.DoubtsOfOrphan(h.Name)...), unexplainedFiles: found.Unexplained(), foundInFolder: true})
@@ -141,7 +155,8 @@ func sourcesIn(found *folders.Found, listAll bool) (all []source) {
 	return []source{{History: folders.History{Name: found.Folder}, err: err}}
 }
 
-// singleSource returns the one history that a command can take.
+// singleSource returns the only element of all, for commands that take exactly one history. name is
+// the argument that the sources came from.
 func singleSource(all []source, name string) (source, error) {
 	if len(all) > 1 {
 		return source{}, &exitError{exitUsage, fmt.Errorf("%s: expected one history, found %d; name one of them, such as %s", name, len(all), all[0].Name)}
@@ -151,7 +166,9 @@ func singleSource(all []source, name string) (source, error) {
 	return all[0], nil
 }
 
-// historyFile returns the one file that an argument stands for. Of a folder, it says what was taken.
+// historyFile returns the history file that an argument refers to. If the argument is a folder, it
+// must contain exactly one history in one file. Unless that history is a run's, the user is told
+// which file was chosen.
 func historyFile(c *cobra.Command, name string, o formats.Options) (string, error) {
 	if !folders.IsFolder(name) {
 		return name, nil
@@ -172,7 +189,10 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	return s.Files[0], printMessage(c.ErrOrStderr(), s.folderSummaries[0])
 }
 
-// suggestFolder mentions the level in the folder of a file that was named, and does not pass.
+// suggestFolder adds a hint to the result of a single file that did not pass. Jepsen and Maelstrom
+// record next to a history which consistency level their test expects, but check uses that record
+// only if it is given the folder. So if the recorded level is weaker than the level that was
+// checked, or the test is of a Kafka-like log, the hint suggests checking the folder.
 func (s *source) suggestFolder(r *judge.Result) {
 	wasNamed := !s.foundInFolder && len(s.Files) == 1 && s.Name != "-"
 	if !wasNamed || r.Err != nil || r.Options.Check.Promise != "" || r.Answer() == checker.Holds {

@@ -16,9 +16,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 )
 
+// This file handles histories that are spread over several files, such as one file per client. With
+// --merge, the files are checked as one history. Without it, each file is checked alone, which can
+// mislead: a stale read in one file may only be visible next to a write in another. fileGroups
+// detects that case.
+
 var errMergedRun = errors.New("--merge applies to histories in files, not to a run")
 
-// mergeSources returns all files of some sources as one history.
+// mergeSources returns one source with the files of all the given sources. If one of them has an
+// error or is a run, it returns that source with an error instead.
 func mergeSources(all []source) source {
 	if len(all) == 1 {
 		return all[0]
@@ -40,20 +46,24 @@ func mergeSources(all []source) source {
 	return one
 }
 
-// fileGroups finds out whether files that are checked one by one are the parts of one history. It reads
-// them again, but only once a result calls for it. See judge.Groups.
+// fileGroups finds out whether files that are checked one by one are really parts of one history.
+// judge.Groups has the rules for that. Finding the groups means reading all files again, so it is
+// put off until a result could change by merging.
 type fileGroups struct {
 	flags   *checkFlags
 	c       *cobra.Command
 	sources []source
 	options judge.Options
 	read    formats.Options
-	// groupsBySource has the groups of each source, by its index. It is nil until it is needed.
+	// groupsBySource maps an index in sources to the groups that contain that source. It is nil
+	// until findGroups has run.
 	groupsBySource map[int][]*fileGroup
 }
 
+// fileGroup is a set of files that may be one history.
 type fileGroup struct {
 	judge.Group
+	// mergedResult checks the files as one history on the first call, and caches the result.
 	mergedResult func() judge.Result
 }
 
@@ -61,7 +71,9 @@ func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Optio
 	return &fileGroups{flags: f, c: c, sources: all, options: o, read: read}
 }
 
-// adjustResult returns the result for the source with an index, in the light of its group.
+// adjustResult takes the result r of checking sources[index] alone, and compares it with the result
+// for each group that the file belongs to. The returned result may suggest --merge, and may no
+// longer pass. See judge.Result.AsPartOf.
 func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 	found := g.sources[index].foundInFolder
 	if len(g.sources) < 2 || g.flags.unrelated || g.read.Order == formats.ByFile || !r.MayBePart(found) {
@@ -72,17 +84,17 @@ func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 	}
 	for _, group := range g.groupsBySource[index] {
 		if r.Err == nil && r.Verdict.Warns(checker.CodeTryMerge) {
-			break
+			break // an earlier group has already suggested --merge
 		}
 		whole := group.mergedResult()
-		in := newInputs(g.c, g.flags.timeout) // for its clock
+		in := newInputs(g.c, g.flags.timeout) // reads nothing, but applies --timeout
 		r = r.AsPartOf(in.context(), whole, group.Group, found)
 		in.close()
 	}
 	return r
 }
 
-// findGroups divides the sources into groups.
+// findGroups fills groupsBySource. Groups of a single file are left out.
 func (g *fileGroups) findGroups() {
 	files := make([]judge.Part, len(g.sources))
 	for i, s := range g.sources {
@@ -104,7 +116,9 @@ func (g *fileGroups) findGroups() {
 	}
 }
 
-// partOf describes a source. The result is zero if it cannot be merged with others.
+// partOf reads a source again, and returns what judge.Groups needs to know about it. It returns the
+// zero Part if the source cannot be merged: if it is not a regular file, is checked as its Jepsen
+// or Maelstrom test recorded, cannot be read, or has no timestamps to merge by.
 func (g *fileGroups) partOf(s source) judge.Part {
 	info, err := os.Stat(s.Name)
 	if err != nil || !info.Mode().IsRegular() || s.Test.Promises() { // a pipe cannot be read again
@@ -113,7 +127,7 @@ func (g *fileGroups) partOf(s source) judge.Part {
 	in := newInputs(g.c, g.flags.timeout)
 	defer in.close()
 	got, err := in.readHistory(s.Files, g.read)
-	if errors.Is(err, judge.ErrInterrupted) { // it may belong to any group
+	if errors.Is(err, judge.ErrInterrupted) { // the file was not read in time, so it may belong to any group
 		return judge.Part{Clients: judge.Clients{s.Name: true}}
 	}
 	if err != nil || !hasTimes(got.History) {
@@ -126,7 +140,7 @@ func hasTimes(h *histories.History) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Call != histories.UnknownTime })
 }
 
-// judgeMerged judges some sources as one history, as --merge would.
+// judgeMerged checks the sources as one history, as --merge would.
 func (g *fileGroups) judgeMerged(parts []source) judge.Result {
 	in := newInputs(g.c, g.flags.timeout)
 	defer in.close()

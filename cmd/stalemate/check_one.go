@@ -13,9 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file reads one history or run, and hands it to package judge.
+// This file reads one source (a history in files, or the folder of a run) and passes it to package
+// judge, which checks it and applies the user's requirements. In these functions, o says what to
+// check and read says how to parse the files. The result type, reported, is a judge.Result with the
+// extra details that reports need.
 
-// judgeSource judges a history or a run.
+// judgeSource reads and checks one history or run. Errors are returned in the result's Err, so that
+// the caller can go on with other sources.
 func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, read formats.Options) *reported {
 	if s.err != nil {
 		return &reported{Result: judge.Failed(s.Name, s.err)}
@@ -35,7 +39,7 @@ func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, read for
 	return r
 }
 
-// judgeHistory judges a history that does not belong to a run.
+// judgeHistory checks a history that is given as files, not as a run.
 func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, read formats.Options) *reported {
 	subject := s.subject()
 	if s.Name == "-" {
@@ -55,7 +59,8 @@ func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, read fo
 	return f.reportedFiles(result, s, direct)
 }
 
-// readOptions completes options with what the test of a source recorded.
+// readOptions returns read, adjusted by what Jepsen or Maelstrom recorded about the test that
+// produced the source. An explicit --keyed takes precedence.
 func (s *source) readOptions(read formats.Options) formats.Options {
 	if s.Test.Keyed && read.Keyed == nil {
 		read.Keyed = &s.Test.Keyed
@@ -64,7 +69,8 @@ func (s *source) readOptions(read formats.Options) formats.Options {
 	return read
 }
 
-// judgeFiles reads the history of a subject from files, and judges it. For direct, see formats.Result.
+// judgeFiles reads a history from files and checks it. direct is set if the history has exactly the
+// events of the file, in the file's order, so that reports can refer to line numbers.
 func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, read formats.Options) (_ judge.Result, direct bool) {
 	got, err := in.readHistory(files, read)
 	if err != nil {
@@ -75,7 +81,8 @@ func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, re
 	return judge.Files(in.context(), s, got, o), got.Direct
 }
 
-// readWriteLog reads a system's own log.
+// readWriteLog reads the file of --log, in which the tested system recorded the order of its
+// writes.
 func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 	text, err := all.take(name)
 	if err != nil {
@@ -85,7 +92,8 @@ func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 	return histories.ReadLog(text.Plaintext, text.name)
 }
 
-// judgeRun judges a run.
+// judgeRun checks a run. If that changes the answer that is stored in the run's folder, the reports
+// in the folder are rewritten to match.
 func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, read formats.Options) *reported {
 	subject := s.subject()
 	var err error
@@ -104,7 +112,8 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, read format
 	return r
 }
 
-// openRun opens a run, and refuses the flags that do not apply to it.
+// openRun opens the folder of a run. A run records how its history is to be read, so the flags for
+// reading a history are refused. Only --format and --keyed get a warning instead.
 func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, read formats.Options) (*runs.Run, error) {
 	if f.merge {
 		return nil, errMergedRun
@@ -130,8 +139,8 @@ func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, read form
 	return run, nil
 }
 
-// readRunHistory reads the history of a run. It returns nil if the run ended without one, since judging
-// then either completes the history or explains why there is none.
+// readRunHistory reads the history of a run. If the run ended without writing one, it returns nil
+// and no error: judge.Judge then either recovers the history or explains why there is none.
 func (all *inputs) readRunHistory(run *runs.Run) (*histories.History, error) {
 	text, err := all.take(run.Path(runs.HistoryFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -16,8 +16,13 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 )
 
-// printResult writes the result for one history. If there are several, each takes one line;
-// the details of those that did not hold follow the last.
+// This file prints the results of check and run. A result (the type reported) has a Verdict, which
+// is what the checker found, and a Ruling, which says whether each of the user's requirements was
+// met. Verdicts go to stdout, and errors and notices to stderr.
+
+// printResult prints the verdict on one history, followed by its error or notice, if any. If
+// several histories are being checked, the verdict takes only one line, and the caller ends with
+// printDetails.
 func (f *checkFlags) printResult(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
 	if err := f.printVerdict(c, r, several, style); err != nil {
 		return err
@@ -28,6 +33,8 @@ func (f *checkFlags) printResult(c *cobra.Command, r *reported, several bool, st
 	return r.printNotice(c)
 }
 
+// printVerdict prints a verdict as JSON, as one line or in full. With --json, the list of
+// requirements goes to stderr, so that stdout contains only JSON.
 func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
 	out := c.OutOrStdout()
 	switch {
@@ -45,7 +52,8 @@ func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, s
 	return r.printFullText(out, style)
 }
 
-// printFullText writes everything about one history.
+// printFullText prints the verdict on one history, and then the list of requirements if there is
+// one to show.
 func (r *reported) printFullText(out io.Writer, style reports.TextOptions) error {
 	if err := r.named().Text(out, style); err != nil {
 		return err
@@ -56,7 +64,8 @@ func (r *reported) printFullText(out io.Writer, style reports.TextOptions) error
 	return reports.Policy(out, r.Ruling, style)
 }
 
-// printDetails writes more about those of several histories that did not hold.
+// printDetails prints the full text for each history that did not pass. It is only needed after the
+// one-line results for several histories, and does nothing otherwise.
 func (f *checkFlags) printDetails(c *cobra.Command, all []*reported, style reports.TextOptions) error {
 	if f.json || len(all) < 2 {
 		return nil
@@ -75,8 +84,8 @@ func (f *checkFlags) printDetails(c *cobra.Command, all []*reported, style repor
 	return nil
 }
 
-// prefixWithName prefixes an error with the name of a history, unless it already begins with
-// it.
+// prefixWithName returns the text of an error as "name: error", unless the error already names the
+// file.
 func prefixWithName(name string, err error) string {
 	var path *fs.PathError
 	text := err.Error()
@@ -86,7 +95,7 @@ func prefixWithName(name string, err error) string {
 	return name + ": " + text
 }
 
-// textStyle returns how text is formatted for an output.
+// textStyle returns the color setting and line width for an output. Only a terminal gets either.
 func textStyle(out io.Writer) reports.TextOptions {
 	fd, ok := terminalDescriptor(out)
 	if !ok {
@@ -99,12 +108,13 @@ func textStyle(out io.Writer) reports.TextOptions {
 	return o
 }
 
-// printMessage writes an error. On a terminal it breaks long lines between words.
+// printMessage prints an error, a warning or a notice with the prefix "stalemate: ". On a terminal,
+// it wraps long lines between words.
 func printMessage(w io.Writer, text string) error {
 	lines := strings.Split("stalemate: "+text, "\n")
 	if o := textStyle(w); o.Width > 0 {
 		for i, line := range lines {
-			if !strings.HasPrefix(line, " ") { // an indented line may be one to copy
+			if !strings.HasPrefix(line, " ") { // an indented line may be a command to copy
 				lines[i] = strings.TrimSuffix(reports.Wrap(line, o), "\n")
 			}
 		}

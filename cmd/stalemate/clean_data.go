@@ -9,10 +9,17 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// connectionSettings are the names of the settings that say how to reach an existing cluster.
+// This file implements "clean SYSTEM NAME". A run or watch against a cluster that the user operates
+// writes test data into that cluster. If it is killed, the data stays behind, and this command
+// removes it.
+
+// connectionSettings are the names of the settings that say how to connect and log in to an
+// existing cluster.
 var connectionSettings = []string{"addr", "user", "password-file", "tls", "tls-ca", "tls-cert", "tls-key", "creds", "command-config", "property"}
 
-// newCleanDataCommands returns a command for each system in whose existing clusters data can remain.
+// newCleanDataCommands returns a subcommand of clean for each system that can connect to an
+// existing cluster. Its flags are the connection settings of that system's watch, which
+// CanarySettings lists.
 func newCleanDataCommands(candidates []systems.System) (all []*cobra.Command) {
 	for _, s := range candidates {
 		x := experiment.New(s)

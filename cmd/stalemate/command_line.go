@@ -15,8 +15,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// execute runs a command line. It first replaces the guesses whose meaning is certain, and says so. For an
-// uncertain guess it runs nothing, and the error has the corrected command line.
+// This file corrects command lines before cobra parses them. A guess is something that a newcomer
+// types and that stalemate would refuse, such as --duration for --time. The known guesses are in
+// guesses.go and guess_arguments.go. Guesses are replaced one at a time, until none is left.
+
+// execute runs a command line. If the meaning of every guess on it is certain, execute prints the
+// corrected line and runs it. Otherwise it runs nothing, and returns an error that suggests
+// corrected lines.
 func execute(ctx context.Context, root *cobra.Command, words []string) error {
 	line := parseLine(root, words)
 	for found := line.corrections(); len(found) > 0; found = line.corrections() {
@@ -29,41 +34,48 @@ func execute(ctx context.Context, root *cobra.Command, words []string) error {
 		fmt.Fprintln(root.ErrOrStderr(), "stalemate: taken as:", line)
 	}
 	if found := line.adviceOnMisleadingValue(); len(found) > 0 {
-		// After the output, which would scroll it out of sight.
+		// Print the advice last, so that the command's output does not scroll it out of sight.
 		defer func() { _ = printMessage(root.ErrOrStderr(), line.formatAdvice(found)) }()
 	}
 	root.SetArgs(append([]string{}, line.words...)) // for nil, cobra would read os.Args
 	return root.ExecuteContext(ctx)
 }
 
-// commandLine is what follows the program's name, divided as far as that is possible before cobra parses it.
+// commandLine holds the words after the program's name, classified as far as that is possible
+// before cobra parses them.
 type commandLine struct {
 	words   []string
 	command *cobra.Command
-	// flags end with the first one that the command does not have, since that may or may not take a value.
+	// flags are the flags on the line, up to and including the first unknown one. Parsing stops
+	// there, because it is unclear whether the next word is that flag's value.
 	flags []typedFlag
 	// arguments are the indexes of the words that are neither a flag, nor its value, nor a command's name.
 	arguments []int
 }
 
-// typedFlag is a flag on a command line, or any other word that may be followed by a value.
+// typedFlag is a flag as the user typed it. It is also used for a guessed command and the word
+// after it, as in "list faults".
 type typedFlag struct {
-	index       int
-	name, value string      // the name has its dashes
+	index       int         // in commandLine.words
+	name, value string      // the name includes its dashes
 	isJoined    bool        // as in --name=value
 	definition  *pflag.Flag // nil if the command does not have it
 }
 
 // correction is a command line in which one guess has been replaced.
 type correction struct {
-	words           []string
-	problem, advice string // see guess.advice
+	words []string
+	// problem says what is wrong with the typed line. advice is set if the correction is uncertain,
+	// and must only be suggested. See guess.advice.
+	problem, advice string
 }
 
+// parseLine finds the command that words name, and sorts the other words into flags and arguments.
 func parseLine(root *cobra.Command, words []string) commandLine {
 	l := commandLine{words: words}
 	l.command, _, _ = root.Find(words) // cobra reports its error later
-	l.command.InheritedFlags()         // adds them to its flags
+	l.command.InheritedFlags()         // as a side effect, merges the parents' flags into Flags()
+	// names counts the command names that are still to be skipped: two for "run etcd".
 	names := strings.Count(l.command.CommandPath(), " ")
 	flagsEnded := false
 	for i := 0; i < len(words); i++ {
@@ -76,6 +88,7 @@ func parseLine(root *cobra.Command, words []string) commandLine {
 			if f.definition == nil {
 				return l
 			}
+			// pflag sets NoOptDefVal for flags that need no value. For other flags, skip the value.
 			if f.definition.NoOptDefVal == "" && !f.isJoined {
 				i++
 			}
@@ -90,6 +103,8 @@ func parseLine(root *cobra.Command, words []string) commandLine {
 
 func isFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
 
+// flagAt parses the word at index i as a flag. Unless it has the form --name=value, the next word
+// is taken as its value, provided that word is not a flag.
 func (l commandLine) flagAt(i int) typedFlag {
 	f := typedFlag{index: i}
 	f.name, f.value, f.isJoined = strings.Cut(l.words[i], "=")
@@ -125,7 +140,8 @@ func (l commandLine) String() string {
 	return strings.Join(words, " ")
 }
 
-// formatAdvice returns the advice of each correction, followed by its command line without any guesses.
+// formatAdvice returns the advice of each correction, followed by the command line to type. Any
+// further guesses on that line are replaced with their likeliest meaning, so that it can be pasted.
 func (l commandLine) formatAdvice(found []correction) string {
 	var lines []string
 	for _, c := range found {
@@ -157,12 +173,14 @@ func (l commandLine) corrections() []correction {
 	return l.correctArguments()
 }
 
-// expectsSubcommand reports whether the line has not yet named the command that does the work. The flags
-// on such a line belong to a command that is unknown.
+// expectsSubcommand reports whether the line stops at a command that needs a subcommand, a system,
+// an experiment file or a help topic, such as "lab" or "run". The flags on such a line cannot be
+// checked, because they belong to a command that is not known yet.
 func (l commandLine) expectsSubcommand() bool {
 	return l.command.Annotations[group] != "" || l.command.DisableFlagParsing || l.command.Name() == "help"
 }
 
+// correctSubcommand corrects the word at which expectsSubcommand expects a name.
 func (l commandLine) correctSubcommand() []correction {
 	next := strings.Count(l.command.CommandPath(), " ")
 	if next >= len(l.words) {
@@ -175,7 +193,7 @@ func (l commandLine) correctSubcommand() []correction {
 	if !l.command.HasParent() {
 		return l.correctMissingCommand()
 	}
-	if l.command.DisableFlagParsing {
+	if l.command.DisableFlagParsing { // run and hunt, which also take an experiment file
 		return l.correctMissingSystem(next)
 	}
 	return nil
@@ -194,12 +212,14 @@ func (l commandLine) correctFlag(f typedFlag) []correction {
 	return l.matchGuesses(flagGuesses, f, topCommandName(l.command), problem)
 }
 
-// correctValue corrects a value that a flag would refuse.
+// correctValue corrects a value that a known flag would refuse, first by valueGuesses and then by
+// synonyms.
 func (l commandLine) correctValue(f typedFlag) []correction {
 	if found := l.matchGuesses(valueGuesses, f, topCommandName(l.command), "cannot use "+f.name+" "+f.value); len(found) > 0 {
 		return found
 	}
 	others, takesNames := synonyms[f.definition.Name]
+	// An experiment file can define faults with any name, so those names are left alone.
 	mayBeOwnFault := f.definition.Name == "faults" && l.command.Annotations[experimentFile] != ""
 	if !takesNames || mayBeOwnFault || !listOfNames.MatchString(f.value) {
 		return nil
@@ -219,9 +239,12 @@ func (l commandLine) correctValue(f typedFlag) []correction {
 
 var listOfNames = regexp.MustCompile(`^[A-Za-z_,-]+$`)
 
+// normalizeName converts a name to lower case, and its underscores to dashes.
 func normalizeName(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
 
-// adviceOnMisleadingValue returns the advice for the first flag that is among the misleadingValues.
+// adviceOnMisleadingValue returns corrections for the first flag that matches misleadingValues. The
+// caller only prints them. An entry is skipped if the line already has the flag that it would
+// recommend.
 func (l commandLine) adviceOnMisleadingValue() []correction {
 	isOnLine := func(g guess) bool {
 		return slices.ContainsFunc(l.flags, func(f typedFlag) bool { return hasWord(g.replacement, f.name) })
@@ -235,7 +258,9 @@ func (l commandLine) adviceOnMisleadingValue() []correction {
 	return nil
 }
 
-// matchGuesses returns a correction for each entry of a table that applies to a word in a command.
+// matchGuesses returns a correction for each entry of table that matches f. command is compared
+// with guess.commands, and problem is copied into the corrections. An entry is skipped if the
+// line's command does not have the replacement's flag.
 func (l commandLine) matchGuesses(table []guess, f typedFlag, command, problem string) (found []correction) {
 	for _, g := range table {
 		if !hasWord(g.typed, f.name) || (g.commands != "" && !hasWord(g.commands, command)) {
@@ -260,7 +285,7 @@ func (l commandLine) matchGuesses(table []guess, f typedFlag, command, problem s
 	return found
 }
 
-// wordCount returns the number of words that the flag and its value take.
+// wordCount returns how many words of the line the flag and its value take.
 func (f typedFlag) wordCount() int {
 	if f.isJoined || f.value == "" {
 		return 1
@@ -268,12 +293,13 @@ func (f typedFlag) wordCount() int {
 	return 2
 }
 
-// replaceWords returns the words of the line, with others in place of some.
+// replaceWords returns a copy of the line's words, in which others take the place of length words
+// starting at index at.
 func (l commandLine) replaceWords(at, length int, others ...string) []string {
 	return slices.Concat(l.words[:at], others, l.words[at+length:])
 }
 
-// topCommandName returns the name of a command without its subcommands: run for "run etcd".
+// topCommandName returns the name of the top-level command that c belongs to: "run" for "run etcd".
 func topCommandName(c *cobra.Command) string {
 	for c.HasParent() && c.Parent().HasParent() {
 		c = c.Parent()

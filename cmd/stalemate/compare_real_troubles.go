@@ -13,7 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// chooseTroubles takes the values of --trouble. Releases ignored that flag with real nodes, so what cannot be played is a warning.
+// This file plans the runs of "compare --trouble" on real nodes, as opposed to the simulator. A
+// trouble is a named schedule of faults that aims at one race in Kafka's control plane, such as
+// lost-push. A guard is a protection against such a race, which our models of Kafka can switch off.
+
+// chooseTroubles sets l.troubles from the values of --trouble. Earlier releases ignored that flag
+// with real nodes, so scripts may pass a trouble that only the simulator has, or pass --faults too.
+// Both cases get a warning instead of an error.
 func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error {
 	if len(names) == 0 {
 		return nil
@@ -36,11 +42,15 @@ func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error 
 // plannedRun is a run of a comparison with real nodes.
 type plannedRun struct {
 	troubleRun
-	// isGuardedTwin is set if it repeats another with all guards. As in the simulator, it has no rows.
+	// isGuardedTwin is set if this run repeats the previous one with all guards on. Like its
+	// counterpart in the simulator, it appears only in the table of troubles, not in the
+	// comparison's Rows.
 	isGuardedTwin bool
 }
 
-// planTroubles returns the runs of each trouble on each system. The table gets what a system refuses.
+// planTroubles returns the runs for each chosen trouble on each chosen system. If a system does not
+// support a trouble, the reason is recorded in l.table and l.skipped, and the other runs go ahead.
+// It is an error if no run is left.
 func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, err error) {
 	chosen, err := l.chosen(ctx)
 	if err != nil {

@@ -21,13 +21,24 @@ import (
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
-// simulatedComparison runs the models in the simulator, and keeps no run.
+// This file implements "compare --on sim". It simulates our two models of Kafka's control plane,
+// push (ZooKeeper mode) and kraft, under each trouble and with many seeds.
+//
+// A trouble, which package toys calls a Family, is a schedule of faults that aims at one race. A
+// guard is a protection that Kafka has against a race. Some troubles switch a guard off to show
+// what it prevents.
+
+// simulatedComparison is one such comparison. The embedded Survey runs the simulations in memory,
+// so nothing is written to the store.
 type simulatedComparison struct {
 	toys.Survey
+	// guardsOn is the value of --guards-on.
 	guardsOn []string
 	table    troubleTable
 }
 
+// run simulates all runs, prints the comparison and writes the requested reports. The error carries
+// the exit code.
 func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if s.Seeds < 1 {
 		return fmt.Errorf("--seeds %d: expected at least 1", s.Seeds)
@@ -44,7 +55,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 		return err
 	}
 	s.table.program = c.Root().Name()
-	for _, f := range s.Families { // the order of the cells must not depend on which run ends first
+	// Create the table's cells now, so that their order does not depend on which run ends first.
+	for _, f := range s.Families {
 		for _, system := range s.Systems {
 			for _, t := range s.runsOf(f.Name, system, s.First) {
 				s.table.cellOf(t)
@@ -72,7 +84,7 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	}
 	cellsToExplain := slices.Clone(r.Troubles)
 	if !slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil }) {
-		// The terminal and JUnit tell only the divergences.
+		// Only HTML and Markdown reports explain every cell. Other outputs explain only divergences.
 		cellsToExplain = slices.DeleteFunc(cellsToExplain, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })
 	}
 	if err := s.addExampleEpisodes(c.Context(), cellsToExplain); err != nil {
@@ -81,7 +93,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	return finishComparison(c, r, asJSON)
 }
 
-// runsOf is troubleRuns with the times of the survey.
+// runsOf returns the runs of troubleRuns for the simulator, with the survey's durations. The first
+// is the run as requested. If that has a guard off, the second repeats it with all guards.
 func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []troubleRun {
 	all := troubleRuns(trouble, system, systems.Simulator, int64(seed), s.guardsOn)
 	for i := range all {
@@ -91,7 +104,9 @@ func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []trou
 	return all
 }
 
-// recordOutcome confirms the moment of a trial, and adds it to the table. It returns nil for a trouble without a moment.
+// recordOutcome adds a finished simulation to the table. It returns the finding on whether the
+// trouble's race really occurred, or nil for a trouble that aims at no particular race, such as
+// storm.
 func (s *simulatedComparison) recordOutcome(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
 	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
 	v := *o.Verdict
@@ -100,8 +115,10 @@ func (s *simulatedComparison) recordOutcome(t troubleRun, o *toys.Outcome) *chec
 	return v.Tested.Trouble
 }
 
-// simulateWithAllGuards simulates with all guards what has run without one. These runs are only in the table of troubles: pipelines rely on
-// the rows and the ruling that the same flags have always given.
+// simulateWithAllGuards repeats the simulations that had a guard off, this time with the guard on.
+// The results go only into the table of troubles. They are kept out of the comparison's Rows and
+// Ruling, because pipelines rely on the same flags giving the same rows and exit code as in earlier
+// releases.
 func (s *simulatedComparison) simulateWithAllGuards(ctx context.Context) error {
 	for _, system := range s.Systems {
 		guarded := s.Survey
@@ -122,7 +139,10 @@ func (s *simulatedComparison) simulateWithAllGuards(ctx context.Context) error {
 	return nil
 }
 
-// addExampleEpisodes repeats each example as its command would, since a survey keeps no traces from which to tell causes.
+// addExampleEpisodes sets the episode (the description of what went wrong, and why) of each cell's
+// example run. A survey does not keep the traces that reveal causes, so each example is run again
+// as a full experiment in a temporary store. Example is a pointer, so the caller's cells see the
+// change.
 func (s *simulatedComparison) addExampleEpisodes(ctx context.Context, cells []reports.CompareCell) error {
 	store, err := os.MkdirTemp("", "stalemate-compare-")
 	if err != nil {
@@ -149,7 +169,7 @@ func (s *simulatedComparison) describeTrouble(row reports.CompareRow) string {
 		heading += " (without " + strings.Join(row.Off, ", ") + ")"
 	}
 	for _, f := range s.Families {
-		// About tells what happens to push if the trouble's guard is off.
+		// About describes what happens to push with the trouble's guards off, so it fits only that row.
 		if f.Name == row.Trouble && row.System == "push" && slices.Equal(row.Off, f.Off) {
 			heading += ": " + f.About
 		}

@@ -14,12 +14,22 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// brokerPath is the read path that the table of troubles is about: Kafka and both models have it.
+// This file builds the table of troubles that compare and demo print. It has a row for each trouble
+// (a schedule of faults that aims at one race in Kafka's control plane) and a column for each
+// system. Each cell counts the verdicts of its runs, and shows one run as an example.
+//
+// A run can miss the race that it aims at. In the names of other packages, the race is the
+// trouble's "moment". A verdict is divergent if no single order of the writes explains what clients
+// read.
+
+// brokerPath is the read path (the way of reading) that the table reports on: asking a broker who
+// leads a partition. It is the path that real Kafka and both of our models have in common.
 const brokerPath = string(protocol.ReadBroker)
 
-// troubleTable collects runs for the table of troubles by systems, in any order.
+// troubleTable collects the runs for the table. Runs may be added in any order. The cells keep the
+// order in which cellOf first saw them.
 type troubleTable struct {
-	program string // as commands call it
+	program string // the program's name in the commands that repeat a run
 	tallies []*troubleTally
 }
 
@@ -29,7 +39,7 @@ type troubleTally struct {
 	runs []reports.CompareRun
 }
 
-// cellOf returns the cell of a run, which it adds if necessary.
+// cellOf returns the cell that a run belongs to, and creates it if necessary.
 func (table *troubleTable) cellOf(t troubleRun) *troubleTally {
 	system := t.system()
 	for _, c := range table.tallies {
@@ -42,7 +52,9 @@ func (table *troubleTable) cellOf(t troubleRun) *troubleTally {
 	return c
 }
 
-// addRun counts a run. Only one that has a folder keeps its story, since there may be thousands of the others.
+// addRun counts a finished run in its cell. The episode, which describes what went wrong, is kept
+// only for runs that are stored in a folder, because there may be thousands of simulated runs
+// without one.
 func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	run := reports.CompareRun{Seed: t.Seed, Verdict: brokerVerdict(t.Place, r.Verdict), Moment: testedTroubleOf(r.Verdict), Command: t.command(table.program)}
 	if r.Run != nil {
@@ -63,7 +75,9 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	}
 }
 
-// cells returns the cells with their examples. The cells of a trouble show the same seed, unless that would hide a divergence.
+// cells returns all cells, each with its example run. A divergent run is the best example. Next
+// comes the seed with the best score for the trouble, so that the systems are shown with the same
+// seed where possible. The lowest seed breaks ties.
 func (table *troubleTable) cells() (all []reports.CompareCell) {
 	for _, c := range table.tallies {
 		scores := table.seedScores(c.Trouble)
@@ -77,7 +91,8 @@ func (table *troubleTable) cells() (all []reports.CompareCell) {
 	return all
 }
 
-// seedScores says how well each seed shows a trouble.
+// seedScores rates how well each seed demonstrates a trouble, summed over all systems. A run earns
+// divergenceScore, plus one point if its race occurred.
 func (table *troubleTable) seedScores(trouble string) map[int64]int {
 	scores := map[int64]int{}
 	for _, c := range table.tallies {
@@ -94,7 +109,8 @@ func (table *troubleTable) seedScores(trouble string) map[int64]int {
 	return scores
 }
 
-// divergenceScore outweighs the moments of all systems.
+// divergenceScore returns the points for a divergent run. One divergence outweighs the points that
+// a seed can earn from races on all systems together.
 func divergenceScore(run reports.CompareRun) int {
 	if run.Verdict == checker.ClassDivergent {
 		return 100
@@ -102,6 +118,7 @@ func divergenceScore(run reports.CompareRun) int {
 	return 0
 }
 
+// testedTroubleOf returns the verdict's record of whether the trouble's race occurred, or nil.
 func testedTroubleOf(v *checker.Verdict) *checker.TestedTrouble {
 	if v.Tested == nil {
 		return nil
@@ -111,7 +128,9 @@ func testedTroubleOf(v *checker.Verdict) *checker.TestedTrouble {
 
 func raceOccurred(m *checker.TestedTrouble) bool { return m != nil && m.MomentCame }
 
-// brokerVerdict returns the verdict on what brokers answered. A real run that missed its moment can only show a divergence.
+// brokerVerdict returns the verdict on brokerPath. A real run in which the race did not occur
+// counts as undecided unless it diverged, because it does not show that the system survives the
+// race.
 func brokerVerdict(place systems.Place, v *checker.Verdict) checker.Class {
 	p := comparedVerdict(v, brokerPath, false)
 	isTested := place == systems.Simulator || raceOccurred(testedTroubleOf(v))
@@ -121,7 +140,8 @@ func brokerVerdict(place systems.Place, v *checker.Verdict) checker.Class {
 	return p.Verdict
 }
 
-// bestBrokerEpisode returns the episode that shows best what brokers did, or nil.
+// bestBrokerEpisode returns the episode on brokerPath that makes the best example, or nil. It
+// prefers a divergence, and then an episode that records what each node's copy of the data held.
 func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
 	all := slices.DeleteFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool { return e.Path != brokerPath })
 	if len(all) == 0 {
@@ -139,7 +159,8 @@ func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
 	return new(slices.MaxFunc(all, func(a, b checker.Episode) int { return score(a) - score(b) }))
 }
 
-// notesOnOtherDivergentPaths returns a note if a run diverged only where the table does not look, as in the roles of Kafka's brokers.
+// notesOnOtherDivergentPaths returns a note for each read path that diverged although brokerPath
+// did not. Without the notes, the table would hide such a divergence.
 func notesOnOtherDivergentPaths(t troubleRun, r experiment.Result) (notes []string) {
 	if brokerVerdict(t.Place, r.Verdict) == checker.ClassDivergent {
 		return nil

@@ -12,13 +12,22 @@ import (
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
-// troubleRun is one run of a trouble. It differs from the system's defaults only in what its command says.
+// This file describes the runs that compare and demo make for a trouble. A trouble is a named
+// schedule of faults that aims at one race in Kafka's control plane. A guard is a protection that
+// Kafka has against such a race. Only our two models of Kafka (package toys) can switch guards on
+// and off.
+
+// troubleRun is one run of a trouble on one system. It must differ from the system's defaults only
+// in the settings that its method command prints, so that the user can repeat it.
 type troubleRun struct {
 	experiment.Experiment
-	// guardsOn are the guards that it switches on, and off those that its trouble leaves off.
+	// guardsOn are the guards that the user switched on. guardsOff are the guards that the trouble
+	// switches off, to show what they prevent.
 	guardsOn, guardsOff []string
 }
 
+// newTroubleRun returns the run of a trouble on the named built-in system. place says where the
+// nodes run: in the simulator, as processes or in containers.
 func newTroubleRun(trouble, system string, place systems.Place, seed int64, guardsOn []string) troubleRun {
 	t := troubleRun{Experiment: experiment.New(experiment.Named(system)), guardsOn: supportedGuards(system, guardsOn)}
 	t.Trouble = trouble
@@ -36,7 +45,8 @@ func newTroubleRun(trouble, system string, place systems.Place, seed int64, guar
 	return t
 }
 
-// troubleRuns returns the run of a trouble on a system. If that lacks a guard, the same run with all guards follows.
+// troubleRuns returns one or two runs. The first is the run as requested. If the trouble switches a
+// guard off, the second is the same run with that guard on, for contrast.
 func troubleRuns(trouble, system string, place systems.Place, seed int64, guardsOn []string) []troubleRun {
 	t := newTroubleRun(trouble, system, place, seed, guardsOn)
 	if len(t.guardsOff) == 0 {
@@ -73,7 +83,7 @@ func (t troubleRun) command(program string) string {
 	return line
 }
 
-// supportedGuards returns those of some guards that a system has.
+// supportedGuards returns the given guards that the named system has. Real systems have none.
 func supportedGuards(system string, guards []string) (own []string) {
 	for _, guard := range guards {
 		if toy, ok := experiment.Named(system).(*toys.System); ok {
@@ -86,14 +96,14 @@ func supportedGuards(system string, guards []string) (own []string) {
 	return own
 }
 
-// enableGuards switches on those of some guards that a system has.
+// enableGuards switches on the given guards in a system, and ignores any that it does not have.
 func enableGuards(s systems.System, guards []string) {
 	if toy, ok := s.(*toys.System); ok {
 		toy.Cluster.On = supportedGuards(toy.Cluster.System, guards)
 	}
 }
 
-// validateGuards refuses a guard that neither model has.
+// validateGuards returns an error if a name in --guards-on is a guard of neither model.
 func validateGuards(guards []string) error {
 	var known []string
 	for _, system := range processes.Systems() {

@@ -17,10 +17,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems/own"
 )
 
-// containerFlags name containers that the user has.
+// This file handles tests of nodes that the user provides instead of letting stalemate start them:
+// a Compose project, named containers, or Kubernetes pods. The code calls this adopting the nodes.
+// Faults can damage such nodes, so the user has to confirm them at a prompt or with --yes.
+
+// containerFlags are the flags that name the user's containers or pods.
 var containerFlags = []string{"compose", "containers", "pods"}
 
-// implyOnConnect makes these flags mean --on connect, whose logins such containers have.
+// implyOnConnect sets --on to connect if one of the containerFlags is given. The user's containers
+// are an existing cluster, so the flags for logging in to one must apply to them too.
 func implyOnConnect(set *pflag.FlagSet) error {
 	i := slices.IndexFunc(containerFlags, set.Changed)
 	on := set.Lookup("on")
@@ -35,10 +40,10 @@ func implyOnConnect(set *pflag.FlagSet) error {
 	return on.Value.Set(string(systems.Connected))
 }
 
-// canAdopt reports whether a system takes these flags.
+// canAdopt reports whether a system supports the containerFlags.
 func canAdopt(s systems.System) bool { return systems.SystemAbilitiesOf(s).Adoption != nil }
 
-// adoptableSystems names the systems that take these flags.
+// adoptableSystems returns the names of the built-in systems that support the containerFlags.
 func adoptableSystems() (names []string) {
 	for _, s := range experiment.Systems() {
 		if canAdopt(s) {
@@ -48,12 +53,14 @@ func adoptableSystems() (names []string) {
 	return names
 }
 
-// containersHint names the commands that take one of these flags.
+// containersHint returns the advice for a user who gave one of the containerFlags to a command that
+// does not have it.
 func containersHint(flag string) string {
 	return fmt.Sprintf("to test containers that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(adoptableSystems()))
 }
 
-// addYesFlag adds --yes to a command whose system may have nodes that stalemate did not start.
+// addYesFlag adds --yes if the system can have nodes that stalemate did not start. An own.System,
+// which the user describes in an experiment file, always can.
 func addYesFlag(set *pflag.FlagSet, s systems.System) {
 	switch _, ofFile := s.(*own.System); {
 	case canAdopt(s):
@@ -71,8 +78,9 @@ func hasYesFlag(c *cobra.Command) bool {
 	return yes
 }
 
-// confirmKills asks before an experiment kills containers that stalemate did not start, or whose data is
-// on a tmpfs.
+// confirmKills asks for confirmation if an experiment would kill containers that stalemate did not
+// start, or containers that lose their data on a tmpfs when killed. It returns an error unless the
+// experiment may go ahead.
 func confirmKills(c *cobra.Command, x experiment.Experiment) error {
 	if hasYesFlag(c) {
 		return nil
@@ -90,7 +98,8 @@ func confirmKills(c *cobra.Command, x experiment.Experiment) error {
 	return nil
 }
 
-// describeHarmOfKills says what the kills of an experiment do that needs permission, or returns "".
+// describeHarmOfKills returns the harm that needs confirmation, as a phrase such as "kills and
+// restarts containers that stalemate did not start". It returns "" if there is none.
 func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, error) {
 	running, err := x.KillsRunningContainers(c.Context())
 	if err != nil {
@@ -98,7 +107,9 @@ func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, err
 	}
 	if s, ok := x.System.(*own.System); ok && terminalInput(c) == nil {
 		if choice, _ := s.Choice(); choice.Compose != "" {
-			running = false // released versions did not ask, and scripts rely on that
+			// Earlier releases did not ask before killing the containers of an experiment file's
+			// Compose project. Scripts, which have no terminal, rely on that.
+			running = false
 		}
 	}
 	var harm []string
@@ -106,7 +117,8 @@ func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, err
 		harm = append(harm, "kills and restarts containers that stalemate did not start")
 	}
 	tmpfs, err := x.KillsEmptyTmpfs(c.Context())
-	if err != nil && !running { // otherwise the user is asked anyway, and the run reports the error
+	// If running is set, the error can wait: the user is asked anyway, and the run will report it.
+	if err != nil && !running {
 		return "", err
 	}
 	var folders []string
@@ -119,7 +131,7 @@ func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, err
 	return strings.Join(harm, ", and "), nil
 }
 
-// terminalInput returns the input of a command if that is a terminal, or nil.
+// terminalInput returns the command's standard input if that is a terminal, and otherwise nil.
 func terminalInput(c *cobra.Command) *os.File {
 	if in, ok := c.InOrStdin().(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		return in
@@ -127,8 +139,8 @@ func terminalInput(c *cobra.Command) *os.File {
 	return nil
 }
 
-// askForConfirmation asks the user at a terminal to type the experiment's name before it does something to nodes
-// that belong to somebody else.
+// askForConfirmation prints "This <action>; <hint>.", and returns an error unless the user then
+// types name. Without a terminal nobody can answer, so it returns an error that points to --yes.
 func askForConfirmation(c *cobra.Command, name, action, hint string) error {
 	in := terminalInput(c)
 	if in == nil {

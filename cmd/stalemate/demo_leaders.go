@@ -18,32 +18,44 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// leadersScene is the scene that the demo plays by default.
+// This file implements the demo's default scene (a scene is a prepared set of experiments). It
+// partitions the leader of three systems from the other nodes, and shows that the deposed leader
+// serves stale reads. The systems are a real ZooKeeper and our two models of Kafka, push and kraft.
+// A read path is one way of reading from a system, such as ZooKeeper's sync followed by a get.
+
+// leadersScene is the name of the default scene.
 const leadersScene = "stale-leaders"
 
-// kraftScene is the part of that scene in which the leader of the toy kraft is cut off.
+// kraftScene is the name of the scene that has only the default scene's run of kraft.
 const kraftScene = "kraft"
 
-// leaderRun is one run of that scene.
+// leaderRun is the experiment on one system, with what it is expected to show.
 type leaderRun struct {
 	experiment.Experiment
 	title string
-	// paths are those in the table. A deposed leader must serve stale reads on the path
-	// deposed, and the path fresh, if there is one, must be linearizable.
-	paths                []string
+	// paths are the read paths that the table lists.
+	paths []string
+	// stalePath is the path on which a deposed leader must serve a stale read. freshPath, if set,
+	// must be linearizable.
 	stalePath, freshPath string
 
+	// verdict is the result of the latest attempt.
 	verdict *checker.Verdict
 }
 
-// maxDemoAttempts is how often an act is tried: a leader may step down before its successor writes.
+// maxDemoAttempts is how often a run on real nodes is tried. An attempt can show nothing: for
+// example, the old leader may step down before its successor writes.
 const maxDemoAttempts = 6
 
-// faultStartTimes is at how many different moments these rounds begin their fault.
+// faultStartTimes is the number of different times for the start of the fault that the attempts
+// cycle through.
 const faultStartTimes = 3
 
-// leaderRuns returns the runs of the scene: three real systems under one fault.
+// leaderRuns returns the three experiments of the scene. place says whether their nodes are
+// processes or containers.
 func leaderRuns(place systems.Place) []*leaderRun {
+	// cutOff isolates the leader once. The fault starts at after and takes lasts, while clients
+	// work for load.
 	cutOff := func(s systems.System, after, lasts, load time.Duration) experiment.Experiment {
 		x := experiment.New(s)
 		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, load
@@ -57,11 +69,12 @@ func leaderRuns(place systems.Place) []*leaderRun {
 		x.Think, x.Timeout, x.Settle = 50*time.Millisecond, 250*time.Millisecond, 3*time.Second
 		return x
 	}
-	// After a split vote, the leader would resign before it has a successor.
+	// The option tie-break prevents split votes. After a split vote, the old leader would resign
+	// before it has a successor, and so could not serve a stale read.
 	kraft := toys.NewKraft()
 	kraft.Cluster.On = []string{"tie-break"}
-	// A leader counts its followers once per tick. If it is cut off just after that, it outlives
-	// them by almost a tick.
+	// A ZooKeeper leader checks its quorum once per tick. If it is cut off just after a check, it
+	// keeps serving for almost a tick after its followers have given up on it.
 	const tick = 4 * time.Second
 	ensemble := zookeeper.NewSystem()
 	ensemble.TickTime, ensemble.SyncLimit = tick, 1
@@ -74,7 +87,8 @@ func leaderRuns(place systems.Place) []*leaderRun {
 	}
 }
 
-// runLeadersScene shows when deposed leaders serve stale reads, and then how brokers diverge.
+// runLeadersScene runs the three experiments one after another, and prints their results. It also
+// starts the runs in which brokers diverge (see startModelRuns), and waits for them.
 func (d *demo) runLeadersScene(ctx context.Context) error {
 	style, all := textStyle(d.c.OutOrStdout()), leaderRuns(d.place)
 	d.print("%s", reports.Wrap("Three systems meet the same fault: their leader is cut off from the other nodes, but not from clients. "+
@@ -84,7 +98,8 @@ func (d *demo) runLeadersScene(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		for n, a := range all {
-			if n == len(all)-1 { // the last act has no JVM, and leaves the processors idle
+			// The last experiment needs no JVM, so there is spare CPU for the other runs.
+			if n == len(all)-1 {
 				d.startModelRuns(ctx, group)
 			}
 			if err := d.runUntilStaleRead(ctx, a); err != nil {
@@ -100,7 +115,7 @@ func (d *demo) runLeadersScene(ctx context.Context) error {
 	return group.Wait()
 }
 
-// runKraftScene plays only the act of kraft, which needs no server.
+// runKraftScene runs only the experiment on kraft, which needs no installed server.
 func (d *demo) runKraftScene(ctx context.Context) error {
 	all := leaderRuns(d.place)
 	a := all[slices.IndexFunc(all, func(a *leaderRun) bool { return a.title == kraftScene })]
@@ -111,12 +126,13 @@ func (d *demo) runKraftScene(ctx context.Context) error {
 	return nil
 }
 
-// runUntilStaleRead runs an act until it has shown what it should. A stale read on the fresh path is
-// never tried away.
+// runUntilStaleRead repeats an experiment until it shows what is expected, up to maxDemoAttempts
+// times. A stale read on freshPath makes the demo fail, even if a later attempt has none.
 func (d *demo) runUntilStaleRead(ctx context.Context, a *leaderRun) error {
 	return d.untilShown(a.title, maxDemoAttempts, func(round int) (string, error) {
-		// In a period without slack, the fault begins after exactly Healthy. Each round tries an
-		// earlier moment.
+		// Successive attempts start the fault after all, two thirds and one third of the original
+		// Healthy. FaultEvery leaves no room for a random delay, so the fault starts after exactly
+		// x.Healthy.
 		x := a.Experiment
 		x.Healthy -= x.Healthy * time.Duration(round%faultStartTimes) / faultStartTimes
 		x.FaultEvery = x.FaultFor + 2*x.Healthy
@@ -128,14 +144,15 @@ func (d *demo) runUntilStaleRead(ctx context.Context, a *leaderRun) error {
 	})
 }
 
-// evaluateAttempt makes a try the act's result, and returns what it lacks.
+// evaluateAttempt stores the verdict of an attempt, and returns its missingEvidence.
 func (d *demo) evaluateAttempt(a *leaderRun, r experiment.Result) (lacks string) {
 	a.verdict = r.Verdict
 	d.requireFresh(a.title, r, a.freshPath)
 	return a.missingEvidence()
 }
 
-// missingEvidence returns what the act's run should have shown and did not, or "".
+// missingEvidence says what the latest attempt should have shown and did not. It returns "" if the
+// attempt showed everything.
 func (a *leaderRun) missingEvidence() string {
 	switch fresh := a.verdict.Paths[a.freshPath]; {
 	case a.deposedEpisode() == nil:
@@ -146,7 +163,8 @@ func (a *leaderRun) missingEvidence() string {
 	return ""
 }
 
-// worstEpisode returns the first of the act's episodes that fits, or nil.
+// worstEpisode returns the first episode in the verdict that fits, or nil. An episode is a period
+// in which a node served stale reads, and the verdict lists the worst first.
 func (a *leaderRun) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
 	if i := slices.IndexFunc(a.verdict.Episodes, fits); i >= 0 {
 		return &a.verdict.Episodes[i]
@@ -158,7 +176,7 @@ func (a *leaderRun) deposedEpisode() *checker.Episode {
 	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && e.Path == a.stalePath })
 }
 
-// describeStaleReads tells what the deposed leader did.
+// describeStaleReads returns a paragraph on what the deposed leader did.
 func (a *leaderRun) describeStaleReads() string {
 	e := a.deposedEpisode()
 	if e == nil {
@@ -171,7 +189,7 @@ func (a *leaderRun) describeStaleReads() string {
 	return text
 }
 
-// formatLeaderRuns returns the worst episode of each read path.
+// formatLeaderRuns returns a table with the verdict and the worst episode of each read path.
 func formatLeaderRuns(all []*leaderRun) string {
 	t := reports.NewTable("system", "path", "verdict", "stale on", "from s", "to s", "reads", "oldest ms")
 	for _, a := range all {
@@ -195,7 +213,8 @@ func formatLeaderRuns(all []*leaderRun) string {
 	return t.String() + "Each row has the worst episode of its path.\n"
 }
 
-// summarizeFreshPaths says which paths avoided stale reads.
+// summarizeFreshPaths returns the scene's conclusion, which names the read paths that were
+// linearizable.
 func summarizeFreshPaths(all []*leaderRun) (text string) {
 	var fresh []string
 	for _, a := range all {

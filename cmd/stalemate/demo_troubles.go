@@ -21,7 +21,14 @@ import (
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
-// The scenes that only play troubles: all of them in the simulator, and one on real Kafka.
+// This file has the parts of the demo that show how Kafka's brokers come to disagree with their
+// controller (they "diverge"). A trouble is a named schedule of faults that aims at one such race,
+// and a guard is a protection that Kafka has against it. The systems are real Kafka and our two
+// models of it: push for ZooKeeper mode, and kraft. Results are collected in d.table (see
+// compare_table.go).
+
+// The names of two scenes of the demo. divergence runs all troubles in the simulator, and kafka
+// runs one trouble on real Kafka.
 const (
 	divergenceScene = "divergence"
 	kafkaScene      = "kafka"
@@ -30,7 +37,7 @@ const (
 // divergenceLoad is how long clients work in a simulated run.
 const divergenceLoad = 12 * time.Second
 
-// divergenceSeeds are seeds with which each trouble hits at a bad moment.
+// divergenceSeeds has, for each trouble, a seed with which the simulated run triggers the race.
 var divergenceSeeds = map[string]int64{
 	troubles.WriteThenCrash: 1, troubles.LostPush: 3, troubles.ReorderedPush: 11,
 	troubles.FailoverSkew: 11, troubles.ZombieController: 17, troubles.CutOffLeader: 1,
@@ -38,11 +45,11 @@ var divergenceSeeds = map[string]int64{
 
 const chosenSeedsNote = `The simulated runs have seeds that were chosen to show their troubles. "stalemate compare" counts how often each one diverges.`
 
-// simulatedRuns returns the runs of a trouble on both models.
+// simulatedRuns returns the simulated runs of a trouble on both models.
 func simulatedRuns(trouble string, seed int64) (all []troubleRun) {
 	for _, system := range processes.Systems() {
 		for _, t := range troubleRuns(trouble, system, systems.Simulator, seed, nil) {
-			if trouble != troubles.CutOffLeader { // whose fault may come later
+			if trouble != troubles.CutOffLeader { // its fault may start too late for the shorter load
 				t.Load = divergenceLoad
 			}
 			all = append(all, t)
@@ -51,7 +58,7 @@ func simulatedRuns(trouble string, seed int64) (all []troubleRun) {
 	return all
 }
 
-// runDivergenceScene simulates each trouble.
+// runDivergenceScene simulates each trouble, and prints the command and the headline of each run.
 func (d *demo) runDivergenceScene(ctx context.Context) error {
 	d.tell("How does Kafka's metadata diverge with ZooKeeper, and why not with KRaft? Two small models are simulated. " +
 		"In push, a controller writes each change to ZooKeeper, and then pushes it to each broker. In kraft, brokers fetch one replicated log. " +
@@ -76,13 +83,15 @@ func (d *demo) runDivergenceScene(ctx context.Context) error {
 	return nil
 }
 
-// startModelRuns plays reordered-push on real nodes of both models, and simulates the other troubles, without printing their progress.
+// startModelRuns starts the second half of the default scene in group: reordered-push on real nodes
+// of both models, and all other troubles in the simulator. The runs print no progress, because the
+// first half is still printing.
 func (d *demo) startModelRuns(ctx context.Context, group *errgroup.Group) {
 	d.note(chosenSeedsNote)
 	for _, system := range processes.Systems() {
 		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
 		d.mu.Lock()
-		d.table.cellOf(t) // so that push is told first, whichever ends first
+		d.table.cellOf(t) // fixes the order of the table, whichever run ends first
 		d.mu.Unlock()
 		group.Go(func() error {
 			_, err := d.runTrouble(ctx, t, newProgress(io.Discard))
@@ -101,7 +110,7 @@ func (d *demo) startModelRuns(ctx context.Context, group *errgroup.Group) {
 	})
 }
 
-// runKafkaScene plays reordered-push on both modes of real Kafka.
+// runKafkaScene runs reordered-push on real Kafka, first with ZooKeeper and then with KRaft.
 func (d *demo) runKafkaScene(ctx context.Context) error {
 	var all []troubleRun
 	for _, system := range []string{"kafka-zk", "kafka-kraft"} {
@@ -122,8 +131,10 @@ func (d *demo) runKafkaScene(ctx context.Context) error {
 	return nil
 }
 
-// runTrouble repeats a real run until it shows what it should, adds the last try to the table, and returns its verdict. A
-// divergence that should not be there is never tried away.
+// runTrouble runs a trouble, adds the last attempt to the table, and returns its verdict. A real
+// run can miss the race, so it is repeated until it shows what is expected. A simulated run is
+// deterministic and gets one attempt. An unexpected divergence is not retried: it makes the demo
+// fail.
 func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (*checker.Verdict, error) {
 	if t.Name == "" {
 		t.Name = "demo-" + t.title()
@@ -158,13 +169,16 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (
 	return r.Verdict, nil
 }
 
-// shouldDiverge reports whether no guard stands between the trouble and the brokers.
+// shouldDiverge reports whether the run is expected to diverge. That is so if a guard is off. It is
+// also so for reordered-push on a system whose controller pushes updates, because no guard prevents
+// that race.
 func (t troubleRun) shouldDiverge() bool {
 	isPushed := t.System.Shape(t.Place).Updates.By != systems.ByFetch
 	return len(t.guardsOff) > 0 || (isPushed && t.Trouble == troubles.ReorderedPush)
 }
 
-// missingEvidence returns what the run should have shown and did not, or "".
+// missingEvidence returns "" if the brokers' verdict is decided and agrees with shouldDiverge.
+// Otherwise it says what the verdict was.
 func (t troubleRun) missingEvidence(v *checker.Verdict) string {
 	class := brokerVerdict(t.Place, v)
 	if class == checker.ClassUndecided || (class == checker.ClassDivergent) != t.shouldDiverge() {
@@ -173,7 +187,8 @@ func (t troubleRun) missingEvidence(v *checker.Verdict) string {
 	return ""
 }
 
-// validateReportFlags refuses reports that the scenes cannot give.
+// validateReportFlags returns an error if --report has an unsupported format, or if none of the
+// scenes produces the table of troubles that the report shows.
 func (d *demo) validateReportFlags(scenes []string) error {
 	if t, refused := pageFormats.refuse(d.c); refused {
 		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.format, t.file)
@@ -197,7 +212,8 @@ func (d *demo) printRealTroubleEpisodes() {
 	}
 }
 
-// printTroubleTable prints the table of the troubles that were played, and writes the reports.
+// printTroubleTable prints the demo's notes and the table of troubles. It writes the reports that
+// --report names, and also saves the table as troubles.html in the store.
 func (d *demo) printTroubleTable() error {
 	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
 	for _, text := range d.missing {
@@ -217,7 +233,7 @@ func (d *demo) printTroubleTable() error {
 	if len(r.Troubles) == 0 {
 		return nil
 	}
-	inStore := reportTarget{"html", filepath.Join(d.store, "troubles.html")} // where serve lists it
+	inStore := reportTarget{"html", filepath.Join(d.store, "troubles.html")} // "stalemate serve" lists pages here
 	var page bytes.Buffer
 	err := pageFormats[inStore.format](&page, r)
 	if err := inStore.save(page.Bytes(), err); err != nil {

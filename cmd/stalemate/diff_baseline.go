@@ -15,8 +15,15 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// readBaseline reads the verdicts that a new one is compared with. A run counts once, however many
-// names it has. The new run is left out, because nothing is worse than itself.
+// This file reads the baseline of "diff OLD... NEW": the earlier results that the new result is
+// compared with.
+
+// readBaseline returns the verdicts that the OLD arguments name or contain. A run counts once, even
+// if it is named twice or through a link such as "latest".
+//
+// The new run is left out of the baseline, as in "diff store/etcd store/etcd/latest". Something
+// counts as worse only if it is worse than in every old run, so a baseline that included the new
+// run would hide every regression.
 func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.Verdict, error) {
 	var members []string
 	for _, name := range names {
@@ -27,7 +34,8 @@ func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.
 		members = append(members, some...)
 	}
 	var seen []string
-	if len(names) > 1 || !slices.Equal(members, names) { // "diff RUN RUN" asks for just that
+	// The exception is "diff RUN RUN", which explicitly compares a run with itself.
+	if len(names) > 1 || !slices.Equal(members, names) {
 		seen = []string{canonicalPath(newName)}
 	}
 	var baseline []*checker.Verdict
@@ -48,8 +56,10 @@ func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.
 	return baseline, nil
 }
 
-// baselineMembers returns the runs and verdicts that a name stands for: itself, or those directly in it if
-// it is a folder but not a run. A whole store is refused, because its runs are of different experiments.
+// baselineMembers returns the results that one OLD argument refers to. A file or a run is its own
+// only member. For any other folder, the members are the runs, verdicts and JSON files directly in
+// it. A whole store (the folder with a subfolder of runs for each experiment) is refused, because
+// runs of different experiments are not comparable.
 func baselineMembers(name string) ([]string, error) {
 	if !folders.IsFolder(name) || folders.IsRun(name) {
 		return []string{name}, nil
@@ -81,7 +91,8 @@ func baselineMembers(name string) ([]string, error) {
 	return members, nil
 }
 
-// canonicalPath returns the same path for a run, its verdict and links to either.
+// canonicalPath returns the same absolute path for a run's folder, its verdict.json, and symbolic
+// links to either.
 func canonicalPath(name string) string {
 	if path, err := filepath.Abs(name); err == nil {
 		name = path

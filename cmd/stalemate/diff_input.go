@@ -16,7 +16,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// loadVerdict returns the verdict of a run's folder, of a verdict.json, or of a history, which it checks.
+// This file reads one argument of diff. A verdict is the result of a check, as stored in a run's
+// verdict.json or written by "check --report json=FILE".
+
+// loadVerdict returns the verdict for a run's folder, a file with a verdict, or a history. A
+// history is checked first, with the default settings of check.
 func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if folders.IsFolder(name) {
 		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
@@ -28,7 +32,8 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Only the first JSON value is read, since a history may be large. The bytes are kept, since it may be a pipe.
+	// Tell a verdict from a history by the first JSON value, since a history may be large. The
+	// input may be a pipe, which cannot be reopened, so the consumed bytes are kept.
 	var consumed bytes.Buffer
 	var value json.RawMessage
 	isJSON := json.NewDecoder(io.TeeReader(file.Plaintext, &consumed)).Decode(&value) == nil
@@ -43,9 +48,13 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	case first.Verdict != "" && bytes.HasPrefix(first.Files, []byte("[")):
 		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
 			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
+	// A broken .json file is also treated as a verdict, so that the error says what is wrong with
+	// the JSON.
 	case first.Format != 0, !isJSON && filepath.Ext(name) == ".json":
 		return decodeVerdict(whole, name)
 	}
+	// The input is a history. Put it back among the opened inputs, with the consumed bytes in
+	// front, so that the check reads it from its start.
 	text, err := histories.Decompress(whole)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

@@ -13,6 +13,11 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 )
 
+// This file formats the result of the command diff as text, JSON, Markdown or JUnit. A diff.Diff
+// has a Change for each thing that was compared, such as a consistency level or the staleness of
+// reads. The Trend of a change is Worse, Better, Same, Open (it could not be compared) or
+// Unpromised (it changed, but does not count).
+
 // diffReports are the formats of diff --report.
 var diffReports = reportWriters[*diff.Diff]{
 	"json":     func(w io.Writer, d *diff.Diff) error { return printJSON(w, d) },
@@ -20,7 +25,7 @@ var diffReports = reportWriters[*diff.Diff]{
 	"markdown": writeDiffMarkdown,
 }
 
-// trendWords describes each trend.
+// trendWords has the headline for each overall trend.
 var trendWords = map[diff.Trend]string{
 	diff.Worse:  "worse",
 	diff.Open:   "nothing is known to be worse, yet not all could be compared",
@@ -35,7 +40,8 @@ func diffHeadline(d *diff.Diff) string {
 	return trendWords[d.Trend]
 }
 
-// diffTable has a row for each change, and with all also for what stayed the same.
+// diffTable returns a table with a row for each change. Things that stayed the same are included
+// only if all is set.
 func diffTable(changes []diff.Change, all bool) *reports.Table {
 	t := reports.NewTable("path", "what", "old", "new", "")
 	for _, change := range changes {
@@ -58,7 +64,7 @@ func printDiff(out io.Writer, d *diff.Diff, asJSON, all bool) error {
 	return err
 }
 
-// diffAdvice returns what follows the table, or "".
+// diffAdvice returns a hint to print below the table, or "".
 func diffAdvice(d *diff.Diff) string {
 	has := func(is func(diff.Change) bool) bool { return slices.ContainsFunc(d.Changes, is) }
 	switch {
@@ -70,13 +76,14 @@ func diffAdvice(d *diff.Diff) string {
 	return ""
 }
 
-// changesWorstFirst returns the changes, first those that are worse and then those that could not be compared.
+// changesWorstFirst returns all changes in this order: worse, could not be compared, better or
+// unpromised, and the same.
 func changesWorstFirst(d *diff.Diff) []diff.Change {
 	rank := map[diff.Trend]int{diff.Worse: -2, diff.Open: -1, diff.Same: 1}
 	return slices.SortedStableFunc(slices.Values(d.Changes), func(a, b diff.Change) int { return rank[a.Trend] - rank[b.Trend] })
 }
 
-// maxChangesInMarkdown keeps a job summary far below its limit.
+// maxChangesInMarkdown keeps the Markdown report far below the size limit of a GitHub job summary.
 const maxChangesInMarkdown = 100
 
 func writeDiffMarkdown(w io.Writer, d *diff.Diff) error {
@@ -90,7 +97,9 @@ func writeDiffMarkdown(w io.Writer, d *diff.Diff) error {
 	return err
 }
 
-// writeDiffJUnit writes a case for each thing that was compared. What does not count is in the properties.
+// writeDiffJUnit writes a test case for each thing that was compared. A change for the worse is a
+// failure, and something that could not be compared is an error. Changes that do not count become
+// properties of the suite instead of test cases.
 func writeDiffJUnit(w io.Writer, d *diff.Diff) error {
 	const name = "stalemate diff"
 	suite := junit.Suite{Name: name, Out: diffHeadline(d) + "\n" + diffTable(d.Changes, false).String()}

@@ -8,7 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// diagnoseDiskFaults tries the filter that disk faults need. engine is what findDocker found.
+// This file has the checks of "stalemate doctor" for features that only some faults need. Each
+// check returns a finding, which is one line of doctor's output: whether something is available,
+// and if not, how to get it.
+
+// diagnoseDiskFaults checks whether disk faults work on this machine: for local processes, and also
+// for containers if engine (the finding for Docker) says that there is an engine.
 func diagnoseDiskFaults(ctx context.Context, engine finding) finding {
 	f := finding{Name: "disk faults"}
 	if err := places.FindDisks(ctx, systems.Processes); err != nil {
@@ -26,7 +31,8 @@ func diagnoseDiskFaults(ctx context.Context, engine finding) finding {
 	return whyMissing(f, err)
 }
 
-// diagnoseNamespaces tries what experiment files need for ${ip}.
+// diagnoseNamespaces checks whether network namespaces can be created. An experiment file needs
+// them if it uses ${ip} to give each node its own address.
 func diagnoseNamespaces() finding {
 	if err := places.FindNetwork(); err != nil {
 		return whyMissing(finding{Name: "namespaces", Get: "needed only for ${ip}; see docs/reference/experiment-files.md#nodes-with-their-own-addresses"}, err)
@@ -34,7 +40,7 @@ func diagnoseNamespaces() finding {
 	return finding{Name: "namespaces", Found: true, Where: "for ${ip} in experiment files"}
 }
 
-// faketimeSoftware returns the library that clock faults need.
+// faketimeSoftware tells doctor how to find and install libfaketime, which clock faults need.
 func faketimeSoftware() systems.Software {
 	s := release.Packaged(places.Faketime, func(context.Context) (systems.Installed, error) {
 		library, err := places.FindFaketime()

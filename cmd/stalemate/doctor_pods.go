@@ -11,13 +11,17 @@ import (
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 )
 
+// This file implements "doctor --pods", which checks whether stalemate could inject faults into the
+// user's Kubernetes pods. Faults are injected by helpers: ephemeral containers that stalemate adds
+// to each pod. A finding is one line of doctor's output.
+
 // podDiagnosis is the output of doctor --pods --json.
 type podDiagnosis struct {
 	Usable   bool      `json:"usable"`
 	Findings []finding `json:"findings"`
 }
 
-// addPodCheckFlags adds the flags of doctor that choose pods.
+// addPodCheckFlags adds the flags of doctor that select pods, and stores their values in to.
 func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	f := c.Flags()
 	f.StringArrayVar(&to.Pods, "pods", nil, "check `pods` of Kubernetes: statefulset/NAME, a selector such as app=zk, or names; may be repeated")
@@ -29,6 +33,7 @@ func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	c.MarkFlagsMutuallyExclusive("pods", "get")
 }
 
+// diagnosePods prints the findings for the chosen pods. The command fails if any check does.
 func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err error) {
 	if err := choice.Check(); err != nil {
 		return fmt.Errorf("--pods: %w", err)
@@ -46,7 +51,9 @@ func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err 
 	return nil
 }
 
-// podFindings checks what a run with all faults needs.
+// podFindings checks everything that a run with all kinds of faults needs. If startHelper is set,
+// it also starts a helper. That needs the user's consent, because Kubernetes keeps the record of an
+// ephemeral container until the pod is replaced.
 func podFindings(ctx context.Context, choice kubernetes.Choice, startHelper bool) (all []finding) {
 	add := func(name, result string, err error) {
 		if err != nil {
@@ -59,12 +66,14 @@ func podFindings(ctx context.Context, choice kubernetes.Choice, startHelper bool
 		add("pods", "", err)
 		return all
 	}
+	// Breaks stands for network faults.
 	needs := kubernetes.Needs{Breaks: true, Pauses: true, Kills: true, Deletes: true}
 	add("pods", strings.Join(pods.Names(), ", ")+" ("+pods.Where()+")", nil)
 	all[0].Note = strings.Join(pods.Risks(needs), "; ")
 	denied := pods.CheckPermissions(ctx, needs)
 	add("permissions", "for all faults", denied)
-	if denied != nil && pods.CheckPermissions(ctx, kubernetes.Needs{}) != nil { // the other checks would only repeat it
+	// Without even the basic permissions, the remaining checks would fail for the same reason.
+	if denied != nil && pods.CheckPermissions(ctx, kubernetes.Needs{}) != nil {
 		return all
 	}
 	refused := pods.CheckAdmission(ctx, needs)

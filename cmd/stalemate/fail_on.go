@@ -15,7 +15,12 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// The flags that add to the promises or the policy, in every command that judges.
+// This file defines the flags with which the user requires more than the consistency level that a
+// system promises. For example, "--fail-on stale-leader" fails a run in which a deposed leader
+// served stale reads, even if the promised level allows stale reads. The values of --fail-on are
+// called conditions, and have the type checker.About.
+
+// The names of these flags.
 const (
 	failOnFlag     = "fail-on"
 	byWorkFlag     = "by-work"
@@ -23,7 +28,8 @@ const (
 	maxOverlapFlag = "max-overlap"
 )
 
-// addConditionFlags adds --fail-on, --max-overlap and --by-work to some flags of a command.
+// addConditionFlags adds --fail-on, --max-overlap and --by-work to f, which is one of the flag sets
+// of c.
 func addConditionFlags(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(&conditionsValue{}, failOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
 	f.Var(new(limitValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s; a run keeps each fault until that is decided")
@@ -38,13 +44,14 @@ func addConditionFlags(c *cobra.Command, f *pflag.FlagSet) {
 
 const maxOutageUsage = "longest time in which no write, or no read, may succeed, or no instance may lead, such as 10s"
 
-// addMaxOutageFlag adds --max-outage to a command that does runs.
+// addMaxOutageFlag adds --max-outage to a command that runs experiments.
 func addMaxOutageFlag(f *pflag.FlagSet) {
 	f.Var(new(limitValue), maxOutageFlag, maxOutageUsage)
 	setFlagGroup(f, groupCheck, maxOutageFlag)
 }
 
-// conditionsOf returns the values of the first two, or zeros if the command does not have them.
+// conditionsOf returns the values of --fail-on and --max-overlap, or zero values if the command
+// does not have these flags.
 func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Duration) {
 	if c.Flags().Lookup(failOnFlag) == nil {
 		return nil, 0
@@ -52,7 +59,8 @@ func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Dur
 	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*limitValue))
 }
 
-// formatConditionFlags returns these flags and --policy as they follow a command, as far as they are set.
+// formatConditionFlags returns --policy, --fail-on, --max-overlap and --by-work as text to append
+// to a suggested command. Flags that are not set are left out, and each flag has a leading space.
 func formatConditionFlags(o judge.Options) (text string) {
 	if name := o.NamedPolicy(); name != "" {
 		text += " --policy " + shell.Word(name)
@@ -69,7 +77,7 @@ func formatConditionFlags(o judge.Options) (text string) {
 	return text
 }
 
-// conditionsValue is the flag --fail-on, which may be given several times.
+// conditionsValue is the pflag.Value of --fail-on. Repeating the flag adds to the list.
 type conditionsValue []checker.About
 
 func (v *conditionsValue) Type() string { return "list" }
@@ -82,13 +90,14 @@ func (v *conditionsValue) String() string {
 	return strings.Join(names, ",")
 }
 
-// Set adds conditions.
+// Set adds the conditions in a comma-separated list.
 func (v *conditionsValue) Set(list string) (err error) {
 	*v, err = judge.AddConditions(*v, list)
 	return err
 }
 
-// limitValue is a flag such as --max-overlap. It refuses 0, which a user may mean as a limit and not as none.
+// limitValue is the pflag.Value of a time limit such as --max-overlap. It refuses 0, because 0
+// means "no limit" internally, while a user who types it may mean "none allowed".
 type limitValue time.Duration
 
 func (v *limitValue) Type() string { return "duration" }

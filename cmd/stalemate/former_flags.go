@@ -6,17 +6,23 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// formerName is the value of a flag that is the former name of another.
+// This file keeps the old names of renamed flags working, such as --for for --time. The old name is
+// a hidden flag that sets the same variable as the current flag. Giving both names with different
+// values is an error.
+
+// formerName is the pflag.Value of a flag's old name.
 type formerName struct {
-	pflag.Value // sets the variable of current
+	pflag.Value // sets the same variable as the current flag
 	current     *pflag.Flag
-	// requestedValues are the values of current that the command line has asked for: one by this name,
-	// after one by the current name if that came first.
+	// requestedValues lets errIfNamesDisagree detect a conflict, although both flags overwrite the
+	// same variable. Its last element is the value given by the old name. If the current name came
+	// earlier on the command line, its value is the first element.
 	requestedValues []string
 }
 
-// addFormerName makes old a second name of a flag, which help does not list. value sets the same
-// variable as that flag. It is the flag's own value, unless that accumulates or counts differently.
+// addFormerName adds old as a hidden second name of the flag called name. value must set the same
+// variable as that flag. It is usually the flag's own Value, but differs if that Value appends
+// instead of replacing, or if the old flag counted differently.
 func addFormerName(set *pflag.FlagSet, name, old string, value pflag.Value) {
 	current := set.Lookup(name)
 	f := set.VarPF(&formerName{Value: value, current: current}, old, "", current.Usage)
@@ -24,10 +30,10 @@ func addFormerName(set *pflag.FlagSet, name, old string, value pflag.Value) {
 	f.NoOptDefVal = current.NoOptDefVal
 }
 
-// Set sets the variable. The current flag then counts as given.
+// Set sets the shared variable, and marks the current flag as given.
 func (n *formerName) Set(text string) error {
 	if len(n.requestedValues) > 0 {
-		n.requestedValues = n.requestedValues[:len(n.requestedValues)-1] // of a repeated flag, the last value counts
+		n.requestedValues = n.requestedValues[:len(n.requestedValues)-1] // the old name was repeated, and its last value wins
 	} else if n.current.Changed {
 		n.requestedValues = []string{n.current.Value.String()}
 	}
@@ -39,7 +45,7 @@ func (n *formerName) Set(text string) error {
 	return nil
 }
 
-// currentFlag returns the flag that f is the former name of, or else f.
+// currentFlag returns the current flag if f is an old name, and otherwise f.
 func currentFlag(f *pflag.Flag) *pflag.Flag {
 	if n, ok := f.Value.(*formerName); ok {
 		return n.current
@@ -47,7 +53,8 @@ func currentFlag(f *pflag.Flag) *pflag.Flag {
 	return f
 }
 
-// errIfNamesDisagree returns an error if f is a former name, and the current one was given another value.
+// errIfNamesDisagree returns an error if f is an old name, and the command line also gave the
+// current name with a different value.
 func errIfNamesDisagree(f *pflag.Flag) error {
 	if n, ok := f.Value.(*formerName); ok {
 		for _, value := range n.requestedValues {
@@ -59,7 +66,8 @@ func errIfNamesDisagree(f *pflag.Flag) error {
 	return nil
 }
 
-// typedFlagName returns the name by which a flag was given.
+// typedFlagName returns the name under which the user gave a flag, old or current, for use in
+// messages.
 func typedFlagName(set *pflag.FlagSet, name string) string {
 	typed := name
 	set.Visit(func(f *pflag.Flag) {

@@ -14,12 +14,18 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// This file corrects the guesses that no table can list, because they depend on the user's files.
+// A guess is a command line that is invalid as typed, but whose intent can be recognized (see
+// command_line.go). This file corrects the guesses that the tables in guesses.go cannot list,
+// because they depend on the user's files.
+//
+// Each method returns the possible corrections, or nil. A correction has the new words, the problem
+// and the advice. One without advice is run at once, and one with advice is only suggested.
 
-// latestRun is the newest run in the default store.
+// latestRun is the link to the newest run in the default store.
 const latestRun = "store/latest"
 
-// correctMissingCommand corrects a line that begins with a system or a file.
+// correctMissingCommand corrects a line that has no command: it suggests "run zookeeper" for
+// "zookeeper", and "check history.jsonl" for "history.jsonl".
 func (l commandLine) correctMissingCommand() []correction {
 	first := l.words[0]
 	problem := fmt.Sprintf("no command %q", first)
@@ -28,13 +34,14 @@ func (l commandLine) correctMissingCommand() []correction {
 		return nil
 	case isExperiment(first) || experiment.Named(first) != nil:
 		return []correction{{l.replaceWords(0, 0, "run"), problem, "To test this system:"}}
-	case mayBeHistoryOrRun(first) && strings.ContainsAny(first, "./"): // a bare word is rather a misspelt command
+	case mayBeHistoryOrRun(first) && strings.ContainsAny(first, "./"): // a bare word is more likely a misspelt command
 		return []correction{{l.replaceWords(0, 0, "check"), problem, "To check it:"}}
 	}
 	return nil
 }
 
-// correctMissingSystem corrects a line that has a flag or a Compose file at the index where the system belongs.
+// correctMissingSystem corrects a line such as "run --time 30s" or "run compose.yml", which has a
+// flag or a Compose file where the name of a system belongs. at is the index of that word.
 func (l commandLine) correctMissingSystem(at int) []correction {
 	words := l.words
 	switch first := words[at]; {
@@ -43,6 +50,7 @@ func (l commandLine) correctMissingSystem(at int) []correction {
 	case !isFlag(first) || l.asksForHelp():
 		return nil
 	}
+	// withSystem inserts the name of a system, if the command has a subcommand for it.
 	withSystem := func(name, advice string) []correction {
 		if sub, _, _ := l.command.Find([]string{name}); sub == l.command {
 			return nil
@@ -63,12 +71,15 @@ func (l commandLine) correctMissingSystem(at int) []correction {
 		}
 	}
 	if !isFlag(l.words[at]) {
-		return nil // reading it as an experiment explains what to do for other systems
+		// The Compose file has no known system. The command will try to read it as an experiment
+		// file, and that error explains what to do.
+		return nil
 	}
 	return withSystem("zookeeper", fmt.Sprintf("%q lists the systems, and says how to test your own. For ZooKeeper:", l.command.CommandPath()+" --help"))
 }
 
-// correctArguments corrects a run that is missing or is named without its store, and a Compose file without its flag.
+// correctArguments corrects three mistakes in a command's arguments: no run is named, "latest" is
+// written for "store/latest", or a Compose file lacks --compose.
 func (l commandLine) correctArguments() []correction {
 	if l.asksForHelp() {
 		return nil
@@ -105,14 +116,15 @@ func pathExists(name string) bool {
 	return err == nil
 }
 
-// mayBeHistoryOrRun reports whether a name may be a history or a run, as opposed to a system or an experiment file.
+// mayBeHistoryOrRun reports whether name is an existing path that is neither an experiment file nor
+// the name of a built-in system.
 func mayBeHistoryOrRun(name string) bool {
 	return pathExists(name) && !isExperiment(name) && experiment.Named(name) == nil
 }
 
 // composeImages returns the image of each service of a Compose file, or nil for any other file.
 func composeImages(name string) map[string]string {
-	// A pipe can be read only once, and that is left to the command.
+	// Do not touch a pipe: it can be read only once, and the command itself needs it.
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() || !isExperiment(name) {
 		return nil
 	}
@@ -134,8 +146,9 @@ func composeImages(name string) map[string]string {
 
 func isComposeFile(name string) bool { return len(composeImages(name)) > 0 }
 
-// systemOfComposeFile returns the built-in system whose name is in most images of a Compose file, or "". The user
-// confirms it by running the command. Kafka wins over ZooKeeper, which then only stores its metadata.
+// systemOfComposeFile returns the built-in system whose name occurs in the most images of a Compose
+// file, or "". This is only a heuristic, so the result is suggested and never run. Kafka wins over
+// ZooKeeper, because a project with both uses ZooKeeper only for Kafka's metadata.
 func systemOfComposeFile(name string) string {
 	counts := map[string]int{}
 	for _, image := range composeImages(name) {

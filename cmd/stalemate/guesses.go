@@ -7,20 +7,26 @@ import (
 	"strings"
 )
 
-// This file lists what newcomers type when they guess, and what they mean. command_line.go applies it.
+// This file lists what newcomers type when they guess at a command, flag or value, and what they
+// mean by it. For example, "stalemate verify h.jsonl" means "stalemate check h.jsonl".
+// command_line.go applies these tables.
 //
-// A guess is only looked up where the command line would otherwise be an error, so no entry changes the meaning
-// of a valid one. Guesses are not part of the interface: help and completion do not offer them.
+// A guess is only looked up where the command line would otherwise be an error, so no entry changes
+// the meaning of a valid line. Guesses are not part of the interface: help and completion do not
+// offer them.
 
-// guess is an entry of the tables below. The first entry that matches is used.
+// guess is an entry of the tables below. Its lists are separated by spaces. The first entry that
+// matches decides whether the line is corrected automatically.
 type guess struct {
-	// commands lists the commands to which it applies. If it is empty, that is every command with the flag in means.
+	// commands lists the commands to which the entry applies, where "stalemate" is the root
+	// command. If it is empty, the entry applies to every command that has the replacement's flag.
 	commands string
 	// typed lists the flags or words that the user may have typed.
 	typed string
-	// accepts, if not nil, must accept the value: the word that follows. The value is then replaced too.
+	// accepts, if not nil, must return true for the value, which is the next word on the line. The
+	// value is then replaced together with the typed word.
 	accepts func(value string) bool
-	// replacement is the replacement. See expand for its placeholders.
+	// replacement has the words to use instead. See expand for its placeholders.
 	replacement string
 	// advice is set if the meaning is not certain enough to act on. The user then gets this text, followed by the
 	// corrected command line. If several entries with advice match, all are offered.
@@ -94,13 +100,14 @@ var flagGuesses = slices.Concat(reportFlagGuesses(), []guess{
 	{typed: "--out --output -o", accepts: isFolderName, replacement: "--store {value}", advice: "To keep the run in this folder:"},
 })
 
-// reportFlagGuesses returns the guesses about reports. The command report has --format and --output,
-// and the other commands have --report FORMAT=FILE.
+// reportFlagGuesses returns the guesses about output formats and files. They differ by command,
+// because "stalemate report" has --format and --output, while the other commands have --report
+// FORMAT=FILE.
 func reportFlagGuesses() []guess {
 	all := []guess{
 		{commands: "report", typed: "--report", accepts: isPair, replacement: "--format {before} --output {after}"},
 		{commands: "report convert", typed: "--out --report", replacement: "--output {value}"},
-		{commands: "report", typed: "--json", replacement: "--format json"}, // never with a file, since that may be the history
+		{commands: "report", typed: "--json", replacement: "--format json"}, // a .json file after it may be the history, so it is never the output
 		{commands: "hunt", typed: "--output -o", replacement: "--out {value}"},
 		{typed: "--output --out -o --format --output-format", accepts: oneOf("json"), replacement: "--json"},
 		{typed: "--output --out -o --format --output-format", accepts: isReportFormat, replacement: "--report {value}", advice: adviceOnReports},
@@ -145,13 +152,15 @@ var valueGuesses = []guess{
 }
 
 // misleadingValues are valid, but are often typed with another intent. The command runs as typed, and
-// the advice follows its output, unless the command line already has the flag in means.
+// the advice follows its output, unless the command line already has the replacement's flag.
 var misleadingValues = []guess{
 	{commands: "check", typed: "--format", accepts: oneOf("json"), replacement: "--json", advice: "--format is the format of the history. To print the result as JSON:"},
 	{commands: "run", typed: "--timeout", accepts: isGiven, replacement: "--time {value}", advice: "--timeout limits only the check. To set how long clients run:"},
 }
 
-// synonyms has other names for the names that a flag takes. In these flags, case does not matter either, and _ stands for -.
+// synonyms maps a flag's name to the alternative spellings of its values, and each of them to the
+// real value. The values of all flags listed here, even with an empty map, are also passed through
+// normalizeName.
 var synonyms = map[string]map[string]string{
 	"fail-on": {
 		"stale-leaders": "stale-leader", "stale-leader-reads": "stale-leader", "divergent": "divergence",
@@ -169,9 +178,12 @@ var synonyms = map[string]map[string]string{
 	"get":     {"zk": "zookeeper"},
 }
 
-// expand returns the words that replace a guess. {flag} and {value} are what was typed, and {before} and {after} are
-// the value's parts around "=". {format} is the format of the report that the value names, and {file} is the usual
-// file of the format that it names.
+// expand returns the words of the replacement, with these placeholders filled in:
+//
+//	{flag}, {value}    the typed flag and its value
+//	{before}, {after}  the parts of the value around "="
+//	{format}           the report format, if the value is a file: html for a.html
+//	{file}             the default file, if the value is a report format: report.html for html
 func (g guess) expand(flag, value string) (words []string) {
 	before, after, _ := strings.Cut(value, "=")
 	placeholders := strings.NewReplacer("{flag}", flag, "{value}", value, "{before}", before, "{after}", after,
@@ -182,16 +194,19 @@ func (g guess) expand(flag, value string) (words []string) {
 	return words
 }
 
+// takesValue reports whether the entry replaces the value too, and not only the typed word.
 func (g guess) takesValue() bool {
 	return g.accepts != nil || strings.Contains(g.replacement, "{value}")
 }
 
-// mayMeanCommand reports whether a word is a guess that stands for a command or a help topic.
+// mayMeanCommand reports whether a word may be corrected to the given command or help topic, as
+// "test" is to "run". newRootFor needs to know this in advance, because it builds the subcommands
+// for systems only if the command line uses them.
 func mayMeanCommand(word, command string) bool {
 	return slices.ContainsFunc(commandGuesses, func(g guess) bool { return hasWord(g.typed, word) && hasWord(g.replacement, command) })
 }
 
-// hasWord reports whether a list that is separated by spaces has a word.
+// hasWord reports whether a space-separated list contains a word.
 func hasWord(list, word string) bool {
 	for each := range strings.FieldsSeq(list) {
 		if each == word {

@@ -12,14 +12,20 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// newFaultsHelp returns the help page that lists all faults. Below it is a page for each system.
+// This file generates "stalemate help faults" and "stalemate help faults SYSTEM" from the catalog
+// in package nemesis. Which faults a system supports depends on its place: whether its nodes are
+// local processes, containers or simulated. A systems.Shape describes what a cluster in one place
+// allows.
+
+// newFaultsHelp returns the help page that lists all faults, with a subpage for each system. The
+// caller passes no systems if the command line does not ask for this page.
 func newFaultsHelp(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "faults",
 		Short: "The faults that run and hunt can inject",
 	}
 	if len(all) == 0 {
-		return c // the page is not asked for, and would take half of the start-up time
+		return c // building the unneeded text would take half of the start-up time
 	}
 	c.Long = listFaults(nemesis.Catalog(nemesis.Settings{}), nil) + `
 
@@ -33,12 +39,15 @@ how to write a schedule, and docs/reference/faults.md what each fault needs.`
 	return c
 }
 
-// faultSettings returns settings that have the system's own faults.
+// faultSettings returns the settings with which nemesis also knows the faults that only this system
+// has.
 func faultSettings(s systems.System) nemesis.Settings {
 	return nemesis.Settings{Own: nemesis.OwnFaultsOf(s)}
 }
 
-// systemFaultsPage returns the page about the faults that a system supports with its default settings.
+// systemFaultsPage returns the help page for one system. It lists every fault that the system
+// supports in some place with its default settings, followed by notes on the faults that some
+// places lack.
 func systemFaultsPage(s systems.System) string {
 	d := s.Describe()
 	settings := faultSettings(s)
@@ -66,6 +75,8 @@ func systemFaultsPage(s systems.System) string {
 			faults = append(faults, f)
 		}
 	}
+	// If the system can run in the user's own containers or pods, the last shape describes those
+	// nodes.
 	if canAdopt(s) {
 		adopted := slices.DeleteFunc(nemesis.Catalog(nemesis.Settings{}), func(f nemesis.Fault) bool { return f.Available(shapes[len(shapes)-1]) != nil })
 		if len(faults) == 0 {
@@ -84,6 +95,7 @@ func systemFaultsPage(s systems.System) string {
 			return slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
 		})...)
 	}
+	// Only systems in which brokers get metadata updates from a controller support --trouble.
 	if shapes[0].Updates.By != "" {
 		notes = append(notes, "--trouble aims some of these faults at one way to diverge; see \"stalemate help troubles\".")
 	}
@@ -91,7 +103,8 @@ func systemFaultsPage(s systems.System) string {
 	return listFaults(faults, d.Faults) + "\n\n" + strings.Join(notes, "\n\n")
 }
 
-// faultsMissingFrom names the entries of some faults that others do not have.
+// faultsMissingFrom returns the names of the faults that are in some but not in others. The names
+// are the entries of the help page, so kill-leader and kill-node count as one entry, kill.
 func faultsMissingFrom(some, others []nemesis.Fault) (names []string) {
 	have := nemesis.Index(others)
 	for _, e := range nemesis.Index(some) {
@@ -102,8 +115,8 @@ func faultsMissingFrom(some, others []nemesis.Fault) (names []string) {
 	return names
 }
 
-// listFaults lists actions, targets, and faults without a target. own describes the faults that
-// only one system has.
+// listFaults formats faults as the sections of a help page: actions, targets, and faults without a
+// target. own maps the names of a system's own faults to their descriptions.
 func listFaults(faults []nemesis.Fault, own map[string]string) string {
 	var actions, targets, others, allTargets []string
 	for _, t := range nemesis.TargetIndex() {

@@ -11,29 +11,36 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// The groups of flags that are no settings of an experiment.
+// This file formats the list of flags on a help page. A short list is printed as it is, and a
+// longer one under headings (groups). If it is longer still, the page explains only the common
+// flags, and --help-all shows the rest. Commands control the layout through annotations on their
+// flags.
+
+// The groups for the commands' own flags. Package systems has the groups for an experiment's settings.
 const (
 	groupSearch systems.Group = "Search"
 	groupWatch  systems.Group = "Watch"
 	groupInput  systems.Group = "Input"
 	groupCheck  systems.Group = "Check"
 	groupOutput systems.Group = "Output"
-	groupOther  systems.Group = "Other flags" // those that name no group
+	groupOther  systems.Group = "Other flags" // for flags without a group
 )
 
-// groupOrder is the order of groups on a page. A system's own groups follow the load.
+// groupOrder is the order of the groups on a page. A group that a system defines for itself comes
+// right after GroupLoad.
 var groupOrder = []systems.Group{
 	groupSearch, groupWatch, systems.GroupCluster, systems.GroupLoad, systems.GroupFaults, systems.GroupConnection,
 	groupInput, groupCheck, groupOutput, groupOther,
 }
 
-// maxUngroupedFlags is how many flags a page lists without groups.
+// maxUngroupedFlags is the largest number of flags that a page lists without headings.
 const maxUngroupedFlags = 10
 
-// maxExplainedFlags is how many flags a page explains at most, unless --help-all asks for all. A longer one
-// explains the commonFlags that it has, and only names the others.
+// maxExplainedFlags is the largest number of flags that a page explains without --help-all. A
+// command with more flags explains its commonFlags, and only names the others.
 const maxExplainedFlags = 20
 
+// commonFlags are the flags that a shortened page explains, in the order in which it lists them.
 var commonFlags = []string{
 	"on", "compose", "pods", "addr", "command-config", "size", "try",
 	"time", "workload", "read", "faults", "schedule", "trouble", "seed",
@@ -59,10 +66,12 @@ const (
 	flagUsual = "usual"
 )
 
-// flagRare is the annotation of one of the commonFlags in a command where it is seldom used.
+// flagRare is the annotation that makes one command treat a flag as uncommon, although it is in
+// commonFlags.
 const flagRare = "rare"
 
-// flagCommon is the annotation of a flag that is common in one command, although it is not among the commonFlags.
+// flagCommon is the annotation that makes one command treat a flag as common, although it is not in
+// commonFlags.
 const flagCommon = "common"
 
 // setFlagGroup puts flags under a heading of the help page. They are listed there in the order in
@@ -73,7 +82,7 @@ func setFlagGroup(set *pflag.FlagSet, group systems.Group, names ...string) {
 	}
 }
 
-// listFirstInGroup lists flags before the others of their group.
+// listFirstInGroup makes the help page list the named flags before the other flags of their group.
 func listFirstInGroup(set *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		annotate(set.Lookup(name), flagUsual, "true")
@@ -84,10 +93,11 @@ func groupOf(f *pflag.Flag) systems.Group {
 	return cmp.Or(systems.Group(annotation(f, flagGroup)), groupOther)
 }
 
-// listedFlags returns the flags of a command's help page, the usual ones first. --help and --help-all
-// are not among them.
+// listedFlags returns the flags for a command's help page in the order of their definition, except
+// that flags marked by listFirstInGroup come first. Hidden flags, --help and --help-all are left
+// out.
 func listedFlags(c *cobra.Command) []*pflag.Flag {
-	c.InheritedFlags() // adds them to c.Flags
+	c.InheritedFlags() // as a side effect, merges the parents' flags into c.Flags()
 	set := c.Flags()
 	defer func(sorted bool) { set.SortFlags = sorted }(set.SortFlags)
 	set.SortFlags = false
@@ -143,10 +153,11 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 		}
 		members[g] = append(members[g], f)
 	}
+	// Ranks are doubled, so that a system's own groups fit between two entries of groupOrder.
 	rank := func(g systems.Group) int {
 		switch i := slices.Index(groupOrder, g); {
 		case g == systems.GroupConnection && sharedPrerequisite(members[g]) == "":
-			return -1 // the command does nothing without a connection
+			return -1 // the command always needs a connection, so these flags come first
 		case i < 0:
 			return 2*slices.Index(groupOrder, systems.GroupLoad) + 1
 		default:
@@ -167,8 +178,9 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 	return text
 }
 
-// sharedPrerequisite returns what all the flags need to have an effect, as in onlyWith; "" if they
-// have nothing in common.
+// sharedPrerequisite returns a prerequisite that all the flags have, such as "--on connect", or ""
+// if there is none. A flag without its prerequisite has no effect. onlyWith records prerequisites
+// in the annotation besideOthers.
 func sharedPrerequisite(flags []*pflag.Flag) string {
 	for _, with := range flags[0].Annotations[besideOthers] {
 		if !slices.ContainsFunc(flags, func(f *pflag.Flag) bool { return !slices.Contains(f.Annotations[besideOthers], with) }) {
@@ -178,6 +190,7 @@ func sharedPrerequisite(flags []*pflag.Flag) string {
 	return ""
 }
 
+// flagLines returns the entry for each flag: its name, its description and its default.
 func flagLines(flags []*pflag.Flag) (lines []string) {
 	for _, f := range flags {
 		name := "--" + f.Name

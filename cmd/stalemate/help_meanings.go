@@ -2,13 +2,17 @@ package main
 
 import "github.com/stalemate-io/stalemate/checker"
 
-// What the stronger forms of an isolation level add.
+// This file has the one-line descriptions for the help pages "levels", "guards" and "models", which
+// help_names.go formats.
+
+// The endings of the descriptions of the "strong-session-" and "strong-" variants of an isolation
+// level.
 const (
 	withClientOrder = ", and keeps the order of each client."
 	withRealTime    = ", and agrees with real time."
 )
 
-// levelMeanings says what each level requires.
+// levelMeanings says what each consistency level requires.
 var levelMeanings = map[checker.Level]string{
 	checker.Linearizable:      "One order of all operations agrees with real time, so no read is stale.",
 	checker.OrderedLag:        "Reads may be old, but all move forward through one order of the writes.",
@@ -46,10 +50,12 @@ var levelMeanings = map[checker.Level]string{
 	checker.AtMostOnce:  "No message is in a log twice, and no consumer receives one twice.",
 }
 
-// orderedLagOfMessages takes the place of that level's usual meaning, since a consumer may go back.
+// orderedLagOfMessages replaces the description of ordered-lag for histories of messages. The usual
+// one says that reads only move forward, but a consumer may seek back to an earlier offset.
 const orderedLagOfMessages = "Everyone who polls an offset gets the same message, and a client had sent it."
 
-// guardMeanings says what each guard of the toys does.
+// guardMeanings describes each guard: a protection that can be switched on or off in our two models
+// of Kafka. The first block is for the model push, and the second for kraft.
 var guardMeanings = map[string]string{
 	"controller-epoch-gate":  "A broker refuses a controller that is older than the newest one it has seen.",
 	"controller-epoch-check": "A deposed controller cannot write to ZooKeeper.",
@@ -75,7 +81,7 @@ var guardMeanings = map[string]string{
 	"tie-break":                "Of two controllers that time out together, only one stands for election.",
 }
 
-// modelMeanings says what each model is.
+// modelMeanings describes each data model that --model accepts.
 var modelMeanings = map[string]string{
 	"register":           "A value that is read and written.",
 	"cas-register":       "A register with compare-and-set.",

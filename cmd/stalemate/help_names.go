@@ -16,7 +16,11 @@ import (
 	"github.com/stalemate-io/stalemate/toys/push"
 )
 
-// addHelpTopics adds the help pages to which errors refer if a list is too long for them.
+// This file generates the help topics that list names, such as "stalemate help levels". An error
+// message refers to one of these pages when the valid names are too many to print. Each function
+// listX returns the text of one page.
+
+// addHelpTopics adds these pages to the root command.
 func addHelpTopics(root *cobra.Command) {
 	for _, page := range []struct {
 		name, about string
@@ -33,10 +37,12 @@ func addHelpTopics(root *cobra.Command) {
 	} {
 		c := &cobra.Command{Use: page.name, Short: page.about}
 		c.SetHelpFunc(func(c *cobra.Command, args []string) {
-			c.Long = page.text() // only now, to keep the start of other commands quick
+			c.Long = page.text() // built on demand, so that other commands start quickly
 			root.HelpFunc()(c, args)
 		})
-		// A command with the page's name is found first, as the former name of "lab guards" is.
+		// If a command has the same name as the page, cobra finds the command first. That happens
+		// with "guards", the old name of "lab guards". Make the help of such a command show the
+		// page.
 		if namesake, _, err := root.Find([]string{page.name}); err == nil && namesake != root {
 			namesake.SetHelpFunc(func(_ *cobra.Command, args []string) { c.HelpFunc()(c, args) })
 		}
@@ -47,6 +53,8 @@ func addHelpTopics(root *cobra.Command) {
 // nameColumn is where the descriptions of names begin.
 const nameColumn = 26
 
+// listLevels lists the consistency levels in a section for each kind of history. A section has the
+// levels that at least one model of that kind can check.
 func listLevels() string {
 	text := `--require, a policy and the reads of an experiment file take a level.
 docs/reference/verdict.md defines them. The model of a history decides which levels apply.`
@@ -94,6 +102,8 @@ func listAnomalies() string {
 docs/reference/verdict.md says which level each breaks.` + section("Kinds of anomaly", lines)
 }
 
+// listRoles lists the roles that a field of a history can have, such as the key or the client, with
+// the field names and words that are recognized without a mapping.
 func listRoles() string {
 	table := func(entries map[string][]string) (lines []string) {
 		for _, name := range slices.Sorted(maps.Keys(entries)) {
@@ -117,7 +127,7 @@ func listGuards() string {
 		section("Optional guards of kraft", linesWithMeanings(kraft.ExtraGuardNames(), guardMeanings))
 }
 
-// linesWithMeanings returns an entry for each name.
+// linesWithMeanings returns a list entry for each name, with its description from meanings.
 func linesWithMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
 	for _, name := range names {
 		lines = append(lines, listed(string(name), meanings[name], nameColumn))
@@ -125,7 +135,7 @@ func linesWithMeanings[S ~string](names []S, meanings map[S]string) (lines []str
 	return lines
 }
 
-// onePerLine returns a line for each name.
+// onePerLine indents each name as an entry of a list.
 func onePerLine(names []string) (lines []string) {
 	for _, name := range names {
 		lines = append(lines, "  "+name)
@@ -133,6 +143,8 @@ func onePerLine(names []string) (lines []string) {
 	return lines
 }
 
+// listSettings lists the keys of an experiment file: the YAML file in which users describe their
+// own system, which package own reads.
 func listSettings() string {
 	keys := own.Keys()
 	var flags []string

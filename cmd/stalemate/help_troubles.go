@@ -10,6 +10,9 @@ import (
 // troubleColumn is where the descriptions of troubles begin.
 const troubleColumn = 21
 
+// listTroubles returns the text of "stalemate help troubles", which also explains what a trouble
+// is. Package troubles has the troubles that work on real nodes. toys.Families has all that work in
+// the simulator, and the additional ones get a section of their own.
 func listTroubles() string {
 	var entries []string
 	for _, t := range troubles.All() {

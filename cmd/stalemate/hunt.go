@@ -23,7 +23,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// huntDescription returns the description of a hunt for bugs in a system.
+// This file implements "stalemate hunt", which searches a system for bugs with many short runs
+// (trials) that have random faults and settings. Package hunt does the search. This file defines
+// the flags, and turns the hunt's final state into output, reports and an exit code.
+
+// huntDescription returns the text of the help page for hunting in a system.
 func huntDescription(system string) string {
 	return `hunt searches ` + system + ` for bugs. It makes short runs, called trials. Each trial has a new cluster, random faults and random settings. A setting that you give is not varied.
 
@@ -42,6 +46,9 @@ var huntCodes = exitCodes(map[int]string{
 	exitFailed:    "the trials could not run",
 })
 
+// newHunt returns the command hunt, with a subcommand for each system that it can search. If the
+// argument is an experiment file instead, withFile builds a subcommand for that file and parses the
+// flags again.
 func newHunt(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:                "hunt SYSTEM | hunt FILE.yaml",
@@ -62,9 +69,12 @@ func newHunt(all []systems.System) *cobra.Command {
 	return judging(c)
 }
 
+// canHuntIn reports whether stalemate starts real nodes in a place, so that each trial can have a
+// new cluster.
 func canHuntIn(p systems.Place) bool { return p == systems.Processes || p == systems.Containers }
 
-// newHuntOf returns the command that hunts a target: the name or the file of x.
+// newHuntOf returns the subcommand that hunts in one system. target is the name of a built-in
+// system or the path of an experiment file, and x has its default settings.
 func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	d := x.System.Describe()
 	var trials servers.Lab
@@ -84,13 +94,15 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		x.Place = systems.Processes
 	}
 	adopts := canAdopt(x.System) || x.Adopts()
+	// The experiment's settings become flags, except for the ones that the hunt chooses for each
+	// trial, and the ones that apply only to places where it cannot run.
 	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
 		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, canHuntIn)) ||
 			slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
 	})
 	f := c.Flags()
 	bindSettings(f, d.Places, settings)
-	addServerVersionFlag(c, experiment.Named(target)) // none for a file, which names its own servers
+	addServerVersionFlag(c, experiment.Named(target)) // not for an experiment file, which names its own servers
 	addYesFlag(f, x.System)
 	addDryRunFlag(f)
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
@@ -111,6 +123,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	setFlagGroup(f, groupSearch, "time", "faults", "shrink-for", "repeat", "seed", "shard", "parallel", "stop-on-violation")
 	listFirstInGroup(f, "time", "faults")
 	setFlagGroup(f, groupOutput, "out", "json")
+	// Each trial starts from a fresh experiment. The user's settings reach it through h.Flags.
 	trials.New = func() (experiment.Experiment, error) {
 		if isExperiment(target) {
 			return experiment.ReadFile(target)
@@ -146,6 +159,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 		}
 		h.Faults = nemesis.Canonical(h.Faults, faultSettings(x.System))
+		// Ask for confirmation once, for all faults that the trials may choose.
 		withHuntFaults := x
 		withHuntFaults.Faults = hunt.FaultsAskedFor(h.Faults)
 		withHuntFaults.Schedule = ""
@@ -169,6 +183,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		}
 		h.Dir = cmp.Or(h.Dir, filepath.Join("hunts", name))
 		report := newProgress(c.ErrOrStderr())
+		// On a second interrupt, the guard kills the clusters of the running trials at once.
 		guard := newGuard(report)
 		defer guard.release()
 		h.Say = report.say
@@ -179,7 +194,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	return c
 }
 
-// flagsOfTrials returns the flags that give a trial the value of a setting.
+// flagsOfTrials returns the flags that pass the value of a setting on to each trial. A repeatable
+// setting needs one flag for each value.
 func flagsOfTrials(s systems.Setting) (flags []hunt.Flag) {
 	for _, value := range repeatedValues(s) {
 		flags = append(flags, hunt.Flag{Name: s.Name, Value: value})
@@ -190,7 +206,8 @@ func flagsOfTrials(s systems.Setting) (flags []hunt.Flag) {
 	return flags
 }
 
-// addCheckTimeoutFlag adds --timeout. With the default of run, one hard history could take a whole hunt.
+// addCheckTimeoutFlag adds --timeout. Its default is much shorter than for run, because otherwise
+// one history that is hard to check could use up the time of the whole hunt.
 func addCheckTimeoutFlag(c *cobra.Command, to *time.Duration) {
 	c.Flags().DurationVar(to, "timeout", 5*time.Second, "time limit for the whole check of a trial")
 	setFlagGroup(c.Flags(), groupCheck, "timeout")
@@ -219,16 +236,21 @@ missing or not finished.
 	return c
 }
 
-// reportHuntResult prints the result of a hunt and writes the requested reports. The error has the
-// exit code. A hunt that is not whole does not pass.
+// reportHuntResult prints the result of a hunt, writes the requested reports, and returns an error
+// that carries the exit code. s is nil if the hunt could not start, and failed is the error that
+// ended it, if any. A hunt that is not complete, because it was interrupted or a shard is missing,
+// cannot pass.
 func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete, asJSON bool) error {
 	if s == nil {
 		err := &exitError{failureCode(failed), failed}
 		return errors.Join(err, reportFailure(c, err))
 	}
+	// The result is reported even after an interrupt.
 	c.SetContext(context.WithoutCancel(c.Context()))
 	code := exitHolds
 	var all []*reported // the worst first
+	// The decisive runs represent the hunt: the runs of its findings, or else one run with the best
+	// result.
 	for _, dir := range s.Decisive() {
 		judged, err := judgeKeptRun(c, dir, s.Covered.StaleLeaderTrials > 0)
 		if err != nil {
@@ -276,7 +298,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 		format := reportFormats[t.format]
 		included := all
 		if !format.several {
-			included = all[:1]
+			included = all[:1] // this format holds only one result, so it gets the worst
 		}
 		err = errors.Join(err, t.save(format.of(included)))
 	}
@@ -289,8 +311,10 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	return &exitError{code, errors.Join(failed, err)}
 }
 
-// describeUnmetRequirement names the condition or limit that decides the result of a hunt, if one does. It need not be a
-// finding, for example if no trial tested stale-leader reads.
+// describeUnmetRequirement returns a sentence on the user's requirement (such as --fail-on) that
+// decided the hunt's result, or "" if no such requirement did. The hunt's summary does not always
+// show it: for example, "--fail-on stale-leader" is not met if no trial tested stale-leader reads,
+// although nothing was found.
 func describeUnmetRequirement(worst *reported, style reports.TextOptions) string {
 	if worst.Err != nil {
 		return ""
@@ -302,7 +326,8 @@ func describeUnmetRequirement(worst *reported, style reports.TextOptions) string
 	return "\n" + reports.Wrap(fmt.Sprintf("The requirement %q (%s) is not met: %s.", f.Name(), f.From, f.Why), style)
 }
 
-// warnOfGaps adds what a hunt could not test to a run that stands for it in reports.
+// warnOfGaps adds a warning to r for everything that the hunt could not test. Reports consist of
+// runs, so the warnings of the whole hunt are attached to one run.
 func warnOfGaps(r *reported, s *hunt.State) {
 	for _, line := range s.Covered.Gaps() {
 		text := "the hunt did not test everything. " + line
@@ -310,7 +335,8 @@ func warnOfGaps(r *reported, s *hunt.State) {
 	}
 }
 
-// judgeKeptRun checks a run that a hunt has kept. tested says whether any trial tested stale-leader reads.
+// judgeKeptRun checks a run that the hunt has saved in dir. testedStaleLeaders says whether any
+// trial of the hunt tested reads at a deposed leader.
 func judgeKeptRun(c *cobra.Command, dir string, testedStaleLeaders bool) (*reported, error) {
 	run, err := runs.Open(dir)
 	if err != nil {
@@ -322,9 +348,12 @@ func judgeKeptRun(c *cobra.Command, dir string, testedStaleLeaders bool) (*repor
 	if err != nil {
 		return nil, err
 	}
+	// A single trial need not test stale-leader reads, as long as some trial does.
 	o.OneOfMany = true
 	r := judge.Judge(c.Context(), judge.OfRun(run), o)
-	if !testedStaleLeaders && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil { // the run answers for the whole hunt
+	// If no trial did, apply the requirements again without that allowance, so that this run shows
+	// the gap on behalf of the whole hunt.
+	if !testedStaleLeaders && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil {
 		r.Options.OneOfMany = false
 		r = judge.Rule(c.Context(), r.Subject, r.Verdict, r.Options)
 	}

@@ -14,9 +14,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// toleratedFlags lists, by command, the flags that a release accepted where they have no effect.
-// Scripts may still pass them, so they get a warning. All others are refused there, also
-// the present names of these flags.
+// This file warns about flags that have no effect. Normally such a flag is an error (see effective
+// in flags.go), because whoever sets a flag relies on it. The exceptions here keep working the
+// scripts that were written for earlier releases.
+
+// toleratedFlags lists, for each command, the flags that an earlier release accepted even where
+// they had no effect. They get a warning instead of an error. If a flag has been renamed since,
+// only its old name is tolerated.
 var toleratedFlags = map[string]string{
 	"run push":        "faults fault-for fault-every trouble brokers controllers guards-off guards-on",
 	"run kraft":       "faults fault-for fault-every trouble brokers controllers guards-off guards-on",
@@ -26,8 +30,10 @@ var toleratedFlags = map[string]string{
 	"compare":         "faults store load settle workers",
 }
 
-// tolerateIneffectiveFlags warns of the tolerated flags that have no effect, and keeps effective from
-// refusing them. A word that names no fault is an error even there.
+// tolerateIneffectiveFlags prints a warning for each of the toleratedFlags that was given and has
+// no effect. It then removes the flag's prerequisites (the annotation besideOthers), so that
+// effective does not refuse it. An unknown name in --faults is still an error, even if the flag is
+// ignored.
 func tolerateIneffectiveFlags(c *cobra.Command) error {
 	if err := restrictSimulatorOnlyTrouble(c); err != nil {
 		return err
@@ -39,7 +45,7 @@ func tolerateIneffectiveFlags(c *cobra.Command) error {
 	names := strings.Fields(toleratedFlags[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
 	var ignored []*pflag.Flag
 	set.Visit(func(f *pflag.Flag) {
-		// No release accepted faults for a cluster that somebody else runs.
+		// No release accepted --faults with --on connect, so that stays an error.
 		if !slices.Contains(names, f.Name) || (f.Name == "faults" && isSet(set, "--faults") && isSet(set, "--on connect")) {
 			return
 		}
@@ -48,7 +54,9 @@ func tolerateIneffectiveFlags(c *cobra.Command) error {
 			ignored = append(ignored, f)
 		}
 	})
-	for _, f := range ignored { // only now, or a warning could suggest one of them
+	// Remove the prerequisites only after all warnings. Otherwise an ignored flag would look
+	// effective, and a later warning could recommend it.
+	for _, f := range ignored {
 		delete(currentFlag(f).Annotations, besideOthers)
 		if f.Name != "faults" {
 			continue
@@ -64,12 +72,13 @@ func tolerateIneffectiveFlags(c *cobra.Command) error {
 	return nil
 }
 
-// warnIgnored says that a flag has no effect.
+// warnIgnored prints a warning that a flag has no effect.
 func warnIgnored(c *cobra.Command, flag, why string) {
 	_ = printMessage(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
 }
 
-// warnOfFaultTimingWithTrouble names the flags for random faults, if a trouble's schedule takes the place of those.
+// warnOfFaultTimingWithTrouble warns about the flags that time random faults, if a run on real
+// nodes has --trouble and no --faults. A trouble is a fixed schedule of faults with its own timing.
 func warnOfFaultTimingWithTrouble(c *cobra.Command, x experiment.Experiment) {
 	if _, ok := troubles.Named(x.Trouble); !ok || x.Place == systems.Simulator || c.Flags().Changed("faults") {
 		return

@@ -13,15 +13,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 )
 
-// This file ends the reading of an input at a signal, or when the time of --timeout is over.
+// This file makes the reading of input stop on a signal, or when --timeout expires. Regular files
+// and pipes need different treatment, because a read from a pipe can block forever. openWithin in
+// input.go chooses the wrapper.
 
-// errInterrupted reports that the command was interrupted before the text arrived.
+// errInterrupted reports that a signal arrived before the input was read completely.
 var errInterrupted = &exitError{exitUndecided, judge.ErrInterrupted}
 
-// errTimeLimit reports that the time of --timeout was over before the text arrived.
+// errTimeLimit reports that --timeout expired before the input was read completely.
 var errTimeLimit = &exitError{exitUndecided, fmt.Errorf("%w, because the time of --timeout was over; nothing was checked", judge.ErrInterrupted)}
 
-// interruptionError returns the error for reading within a context that is done.
+// interruptionError returns errTimeLimit or errInterrupted, depending on why ctx is done.
 func interruptionError(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return errTimeLimit
@@ -29,8 +31,9 @@ func interruptionError(ctx context.Context) error {
 	return errInterrupted
 }
 
-// inputTimer gives each history the time of --timeout anew. All inputs may be opened at the start, to see
-// what they are, so they ask the clock for the current context whenever they read.
+// inputTimer gives each history its own --timeout. All inputs may be opened at the start, to detect
+// their formats, long before their turn comes. So a reader cannot keep one context, and instead
+// gets the current one from the timer on every read.
 type inputTimer struct {
 	parent  context.Context
 	limit   time.Duration
@@ -38,13 +41,14 @@ type inputTimer struct {
 	cancel  context.CancelFunc
 }
 
+// startInputTimer starts the timeout for the first history. A limit of 0 means no timeout.
 func startInputTimer(parent context.Context, limit time.Duration) *inputTimer {
 	c := &inputTimer{parent: parent, limit: limit, cancel: func() {}}
 	c.restartTimer()
 	return c
 }
 
-// restartTimer begins the time for the next history.
+// restartTimer starts the timeout for the next history.
 func (c *inputTimer) restartTimer() {
 	c.cancel()
 	ctx := c.parent
@@ -59,8 +63,8 @@ func (c *inputTimer) context() context.Context { return *c.current.Load() }
 
 func (c *inputTimer) close() { c.cancel() }
 
-// openFile opens a file. Opening a named pipe waits until a program writes to it, but
-// not longer than ctx.
+// openFile opens a file for reading. Opening a named pipe blocks until another program opens it for
+// writing, so openFile gives up when ctx is done.
 func openFile(ctx context.Context, name string) (*os.File, error) {
 	if info, err := os.Stat(name); err != nil || info.Mode().IsRegular() {
 		return os.Open(name)
@@ -80,11 +84,13 @@ func openFile(ctx context.Context, name string) (*os.File, error) {
 	}
 }
 
-// minBytesBeforeTimeout is how much of a file is read however short the time limit is. That takes no time to
-// speak of, and so a small file gets a verdict on every machine.
+// minBytesBeforeTimeout is how much of a file is read even after the timeout has expired. Reading
+// this much takes almost no time, and it means that a small file gets a verdict even on a slow
+// machine.
 const minBytesBeforeTimeout = 128 << 10
 
-// interruptibleFile is a regular file whose reading ends when the current context is done.
+// interruptibleFile wraps a regular file. Read fails once the current context is done, except that
+// a timeout spares the first minBytesBeforeTimeout bytes.
 type interruptibleFile struct {
 	fs.File
 	current   func() context.Context
@@ -102,8 +108,9 @@ func (f *interruptibleFile) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// interruptiblePipe reads input that may take long to arrive, and waits no longer than the current context.
-// A blocked read cannot be interrupted, so another goroutine does it.
+// interruptiblePipe wraps an input whose reads can block, such as a pipe or a terminal. A blocked
+// read cannot be cancelled, so a goroutine copies the input into an io.Pipe. Read closes that pipe
+// with an error when the current context is done.
 type interruptiblePipe struct {
 	*io.PipeReader
 	writer  *io.PipeWriter

@@ -11,6 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 )
 
+// This file implements --verbose. By default, a verdict is printed briefly enough to fit on one
+// screen. With --verbose, it has every table and proof.
+
 const verboseUsage = "print every table and the proof of every anomaly"
 
 // addVerboseFlag adds --verbose to a command that runs an experiment.
@@ -18,7 +21,8 @@ func addVerboseFlag(c *cobra.Command) {
 	c.Flags().BoolP("verbose", "v", false, verboseUsage)
 }
 
-// runStyle returns how the verdict on a run is printed: on one screen, unless all of it was asked for.
+// runStyle returns the options for printing the verdict on a run. It also works for commands that
+// have no --verbose.
 func runStyle(c *cobra.Command) reports.TextOptions {
 	style := textStyle(c.OutOrStdout())
 	flag := c.Flags().Lookup("verbose")
@@ -27,12 +31,13 @@ func runStyle(c *cobra.Command) reports.TextOptions {
 	return style
 }
 
-// suggestVerbose ends the brief text on a history that did not pass.
+// suggestVerbose prints the last line of a brief result that did not pass: how to see the details.
+// If the input can be read again, the line has the whole command.
 func (r *reported) suggestVerbose(out io.Writer) {
 	if r.Err != nil || r.Answer() == checker.Holds {
 		return
 	}
-	next := "add --verbose for every table and proof" // no command can name a pipe again
+	next := "add --verbose for every table and proof" // for a pipe, which cannot be read again
 	if info, err := os.Lstat(r.judged().Source); err == nil && (info.Mode().IsRegular() || info.IsDir()) {
 		next = r.againCommand() + " --verbose"
 	}

@@ -23,6 +23,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file implements "stalemate logs". During a run, stalemate merges the output of all nodes
+// into one log (package serverlog), with times counted from the start of the load. This command
+// filters and prints that log. logs_messages.go adds the messages between nodes.
+
 type logsFlags struct {
 	from, to, grep string
 	nodes          []string
@@ -66,7 +70,8 @@ the messages from and to a node.`,
 	return c
 }
 
-// parseRunTime parses a time as reports write it, with or without its unit.
+// parseRunTime parses the value of --from or --to. It accepts times as reports print them, such as
+// "9.8 s", and takes a bare number as seconds. It returns fallback if text is empty.
 func parseRunTime(flag, text string, fallback time.Duration) (time.Duration, error) {
 	if text == "" {
 		return fallback, nil
@@ -82,6 +87,7 @@ func parseRunTime(flag, text string, fallback time.Duration) (time.Duration, err
 	return at, nil
 }
 
+// printLogs prints the selected lines of the run in dir.
 func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 	from, badFrom := parseRunTime("from", f.from, math.MinInt64)
 	to, badTo := parseRunTime("to", f.to, math.MaxInt64)
@@ -99,6 +105,8 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 	if err != nil {
 		return err
 	}
+	// If the file of messages is damaged, print what could be read, and return the error at the
+	// end.
 	var messages []messageEvent
 	var messagesErr error
 	if f.messages {
@@ -111,11 +119,14 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 		fmt.Fprintln(c.ErrOrStderr(), "the nodes sent each other no messages")
 	}
 	out := bufio.NewWriter(c.OutOrStdout())
+	// nodes has every node that occurs in the log, to detect a misspelt --node.
 	nodes := map[string]bool{}
+	// Folding means leaving out repeated probes and stack traces.
 	folds := !f.all && f.grep == ""
 	var printed, folded int
 	var first, last time.Duration
-	// peer is the other end of a message, or else the node of the line.
+	// show prints a line if it passes the filters, and returns false if the output has failed. For
+	// a message, peer is the node at its other end. For a log line, it is the line's own node.
 	show := func(l serverlog.Line, peer string, fold serverlog.Fold) bool {
 		if len(nodes) == 0 {
 			first = l.At
@@ -138,7 +149,7 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 	showMessagesBefore := func(at time.Duration) {
 		for ; len(messages) > 0 && messages[0].precedesLine(at); messages = messages[1:] {
 			line, peer := messages[0].line()
-			show(line, peer, serverlog.Unfolded) // out keeps its error
+			show(line, peer, serverlog.Unfolded) // out.Flush reports a write error later
 		}
 	}
 	err = serverlog.In(os.DirFS(run.Dir), dir).EachWithFold(func(l serverlog.Line, fold serverlog.Fold) bool {
@@ -171,7 +182,8 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 	return nil
 }
 
-// explainMissingLog says why a run has no merged log, and what there is instead.
+// explainMissingLog returns an error that says why a run has no merged log, and where to look
+// instead.
 func explainMissingLog(run *runs.Run, dir string) error {
 	switch began := run.Info.HistoryBegan; {
 	case run.Info.Deployment == string(systems.Simulator):

@@ -12,6 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
+// This file implements "logs --messages", which interleaves the messages between nodes with the
+// nodes' log lines. Only in-process tests (package inprocess) record their messages.
+
 // messageEvent is the sending of a message, or its late delivery.
 type messageEvent struct {
 	*messagelog.Message
@@ -19,10 +22,14 @@ type messageEvent struct {
 	isDelivery bool
 }
 
-// maxPromptDelivery is the time after which the line of its sending is too far away to explain what a message causes.
+// maxPromptDelivery is the longest delay for which a message is printed only once, when it is sent.
+// A slower message is printed again on delivery, so that it appears next to the log lines that it
+// causes.
 const maxPromptDelivery = 100 * time.Millisecond
 
-// readMessageEvents returns those of a run in the order of time. Its errors are those of messagelog.Read.
+// readMessageEvents returns the message events of a run, sorted by time. A message that a fault
+// held back always gets an event for its delivery. The error comes from messagelog.Read, and may
+// accompany a partial result.
 func readMessageEvents(run *runs.Run, dir string) (events []messageEvent, err error) {
 	all, err := messagelog.Read(os.DirFS(run.Dir), dir)
 	for i := range all {
@@ -36,14 +43,16 @@ func readMessageEvents(run *runs.Run, dir string) (events []messageEvent, err er
 	return events, err
 }
 
-// precedesLine reports whether the event is printed before a line of a log. That has whole milliseconds, within
-// which a delivery more likely came before it, and a sending after it.
+// precedesLine reports whether the event is printed before a log line with the given time. Log
+// lines have only millisecond precision. Within one millisecond, a delivery more likely came before
+// the line, and a send after it.
 func (e messageEvent) precedesLine(logged time.Duration) bool {
 	at := e.at.Round(time.Millisecond)
 	return at < logged || (at == logged && e.isDelivery)
 }
 
-// line returns the event as a line of the node at which it happened, and the other node.
+// line formats the event as a log line of the node where it happened: the sender, or for a delivery
+// the receiver. peer is the node at the other end.
 func (e messageEvent) line() (l serverlog.Line, peer string) {
 	at := e.at.Round(time.Millisecond)
 	if e.isDelivery {

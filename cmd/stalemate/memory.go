@@ -10,27 +10,33 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// limitMemory has garbage collected before the process grows by more than a check may use. The
-// searches count what they keep, but not what they have dropped. A lower GOMEMLIMIT takes
-// precedence. The returned function restores the old limit.
+// This file tunes Go's garbage collector for the duration of a check. Each function returns a
+// function that restores the previous setting, and is used as in "defer limitMemory(o)()".
+
+// limitMemory sets Go's soft memory limit, so that the process grows by no more than --memory
+// during a check. The checker's searches count only their live data against that budget, and
+// uncollected garbage would come on top. An existing lower limit, such as GOMEMLIMIT, is kept.
 func limitMemory(o checker.Options) (restore func()) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	old := debug.SetMemoryLimit(-1)
 	if used, more := int64(m.Sys-m.HeapReleased), int64(cmp.Or(o.MemoryMB, defaultMemoryMB)); more < (old-used)>>20 {
-		debug.SetMemoryLimit(used + more<<20/16*15) // the limit is soft
+		// The runtime may overshoot a soft limit, so aim at 15/16 of the budget.
+		debug.SetMemoryLimit(used + more<<20/16*15)
 	}
 	return func() { debug.SetMemoryLimit(old) }
 }
 
-// defaultMemoryMB is what zero means in checker.Options.
+// defaultMemoryMB is the checker's memory budget if checker.Options.MemoryMB is zero.
 const defaultMemoryMB = 2048
 
 // minLargeHistory is the number of operations from which saving memory matters more than saving time.
 const minLargeHistory = 1_000_000
 
-// useDefaultGCUnlessLarge restores Go's default rate of garbage collection for the check of a history. Explaining many
-// violations needs tables with many pointers, and scanning them more often takes a tenth of the time.
+// useDefaultGCUnlessLarge restores Go's default GC rate while a history is checked, unless the
+// history is large. The command check otherwise collects more often, to save memory. But explaining
+// many violations builds tables with many pointers, and the additional scans of them take a tenth
+// of the time.
 func useDefaultGCUnlessLarge(h *histories.History) (restore func()) {
 	if h == nil || len(h.Operations) >= minLargeHistory {
 		return func() {}

@@ -14,15 +14,21 @@ import (
 	"github.com/stalemate-io/stalemate/toys/scenarios"
 )
 
-// nameKind is one of the kinds of names that say what goes wrong in a run. Users mix them up.
+// This file improves the error for a valid name that is given to the wrong flag or command. Faults,
+// troubles, guards, scenarios and scenes all name something that goes wrong in a run, and users mix
+// them up. For example, "--faults lost-push" gets the answer "lost-push is a trouble, not a fault",
+// followed by the corrected command.
+
+// nameKind is one of these kinds of name.
 type nameKind struct {
 	noun     string
 	includes func(name string) bool
-	// flag takes such names. If there is none, they follow command.
+	// flag is the flag that takes names of this kind. If it is empty, the names are arguments of
+	// command.
 	flag, command string
 }
 
-// nameKinds are in the order in which they are suggested.
+// nameKinds returns the kinds. If a name belongs to several, the first is suggested.
 func nameKinds() []nameKind {
 	isTrouble := func(name string) bool {
 		return slices.ContainsFunc(toys.Families(), func(f toys.Family) bool { return f.Name == name })
@@ -43,10 +49,11 @@ func nameKinds() []nameKind {
 	}
 }
 
-// scheduleKind is never suggested, since any file might be one.
+// scheduleKind catches a name that is given to --schedule, which takes a file. It is not among the
+// nameKinds that are suggested, because any existing file would match it.
 var scheduleKind = nameKind{noun: "file with a schedule", flag: "schedule", includes: pathExists}
 
-// namesGiven returns the names that a command was given in the place for this kind.
+// namesGiven returns the names that the command line has in this kind's flag or arguments.
 func (k nameKind) namesGiven(c *cobra.Command, args []string) []string {
 	if k.flag != "" && c.Flags().Changed(k.flag) {
 		return strings.Split(typedValue(c.Flags().Lookup(k.flag)), ",")
@@ -57,9 +64,10 @@ func (k nameKind) namesGiven(c *cobra.Command, args []string) []string {
 	return nil
 }
 
-// refuseMisplacedNames returns an error with the right command if a name of one kind stands for another.
+// refuseMisplacedNames returns an error with the corrected command if a name is invalid where it
+// was given, but valid as another kind.
 func refuseMisplacedNames(c *cobra.Command, args []string) error {
-	if c.Annotations[experimentFile] != "" { // whose own faults may have any name
+	if c.Annotations[experimentFile] != "" { // an experiment file can define faults with any name
 		return nil
 	}
 	kinds := nameKinds()
@@ -76,7 +84,8 @@ func refuseMisplacedNames(c *cobra.Command, args []string) error {
 	return nil
 }
 
-// commandFor returns the command that takes a name. It is c without its wrong flag, if c has the right one.
+// commandFor returns a command line that uses name as this kind. If c has this kind's flag, that is
+// the user's own command with wrongFlag replaced. Otherwise it is a minimal example.
 func (k nameKind) commandFor(name string, c *cobra.Command, wrongFlag string) string {
 	switch {
 	case k.flag == "":

@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 )
 
-// minNodeDataToMention is the size in bytes from which a run mentions what its nodes left.
+// minNodeDataToMention is the size in bytes from which mentionNodeData prints its message.
 const minNodeDataToMention = 100e6
 
-// mentionNodeData says how much the nodes of a run left in their folder, if that is much.
+// mentionNodeData tells the user after a run how much disk space the nodes' data and logs take in
+// dir, if that is a lot. These files are kept with the run, so repeated runs could otherwise fill
+// the disk unnoticed.
 func mentionNodeData(w io.Writer, dir string) {
 	var total int64
 	_ = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {

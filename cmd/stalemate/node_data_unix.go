@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// diskUsage returns the bytes that a file takes. The logs and indexes of many servers are mostly holes.
+// diskUsage returns the disk space that a file takes, in bytes. It counts allocated blocks instead
+// of the length, because the logs and indexes of many servers are sparse files.
 func diskUsage(info fs.FileInfo) int64 {
 	const blockSize = 512
 	return info.Sys().(*syscall.Stat_t).Blocks * blockSize

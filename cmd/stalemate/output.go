@@ -15,17 +15,23 @@ import (
 	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
-// Commands print names and values from files that anyone may have written. So all that they write
-// to their outputs is escaped. The exceptions use inert.Raw: formats for machines, and the cursor
-// movements of progress. Cobra writes completion scripts to the output that it had when it was set up.
+// This file sets up stdout and stderr. Commands print names and values from files that anyone may
+// have written, and control characters in them could manipulate the terminal. So all output goes
+// through an inert.Writer, which escapes such characters.
+//
+// Formats for machines and the cursor movements of the progress display bypass the escaping with
+// inert.Raw. Completion scripts bypass it too, because cobra writes them to the output that it had
+// when it was set up.
 
-// escapeOutput gives a command and all below it their outputs.
+// escapeOutput makes root and all its subcommands write to stdout and stderr through an
+// inert.Writer.
 func escapeOutput(root *cobra.Command, stdout, stderr io.Writer) {
 	root.SetOut(inert.NewWriter(asStandardStream(stdout)))
 	root.SetErr(inert.NewWriter(asStandardStream(stderr)))
 }
 
-// terminalDescriptor returns the file descriptor of an output, if it is a terminal.
+// terminalDescriptor returns the file descriptor behind an output. ok is set only if it is a
+// terminal.
 func terminalDescriptor(w io.Writer) (fd int, ok bool) {
 	f, ok := inert.Unwrap(w).(interface{ Fd() uintptr })
 	if !ok {
@@ -43,15 +49,16 @@ func printJSON(w io.Writer, v any) error {
 	return err
 }
 
-// surviveClosedPipes keeps a command from ending when the reader of its output goes away, as head does. What it prints
-// after that is dropped. It is for commands that have faults to heal or files to write.
+// surviveClosedPipes keeps the process alive when the reader of its output exits, as in "stalemate
+// run | head". Later output is dropped. Commands need this if they still have to heal faults or
+// write files.
 func surviveClosedPipes() {
-	// Processes would inherit an ignored signal, but not a handler.
+	// Use a handler instead of signal.Ignore, because child processes would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 }
 
-// standardStream is an output whose reader may go away. Without surviveClosedPipes, the first write after that ends the
-// program.
+// standardStream wraps stdout or stderr, and reports success for writes to a closed pipe. That only
+// matters after surviveClosedPipes: without it, the first such write ends the program with SIGPIPE.
 type standardStream struct{ file *os.File }
 
 func asStandardStream(w io.Writer) io.Writer {
@@ -71,7 +78,8 @@ func (s standardStream) Write(text []byte) (int, error) {
 	return n, err
 }
 
-// writesFiles reports whether a command writes runs or reports, and then ends by itself.
+// writesFiles reports whether a command writes runs or reports and then ends by itself. Only such
+// commands survive a closed pipe. A command such as watch would otherwise run forever.
 func writesFiles(c *cobra.Command) bool {
 	for c.HasParent() && c.Parent().HasParent() {
 		c = c.Parent()

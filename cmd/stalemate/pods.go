@@ -18,6 +18,11 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file prepares run and hunt for --pods, which tests a cluster in the user's Kubernetes pods.
+// Faults are injected by helpers: ephemeral containers that stalemate adds to each pod. Before
+// that, the pods are shown to the user, who has to confirm. --dry-run stops after printing the
+// plan.
+
 // addDryRunFlag adds --dry-run to a command that has --pods.
 func addDryRunFlag(set *pflag.FlagSet) {
 	if set.Lookup("pods") == nil {
@@ -33,7 +38,8 @@ func isDryRun(c *cobra.Command) bool {
 	return dry
 }
 
-// prepareRunInPods finds the pods of a run, if it has any, and reports whether it may begin.
+// prepareRunInPods finds and confirms the pods of a run. goOn reports whether the run should start.
+// It is true for a run without --pods, and false after an error or a dry run.
 func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err error) {
 	if x.Pods == "" {
 		return true, nil
@@ -48,12 +54,15 @@ func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, er
 	return false, nil
 }
 
-// prepareHuntInPods makes all trials of a hunt use the same pods and helpers, until end is called. end is nil if the
-// hunt may not begin.
+// prepareHuntInPods finds and confirms the pods of a hunt, and makes all its trials share these
+// pods and their helpers. The caller must call end after the hunt, to stop the helpers. end is nil
+// if the hunt should not start, after an error or a dry run.
 func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
 	x.Faults = "none"
 	x.Schedule = ""
-	shapes := experiment.Shapes(x.System) // the last is that of pods, before these were seen
+	// A shape says which faults a cluster allows. The last one is the general shape for the user's
+	// containers or pods, which has to do until the actual pods are found.
+	shapes := experiment.Shapes(x.System)
 	faults, err := h.PossibleFaults(shapes[len(shapes)-1])
 	if err != nil {
 		return nil, err
@@ -66,7 +75,9 @@ func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x ex
 		var kinds []string
 		for _, f := range faults {
 			kind := f.Name()
-			if h.Faults == "" && f.Target() != "" { // there are hundreds
+			// By default there are hundreds of combinations of action and target, so list only the
+			// actions.
+			if h.Faults == "" && f.Target() != "" {
 				kind = f.Action()
 			}
 			if !slices.Contains(kinds, kind) {
@@ -90,8 +101,9 @@ func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x ex
 	}, nil
 }
 
-// findAndConfirmPods finds the pods of an experiment, checks that the cluster allows its faults and further ones, and
-// shows the pods. Unless it is a dry run, the user has to agree to any fault.
+// findAndConfirmPods finds the pods of an experiment, and prints them. It checks that Kubernetes
+// permits the experiment's faults and extraFaults, and returns what these faults need. If there is
+// any fault, it asks for confirmation, except with --yes or --dry-run.
 func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
 	var hasFaults bool
 	if pods, err = x.FindPods(c.Context()); err == nil {

@@ -16,7 +16,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// readFlags say how a history is spelt, where that cannot be detected.
+// This file has the flags that say how to parse a history, and the functions that read a history
+// from the command's inputs (see input.go). Package formats detects most layouts by itself. The
+// flags are for what it cannot detect, such as unusual names of fields.
+
+// readFlags holds the values of these flags.
 type readFlags struct {
 	keyed             bool
 	unit, order       string
@@ -29,7 +33,8 @@ type readFlags struct {
 	ignoreFiles       []string
 	mapping           string
 	set               *pflag.FlagSet
-	// otherFormats are those that the command reads, although they are not histories.
+	// otherFormats are further values that the command's --format accepts, such as kafka-logs. They
+	// are only used to suggest a format after a typo.
 	otherFormats []string
 }
 
@@ -53,6 +58,9 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	command.AddFlagSet(f.set)
 }
 
+// options validates the flags and converts them to options for package formats. format is the
+// history's format as the user named it, or "auto". Flags are applied on top of the file of
+// --mapping.
 func (f *readFlags) options(format string) (o formats.Options, err error) {
 	o = formats.Options{CSV: format == "csv", Order: formats.Order(f.order), ClockError: f.clockError}
 	if o, err = o.WithMappingFile(f.mapping); err != nil {
@@ -82,8 +90,9 @@ func (f *readFlags) options(format string) (o formats.Options, err error) {
 	return o, err
 }
 
-// pairsValue is a flag of the form a=b,c=d that may be repeated. Unlike pflag's own, it prints
-// what can be typed again.
+// pairsValue is the pflag.Value of a repeatable flag of the form a=b,c=d. Unlike pflag's
+// StringToString, it prints its value in a form that can be typed again, which suggested commands
+// need.
 type pairsValue []string
 
 func (p *pairsValue) String() string { return strings.Join(*p, ",") }
@@ -97,6 +106,7 @@ func (p *pairsValue) Set(text string) error {
 	return err
 }
 
+// byName returns all pairs as a map. If a name is repeated, its last value wins.
 func (p *pairsValue) byName() map[string]string {
 	all := map[string]string{}
 	for _, text := range *p {
@@ -106,7 +116,7 @@ func (p *pairsValue) byName() map[string]string {
 	return all
 }
 
-// readHistory reads one history from one or more inputs.
+// readHistory reads one history from the named files. "-" is the standard input.
 func (all *inputs) readHistory(names []string, o formats.Options) (formats.Result, error) {
 	sources, done, err := all.openSources(names)
 	if err != nil {
@@ -116,7 +126,8 @@ func (all *inputs) readHistory(names []string, o formats.Options) (formats.Resul
 	return formats.Read(o, sources...)
 }
 
-// openSources takes the inputs of one history. done closes them.
+// openSources opens the files of one history for package formats. Unless there is an error, the
+// caller must call done to close them.
 func (all *inputs) openSources(names []string) (sources []formats.Source, done func(), err error) {
 	var taken []*input
 	done = func() {
@@ -140,7 +151,8 @@ func (all *inputs) openSources(names []string) (sources []formats.Source, done f
 	return sources, done, nil
 }
 
-// asSource returns an input as a file of a history. open opens it again, if it is a regular file.
+// asSource converts an opened input for package formats. If the input is a regular file, the reader
+// can use open to read it a second time.
 func (in *input) asSource(open func(name string) (*input, error)) formats.Source {
 	s := formats.Source{Name: in.name, Text: in.Plaintext}
 	if in.isFile {

@@ -13,30 +13,40 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file sees to it that all reports in a run's folder have the run's own answer.
+// This file keeps the reports in a run's folder consistent with the run's stored answer (pass, fail
+// or undecided). A run can be checked again with other requirements, such as --fail-on, and may
+// then get another answer. A report of that check must not replace the reports in the folder.
+//
+// The type reported embeds judge.Result. Its IsOwn is set if the run was judged by its original
+// requirements, and Agrees if the requirements, original or not, led to the stored answer.
 
-// writeToUsualPlace writes a report to the folder of its run, or else to the working directory. It returns the path.
+// writeToUsualPlace writes a report for which the user named no output file, and returns its path.
+// The report goes to the run's folder if it matches the stored answer, and otherwise to the working
+// directory. Only a result by the original requirements may replace the run's verdict.json.
 func (r *reported) writeToUsualPlace(file string, text []byte) (string, error) {
 	run := r.Subject.Run
 	switch {
 	case r.IsOwn && file == runs.VerdictFile && r.hasSameStoredAnswer():
-		return run.Path(file), nil
+		return run.Path(file), nil // the stored verdict is up to date
 	case r.IsOwn, r.Agrees && file != runs.VerdictFile:
 		return run.Path(file), run.WriteFile(file, text)
+	// The working directory is itself a run's folder, so writing there would replace that run's
+	// report.
 	case run != nil && folders.IsRun("."):
 		return "", fmt.Errorf("%s would replace that of the run, of which something else was required; name another file with -o", file)
 	}
 	return file, os.WriteFile(file, text, 0o666)
 }
 
-// hasSameStoredAnswer reports whether the folder of the run has a verdict with the same answer.
+// hasSameStoredAnswer reports whether the run's verdict.json has the same answer as r.
 func (r *reported) hasSameStoredAnswer() bool {
 	text, _ := os.ReadFile(r.Subject.Run.Path(runs.VerdictFile))
 	v, err := checker.ParseVerdict(text, runs.VerdictFile)
 	return err == nil && v.Final != nil && v.Final.Answer == r.Answer()
 }
 
-// printNotice prints how a result relates to the answer in the folder of its run, if the user should know.
+// printNotice prints the result's notice, if it has one. The notice says how the result relates to
+// the answer that is stored in the run's folder.
 func (r *reported) printNotice(c *cobra.Command) error {
 	if r.Notice == "" {
 		return nil
@@ -44,7 +54,8 @@ func (r *reported) printNotice(c *cobra.Command) error {
 	return printMessage(c.ErrOrStderr(), r.Subject.Name+": "+r.Notice)
 }
 
-// rewriteReports writes the reports in a run's folder again, after a check has revised its answer.
+// rewriteReports regenerates the reports that exist in a run's folder, after a check has changed
+// the run's stored answer.
 func rewriteReports(c *cobra.Command, run *runs.Run) error {
 	r := reportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
 	var failed error

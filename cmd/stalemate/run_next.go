@@ -18,19 +18,26 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// experimentFile is the annotation of a command that runs a file, and has the name of that file.
+// This file builds the commands that stalemate suggests after a run, on the line that begins with
+// "next". Most of them are the user's own command line with a few flags changed.
+
+// experimentFile is the key of a command annotation. It is set on the command that runs an
+// experiment file, and its value is the file's name.
 const experimentFile = "experiment-file"
 
-// faultPlanFlags choose faults and their times, besides --faults and --time. Left out, these follow the cluster.
+// faultPlanFlags are the flags besides --faults and --time that choose faults and their timing.
+// Without them, a run uses defaults that suit the cluster.
 var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}
 
-// staleLeaderCommand returns the command that tests stale-leader reads on the cluster of a run that did
-// not. It is empty if the run did, if it was stopped at a violation, or if no fault can depose a leader there.
+// staleLeaderCommand suggests a command for a run that did not test stale-leader reads, that is,
+// reads at a leader that has been replaced. The command uses the system's usual fault for deposing
+// a leader. The result is "" if the run did test such reads, if it stopped early at a violation, or
+// if no fault can depose a leader in this cluster.
 func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Verdict) string {
 	if reports.Untested(v) == "" || v.Warns(checker.CodeStoppedEarly) {
 		return ""
 	}
-	if v.Warns(checker.CodeSingleBroker) { // no fault and no longer run would help
+	if v.Warns(checker.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster
 		return "stalemate run " + similarBuiltInSystems(x, systems.Shape{Nodes: 1})[0]
 	}
 	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" {
@@ -39,19 +46,21 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	d := x.System.Describe()
 	leftOut := append([]string{"name", "report", "faults", "time"}, faultPlanFlags...)
 	fault := d.Failover.Fault
-	if _, own := d.Faults[fault]; own && x.Adopts() { // it needs nodes that a run has started
+	if _, own := d.Faults[fault]; own && x.Adopts() { // the system's own faults do not work in the user's containers
 		fault = "isolate-leader"
 	}
 	if d.Workloads[0].KeyLeaders {
 		fault = cmp.Or(d.KeyFailover.Fault, fault)
 	}
-	if d.Workloads[0].KeyLeaders && v.Tested.LedKeys == 0 { // only the usual workload reads at these leaders
+	// Only the default workload, Workloads[0], reads at the leaders of keys, so switch back to it.
+	if d.Workloads[0].KeyLeaders && v.Tested.LedKeys == 0 {
 		leftOut = append(leftOut, "workload")
 		x.Workload = d.Workloads[0].Name
 	}
 	added := []string{"--faults", fault}
-	// Only a longer run is left to try if the faults were the usual ones.
+	// If the run already had this fault with the default timing, only a longer run is left to try.
 	wasUsual := x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(faultPlanFlags, c.Flags().Changed)
+	// Apply the suggestion to x, which is a copy, to see whether it is valid and how long it takes.
 	load := x.Load
 	x.Faults = fault
 	x.Schedule = ""
@@ -67,7 +76,9 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	return changedCommand(c, leftOut, added)
 }
 
-// commandToTryNext returns the command that is worth trying after a run, or "".
+// commandToTryNext returns the command to suggest after a run, or "". If the run diverged because
+// its trouble (a prepared schedule of faults) had switched off a guard (a protection in our model
+// of Kafka), the suggestion is the same run with that guard on.
 func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
 	trouble, _ := troubles.Named(x.Trouble)
 	if v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard) {
@@ -76,8 +87,13 @@ func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info
 	return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, v))
 }
 
-// reorderingCommand returns the command with which late pushes are overtaken, if a run's controller waited for
-// them. A schedule has delays of its own, for which the run's warning names the timeout.
+// reorderingCommand suggests a command for a run in which the fault late-push delayed the
+// controller's updates, but could not reorder them. That happens if the delay is at most
+// --push-timeout, because the controller then waits for each update before it sends the next. The
+// command sets the timeout to half of the delay.
+//
+// The result is "" for other runs. That includes runs with --schedule, whose delays do not come
+// from --fault-for. Their warning already names the timeout to use.
 func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) string {
 	late, _ := time.ParseDuration(info.Settings["fault-for"])
 	timeout, _ := time.ParseDuration(info.Settings["push-timeout"])
@@ -90,7 +106,8 @@ func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) st
 	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (late / 2).String()})
 }
 
-// changedCommand returns a command without some flags, and with some more words.
+// changedCommand returns the command line of c without the flags named in leftOut, and with the
+// words in added at the end. Positional arguments are not repeated.
 func changedCommand(c *cobra.Command, leftOut, added []string) string {
 	parent := "stalemate run"
 	if c.HasParent() {
@@ -105,7 +122,7 @@ func changedCommand(c *cobra.Command, leftOut, added []string) string {
 	return strings.Join(append(words, added...), " ")
 }
 
-// serveCommand returns the command that shows the runs of a command.
+// serveCommand returns the serve command for the store to which c writes its runs.
 func serveCommand(c *cobra.Command) string {
 	words := []string{"stalemate", "serve"}
 	if f := c.Flags().Lookup("store"); f != nil && f.Value.String() != "store" {
@@ -114,7 +131,7 @@ func serveCommand(c *cobra.Command) string {
 	return strings.Join(words, " ")
 }
 
-// typedValue returns the value of a flag as it is typed.
+// typedValue returns the value of a flag in the form in which a user would type it.
 func typedValue(f *pflag.Flag) string {
 	text := f.Value.String()
 	if _, isList := f.Value.(pflag.SliceValue); isList {
@@ -123,7 +140,8 @@ func typedValue(f *pflag.Flag) string {
 	return text
 }
 
-// repeatedValues returns the values of a setting that is given once for each, or nil for another one.
+// repeatedValues returns the values of a repeatable setting, one for each use of its flag. It
+// returns nil for other settings.
 func repeatedValues(setting systems.Setting) []string {
 	switch to := setting.To.(type) {
 	case *systems.Repeated:
@@ -134,7 +152,8 @@ func repeatedValues(setting systems.Setting) []string {
 	return nil
 }
 
-// flagWords returns how a flag with its present value is typed.
+// flagWords returns the shell words that set a flag to its current value. NoOptDefVal is pflag's
+// value for a flag that is given without one, such as "true" for a boolean.
 func flagWords(f *pflag.Flag) (words []string) {
 	setting, _ := f.Value.(systems.Setting)
 	for _, value := range repeatedValues(setting) {

@@ -13,8 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// addAlternativesToRefusal adds to the refusal of a trouble what can be done on that cluster instead, and where
-// the trouble can be played. It returns other errors as they are.
+// This file suggests alternatives when "run --trouble" is refused. A trouble is a schedule of
+// faults that aims at one race in Kafka's control plane, and not every cluster supports every
+// trouble.
+
+// addAlternativesToRefusal extends a troubles.ImpossibleError with two kinds of command: one that
+// works on this cluster, and ones that run the requested trouble on a cluster that stalemate
+// starts. It returns other errors unchanged.
 func addAlternativesToRefusal(c *cobra.Command, x experiment.Experiment, err error) error {
 	refusal, ok := errors.AsType[*troubles.ImpossibleError](err)
 	if !ok || c.Flags().Lookup("trouble") == nil {
@@ -35,16 +40,17 @@ func addAlternativesToRefusal(c *cobra.Command, x experiment.Experiment, err err
 	return fmt.Errorf("%w%s", err, advice.String())
 }
 
-// similarBuiltInSystems names the built-in systems that start the same kind of cluster as the experiment tests.
-// With their default settings, these systems can have every trouble and a stale leader.
+// similarBuiltInSystems returns the names of the built-in systems that start the same kind of
+// cluster as x tests. For the user's own Kafka, the shape of the cluster says which mode it is in.
+// With their default settings, these systems support every trouble and can have a stale leader.
 func similarBuiltInSystems(x experiment.Experiment, shape systems.Shape) []string {
 	name := x.System.Describe().Name
 	switch {
 	case !x.Adopts() && experiment.Named(name) != nil:
 		return []string{name}
-	case shape.Nodes == 1: // whose mode may not be known yet
+	case shape.Nodes == 1: // the mode of a single broker may not be known yet
 		return []string{"kafka-zk", "kafka-kraft"}
-	case shape.Updates.By == systems.ByFetch:
+	case shape.Updates.By == systems.ByFetch: // brokers fetch their metadata, as with KRaft
 		return []string{"kafka-kraft"}
 	}
 	return []string{"kafka-zk"}

@@ -13,18 +13,25 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// realDefault is the annotation of a flag whose default is not meant for the simulator.
+// This file reconciles --faults and --trouble for systems that run both in the simulator and on
+// real nodes. By default, real nodes get random faults from --faults. The simulator instead gets a
+// trouble, which is a prepared schedule of faults, and injects --faults only if the user gives that
+// flag.
+
+// realDefault is the annotation of a flag whose default applies only to real nodes.
 const realDefault = "real-default"
 
-// markFaultsDefaultAsReal marks the default of --faults as one for real nodes, if a run can be simulated.
+// markFaultsDefaultAsReal annotates --faults with realDefault if the system can run in the
+// simulator.
 func markFaultsDefaultAsReal(set *pflag.FlagSet, places []systems.Place) {
 	if slices.Contains(places, systems.Simulator) {
 		annotate(set.Lookup("faults"), realDefault, "true")
 	}
 }
 
-// dropRealDefaults empties such flags in a simulated run, so that the flags that need them are known
-// to have no effect.
+// dropRealDefaults clears the default of each flag with realDefault if the run is simulated. Flags
+// that depend on such a flag, as --fault-for depends on --faults, are then recognized as having no
+// effect.
 func dropRealDefaults(set *pflag.FlagSet) (err error) {
 	set.VisitAll(func(f *pflag.Flag) {
 		if err == nil && annotation(f, realDefault) != "" && !f.Changed && isSet(set, "--on "+string(systems.Simulator)) {
@@ -34,8 +41,8 @@ func dropRealDefaults(set *pflag.FlagSet) (err error) {
 	return err
 }
 
-// simulateGivenFaults makes the simulator play --faults. They replace the default trouble, but not one
-// that was given.
+// simulateGivenFaults makes a simulated run inject the faults that the user gave with --faults.
+// They replace the default trouble, but are added to a trouble that the user gave.
 func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
 	if x.Place != systems.Simulator || !set.Changed("faults") {
 		return
@@ -46,7 +53,9 @@ func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
 	}
 }
 
-// restrictSimulatorOnlyTrouble says where --trouble has an effect, if a run names one that only the simulator has.
+// restrictSimulatorOnlyTrouble handles "run --trouble storm" and "run --trouble none", which only
+// the simulator supports. For a system that cannot be simulated, it returns an error. Otherwise it
+// declares that the flag needs --on sim, so that the usual checks of flags report a wrong --on.
 func restrictSimulatorOnlyTrouble(c *cobra.Command) error {
 	f := c.Flags().Lookup("trouble")
 	if f == nil || !f.Changed || c.Parent().Name() != "run" || !slices.Contains([]string{"storm", "none"}, f.Value.String()) {

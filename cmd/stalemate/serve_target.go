@@ -12,15 +12,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// serveTarget is what serve shows.
+// This file interprets the argument of "stalemate serve". The web server always serves a store,
+// which is a folder of runs. To show a single run, history or HTML report, serve writes the report
+// into a temporary store.
+
+// serveTarget says which store to serve, and which address to print.
 type serveTarget struct {
 	name        string // as the user gave it
 	store       string
-	page        string // the path of the first one to open
+	page        string // the URL path of the page to open first
 	isTemporary bool   // the store was created to hold one report
 }
 
-// target returns what the arguments ask to see: a store, a run, a history, or a report that exists.
+// target returns what to serve for the arguments. The caller must call removeIfTemporary when the
+// server has stopped.
 func (f *serveFlags) target(c *cobra.Command, args []string) (serveTarget, error) {
 	if len(args) == 0 {
 		return serveTarget{name: f.store, store: f.store, page: "/"}, nil
@@ -32,7 +37,8 @@ func (f *serveFlags) target(c *cobra.Command, args []string) (serveTarget, error
 	case folders.IsFolder(name) && !folders.IsRun(name):
 		return serveTarget{name: name, store: name, page: "/"}, nil
 	}
-	// The report is served alone, since the folders around a run or a history need not be a store.
+	// Serve only the report. The parent folder of a run or history need not be a store, and may
+	// hold unrelated files.
 	page, err := reportPage(c, name)
 	if err != nil {
 		return serveTarget{}, err
@@ -48,7 +54,8 @@ func (f *serveFlags) target(c *cobra.Command, args []string) (serveTarget, error
 	return serveTarget{name: name, store: store, page: "/pages/" + file, isTemporary: true}, nil
 }
 
-// reportPage returns the HTML report of a run or a history, or the file itself if it is one.
+// reportPage returns the HTML report for a run or a history. If name is already an HTML file, it
+// returns the file's content.
 func reportPage(c *cobra.Command, name string) ([]byte, error) {
 	switch {
 	case folders.IsFolder(name):

@@ -11,9 +11,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// This file implements --server-version for run and hunt, which downloads a release of the tested
+// system, or selects its Docker image.
+
 const serverVersionFlag = "server-version"
 
-// addServerVersionFlag adds --server-version, if releases of the system can be fetched.
+// addServerVersionFlag adds --server-version if stalemate knows where to get releases of the
+// system. The flag excludes the system's own flags for naming a program or an image.
 func addServerVersionFlag(c *cobra.Command, s systems.System) {
 	if releases := systems.SystemAbilitiesOf(s).Releases; releases != nil {
 		source := releases()
@@ -26,13 +30,16 @@ func addServerVersionFlag(c *cobra.Command, s systems.System) {
 	}
 }
 
-// applyServerVersion gets the release that --server-version names, and makes the experiment run it.
+// applyServerVersion gets the release that --server-version names, and points the experiment at it.
+// It does nothing if the flag was not given.
 func applyServerVersion(c *cobra.Command, x *experiment.Experiment) error {
 	releases := systems.SystemAbilitiesOf(x.System).Releases
 	if releases == nil || !c.Flags().Changed(serverVersionFlag) {
 		return nil
 	}
 	version := c.Flag(serverVersionFlag).Value.String()
+	// Get returns the setting that selects the release (a program or an image), and the value for
+	// it.
 	name, value, err := release.Get(c.Context(), releases(), version, x.Place, func(text string) { fmt.Fprintln(c.ErrOrStderr(), text) })
 	for _, s := range x.Settings() {
 		if err == nil && s.Name == name {

@@ -14,8 +14,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 )
 
-// copyWatch compares all of Kafka's metadata beside the rounds that ask the brokers who leads. It has a pace of its own,
-// because reading a large ZooKeeper takes far longer than a round. The rounds tell it which brokers there are.
+// This file connects "watch kafka" to package kafkacompare. The basic watch polls the brokers in
+// rounds, and compares only whom they name as partition leaders. With --all-metadata, --zookeeper
+// or --controllers, it also compares whole copies of the metadata: each broker's, ZooKeeper's, and
+// the KRaft metadata log.
+
+// copyWatch runs that comparison in its own goroutine, because reading a large ZooKeeper takes far
+// longer than a round. It learns the brokers' addresses from the rounds, and adds its findings to
+// their output.
 type copyWatch struct {
 	comparison *kafkacompare.Watch
 	brokers    *kafka.Watcher
@@ -30,9 +36,12 @@ func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher) *copyWatch {
 	return &copyWatch{comparison: kafkacompare.NewWatch(o), brokers: brokers, hasOtherCopy: o.ConnectZooKeeper != nil || o.Controllers != nil}
 }
 
-// afterRound passes on the brokers, and starts the comparison after the first round.
+// afterRound is called after each round, with the state of the basic watch. It updates the list of
+// brokers, and starts the comparison on the first call.
 func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
-	// The rounds have nothing to compare the only broker of a cluster with, but the comparison has.
+	// Blind is the reason why the rounds cannot tell whether the brokers agree, and a single broker
+	// is such a reason. It no longer applies if that broker answers (Silence is empty), and can be
+	// compared with ZooKeeper or the metadata log.
 	if w.hasOtherCopy && len(s.Brokers) == 1 && s.Brokers[0].Silence == "" && s.Topics > 0 {
 		s.Blind = ""
 	}
@@ -43,13 +52,15 @@ func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
 	}
 }
 
-// addToStep adds what the comparison has found since the previous step.
+// addToStep adds the comparison's news to a step, which is what the watch shows after a round.
+// lasted is how long the watch has been running.
 func (w *copyWatch) addToStep(now *step, lasted time.Duration) {
 	changes := w.comparison.TakeChanges()
 	now.lines = append(now.lines, changes.Lines...)
 	for _, notice := range changes.Notices {
 		now.notices = append(now.notices, w.noticeOf(notice))
 	}
+	// --once stops waiting for the rounds after onceAtMost, but always waits for the comparison.
 	now.ready = (now.ready || lasted >= onceAtMost) && w.comparison.IsReady()
 	now.waiting = w.comparison.Progress()
 	now.err = w.comparison.Err()
@@ -58,7 +69,7 @@ func (w *copyWatch) addToStep(now *step, lasted time.Duration) {
 	now.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
 }
 
-// noticeOf returns what a user's command is told about an alarm of the comparison.
+// noticeOf converts an alarm of the comparison to the input for the user's --notify command.
 func (w *copyWatch) noticeOf(n kafkacompare.Notice) notify.Notice {
 	notice := notify.Notice{
 		Event: notify.Event(n.Event), Key: n.Key, System: "kafka", Cluster: w.brokers.Cluster, Text: n.Text, Proof: n.Proof, Time: time.Now(),
@@ -79,14 +90,15 @@ func (w *copyWatch) close() {
 	w.running.Wait()
 }
 
-// addToVerdict adds the verdict of the comparison to the verdict of the rounds.
+// addToVerdict merges the comparison's verdict into v, the verdict of the rounds.
 func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
 	compared := w.comparison.Verdict(sinceStart)
-	v.holds = compared.Holds // this includes who leads
+	v.holds = compared.Holds // replaces the rounds' statement, since the comparison covers leaders too
 	v.violations = append(compared.Wrong, v.violations...)
 	v.undecided = append(compared.Open, v.undecided...)
 	v.notChecked = append(compared.NotChecked, v.notChecked...)
-	if len(v.violations) > 0 { // a failure would hide that a copy was not read
+	// A failing result lists only violations as its reasons, so mention unread copies separately.
+	if len(v.violations) > 0 {
 		v.notChecked = append(compared.Gaps, v.notChecked...)
 	}
 	v.details.Phase = string(compared.Phase)

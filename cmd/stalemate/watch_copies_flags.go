@@ -17,10 +17,14 @@ import (
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
+// This file has the flags with which "watch kafka" compares all of Kafka's metadata, and not only
+// the partition leaders. The copies that can be compared are each broker's, ZooKeeper's, and the
+// metadata log of the KRaft controllers. watch_copies.go runs the comparison.
+
 // metadataRequestTimeout is generous, because one response may describe all partitions of a large cluster.
 const metadataRequestTimeout = 10 * time.Second
 
-// copyFlags say which copies of Kafka's metadata a watch compares, besides the leaders that the brokers name.
+// copyFlags holds the values of these flags.
 type copyFlags struct {
 	allMetadata      bool
 	zooKeeperConnect string
@@ -43,7 +47,8 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	onlyWith(fs, "--zookeeper", "", "compare-rate")
 	onlyWith(fs, "--controllers", "", "controller-config")
 
-	// These have the same names as in "watch zookeeper", which the advice in errors uses.
+	// The flags for logging in to ZooKeeper have the same names as in "watch zookeeper", because
+	// the advice in connection errors refers to those names.
 	f.zooKeeper = zookeeper.NewSystem()
 	login := f.zooKeeper.Access.Settings()
 	for i := range login {
@@ -53,9 +58,12 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	bindSettings(fs, nil, login)
 }
 
-// options checks the flags, and returns nil if they ask for no comparison. It leaves out the cluster's id.
+// options validates the flags, and returns the options for the comparison, or nil if none was
+// requested. ClusterID is left for newCopyWatch to set.
 func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafkacompare.Options, error) {
-	// An empty value is usually a variable that a script forgot to set. A pass without that copy would mislead.
+	// Test whether the flags were given, not whether they have a value. An empty value is usually a
+	// variable that a script forgot to set. It must be an error, since a pass without that copy
+	// would mislead.
 	hasZooKeeper := c.Flags().Changed("zookeeper")
 	hasControllers := c.Flags().Changed("controllers")
 	if !f.allMetadata && !hasZooKeeper && !hasControllers {
@@ -77,7 +85,8 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafk
 	return o, err
 }
 
-// parseAddresses returns an error unless there is at least one address, and each has a host and a port.
+// parseAddresses trims the addresses that were given to a flag. It returns an error unless there is
+// at least one, and each has a host and a port.
 func parseAddresses(flag string, texts []string) (addresses []string, err error) {
 	for _, text := range texts {
 		address := strings.TrimSpace(text)
@@ -93,8 +102,10 @@ func parseAddresses(flag string, texts []string) (addresses []string, err error)
 	return addresses, nil
 }
 
+// addZooKeeper parses --zookeeper, which has the syntax of Kafka's zookeeper.connect, and sets up
+// the connection in o.
 func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
-	if !(f.znodeRate >= 1) {
+	if !(f.znodeRate >= 1) { // also refuses NaN
 		return errors.New("--compare-rate must be at least 1")
 	}
 	hosts, chroot, _ := strings.Cut(f.zooKeeperConnect, "/")
@@ -113,6 +124,8 @@ func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
 	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
 }
 
+// addControllers parses --controllers, and sets up the connections in o. They use the brokers'
+// login, access, unless --controller-config is given.
 func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access) (err error) {
 	addresses := slices.Clone(f.controllers)
 	for i, voter := range addresses {

@@ -14,6 +14,10 @@ import (
 	"github.com/stalemate-io/stalemate/reports/html"
 )
 
+// This file produces the final result of "stalemate watch", which monitors a live cluster. A watch
+// has a result only if it ends by itself, with --once or --time. The type watching has the flags
+// that all watches share.
+
 // watchReports are the report formats for the result of a watch.
 var watchReports = reportWriters[*reports.WatchResult]{
 	"html":     html.WriteWatch,
@@ -22,7 +26,7 @@ var watchReports = reportWriters[*reports.WatchResult]{
 	"markdown": reports.WatchMarkdown,
 }
 
-// bindReports adds the flags that write the result for a pipeline.
+// bindReports adds --json and --report.
 func (f *watching) bindReports(c *cobra.Command) {
 	fs := c.Flags()
 	fs.BoolVar(&f.json, "json", false, "print the result as JSON, with --once or --time")
@@ -30,7 +34,7 @@ func (f *watching) bindReports(c *cobra.Command) {
 	setFlagGroup(fs, groupOutput, "json", "report")
 }
 
-// validateReportFlags returns what is wrong with those flags.
+// validateReportFlags returns an error if --json or --report cannot be used as given.
 func (f *watching) validateReportFlags(c *cobra.Command) error {
 	if (f.json || len(reportsOf(c)) > 0) && !f.ends() {
 		return errors.New("--json and --report need --once or --time, because a watch that never ends has no result")
@@ -41,14 +45,17 @@ func (f *watching) validateReportFlags(c *cobra.Command) error {
 	return nil
 }
 
-// watchVerdict is the result of a watch that ends by itself.
+// watchVerdict collects what a watch has found, as sentences for the user.
 type watchVerdict struct {
+	// The sentences say what was confirmed, what is wrong, what could not be decided, and what the
+	// watch did not look at. notChecked does not affect the answer.
 	holds, violations, undecided, notChecked []string
 	// details has what a report shows besides these sentences.
 	details reports.WatchResult
 }
 
-// result gives as its reasons what is wrong, else what is unknown, else what holds.
+// result decides the answer. Any violation fails the watch. Otherwise anything undecided makes it
+// undecided, and otherwise it passes. The reasons are the sentences of the deciding kind.
 func (v watchVerdict) result() *reports.WatchResult {
 	r := v.details
 	r.NotChecked = slices.Clone(v.notChecked)
@@ -67,7 +74,8 @@ func (v watchVerdict) result() *reports.WatchResult {
 	return &r
 }
 
-// reportVerdict prints a verdict and writes its reports. It returns the exit code as an error.
+// reportVerdict prints the result and writes the requested reports. An interrupted watch cannot
+// pass. The returned error carries the exit code.
 func (f *watching) reportVerdict(c *cobra.Command, v watchVerdict) error {
 	if c.Context().Err() != nil {
 		v.undecided = append(v.undecided, "interrupted before the time was over")

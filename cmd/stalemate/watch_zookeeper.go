@@ -13,11 +13,16 @@ import (
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
-// dataComparison has the settings with which a watch compares the data of ZooKeeper's servers.
+// This file sets up the part of "watch zookeeper" that compares the servers' data (package
+// zkcompare). By default, the watch writes and reads a test key, and compares only the servers'
+// digests or znode counts. With --compare, it writes nothing, and compares a subtree znode by
+// znode.
+
+// dataComparison holds the settings for that comparison.
 type dataComparison struct {
 	system  *zookeeper.System
-	subtree string
-	rate    float64
+	subtree string  // --compare, or "" to compare only digests or counts
+	rate    float64 // --compare-rate, in znodes per second
 }
 
 // dataComparisonHelp is added to the help of the watch.
@@ -33,12 +38,13 @@ func (f *dataComparison) bind(c *cobra.Command) {
 	fs.Float64Var(&f.rate, "compare-rate", 2500, "maximum number of znodes per second that --compare reads on each server")
 	setFlagGroup(fs, groupWatch, "compare", "compare-rate")
 	listFirstInGroup(fs, "compare")
+	// These flags are about the test key, which --compare does not write.
 	for _, keyFlag := range []string{"store", "max-staleness", "read", "rate"} {
 		c.MarkFlagsMutuallyExclusive("compare", keyFlag)
 	}
 }
 
-// validate returns what is wrong with the flags.
+// validate returns an error if --compare or --compare-rate cannot be used as given.
 func (f *dataComparison) validate(c *cobra.Command) error {
 	switch {
 	case !c.Flags().Changed("compare") && c.Flags().Changed("compare-rate"):
@@ -47,7 +53,7 @@ func (f *dataComparison) validate(c *cobra.Command) error {
 		return nil
 	case !path.IsAbs(f.subtree):
 		return fmt.Errorf("--compare %s: expected the path of a znode, such as / or /brokers", f.subtree)
-	case !(f.rate >= 1):
+	case !(f.rate >= 1): // also refuses NaN
 		return errors.New("--compare-rate must be at least 1")
 	case len(f.system.Addresses) < 2:
 		return errors.New("--compare needs the address of each server: --addr HOST:PORT,HOST:PORT,…")
@@ -55,7 +61,8 @@ func (f *dataComparison) validate(c *cobra.Command) error {
 	return f.system.Check(systems.Connected)
 }
 
-// open connects to the servers.
+// open connects to the servers, and returns the comparison. The subtree is relative to the root
+// path (chroot) of the connection.
 func (f *dataComparison) open(ctx context.Context) (*zkcompare.Watch, error) {
 	servers, err := f.system.Inspect(ctx)
 	if err != nil {

@@ -15,7 +15,8 @@ type Options struct {
 	// LevelsOnly leaves out staleness. Levels and kinds of anomaly that chance decides become
 	// Unpromised.
 	LevelsOnly bool
-	// Limits are compared besides those in the verdicts, also with LevelsOnly. Other requirements are ignored.
+	// Limits are compared in addition to the limits that the verdicts record, even with LevelsOnly.
+	// Requirements that are not limits are ignored.
 	Limits []checker.Requirement
 }
 

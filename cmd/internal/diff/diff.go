@@ -242,8 +242,8 @@ func answerWord(a checker.Answer) string {
 	return string(a)
 }
 
-// compareQuantile compares the staleness of reads. Quantiles are those of the stale
-// reads; where none was stale they are zero.
+// compareQuantile compares one quantile of the staleness of reads. Only stale reads count toward a
+// quantile, so it is zero if no read was stale.
 func (d *verdictComparison) compareQuantile(path, what string, old, new *checker.Verdict, of func(checker.Spread) float64) {
 	a, b := of(old.StalenessMS), of(new.StalenessMS)
 	shown := func(v *checker.Verdict, x float64) string {

@@ -11,7 +11,8 @@ import (
 // A limit, or a condition of --fail-on, may be known from only one of the verdicts or from a policy. It is
 // measured on all of them, so a baseline from before the limit was set can still show that it was kept.
 
-// limitsOf returns each of some limits once, together with those by which some verdicts were judged.
+// limitsOf returns the given limits and the limits that the verdicts were judged by, without
+// duplicates.
 func limitsOf(given []checker.Requirement, verdicts []*checker.Verdict) (all []checker.Requirement) {
 	given = slices.Clone(given)
 	for _, v := range verdicts {

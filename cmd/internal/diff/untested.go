@@ -7,7 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// testCondition is something that a run may have put its system through.
+// testCondition is something that a run may have put its system through, such as deposing a leader.
+// in reports whether it happened in a run.
 type testCondition struct {
 	what string
 	in   func(*checker.Verdict) bool
@@ -46,7 +47,7 @@ func (o testCondition) countRuns(baseline []*checker.Verdict) (n int) {
 	return n
 }
 
-// changeIfMissing returns the change to a new run that lacks the ordeal.
+// changeIfMissing returns the change to report if the new run lacks the condition.
 func (o testCondition) changeIfMissing(baseline []*checker.Verdict) Change {
 	c := Change{What: o.what, New: "no", Trend: Open}
 	switch n := o.countRuns(baseline); n {
@@ -60,8 +61,8 @@ func (o testCondition) changeIfMissing(baseline []*checker.Verdict) Change {
 	return c
 }
 
-// requiredTestConditions lists what a new run has to share with a baseline. Of the faults it names only those that
-// are aimed at the leader, since a mix draws the others by its seed.
+// requiredTestConditions lists what a new run has to share with a baseline. Only faults that are
+// aimed at the leader are required by name, because a run chooses the other faults at random.
 func requiredTestConditions(baseline []*checker.Verdict) []testCondition {
 	var faults, atLeader []string
 	for _, v := range baseline {

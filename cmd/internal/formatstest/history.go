@@ -22,7 +22,7 @@ type Case struct {
 	Mapping string
 }
 
-// New returns the case for a seed. Its names and words are those that programs use.
+// New returns the case for a seed. It uses field names and words that real programs use.
 func New(seed uint64) Case { return newCase(rand.New(rand.NewPCG(seed, 57)), false) }
 
 // Obscure is like New, but some names and words are random strings, so that no list can have them. The

@@ -25,7 +25,7 @@ func (all *fields) add(name, json string) {
 	*all = append(*all, field{name, json})
 }
 
-// addUnused adds a field that a function does not use, if the style writes those.
+// addUnused adds a field that a function does not use, if the style writes unused fields.
 func (s *style) addUnused(all *fields, name, json string) {
 	if s.zeros == allFields && !slices.ContainsFunc(*all, func(f field) bool { return f.name == name }) {
 		all.add(name, json)
@@ -167,7 +167,8 @@ func (s *style) addOutcome(all *fields, op *operation, notFound bool) {
 	}
 }
 
-// contextFields returns the fields that say who sent an operation, and those that mean nothing.
+// contextFields returns the fields that say who sent an operation, and the noise fields, which mean
+// nothing.
 func (s *style) contextFields(r *rand.Rand, op *operation) (all fields) {
 	all.add(s.names.client, strconv.Itoa(op.client))
 	for _, n := range s.noise {
@@ -182,7 +183,8 @@ func (s *style) timeOf(name string, ms int64) field {
 	return field{strings.TrimSuffix(name+"_"+s.unit, "_"), strconv.FormatInt(ms*perMillisecond, 10)}
 }
 
-// object returns fields as an object of JSON. Those that the style leaves out are not kept, except for some.
+// objectOf returns fields as a JSON object. It omits the fields that the style leaves out, unless
+// they are named in kept.
 func (s *style) objectOf(all fields, kept ...string) string {
 	var parts []string
 	for _, f := range s.writtenFields(all, kept...) {
