@@ -130,12 +130,22 @@ func (l commandLine) flagAt(i int) typedFlag {
 
 // String returns the line as it can be pasted into a shell, without secrets.
 func (l commandLine) String() string {
+	// ConcealArguments covers key=value settings, which is how a valid line has its secrets. A guess
+	// may also have "--password x" or "user:x@host". The first form is only found in the whole line,
+	// and the second only in a single word.
+	concealed := secrets.ConcealArguments(l.words)
+	var quoted []string
+	for _, word := range concealed {
+		quoted = append(quoted, shell.Word(word))
+	}
+	mask := secrets.Of(append([]string{strings.Join(quoted, " ")}, concealed...)...)
+
 	words := []string{"stalemate"}
-	for i, word := range secrets.ConcealArguments(l.words) {
+	for i, word := range concealed {
 		if file := l.command.Annotations[experimentFile]; i == 1 && file != "" {
 			word = file
 		}
-		words = append(words, shell.Word(word))
+		words = append(words, shell.Word(mask.Hide(word)))
 	}
 	return strings.Join(words, " ")
 }

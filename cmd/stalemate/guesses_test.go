@@ -100,8 +100,14 @@ func TestUncertainGuessesGetTheCorrectedLine(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d and %q in\n%s", test.typed, code, test.code, test.offered, out)
 		}
 	}
-	if out, _ := runLineIn(t, dir, "run --compose kafka.yml -X ssl.key.password=hunter2"); strings.Contains(out, "hunter2") {
-		t.Errorf("the reply repeats a secret: %s", out)
+	for _, secret := range []string{
+		"-X ssl.key.password=hunter2", "--password hunter2", "--password=hunter2", "--token hunter2",
+		"--addr admin:hunter2@localhost:1", "--addr nats://admin:hunter2@localhost:1",
+	} {
+		out, _ := runLineIn(t, dir, "run --compose kafka.yml "+secret)
+		if strings.Contains(out, "hunter2") || !strings.Contains(out, "stalemate run kafka") {
+			t.Errorf("%s: want the corrected line without the secret, got: %s", secret, out)
+		}
 	}
 	for _, line := range []string{"policy check", "report --help", "check good.csv --log --duration", "check -- --duration"} {
 		if out, _ := runLineIn(t, dir, line); strings.Contains(out, "taken as") || strings.Contains(out, "To check") {
