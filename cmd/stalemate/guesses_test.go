@@ -92,6 +92,8 @@ func TestUncertainGuessesGetTheCorrectedLine(t *testing.T) {
 		{"run --compose kafka.yml --duration 20", "run kafka --compose kafka.yml --time 20s", exitUsage},
 		{"run kafka.yml", "run kafka --compose kafka.yml", exitUsage},
 		{"run etcd other.yml", "run etcd --compose other.yml", exitUsage},
+		{"check good.csv --store store", "check good.csv store/latest", exitUsage},
+		{"watch zookeeper --port 2181 --help", "watch zookeeper --listen 127.0.0.1:2181 --help", exitUsage},
 		{"diff odd.csv good.csv", "check odd.csv --report json=verdict.json", exitUsage},
 		{"check store/latest --format json", "check store/latest --json", exitHolds},
 	} {
