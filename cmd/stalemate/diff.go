@@ -83,6 +83,13 @@ ones.
 
 // compareNamed compares the last of some runs or verdicts with the others.
 func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff, error) {
+	withoutPolicy := o.LevelsOnly && !c.Flags().Changed("policy")
+	if withoutPolicy {
+		// Otherwise a history would be checked with stalemate.yaml, and its limits would be compared.
+		if err := c.Flag("policy").Value.Set("none"); err != nil {
+			return nil, err
+		}
+	}
 	last := len(names) - 1
 	baseline, err := readBaseline(c, names[:last], names[last])
 	if err != nil {
@@ -92,7 +99,7 @@ func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff,
 	if err != nil {
 		return nil, err
 	}
-	if o.LevelsOnly && !c.Flags().Changed("policy") {
+	if withoutPolicy {
 		return diff.Against(baseline, v, o), nil
 	}
 	p, err := policyOf(c)

@@ -132,6 +132,21 @@ func TestReportTakesItsFormatFromTheFileName(t *testing.T) {
 	}
 }
 
+func TestDiffOfHistoriesIgnoresTheDefaultPolicyWithLevelsOnly(t *testing.T) {
+	t.Parallel()
+	dir := newcomersFolder(t)
+	if err := os.WriteFile(filepath.Join(dir, "stalemate.yaml"), []byte("no policy: ["), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]int{
+		"diff good.csv good.csv --levels-only": exitHolds, "diff good.csv good.csv": exitUsage,
+	} {
+		if out, code := runLineIn(t, dir, line); code != want {
+			t.Errorf("%s: exit code %d, want %d: %s", line, code, want, out)
+		}
+	}
+}
+
 func TestDiffComparesHistories(t *testing.T) {
 	t.Parallel()
 	dir := newcomersFolder(t)
