@@ -55,23 +55,23 @@ func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, f
 	defer done()
 	// Explain may return both an explanation and an error. The explanation is then printed anyway,
 	// but the mapping is not saved.
-	e, unread := formats.Explain(s.readOptions(read), files...)
-	if e == nil {
-		return unread
+	explanation, readErr := formats.Explain(s.readOptions(read), files...)
+	if explanation == nil {
+		return readErr
 	}
 	out := in.c.OutOrStdout()
 	switch {
 	case f.json:
-		err = printJSON(out, e)
+		err = printJSON(out, explanation)
 	case followsAnother:
-		_, err = io.WriteString(out, "\n"+explanationText(files[0].Name, e))
+		_, err = io.WriteString(out, "\n"+explanationText(files[0].Name, explanation))
 	default:
-		_, err = io.WriteString(out, explanationText(files[0].Name, e))
+		_, err = io.WriteString(out, explanationText(files[0].Name, explanation))
 	}
-	if err := cmp.Or(unread, err); err != nil || f.saveMapping == "" {
+	if err := cmp.Or(readErr, err); err != nil || f.saveMapping == "" {
 		return err
 	}
-	text, err := e.MappingFile()
+	text, err := explanation.MappingFile()
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func createNewFile(name string, text []byte) error {
 
 // explanationText formats the explanation of the file with the given name as tables for a terminal.
 // Names and values come from the user's file, so inert.Line escapes their control characters.
-func explanationText(name string, e *formats.Explanation) string {
+func explanationText(name string, explanation *formats.Explanation) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	row := func(cells ...string) {
@@ -106,38 +106,38 @@ func explanationText(name string, e *formats.Explanation) string {
 	heading := func(title string) { fmt.Fprintf(table, "\n%s\n", title) }
 
 	fmt.Fprintf(table, "%s\n", inert.Line(name))
-	row("format", e.Format+", one record for each "+strings.TrimSuffix(e.Records, "s"))
-	row("times", e.Times)
-	if e.Operations > 0 {
-		row("operations", fmt.Sprint(e.Operations))
+	row("format", explanation.Format+", one record for each "+strings.TrimSuffix(explanation.Records, "s"))
+	row("times", explanation.Times)
+	if explanation.Operations > 0 {
+		row("operations", fmt.Sprint(explanation.Operations))
 	}
 	heading("Fields and their roles")
-	for _, field := range e.Fields {
+	for _, field := range explanation.Fields {
 		row(field.Name, field.Role)
 	}
-	if len(e.Words) > 0 {
+	if len(explanation.Words) > 0 {
 		heading("Words and their meanings")
 	}
-	for _, w := range e.Words {
+	for _, w := range explanation.Words {
 		row(w.Field, cmp.Or(w.Value, "(empty)"), strings.TrimSuffix(w.Meaning+", for "+w.Function, ", for "))
 	}
-	if len(e.Examples) > 0 {
+	if len(explanation.Examples) > 0 {
 		heading("Records and what they became")
 	}
-	for _, x := range e.Examples {
-		row(fmt.Sprintf("line %d", x.Line), x.Record)
-		row("", "→ "+x.Became)
+	for _, example := range explanation.Examples {
+		row(fmt.Sprintf("line %d", example.Line), example.Record)
+		row("", "→ "+example.Became)
 	}
-	if len(e.Notes) > 0 {
+	if len(explanation.Notes) > 0 {
 		heading("Notes")
 	}
-	for _, note := range e.Notes {
+	for _, note := range explanation.Notes {
 		row(note)
 	}
-	if len(e.Questions) > 0 {
+	if len(explanation.Questions) > 0 {
 		heading("Open questions: check answers only if all choices agree. The first is shown above.")
 	}
-	for _, q := range e.Questions {
+	for _, q := range explanation.Questions {
 		row(q.Text)
 		for _, c := range q.Choices {
 			row("  if " + c.Text + ": " + c.Flags)

@@ -29,7 +29,7 @@ func mergeSources(all []source) source {
 	if len(all) == 1 {
 		return all[0]
 	}
-	var one source
+	var merged source
 	for _, s := range all {
 		if s.err == nil && len(s.Files) == 0 {
 			s.err = errMergedRun
@@ -37,13 +37,13 @@ func mergeSources(all []source) source {
 		if s.err != nil {
 			return s
 		}
-		one.Files = append(one.Files, s.Files...)
-		one.folderSummaries = append(one.folderSummaries, s.folderSummaries...)
-		one.unexplainedFiles = cmp.Or(one.unexplainedFiles, s.unexplainedFiles)
-		one.doubts = append(one.doubts, s.doubts...)
+		merged.Files = append(merged.Files, s.Files...)
+		merged.folderSummaries = append(merged.folderSummaries, s.folderSummaries...)
+		merged.unexplainedFiles = cmp.Or(merged.unexplainedFiles, s.unexplainedFiles)
+		merged.doubts = append(merged.doubts, s.doubts...)
 	}
-	one.Name = fmt.Sprintf("%s with %d more", one.Files[0], len(one.Files)-1)
-	return one
+	merged.Name = fmt.Sprintf("%s with %d more", merged.Files[0], len(merged.Files)-1)
+	return merged
 }
 
 // fileGroups finds out whether files that are checked one by one are really parts of one history.
@@ -86,9 +86,9 @@ func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 		if r.Err == nil && r.Verdict.Warns(checker.CodeTryMerge) {
 			break // an earlier group has already suggested --merge
 		}
-		whole := group.mergedResult()
+		mergedResult := group.mergedResult()
 		in := newInputs(g.c, g.flags.timeout) // reads nothing, but applies --timeout
-		r = r.AsPartOf(in.context(), whole, group.Group, found)
+		r = r.AsPartOf(in.context(), mergedResult, group.Group, found)
 		in.close()
 	}
 	return r
@@ -109,9 +109,9 @@ func (g *fileGroups) findGroups() {
 		for _, i := range group.Files {
 			parts = append(parts, g.sources[i])
 		}
-		whole := sync.OnceValue(func() judge.Result { return g.judgeMerged(parts) })
+		mergedResult := sync.OnceValue(func() judge.Result { return g.judgeMerged(parts) })
 		for _, i := range group.Files {
-			g.groupsBySource[i] = append(g.groupsBySource[i], &fileGroup{group, whole})
+			g.groupsBySource[i] = append(g.groupsBySource[i], &fileGroup{group, mergedResult})
 		}
 	}
 }
@@ -126,14 +126,14 @@ func (g *fileGroups) partOf(s source) judge.Part {
 	}
 	in := newInputs(g.c, g.flags.timeout)
 	defer in.close()
-	got, err := in.readHistory(s.Files, g.read)
+	parsed, err := in.readHistory(s.Files, g.read)
 	if errors.Is(err, judge.ErrInterrupted) { // the file was not read in time, so it may belong to any group
 		return judge.Part{Clients: judge.Clients{s.Name: true}}
 	}
-	if err != nil || !hasTimes(got.History) {
+	if err != nil || !hasTimes(parsed.History) {
 		return judge.Part{}
 	}
-	return judge.PartOf(s.Name, got)
+	return judge.PartOf(s.Name, parsed)
 }
 
 func hasTimes(h *histories.History) bool {

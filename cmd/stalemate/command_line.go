@@ -236,8 +236,8 @@ func (l commandLine) correctValue(f typedFlag) []correction {
 	}
 	names := strings.Split(normalizeName(f.value), ",")
 	for i, name := range names {
-		if usual, ok := others[name]; ok {
-			names[i] = usual
+		if canonical, ok := others[name]; ok {
+			names[i] = canonical
 		}
 	}
 	value := strings.Join(names, ",")

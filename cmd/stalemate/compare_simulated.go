@@ -65,8 +65,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	}
 	s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
 		t := s.runsOf(family, system, seed)[0]
-		moment := s.recordOutcome(t, o)
-		policyCheck.addSimulated(c.Context(), t, o, moment)
+		race := s.recordOutcome(t, o)
+		policyCheck.addSimulated(c.Context(), t, o, race)
 	}
 	start := time.Now()
 	r, err := s.Run(c.Context())

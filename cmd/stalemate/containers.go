@@ -62,10 +62,10 @@ func containersHint(flag string) string {
 // addYesFlag adds --yes if the system can have nodes that stalemate did not start. An own.System,
 // which the user describes in an experiment file, always can.
 func addYesFlag(set *pflag.FlagSet, s systems.System) {
-	switch _, ofFile := s.(*own.System); {
+	switch _, isFromFile := s.(*own.System); {
 	case canAdopt(s):
 		set.Bool("yes", false, "kill containers that stalemate did not start, and inject faults into pods, without asking")
-	case ofFile:
+	case isFromFile:
 		set.Bool("yes", false, "inject faults into nodes that stalemate did not start, without asking")
 	default:
 		return
@@ -101,7 +101,7 @@ func confirmKills(c *cobra.Command, x experiment.Experiment) error {
 // describeHarmOfKills returns the harm that needs confirmation, as a phrase such as "kills and
 // restarts containers that stalemate did not start". It returns "" if there is none.
 func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, error) {
-	running, err := x.KillsRunningContainers(c.Context())
+	killsAdopted, err := x.KillsRunningContainers(c.Context())
 	if err != nil {
 		return "", err
 	}
@@ -109,16 +109,16 @@ func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, err
 		if choice, _ := s.Choice(); choice.Compose != "" {
 			// Earlier releases did not ask before killing the containers of an experiment file's
 			// Compose project. Scripts, which have no terminal, rely on that.
-			running = false
+			killsAdopted = false
 		}
 	}
 	var harm []string
-	if running {
+	if killsAdopted {
 		harm = append(harm, "kills and restarts containers that stalemate did not start")
 	}
 	tmpfs, err := x.KillsEmptyTmpfs(c.Context())
 	// If running is set, the error can wait: the user is asked anyway, and the run will report it.
-	if err != nil && !running {
+	if err != nil && !killsAdopted {
 		return "", err
 	}
 	var folders []string

@@ -56,13 +56,13 @@ const faultStartTimes = 3
 func leaderRuns(place systems.Place) []*leaderRun {
 	// cutOff isolates the leader once. The fault starts at after and takes lasts, while clients
 	// work for load.
-	cutOff := func(s systems.System, after, lasts, load time.Duration) experiment.Experiment {
+	cutOff := func(s systems.System, startAfter, faultDuration, loadDuration time.Duration) experiment.Experiment {
 		x := experiment.New(s)
-		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, load
-		x.Faults, x.Healthy, x.FaultFor, x.DeposeWithin = "isolate-leader", after, lasts, load
+		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, loadDuration
+		x.Faults, x.Healthy, x.FaultFor, x.DeposeWithin = "isolate-leader", startAfter, faultDuration, loadDuration
 		return x
 	}
-	toy := func(s *toys.System) experiment.Experiment {
+	cutOffModel := func(s *toys.System) experiment.Experiment {
 		s.Cluster.Brokers, s.Cluster.Partitions = 3, 2
 		s.Bear(3 * time.Second)
 		x := cutOff(s, 2*time.Second, 6*time.Second, 11*time.Second)
@@ -82,8 +82,8 @@ func leaderRuns(place systems.Place) []*leaderRun {
 	zk.Keys, zk.Rate, zk.Read = 1, 100, strings.Join(reads, ",")
 	return []*leaderRun{
 		{Experiment: zk, title: "ZooKeeper", paths: reads, stalePath: zookeeper.PathSync, freshPath: zookeeper.PathCheck},
-		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, stalePath: "leader"},
-		{Experiment: toy(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, stalePath: "leader", freshPath: "quorum"},
+		{Experiment: cutOffModel(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, stalePath: "leader"},
+		{Experiment: cutOffModel(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, stalePath: "leader", freshPath: "quorum"},
 	}
 }
 
@@ -97,15 +97,15 @@ func (d *demo) runLeadersScene(ctx context.Context) error {
 	d.print("\n")
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
-		for n, a := range all {
+		for n, run := range all {
 			// The last experiment needs no JVM, so there is spare CPU for the other runs.
 			if n == len(all)-1 {
 				d.startModelRuns(ctx, group)
 			}
-			if err := d.runUntilStaleRead(ctx, a); err != nil {
-				return fmt.Errorf("%s: %w", a.title, err)
+			if err := d.runUntilStaleRead(ctx, run); err != nil {
+				return fmt.Errorf("%s: %w", run.title, err)
 			}
-			d.print("\n%s\n", reports.Wrap(a.describeStaleReads(), style))
+			d.print("\n%s\n", reports.Wrap(run.describeStaleReads(), style))
 		}
 		d.print("\n%s\n%s\n", formatLeaderRuns(all), reports.Wrap(summarizeFreshPaths(all), style))
 		d.tell("Next, some updates reach a broker after later ones. push has a real ZooKeeper and all of Kafka's protections, called guards. " +
@@ -118,72 +118,72 @@ func (d *demo) runLeadersScene(ctx context.Context) error {
 // runKraftScene runs only the experiment on kraft, which needs no installed server.
 func (d *demo) runKraftScene(ctx context.Context) error {
 	all := leaderRuns(d.place)
-	a := all[slices.IndexFunc(all, func(a *leaderRun) bool { return a.title == kraftScene })]
-	if err := d.runUntilStaleRead(ctx, a); err != nil {
+	run := all[slices.IndexFunc(all, func(run *leaderRun) bool { return run.title == kraftScene })]
+	if err := d.runUntilStaleRead(ctx, run); err != nil {
 		return err
 	}
-	d.print("\n%s\n%s", reports.Wrap(a.describeStaleReads(), textStyle(d.c.OutOrStdout())), formatLeaderRuns([]*leaderRun{a}))
+	d.print("\n%s\n%s", reports.Wrap(run.describeStaleReads(), textStyle(d.c.OutOrStdout())), formatLeaderRuns([]*leaderRun{run}))
 	return nil
 }
 
 // runUntilStaleRead repeats an experiment until it shows what is expected, up to maxDemoAttempts
 // times. A stale read on freshPath makes the demo fail, even if a later attempt has none.
-func (d *demo) runUntilStaleRead(ctx context.Context, a *leaderRun) error {
-	return d.untilShown(a.title, maxDemoAttempts, func(round int) (string, error) {
+func (d *demo) runUntilStaleRead(ctx context.Context, run *leaderRun) error {
+	return d.untilShown(run.title, maxDemoAttempts, func(round int) (string, error) {
 		// Successive attempts start the fault after all, two thirds and one third of the original
 		// Healthy. FaultEvery leaves no room for a random delay, so the fault starts after exactly
 		// x.Healthy.
-		x := a.Experiment
+		x := run.Experiment
 		x.Healthy -= x.Healthy * time.Duration(round%faultStartTimes) / faultStartTimes
 		x.FaultEvery = x.FaultFor + 2*x.Healthy
 		r, err := d.record(ctx, x, round)
 		if err != nil {
 			return "", err
 		}
-		return d.evaluateAttempt(a, r), nil
+		return d.evaluateAttempt(run, r), nil
 	})
 }
 
 // evaluateAttempt stores the verdict of an attempt, and returns its missingEvidence.
-func (d *demo) evaluateAttempt(a *leaderRun, r experiment.Result) (lacks string) {
-	a.verdict = r.Verdict
-	d.requireFresh(a.title, r, a.freshPath)
-	return a.missingEvidence()
+func (d *demo) evaluateAttempt(run *leaderRun, r experiment.Result) (missing string) {
+	run.verdict = r.Verdict
+	d.requireFresh(run.title, r, run.freshPath)
+	return run.missingEvidence()
 }
 
 // missingEvidence says what the latest attempt should have shown and did not. It returns "" if the
 // attempt showed everything.
-func (a *leaderRun) missingEvidence() string {
-	switch fresh := a.verdict.Paths[a.freshPath]; {
-	case a.deposedEpisode() == nil:
-		return "no deposed leader served a stale read on path " + a.stalePath
-	case a.freshPath != "" && (fresh == nil || fresh.Verdict == checker.ClassUndecided):
-		return "path " + a.freshPath + " was not shown to be linearizable"
+func (run *leaderRun) missingEvidence() string {
+	switch fresh := run.verdict.Paths[run.freshPath]; {
+	case run.deposedEpisode() == nil:
+		return "no deposed leader served a stale read on path " + run.stalePath
+	case run.freshPath != "" && (fresh == nil || fresh.Verdict == checker.ClassUndecided):
+		return "path " + run.freshPath + " was not shown to be linearizable"
 	}
 	return ""
 }
 
 // worstEpisode returns the first episode in the verdict that fits, or nil. An episode is a period
 // in which a node served stale reads, and the verdict lists the worst first.
-func (a *leaderRun) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
-	if i := slices.IndexFunc(a.verdict.Episodes, fits); i >= 0 {
-		return &a.verdict.Episodes[i]
+func (run *leaderRun) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
+	if i := slices.IndexFunc(run.verdict.Episodes, fits); i >= 0 {
+		return &run.verdict.Episodes[i]
 	}
 	return nil
 }
 
-func (a *leaderRun) deposedEpisode() *checker.Episode {
-	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && e.Path == a.stalePath })
+func (run *leaderRun) deposedEpisode() *checker.Episode {
+	return run.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && e.Path == run.stalePath })
 }
 
 // describeStaleReads returns a paragraph on what the deposed leader did.
-func (a *leaderRun) describeStaleReads() string {
-	e := a.deposedEpisode()
+func (run *leaderRun) describeStaleReads() string {
+	e := run.deposedEpisode()
 	if e == nil {
-		return a.title + ": no deposed leader served a stale read."
+		return run.title + ": no deposed leader served a stale read."
 	}
-	text := a.title + ": " + e.Text
-	if p := a.verdict.Paths[e.Path]; p != nil && p.ConfirmedBy != "" {
+	text := run.title + ": " + e.Text
+	if p := run.verdict.Paths[e.Path]; p != nil && p.ConfirmedBy != "" {
 		text += fmt.Sprintf(" %s confirms that the path is not linearizable.", p.ConfirmedBy)
 	}
 	return text
@@ -192,14 +192,14 @@ func (a *leaderRun) describeStaleReads() string {
 // formatLeaderRuns returns a table with the verdict and the worst episode of each read path.
 func formatLeaderRuns(all []*leaderRun) string {
 	t := reports.NewTable("system", "path", "verdict", "stale on", "from s", "to s", "reads", "oldest ms")
-	for _, a := range all {
-		title := a.title
-		for _, path := range a.paths {
+	for _, run := range all {
+		title := run.title
+		for _, path := range run.paths {
 			row := []string{title, path, "no reads", "no node", "-", "-", "-", "-"}
-			if p := a.verdict.Paths[path]; p != nil {
+			if p := run.verdict.Paths[path]; p != nil {
 				row[2] = reports.ClassWord(p.Verdict)
 			}
-			if e := a.worstEpisode(func(e checker.Episode) bool { return e.Path == path }); e != nil {
+			if e := run.worstEpisode(func(e checker.Episode) bool { return e.Path == path }); e != nil {
 				row[3] = e.Node
 				if e.DeposedLeader {
 					row[3] += ", deposed"
@@ -217,9 +217,9 @@ func formatLeaderRuns(all []*leaderRun) string {
 // linearizable.
 func summarizeFreshPaths(all []*leaderRun) (text string) {
 	var fresh []string
-	for _, a := range all {
-		if p := a.verdict.Paths[a.freshPath]; p != nil && p.Verdict == checker.ClassLinearizable {
-			fresh = append(fresh, a.title+"'s "+a.freshPath)
+	for _, run := range all {
+		if p := run.verdict.Paths[run.freshPath]; p != nil && p.Verdict == checker.ClassLinearizable {
+			fresh = append(fresh, run.title+"'s "+run.freshPath)
 		}
 	}
 	if len(fresh) > 0 {

@@ -144,9 +144,9 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (
 		rounds = 1
 	}
 	var r experiment.Result
-	tries := 0
-	err := d.untilShown(t.title(), rounds, func(int) (lacks string, err error) {
-		tries++
+	attempts := 0
+	err := d.untilShown(t.title(), rounds, func(int) (missing string, err error) {
+		attempts++
 		if r, err = d.conduct(ctx, t.Experiment, report); err != nil {
 			return "", err
 		}
@@ -160,8 +160,8 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.title(), err)
 	}
-	if tries > 1 {
-		d.note(fmt.Sprintf("%s under %s took %d tries. The table has the last.", t.system(), t.Trouble, tries))
+	if attempts > 1 {
+		d.note(fmt.Sprintf("%s under %s took %d tries. The table has the last.", t.system(), t.Trouble, attempts))
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -49,26 +49,26 @@ func faultSettings(s systems.System) nemesis.Settings {
 // supports in some place with its default settings, followed by notes on the faults that some
 // places lack.
 func systemFaultsPage(s systems.System) string {
-	d := s.Describe()
+	description := s.Describe()
 	settings := faultSettings(s)
 	shapes := experiment.Shapes(s)
-	possible := func(p systems.Place) []nemesis.Fault {
+	supportedIn := func(p systems.Place) []nemesis.Fault {
 		return slices.DeleteFunc(nemesis.Catalog(settings), func(f nemesis.Fault) bool {
-			return !slices.Contains(d.Places, p) || f.Available(shapes[slices.Index(d.Places, p)]) != nil
+			return !slices.Contains(description.Places, p) || f.Available(shapes[slices.Index(description.Places, p)]) != nil
 		})
 	}
-	faults := possible(systems.Processes)
+	faults := supportedIn(systems.Processes)
 	var notes []string
-	inContainers := possible(systems.Containers)
-	if only := faultsMissingFrom(faults, inContainers); only != nil {
+	inContainers := supportedIn(systems.Containers)
+	if names := faultsMissingFrom(faults, inContainers); names != nil {
 		where := "Only with --on local: "
-		if slices.Contains(d.Places, systems.Simulator) {
+		if slices.Contains(description.Places, systems.Simulator) {
 			where = "Not with --on docker: "
 		}
-		notes = append(notes, where+strings.Join(only, ", ")+".")
+		notes = append(notes, where+strings.Join(names, ", ")+".")
 	}
-	if only := faultsMissingFrom(inContainers, faults); only != nil {
-		notes = append(notes, "Only with --on docker: "+strings.Join(only, ", ")+".")
+	if names := faultsMissingFrom(inContainers, faults); names != nil {
+		notes = append(notes, "Only with --on docker: "+strings.Join(names, ", ")+".")
 	}
 	for _, f := range inContainers {
 		if !slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() }) {
@@ -85,11 +85,11 @@ func systemFaultsPage(s systems.System) string {
 		notes = append(notes, "Not with --compose, --containers or --pods: "+strings.Join(faultsMissingFrom(faults, adopted), ", ")+".")
 		faults = append(faults, slices.DeleteFunc(adopted, func(f nemesis.Fault) bool { return f.Action() != nemesis.DeletePod })...)
 	}
-	if slices.Contains(d.Places, systems.Simulator) {
-		simulated := slices.DeleteFunc(possible(systems.Simulator), func(f nemesis.Fault) bool { return !experiment.CanSimulate(f) })
+	if slices.Contains(description.Places, systems.Simulator) {
+		simulated := slices.DeleteFunc(supportedIn(systems.Simulator), func(f nemesis.Fault) bool { return !experiment.CanSimulate(f) })
 		notes = append(notes, "Not with --on sim: "+strings.Join(faultsMissingFrom(faults, simulated), ", ")+".")
-		if only := faultsMissingFrom(simulated, faults); only != nil {
-			notes = append(notes, "Only with --on sim: "+strings.Join(only, ", ")+".")
+		if names := faultsMissingFrom(simulated, faults); names != nil {
+			notes = append(notes, "Only with --on sim: "+strings.Join(names, ", ")+".")
 		}
 		faults = append(faults, slices.DeleteFunc(simulated, func(f nemesis.Fault) bool {
 			return slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
@@ -99,8 +99,8 @@ func systemFaultsPage(s systems.System) string {
 	if shapes[0].Updates.By != "" {
 		notes = append(notes, "--trouble aims some of these faults at one way to diverge; see \"stalemate help troubles\".")
 	}
-	notes = append(notes, `These are the faults of `+d.Name+` with its default settings. "stalemate help faults" also lists those that need other settings.`)
-	return listFaults(faults, d.Faults) + "\n\n" + strings.Join(notes, "\n\n")
+	notes = append(notes, `These are the faults of `+description.Name+` with its default settings. "stalemate help faults" also lists those that need other settings.`)
+	return listFaults(faults, description.Faults) + "\n\n" + strings.Join(notes, "\n\n")
 }
 
 // faultsMissingFrom returns the names of the faults that are in some but not in others. The names

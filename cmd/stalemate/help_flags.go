@@ -167,11 +167,11 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 	slices.SortStableFunc(groups, func(a, b systems.Group) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, g := range groups {
 		title := string(g)
-		if with := sharedPrerequisite(members[g]); with != "" {
+		if prerequisite := sharedPrerequisite(members[g]); prerequisite != "" {
 			if g == systems.GroupConnection && c.Flags().Lookup("compose") != nil {
-				with += "; logins also in containers and pods"
+				prerequisite += "; logins also in containers and pods"
 			}
-			title += " (with " + with + ")"
+			title += " (with " + prerequisite + ")"
 		}
 		text += section(title, flagLines(members[g]))
 	}
@@ -182,9 +182,9 @@ func groupedFlags(c *cobra.Command, flags []*pflag.Flag) (text string) {
 // if there is none. A flag without its prerequisite has no effect. onlyWith records prerequisites
 // in the annotation besideOthers.
 func sharedPrerequisite(flags []*pflag.Flag) string {
-	for _, with := range flags[0].Annotations[besideOthers] {
-		if !slices.ContainsFunc(flags, func(f *pflag.Flag) bool { return !slices.Contains(f.Annotations[besideOthers], with) }) {
-			return with
+	for _, prerequisite := range flags[0].Annotations[besideOthers] {
+		if !slices.ContainsFunc(flags, func(f *pflag.Flag) bool { return !slices.Contains(f.Annotations[besideOthers], prerequisite) }) {
+			return prerequisite
 		}
 	}
 	return ""

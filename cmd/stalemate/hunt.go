@@ -61,8 +61,8 @@ func newHunt(all []systems.System) *cobra.Command {
 		},
 	}
 	for _, s := range all {
-		if d := s.Describe(); canAdopt(s) || slices.ContainsFunc(d.Places, canHuntIn) {
-			c.AddCommand(newHuntOf(experiment.New(s), d.Name))
+		if description := s.Describe(); canAdopt(s) || slices.ContainsFunc(description.Places, canHuntIn) {
+			c.AddCommand(newHuntOf(experiment.New(s), description.Name))
 		}
 	}
 	c.AddCommand(newHuntMerge())
@@ -76,11 +76,11 @@ func canHuntIn(p systems.Place) bool { return p == systems.Processes || p == sys
 // newHuntOf returns the subcommand that hunts in one system. target is the name of a built-in
 // system or the path of an experiment file, and x has its default settings.
 func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
-	d := x.System.Describe()
+	description := x.System.Describe()
 	var trials servers.Lab
 	h := hunt.Hunt{Subject: hunt.Subject{Target: target}, Lab: &trials}
 	c := &cobra.Command{
-		Use: d.Name, Short: "Search " + d.Name + " for bugs", Long: huntDescription(d.Name), Args: arguments(0, 0),
+		Use: description.Name, Short: "Search " + description.Name + " for bugs", Long: huntDescription(description.Name), Args: arguments(0, 0),
 		Example: strings.ReplaceAll(`  # Search for an hour, with every fault that the servers should survive.
   stalemate hunt TARGET --time 1h
 
@@ -101,7 +101,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
 	})
 	f := c.Flags()
-	bindSettings(f, d.Places, settings)
+	bindSettings(f, description.Places, settings)
 	addServerVersionFlag(c, experiment.Named(target)) // not for an experiment file, which names its own servers
 	addYesFlag(f, x.System)
 	addDryRunFlag(f)
@@ -154,7 +154,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			return err
 		}
 		for _, s := range settings {
-			if f.Changed(s.AsFlag().Name) || (s.Name == "on" && x.Place != d.Places[0] && !x.Adopts()) {
+			if f.Changed(s.AsFlag().Name) || (s.Name == "on" && x.Place != description.Places[0] && !x.Adopts()) {
 				h.Flags = append(h.Flags, flagsOfTrials(s)...)
 			}
 		}
@@ -173,7 +173,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 			defer end()
 		}
-		name := cmp.Or(x.Name, d.Name)
+		name := cmp.Or(x.Name, description.Name)
 		if version, _ := f.GetString(serverVersionFlag); version != "" {
 			h.Flags = append(h.Flags, hunt.Flag{Name: serverVersionFlag, Value: version})
 			name += "-" + version

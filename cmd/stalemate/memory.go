@@ -20,9 +20,9 @@ func limitMemory(o checker.Options) (restore func()) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	old := debug.SetMemoryLimit(-1)
-	if used, more := int64(m.Sys-m.HeapReleased), int64(cmp.Or(o.MemoryMB, defaultMemoryMB)); more < (old-used)>>20 {
+	if usedBytes, budgetMB := int64(m.Sys-m.HeapReleased), int64(cmp.Or(o.MemoryMB, defaultMemoryMB)); budgetMB < (old-usedBytes)>>20 {
 		// The runtime may overshoot a soft limit, so aim at 15/16 of the budget.
-		debug.SetMemoryLimit(used + more<<20/16*15)
+		debug.SetMemoryLimit(usedBytes + budgetMB<<20/16*15)
 	}
 	return func() { debug.SetMemoryLimit(old) }
 }

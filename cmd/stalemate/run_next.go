@@ -43,19 +43,19 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" {
 		return ""
 	}
-	d := x.System.Describe()
+	description := x.System.Describe()
 	leftOut := append([]string{"name", "report", "faults", "time"}, faultPlanFlags...)
-	fault := d.Failover.Fault
-	if _, own := d.Faults[fault]; own && x.Adopts() { // the system's own faults do not work in the user's containers
+	fault := description.Failover.Fault
+	if _, isOwnFault := description.Faults[fault]; isOwnFault && x.Adopts() { // the system's own faults do not work in the user's containers
 		fault = "isolate-leader"
 	}
-	if d.Workloads[0].KeyLeaders {
-		fault = cmp.Or(d.KeyFailover.Fault, fault)
+	if description.Workloads[0].KeyLeaders {
+		fault = cmp.Or(description.KeyFailover.Fault, fault)
 	}
 	// Only the default workload, Workloads[0], reads at the leaders of keys, so switch back to it.
-	if d.Workloads[0].KeyLeaders && v.Tested.LedKeys == 0 {
+	if description.Workloads[0].KeyLeaders && v.Tested.LedKeys == 0 {
 		leftOut = append(leftOut, "workload")
-		x.Workload = d.Workloads[0].Name
+		x.Workload = description.Workloads[0].Name
 	}
 	added := []string{"--faults", fault}
 	// If the run already had this fault with the default timing, only a longer run is left to try.
@@ -71,7 +71,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 		return ""
 	}
 	if wasUsual {
-		added = append(added, "--time", max(2*load, x.Load, d.Usual.Load).String())
+		added = append(added, "--time", max(2*load, x.Load, description.Usual.Load).String())
 	}
 	return changedCommand(c, leftOut, added)
 }
@@ -95,15 +95,15 @@ func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info
 // The result is "" for other runs. That includes runs with --schedule, whose delays do not come
 // from --fault-for. Their warning already names the timeout to use.
 func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) string {
-	late, _ := time.ParseDuration(info.Settings["fault-for"])
+	delay, _ := time.ParseDuration(info.Settings["fault-for"])
 	timeout, _ := time.ParseDuration(info.Settings["push-timeout"])
-	if late == 0 || late > timeout || info.Settings["schedule"] != "" || !v.Warns(checker.CodeSystemRemark) {
+	if delay == 0 || delay > timeout || info.Settings["schedule"] != "" || !v.Warns(checker.CodeSystemRemark) {
 		return ""
 	}
 	if !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return f.Name == "late-push" }) {
 		return ""
 	}
-	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (late / 2).String()})
+	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (delay / 2).String()})
 }
 
 // changedCommand returns the command line of c without the flags named in leftOut, and with the

@@ -54,19 +54,19 @@ func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
 
 // addToStep adds the comparison's news to a step, which is what the watch shows after a round.
 // lasted is how long the watch has been running.
-func (w *copyWatch) addToStep(now *step, lasted time.Duration) {
+func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
 	changes := w.comparison.TakeChanges()
-	now.lines = append(now.lines, changes.Lines...)
+	current.lines = append(current.lines, changes.Lines...)
 	for _, notice := range changes.Notices {
-		now.notices = append(now.notices, w.noticeOf(notice))
+		current.notices = append(current.notices, w.noticeOf(notice))
 	}
 	// --once stops waiting for the rounds after onceAtMost, but always waits for the comparison.
-	now.ready = (now.ready || lasted >= onceAtMost) && w.comparison.IsReady()
-	now.waiting = w.comparison.Progress()
-	now.err = w.comparison.Err()
-	rounds := *now
-	now.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
-	now.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
+	current.ready = (current.ready || lasted >= onceAtMost) && w.comparison.IsReady()
+	current.waiting = w.comparison.Progress()
+	current.err = w.comparison.Err()
+	rounds := *current
+	current.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
+	current.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
 }
 
 // noticeOf converts an alarm of the comparison to the input for the user's --notify command.
