@@ -117,7 +117,7 @@ func describeHarmOfKills(c *cobra.Command, x experiment.Experiment) (string, err
 		harm = append(harm, "kills and restarts containers that stalemate did not start")
 	}
 	tmpfs, err := x.KillsEmptyTmpfs(c.Context())
-	// If running is set, the error can wait: the user is asked anyway, and the run will report it.
+	// If killsAdopted is set, the error can wait: the user is asked anyway, and the run will report it.
 	if err != nil && !killsAdopted {
 		return "", err
 	}

@@ -54,14 +54,15 @@ const faultStartTimes = 3
 // leaderRuns returns the three experiments of the scene. place says whether their nodes are
 // processes or containers.
 func leaderRuns(place systems.Place) []*leaderRun {
-	// cutOff isolates the leader once. The fault starts at after and takes lasts, while clients
-	// work for load.
+	// cutOff returns an experiment that isolates the leader of s once.
 	cutOff := func(s systems.System, startAfter, faultDuration, loadDuration time.Duration) experiment.Experiment {
 		x := experiment.New(s)
 		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, loadDuration
 		x.Faults, x.Healthy, x.FaultFor, x.DeposeWithin = "isolate-leader", startAfter, faultDuration, loadDuration
 		return x
 	}
+	// cutOffModel is cutOff for one of our models. Bear sets how long its nodes wait for a silent
+	// leader.
 	cutOffModel := func(s *toys.System) experiment.Experiment {
 		s.Cluster.Brokers, s.Cluster.Partitions = 3, 2
 		s.Bear(3 * time.Second)
@@ -130,9 +131,9 @@ func (d *demo) runKraftScene(ctx context.Context) error {
 // times. A stale read on freshPath makes the demo fail, even if a later attempt has none.
 func (d *demo) runUntilStaleRead(ctx context.Context, run *leaderRun) error {
 	return d.untilShown(run.title, maxDemoAttempts, func(round int) (string, error) {
-		// Successive attempts start the fault after all, two thirds and one third of the original
-		// Healthy. FaultEvery leaves no room for a random delay, so the fault starts after exactly
-		// x.Healthy.
+		// Healthy is the time before the fault. Successive attempts use all, two thirds and one
+		// third of it. FaultEvery leaves no room for a random delay, so the fault starts after
+		// exactly x.Healthy.
 		x := run.Experiment
 		x.Healthy -= x.Healthy * time.Duration(round%faultStartTimes) / faultStartTimes
 		x.FaultEvery = x.FaultFor + 2*x.Healthy

@@ -69,15 +69,15 @@ func newHunt(all []systems.System) *cobra.Command {
 	return judging(c)
 }
 
-// canHuntIn reports whether stalemate starts real nodes in a place, so that each trial can have a
-// new cluster.
+// canHuntIn reports whether a hunt can run in a place (the value of --on). Each trial needs a new
+// cluster of real nodes, so stalemate must start them itself, as processes or containers.
 func canHuntIn(p systems.Place) bool { return p == systems.Processes || p == systems.Containers }
 
 // newHuntOf returns the subcommand that hunts in one system. target is the name of a built-in
 // system or the path of an experiment file, and x has its default settings.
 func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	description := x.System.Describe()
-	var trials servers.Lab
+	var trials servers.Lab // runs each trial on real servers
 	h := hunt.Hunt{Subject: hunt.Subject{Target: target}, Lab: &trials}
 	c := &cobra.Command{
 		Use: description.Name, Short: "Search " + description.Name + " for bugs", Long: huntDescription(description.Name), Args: arguments(0, 0),
@@ -94,8 +94,9 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		x.Place = systems.Processes
 	}
 	adopts := canAdopt(x.System) || x.Adopts()
-	// The experiment's settings become flags, except for the ones that the hunt chooses for each
-	// trial, and the ones that apply only to places where it cannot run.
+	// The experiment's settings become flags. Left out are the settings that the hunt chooses for
+	// each trial, the settings that modify --faults (Beside), and the settings that apply only to
+	// places where a hunt cannot run, such as the simulator.
 	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
 		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, canHuntIn)) ||
 			slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
@@ -153,6 +154,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		if err := applyServerVersion(c, &x); err != nil {
 			return err
 		}
+		// Pass on the settings that the user gave, and the place if it is not the system's default.
 		for _, s := range settings {
 			if f.Changed(s.AsFlag().Name) || (s.Name == "on" && x.Place != description.Places[0] && !x.Adopts()) {
 				h.Flags = append(h.Flags, flagsOfTrials(s)...)
@@ -248,7 +250,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	// The result is reported even after an interrupt.
 	c.SetContext(context.WithoutCancel(c.Context()))
 	code := exitHolds
-	var all []*reported // the worst first
+	var all []*reported // the results for the reports, the worst first
 	// The decisive runs represent the hunt: the runs of its findings, or else one run with the best
 	// result.
 	for _, dir := range s.Decisive() {

@@ -19,6 +19,7 @@ import (
 func limitMemory(o checker.Options) (restore func()) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
+	// A negative argument only reads the limit.
 	old := debug.SetMemoryLimit(-1)
 	if usedBytes, budgetMB := int64(m.Sys-m.HeapReleased), int64(cmp.Or(o.MemoryMB, defaultMemoryMB)); budgetMB < (old-usedBytes)>>20 {
 		// The runtime may overshoot a soft limit, so aim at 15/16 of the budget.
