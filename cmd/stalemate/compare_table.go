@@ -68,6 +68,7 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	if raceOccurred(run.Moment) {
 		c.Moments++
 	} else if _, needsTrigger := troubles.Named(t.Trouble); needsTrigger && run.Verdict != checker.ClassDivergent {
+		// The run missed its race and did not diverge, so its verdict proves little.
 		c.Untested[run.Verdict]++
 	}
 	if p := comparedVerdict(r.Verdict, brokerPath, false); p != nil {

@@ -61,8 +61,7 @@ func leaderRuns(place systems.Place) []*leaderRun {
 		x.Faults, x.Healthy, x.FaultFor, x.DeposeWithin = "isolate-leader", startAfter, faultDuration, loadDuration
 		return x
 	}
-	// cutOffModel is cutOff for one of our models. Bear sets how long its nodes wait for a silent
-	// leader.
+	// cutOffModel is cutOff for one of our models. Bear sets the model's session timeout.
 	cutOffModel := func(s *toys.System) experiment.Experiment {
 		s.Cluster.Brokers, s.Cluster.Partitions = 3, 2
 		s.Bear(3 * time.Second)

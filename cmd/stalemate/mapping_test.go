@@ -24,7 +24,7 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 		return fmt.Sprintf(header+"\n0,put,a,,1,2,\n0,%s,b,%s,3,4,\n1,%[1]s,c,%[3]s,5,6,\n0,get,,%[4]s,7,8,\n", f, first, second, read)
 	}
 	appended := `{"process":0,"type":"invoke","f":"append","value":"a"}` + "\n" + `{"process":0,"type":"ok","f":"append","value":"x"}` + "\n"
-	// answers are those of the readings. A file that needs no flag has only its answer.
+	// answers has the answer for each way to read the file. A file that needs no flag has only one.
 	for _, c := range []struct{ text, answers string }{
 		{events(`"type":"invoke"`, `"type":"ok"`, `,"status":"fail"`), "FAIL PASS"},
 		{events(`"type":"invoke"`, `"type":"ok"`, `,"success":false`), "FAIL PASS PASS"},

@@ -50,7 +50,7 @@ func TestTheProcessKeepsToItsMemory(t *testing.T) {
 			if err := p.Start(); err != nil {
 				t.Fatal(err)
 			}
-			// The peak that wait reports would include that of this process.
+			// The peak that wait reports would include this process's own peak.
 			most := 0
 			for ; ; time.Sleep(2 * time.Millisecond) {
 				status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Process.Pid))

@@ -210,7 +210,7 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 	}
 }
 
-// forgetRequirements makes a run like those of release f523b8e.
+// forgetRequirements makes a run look as if release f523b8e had written it.
 func forgetRequirements(t *testing.T, dir string) {
 	run, err := runs.Open(dir)
 	if err != nil {
